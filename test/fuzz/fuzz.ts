@@ -11,7 +11,7 @@ import { checkLogs } from './checkLogs';
 import { FrameMaker, type FuzzFrame } from './frames';
 import { ImpostorListener } from './ImpostorListener';
 import { MemberConnection } from './MemberConnection';
-import { residentBytes } from './memory';
+import { LITTLE_GARBAGE, residentBytes } from './memory';
 import { Sight } from './Sight';
 import { Strangers } from './strangers';
 
@@ -30,9 +30,6 @@ const GROWTH_BYTES_MAX = 30 * 1024 * 1024;
 
 /** Samples of memory that are looked at together; one is taken after each burst. */
 const SAMPLES = 3;
-
-/** Garbage that V8 has no reason to collect yet, up to 48 MiB unless told otherwise, would hide what grows. */
-const NODE_OPTIONS = '--max-semi-space-size=2';
 
 /** Frames between two bursts against elections, and frames of a burst. */
 const CALM_FRAMES = 10_000;
@@ -83,7 +80,7 @@ export interface FuzzResult {
 
 /** Fuzzes a live cluster of real processes with a member's own key, and from strangers. */
 export async function fuzz(options: FuzzOptions): Promise<FuzzResult> {
-  const cluster = await Cluster.createWithOwnKeys({ LOG_LEVEL: 'warn', NODE_OPTIONS });
+  const cluster = await Cluster.createWithOwnKeys({ LOG_LEVEL: 'warn', ...LITTLE_GARBAGE });
   try {
     for (const index of [...HONEST, STOLEN]) cluster.start(index);
     await cluster.leader();

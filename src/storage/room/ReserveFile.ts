@@ -16,6 +16,8 @@ const STEP_BYTES = 1024 * 1024;
  */
 export class ReserveFile {
   private readonly path: string;
+  /** All steps use this buffer. An idle node rarely collects garbage, so it would keep the whole reserve in memory. */
+  private step: Buffer | null = null;
 
   constructor(directory: string) {
     this.path = join(directory, RESERVE_NAME);
@@ -29,7 +31,8 @@ export class ReserveFile {
   /** Adds one step, up to `sizeMax` bytes in all. The file is on disk when this resolves. */
   async grow(sizeMax: number): Promise<void> {
     const size = await this.size();
-    const bytes = randomFillSync(Buffer.allocUnsafe(Math.max(0, Math.min(STEP_BYTES, sizeMax - size))));
+    this.step ??= Buffer.allocUnsafe(STEP_BYTES);
+    const bytes = randomFillSync(this.step.subarray(0, Math.max(0, sizeMax - size)));
     let file: FileHandle | undefined;
     try {
       file = await open(this.path, 'a', FILE_MODE);

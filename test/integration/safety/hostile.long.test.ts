@@ -9,7 +9,7 @@ import { encodeFrame } from '../../../src/transport/frames';
 import { encodeHello, helloOf } from '../../../src/transport/hello';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { Adders } from '../../fuzz/Adders';
-import { residentBytes } from '../../fuzz/memory';
+import { LITTLE_GARBAGE, residentBytes } from '../../fuzz/memory';
 import { CALM, Cluster } from '../cluster/Cluster';
 import { NodeProcess, type Answer } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
@@ -19,16 +19,13 @@ import { commandLines } from '../../linuxProcesses';
 
 const MiB = 1024 * 1024;
 const GROWTH_BYTES_MAX = 30 * MiB;
-
-/** V8 collects the garbage that the adds have left some seconds after their end, ms. Generous, for busy machines. */
-const COLLECTED_WITHIN_MS = 60_000;
 const STRANGERS = 200;
 
 let cluster: Cluster;
 let output = '';
 
 beforeAll(async () => {
-  cluster = await Cluster.createWithOwnKeys({ LOG_LEVEL: 'trace' }, CALM);
+  cluster = await Cluster.createWithOwnKeys({ LOG_LEVEL: 'trace', ...LITTLE_GARBAGE }, CALM);
   for (let index = 0; index < cluster.members.length; index++) {
     const { stdout, stderr } = cluster.start(index).child;
     for (const stream of [stdout, stderr]) stream?.on('data', (text: Buffer) => (output += text.toString()));
@@ -111,9 +108,7 @@ describe('garbage on the port (CASES 11)', () => {
       await until(5000, `adds go on: ${name}`, () => adders.acknowledged.length > acknowledged || undefined);
     }
     await adders.stop();
-    await until(COLLECTED_WITHIN_MS, `memory is as it was, ${before} bytes`, () =>
-      residentBytes(node.pid) - before < GROWTH_BYTES_MAX ? true : undefined,
-    );
+    expect(residentBytes(node.pid) - before).toBeLessThan(GROWTH_BYTES_MAX);
     expect(adders.refused).toBe(0);
     expect(await termOf(leader)).toBe(term);
     const peers = (await node.info()).peers.map(({ connected }) => connected);

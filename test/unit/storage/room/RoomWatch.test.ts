@@ -49,6 +49,15 @@ test('a reserve grows in steps up to what is wanted, of bytes that cannot be com
   await reserve.remove();
 });
 
+test('a growing reserve takes the memory of one step, and no two steps have the same bytes', async () => {
+  const reserve = new ReserveFile(directory);
+  const before = process.memoryUsage().arrayBuffers;
+  for (let step = 0; step < 8; step++) await reserve.grow(8 * MiB);
+  expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(3 * MiB);
+  const bytes = readFileSync(path);
+  expect(bytes.subarray(0, MiB).equals(bytes.subarray(MiB, 2 * MiB))).toBe(false);
+});
+
 test('a disk that is full gets its reserve again; while it is not, the look counts the reserve as free', async () => {
   writeFileSync(path, Buffer.alloc(2 * MiB));
   const store = new FakeStore(2 * MiB);
