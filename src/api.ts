@@ -1,5 +1,6 @@
 import type { Receipts } from './entry/Receipts';
-import type { Entry, LogEntry, LogPoint } from './entry/Entry';
+import type { Entry, LogEntry } from './entry/Entry';
+import type { LogPoint } from './entry/LogPoint';
 import type { Membership } from './storage/LogStore';
 
 /**

@@ -1,6 +1,8 @@
 /**
  * Every limit of the product, with its unit and its reason, by topic. Those of the HTTP server are in
  * `src/httpLimits.ts`.
+ *
+ * Code that runs for each entry imports the topic's file. A re-export compiles to a getter, which V8 does not optimise.
  */
 export * from './limits/config';
 export * from './limits/log';

@@ -1,8 +1,16 @@
 import { BackupError } from '../errors';
 import { RELEASE_BYTES, releaseIn, writtenLater } from '../storage/laterVersion';
 import { RECEIPTS_MAX } from '../storage/StoreLimits';
-import { HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES } from '../entry/Entry';
-import { decodePoint, encodePoint, GENESIS, POINT_BYTES, type LogPoint } from '../entry/LogPoint';
+import {
+  decodePoint,
+  encodePoint,
+  GENESIS,
+  HASH_BYTES,
+  IDENTITY_BYTES,
+  NUMBER_BYTES,
+  POINT_BYTES,
+  type LogPoint,
+} from '../entry/LogPoint';
 import { LENGTH_BYTES } from '../entry/entryFrames';
 import { RECEIPT_BYTES, Receipts } from '../entry/Receipts';
 import { MalformedEntryError } from '../entry/MalformedEntryError';

@@ -1,4 +1,6 @@
-import { MalformedEntryError, entryHash, parseEntry, type Entry, type LogPoint } from '../entry/Entry';
+import { entryHash, parseEntry, type Entry } from '../entry/Entry';
+import type { LogPoint } from '../entry/LogPoint';
+import { MalformedEntryError } from '../entry/MalformedEntryError';
 import { chainFault } from '../storage/storeRules';
 import {
   CHECKSUM_BYTES,

@@ -1,5 +1,6 @@
 import { InvariantError, RequestError } from '../errors';
-import { entryHash, type Entry, type LogPoint } from '../entry/Entry';
+import { entryHash, type Entry } from '../entry/Entry';
+import type { LogPoint } from '../entry/LogPoint';
 import { Receipts } from '../entry/Receipts';
 import { RECEIPTS_MAX } from '../storage/StoreLimits';
 import { chainFault } from '../storage/storeRules';

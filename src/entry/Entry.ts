@@ -1,13 +1,9 @@
 import { RequestError } from '../errors';
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../limits';
+import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../limits/log';
 import { GENESIS_HASH, HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES, type LogPoint } from './LogPoint';
 import { MalformedEntryError } from './MalformedEntryError';
 import { sha256 } from './sha256';
 import { decodeTrim, type Trim } from './trim';
-
-export { GENESIS, GENESIS_HASH, HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES } from './LogPoint';
-export type { LogPoint, PushedEntry } from './LogPoint';
-export { MalformedEntryError } from './MalformedEntryError';
 
 /**
  * An entry of the replicated log and its canonical bytes. The same bytes are hashed, stored and sent. An entry is

@@ -2,15 +2,13 @@ import {
   buildEntry,
   entryHash,
   entryPushId,
-  HASH_BYTES,
-  MalformedEntryError,
-  NUMBER_BYTES,
   readSession,
   writeSession,
   type Entry,
-  type PushedEntry,
   type PushId,
 } from './Entry';
+import { HASH_BYTES, NUMBER_BYTES, type PushedEntry } from './LogPoint';
+import { MalformedEntryError } from './MalformedEntryError';
 
 /**
  * The data that are kept of a trimmed entry. With them the leader recognises a retry of the push that made the entry,

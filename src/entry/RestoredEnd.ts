@@ -1,4 +1,5 @@
-import { entryHashHex, IDENTITY_BYTES, type Entry } from './Entry';
+import { entryHashHex, type Entry } from './Entry';
+import { IDENTITY_BYTES } from './LogPoint';
 
 /**
  * The end of the backup from which a log was restored. The log goes on after it, but in another cluster. The identities in

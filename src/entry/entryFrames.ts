@@ -1,4 +1,5 @@
-import { ENTRY_BYTES_MAX, ENTRY_BYTES_MIN, MalformedEntryError, parseEntry, type Entry } from './Entry';
+import { ENTRY_BYTES_MAX, ENTRY_BYTES_MIN, parseEntry, type Entry } from './Entry';
+import { MalformedEntryError } from './MalformedEntryError';
 
 /** Bytes of the length before each entry. */
 export const LENGTH_BYTES = 4;

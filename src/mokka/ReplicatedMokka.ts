@@ -4,7 +4,8 @@ import { clusterNameOf } from '../config/members/clusterFingerprint';
 import type { StartError } from '../errors';
 import { KEY_STEPS_A_TURN } from '../limits';
 import { LOG_LIMITS, type LogLimits } from './log/LogLimits';
-import { IDENTITY_BYTES, type LogEntry } from '../entry/Entry';
+import type { LogEntry } from '../entry/Entry';
+import { IDENTITY_BYTES } from '../entry/LogPoint';
 import { AddCounts } from '../counts/AddCounts';
 import { AnsweredLogs } from './pushes/AnsweredLogs';
 import type {

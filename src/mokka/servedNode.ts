@@ -1,5 +1,5 @@
 import type { ServedNode } from '../api';
-import { PUSH_DEADLINE_MS } from '../limits';
+import { PUSH_DEADLINE_MS } from '../limits/pushes';
 import type { MemberRequests } from './changes/MemberRequests';
 import type { LogApi } from './pushes/LogApi';
 import type { NodeReads } from './requests/NodeReads';

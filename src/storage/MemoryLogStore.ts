@@ -1,16 +1,7 @@
 import { invariant } from '../errors';
 import { EmptyEntries } from './EmptyEntries';
-import {
-  entryHash,
-  entryHashHex,
-  EntryKind,
-  GENESIS,
-  hasKey,
-  IDENTITY_BYTES,
-  parseEntry,
-  type Entry,
-  type LogPoint,
-} from '../entry/Entry';
+import { entryHash, entryHashHex, EntryKind, hasKey, parseEntry, type Entry } from '../entry/Entry';
+import { GENESIS, IDENTITY_BYTES, type LogPoint } from '../entry/LogPoint';
 import { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { HardState, LogPart, LogStore, Membership, Room, StoredReceipts, Told } from './LogStore';

@@ -1,4 +1,5 @@
-import type { Entry, LogPoint } from '../entry/Entry';
+import type { Entry } from '../entry/Entry';
+import type { LogPoint } from '../entry/LogPoint';
 import type { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { HardState, LogPart, LogStore, Membership, Room, StoredReceipts, Told } from './LogStore';

@@ -1,5 +1,6 @@
 import { invariant } from '../errors';
-import { EntryKind, entryHash, followsHash, GENESIS, type Entry, type LogPoint } from '../entry/Entry';
+import { EntryKind, entryHash, followsHash, type Entry } from '../entry/Entry';
+import { GENESIS, type LogPoint } from '../entry/LogPoint';
 import type { HardState, LogStore, Membership } from './LogStore';
 import { compareRegisters, NO_REGISTER, REGISTER_LEVEL, type MemberRegister } from './MemberRegister';
 

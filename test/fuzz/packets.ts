@@ -3,15 +3,8 @@ import type { LogMessage } from '../../src/mokka/messages/LogMessage';
 import { encodeLogMessage } from '../../src/mokka/messages/versions/encoding';
 import { PROTOCOL_VERSION } from '../../src/transport/hello';
 import type { ForwardedPush, Refusal } from '../../src/mokka/messages/pushes';
-import {
-  buildEntry,
-  encodePayload,
-  ENTRY_NUMBER_MAX,
-  EntryKind,
-  HASH_BYTES,
-  IDENTITY_BYTES,
-  type Entry,
-} from '../../src/entry/Entry';
+import { buildEntry, encodePayload, ENTRY_NUMBER_MAX, EntryKind, type Entry } from '../../src/entry/Entry';
+import { HASH_BYTES, IDENTITY_BYTES } from '../../src/entry/LogPoint';
 import { encodeTrim } from '../../src/entry/trim';
 import type { Random } from '../simulation/simulator/world/Random';
 import type { Sight } from './Sight';

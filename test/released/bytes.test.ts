@@ -13,15 +13,13 @@ import {
   entryPushId,
   entryTrim,
   EntryKind,
-  GENESIS_HASH,
   logParts,
   parseEntry,
   toLogEntry,
   type Entry,
-  type LogPoint,
 } from '../../src/entry/Entry';
+import { decodePoint, encodePoint, GENESIS_HASH, POINT_BYTES, type LogPoint } from '../../src/entry/LogPoint';
 import { decodeEntries } from '../../src/entry/entryFrames';
-import { decodePoint, encodePoint, POINT_BYTES } from '../../src/entry/LogPoint';
 import { Receipts } from '../../src/entry/Receipts';
 import { encodeTrim } from '../../src/entry/trim';
 import { formatSince, parseSince } from '../../src/mokka/pushes/since';

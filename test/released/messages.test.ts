@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
-import { buildEntry, encodePayload, GENESIS_HASH } from '../../src/entry/Entry';
+import { buildEntry, encodePayload } from '../../src/entry/Entry';
+import { GENESIS_HASH } from '../../src/entry/LogPoint';
 import { Receipts } from '../../src/entry/Receipts';
 import type { LogMessage } from '../../src/mokka/messages/LogMessage';
 import { decodeLogMessage, encodeLogMessage } from '../../src/mokka/messages/versions/encoding';

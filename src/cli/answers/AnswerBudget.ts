@@ -1,4 +1,4 @@
-import { COMMAND_BYTES_IN_FLIGHT_MAX, COMMAND_BYTES_OWN } from '../../limits';
+import { COMMAND_BYTES_IN_FLIGHT_MAX, COMMAND_BYTES_OWN } from '../../limits/prompt';
 
 /**
  * Limits the bytes that the commands of all prompts of a process hold: values of running adds, and answers that are

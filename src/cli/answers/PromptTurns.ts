@@ -1,4 +1,4 @@
-import { COMMANDS_TURN_MS } from '../../limits';
+import { COMMANDS_TURN_MS } from '../../limits/prompt';
 
 /**
  * Divides the event loop between the prompts of a process and the rest of the node. In each turn of the loop, all

@@ -1,4 +1,4 @@
-import { ANSWER_PIECE_LENGTH } from '../../limits';
+import { ANSWER_PIECE_LENGTH } from '../../limits/prompt';
 import type { LogHistory } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import type { LogList } from '../render/renderTables';

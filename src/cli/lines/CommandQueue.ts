@@ -1,5 +1,5 @@
 import { RequestError, toError } from '../../errors';
-import { COMMANDS_IN_FLIGHT_MAX, READ_BYTES_RESERVED } from '../../limits';
+import { COMMANDS_IN_FLIGHT_MAX, READ_BYTES_RESERVED } from '../../limits/prompt';
 import type { BudgetPart } from '../answers/AnswerBudget';
 import { CommandLoad } from '../answers/CommandLoad';
 import { heldBytes } from '../answers/heldBytes';

@@ -1,4 +1,4 @@
-import { ANSWER_PIECE_LENGTH } from '../../limits';
+import { ANSWER_PIECE_LENGTH } from '../../limits/prompt';
 import { errorNumbers } from '../../errors';
 import type { CommandAnswer } from './CommandQueue';
 import { piecesOf, type TextPieces } from '../answers/pieces';

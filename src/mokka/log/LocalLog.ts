@@ -1,5 +1,5 @@
 import { invariant } from '../../errors';
-import { FLUSH_BYTES_MAX, RECEIPTS_SENT_MAX, REMEMBER_STEP_BYTES } from '../../limits';
+import { FLUSH_BYTES_MAX, RECEIPTS_SENT_MAX, REMEMBER_STEP_BYTES } from '../../limits/log';
 import type { LogLimits } from './LogLimits';
 import {
   buildEntry,
@@ -10,13 +10,11 @@ import {
   entryPushId,
   EntryKind,
   type Entry,
-  type LogPoint,
-  type PushedEntry,
   type PushId,
 } from '../../entry/Entry';
+import { decodePoint, encodePoint, type LogPoint, type PushedEntry } from '../../entry/LogPoint';
 import type { Receipts } from '../../entry/Receipts';
 import { restoredIdentity } from '../../entry/RestoredEnd';
-import { decodePoint, encodePoint } from '../../entry/LogPoint';
 import { encodeTrim } from '../../entry/trim';
 import type { LogStore, Room, Told } from '../../storage/LogStore';
 import { chainFault } from '../../storage/storeRules';

@@ -1,4 +1,5 @@
-import { EntryKind, entryHash, entryTrim, type Entry, type LogPoint } from '../../entry/Entry';
+import { EntryKind, entryHash, entryTrim, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
 import type { Trim } from '../../entry/trim';
 
 /** A trim and the index of its entry. It is carried out after that index is committed. */

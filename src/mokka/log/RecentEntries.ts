@@ -1,5 +1,5 @@
 import { invariant } from '../../errors';
-import { RECENT_BYTES_MAX } from '../../limits';
+import { RECENT_BYTES_MAX } from '../../limits/log';
 import type { LogLimits } from './LogLimits';
 import type { Entry, EntryMemory } from '../../entry/Entry';
 import { Deque } from './Deque';

@@ -1,4 +1,5 @@
-import { ENTRY_NUMBER_MAX, entryHash, type PushedEntry, type PushId } from '../../entry/Entry';
+import { ENTRY_NUMBER_MAX, entryHash, type PushId } from '../../entry/Entry';
+import type { PushedEntry } from '../../entry/LogPoint';
 
 /**
  * A push that a follower forwards to the leader. A busy follower forwards many at a time. So a message holds them as

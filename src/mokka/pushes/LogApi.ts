@@ -5,7 +5,7 @@ import {
   PUSH_CHECK_STEP,
   PUSH_RETRY_MS,
   WATCHED_KEYS_MAX,
-} from '../../limits';
+} from '../../limits/pushes';
 import type { LogLimits } from '../log/LogLimits';
 import {
   encodePayload,

@@ -1,4 +1,5 @@
-import { FORWARD_BYTES_MAX, UNCOMMITTED_BYTES_MAX } from '../../limits';
+import { FORWARD_BYTES_MAX } from '../../limits/pushes';
+import { UNCOMMITTED_BYTES_MAX } from '../../limits/log';
 import type { LogLimits } from '../log/LogLimits';
 import { SortedList } from '../log/SortedList';
 import type { ForwardedPush } from '../messages/pushes';

@@ -1,4 +1,4 @@
-import { PUSH_CHECK_MS, PUSH_DEADLINE_MS, PUSH_RETRY_MS } from '../../limits';
+import { PUSH_CHECK_MS, PUSH_DEADLINE_MS, PUSH_RETRY_MS } from '../../limits/pushes';
 import { SortedList } from '../log/SortedList';
 import type { PendingPush } from './PendingPush';
 

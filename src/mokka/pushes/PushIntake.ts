@@ -1,4 +1,4 @@
-import { FORWARD_BYTES_WAITING_MAX } from '../../limits';
+import { FORWARD_BYTES_WAITING_MAX } from '../../limits/pushes';
 import type { LogLimits } from '../log/LogLimits';
 import { payloadId } from '../../entry/Entry';
 import { Deque } from '../log/Deque';

@@ -1,5 +1,5 @@
 import { RequestError } from '../../errors';
-import { IDENTITY_BYTES } from '../../entry/Entry';
+import { IDENTITY_BYTES } from '../../entry/LogPoint';
 import { isEntryNumber } from '../messages/pushes';
 
 /** An index in the log of one cluster. All entries up to it are committed. */

@@ -1,4 +1,5 @@
-import { entryHash, type LogPoint } from '../../entry/Entry';
+import { entryHash } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
 import { Receipts } from '../../entry/Receipts';
 
 /**

@@ -1,5 +1,6 @@
 import { invariant, ProtocolError } from '../../errors';
-import { entryHash, EntryKind, type Entry, type LogPoint } from '../../entry/Entry';
+import { entryHash, EntryKind, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
 import type { Receipts } from '../../entry/Receipts';
 import type { LogStore, Room } from '../../storage/LogStore';
 import type { AppendMessage, LeaderMessage, ReadmitMessage } from '../messages/LogMessage';

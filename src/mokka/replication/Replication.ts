@@ -1,6 +1,7 @@
 import { invariant, ProtocolError } from '../../errors';
 import { APPEND_BYTES_MAX, APPEND_RESEND_MS, CATCH_UP_FACTOR, FLUSH_BYTES_MAX } from '../../limits';
-import { entryHash, type Entry, type PushedEntry, type PushId } from '../../entry/Entry';
+import { entryHash, type Entry, type PushId } from '../../entry/Entry';
+import type { PushedEntry } from '../../entry/LogPoint';
 import type { AppendedMessage } from '../messages/LogMessage';
 import type { Outbox } from '../messages/Outbox';
 import type { Refusal } from '../messages/pushes';

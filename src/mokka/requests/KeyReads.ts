@@ -8,7 +8,8 @@ import {
   LIST_ENTRIES_MAX,
 } from '../../limits';
 import type { HistoryOptions, StoredHistory } from '../../api';
-import { keyBytes, type Entry, type LogPoint } from '../../entry/Entry';
+import { keyBytes, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
 import { checkIndex, checkLimit, checkObject } from './checkRead';
 
 /** The committed logs of a node, as far as reads may return them. */

@@ -6,7 +6,8 @@ import {
   LIST_BYTES_MAX,
   LIST_ENTRIES_MAX,
 } from '../../limits';
-import { EntryKind, toLogEntry, type Entry, type LogEntry, type LogPoint } from '../../entry/Entry';
+import { EntryKind, toLogEntry, type Entry, type LogEntry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
 import type { CommittedLog, Db, LogPage, PageOptions, StoredLogs, StoredPage } from '../../api';
 import { checkIndex, checkLimit, checkObject, noNumber } from './checkRead';
 import { LogFollowers, type FollowedLogs } from './LogFollowers';

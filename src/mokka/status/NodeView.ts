@@ -1,4 +1,5 @@
-import { entryHash, EntryKind, HASH_BYTES, type Entry } from '../../entry/Entry';
+import { entryHash, EntryKind, type Entry } from '../../entry/Entry';
+import { HASH_BYTES } from '../../entry/LogPoint';
 import type { LogStore } from '../../storage/LogStore';
 import type { MemberProgram, MemberStatus, NodeInfo, PeerInfo } from '../../api';
 import { CATCH_UP_SHOWN_ENTRIES } from '../../limits';

@@ -1,4 +1,5 @@
-import type { Entry, LogPoint } from '../../entry/Entry';
+import type { Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
 
 /** A part of a log whose entries are read in order, from its first one on. */
 export interface ArchiveSource {

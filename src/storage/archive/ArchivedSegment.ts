@@ -1,5 +1,7 @@
 import { closeSync, fstatSync, openSync } from 'node:fs';
-import { entryHashHex, MalformedEntryError, parseEntry, type Entry, type LogPoint } from '../../entry/Entry';
+import { entryHashHex, parseEntry, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
+import { MalformedEntryError } from '../../entry/MalformedEntryError';
 import { entryBounds, LENGTH_BYTES } from '../../entry/entryFrames';
 import { readWhole } from '../directory/durableFile';
 import { Segment } from '../segments/Segment';

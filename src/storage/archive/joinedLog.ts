@@ -1,5 +1,6 @@
 import { StartError } from '../../errors';
-import { entryHash, type Entry, type LogPoint } from '../../entry/Entry';
+import { entryHash, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
 import type { ArchiveSource } from './ArchiveSource';
 
 /**

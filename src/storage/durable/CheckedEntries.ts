@@ -1,4 +1,6 @@
-import { MalformedEntryError, parseEntry, type Entry, type LogPoint } from '../../entry/Entry';
+import { parseEntry, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
+import { MalformedEntryError } from '../../entry/MalformedEntryError';
 import { damagedSegment } from '../segments/damagedSegment';
 import type { Segments } from '../segments/Segments';
 import { knownFault } from '../storeRules';

@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 import { invariant, StartError, toError } from '../../errors';
-import { EntryKind, type Entry, type LogPoint } from '../../entry/Entry';
+import { EntryKind, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
 import type { Receipts } from '../../entry/Receipts';
 import type { RestoredEnd } from '../../entry/RestoredEnd';

@@ -1,4 +1,5 @@
-import { hasKey, type Entry, type LogPoint } from '../../entry/Entry';
+import { hasKey, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
 import type { Segments } from '../segments/Segments';
 import type { CheckedEntries } from './CheckedEntries';
 

@@ -1,6 +1,7 @@
 import { StartError } from '../../errors';
 import { VERIFY_STEP_BYTES } from '../../limits';
-import { entryHash, type Entry, type LogPoint } from '../../entry/Entry';
+import { entryHash, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
 import { differing } from '../archive/joinedLog';
 import type { ArchiveSource } from '../archive/ArchiveSource';
 import { damaged } from '../damage';

@@ -1,4 +1,5 @@
-import { EntryKind, type Entry, type LogPoint } from '../../entry/Entry';
+import { EntryKind, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
 import type { RestoredEnd } from '../../entry/RestoredEnd';
 import type { Marked } from '../directory/MarkerFile';
 import { EmptyEntries } from '../EmptyEntries';

@@ -1,4 +1,4 @@
-import { GENESIS } from '../../entry/Entry';
+import { GENESIS } from '../../entry/LogPoint';
 import { damaged } from '../damage';
 import { MarkerFile, type Marked, type StoreOwner } from '../directory/MarkerFile';
 import { Journal, type JournalContent } from '../journal/Journal';

@@ -1,4 +1,5 @@
-import { entryHash, type Entry, type LogPoint } from '../../entry/Entry';
+import { entryHash, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
 import { damaged } from '../damage';
 import type { JournalContent } from '../journal/Journal';
 import { knownFault } from '../storeRules';

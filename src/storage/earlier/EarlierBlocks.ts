@@ -1,4 +1,6 @@
-import { ENTRY_BYTES_MAX, MalformedEntryError, NUMBER_BYTES, type Entry } from '../../entry/Entry';
+import { ENTRY_BYTES_MAX, type Entry } from '../../entry/Entry';
+import { NUMBER_BYTES } from '../../entry/LogPoint';
+import { MalformedEntryError } from '../../entry/MalformedEntryError';
 import { decodeEntries, LENGTH_BYTES } from '../../entry/entryFrames';
 import { damagedEarlier } from './damagedEarlier';
 import type { LmdbFile, LmdbRecord, LmdbTable } from './LmdbFile';

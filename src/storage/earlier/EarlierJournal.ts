@@ -1,5 +1,7 @@
 import { join } from 'node:path';
-import { HASH_BYTES, MalformedEntryError, NUMBER_BYTES, type Entry } from '../../entry/Entry';
+import type { Entry } from '../../entry/Entry';
+import { HASH_BYTES, NUMBER_BYTES } from '../../entry/LogPoint';
+import { MalformedEntryError } from '../../entry/MalformedEntryError';
 import { decodeEntries } from '../../entry/entryFrames';
 import { sha256 } from '../../entry/sha256';
 import { SECTOR_BYTES, type StoreDisk } from '../StoreDisk';

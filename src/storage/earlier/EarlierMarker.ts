@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { IDENTITY_BYTES } from '../../entry/Entry';
+import { IDENTITY_BYTES } from '../../entry/LogPoint';
 
 const common = {
   clusterId: z.string(),

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { HASH_BYTES } from '../../entry/Entry';
+import { HASH_BYTES } from '../../entry/LogPoint';
 import type { HardState } from '../LogStore';
 import type { EarlierMarker } from './EarlierMarker';
 

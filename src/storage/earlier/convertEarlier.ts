@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { entryHash, GENESIS, type Entry, type LogPoint } from '../../entry/Entry';
+import { entryHash, type Entry } from '../../entry/Entry';
+import { GENESIS, type LogPoint } from '../../entry/LogPoint';
 import { InvariantError, StartError } from '../../errors';
 import { MARKER_NAME } from '../directory/MarkerFile';
 import { checkOwner, type StoreOwner } from '../directory/StoreOwner';

@@ -1,8 +1,9 @@
 import { join } from 'node:path';
 import { invariant, StartError } from '../../errors';
-import { MalformedEntryError, type Entry, type LogPoint } from '../../entry/Entry';
+import type { Entry } from '../../entry/Entry';
+import { decodePoint, encodePoint, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
+import { MalformedEntryError } from '../../entry/MalformedEntryError';
 import { decodeEntries, encodeEntries, LENGTH_BYTES } from '../../entry/entryFrames';
-import { decodePoint, encodePoint, POINT_BYTES } from '../../entry/LogPoint';
 import { damaged } from '../damage';
 import { laterVersion } from '../laterVersion';
 import type { HardState } from '../LogStore';

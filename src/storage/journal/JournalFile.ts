@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import { invariant } from '../../errors';
-import type { Entry, LogPoint } from '../../entry/Entry';
-import { encodePoint, POINT_BYTES } from '../../entry/LogPoint';
+import type { Entry } from '../../entry/Entry';
+import { encodePoint, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
 import { damaged } from '../damage';
 import { readProven, refuseStamped } from '../laterVersion';
 import type { HardState } from '../LogStore';

@@ -1,4 +1,5 @@
-import { HASH_BYTES, NUMBER_BYTES, type Entry } from '../../entry/Entry';
+import type { Entry } from '../../entry/Entry';
+import { HASH_BYTES, NUMBER_BYTES } from '../../entry/LogPoint';
 import { framedBytes, writeEntries } from '../../entry/entryFrames';
 import { sha256 } from '../../entry/sha256';
 import { laterVersion } from '../laterVersion';

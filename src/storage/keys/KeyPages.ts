@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { HASH_BYTES } from '../../entry/Entry';
+import { HASH_BYTES } from '../../entry/LogPoint';
 import { countLeading } from '../countLeading';
 import { KEY_HASH_BITS } from './KeyHash';
 

@@ -1,5 +1,5 @@
 import { invariant } from '../../errors';
-import { HASH_BYTES } from '../../entry/Entry';
+import { HASH_BYTES } from '../../entry/LogPoint';
 import { KEY_HASH_BITS } from './KeyHash';
 import {
   keyPagesBytes,

@@ -1,4 +1,5 @@
-import { entryHash, GENESIS, type Entry, type LogPoint } from '../../entry/Entry';
+import { entryHash, type Entry } from '../../entry/Entry';
+import { GENESIS, type LogPoint } from '../../entry/LogPoint';
 import { Receipts } from '../../entry/Receipts';
 import type { Room, StoredReceipts } from '../LogStore';
 import type { Segments } from '../segments/Segments';

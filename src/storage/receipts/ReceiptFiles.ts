@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { MalformedEntryError } from '../../entry/Entry';
+import { MalformedEntryError } from '../../entry/MalformedEntryError';
 import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
 import { toError } from '../../errors';
 import { damaged } from '../damage';

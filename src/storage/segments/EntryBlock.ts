@@ -1,5 +1,5 @@
 import { entryBounds, LENGTH_BYTES } from '../../entry/entryFrames';
-import { MalformedEntryError } from '../../entry/Entry';
+import { MalformedEntryError } from '../../entry/MalformedEntryError';
 
 /** Consecutive entries of a segment that were read together. The next block reuses the memory. */
 export class EntryBlock {

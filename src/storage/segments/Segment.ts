@@ -1,12 +1,7 @@
 import { invariant } from '../../errors';
-import {
-  EntryKind,
-  entryHashHex,
-  MalformedEntryError,
-  parseEntry,
-  type Entry,
-  type LogPoint,
-} from '../../entry/Entry';
+import { EntryKind, entryHashHex, parseEntry, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
+import { MalformedEntryError } from '../../entry/MalformedEntryError';
 import { encodeEntries, LENGTH_BYTES, readEntryLength } from '../../entry/entryFrames';
 import { countLeading } from '../countLeading';
 import { keyPagesBytes, type KeyPagesInfo } from '../keys/KeyPages';

@@ -1,6 +1,8 @@
 import { basename, join } from 'node:path';
 import { invariant, StartError } from '../../errors';
-import { MalformedEntryError, parseEntry, type Entry, type LogPoint } from '../../entry/Entry';
+import { parseEntry, type Entry } from '../../entry/Entry';
+import type { LogPoint } from '../../entry/LogPoint';
+import { MalformedEntryError } from '../../entry/MalformedEntryError';
 import { countLeading } from '../countLeading';
 import { KeyHash } from '../keys/KeyHash';
 import { RecentKeys } from '../keys/RecentKeys';

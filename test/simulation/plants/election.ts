@@ -1,6 +1,6 @@
 import { isElectionPacket, PacketType } from '../../../src/mokka/messages/ElectionPacket';
 import type { HardState } from '../../../src/storage/LogStore';
-import { GENESIS } from '../../../src/entry/Entry';
+import { GENESIS } from '../../../src/entry/LogPoint';
 import type { Plant } from '../simulator/Plant';
 import { storeWith } from './inside';
 

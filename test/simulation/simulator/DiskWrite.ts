@@ -1,4 +1,5 @@
-import type { Entry, LogPoint } from '../../../src/entry/Entry';
+import type { Entry } from '../../../src/entry/Entry';
+import type { LogPoint } from '../../../src/entry/LogPoint';
 import type { Receipts } from '../../../src/entry/Receipts';
 import type { HardState, LogStore, Membership } from '../../../src/storage/LogStore';
 import type { MemberRegister } from '../../../src/storage/MemberRegister';

@@ -1,5 +1,6 @@
 import { StartError } from '../../../src/errors';
-import type { Entry, LogPoint } from '../../../src/entry/Entry';
+import type { Entry } from '../../../src/entry/Entry';
+import type { LogPoint } from '../../../src/entry/LogPoint';
 import type {
   HardState,
   LogPart,

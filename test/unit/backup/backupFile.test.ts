@@ -16,14 +16,8 @@ import { BACKUP_FORMAT, CHECKSUM_BYTES, HEAD_BYTES, encodeHead } from '../../../
 import { encodeEntries, LENGTH_BYTES } from '../../../src/entry/entryFrames';
 import { takeBackup } from '../../../src/backup/takeBackup';
 import { BackupError, TrimmedError } from '../../../src/errors';
-import {
-  ENTRY_BYTES_MAX,
-  ENTRY_BYTES_MIN,
-  GENESIS,
-  IDENTITY_BYTES,
-  type Entry,
-} from '../../../src/entry/Entry';
-import { encodePoint, POINT_BYTES } from '../../../src/entry/LogPoint';
+import { ENTRY_BYTES_MAX, ENTRY_BYTES_MIN, type Entry } from '../../../src/entry/Entry';
+import { encodePoint, GENESIS, IDENTITY_BYTES, POINT_BYTES } from '../../../src/entry/LogPoint';
 import { buildLog, empty, logs } from '../storage/logFixture';
 import { headOf, pointOf, readAll, sourceOf, thrownBy } from './backupFixture';
 import { runs } from '../../runs';

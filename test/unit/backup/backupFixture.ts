@@ -1,7 +1,8 @@
 import type { BackupHead } from '../../../src/backup/BackupHead';
 import { BackupReader } from '../../../src/backup/BackupReader';
 import type { BackupSource } from '../../../src/backup/takeBackup';
-import { entryHash, GENESIS, type Entry, type LogPoint } from '../../../src/entry/Entry';
+import { entryHash, type Entry } from '../../../src/entry/Entry';
+import { GENESIS, type LogPoint } from '../../../src/entry/LogPoint';
 
 /** The cluster that the tests' backups are of. */
 export const CLUSTER_ID = 'c0'.repeat(32);

@@ -12,7 +12,7 @@ import { basename, join } from 'node:path';
 import { restoreBackup } from '../../../src/backup/restoreBackup';
 import { takeBackup } from '../../../src/backup/takeBackup';
 import type { BackupHead } from '../../../src/backup/BackupHead';
-import { GENESIS_HASH } from '../../../src/entry/Entry';
+import { GENESIS_HASH } from '../../../src/entry/LogPoint';
 import { Receipts } from '../../../src/entry/Receipts';
 import { RESTORE_STEP_BYTES, VALUE_BYTES_MAX } from '../../../src/limits';
 import { DirectoryLock } from '../../../src/storage/directory/DirectoryLock';

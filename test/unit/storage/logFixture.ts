@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { KEY_BYTES_MAX } from '../../../src/limits';
-import { buildEntry, encodePayload, type Entry, type LogPoint } from '../../../src/entry/Entry';
+import { buildEntry, encodePayload, type Entry } from '../../../src/entry/Entry';
+import type { LogPoint } from '../../../src/entry/LogPoint';
 import type { LogStore } from '../../../src/storage/LogStore';
 
 /** What one entry of a test's log is: empty, or a log of a key, 'key' by default, with a value of so many bytes. */

@@ -1,12 +1,6 @@
 import { z } from 'zod';
-import {
-  HASH_BYTES,
-  NUMBER_BYTES,
-  readSession,
-  SESSION,
-  SESSION_BYTES,
-  writeSession,
-} from '../../../entry/Entry';
+import { readSession, SESSION, SESSION_BYTES, writeSession } from '../../../entry/Entry';
+import { HASH_BYTES, NUMBER_BYTES } from '../../../entry/LogPoint';
 import { ProtocolError } from '../../../errors';
 import { FORWARD_PUSHES_MAX } from '../../../limits';
 import { bytes, entryNumber } from '../fields';

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { HASH_BYTES, type Entry } from '../../../entry/Entry';
+import type { Entry } from '../../../entry/Entry';
+import { HASH_BYTES } from '../../../entry/LogPoint';
 import { decodeEntries, encodeEntries } from '../../../entry/entryFrames';
 import { ProtocolError } from '../../../errors';
 import { APPEND_ENTRIES_MAX } from '../../../limits';

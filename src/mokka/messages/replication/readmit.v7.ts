@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { IDENTITY_BYTES } from '../../../entry/Entry';
+import { IDENTITY_BYTES } from '../../../entry/LogPoint';
 import { bytesOf, entryNumber } from '../fields';
 import { incarnation } from '../incarnation';
 import type { ReadmitMessage } from '../LogMessage';

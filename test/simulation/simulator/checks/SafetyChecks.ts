@@ -1,12 +1,5 @@
-import {
-  EntryKind,
-  entryHash,
-  entryPushId,
-  entryTrim,
-  HASH_BYTES,
-  type Entry,
-  type LogPoint,
-} from '../../../../src/entry/Entry';
+import { EntryKind, entryHash, entryPushId, entryTrim, type Entry } from '../../../../src/entry/Entry';
+import { HASH_BYTES, type LogPoint } from '../../../../src/entry/LogPoint';
 import type { Retain } from '../../../../src/api';
 import type { HardState } from '../../../../src/storage/LogStore';
 import type { StoreSnapshot } from '../../../../src/storage/MemoryLogStore';

@@ -1,6 +1,7 @@
 import { FLUSH_BYTES_MAX } from '../../../../src/limits';
 import { InvariantError } from '../../../../src/errors';
-import { buildEntry, encodePayload, EntryKind, type Entry, type LogPoint } from '../../../../src/entry/Entry';
+import { buildEntry, encodePayload, EntryKind, type Entry } from '../../../../src/entry/Entry';
+import type { LogPoint } from '../../../../src/entry/LogPoint';
 import { encodeTrim } from '../../../../src/entry/trim';
 import { LocalLog } from '../../../../src/mokka/log/LocalLog';
 import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/log/LogLimits';

@@ -1,4 +1,5 @@
-import { buildEntry, EntryKind, GENESIS, type Entry, type LogPoint } from '../../../../src/entry/Entry';
+import { buildEntry, EntryKind, type Entry } from '../../../../src/entry/Entry';
+import { GENESIS, type LogPoint } from '../../../../src/entry/LogPoint';
 import { encodeTrim } from '../../../../src/entry/trim';
 import { PendingTrims } from '../../../../src/mokka/log/PendingTrims';
 import { buildLog, logs } from '../../storage/logFixture';

@@ -7,12 +7,12 @@ import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messag
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
 import {
   buildEntry,
-  HASH_BYTES,
   encodePayload,
   ENTRY_NUMBER_MAX,
   PAYLOAD_BYTES_MAX,
   type Entry,
 } from '../../../../src/entry/Entry';
+import { HASH_BYTES } from '../../../../src/entry/LogPoint';
 import { encodeEntries } from '../../../../src/entry/entryFrames';
 
 const number = fc.maxSafeNat();

@@ -1,5 +1,6 @@
 import { AddCounts } from '../../../../src/counts/AddCounts';
-import { buildEntry, encodePayload, GENESIS, type Entry, type PushId } from '../../../../src/entry/Entry';
+import { buildEntry, encodePayload, type Entry, type PushId } from '../../../../src/entry/Entry';
+import { GENESIS } from '../../../../src/entry/LogPoint';
 import { FORWARDS_IN_FLIGHT_MAX, PUSH_BYTES_OWN } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';

@@ -1,5 +1,6 @@
 import { AddCounts } from '../../../../src/counts/AddCounts';
-import { buildEntry, encodePayload, GENESIS, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
+import { GENESIS } from '../../../../src/entry/LogPoint';
 import { PUSH_RETRY_MS } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
 import type { Proposal, ProposalResult } from '../../../../src/mokka/replication/Replication';

@@ -4,7 +4,8 @@ import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messag
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
 import { isFailedCondition, type FailedCondition } from '../../../../src/mokka/replication/Replication';
 import { ReplicatedLog } from '../../../../src/mokka/replication/ReplicatedLog';
-import { encodePayload, entryHash, GENESIS_HASH, type PushedEntry } from '../../../../src/entry/Entry';
+import { encodePayload, entryHash } from '../../../../src/entry/Entry';
+import { GENESIS_HASH, type PushedEntry } from '../../../../src/entry/LogPoint';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { votersOf } from './votersOf';
 

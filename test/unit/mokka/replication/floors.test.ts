@@ -1,4 +1,5 @@
-import type { Entry, LogPoint } from '../../../../src/entry/Entry';
+import type { Entry } from '../../../../src/entry/Entry';
+import type { LogPoint } from '../../../../src/entry/LogPoint';
 import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
 import { ReplicatedLog } from '../../../../src/mokka/replication/ReplicatedLog';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';

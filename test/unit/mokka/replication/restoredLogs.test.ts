@@ -1,4 +1,5 @@
-import { buildEntry, buildFirstEntry, entryHashHex, EntryKind, GENESIS } from '../../../../src/entry/Entry';
+import { buildEntry, buildFirstEntry, entryHashHex, EntryKind } from '../../../../src/entry/Entry';
+import { GENESIS } from '../../../../src/entry/LogPoint';
 import { restoredEnd } from '../../../../src/entry/RestoredEnd';
 import { encodeTrim } from '../../../../src/entry/trim';
 import { MemoryLogStore, type StoreSnapshot } from '../../../../src/storage/MemoryLogStore';

@@ -1,5 +1,6 @@
 import { ProtocolError } from '../../../../src/errors';
-import { buildEntry, EntryKind, entryTrim, type LogPoint } from '../../../../src/entry/Entry';
+import { buildEntry, EntryKind, entryTrim } from '../../../../src/entry/Entry';
+import type { LogPoint } from '../../../../src/entry/LogPoint';
 import { encodeTrim } from '../../../../src/entry/trim';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { buildLog, empty, logs } from '../../storage/logFixture';

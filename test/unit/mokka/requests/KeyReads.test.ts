@@ -1,5 +1,6 @@
 import { KEY_PAGES_MAX, KEY_READS_MAX, KEY_STEPS_A_TURN, LIST_BYTES_MAX } from '../../../../src/limits';
-import { hasKey, type Entry, type LogPoint } from '../../../../src/entry/Entry';
+import { hasKey, type Entry } from '../../../../src/entry/Entry';
+import type { LogPoint } from '../../../../src/entry/LogPoint';
 import { KeyReads, type SearchedLogs } from '../../../../src/mokka/requests/KeyReads';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { buildLog, empty, KEYS, logs, type EntrySpec } from '../../storage/logFixture';

@@ -1,6 +1,7 @@
 import { RequestError } from '../../../../src/errors';
 import { LIST_BYTES_MAX, LIST_ENTRIES_MAX } from '../../../../src/limits';
-import { buildEntry, encodePayload, GENESIS, type Entry, type LogPoint } from '../../../../src/entry/Entry';
+import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
+import { GENESIS, type LogPoint } from '../../../../src/entry/LogPoint';
 import { NodeReads, type NodeReadsParts } from '../../../../src/mokka/requests/NodeReads';
 import { LoneNode } from '../LoneNode';
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
-import { GENESIS, hasKey, HASH_BYTES, type Entry, type LogPoint } from '../../../../src/entry/Entry';
+import { hasKey, type Entry } from '../../../../src/entry/Entry';
+import { GENESIS, HASH_BYTES, type LogPoint } from '../../../../src/entry/LogPoint';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import type { HardState } from '../../../../src/storage/LogStore';
 import { segmentName } from '../../../../src/storage/segments/Segment';

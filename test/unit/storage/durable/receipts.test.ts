@@ -1,4 +1,5 @@
-import { entryHash, entryPushId, GENESIS_HASH, type Entry } from '../../../../src/entry/Entry';
+import { entryHash, entryPushId, type Entry } from '../../../../src/entry/Entry';
+import { GENESIS_HASH } from '../../../../src/entry/LogPoint';
 import { Receipts } from '../../../../src/entry/Receipts';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { CrashingDisk } from '../../../CrashingDisk';

@@ -1,4 +1,5 @@
-import { HASH_BYTES, NUMBER_BYTES, type Entry } from '../../../../src/entry/Entry';
+import type { Entry } from '../../../../src/entry/Entry';
+import { HASH_BYTES, NUMBER_BYTES } from '../../../../src/entry/LogPoint';
 import { encodeEntries } from '../../../../src/entry/entryFrames';
 import { sha256 } from '../../../../src/entry/sha256';
 import { EarlierLog } from '../../../../src/storage/earlier/EarlierLog';

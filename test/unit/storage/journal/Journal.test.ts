@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { StartError } from '../../../../src/errors';
-import { GENESIS, type Entry } from '../../../../src/entry/Entry';
+import type { Entry } from '../../../../src/entry/Entry';
+import { GENESIS } from '../../../../src/entry/LogPoint';
 import { Journal, type JournalState } from '../../../../src/storage/journal/Journal';
 import { NOTHING_STORED } from '../../../../src/storage/segments/StoredExtent';
 import { SECTOR_BYTES } from '../../../../src/storage/StoreDisk';
