@@ -20,15 +20,15 @@ interface Session {
 
 /** A hash table for the pushes in one range of indexes, an eighth of a window. */
 interface Generation {
-  /** The number of the range. */
+  /** The number of the range; NONE while the table is out of date. */
   number: number;
   /**
    * The table uses open addressing. A place holds FREE, or a slot of the ring plus one. The slot may hold another push
    * by now.
    */
   readonly table: Int32Array;
-  /** The number of places that are not free. */
-  taken: number;
+  /** The table lacks the pushes from this index on. */
+  next: number;
 }
 
 /** The fractional part of the golden ratio, of 2^32: multiples of it lie far apart. */
@@ -36,6 +36,7 @@ const SPREAD = 0x9e3779b1;
 const TWO_TO_32 = 2 ** 32;
 
 const FREE = 0;
+const NONE = -1;
 
 /** Generations in a window. One more is needed, since a window may begin and end within a generation. */
 const GENERATIONS = 8;
@@ -50,9 +51,12 @@ const GENERATIONS = 8;
  * removed from a table, which would take a tenth of the time. Instead the window is divided into generations with a
  * table each. A table is cleared as a whole when its generation has left the window.
  *
+ * A table is filled only when a search reaches it. Followers do not search, and a leader does not search for a nonce
+ * above all others of its session.
+ *
  * Example: a window of 800 indexes, and generations of 100. When index 805 is added, its push replaces that of index 5
  * in slot 5. The table of the indexes 0 to 99 still leads to slot 5, where it finds the push of index 805. This table
- * is cleared when index 900 needs it.
+ * is cleared when a search needs it for index 900.
  */
 export class RememberedPushes {
   private readonly sessions = new Map<string, Session>();
@@ -65,8 +69,6 @@ export class RememberedPushes {
   /** The number of indexes in a generation. */
   private readonly span: number;
   private readonly places: number;
-  /** How many places of a table may be taken. The others keep searches short. */
-  private readonly takenMax: number;
   /** Each generation is at its number modulo the length of this list. */
   private readonly generations: Generation[];
   private sessionsMet = 0;
@@ -80,11 +82,10 @@ export class RememberedPushes {
     this.ringNonces = new Float64Array(window);
     this.span = Math.ceil(window / GENERATIONS);
     this.places = 2 ** Math.ceil(Math.log2(2 * this.span));
-    this.takenMax = Math.floor((this.places * 3) / 4);
     this.generations = Array.from({ length: GENERATIONS + 1 }, () => ({
-      number: -1,
+      number: NONE,
       table: new Int32Array(this.places),
-      taken: 0,
+      next: 0,
     }));
   }
 
@@ -105,10 +106,7 @@ export class RememberedPushes {
   add(index: number, id: PushId | null): void {
     if (this.next - this.first === this.window) this.forget(this.first++);
     this.next = index + 1;
-    if (id === null) return;
-    const session = this.sessionOf(id.session, index);
-    this.keep(index, session, id.nonce);
-    this.enter(index, session, id.nonce);
+    if (id !== null) this.keep(index, this.sessionOf(id.session, index), id.nonce);
   }
 
   /** The lowest index of the window. */
@@ -127,15 +125,15 @@ export class RememberedPushes {
     if (id === null) return;
     const session = this.sessionOf(id.session, index);
     session.notBelow = index;
-    const isKnown = this.find(id) !== undefined;
     this.keep(index, session, id.nonce);
-    if (!isKnown) this.enter(index, session, id.nonce);
+    this.generationOf(this.numberAt(index)).number = NONE;
   }
 
   /** Forgets the pushes from an index on. */
   cut(from: number): void {
     while (this.next > from && this.next > this.first) this.forget(--this.next);
     if (this.next > from) this.moveTo(from);
+    for (const generation of this.generations) if (generation.next > from) generation.number = NONE;
   }
 
   /**
@@ -146,9 +144,8 @@ export class RememberedPushes {
     const session = this.sessions.get(id.session);
     if (session === undefined || id.nonce > session.highest || id.nonce < session.lowest) return undefined;
     for (let number = this.numberAt(this.next - 1); number >= this.numberAt(this.first); number--) {
-      const generation = this.generations[number % this.generations.length];
-      if (generation?.number !== number) continue;
-      const held = generation.table[this.placeOf(generation.table, session, id.nonce)] ?? FREE;
+      const table = this.filledTable(number);
+      const held = table[this.placeOf(table, session, id.nonce)] ?? FREE;
       if (held !== FREE) return this.indexAt(held - 1);
     }
     return undefined;
@@ -173,6 +170,7 @@ export class RememberedPushes {
     invariant(this.next === this.first, () => `pushes from ${this.first} to ${this.next - 1} are remembered`);
     this.first = index;
     this.next = index;
+    for (const generation of this.generations) generation.number = NONE;
   }
 
   private remembersLower(session: Session, nonce: number): boolean {
@@ -207,31 +205,28 @@ export class RememberedPushes {
     session.lowest = Math.min(session.lowest, nonce);
   }
 
-  private enter(index: number, session: Session, nonce: number): void {
-    const generation = this.generationAt(index);
-    if (generation.taken === this.takenMax) this.indexAnew(generation);
-    const place = this.placeOf(generation.table, session, nonce);
-    if (generation.table[place] === FREE) generation.taken++;
-    generation.table[place] = (index % this.window) + 1;
-  }
-
-  /** Fills a table anew. Entries that were removed from the log had left their places taken. */
-  private indexAnew(generation: Generation): void {
-    const { number } = generation;
-    clear(generation, number);
+  /** Adds the pushes that a generation's table lacks, and returns the table. */
+  private filledTable(number: number): Int32Array {
+    const generation = this.generationOf(number);
+    const { table } = generation;
+    if (generation.number !== number) {
+      generation.number = number;
+      generation.next = number * this.span;
+      table.fill(FREE);
+    }
     const end = Math.min(this.next, (number + 1) * this.span);
-    for (let index = Math.max(this.first, number * this.span); index < end; index++) {
+    for (let index = Math.max(this.first, generation.next); index < end; index++) {
       const slot = index % this.window;
       const session = this.ringSessions[slot];
-      if (session !== undefined) this.enter(index, session, this.ringNonces[slot] ?? 0);
+      if (session !== undefined) table[this.placeOf(table, session, this.ringNonces[slot] ?? 0)] = slot + 1;
     }
+    generation.next = end;
+    return table;
   }
 
-  private generationAt(index: number): Generation {
-    const number = this.numberAt(index);
+  private generationOf(number: number): Generation {
     const generation = this.generations[number % this.generations.length];
     invariant(generation !== undefined, () => `no generation ${number}`);
-    if (generation.number !== number) clear(generation, number);
     return generation;
   }
 
@@ -266,10 +261,4 @@ export class RememberedPushes {
     const offset = (slot - this.first) % this.window;
     return this.first + (offset < 0 ? offset + this.window : offset);
   }
-}
-
-function clear(generation: Generation, number: number): void {
-  generation.number = number;
-  generation.table.fill(FREE);
-  generation.taken = 0;
 }
