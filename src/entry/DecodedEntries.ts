@@ -11,16 +11,17 @@ const KEPT_BYTES_MAX = 2048;
 
 /** Caches the decoded logs that were read last, for all readers. */
 export class DecodedEntries {
-  private readonly kept: ({ readonly entry: Entry; readonly log: LogEntry } | undefined)[] = [];
+  private readonly kept: ({ readonly logNumber: number; readonly log: LogEntry } | undefined)[] = [];
 
-  /** The same result as {@link toLogEntry}. */
+  /** The same result as {@link toLogEntry}. The entry must be committed: then its number identifies it. */
   logOf(entry: Entry): LogEntry {
     if (entry.bytes.length > KEPT_BYTES_MAX) return toLogEntry(entry);
-    const place = entry.logNumber % KEPT_MAX;
+    const { logNumber } = entry;
+    const place = logNumber % KEPT_MAX;
     const kept = this.kept[place];
-    if (kept?.entry === entry) return kept.log;
+    if (kept?.logNumber === logNumber) return kept.log;
     const log = toLogEntry(entry);
-    this.kept[place] = { entry, log };
+    this.kept[place] = { logNumber, log };
     return log;
   }
 }

@@ -13,6 +13,7 @@ import {
   type SplitLine,
 } from '../commands/CommandTable';
 import type { InputLine } from '../../lines/LineReader';
+import { Deque } from '../../mokka/log/Deque';
 import { LinesBefore, type OrderedLine } from './lineOrder';
 
 /** The answer to one line. `command` is null when the line contains no known command. */
@@ -64,7 +65,7 @@ export class CommandQueue {
   private readonly load: CommandLoad;
   private readonly budget: BudgetPart;
   /** The lines, oldest first, and their summary for the next line. */
-  private readonly lines: Line[] = [];
+  private readonly lines = new Deque<Line>();
   private readonly before = new LinesBefore();
   private unstarted = 0;
   /** Bytes of delivered answers that still count, until the next answer may be delivered. */
@@ -146,7 +147,7 @@ export class CommandQueue {
     if (this.unstarted === 0) return;
     this.lacksBytes = false;
     const before = new LinesBefore();
-    for (const [at, line] of this.lines.entries()) {
+    for (const [at, line] of this.lines.list().entries()) {
       const { effect, started } = line;
       if (effect !== null && !started && before.allow(effect) && !this.start(line, at === 0)) return;
       before.count(line);
@@ -213,7 +214,7 @@ export class CommandQueue {
 
   private deliverReady(): void {
     const { deliver, mayDeliver = () => true } = this.environment;
-    for (let line = this.lines[0]; line?.answer != null && mayDeliver(); line = this.lines[0]) {
+    for (let line = this.lines.at(0); line?.answer != null && mayDeliver(); line = this.lines.at(0)) {
       this.lines.shift();
       this.before.count(line, -1);
       this.deliveredBytes += line.bytes;

@@ -1,74 +1,95 @@
-/** The number of removed values whose places are kept, before the array is copied without them. */
-const TAKEN_MAX = 1024;
+/** The places of a new ring. Their number is always a power of two. */
+const PLACES_MIN = 4;
 
 /**
- * Values in order. Most are added at the end and removed at the start, so this is an array whose start moves. Places
- * count from 0.
+ * Values in order. Most are added at the end and removed at the start, so they are in a ring. Places count from 0.
  *
  * It is not a Map, which is slow when thousands of entries a second come and go. Now and then a Map makes a larger or
  * cleaner table, and V8 keeps a link from the old table to the new one. If the garbage collector has moved an old table
  * to the old space, that link keeps all later tables and their contents alive until the next full collection. With a
  * Map, half of the data that the collector copied was dead.
+ *
+ * An array that is replaced by a shorter copy has the same fault. So the ring grows, and never shrinks.
  */
 export class Deque<Value> {
-  private values: (Value | undefined)[];
+  private ring = new Array<Value | undefined>(PLACES_MIN);
   private start = 0;
+  private count = 0;
 
-  /** @param values the deque takes over this array */
-  constructor(values: Value[] = []) {
-    this.values = values;
+  constructor(values: readonly Value[] = []) {
+    for (const value of values) this.push(value);
   }
 
   get length(): number {
-    return this.values.length - this.start;
+    return this.count;
   }
 
   at(place: number): Value | undefined {
-    return place < 0 ? undefined : this.values[this.start + place];
+    return place < 0 || place >= this.count ? undefined : this.ring[this.slotOf(place)];
   }
 
   push(value: Value): void {
-    this.values.push(value);
+    if (this.count === this.ring.length) this.grow();
+    this.ring[this.slotOf(this.count++)] = value;
   }
 
   /** Inserts a value before the one at a place, or at the end. */
   insert(place: number, value: Value): void {
-    if (place === this.length) this.push(value);
-    else this.values.splice(this.start + place, 0, value);
+    this.push(value);
+    for (let to = this.count - 1; to > place; to--) this.ring[this.slotOf(to)] = this.at(to - 1);
+    this.ring[this.slotOf(place)] = value;
   }
 
   /** Removes the value at a place. */
   remove(place: number): void {
-    if (place === 0) this.shift();
-    else this.values.splice(this.start + place, 1);
+    for (let to = place; to > 0; to--) this.ring[this.slotOf(to)] = this.at(to - 1);
+    this.shift();
   }
 
   /** Removes and returns the first value; undefined if there is none. */
   shift(): Value | undefined {
-    if (this.length === 0) return undefined;
-    const value = this.values[this.start];
-    this.values[this.start++] = undefined;
-    if (this.start > TAKEN_MAX && this.start > this.length) {
-      this.values = this.values.slice(this.start);
-      this.start = 0;
-    }
+    if (this.count === 0) return undefined;
+    const value = this.take(0);
+    this.start = this.slotOf(1);
     return value;
-  }
-
-  /** Returns all values in a new array. */
-  list(): Value[] {
-    // The places before the start belong to removed values.
-    return this.values.slice(this.start) as Value[];
-  }
-
-  /** Removes and returns the values from a place on. */
-  cut(place: number): Deque<Value> {
-    // Every place from the start on has a value.
-    return new Deque(this.values.splice(this.start + place) as Value[]);
   }
 
   /** Removes and returns the last value; undefined if there is none. */
   pop(): Value | undefined {
-    return this.length === 0 ? undefined : this.values.pop();
+    return this.count === 0 ? undefined : this.take(this.count - 1);
+  }
+
+  /** Returns all values in a new array. */
+  list(): Value[] {
+    const values: Value[] = [];
+    // Every place below the count has a value.
+    for (let place = 0; place < this.count; place++) values.push(this.at(place) as Value);
+    return values;
+  }
+
+  /** Removes and returns the values from a place on. */
+  cut(place: number): Deque<Value> {
+    const rest = new Deque(this.list().slice(place));
+    while (this.count > place) this.pop();
+    return rest;
+  }
+
+  private take(place: number): Value | undefined {
+    const slot = this.slotOf(place);
+    const value = this.ring[slot];
+    this.ring[slot] = undefined;
+    this.count--;
+    return value;
+  }
+
+  private slotOf(place: number): number {
+    return (this.start + place) & (this.ring.length - 1);
+  }
+
+  private grow(): void {
+    const ring = new Array<Value | undefined>(2 * this.ring.length);
+    for (let place = 0; place < this.count; place++) ring[place] = this.at(place);
+    this.ring = ring;
+    this.start = 0;
   }
 }

@@ -201,12 +201,7 @@ export class LocalLog {
 
   /** Whether the entries of a range are in memory and have at most `maxBytes` together. */
   areRecent(from: number, to: number, maxBytes: number): boolean {
-    let bytes = 0;
-    for (let index = from; index <= to; index++) {
-      bytes += this.recent.get(index)?.bytes.length ?? Infinity;
-      if (bytes > maxBytes) return false;
-    }
-    return true;
+    return this.recent.hasWithin(from, to, maxBytes);
   }
 
   read(from: number, maxBytes: number, maxCount: number): Entry[] {
@@ -508,15 +503,13 @@ export class LocalLog {
     this.uncommitted.add(entry.index, entry.bytes.length);
   }
 
-  /** Copies a leader's entries into memory of their own. */
-  private keep(entries: readonly Entry[]): Entry[] {
-    const kept: Entry[] = [];
+  /** Remembers a leader's entries, and returns them as they are kept in memory. */
+  private keep(entries: readonly Entry[]): readonly Entry[] {
     for (const entry of entries) {
       this.pushes.add(entry.index, entryPushId(entry));
       this.trims.add(entry);
-      kept.push(this.recent.addCopy(entry));
     }
-    return kept;
+    return this.recent.addReceived(entries);
   }
 
   private forget(from: number): void {

@@ -5,12 +5,14 @@ import type { Entry, EntryMemory } from '../../entry/Entry';
 import { Deque } from './Deque';
 
 /** Small entries share blocks of this size. */
-const BLOCK_BYTES = 8192;
-const SMALL_BYTES_MAX = BLOCK_BYTES / 8;
+const BLOCK_BYTES = 65_536;
+const SMALL_BYTES_MAX = 1024;
 
 /**
- * The last entries of a log, without a gap. Their bytes are in memory of their own. The bytes of a received entry are a
- * piece of a larger buffer, from Node's pool or from a read of a socket, and would keep that whole buffer in memory.
+ * The last entries of a log, without a gap.
+ *
+ * The bytes of a received entry are a piece of a larger buffer, from Node's pool or from a read of a socket, and keep that
+ * whole buffer in memory. So they are copied, unless the entries of their message fill most of that buffer.
  */
 export class RecentEntries implements EntryMemory {
   private readonly entries = new Deque<Entry>();
@@ -34,7 +36,7 @@ export class RecentEntries implements EntryMemory {
     return this.block.subarray(start, this.blockUsed);
   }
 
-  /** Adds the entry after the last one. Its bytes must be in memory from {@link allocate}. */
+  /** Adds the entry after the last one. Its bytes are not copied. */
   add(entry: Entry): void {
     const { index } = entry;
     if (this.entries.length === 0) this.first = index;
@@ -45,17 +47,27 @@ export class RecentEntries implements EntryMemory {
   }
 
   /**
-   * Adds a copy of the entry after the last one, and returns the copy. A caller that continues with the copy keeps no
-   * larger buffer in memory.
+   * Adds received entries after the last one, and returns them as they are kept. A caller that continues with these keeps
+   * no much larger buffer in memory.
    */
-  addCopy({ kind, index, term, logNumber, createdAt, bytes }: Entry): Entry {
-    const copy = { kind, index, term, logNumber, createdAt, bytes: this.ownBytes(bytes) };
-    this.add(copy);
-    return copy;
+  addReceived(entries: readonly Entry[]): readonly Entry[] {
+    const kept = fillTheirMemory(entries) ? entries : entries.map((entry) => this.copyOf(entry));
+    for (const entry of kept) this.add(entry);
+    return kept;
   }
 
   get(index: number): Entry | undefined {
     return this.entries.at(index - this.first);
+  }
+
+  /** Whether the entries of a range are here and have at most `maxBytes` together. */
+  hasWithin(from: number, to: number, maxBytes: number): boolean {
+    if (from > to) return true;
+    if (this.get(from) === undefined || this.get(to) === undefined) return false;
+    if (this.bytes <= maxBytes) return true;
+    let bytes = 0;
+    for (let index = from; index <= to; index++) bytes += this.get(index)?.bytes.length ?? 0;
+    return bytes <= maxBytes;
   }
 
   /** Returns entries from an index on, within the limits but at least one; undefined if the first is not here. */
@@ -93,10 +105,16 @@ export class RecentEntries implements EntryMemory {
     }
   }
 
-  private ownBytes(bytes: Buffer): Buffer {
-    if (bytes.length > SMALL_BYTES_MAX && bytes.buffer.byteLength <= 2 * bytes.length) return bytes;
+  private copyOf({ kind, index, term, logNumber, createdAt, bytes }: Entry): Entry {
     const own = this.allocate(bytes.length);
     own.set(bytes);
-    return own;
+    return { kind, index, term, logNumber, createdAt, bytes: own };
   }
+}
+
+/** Whether the entries of one message take at least half of the buffer that they are views of. */
+function fillTheirMemory(entries: readonly Entry[]): boolean {
+  let bytes = 0;
+  for (const entry of entries) bytes += entry.bytes.length;
+  return bytes > SMALL_BYTES_MAX && 2 * bytes >= (entries[0]?.bytes.buffer.byteLength ?? 0);
 }

@@ -1,6 +1,7 @@
 import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
 import { RecentEntries } from '../../../../src/mokka/log/RecentEntries';
 import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
+import { decodeEntries, encodeEntries } from '../../../../src/entry/entryFrames';
 
 function entryOf(index: number, valueBytes: number): Entry {
   const payload = encodePayload({ session: '00000000000000aa', nonce: index }, 'key', 'x'.repeat(valueBytes));
@@ -11,11 +12,11 @@ function entryOf(index: number, valueBytes: number): Entry {
 test.each([100, 2000])('entries with values of %i bytes are read back as they came', (valueBytes) => {
   const recent = new RecentEntries(LOG_LIMITS);
   const pushed = Array.from({ length: 200 }, (_, at) => entryOf(at + 1, valueBytes));
-  for (const entry of pushed) recent.addCopy(entry);
+  for (const entry of pushed) recent.addReceived([entry]);
   for (const entry of pushed) expect(recent.get(entry.index)).toEqual(entry);
   recent.cut(101);
   const other = entryOf(101, valueBytes + 1);
-  recent.addCopy(other);
+  recent.addReceived([other]);
   expect(recent.get(100)).toEqual(pushed[99]);
   expect(recent.get(101)).toEqual(other);
 });
@@ -23,14 +24,33 @@ test.each([100, 2000])('entries with values of %i bytes are read back as they ca
 test.each([100, 2000])('of the buffers that entries of %i bytes came in nothing is kept', (valueBytes) => {
   const recent = new RecentEntries(LOG_LIMITS);
   const held = new Set<ArrayBufferLike>();
-  for (let index = 1; index <= 200; index++) {
+  for (let index = 1; index <= 1000; index++) {
     const entry = entryOf(index, valueBytes);
     // As it comes from a socket: among other bytes.
     const read = Buffer.alloc(65_536);
     entry.bytes.copy(read, 1000);
-    recent.addCopy({ ...entry, bytes: read.subarray(1000, 1000 + entry.bytes.length) });
+    recent.addReceived([{ ...entry, bytes: read.subarray(1000, 1000 + entry.bytes.length) }]);
     held.add(recent.get(index)?.bytes.buffer ?? read.buffer);
   }
   const bytes = [...held].reduce((sum, buffer) => sum + buffer.byteLength, 0);
-  expect(bytes).toBeLessThan(200 * (valueBytes + 150) * 1.3);
+  expect(bytes).toBeLessThan(1000 * (valueBytes + 150) * 1.3);
+});
+
+test('entries that fill the buffer of their message are not copied', () => {
+  const message = encodeEntries(Array.from({ length: 500 }, (_, at) => entryOf(at + 1, 100)));
+  const recent = new RecentEntries(LOG_LIMITS);
+  recent.addReceived(decodeEntries(message));
+  expect(recent.get(500)?.bytes.buffer).toBe(message.buffer);
+});
+
+test('a range is within a size only if all its entries are here', () => {
+  const recent = new RecentEntries(LOG_LIMITS);
+  for (const index of [5, 6, 7, 8]) recent.add(entryOf(index, 100));
+  const { length } = entryOf(5, 100).bytes;
+  expect(recent.hasWithin(6, 7, 2 * length)).toBe(true);
+  expect(recent.hasWithin(6, 7, 2 * length - 1)).toBe(false);
+  expect(recent.hasWithin(5, 8, Infinity)).toBe(true);
+  expect(recent.hasWithin(4, 8, Infinity)).toBe(false);
+  expect(recent.hasWithin(5, 9, Infinity)).toBe(false);
+  expect(recent.hasWithin(9, 8, 0)).toBe(true);
 });
