@@ -276,9 +276,8 @@ export function splitLine(line: string): SplitLine | null {
  * @throws RequestError BAD_COMMAND when there is none.
  */
 export function findCommand(name: string, commands: readonly Command[] = COMMANDS): Command {
-  const hasName = (each: Command): boolean => isNamed(each, name);
-  const command = commands.find(hasName) ?? FOR_PROGRAMS.find(hasName);
-  if (command !== undefined) return command;
+  for (const command of commands) if (isNamed(command, name)) return command;
+  for (const command of FOR_PROGRAMS) if (isNamed(command, name)) return command;
   throw unknownCommand(
     name,
     shownCommands(commands).map((each) => each.name),
@@ -290,8 +289,8 @@ export function isCommand(name: string): boolean {
   return [...COMMANDS, ...FOR_PROGRAMS].some((each) => isNamed(each, name));
 }
 
-function isNamed({ name, synonyms = [] }: Command, word: string): boolean {
-  return name === word || synonyms.includes(word);
+function isNamed({ name, synonyms }: Command, word: string): boolean {
+  return name === word || synonyms?.includes(word) === true;
 }
 
 /** The error for an unknown command, with a guess from these names. */

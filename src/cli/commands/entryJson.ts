@@ -2,6 +2,7 @@ import { ANSWER_PIECE_LENGTH } from '../../limits/prompt';
 import type { LogHistory } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import type { LogList } from '../render/renderTables';
+import { NumberTexts } from '../answers/NumberTexts';
 import { piecesOf, type TextPieces } from '../answers/pieces';
 
 /**
@@ -12,7 +13,7 @@ import { piecesOf, type TextPieces } from '../answers/pieces';
 export function entryJson(entry: LogEntry): TextPieces {
   const { value } = entry.log.value;
   if (value.length > ANSWER_PIECE_LENGTH) return longEntryJson(entry);
-  return `${beforeValue(entry)}${textJson(value)}${afterValue(entry)}`;
+  return `${beforeValue(entry)}${escaped(value)}${afterValue(entry)}`;
 }
 
 /** The same JSON as JSON.stringify makes of a list of logs, in pieces. */
@@ -28,36 +29,38 @@ export function* listJson({ logs, next }: LogList | LogHistory): Generator<strin
 }
 
 function* longEntryJson(entry: LogEntry): Generator<string> {
-  yield `${beforeValue(entry)}"`;
-  for (const piece of piecesOf(entry.log.value.value)) yield textJson(piece).slice(1, -1);
-  yield `"${afterValue(entry)}`;
+  yield beforeValue(entry);
+  for (const piece of piecesOf(entry.log.value.value)) yield escaped(piece);
+  yield afterValue(entry);
 }
 
-function beforeValue({ index, term, hash, createdAt, log: { key } }: LogEntry): string {
-  return `{"index":${index},"term":${term},"hash":"${hash}","createdAt":${dateText(createdAt)},"log":{"key":${textJson(key)},"value":{"value":`;
-}
+const indexes = new NumberTexts();
+const nonces = new NumberTexts();
 
-/**
- * Caches the text of the last date. Most logs have the same date as the one before, and a number of 13 digits takes long
- * to format.
- */
-let lastDate = { date: 0, text: '0' };
-
-function dateText(date: number): string {
-  if (date !== lastDate.date) lastDate = { date, text: String(date) };
-  return lastDate.text;
+function beforeValue(entry: LogEntry): string {
+  const { beforeHash, afterHash } = sharedTextsOf(entry);
+  return `{"index":${indexes.of(entry.index)}${beforeHash}${entry.hash}${afterHash}${escaped(entry.log.key)}","value":{"value":"`;
 }
 
 function afterValue({ log: { value } }: LogEntry): string {
-  return `,"nonce":${value.nonce}}}}`;
+  return `","nonce":${nonces.of(value.nonce)}}}}`;
 }
 
-/**
- * Only a text with one of these may need escaping in JSON: control characters, quotes, backslashes and lone
- * surrogates.
- */
-const ESCAPED = /[\p{Cc}\p{Cs}"\\]/u;
+/** Caches the texts around the last log's hash. Most logs have the same term and date as the one before. */
+let shared = { term: -1, createdAt: -1, beforeHash: '', afterHash: '' };
 
-function textJson(text: string): string {
-  return ESCAPED.test(text) ? JSON.stringify(text) : `"${text}"`;
+function sharedTextsOf({ term, createdAt }: LogEntry): typeof shared {
+  if (term === shared.term && createdAt === shared.createdAt) return shared;
+  // A template would leave pieces, which V8 would join again for each log.
+  const beforeHash = [',"term":', term, ',"hash":"'].join('');
+  const afterHash = ['","createdAt":', createdAt, ',"log":{"key":"'].join('');
+  return (shared = { term, createdAt, beforeHash, afterHash });
+}
+
+/** A text without control characters, quotes, backslashes and surrogates. It needs no escaping in JSON. */
+const PLAIN = /^[ !#-[\]-\ud7ff\ue000-\uffff]*$/;
+
+/** A text as it stands between the quotes of JSON. */
+function escaped(text: string): string {
+  return PLAIN.test(text) ? text : JSON.stringify(text).slice(1, -1);
 }

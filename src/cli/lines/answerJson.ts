@@ -12,10 +12,18 @@ export function answerJson(answer: CommandAnswer): TextPieces {
   }
   const { name, command, result } = answer;
   const json = command.json?.(result) ?? JSON.stringify(result);
-  // The object around the result is built by hand. Names of commands need no escaping.
-  const head = `{"command":"${name}","ok":true,"result":`;
+  const head = headOf(name);
   if (typeof json === 'string' && json.length <= ANSWER_PIECE_LENGTH) return `${head}${json}}\n`;
   return longAnswer(head, typeof json === 'string' ? piecesOf(json) : json);
+}
+
+/** Caches the beginning of the last answer. Most lines have the same command as the one before. */
+let last = { name: '', head: '' };
+
+/** The text before a command's result. Names of commands need no escaping. */
+function headOf(name: string): string {
+  if (name !== last.name) last = { name, head: ['{"command":"', name, '","ok":true,"result":'].join('') };
+  return last.head;
 }
 
 function* longAnswer(head: string, json: Iterable<string>): Generator<string> {

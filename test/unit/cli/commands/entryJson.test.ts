@@ -41,3 +41,24 @@ test('a list of logs is written as JSON.stringify writes it', () => {
   const list = fc.record({ logs: fc.array(entryWith(text)), next: number });
   fc.assert(fc.property(list, (each) => expect(joined(listJson(each))).toBe(JSON.stringify(each))));
 });
+
+test('logs that share a term, a date or the thousands of a number keep their own', () => {
+  const near = fc.constantFrom(
+    0,
+    7,
+    999,
+    1000,
+    1001,
+    1099,
+    1999,
+    2000,
+    1_750_000_000_042,
+    2 ** 53 - 993,
+    2 ** 53 - 1,
+  );
+  const check = fc.property(near, near, near, near, (index, term, createdAt, nonce) => {
+    const entry = { index, term, hash: '0f', createdAt, log: { key: 'k', value: { value: 'v', nonce } } };
+    expect(entryJson(entry)).toBe(JSON.stringify(entry));
+  });
+  fc.assert(check, { numRuns: 500 });
+});
