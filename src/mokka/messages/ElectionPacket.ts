@@ -145,6 +145,8 @@ export function versionOf({ members }: Pick<SenderState, 'members'>): RegisterVe
   return members === undefined ? NO_REGISTER : { term: members[0], version: members[1] };
 }
 
+let compiledSchema: typeof packetSchema | undefined;
+
 /**
  * Reads a packet and checks that it is from the member whose link it came on.
  *
@@ -159,7 +161,7 @@ export function decodeElectionPacket(bytes: Buffer, from: string): ElectionPacke
   } catch (cause) {
     throw new ProtocolError('an election packet is no JSON', { cause });
   }
-  const parsed = packetSchema.safeParse(json);
+  const parsed = (compiledSchema ??= z.compile(packetSchema)).safeParse(json);
   if (!parsed.success)
     throw new ProtocolError(`an election packet is malformed: ${describeIssues(parsed.error)}`);
   if (parsed.data.publicKey !== from)

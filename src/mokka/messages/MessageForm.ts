@@ -1,4 +1,4 @@
-import type { z } from 'zod';
+import { z } from 'zod';
 import { ProtocolError, toError } from '../../errors';
 import { describeIssues } from './describeIssues';
 import type { LogMessage } from './LogMessage';
@@ -28,11 +28,13 @@ export function messageForm<Message extends LogMessage, Wire extends readonly [n
   definition: Definition<Message, Wire>,
 ): MessageForm<Message> {
   const { tag, schema, toWire, fromWire } = definition;
+  // Compiled at the first use, so that a start does not wait for it.
+  let compiled: typeof schema | undefined;
   return {
     tag,
     toWire,
     fromWire: (wire) => {
-      const parsed = schema.safeParse(wire);
+      const parsed = (compiled ??= z.compile(schema)).safeParse(wire);
       if (!parsed.success)
         throw new ProtocolError(`a log message is malformed: ${describeIssues(parsed.error)}`);
       try {
