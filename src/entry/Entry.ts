@@ -1,5 +1,6 @@
 import { RequestError } from '../errors';
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../limits/log';
+import { readNumber, writeNumber } from './headerNumbers';
 import { GENESIS_HASH, HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES, type LogPoint } from './LogPoint';
 import { MalformedEntryError } from './MalformedEntryError';
 import { sha256 } from './sha256';
@@ -124,19 +125,27 @@ function isBroken(text: string): boolean {
  * Encodes a push, for messages and for its entry: session (8 bytes), nonce (8, a double), length of key (2) and value
  * (4), key, value, both in UTF-8.
  *
+ * @param bytes the result of {@link payloadBytes}, if the push is checked already
  * @throws RequestError as {@link payloadBytes}.
  */
-export function encodePayload(id: PushId, key: string, value: string): Buffer {
-  const keyBytes = Buffer.byteLength(key);
-  const valueBytes = payloadBytes(id, key, value) - PAYLOAD_HEADER_BYTES - keyBytes;
-  const payload = Buffer.allocUnsafe(PAYLOAD_HEADER_BYTES + keyBytes + valueBytes);
+export function encodePayload(
+  id: PushId,
+  key: string,
+  value: string,
+  bytes = payloadBytes(id, key, value),
+): Buffer {
+  // Text with one byte a character is ASCII. Written as latin1, it takes half the time.
+  const isAscii = bytes === PAYLOAD_HEADER_BYTES + key.length + value.length;
+  const keyBytes = isAscii ? key.length : Buffer.byteLength(key);
+  const valueAt = PAYLOAD_HEADER_BYTES + keyBytes;
+  const payload = Buffer.allocUnsafe(bytes);
   writeSession(id.session, payload, 0);
   payload.writeDoubleBE(id.nonce, 8);
   payload.writeUInt16BE(keyBytes, 16);
-  payload.writeUInt32BE(valueBytes, 18);
-  // Text with one byte a character is ASCII. Written as latin1, it takes half the time.
-  payload.write(key, PAYLOAD_HEADER_BYTES, keyBytes === key.length ? 'latin1' : 'utf8');
-  payload.write(value, PAYLOAD_HEADER_BYTES + keyBytes, valueBytes === value.length ? 'latin1' : 'utf8');
+  payload.writeUInt32BE(bytes - valueAt, 18);
+  const encoding = isAscii ? 'latin1' : 'utf8';
+  payload.write(key, PAYLOAD_HEADER_BYTES, encoding);
+  payload.write(value, valueAt, encoding);
   return payload;
 }
 
@@ -218,10 +227,10 @@ export function buildEntry(
   const hashAt = HEADER_BYTES + (content?.length ?? 0);
   const bytes = memory.allocate(hashAt + HASH_BYTES);
   bytes[0] = kind;
-  bytes.writeUIntBE(index, INDEX_AT, NUMBER_BYTES);
-  bytes.writeUIntBE(term, TERM_AT, NUMBER_BYTES);
-  bytes.writeUIntBE(logNumber, LOG_NUMBER_AT, NUMBER_BYTES);
-  bytes.writeUIntBE(createdAt, CREATED_AT_AT, NUMBER_BYTES);
+  writeNumber(index, bytes, INDEX_AT);
+  writeNumber(term, bytes, TERM_AT);
+  writeNumber(logNumber, bytes, LOG_NUMBER_AT);
+  writeNumber(createdAt, bytes, CREATED_AT_AT);
   if (content !== null) bytes.set(content, HEADER_BYTES);
   bytes.write(chainHash(previous, bytes, hashAt), hashAt, 'latin1');
   return { kind, index, term, logNumber, createdAt, bytes };
@@ -246,7 +255,7 @@ export function parseEntry(bytes: Buffer): Entry {
   if (bytes.length < ENTRY_BYTES_MIN || bytes.length > ENTRY_BYTES_MAX)
     throw new MalformedEntryError(`an entry of ${bytes.length} bytes is out of range`);
   const kind = bytes[0];
-  const index = bytes.readUIntBE(INDEX_AT, NUMBER_BYTES);
+  const index = readNumber(bytes, INDEX_AT);
   const contentBytes = bytes.length - ENTRY_BYTES_MIN;
   if (kind === EntryKind.Log) checkPayload(bytes, HEADER_BYTES, bytes.length - HASH_BYTES);
   else if (kind === EntryKind.Trim) decodeTrim(bytes.subarray(HEADER_BYTES, bytes.length - HASH_BYTES));
@@ -255,15 +264,15 @@ export function parseEntry(bytes: Buffer): Entry {
     !(contentBytes === 0 || (index === 1 && contentBytes === IDENTITY_BYTES))
   )
     throw new MalformedEntryError(`an entry of kind ${String(kind)} and ${bytes.length} bytes`);
-  const logNumber = bytes.readUIntBE(LOG_NUMBER_AT, NUMBER_BYTES);
+  const logNumber = readNumber(bytes, LOG_NUMBER_AT);
   if (index === 0 || logNumber > index)
     throw new MalformedEntryError(`position ${index}, index ${logNumber}`);
   return {
     kind,
     index,
-    term: bytes.readUIntBE(TERM_AT, NUMBER_BYTES),
+    term: readNumber(bytes, TERM_AT),
     logNumber,
-    createdAt: bytes.readUIntBE(CREATED_AT_AT, NUMBER_BYTES),
+    createdAt: readNumber(bytes, CREATED_AT_AT),
     bytes,
   };
 }
@@ -311,7 +320,7 @@ export function entryPushId(entry: Entry): PushId | null {
 
 /** Whether a log entry was made by exactly this push: same id, key and value. */
 export function entryHasPayload(entry: Entry, payload: Buffer): boolean {
-  return entry.bytes.subarray(HEADER_BYTES, entry.bytes.length - HASH_BYTES).equals(payload);
+  return payload.compare(entry.bytes, HEADER_BYTES, entry.bytes.length - HASH_BYTES) === 0;
 }
 
 /** Offset of the key in the bytes of a log. */

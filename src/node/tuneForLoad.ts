@@ -19,17 +19,24 @@ const OPTIMISE_AFTER_CALLS = '--invocation-count-for-turbofan=300';
  */
 const HEAP_GROWING = '--heap-growing-percent=300';
 
+/**
+ * Bytes of the pool from which Node.js cuts small buffers. With 8 KiB, a leader allocates a pool for every 60 adds, and
+ * each message with more than 20 entries needs memory of its own.
+ */
+const BUFFER_POOL_BYTES = 65_536;
+
 /** The last major version of Node.js with which these flags were tried. */
 const NODE_KNOWN_MAX = 26;
 
 /**
  * Adapts V8 in this process to the load of a node. Code is optimised within seconds of the start, and the whole heap is
- * collected less often. Does nothing on an unknown version of Node.js.
+ * collected less often. Sets no flags on an unknown version of Node.js.
  *
  * Call it in a process that runs little else than a node, after its modules are loaded. The code that modules run once,
  * when they load, is not worth optimising.
  */
 export function tuneForLoad(): void {
+  Buffer.poolSize = Math.max(Buffer.poolSize, BUFFER_POOL_BYTES);
   for (const flag of flagsOf(process.versions.node)) setFlagsFromString(flag);
 }
 

@@ -5,6 +5,9 @@ const META_BYTES = 1;
 const LENGTH_BYTES = 4;
 const NOTHING = Buffer.alloc(0);
 
+/** Room for the id that follows a packet. Without it, a long packet would be copied once more when the id arrives. */
+const ID_ROOM_BYTES = 32;
+
 /**
  * Cuts a stream of bytes into axon's frames (AMP: one byte with version and argument count, then each argument after
  * its length, 32 bits). It is stricter than axon's own parser (docs/consensus.md, axon 6): it checks version, count
@@ -64,7 +67,7 @@ export class FrameParser {
     const end = this.heldBytes + bytes.length;
     if (end > this.held.length) {
       // The unused part of this memory is only address space.
-      const grown = Buffer.allocUnsafeSlow(Math.max(end, this.neededBytes));
+      const grown = Buffer.allocUnsafeSlow(Math.max(end, this.neededBytes) + ID_ROOM_BYTES);
       this.held.copy(grown, 0, 0, this.heldBytes);
       this.held = grown;
     }

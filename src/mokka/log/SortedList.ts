@@ -1,6 +1,6 @@
 import { Deque } from './Deque';
 
-/** The maximum number of values in a piece. To insert or remove a value, all later values of its piece are moved. */
+/** The maximum number of values in a piece. To insert or remove a value, other values of its piece are moved. */
 const PIECE_MAX = 512;
 
 /**
@@ -13,6 +13,8 @@ export class SortedList<Value> {
   /** There is at least one piece. Only a single piece may be empty. */
   private readonly pieces: Deque<Value>[] = [new Deque()];
   private count = 0;
+  /** No value has a higher number. */
+  private highest = -Infinity;
 
   /** @param numberOf must not change while a value is in the list. Values may have the same number. */
   constructor(private readonly numberOf: (value: Value) => number) {}
@@ -27,6 +29,9 @@ export class SortedList<Value> {
 
   /** The first value with this number. */
   find(number: number): Value | undefined {
+    if (number > this.highest) return undefined;
+    const { first } = this;
+    if (first === undefined || this.numberOf(first) === number) return first;
     const piece = this.pieces[this.pieceOf(number)];
     if (piece === undefined) return undefined;
     const value = piece.at(this.placeIn(piece, number));
@@ -38,7 +43,9 @@ export class SortedList<Value> {
     this.count++;
     const number = this.numberOf(value);
     const { pieces } = this;
-    const at = this.endOf(pieces.length - 1) <= number ? pieces.length : this.pieceOf(number);
+    const isLast = number >= this.highest || number >= this.endOf(pieces.length - 1);
+    this.highest = Math.max(this.highest, number);
+    const at = isLast ? pieces.length : this.pieceOf(number);
     const piece = pieces[at];
     if (piece === undefined) {
       this.addLast(value);
@@ -74,7 +81,7 @@ export class SortedList<Value> {
   }
 
   private shift(): void {
-    const [piece] = this.pieces;
+    const piece = this.pieces[0];
     piece?.shift();
     this.count--;
     if (piece?.length === 0 && this.pieces.length > 1) this.pieces.shift();

@@ -76,6 +76,6 @@ export class PendingPush implements Proposal {
 
   /** Encoded when the push is first sent, since a program may push thousands in one step. */
   get payload(): Buffer {
-    return (this.encoded ??= encodePayload(this.id, this.key, this.value));
+    return (this.encoded ??= encodePayload(this.id, this.key, this.value, this.bytes));
   }
 }

@@ -115,6 +115,8 @@ export class Replication {
   /** The log's last index at the last tick, and the number of entries that were made between the last two ticks. */
   private lastTickIndex: number;
   private madeInLastTick = 0;
+  /** The date of the logs that are proposed for the next flush. The clocks are read once for all of them. */
+  private proposedAt: number | null = null;
 
   constructor(
     readonly term: number,
@@ -243,7 +245,7 @@ export class Replication {
     if (refused !== null) return refused;
     const entry =
       found === undefined
-        ? log.stage(this.term, this.wallClock.now(), push)
+        ? log.stage(this.term, (this.proposedAt ??= this.wallClock.now()), push)
         : log.answerTo(push.payload, found);
     if (entry === null) return 'NONCE_REUSED';
     if (pusher !== null && entry.index > log.commitIndex)
@@ -297,6 +299,7 @@ export class Replication {
    * the next quorum does not need may get them only with the next {@link tick}.
    */
   flush(now: number): void {
+    this.proposedAt = null;
     this.sendableTo = this.log.stagedWithin(FLUSH_BYTES_MAX);
     for (const [peer, progress] of this.progress)
       if (!this.canWait(progress)) this.sendEntries(peer, progress, now);

@@ -64,7 +64,6 @@ export class MemberClocks implements Clock {
   /** The date of new entries: this node's clock, unless the others show that it is wrong, or may be too early. */
   readonly dates: Clock = {
     now: () => {
-      // Each entry is dated, so the clocks are read only once.
       const [own, now] = [this.wallClock.now(), this.clock.now()];
       const time = this.medianAt((this.aheads.length + 1) >> 1, now, own - now);
       // A peer may send any time, and an entry cannot hold all of them.

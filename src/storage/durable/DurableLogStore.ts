@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { invariant, StartError, toError } from '../../errors';
 import { EntryKind, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
-import { LENGTH_BYTES } from '../../entry/entryFrames';
+import { framedBytes, LENGTH_BYTES } from '../../entry/entryFrames';
 import type { Receipts } from '../../entry/Receipts';
 import type { RestoredEnd } from '../../entry/RestoredEnd';
 import { DirectoryDisk } from '../directory/DirectoryDisk';
@@ -73,8 +73,8 @@ export class DurableLogStore implements LogStore {
   private failure: StartError | null = null;
   private closed = false;
   private syncing = false;
-  /** Whether a journal file can only be reused after the next sync of segments. */
   private willWriteCommitted = false;
+  /** Whether a journal file can only be reused after the next sync of segments. */
   private awaitsSync = false;
   /** See SEGMENT_SYNC_BYTES. */
   private readonly syncBytes: number;
@@ -418,8 +418,9 @@ export class DurableLogStore implements LogStore {
 
   /** Splits entries into pieces that fit into one record each. Without entries, the result is one empty piece. */
   private piecesOf(entries: readonly Entry[]): (readonly Entry[])[] {
-    const pieces: Entry[][] = [[]];
     const room = entryRoomOf(this.limits.JOURNAL_BYTES);
+    if (framedBytes(entries) <= room) return [entries];
+    const pieces: Entry[][] = [[]];
     let bytes = 0;
     for (const entry of entries) {
       const framed = LENGTH_BYTES + entry.bytes.length;
