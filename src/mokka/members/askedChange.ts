@@ -46,6 +46,10 @@ export function askedChange(
     return refused(
       `node ${other.number} is about to replace node ${change.node}: to end that, remove node ${other.number}`,
     );
+  if (old.role === 'leaving' && votersAtLast(register) >= MEMBERS_MAX)
+    return refused(
+      `node ${old.number} is leaving, and there will be ${MEMBERS_MAX} voters without it, which is the most: replace another one`,
+    );
   if (placeOf(old) === placeOf(change) && old.role !== 'learner') return swap(register, old, learner, view);
   // A member that does not vote yet is replaced at once.
   if (old.role === 'learner')

@@ -206,6 +206,16 @@ describe('what people ask for', () => {
     );
   });
 
+  test('a leaving member whose place is taken cannot be replaced', () => {
+    const voters = Array.from({ length: MEMBERS_MAX - 1 }, (_, number) => member(number));
+    const members = [...voters, member(10, 'leaving')];
+    const change = { type: 'replace', node: 10, address: addressOf(20) } as const;
+    expect(askedChange(registerOf(...members), change, view)).toHaveProperty('members');
+    expect(askedChange(registerOf(...members, member(11, 'learner')), change, view)).toMatchObject({
+      code: 'CHANGE_REFUSED',
+    });
+  });
+
   test('a replacement by another member is refused, not taken for done', () => {
     const change = { type: 'replace', node: 1, address: addressOf(2) } as const;
     expect(messageOf(ask(change))).toContain('remove node 1 if it is to leave');
