@@ -163,7 +163,9 @@ export function planOf(seed: number, size: number | null): SchedulePlan {
   const limits = isQuiet ? {} : limitsOf(seed, retain);
   const rooms = happens('rooms', ROOMS_PER_MILLE);
   const lists = happens('lists', LISTS_PER_MILLE);
-  const forgets = forgetsPushes(limits);
+  const rolls = happens('rolls', ROLLS_PER_MILLE);
+  // An earlier release forgets pushes when their entries are trimmed.
+  const forgets = forgetsPushes(limits) || (rolls && (trims || retain !== null));
   const faults = (name: string, weights: Partial<Record<FaultName, number>>): Fault[] =>
     faultsOf(new Random(seed, name), weights, kind, faultsEndAt);
   return {
@@ -175,7 +177,7 @@ export function planOf(seed: number, size: number | null): SchedulePlan {
       ...timing,
       ...retention,
       logBytesMax,
-      rolls: happens('rolls', ROLLS_PER_MILLE),
+      rolls,
       network: exactLinksFor(
         trims || retain !== null || forgets || rooms,
         networkOf(kind, new Random(seed, 'links'), timing.heartbeat),

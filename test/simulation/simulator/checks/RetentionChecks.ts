@@ -70,8 +70,8 @@ export class RetentionChecks {
   private checkAge(index: number, { createdAt, at }: Made, retained: number): void {
     const now = this.world.now / MS;
     const age = WALL_START + now - createdAt;
-    // To the millisecond that dates are rounded to.
-    if (age < retained - 1) this.fail(index, `it is dated ${age} ms ago, of ${retained}`);
+    // To the millisecond that dates are rounded to. An entry whose date is too late goes with the entries after it.
+    if (Math.max(age, now - at) < retained - 1) this.fail(index, `it is dated ${age} ms ago, of ${retained}`);
     if (now - at < retained - DATES_APART_MS)
       this.fail(index, `it was made ${now - at} ms ago, of ${retained}`);
   }
