@@ -13,14 +13,20 @@ const OPTIMISE_AFTER_CALLS = '--invocation-count-for-turbofan=300';
  * How much the heap grows before V8 collects all of it, percent of the data that survived the last time. V8's default
  * is as low as 50 where collecting is quick.
  *
- * A node under load has 20 MB of such data. An entry lives for some hundredths of a second, which is long enough to be
- * moved to the old generation. So with the default, V8 collects the whole heap three times a second. If three nodes and
+ * A node under load has 20 MB of such data. With the default, V8 collects the whole heap up to three times a second.
+ * If three nodes and
  * their client share two cores, each collection keeps both cores busy for milliseconds.
  */
 const HEAP_GROWING = '--heap-growing-percent=300';
 
 /**
- * Bytes of the pool from which Node.js cuts small buffers. With 8 KiB, a leader allocates a pool for every 60 adds, and
+ * While adds are few, the recent entries survive many collections. V8 concludes that all entries live long, and from
+ * then on allocates them in the old generation. Under a later load that costs a node 45 MB.
+ */
+const NO_PRETENURING = '--no-allocation-site-pretenuring';
+
+/**
+ * Bytes of the pool from which Node.js cuts small buffers. With Node.js 20's 8 KiB, a leader allocates a pool for every 60 adds, and
  * each message with more than 20 entries needs memory of its own.
  */
 const BUFFER_POOL_BYTES = 65_536;
@@ -46,6 +52,6 @@ export function tuneForLoad(): void {
  */
 export function flagsOf(version: string): readonly string[] {
   const major = Number.parseInt(version, 10);
-  if (major === 20) return [OPTIMISE_AFTER_BYTES, HEAP_GROWING];
-  return major >= 22 && major <= NODE_KNOWN_MAX ? [OPTIMISE_AFTER_CALLS, HEAP_GROWING] : [];
+  if (major === 20) return [OPTIMISE_AFTER_BYTES, HEAP_GROWING, NO_PRETENURING];
+  return major >= 22 && major <= NODE_KNOWN_MAX ? [OPTIMISE_AFTER_CALLS, HEAP_GROWING, NO_PRETENURING] : [];
 }

@@ -23,6 +23,16 @@ const COLLECT = `
   gc();
 `;
 
+/** Keeps many objects from one place in the code. Says whether most of the next ones from there are young. */
+const KEEP_OBJECTS = `
+  const { tuneForLoad } = require('./dist/node/tuneForLoad.js');
+  if (process.argv[1] === 'tuned') tuneForLoad();
+  const make = (index) => ({ index });
+  const kept = [];
+  for (let index = 0; index < 1e6; index++) kept.push(make(index));
+  console.log(kept.slice(0, 100).filter(() => %InYoungGeneration(make(0))).length > 50 ? 'young' : 'old');
+`;
+
 type How = 'tuned' | 'as usual';
 
 /** What it prints; V8 says on stderr which flags it does not know. */
@@ -59,7 +69,18 @@ test('the heap grows to four times what lived on before it is collected again', 
   expect(heapGrowth('tuned')).toBeGreaterThanOrEqual(4);
 });
 
+test('objects begin in the young generation, however long earlier ones have lived', () => {
+  const flags = [
+    '--allow-natives-syntax',
+    '--no-concurrent-recompilation',
+    '--no-turbo-inlining',
+    '--max-semi-space-size=1',
+  ];
+  expect(output(flags, KEEP_OBJECTS, 'as usual')).toBe('old\n');
+  expect(output(flags, KEEP_OBJECTS, 'tuned')).toBe('young\n');
+});
+
 test('a version of Node.js whose flags are not known is left as it is', () => {
-  expect([flagsOf('20.11.0'), flagsOf('24.0.0')].map((flags) => flags.length)).toEqual([2, 2]);
+  expect([flagsOf('20.11.0'), flagsOf('24.0.0')].map((flags) => flags.length)).toEqual([3, 3]);
   expect(['18.20.0', '21.7.3', '27.0.0', '100.1.0', 'x'].flatMap((version) => flagsOf(version))).toEqual([]);
 });
