@@ -62,3 +62,18 @@ test('logs that share a term, a date or the thousands of a number keep their own
   });
   fc.assert(check, { numRuns: 500 });
 });
+
+test.each(['"', '\\', '\u001f', '\ud800', '\udfff'])(
+  '%j is escaped in an otherwise plain text',
+  (character) => {
+    const value = `a${character}b`;
+    const entry = {
+      index: 1,
+      term: 1,
+      hash: '0f',
+      createdAt: 1,
+      log: { key: value, value: { value, nonce: 1 } },
+    };
+    expect(entryJson(entry)).toBe(JSON.stringify(entry));
+  },
+);

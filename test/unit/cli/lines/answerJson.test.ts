@@ -1,3 +1,4 @@
+import { findCommand } from '../../../../src/cli/commands/CommandTable';
 import { answerJson } from '../../../../src/cli/lines/answerJson';
 import { ConditionFailedError, RequestError, TrimmedError } from '../../../../src/errors';
 
@@ -27,4 +28,18 @@ test('another error has its code and message alone', () => {
     ok: false,
     error: { code: 'NOT_FOUND', message: 'there is no log 2 yet' },
   });
+});
+
+test('each result names its own command', () => {
+  const result = {
+    index: 1,
+    term: 1,
+    hash: '0f',
+    createdAt: 1,
+    log: { key: 'k', value: { value: 'v', nonce: 1 } },
+  };
+  for (const name of ['add_log', 'add_log', 'get_log', 'add_log'])
+    expect(answerJson({ name, command: findCommand(name), result })).toBe(
+      `${JSON.stringify({ command: name, ok: true, result })}\n`,
+    );
 });

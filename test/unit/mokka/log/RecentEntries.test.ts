@@ -54,3 +54,14 @@ test('a range is within a size only if all its entries are here', () => {
   expect(recent.hasWithin(5, 9, Infinity)).toBe(false);
   expect(recent.hasWithin(9, 8, 0)).toBe(true);
 });
+
+test('an entry is copied if it takes less than half of its buffer', () => {
+  const entry = entryOf(1, 2000);
+  const { length } = entry.bytes;
+  const isCopied = (bufferBytes: number): boolean => {
+    const bytes = Buffer.alloc(bufferBytes, entry.bytes).subarray(0, length);
+    const [kept] = new RecentEntries(LOG_LIMITS).addReceived([{ ...entry, bytes }]);
+    return kept?.bytes.buffer !== bytes.buffer;
+  };
+  expect([2 * length, 2 * length + 1].map(isCopied)).toEqual([false, true]);
+});

@@ -170,3 +170,59 @@ describe('a window that is read back from its end', () => {
     expect([1, 3, 5, 7].map((nonce) => pushes.find({ session: named, nonce }))).toEqual([1, 3, 5, 7]);
   });
 });
+
+describe('searches between changes', () => {
+  const [session = ''] = SESSIONS;
+
+  test.each([8, 19, 40])('find what a naive list finds, in a window of %i', (window) => {
+    const nonces = [...Array(window).keys()];
+    const call = fc.oneof(
+      { weight: 6, arbitrary: fc.constantFrom('add', 'add', 'addOlder', 'find') },
+      { weight: 1, arbitrary: fc.constantFrom('cut', 'cut', 'restart') },
+    );
+    const step = fc.tuple(call, fc.constantFrom(...SESSIONS, null), fc.constantFrom(...nonces));
+    const check = fc.property(fc.array(step, { maxLength: 300, size: 'max' }), (steps) => {
+      const pushes = new RememberedPushes(window);
+      let naive: (PushId | null)[] = [];
+      let next = 1;
+      for (const [name, named, draw] of steps) {
+        const id = idOf(named, draw);
+        const first = next - naive.length;
+        if (name === 'add') {
+          pushes.add(next++, id);
+          naive = [...naive, id].slice(-window);
+        } else if (name === 'addOlder' && !pushes.isComplete) {
+          pushes.addOlder(first - 1, id);
+          naive.unshift(id);
+        } else if (name === 'cut') {
+          next = Math.max(1, next - (draw % 6));
+          pushes.cut(next);
+          naive = naive.slice(0, Math.max(0, next - first));
+        } else if (name === 'restart') {
+          next = Math.max(1, next + 4 - draw);
+          pushes.restart(next, 1);
+          naive = [];
+        } else if (name === 'find' && named !== null) {
+          // One nonce alone may leave the older tables unfilled.
+          const wanted = draw % 2 === 0 ? nonces : [draw];
+          const places = wanted.map((nonce) =>
+            naive.findLastIndex((each) => each?.session === named && each.nonce === nonce),
+          );
+          expect(wanted.map((nonce) => pushes.find({ session: named, nonce }))).toEqual(
+            places.map((at) => (at < 0 ? undefined : first + at)),
+          );
+        }
+      }
+    });
+    fc.assert(check, { numRuns: runs(250, 50) });
+  });
+
+  test.each(['cut', 'restart'] as const)('find the push that takes the last index after a %s', (name) => {
+    const pushes = new RememberedPushes(800);
+    for (const nonce of [1, 2]) pushes.add(nonce, { session, nonce });
+    expect(pushes.find({ session, nonce: 2 })).toBe(2);
+    pushes[name](2, 1);
+    pushes.add(2, { session, nonce: 3 });
+    expect([2, 3].map((nonce) => pushes.find({ session, nonce }))).toEqual([undefined, 2]);
+  });
+});

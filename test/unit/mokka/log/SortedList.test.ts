@@ -56,3 +56,9 @@ test.each([
   expect(values.filter((value) => !list.delete(value))).toEqual([]);
   expect([list.length, list['pieces'].length]).toEqual([0, 1]);
 });
+
+test('finds the lowest and the highest number, and none beside them', () => {
+  const list = new SortedList<number>((number) => number);
+  for (const number of [4, 2]) list.add(number);
+  expect([1, 2, 3, 4, 5].map((number) => list.find(number))).toEqual([undefined, 2, undefined, 4, undefined]);
+});

@@ -206,6 +206,12 @@ describe('what people ask for', () => {
     );
   });
 
+  test('a voter of the largest cluster can be replaced', () => {
+    const voters = Array.from({ length: MEMBERS_MAX }, (_, number) => member(number));
+    const change = { type: 'replace', node: 1, address: addressOf(20) } as const;
+    expect(askedChange(registerOf(...voters), change, view)).toHaveProperty('members');
+  });
+
   test('a leaving member whose place is taken cannot be replaced', () => {
     const voters = Array.from({ length: MEMBERS_MAX - 1 }, (_, number) => member(number));
     const members = [...voters, member(10, 'leaving')];

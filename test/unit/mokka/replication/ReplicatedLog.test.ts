@@ -385,3 +385,18 @@ test('a follower far behind is sent several appends from the disk, one a step, b
 function appendsTo(bus: LogBus, name: string): number {
   return bus.sent.filter(({ to, message }) => to === name && message.type === 'append').length;
 }
+
+test('the logs of one flush share a date, and those of the next get a new one', () => {
+  const bus = new LogBus(['a', 'b', 'c']);
+  bus.elect('a', 1);
+  for (const nonce of [1, 2, 3, 4]) {
+    bus.now = nonce;
+    bus.propose('a', nonce);
+    if (nonce % 2 === 0) bus.settle('a');
+  }
+  const [elected = 0, ...dates] = bus
+    .store('a')
+    .read(1, Infinity, Infinity)
+    .map(({ createdAt }) => createdAt);
+  expect(dates.map((date) => date - elected)).toEqual([1, 1, 3, 3]);
+});
