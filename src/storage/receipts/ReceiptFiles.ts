@@ -23,6 +23,8 @@ export class ReceiptFiles {
   private readonly ranges = new Map<number, number>();
   /** The number of receipts in all files. */
   private count = 0;
+  /** The files that `write` is syncing, by their first index. A later write with the same index replaces such a file. */
+  private readonly syncing = new Map<number, StoreFile>();
   private closed = false;
 
   constructor(private readonly disk: StoreDisk) {}
@@ -46,7 +48,7 @@ export class ReceiptFiles {
 
   /**
    * Writes receipts and calls `done`, during this call or in a later turn of the event loop, with null when they are
-   * on disk. Then removes the files whose entries are all below `oldest`.
+   * on disk or replaced. Then removes the files whose entries are all below `oldest`.
    */
   write(receipts: Receipts, oldest: number, done: (error: Error | null) => void): void {
     const name = nameOf(receipts.first);
@@ -57,9 +59,15 @@ export class ReceiptFiles {
       done(toError(error));
       return;
     }
+    this.syncing.set(receipts.first, file);
     file.syncLater((error) => {
       file.close();
       if (this.closed) return;
+      if (this.syncing.get(receipts.first) !== file) {
+        done(null);
+        return;
+      }
+      this.syncing.delete(receipts.first);
       if (error !== null) {
         done(error);
         return;
@@ -105,6 +113,7 @@ export class ReceiptFiles {
     const content = Buffer.concat([MAGIC, receipts.bytes]);
     const bytes = Buffer.concat([content, hashOf(content)]);
     const file = this.disk.create(name);
+    this.syncing.delete(receipts.first);
     try {
       file.write(bytes, 0, bytes.length);
       return file;

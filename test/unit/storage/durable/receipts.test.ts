@@ -283,6 +283,20 @@ test('receipts that were collected for an earlier trim are dropped when the log 
   }
 });
 
+test('a leader’s receipts replace those of a trim that are still being written', () => {
+  const disk = FILLED.copy();
+  const store = openOn(disk, LIMITS);
+  store.trimTo(at(20));
+  const later = buildLog(logs(20, 2, 10), at(40));
+  const floor = later[9];
+  if (floor === undefined) throw new Error('no floor');
+  const receipts = Receipts.of([...LOG, ...later.slice(0, 10)], GENESIS_HASH);
+  store.beginAt(floor, later.slice(10), receipts);
+  disk.endLater();
+  store.append([], floor.index + 1);
+  expect(openOn(disk.copy(), LIMITS).receipts.read(1, Infinity).bytes).toEqual(receipts.bytes);
+});
+
 test('where an earlier release has trimmed, receipts begin with the second entry that is left', () => {
   const disk = FILLED.copy();
   const store = openOn(disk, LIMITS);
