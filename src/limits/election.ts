@@ -23,5 +23,8 @@ export const FULL_LEADER_ASK_MS = 2000;
 /** Changes of members that wait for the leader on one node. People make them one by one. */
 export const MEMBER_CHANGES_WAITING_MAX = 16;
 
+/** Requests for such changes whose answers a leader remembers: more than can wait on all nodes together. */
+export const MEMBER_ANSWERS_MAX = 256;
+
 /** A learner that lacks at most this many entries becomes a voter. A leader sends them within a few ms. */
 export const LEARNER_BEHIND_MAX = 1000;

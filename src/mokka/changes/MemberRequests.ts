@@ -1,7 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import type { ClusterMembers, MemberApi, MemberChange } from '../../api';
 import { RequestError } from '../../errors';
-import { LAGS_DEADLINE_MS, MEMBER_CHANGES_WAITING_MAX, READ_CONFIRM_RETRY_MS } from '../../limits';
+import {
+  LAGS_DEADLINE_MS,
+  MEMBER_ANSWERS_MAX,
+  MEMBER_CHANGES_WAITING_MAX,
+  READ_CONFIRM_RETRY_MS,
+} from '../../limits';
 import type { LogLimits } from '../log/LogLimits';
 import type { MemberChanges } from '../members/MemberChanges';
 import type { Members } from '../members/Members';
@@ -46,6 +51,8 @@ export class MemberRequests implements MemberApi {
   private waiting: WaitingRequest[] = [];
   /** Begins at random, so that an answer to an earlier process of this node does not count. */
   private lastId = randomBytes(6).readUIntBE(0, 6);
+  /** On the leader: its answers to the last requests, by node and id. null: the request waits. */
+  private readonly answers = new Map<string, MembersChangedMessage | null>();
 
   constructor(private readonly parts: MemberRequestsParts) {}
 
@@ -79,7 +86,7 @@ export class MemberRequests implements MemberApi {
 
   /** A follower's user asks this node, which leads perhaps; or the leader has answered. */
   receive(from: string, message: ChangeMembersMessage | MembersChangedMessage): void {
-    const { changes, members, outbox, log } = this.parts;
+    const { members, outbox, log } = this.parts;
     if (message.type === 'membersChanged') {
       if (from === log.leader) this.answered(message);
       return;
@@ -90,12 +97,41 @@ export class MemberRequests implements MemberApi {
         outbox.send(from, { type: 'membersChanged', id, version: members.version.version, refusal: null });
       return;
     }
-    changes.ask(change, (outcome) => {
-      // The follower asks the next leader.
-      if (outcome === 'no leader') return;
-      const { version } = members.version;
-      outbox.send(from, { type: 'membersChanged', id, version, refusal: outcome });
+    this.decide(from, id, change, (answer) => outbox.send(from, answer));
+  }
+
+  /**
+   * Decides a request once, however often its node sends it. Otherwise a later copy could make a change that was refused.
+   *
+   * @param from the node whose user asks; null: this one
+   */
+  private decide(
+    from: string | null,
+    id: number,
+    change: MemberChange,
+    reply: (answer: MembersChangedMessage) => void,
+  ): void {
+    const { answers, parts } = this;
+    const name = `${from} ${id}`;
+    const known = answers.get(name);
+    if (known !== undefined) {
+      if (known !== null) reply(known);
+      return;
+    }
+    answers.set(name, null);
+    for (const oldest of answers.keys()) if (answers.size > MEMBER_ANSWERS_MAX) answers.delete(oldest);
+    const isTaken = parts.changes.ask(change, (outcome) => {
+      // The node asks the next leader, which may be this one again.
+      if (outcome === 'no leader') {
+        answers.delete(name);
+        return;
+      }
+      const { version } = parts.members.version;
+      const answer = { type: 'membersChanged', id, version, refusal: outcome } as const;
+      answers.set(name, answer);
+      reply(answer);
     });
+    if (!isTaken) answers.delete(name);
   }
 
   /** Called every few ms. */
@@ -120,16 +156,12 @@ export class MemberRequests implements MemberApi {
   }
 
   private ask(waiting: WaitingRequest, now: number): void {
-    const { log, changes, members, outbox, speaksLatest } = this.parts;
+    const { log, members, outbox, speaksLatest } = this.parts;
     const { id, change } = waiting;
     if (log.leads) {
       waiting.askedAt = now;
       if (change === null) waiting.savedAs = members.version.version;
-      else
-        changes.ask(change, (outcome) => {
-          if (outcome === 'no leader') return;
-          this.answered({ type: 'membersChanged', id, version: members.version.version, refusal: outcome });
-        });
+      else this.decide(null, id, change, (answer) => this.answered(answer));
     } else if (log.leader !== null && speaksLatest(log.leader)) {
       waiting.askedAt = now;
       outbox.send(log.leader, { type: 'changeMembers', id, change });

@@ -54,12 +54,13 @@ export class MemberChanges {
     private readonly leader: ChangingLeader,
   ) {}
 
-  /** Takes a request. Too many are dropped: whoever gets no answer asks again. */
-  ask(change: MemberChange, done: Asked['done']): void {
+  /** Takes a request. Returns false if too many wait: whoever gets no answer asks again. */
+  ask(change: MemberChange, done: Asked['done']): boolean {
     this.follow();
-    if (this.waiting.length >= MEMBER_CHANGES_WAITING_MAX) return;
+    if (this.waiting.length >= MEMBER_CHANGES_WAITING_MAX) return false;
     this.waiting.push({ change, done });
     this.tick();
+    return true;
   }
 
   /** Called every few ms. */

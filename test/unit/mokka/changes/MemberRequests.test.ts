@@ -7,7 +7,7 @@ import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 const REMOVE: MemberChange = { type: 'remove', node: 2 };
 
 /** A follower of `leader` whose register has the version 4. */
-function follower() {
+function follower(changes = {}) {
   const state = { now: 0, version: 4, leader: 'leader' as string | null };
   const sent: LogMessage[] = [];
   const parts = {
@@ -23,7 +23,7 @@ function follower() {
         return { term: 1, version: state.version };
       },
     },
-    changes: {},
+    changes,
     outbox: { send: (_to: string, message: LogMessage) => sent.push(message) },
     speaksLatest: () => true,
     clock: { now: () => state.now },
@@ -88,4 +88,42 @@ test('a node that stops answers who asks to see the members', async () => {
   requests.close();
   expect(await shown).toEqual({ version: 4 });
   await expect(changed).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+});
+
+describe('a request that its node sends several times', () => {
+  const request = { type: 'changeMembers', id: 7, change: REMOVE } as const;
+
+  function asked({ isTaken }: { isTaken: boolean }) {
+    const decisions: ((outcome: unknown) => void)[] = [];
+    const ask = (_: MemberChange, done: (outcome: unknown) => void) => {
+      decisions.push(done);
+      return isTaken;
+    };
+    const { requests, sent } = follower({ ask });
+    requests.receive('peer', request);
+    return { requests, sent, decisions };
+  }
+
+  test('is decided once, so a refused change is not made later', () => {
+    const { requests, sent, decisions } = asked({ isTaken: true });
+    const refusal = { code: 'CHANGE_REFUSED', message: 'node 1 is silent' };
+    requests.receive('peer', request);
+    decisions[0]?.(refusal);
+    requests.receive('peer', request);
+    expect(decisions).toHaveLength(1);
+    expect(sent).toMatchObject([{ refusal }, { refusal }]);
+    requests.receive('peer', { ...request, id: 8 });
+    requests.receive('another peer', request);
+    expect(decisions).toHaveLength(3);
+  });
+
+  test.each([
+    ['too many waited', false],
+    ['the term ended', true],
+  ])('is taken again if %s', (_, isTaken) => {
+    const { requests, decisions } = asked({ isTaken });
+    if (isTaken) decisions[0]?.('no leader');
+    requests.receive('peer', request);
+    expect(decisions).toHaveLength(2);
+  });
 });
