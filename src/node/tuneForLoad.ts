@@ -14,8 +14,7 @@ const OPTIMISE_AFTER_CALLS = '--invocation-count-for-turbofan=300';
  * is as low as 50 where collecting is quick.
  *
  * A node under load has 20 MB of such data. With the default, V8 collects the whole heap up to three times a second.
- * If three nodes and
- * their client share two cores, each collection keeps both cores busy for milliseconds.
+ * If three nodes and their client share two cores, each collection keeps both cores busy for milliseconds.
  */
 const HEAP_GROWING = '--heap-growing-percent=300';
 
@@ -26,8 +25,8 @@ const HEAP_GROWING = '--heap-growing-percent=300';
 const NO_PRETENURING = '--no-allocation-site-pretenuring';
 
 /**
- * Bytes of the pool from which Node.js cuts small buffers. With Node.js 20's 8 KiB, a leader allocates a pool for every 60 adds, and
- * each message with more than 20 entries needs memory of its own.
+ * Bytes of the pool from which Node.js cuts small buffers. With Node.js 20's 8 KiB, a leader allocates a pool for
+ * every 60 adds, and each message with more than 20 entries needs memory of its own.
  */
 const BUFFER_POOL_BYTES = 65_536;
 
