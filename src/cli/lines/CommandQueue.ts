@@ -147,7 +147,7 @@ export class CommandQueue {
     if (this.unstarted === 0) return;
     this.lacksBytes = false;
     const before = new LinesBefore();
-    for (const [at, line] of this.lines.list().entries()) {
+    for (let at = 0, line = this.lines.at(0); line !== undefined; line = this.lines.at(++at)) {
       const { effect, started } = line;
       if (effect !== null && !started && before.allow(effect) && !this.start(line, at === 0)) return;
       before.count(line);

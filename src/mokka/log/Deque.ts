@@ -40,7 +40,7 @@ export class Deque<Value> {
     this.ring[this.slotOf(place)] = value;
   }
 
-  /** Removes the value at a place. */
+  /** Removes the value at a place, which must have one. */
   remove(place: number): void {
     for (let to = place; to > 0; to--) this.ring[this.slotOf(to)] = this.at(to - 1);
     this.shift();
