@@ -1,4 +1,11 @@
 import { PUSH_CHECK_MS } from '../limits';
+import type { Clock } from './replication/Clock';
+
+/** A part of the node in which requests wait. */
+interface WaitingRequests {
+  readonly idle: boolean;
+  tick(now: number): void;
+}
 
 /**
  * Ticks for requests that a program makes before `connect`, so that their deadlines are met. The node's own ticks begin at
@@ -7,13 +14,17 @@ import { PUSH_CHECK_MS } from '../limits';
 export class EarlyTicks {
   private timer: NodeJS.Timeout | null = null;
 
-  /** @param tick returns whether a request still waits. */
-  constructor(private readonly tick: () => boolean) {}
+  constructor(
+    private readonly parts: readonly WaitingRequests[],
+    private readonly clock: Clock,
+  ) {}
 
   /** A request waits. */
   want(): void {
     this.timer ??= setInterval(() => {
-      if (!this.tick()) this.end();
+      const now = this.clock.now();
+      for (const part of this.parts) part.tick(now);
+      if (this.parts.every(({ idle }) => idle)) this.end();
     }, PUSH_CHECK_MS);
   }
 

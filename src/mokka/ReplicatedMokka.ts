@@ -117,7 +117,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   /** Told the time every few ms. */
   private readonly timed: readonly { tick(now: number): void }[];
   private readonly flushes = new FlushTurn(() => this.step(this.flush));
-  private readonly earlyTicks = new EarlyTicks(() => this.tickEarly());
+  private readonly earlyTicks: EarlyTicks;
   private readonly keySearches = new FlushTurn(() => this.step(this.searchKeys));
   /** The protocol version of the link that brought the last packet. It is set before 'data' is emitted. */
   protected receivedVersion: number = PROTOCOL_VERSION;
@@ -169,6 +169,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.leaderAnswers = new LeaderAnswers(log, outbox, limits, leadership, this.logApi);
     this.intake = new PushIntake(log, this.logApi, this.leaderAnswers, limits);
     this.reads = new ConfirmedReads(log, localLog, this.confirmation, outbox, clock, limits);
+    this.earlyTicks = new EarlyTicks([this.logApi, this.reads], clock);
     this.view = this.newView();
     const { reads, view, lagQuestions } = this;
     const onDamage = (error: Error): void => this.failed(error);
@@ -529,13 +530,6 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.emittedLogNumber = committedLogNumber;
     this.nodeReads.followers.committedTo(committedLogNumber);
     leaveUncaught(() => this.emit('commit', committedLogNumber));
-  }
-
-  private tickEarly(): boolean {
-    const now = performance.now();
-    const { logApi, reads } = this;
-    for (const part of [logApi, reads]) part.tick(now);
-    return !logApi.idle || !reads.idle;
   }
 
   /**

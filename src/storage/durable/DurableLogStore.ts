@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { invariant, StartError, toError } from '../../errors';
 import { EntryKind, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
-import { framedBytes, LENGTH_BYTES } from '../../entry/entryFrames';
+import { splitEntries } from '../../entry/entryFrames';
 import type { Receipts } from '../../entry/Receipts';
 import type { RestoredEnd } from '../../entry/RestoredEnd';
 import { DirectoryDisk } from '../directory/DirectoryDisk';
@@ -418,20 +418,7 @@ export class DurableLogStore implements LogStore {
 
   /** Splits entries into pieces that fit into one record each. Without entries, the result is one empty piece. */
   private piecesOf(entries: readonly Entry[]): (readonly Entry[])[] {
-    const room = entryRoomOf(this.limits.JOURNAL_BYTES);
-    if (framedBytes(entries) <= room) return [entries];
-    const pieces: Entry[][] = [[]];
-    let bytes = 0;
-    for (const entry of entries) {
-      const framed = LENGTH_BYTES + entry.bytes.length;
-      if (bytes + framed > room && bytes > 0) {
-        pieces.push([]);
-        bytes = 0;
-      }
-      bytes += framed;
-      pieces.at(-1)?.push(entry);
-    }
-    return pieces;
+    return splitEntries(entries, entryRoomOf(this.limits.JOURNAL_BYTES));
   }
 
   /** Writes to a segment when the answer to the present append, for which a leader or a user waits, is on its way. */

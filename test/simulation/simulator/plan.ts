@@ -164,8 +164,8 @@ export function planOf(seed: number, size: number | null): SchedulePlan {
   const rooms = happens('rooms', ROOMS_PER_MILLE);
   const lists = happens('lists', LISTS_PER_MILLE);
   const rolls = happens('rolls', ROLLS_PER_MILLE);
-  // An earlier release forgets pushes when their entries are trimmed.
-  const forgets = forgetsPushes(limits) || (rolls && (trims || retain !== null));
+  const isTrimmed = trims || retain !== null;
+  const forgets = forgetsPushes(limits, rolls, isTrimmed);
   const faults = (name: string, weights: Partial<Record<FaultName, number>>): Fault[] =>
     faultsOf(new Random(seed, name), weights, kind, faultsEndAt);
   return {
@@ -179,7 +179,7 @@ export function planOf(seed: number, size: number | null): SchedulePlan {
       logBytesMax,
       rolls,
       network: exactLinksFor(
-        trims || retain !== null || forgets || rooms,
+        isTrimmed || forgets || rooms,
         networkOf(kind, new Random(seed, 'links'), timing.heartbeat),
       ),
     },
@@ -239,14 +239,17 @@ function networkOf(kind: ScheduleKind, random: Random, heartbeat: number): Netwo
   };
 }
 
-/** Whether pushes may fall out of the window that is remembered. */
-function forgetsPushes({ REMEMBERED_PUSHES_MAX: max }: Partial<LogLimits>): boolean {
-  return max !== undefined && max < REMEMBERED_PUSHES_MAX;
+/** Whether pushes may fall out of the window that is remembered. An earlier release also forgets trimmed ones. */
+function forgetsPushes(
+  { REMEMBERED_PUSHES_MAX: max }: Partial<LogLimits>,
+  rolls: boolean,
+  isTrimmed: boolean,
+): boolean {
+  return (max !== undefined && max < REMEMBERED_PUSHES_MAX) || (rolls && isTrimmed);
 }
 
 /**
- * Returns the codes of errors that a push may get. STALE_NONCE is one of them only if nodes forget pushes. An earlier release
- * forgets them when their entries are trimmed.
+ * Returns the codes of errors that a push may get. STALE_NONCE is one of them only if nodes forget pushes.
  */
 export function errorsOf({ limits, trims, rooms, settings }: SchedulePlan): string[] {
   const { retain, logBytesMax, rolls } = settings;
@@ -254,7 +257,7 @@ export function errorsOf({ limits, trims, rooms, settings }: SchedulePlan): stri
   return [
     ...DENIALS.filter((code) => rooms || logBytesMax < Infinity || code !== 'STORE_FULL'),
     'UNKNOWN_OUTCOME',
-    ...(forgetsPushes(limits) || (rolls && isTrimmed) ? ['STALE_NONCE'] : []),
+    ...(forgetsPushes(limits, rolls, isTrimmed) ? ['STALE_NONCE'] : []),
     ...(isTrimmed ? ['TRIMMED'] : []),
   ];
 }
