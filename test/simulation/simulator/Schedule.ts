@@ -218,7 +218,9 @@ class Schedule {
 
   private healQuorum(): void {
     const { cluster, random } = this;
-    const isVoter = (node: number): boolean => cluster.machine(node).disk.membership === 'voter';
+    // A machine without a file was taken away for good.
+    const isVoter = (node: number): boolean =>
+      cluster.machine(node).disk.membership === 'voter' && cluster.machine(node).file !== null;
     const voters = random.shuffle(cluster.nodes.filter(isVoter));
     const others = random.shuffle(cluster.nodes.filter((node) => !isVoter(node)));
     const { newest, active } = cluster.electorates;
