@@ -110,7 +110,8 @@ test('a disk that was mounted late: nodes of two clusters under one set of keys 
   renameSync(away[2] ?? '', cluster.directoryOf(2));
   const old = cluster.start(2);
 
-  expect(await problemOf(2, /two clusters/)).toMatch(/^node 0, node 1 and this node hold/);
+  // It meets the two one after the other.
+  expect(await problemOf(2, /^node 0, node 1 and this node hold/)).toContain('two clusters');
   expect(await problemOf(0, /two clusters/)).toMatch(/^node 2 and this node hold/);
   expect((await old.info()).peers.map(({ connected }) => connected)).toEqual([false, false]);
   expect((await old.info()).peers[0]?.reason).toContain('another cluster that had the same keys');
