@@ -271,10 +271,8 @@ class Schedule {
     const { cluster, plan } = this;
     this.trace.add(cluster.now, 'heal', 0, cluster.size, () => 'heal all');
     this.mend(cluster.nodes);
-    const works = (): boolean =>
-      this.oneLeader(cluster.members) &&
-      this.equalLogs() &&
-      cluster.processAt(cluster.leader ?? 0)?.mokka.hasRoom === true;
+    const agrees = (): boolean => this.oneLeader(cluster.members) && this.equalLogs();
+    const works = (): boolean => agrees() && cluster.processAt(cluster.leader ?? 0)?.mokka.hasRoom === true;
     if (plan.changes) this.startMembers();
     if (plan.settings.logBytesMax < Infinity) this.trimAll(works);
     this.reach('one leader, equal logs and room', () => works() || cluster.mayRefuse);
@@ -282,7 +280,8 @@ class Schedule {
       cluster.runUntil(cluster.now + 3000 * MS);
       return;
     }
-    if (plan.changes) this.changeMembers(works);
+    // Late pushes may fill the disks again. The next push makes room.
+    if (plan.changes) this.changeMembers(agrees);
     const { members } = cluster;
     const index = this.demandPush(this.random.pick(members));
     const reader = this.random.pick(members);
@@ -325,11 +324,11 @@ class Schedule {
   }
 
   /** The members that were asked for are there at last; then one more change is asked for, and done. */
-  private changeMembers(works: () => boolean): void {
+  private changeMembers(agrees: () => boolean): void {
     const { cluster, random } = this;
     const { operators } = cluster;
     const isSettled = (): boolean =>
-      operators.isAnswered && operators.members.every(({ role }) => role === 'voter') && works();
+      operators.isAnswered && operators.members.every(({ role }) => role === 'voter') && agrees();
     this.reach('the members that were asked for', isSettled);
     operators.stopFormer();
     const { length } = operators.members;
