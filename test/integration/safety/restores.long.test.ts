@@ -85,7 +85,9 @@ test('each restore makes another cluster, and members of the others are refused 
         return problem?.includes('two clusters') === true ? problem : undefined;
       });
     expect(await problemOf(0)).toMatch(/^node 2 and this node hold/);
-    expect(await problemOf(2)).toMatch(/^node 0, node 1 and this node hold/);
+    await until(SERVES_WITHIN_MS, 'node 2 has met both', async () =>
+      (await problemOf(2)).startsWith('node 0, node 1 and this node hold') ? true : undefined,
+    );
     expect(await cluster.node(2).command('add_log not here')).toMatchObject({ ok: false });
     await add(1);
     await cluster.node(2).kill();
