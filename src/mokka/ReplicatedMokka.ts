@@ -49,6 +49,7 @@ import { LagQuestions } from './status/LagQuestions';
 import { LeaderHandover } from './handover/LeaderHandover';
 import { servedNode } from './servedNode';
 import { StoppingLeader } from './handover/StoppingLeader';
+import { Successor } from './handover/Successor';
 import { TrimRequests } from './requests/TrimRequests';
 import type { LogStore } from '../storage/LogStore';
 import { ArchiveLog } from '../watch/ArchiveLog';
@@ -171,15 +172,16 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.reads = new ConfirmedReads(log, localLog, this.confirmation, outbox, clock, limits);
     this.earlyTicks = new EarlyTicks([this.logApi, this.reads], clock);
     this.view = this.newView();
-    const { reads, view, lagQuestions } = this;
+    const { reads, view, lagQuestions, timing, writeTimes } = this;
     const onDamage = (error: Error): void => this.failed(error);
     this.nodeReads = new NodeReads({ gate, log, reads, answered, view, lagQuestions, flushes, onDamage });
-    const stoppingLeader = new StoppingLeader(log, this.logApi, leadership, this, view, this.log);
+    const successor = new Successor({ log, links: this, election: leadership, timing, writeTimes, clock });
+    const stoppingLeader = new StoppingLeader(log, this.logApi, leadership, successor, view, this.log);
     const fullLeader = new FullLeader(log, stoppingLeader);
     this.handover = new LeaderHandover(
       log,
       stoppingLeader,
-      this.timing,
+      timing,
       clock,
       () => this.nodes.size > 0,
       () => this.step(this.flush),

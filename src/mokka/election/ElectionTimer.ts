@@ -1,11 +1,8 @@
 import type { ElectionTiming } from './ElectionNode';
-import type { WriteTimes } from './WriteTimes';
+import { WRITES_IN_A_ROW, type WriteTimes } from './WriteTimes';
 
 /** A peer agrees to an election when it has not heard a leader for this many heartbeats. */
 const SILENT_HEARTBEATS = 1.5;
-
-/** A leader may begin one write right after another, in the step that handles what waited, before a heartbeat leaves. */
-const WRITES_IN_A_ROW = 2;
 
 /**
  * When a node that does not lead begins an election. It hears a leader, and resets the timer to one to two election
@@ -94,8 +91,9 @@ export class ElectionTimer {
 
   /** Whether it is time to begin an election. */
   hasExpired(leader: string | null, now: number): boolean {
-    // Without a leader any of the others may be the candidate, or a voter that it waits for.
-    const patience = leader === null ? (this.writeTimes.slowest?.ms ?? 0) : this.patienceWith(leader);
+    // Without a leader any of the others may have won, or be a voter that a candidate waits for.
+    const patience =
+      leader === null ? WRITES_IN_A_ROW * (this.writeTimes.slowest?.ms ?? 0) : this.patienceWith(leader);
     return now >= this.electionDeadline + patience;
   }
 

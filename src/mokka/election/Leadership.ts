@@ -1,6 +1,7 @@
 import { PacketType, type PacketOf } from '../messages/ElectionPacket';
 import type { ElectionParts } from './ElectionNode';
 import { LeaderContact } from './LeaderContact';
+import { WRITES_IN_A_ROW } from './WriteTimes';
 
 /** A leader steps down when it has not heard a quorum for this many election timeouts. */
 const QUORUM_TIMEOUTS = 2;
@@ -50,7 +51,7 @@ export class Leadership {
 
   private hasLostQuorum(now: number): boolean {
     const { writeTimes, timing } = this.parts;
-    const patience = writeTimes.ofSelf(now) + (writeTimes.slowest?.ms ?? 0);
+    const patience = WRITES_IN_A_ROW * (writeTimes.ofSelf(now) + (writeTimes.slowest?.ms ?? 0));
     return now - this.contact.quorumHeardAt() > QUORUM_TIMEOUTS * timing.electionTimeout + patience;
   }
 }

@@ -1,6 +1,12 @@
 import { SLOW_WRITE_MS_MAX, WRITE_TIME_REMEMBERED_MS, WRITE_TIMES_REMEMBERED } from '../../limits';
 
 /**
+ * A node may wait for its disk this often before its next packet leaves. Replacing the marker takes two syncs, and an append may
+ * follow. Once the members have changed, every term begins so: on the leader, and then on its followers.
+ */
+export const WRITES_IN_A_ROW = 3;
+
+/**
  * How long writes to disk take, in ms: measured for this node, reported for the other members. A node that waits for its disk
  * neither sends nor receives, and that must not count as silence of a leader.
  *

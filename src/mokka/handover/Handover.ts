@@ -4,7 +4,7 @@ export interface HandoverView {
   leads(): boolean;
   /** Whether another leads, and has answered what this node's users had under way. */
   done(): boolean;
-  /** A voter that holds this leader's whole log and was heard of last; null while there is none. */
+  /** The voter to ask, which holds this leader's whole log; null while there is none. */
   successor(): string | null;
   /** Asks a follower to begin an election at once. */
   ask(publicKey: string): void;

@@ -3,7 +3,8 @@ import type { ElectionLogger } from '../election/ElectionNode';
 import type { HandoverView } from './Handover';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { LogApi } from '../pushes/LogApi';
-import type { LinkState, NodeView } from '../status/NodeView';
+import type { NodeView } from '../status/NodeView';
+import type { Successor } from './Successor';
 
 /** A leader that stops, as its {@link Handover} sees it. */
 export class StoppingLeader implements HandoverView {
@@ -11,7 +12,7 @@ export class StoppingLeader implements HandoverView {
     private readonly log: ReplicatedLog,
     private readonly logApi: LogApi,
     private readonly election: Election,
-    private readonly links: { linkState(publicKey: string): LinkState },
+    private readonly next: Successor,
     private readonly view: NodeView,
     private readonly logger: ElectionLogger,
   ) {}
@@ -25,9 +26,7 @@ export class StoppingLeader implements HandoverView {
   }
 
   successor(): string | null {
-    const voters = this.log.upToDateVoters.filter((peer) => this.links.linkState(peer).connected);
-    const heardAt = (peer: string): number => this.election.followerHeardAt(peer);
-    return voters.sort((a, b) => heardAt(b) - heardAt(a))[0] ?? null;
+    return this.next.choose();
   }
 
   ask(publicKey: string): void {

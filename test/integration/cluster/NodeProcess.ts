@@ -87,6 +87,7 @@ export class NodeProcess {
 
   /** The process of the node itself, below npm and its shells. */
   get pid(): number {
+    if (this.ended) throw new Error(`node ${this.options.index} ended: ${this.lastWords}`);
     let pid = this.child.pid;
     for (;;) {
       if (pid === undefined) throw new Error(`node ${this.options.index} has no process`);

@@ -88,7 +88,10 @@ export class MemberTorture {
       this.done.push(`kill ${number}`);
       await changing.cluster.node(number).kill();
       await delay(random.below(DOWN_MS_MAX));
-      if (changing.numbers.includes(number)) changing.restart(number);
+      if (!changing.numbers.includes(number)) continue;
+      changing.restart(number);
+      // A start takes seconds on a busy machine. The node may be removed and ended meanwhile.
+      await Promise.allSettled([changing.cluster.node(number).info()]);
     }
   }
 

@@ -1,4 +1,5 @@
 import { runs } from '../../runs';
+import { add, votersOn } from './changes';
 import { story, type Scenario } from './Scenario';
 
 /** Disks whose every write takes longer than an election timeout (CASES 36): heartbeat 50 ms, electionTimeout 200 ms. */
@@ -52,6 +53,55 @@ describe.each(SIZES)('%i members', (size) => {
       it.start(first);
       it.expectEqualLogs();
     }),
+  );
+});
+
+describe.each([3, 4, 5])('%i members after a change of members', (size) => {
+  const SEEDS = Array.from({ length: runs(5, 1) }, (_, seed) => seed);
+  const CASES = [60, 90, 150, ...WRITES].flatMap((ms) => SEEDS.map((seed) => [ms, seed] as const));
+
+  /** Returns the leader, once all have measured their slow writes. */
+  function changeAndSlowDown(it: Scenario, ms: number): number {
+    add(it, it.leader(it.nodes.slice(0, -1)), size - 1);
+    it.slowDisks(ms);
+    it.push(it.leader());
+    it.wait(ELECTED_WITHIN_WRITES * ms);
+    it.push(it.leader());
+    it.expectEqualLogs();
+    return it.leader();
+  }
+
+  test.each(CASES)('all write in %i ms: a leader leaves by a single election (seed %i)', (ms, seed) =>
+    story(
+      size - 1,
+      (it) => {
+        const old = changeAndSlowDown(it, ms);
+        const term = it.term(old);
+        const rest = it.nodes.filter((node) => node !== old);
+        it.cluster.operators.ask(old, { type: 'remove', node: old });
+        const hasLeft = (): boolean => rest.every((node) => votersOn(it, node) === rest.join(' '));
+        it.until('it has left', hasLeft, ELECTED_WITHIN_WRITES * ms);
+        it.push(it.leader(rest));
+        expect(it.term(it.leader(rest))).toBe(term + 1);
+      },
+      { spares: 1, seed },
+    ),
+  );
+
+  test.each(CASES)('all write in %i ms: the first winner after a crash stays leader (seed %i)', (ms, seed) =>
+    story(
+      size - 1,
+      (it) => {
+        const old = changeAndSlowDown(it, ms);
+        const rest = it.nodes.filter((node) => node !== old);
+        it.crash(old);
+        it.until('another leader', () => it.cluster.leader !== null, ELECTED_WITHIN_WRITES * ms);
+        const term = it.term(it.cluster.leader ?? old);
+        pushForLong(it, rest);
+        expect(it.term(it.leader(rest))).toBe(term);
+      },
+      { spares: 1, seed },
+    ),
   );
 });
 

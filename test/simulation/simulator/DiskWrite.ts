@@ -33,3 +33,8 @@ export function applyWrite(store: LogStore, write: DiskWrite): void {
   else if (write.kind === 'begin') store.beginAt(write.floor, write.entries, write.receipts);
   else store.append(write.entries, write.commitIndex);
 }
+
+/** How often a write waits for the disk. The marker is replaced as a whole, so its content and its name are synced. */
+export function syncsOf({ kind }: DiskWrite): number {
+  return ['membership', 'identity', 'level', 'members'].includes(kind) ? 2 : 1;
+}

@@ -13,7 +13,7 @@ import type {
 import type { MemberRegister } from '../../../src/storage/MemberRegister';
 import type { Receipts } from '../../../src/entry/Receipts';
 import { MemoryLogStore, type StoreSnapshot } from '../../../src/storage/MemoryLogStore';
-import { applyWrite, type DiskWrite } from './DiskWrite';
+import { applyWrite, syncsOf, type DiskWrite } from './DiskWrite';
 import { foundAfterCrash } from './checks/foundAfterCrash';
 import type { SimulatedStore } from './SimulatedStore';
 
@@ -309,7 +309,7 @@ export class SimulatedDisk implements LogStore {
   private write(write: DiskWrite): void {
     this.base ??= this.store.snapshot();
     this.journal.push(write);
-    this.onWrite(write, this.health.writeTime());
+    this.onWrite(write, syncsOf(write) * this.health.writeTime());
     const fails = this.health.failsNext();
     try {
       if (this.durable !== null) this.durable.write((store) => applyWrite(store, write), fails);

@@ -268,10 +268,10 @@ describe('a leader', () => {
     expect(store.hardState.term).toBe(4);
   });
 
-  test('waits for as long as writes to disk take, its own and a follower’s', () => {
+  test('waits for as long as three writes to disk take, its own and a follower’s', () => {
     writeTimes.reported('a', 150);
     writeTimes.measured(300, now);
-    pass(2 * TIMEOUT + 450);
+    pass(2 * TIMEOUT + 3 * 450);
     expect(node.role).toBe('leader');
     pass(10);
     expect(node.role).toBe('follower');

@@ -95,8 +95,8 @@ test('what an own write takes is no silence', () => {
 describe('a leader with a slow disk', () => {
   beforeEach(() => writeTimes.reported(LEADER, 400));
 
-  test('is waited for two writes longer, before an election and before agreeing to one', () => {
-    expect(msUntil(isLeaderSilent())).toBe(80 + 2 * 400);
+  test('is waited for three writes longer, before an election and before agreeing to one', () => {
+    expect(msUntil(isLeaderSilent())).toBe(80 + 3 * 400);
     expect(msUntil(hasExpired())).toBe(TIMEOUT - 80);
   });
 
@@ -110,13 +110,13 @@ describe('a leader with a slow disk', () => {
   test('is waited for again when it speaks, as its process is another', () => {
     timer.leaderGone(now);
     timer.heardLeader(now);
-    expect(msUntil(hasExpired())).toBe(TIMEOUT + 2 * 400);
+    expect(msUntil(hasExpired())).toBe(TIMEOUT + 3 * 400);
   });
 });
 
 test('without a leader the slowest of the others is waited for', () => {
   writeTimes.reported('another', 400);
-  expect(msUntil(hasExpired(null))).toBe(TIMEOUT + 400);
+  expect(msUntil(hasExpired(null))).toBe(TIMEOUT + 3 * 400);
 });
 
 test('who agrees with a candidate waits for two heartbeats, and for what the candidate’s writes take', () => {
@@ -162,5 +162,5 @@ test('to wait no longer does not put off what was due before', () => {
   writeTimes.reported(LEADER, 400);
   timer.expire(now + TIMEOUT + 100);
   expect(hasExpired()()).toBe(false);
-  expect(msUntil(hasExpired())).toBe(TIMEOUT + 2 * 400);
+  expect(msUntil(hasExpired())).toBe(TIMEOUT + 3 * 400);
 });
