@@ -47,6 +47,9 @@ export const BLOCK_BYTES = 8 * KiB;
  */
 export const SEGMENT_FILES_OPEN_MAX = 16;
 
+/** File descriptors that a node's store sets aside: for its segments, and as many for journal, marker, receipts and syncs. */
+export const SPARE_DESCRIPTORS = 2 * SEGMENT_FILES_OPEN_MAX;
+
 /** How often a node checks the free space on its disk, ms. If the disk fills up faster, the reserve is used. */
 export const ROOM_LOOK_MS = 1000;
 

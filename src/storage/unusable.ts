@@ -34,3 +34,11 @@ export function asStoreFailed(thrown: unknown, what: string): Error {
   const advice = ADVICE[error.code ?? ''] ?? ADVICE_ELSE;
   return new StartError('STORE_FAILED', `${what}: ${error.message}; ${advice}`, { cause: error });
 }
+
+/** The error of an open store whose write has failed. */
+export function writeFailed(thrown: unknown, place: string): StartError {
+  const { code, message }: NodeJS.ErrnoException = toError(thrown);
+  const ofFiles = code === 'EMFILE' || code === 'ENFILE' ? ADVICE[code] : undefined;
+  const advice = ofFiles ?? 'see that the disk works and has space, then start again';
+  return new StartError('STORE_FAILED', `cannot write to ${place}: ${message}; ${advice}`, { cause: thrown });
+}

@@ -1,5 +1,4 @@
 import {
-  closeSync,
   fdatasync,
   fdatasyncSync,
   fstatSync,
@@ -14,14 +13,18 @@ import {
 import { join } from 'node:path';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
 import { FILE_MODE, isMissing, makeDirectory, readWhole, syncPath, writeWhole } from './durableFile';
+import { SpareDescriptors } from './SpareDescriptors';
 
 /** The files of a store in a directory of the file system. */
 export class DirectoryDisk implements StoreDisk {
-  constructor(readonly place: string) {}
+  constructor(
+    readonly place: string,
+    private readonly spares = new SpareDescriptors(),
+  ) {}
 
   names(folder: string): string[] {
     try {
-      return readdirSync(join(this.place, folder));
+      return this.spares.use(() => readdirSync(join(this.place, folder)));
     } catch (error) {
       if (isMissing(error)) return [];
       throw error;
@@ -29,13 +32,13 @@ export class DirectoryDisk implements StoreDisk {
   }
 
   makeFolder(folder: string): void {
-    makeDirectory(join(this.place, folder));
+    const path = join(this.place, folder);
+    makeDirectory(path, (parent) => this.spares.use(() => syncPath(parent)));
   }
 
   open(name: string): StoreFile | null {
-    const path = join(this.place, name);
     try {
-      return new DirectoryFile(path, openSync(path, 'r+'));
+      return this.openFile(name, 'r+');
     } catch (error) {
       if (isMissing(error)) return null;
       throw error;
@@ -43,8 +46,7 @@ export class DirectoryDisk implements StoreDisk {
   }
 
   create(name: string): StoreFile {
-    const path = join(this.place, name);
-    return new DirectoryFile(path, openSync(path, 'w+', FILE_MODE));
+    return this.openFile(name, 'w+');
   }
 
   rename(from: string, to: string): void {
@@ -60,7 +62,7 @@ export class DirectoryDisk implements StoreDisk {
   }
 
   syncNames(folder: string): void {
-    syncPath(join(this.place, folder));
+    this.spares.use(() => syncPath(join(this.place, folder)));
   }
 
   afterTurn(work: () => void): void {
@@ -68,11 +70,17 @@ export class DirectoryDisk implements StoreDisk {
   }
 
   syncNamesLater(folder: string, done: (error: Error | null) => void): void {
-    const directory = openSync(join(this.place, folder), 'r');
+    const directory = this.spares.use(() => openSync(join(this.place, folder), 'r'));
     fsync(directory, (error) => {
-      closeSync(directory);
+      this.spares.close(directory);
       done(error);
     });
+  }
+
+  private openFile(name: string, flags: string): StoreFile {
+    const path = join(this.place, name);
+    const descriptor = this.spares.use(() => openSync(path, flags, FILE_MODE));
+    return new DirectoryFile(path, descriptor, this.spares);
   }
 }
 
@@ -83,6 +91,7 @@ class DirectoryFile implements StoreFile {
   constructor(
     readonly path: string,
     private readonly descriptor: number,
+    private readonly spares: SpareDescriptors,
   ) {}
 
   get size(): number {
@@ -124,6 +133,6 @@ class DirectoryFile implements StoreFile {
    * and the sync would concern that file.
    */
   private closeUnused(): void {
-    if (this.syncs === 0) closeSync(this.descriptor);
+    if (this.syncs === 0) this.spares.close(this.descriptor);
   }
 }

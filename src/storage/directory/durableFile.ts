@@ -63,12 +63,12 @@ export function syncPath(path: string): void {
  * innermost last. Their names are on disk on return. They are made one by one, since mkdir's recursive option never
  * returns below /proc.
  */
-export function makeDirectory(path: string): readonly string[] {
+export function makeDirectory(path: string, sync = syncPath): readonly string[] {
   const missing: string[] = [];
   for (let at = path; !isThere(at); at = dirname(at)) missing.unshift(at);
   for (const directory of missing) {
     makeOne(directory);
-    syncPath(dirname(directory));
+    sync(dirname(directory));
   }
   return missing;
 }

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
-import { invariant, StartError, toError } from '../../errors';
+import { invariant, type StartError } from '../../errors';
 import { EntryKind, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { splitEntries } from '../../entry/entryFrames';
@@ -8,6 +8,7 @@ import type { Receipts } from '../../entry/Receipts';
 import type { RestoredEnd } from '../../entry/RestoredEnd';
 import { DirectoryDisk } from '../directory/DirectoryDisk';
 import { DirectoryLock } from '../directory/DirectoryLock';
+import { SpareDescriptors } from '../directory/SpareDescriptors';
 import { makeDirectory } from '../directory/durableFile';
 import type { Marked, StoreOwner } from '../directory/MarkerFile';
 import { convertEarlier, type ConversionListener } from '../earlier/convertEarlier';
@@ -21,7 +22,7 @@ import { freeBytes, giveUpReserveIfFull, RoomWatch } from '../room/RoomWatch';
 import { StoreRoom, type DiskLook } from '../room/StoreRoom';
 import { SEGMENTS_FOLDER } from '../segments/Segments';
 import type { StoreDisk } from '../StoreDisk';
-import { STORE_LIMITS, type StoreLimits } from '../StoreLimits';
+import { SPARE_DESCRIPTORS, STORE_LIMITS, type StoreLimits } from '../StoreLimits';
 import {
   checkAppend,
   checkBegin,
@@ -34,7 +35,7 @@ import {
   checkTrim,
   lastIndex,
 } from '../storeRules';
-import { asStoreFailed } from '../unusable';
+import { asStoreFailed, writeFailed } from '../unusable';
 import { CheckedEntries } from './CheckedEntries';
 import { KeySearch } from './KeySearch';
 import type { Loaded } from './loadedLog';
@@ -47,7 +48,7 @@ export interface DurableLogStoreOptions extends StoreOwner {
   /** The archive for trimmed segments. If left out, they are removed. The store closes the archive. */
   readonly archive?: SegmentArchive | null;
   /**
-   * For the store of a node. It then watches the free space of its disk, and keeps a reserve there. `bytesMax`: the
+   * For the store of a node. It then keeps a reserve of disk space and of file descriptors. `bytesMax`: the
    * limit for logs; null: the whole disk. If left out, the store has room until a write fails.
    */
   readonly room?: { readonly bytesMax: number | null };
@@ -107,7 +108,8 @@ export class DurableLogStore implements LogStore {
       makeDirectory(directory);
       const lock = await DirectoryLock.acquire(directory);
       try {
-        const disk = new DirectoryDisk(directory);
+        const spares = new SpareDescriptors();
+        const disk = new DirectoryDisk(directory, spares);
         await convertEarlier(disk, {
           owner,
           openStore: (built) => DurableLogStore.openOn(built, owner, NO_LOCK),
@@ -119,10 +121,12 @@ export class DurableLogStore implements LogStore {
         let watch: RoomWatch | null = null;
         const release = (): void => {
           watch?.stop();
+          spares.keep(0);
           lock.release();
         };
         const storeRoom = new StoreRoom(room.bytesMax);
         const store = DurableLogStore.openOn(disk, owner, { release }, STORE_LIMITS, archive, storeRoom);
+        spares.keep(SPARE_DESCRIPTORS);
         watch = RoomWatch.start(directory, store);
         return store;
       } catch (error) {
@@ -529,12 +533,7 @@ export class DurableLogStore implements LogStore {
   }
 
   private fail(thrown: unknown): StartError {
-    const { message } = toError(thrown);
-    this.failure = new StartError(
-      'STORE_FAILED',
-      `cannot write to ${this.place}: ${message}; see that the disk works and has space, then start again`,
-      { cause: thrown },
-    );
+    this.failure = writeFailed(thrown, this.place);
     this.closeParts();
     return this.failure;
   }

@@ -17,6 +17,7 @@ const SERVES_WITHIN_MS = 60_000;
 /** More than a node that only keeps its cluster together needs, of WATCHED_MS; less than one that spins takes. */
 const CPU_MS_MAX = 1_000;
 const STRANGERS = 40;
+const LARGE_LOGS = 20;
 
 const whyNoLimits =
   spawnSync('prlimit', ['--version']).status === 0
@@ -124,6 +125,9 @@ unless(whyNoLimits).each(['leader', 'follower'] as const)(
       const used = cpuMs(node.pid);
       await delay(WATCHED_MS);
       expect(cpuMs(node.pid) - used).toBeLessThan(CPU_MS_MAX);
+      // These fill a segment, and the trim writes receipts: both make files.
+      for (let count = 0; count < LARGE_LOGS; count++) await node.addLog('large', 'x'.repeat(1_000_000));
+      await node.expectOk(`trim ${LARGE_LOGS - 1} --yes`);
       await node.addLog('without', 'descriptors');
       // A member that comes back finds no place until there are descriptors again.
       const other = cluster.running.find(

@@ -1,0 +1,48 @@
+import { closeSync, openSync } from 'node:fs';
+import { devNull } from 'node:os';
+import { toError } from '../../errors';
+
+/**
+ * File descriptors that are set aside for a store. Connections can use up all the others, and a store that cannot open a file
+ * ends its node.
+ */
+export class SpareDescriptors {
+  private readonly held: number[] = [];
+  private wanted = 0;
+
+  /** Sets aside this many from now on. 0 releases them all. */
+  keep(count: number): void {
+    this.wanted = count;
+    for (const descriptor of this.held.splice(count)) closeSync(descriptor);
+    this.refill();
+  }
+
+  /** Runs work that opens a file. If the process has no descriptor left, it frees a spare one, and runs the work again. */
+  use<T>(work: () => T): T {
+    try {
+      return work();
+    } catch (thrown) {
+      const { code }: NodeJS.ErrnoException = toError(thrown);
+      const spare = code === 'EMFILE' ? this.held.pop() : undefined;
+      if (spare === undefined) throw thrown;
+      closeSync(spare);
+      return this.use(work);
+    } finally {
+      this.refill();
+    }
+  }
+
+  /** Closes a file. If a spare descriptor is missing, it takes that one before a connection does. */
+  close(descriptor: number): void {
+    closeSync(descriptor);
+    this.refill();
+  }
+
+  private refill(): void {
+    try {
+      while (this.held.length < this.wanted) this.held.push(openSync(devNull, 'r'));
+    } catch {
+      // None is free. The next open or close tries again.
+    }
+  }
+}
