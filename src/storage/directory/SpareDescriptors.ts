@@ -10,11 +10,14 @@ export class SpareDescriptors {
   private readonly held: number[] = [];
   private wanted = 0;
 
-  /** Sets aside this many from now on. 0 releases them all. */
-  keep(count: number): void {
-    this.wanted = count;
-    for (const descriptor of this.held.splice(count)) closeSync(descriptor);
-    this.refill();
+  /** Sets aside this many. It sets aside none unless as many stay free, because a node needs those for its links. */
+  setAside(count: number): void {
+    this.keep(2 * count);
+    this.keep(this.held.length < 2 * count ? 0 : count);
+  }
+
+  release(): void {
+    this.keep(0);
   }
 
   /** Runs work that opens a file. If the process has no descriptor left, it frees a spare one, and runs the work again. */
@@ -35,6 +38,12 @@ export class SpareDescriptors {
   /** Closes a file. If a spare descriptor is missing, it takes that one before a connection does. */
   close(descriptor: number): void {
     closeSync(descriptor);
+    this.refill();
+  }
+
+  private keep(count: number): void {
+    this.wanted = count;
+    for (const descriptor of this.held.splice(count)) closeSync(descriptor);
     this.refill();
   }
 

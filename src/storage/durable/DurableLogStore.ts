@@ -121,12 +121,12 @@ export class DurableLogStore implements LogStore {
         let watch: RoomWatch | null = null;
         const release = (): void => {
           watch?.stop();
-          spares.keep(0);
+          spares.release();
           lock.release();
         };
         const storeRoom = new StoreRoom(room.bytesMax);
         const store = DurableLogStore.openOn(disk, owner, { release }, STORE_LIMITS, archive, storeRoom);
-        spares.keep(SPARE_DESCRIPTORS);
+        spares.setAside(SPARE_DESCRIPTORS);
         watch = RoomWatch.start(directory, store);
         return store;
       } catch (error) {
