@@ -49,3 +49,11 @@ export async function healthy(cluster: Cluster): Promise<NodeProcess> {
   );
   return leader;
 }
+
+/** Waits until a node reports a problem with these words, and returns it. */
+export function problemOf(cluster: Cluster, index: number, words: RegExp): Promise<string> {
+  return until(SERVES_WITHIN_MS, `node ${index} reports ${words.source}`, async () => {
+    const { problem } = await cluster.node(index).info();
+    return problem !== null && words.test(problem) ? problem : undefined;
+  });
+}

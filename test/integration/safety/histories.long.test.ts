@@ -1,6 +1,6 @@
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { healthy } from '../cluster/onCluster';
+import { healthy, problemOf } from '../cluster/onCluster';
 import { until } from '../cluster/until';
 
 /** Disks that went back in time: what Raft takes for impossible, and a person with a backup does all the same. */
@@ -20,14 +20,6 @@ async function add(count: number, node = 0): Promise<void> {
 
 async function stopAll(): Promise<void> {
   await Promise.all(cluster.running.map((node) => node.kill()));
-}
-
-/** Waits until a node tells of a problem that names what it should, and returns it. */
-async function problemOf(index: number, word: RegExp): Promise<string> {
-  return until(SERVES_WITHIN_MS, `node ${index} tells of ${word.source}`, async () => {
-    const { problem } = await cluster.node(index).info();
-    return problem !== null && word.test(problem) ? problem : undefined;
-  });
 }
 
 function moveAway(index: number): string {
@@ -76,8 +68,10 @@ test('an old copy of a directory, and a majority with it: the node that holds mo
   for (let n = 0; n < 3; n++) await leader.addLog('later', `${n}`);
 
   const conflicted = cluster.start(0);
-  expect(await problemOf(0, /different logs/)).toContain(`from log ${SHARED + 1} on`);
-  expect(await problemOf(leader.options.index, /different logs/)).toMatch(/^node 0 and this node know/);
+  expect(await problemOf(cluster, 0, /different logs/)).toContain(`from log ${SHARED + 1} on`);
+  expect(await problemOf(cluster, leader.options.index, /different logs/)).toMatch(
+    /^node 0 and this node know/,
+  );
   expect(await conflicted.command('add_log not here')).toMatchObject({
     ok: false,
     error: { code: 'HISTORIES_DIFFER' },
@@ -111,8 +105,8 @@ test('a disk that was mounted late: nodes of two clusters under one set of keys 
   const old = cluster.start(2);
 
   // It meets the two one after the other.
-  expect(await problemOf(2, /^node 0, node 1 and this node hold/)).toContain('two clusters');
-  expect(await problemOf(0, /two clusters/)).toMatch(/^node 2 and this node hold/);
+  expect(await problemOf(cluster, 2, /^node 0, node 1 and this node hold/)).toContain('two clusters');
+  expect(await problemOf(cluster, 0, /two clusters/)).toMatch(/^node 2 and this node hold/);
   expect((await old.info()).peers.map(({ connected }) => connected)).toEqual([false, false]);
   expect((await old.info()).peers[0]?.reason).toContain('another cluster that had the same keys');
   expect((await old.getLog(10)).log.value.value).toBe('value 9');

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { MOKKA_CLUSTER } from '../../programs';
 import { runToEnd } from '../../StartedProgram';
 import { CALM, Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { healthy } from '../cluster/onCluster';
+import { healthy, problemOf } from '../cluster/onCluster';
 import { until } from '../cluster/until';
 
 /** One backup that is restored twice, for the same members: directories that are left over from before are refused. */
@@ -79,15 +79,8 @@ test('each restore makes another cluster, and members of the others are refused 
   for (const left of ['original', 'first']) {
     renameSync(awayOf(left, 2), cluster.directoryOf(2));
     cluster.start(2);
-    const problemOf = (index: number): Promise<string> =>
-      until(SERVES_WITHIN_MS, `node ${index} names the two clusters`, async () => {
-        const { problem } = await cluster.node(index).info();
-        return problem?.includes('two clusters') === true ? problem : undefined;
-      });
-    expect(await problemOf(0)).toMatch(/^node 2 and this node hold/);
-    await until(SERVES_WITHIN_MS, 'node 2 has met both', async () =>
-      (await problemOf(2)).startsWith('node 0, node 1 and this node hold') ? true : undefined,
-    );
+    expect(await problemOf(cluster, 0, /two clusters/)).toMatch(/^node 2 and this node hold/);
+    expect(await problemOf(cluster, 2, /^node 0, node 1 and this node hold/)).toContain('two clusters');
     expect(await cluster.node(2).command('add_log not here')).toMatchObject({ ok: false });
     await add(1);
     await cluster.node(2).kill();
