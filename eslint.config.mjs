@@ -29,6 +29,7 @@ const rooms = [
   'limits',
   'linux',
   'counts',
+  'collections',
   'lines',
   'entry',
   'config/input',

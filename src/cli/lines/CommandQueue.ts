@@ -13,7 +13,7 @@ import {
   type SplitLine,
 } from '../commands/CommandTable';
 import type { InputLine } from '../../lines/LineReader';
-import { Deque } from '../../mokka/log/Deque';
+import { Deque } from '../../collections/Deque';
 import { LinesBefore, type OrderedLine } from './lineOrder';
 
 /** The answer to one line. `command` is null when the line contains no known command. */

@@ -2,7 +2,7 @@ import { invariant } from '../../errors';
 import { RECENT_BYTES_MAX } from '../../limits/log';
 import type { LogLimits } from './LogLimits';
 import type { Entry, EntryMemory } from '../../entry/Entry';
-import { Deque } from './Deque';
+import { Deque } from '../../collections/Deque';
 
 /** Small entries share blocks of this size. */
 const BLOCK_BYTES = 65_536;

@@ -1,4 +1,4 @@
-import { Deque } from './Deque';
+import { Deque } from '../../collections/Deque';
 
 /** Counts the bytes of the entries that a leader has made and that are not committed yet. */
 export class UncommittedBytes {

@@ -1,7 +1,7 @@
 import { WATCHED_KEYS_MAX } from '../../limits';
 import { EntryKind, KEY_AT, keyEnd, payloadKey, type Entry } from '../../entry/Entry';
 import type { LogStore } from '../../storage/LogStore';
-import { Deque } from './Deque';
+import { Deque } from '../../collections/Deque';
 
 /** A key whose last log is known or searched for. */
 interface WatchedKey {

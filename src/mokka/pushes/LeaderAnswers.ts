@@ -1,6 +1,6 @@
 import type { LogLimits } from '../log/LogLimits';
 import type { PushId } from '../../entry/Entry';
-import { Deque } from '../log/Deque';
+import { Deque } from '../../collections/Deque';
 import type { ReadableLog } from '../log/LocalLog';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import { isFailedCondition, type Proposal, type ProposalResult } from '../replication/Replication';

@@ -1,7 +1,7 @@
 import { FORWARD_BYTES_MAX } from '../../limits/pushes';
 import { UNCOMMITTED_BYTES_MAX } from '../../limits/log';
 import type { LogLimits } from '../log/LogLimits';
-import { SortedList } from '../log/SortedList';
+import { SortedList } from '../../collections/SortedList';
 import type { ForwardedPush } from '../messages/pushes';
 import type { PendingPush } from './PendingPush';
 

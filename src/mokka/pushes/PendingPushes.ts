@@ -1,5 +1,5 @@
 import type { PushId } from '../../entry/Entry';
-import { SortedList } from '../log/SortedList';
+import { SortedList } from '../../collections/SortedList';
 import type { PendingPush } from './PendingPush';
 
 /** The pushes of this node that are not answered yet, by id. */

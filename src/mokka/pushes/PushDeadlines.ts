@@ -1,5 +1,5 @@
 import { PUSH_CHECK_MS, PUSH_DEADLINE_MS, PUSH_RETRY_MS } from '../../limits/pushes';
-import { SortedList } from '../log/SortedList';
+import { SortedList } from '../../collections/SortedList';
 import type { PendingPush } from './PendingPush';
 
 /**

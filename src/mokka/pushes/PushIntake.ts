@@ -1,7 +1,7 @@
 import { FORWARD_BYTES_WAITING_MAX } from '../../limits/pushes';
 import type { LogLimits } from '../log/LogLimits';
 import { payloadId } from '../../entry/Entry';
-import { Deque } from '../log/Deque';
+import { Deque } from '../../collections/Deque';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { Proposal } from '../replication/Replication';
 import type { ForwardedPush } from '../messages/pushes';

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { Deque } from '../../../../src/mokka/log/Deque';
+import { Deque } from '../../../src/collections/Deque';
 
 test('holds what an array holds, after any calls', () => {
   const call = fc.constantFrom('push', 'push', 'push', 'push', 'insert', 'shift', 'pop', 'remove', 'cut');

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { SortedList } from '../../../../src/mokka/log/SortedList';
+import { SortedList } from '../../../src/collections/SortedList';
 
 interface Value {
   readonly number: number;
