@@ -1,7 +1,7 @@
 import { UnfitPlantError, type Plant } from './simulator/Plant';
 import { plantField, plantInLeaders } from './plants/inside';
 import { plants } from './plants/plants';
-import { playStory } from './scenarios/stories';
+import { playStory } from './scenarios/stories/stories';
 import { runSchedule } from './simulator/Schedule';
 import { runs } from '../runs';
 

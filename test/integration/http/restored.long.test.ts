@@ -7,7 +7,7 @@ import { MOKKA_CLUSTER } from '../../programs';
 import { runToEnd, StartedProgram, type Ending } from '../../StartedProgram';
 import { SERVES_WITHIN_MS } from '../cluster/Cluster';
 import { until } from '../cluster/until';
-import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from './Browser';
+import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from './page/Browser';
 import { HttpCluster } from './HttpCluster';
 
 /** A cluster that is restored from a backup of log 10, after its followers have read up to log 20. */

@@ -7,10 +7,10 @@ import * as log from './log';
 import * as members from './members';
 import * as registers from './registers';
 import * as releases from './releases';
-import * as retention from './retention';
-import * as rooms from './rooms';
-import * as store from './store';
-import * as trims from './trims';
+import * as retention from './storage/retention';
+import * as rooms from './storage/rooms';
+import * as store from './storage/store';
+import * as trims from './storage/trims';
 
 /** Every planted bug, by name. */
 export const plants: ReadonlyMap<string, Plant> = new Map(

@@ -1,0 +1,78 @@
+import type { Retention } from '../../../../src/mokka/Retention';
+import { plantField, plantInLeaders } from '../inside';
+import type { Plant } from '../../simulator/Plant';
+import type { SimulatedMokka } from '../../simulator/SimulatedMokka';
+
+/** Retention trims whole files. Stores in memory have none, so these bugs need no change of the store. */
+const onStore = (): void => undefined;
+
+/** Plants a bug in what trims by the cluster's settings, where there are any. */
+function plantInRetention({ retention }: SimulatedMokka, plant: (retention: Retention) => void): void {
+  if (retention !== undefined) plant(retention);
+}
+
+export const retainsFewerLogs: Plant = {
+  name: 'retains-fewer-logs',
+  story: 'Of the last logs, which a cluster is to keep, the leader trims the earlier half.',
+  onStore,
+  onStart(mokka) {
+    plantInRetention(mokka, (retention) => {
+      const retain = retention['retain'];
+      if (retain.logs === undefined) return;
+      plantField(retention, 'retain', retain, { ...retain, logs: Math.floor(retain.logs / 2) });
+    });
+  },
+};
+
+export const retainsFewerBytes: Plant = {
+  name: 'retains-fewer-bytes',
+  story: 'A leader trims one file more than is too much.',
+  onStore,
+  onStart(mokka) {
+    plantInRetention(mokka, (retention) => {
+      const retain = retention['retain'];
+      if (retain.bytes === undefined) return;
+      plantField(retention, 'retain', retain, { ...retain, bytes: Math.max(0, retain.bytes - 600) });
+    });
+  },
+};
+
+export const ageByOwnClock: Plant = {
+  name: 'age-by-own-clock',
+  story: 'A leader judges the age of logs by its own clock, which may be hours ahead.',
+  onStore,
+  onStart(mokka) {
+    plantInRetention(mokka, (retention) => {
+      const clocks = retention['clocks'];
+      const own = { now: () => Date.now(), isAlone: false };
+      plantField(retention, 'clocks', clocks, own);
+      plantField(retention['age'], 'clock', retention['age']['clock'], own);
+    });
+  },
+};
+
+export const datesByOwnClock: Plant = {
+  name: 'dates-by-own-clock',
+  story: 'A leader dates logs by its own clock, which may be hours behind, and they are too old at once.',
+  onStore,
+  onStart(mokka) {
+    const wallClock = { now: () => Date.now() };
+    plantInLeaders(mokka, (replication) =>
+      plantField(replication, 'wallClock', replication['wallClock'], wallClock),
+    );
+  },
+};
+
+export const retainsMore: Plant = {
+  name: 'retains-more',
+  story: 'A leader looks once at what the cluster retains, and never again.',
+  onStore,
+  onStart(mokka) {
+    plantInRetention(mokka, (retention) => {
+      const tick = retention.tick.bind(retention);
+      retention.tick = (now) => {
+        if (retention['lookedAt'] < 0) tick(now);
+      };
+    });
+  },
+};

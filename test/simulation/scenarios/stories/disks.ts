@@ -1,0 +1,40 @@
+import type { Scenario } from '../Scenario';
+
+/** How long after an append these disks tell that they have it, ms: longer than what the story does meanwhile. */
+const TOLD_AFTER = 5000;
+
+/**
+ * A follower's disk has entries of a leader, and has not told of them. The next leader puts its own in their place. What the
+ * disk tells then of the first ones is nothing of those, which a crash may still undo.
+ */
+export function toldOfReplaced(it: Scenario): boolean {
+  const leader = it.leader();
+  it.push(leader);
+  it.expectEqualLogs();
+  const [late = 0, other = 0] = it.followers();
+  it.tellLate(TOLD_AFTER, [leader, late]);
+  it.intercept((from, to, words) =>
+    from === leader && to === other && words.startsWith('append') ? [] : null,
+  );
+  for (let count = 0; count < 5; count++) {
+    it.beginPush(leader);
+    it.wait(5);
+  }
+  it.cut([late]);
+  // Its own disk has not told of them either, so that they may be gone.
+  it.crash(leader);
+  it.intercept(() => null);
+  it.tellLate(0, [leader]);
+  it.start(leader);
+  const next = it.leader([leader, other]);
+  const lastOf = (node: number): number => it.cluster.machine(node).disk.last?.index ?? 0;
+  const isReplaced = lastOf(next) + 2 <= lastOf(late);
+  it.heal();
+  it.expectFollows(late, next);
+  const [third = 0] = [leader, other].filter((node) => node !== next);
+  it.crash(third);
+  it.push(next);
+  it.start(third);
+  it.expectEqualLogs();
+  return isReplaced;
+}

@@ -1,0 +1,115 @@
+import { execFileSync } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { get } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { TLSSocket } from 'node:tls';
+import { Certificate } from '../../../../src/http/Certificate';
+import { openHttp, type OpenHttp } from '../../../../src/http/openHttp';
+import { until } from '../../../integration/cluster/until';
+import { FakeHttpNode } from '../FakeHttpNode';
+
+const WITHIN_MS = 20_000;
+
+let directory: string;
+let files: { cert: string; key: string };
+let door: OpenHttp;
+let errors: Error[];
+let problems: string[];
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'mokka-certificate-'));
+  files = { cert: join(directory, 'http.pem'), key: join(directory, 'http.key') };
+  [errors, problems] = [[], []];
+});
+afterEach(async () => {
+  await door.stop(0);
+  rmSync(directory, { recursive: true });
+});
+
+function renew(name: string, days: number): void {
+  const kind = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', String(days)];
+  const out = ['-keyout', files.key, '-out', files.cert];
+  execFileSync('openssl', ['req', '-x509', ...kind, '-subj', `/CN=${name}`, ...out], { stdio: 'ignore' });
+}
+
+async function open(): Promise<void> {
+  door = await openHttp(
+    new FakeHttpNode(),
+    { port: 0, tls: files },
+    { unexpected: (error) => errors.push(error), expires: (problem) => problems.push(problem) },
+  );
+}
+
+/** Whose certificate a new connection is given. */
+function served(): Promise<string> {
+  return new Promise((resolve, reject) => {
+    get(`${door.address}/livez`, { rejectUnauthorized: false, agent: false }, (answer) => {
+      const { socket } = answer;
+      resolve(socket instanceof TLSSocket ? String(socket.getPeerCertificate().subject.CN) : 'none');
+      answer.resume();
+    }).once('error', reject);
+  });
+}
+
+test('a renewed certificate is served without a restart; files that do not fit together change nothing', async () => {
+  renew('first', 365);
+  await open();
+  expect(await served()).toBe('first');
+  expect(door.certificate?.problem).toBeNull();
+  writeFileSync(files.cert, 'half of a certificate');
+  await until(WITHIN_MS, 'the fault is reported', () => Promise.resolve(errors[0]));
+  expect(errors[0]).toMatchObject({ code: 'BAD_CONFIG' });
+  expect(await served()).toBe('first');
+  renew('second', 365);
+  await until(WITHIN_MS, 'the new one is served', async () =>
+    (await served()) === 'second' ? true : undefined,
+  );
+  expect(problems).toEqual([]);
+});
+
+test('files that cannot be used are refused with what to do', async () => {
+  renew('whole', 365);
+  await open();
+  const [cert, key] = [readFileSync(files.cert), readFileSync(files.key)];
+  const refusal = async (some: { cert?: Buffer; key?: Buffer }): Promise<string> => {
+    writeFileSync(files.cert, some.cert ?? cert);
+    writeFileSync(files.key, some.key ?? key);
+    const opened = Certificate.open(files, { unusable: () => undefined, expires: () => undefined });
+    return opened.then(
+      () => 'it was opened',
+      (error: unknown) => String(error),
+    );
+  };
+  const openssl = (...args: string[]): Buffer => execFileSync('openssl', args, { input: key });
+  const locked = openssl('pkey', '-aes128', '-passout', 'pass:secret');
+  expect(await refusal({ cert: new X509Certificate(cert).raw })).toMatch(
+    /first file has no certificate in PEM/,
+  );
+  expect(await refusal({ cert: key, key: cert })).toMatch(/first file has no certificate in PEM/);
+  expect(await refusal({ key: cert })).toMatch(/second file has no key in PEM/);
+  expect(await refusal({ key: locked })).toMatch(/the key has a passphrase: write it without one/);
+  const curve = ['-algorithm', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1'];
+  for (const other of [curve, ['-algorithm', 'ed25519']])
+    expect(await refusal({ key: openssl('genpkey', ...other) })).toMatch(/the key is not that of this/);
+  expect(await refusal({})).toBe('it was opened');
+});
+
+test('one that soon expires is a problem, until it is renewed', async () => {
+  renew('short', 365);
+  await open();
+  const now = Date.now();
+  const clock = jest.spyOn(Date, 'now').mockReturnValue(now + 360 * 86_400_000);
+  try {
+    expect(door.certificate?.problem).toMatch(
+      /^The certificate of HTTP, .*http\.pem, expires in 4 days: renew it/,
+    );
+    await until(WITHIN_MS, 'it is reported', () => Promise.resolve(problems[0]));
+    clock.mockReturnValue(now + 370 * 86_400_000);
+    expect(door.certificate?.problem).toMatch(/ expired 5 days ago: renew it/);
+  } finally {
+    clock.mockRestore();
+  }
+  expect(door.certificate?.problem).toBeNull();
+});

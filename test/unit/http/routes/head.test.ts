@@ -1,0 +1,26 @@
+import { FOLLOWERS_MAX } from '../../../../src/limits';
+import { OpenedDoor } from '../FakeHttpNode';
+
+let opened: OpenedDoor;
+beforeEach(async () => (opened = await OpenedDoor.open()));
+afterEach(() => opened.close());
+
+const head = (path: string): Promise<Response> => opened.fetch(path, { method: 'HEAD' });
+
+test.each([
+  ['wait=50', 'application/json'],
+  ['follow=sse', 'text/event-stream'],
+  ['follow=ndjson', 'application/x-ndjson'],
+])('HEAD with %s is answered at once, and keeps no place', async (asked, type) => {
+  for (let times = 0; times <= FOLLOWERS_MAX; times++) {
+    const answer = await head(`/v1/log?from=1&${asked}`);
+    expect([answer.status, answer.headers.get('content-type')]).toEqual([200, type]);
+    expect(await answer.text()).toBe('');
+  }
+});
+
+test('HEAD of a stream that cannot be has the status of GET', async () => {
+  opened.node.floor = 3;
+  expect((await head('/v1/log?from=1&follow=sse')).status).toBe(410);
+  expect((await head('/v1/log?from=1&follow=none')).status).toBe(400);
+});
