@@ -5,7 +5,7 @@ import { createSecureContext } from 'node:tls';
 import { StartError, toError } from '../errors';
 import { escapeControls } from '../escapeControls';
 import { CERTIFICATE_SOON_MS, TOKENS_LOOK_MS } from '../httpLimits';
-import { fileVersion } from './access/fileVersion';
+import { WatchedFiles } from './access/WatchedFiles';
 
 /** Paths of two PEM files: a certificate with the chain to its issuer, and its key. */
 export interface TlsFiles {
@@ -45,7 +45,7 @@ export class Certificate {
 
   private constructor(
     private readonly files: TlsFiles,
-    private seen: string,
+    private readonly watched: WatchedFiles,
     private readonly listener: CertificateListener,
   ) {
     this.pair = readPair(files);
@@ -53,8 +53,9 @@ export class Certificate {
   }
 
   /** @throws StartError BAD_CONFIG when the files cannot be used */
-  static async open(files: TlsFiles, listener: CertificateListener): Promise<Certificate> {
-    return new Certificate(files, await versionOf(files), listener);
+  static open(files: TlsFiles, listener: CertificateListener): Promise<Certificate> {
+    const watched = new WatchedFiles([files.cert, files.key]);
+    return watched.open(() => new Certificate(files, watched, listener));
   }
 
   /** The certificate and key for a new server. */
@@ -89,25 +90,16 @@ export class Certificate {
   }
 
   private async look(server: Server): Promise<void> {
-    const version = await versionOf(this.files);
-    if (version !== this.seen) {
-      this.seen = version;
-      try {
-        this.pair = readPair(this.files);
-        this.current = new X509Certificate(this.pair.cert);
-        server.setSecureContext({ ...this.pair, minVersion: TLS_VERSION_MIN });
-      } catch (thrown) {
-        this.listener.unusable(toError(thrown));
-      }
-    }
+    const renew = (): void => {
+      this.pair = readPair(this.files);
+      this.current = new X509Certificate(this.pair.cert);
+      server.setSecureContext({ ...this.pair, minVersion: TLS_VERSION_MIN });
+    };
+    await this.watched.look(renew, (error) => this.listener.unusable(error));
     const { problem } = this;
     if (problem !== null && problem !== this.reported) this.listener.expires(problem);
     this.reported = problem;
   }
-}
-
-async function versionOf({ cert, key }: TlsFiles): Promise<string> {
-  return `${await fileVersion(cert)} ${await fileVersion(key)}`;
 }
 
 /** @throws StartError BAD_CONFIG */

@@ -1,9 +1,8 @@
 import { timingSafeEqual } from 'node:crypto';
-import { toError } from '../../errors';
 import { TOKENS_LOOK_MS } from '../../httpLimits';
-import { fileVersion } from './fileVersion';
 import { SCOPES, type Scope } from './scopes';
 import { hashToken, readTokenFile } from './tokenFile';
+import { WatchedFiles } from './WatchedFiles';
 
 interface KnownToken {
   readonly hash: Buffer;
@@ -12,12 +11,13 @@ interface KnownToken {
 
 /**
  * The tokens that a node accepts: those in a file, and one that the constructor gets. The file is read again when it
- * changes. If it cannot be read then, the previous tokens stay valid. If it is removed, its tokens become invalid.
+ * changes. If it cannot be read then, the previous tokens stay valid until it can. If it is removed, its tokens
+ * become invalid.
  */
 export class Tokens {
   private known: readonly KnownToken[];
   private readonly given: readonly KnownToken[];
-  private seen = '';
+  private readonly file: WatchedFiles;
   private editions = 0;
   private readonly timer: NodeJS.Timeout | null;
 
@@ -33,15 +33,13 @@ export class Tokens {
   ) {
     this.given = token === null ? [] : [{ hash: hashToken(token), scopes: SCOPES }];
     this.known = this.given;
+    this.file = new WatchedFiles(path === null ? [] : [path]);
     this.timer = path === null ? null : setInterval(() => void this.look(), TOKENS_LOOK_MS).unref();
   }
 
   /** Reads the file, if there is one. @throws StartError BAD_KEY */
-  async open(): Promise<void> {
-    if (this.path === null) return;
-    const version = await fileVersion(this.path);
-    if (version !== '') this.read(this.path);
-    this.seen = version;
+  open(): Promise<void> {
+    return this.file.open((exists) => this.read(exists));
   }
 
   close(): void {
@@ -64,27 +62,14 @@ export class Tokens {
     return scopes;
   }
 
-  private async look(): Promise<void> {
-    if (this.path === null) return;
-    try {
-      const version = await fileVersion(this.path);
-      if (version === this.seen) return;
-      this.seen = version;
-      if (version === '') this.take([]);
-      else this.read(this.path);
-    } catch (thrown) {
-      this.unreadable(toError(thrown));
-    }
+  private look(): Promise<void> {
+    return this.file.look((exists) => this.read(exists), this.unreadable);
   }
 
-  private read(path: string): void {
-    this.take(
-      readTokenFile(path).map(({ sha256, scopes }) => ({ hash: Buffer.from(sha256, 'hex'), scopes })),
-    );
-  }
-
-  private take(stored: readonly KnownToken[]): void {
-    this.known = [...stored, ...this.given];
+  private read(exists: boolean): void {
+    const stored = exists && this.path !== null ? readTokenFile(this.path) : [];
+    const hashed = stored.map(({ sha256, scopes }) => ({ hash: Buffer.from(sha256, 'hex'), scopes }));
+    this.known = [...hashed, ...this.given];
     this.editions++;
   }
 }

@@ -1,0 +1,55 @@
+import { stat } from 'node:fs/promises';
+import { toError } from '../../errors';
+
+/** Files that a running node reads again when one of them changes. */
+export class WatchedFiles {
+  private readVersion: string | null = null;
+  private failedVersion: string | null = null;
+
+  constructor(private readonly paths: readonly string[]) {}
+
+  /** Reads them for the first time. `read` learns whether any of them exists. */
+  async open<T>(read: (exists: boolean) => T): Promise<T> {
+    const version = await this.version();
+    const result = read(version !== '');
+    this.readVersion = version;
+    return result;
+  }
+
+  /**
+   * Reads them if they have changed. A failed read is repeated at each call, because its cause may pass while the files stay
+   * the same. It is reported once for each change.
+   */
+  async look(read: (exists: boolean) => void, report: (error: Error) => void): Promise<void> {
+    const version = await this.version();
+    if (version === this.readVersion) return;
+    try {
+      read(version !== '');
+      this.readVersion = version;
+      this.failedVersion = null;
+    } catch (thrown) {
+      if (version !== this.failedVersion) report(toError(thrown));
+      this.readVersion = null;
+      this.failedVersion = version;
+    }
+  }
+
+  private async version(): Promise<string> {
+    const versions = await Promise.all(this.paths.map(fileVersion));
+    return versions.join(' ').trim();
+  }
+}
+
+/**
+ * Returns a text that changes when the file changes; '' if there is no file. If the file cannot be examined, it returns
+ * the error's code. Reading the file then reports that error.
+ */
+async function fileVersion(path: string): Promise<string> {
+  try {
+    const { ino, mtimeMs, ctimeMs, size } = await stat(path);
+    return `${ino}/${mtimeMs}/${ctimeMs}/${size}`;
+  } catch (thrown) {
+    const { code = 'unknown' } = thrown as NodeJS.ErrnoException;
+    return code === 'ENOENT' ? '' : code;
+  }
+}
