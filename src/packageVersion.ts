@@ -8,6 +8,9 @@ interface Manifest {
   readonly version: string;
 }
 
+/** It is read once. Later the file may be that of an upgrade, or the process may have no free file descriptor. */
+let manifest: Manifest | undefined;
+
 /** The version of this package, as in package.json. */
 export function packageVersion(): string {
   return readManifest().version;
@@ -27,5 +30,6 @@ export function runningRelease(): string | null {
 }
 
 function readManifest(): Manifest {
-  return JSON.parse(readFileSync(join(__dirname, '..', 'package.json'), 'utf8')) as Manifest;
+  manifest ??= JSON.parse(readFileSync(join(__dirname, '..', 'package.json'), 'utf8')) as Manifest;
+  return manifest;
 }

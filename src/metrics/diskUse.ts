@@ -1,9 +1,11 @@
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { lacksDescriptors } from '../errors';
 import { isMissing } from '../storage/directory/durableFile';
 
 /** The disk space that a store uses, and the free space, bytes; null for a store without a directory. */
 export interface DiskUse {
+  /** Also null while the process has no free file descriptor. The other metrics are needed most then. */
   readonly storeBytes: number | null;
   readonly freeBytes: number | null;
 }
@@ -11,7 +13,11 @@ export interface DiskUse {
 /** Reads the disk use of a store's directory; null: the store is in memory. */
 export async function diskUse(directory: string | null): Promise<DiskUse> {
   if (directory === null) return { storeBytes: null, freeBytes: null };
-  const [storeBytes, disk] = await Promise.all([bytesIn(directory), statfs(directory)]);
+  const counted = bytesIn(directory).catch((thrown: unknown) => {
+    if (lacksDescriptors(thrown)) return null;
+    throw thrown;
+  });
+  const [storeBytes, disk] = await Promise.all([counted, statfs(directory)]);
   // Space that is reserved for root is not free for a node.
   return { storeBytes, freeBytes: disk.bavail * disk.bsize };
 }

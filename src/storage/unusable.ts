@@ -1,4 +1,4 @@
-import { BackupError, InvariantError, StartError, toError } from '../errors';
+import { BackupError, InvariantError, lacksDescriptors, StartError, toError } from '../errors';
 
 /** Advice for errors of the system, which follows the system's message. */
 const ADVICE: Readonly<Record<string, string>> = {
@@ -37,8 +37,8 @@ export function asStoreFailed(thrown: unknown, what: string): Error {
 
 /** The error of an open store whose write has failed. */
 export function writeFailed(thrown: unknown, place: string): StartError {
-  const { code, message }: NodeJS.ErrnoException = toError(thrown);
-  const ofFiles = code === 'EMFILE' || code === 'ENFILE' ? ADVICE[code] : undefined;
+  const { code = '', message }: NodeJS.ErrnoException = toError(thrown);
+  const ofFiles = lacksDescriptors(thrown) ? ADVICE[code] : undefined;
   const advice = ofFiles ?? 'see that the disk works and has space, then start again';
   return new StartError('STORE_FAILED', `cannot write to ${place}: ${message}; ${advice}`, { cause: thrown });
 }

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { RequestError } from '../../errors';
+import { lacksDescriptors, RequestError } from '../../errors';
 import { NOT_STORED } from '../answers/caching';
 import type { HttpExchange } from '../answers/HttpExchange';
 import type { Route } from '../contract/Route';
@@ -71,7 +71,13 @@ export const pageFileRoute: Route = {
 async function serveFile({ outgoing }: HttpExchange, name: string): Promise<void> {
   const type = Object.hasOwn(TYPES, name) ? TYPES[name] : undefined;
   if (type === undefined) throw new RequestError('BAD_COMMAND', 'the page has no such file');
-  const content = await readFile(join(PAGE, name));
+  const content = await readFile(join(PAGE, name)).catch((thrown: unknown) => {
+    if (!lacksDescriptors(thrown)) throw thrown;
+    throw new RequestError(
+      'BUSY',
+      'the node has too many open files: close connections to it, or raise its limit (ulimit -n)',
+    );
+  });
   // This answer needs no token. So it has no Mokka-Since, which shows how long the log is.
   outgoing
     .writeHead(200, { ...HEADERS, 'content-type': type, 'content-length': content.length })

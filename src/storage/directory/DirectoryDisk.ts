@@ -11,6 +11,7 @@ import {
   unlink,
 } from 'node:fs';
 import { join } from 'node:path';
+import { toError } from '../../errors';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
 import { FILE_MODE, isMissing, makeDirectory, readWhole, syncPath, writeWhole } from './durableFile';
 import { SpareDescriptors } from './SpareDescriptors';
@@ -70,7 +71,13 @@ export class DirectoryDisk implements StoreDisk {
   }
 
   syncNamesLater(folder: string, done: (error: Error | null) => void): void {
-    const directory = this.spares.use(() => openSync(join(this.place, folder), 'r'));
+    let directory: number;
+    try {
+      directory = this.spares.use(() => openSync(join(this.place, folder), 'r'));
+    } catch (thrown) {
+      setImmediate(done, toError(thrown));
+      return;
+    }
     fsync(directory, (error) => {
       this.spares.close(directory);
       done(error);

@@ -1,6 +1,6 @@
 import { closeSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';
-import { toError } from '../../errors';
+import { lacksDescriptors } from '../../errors';
 
 /**
  * File descriptors that are set aside for a store. Connections can use up all the others, and a store that cannot open a file
@@ -25,8 +25,7 @@ export class SpareDescriptors {
     try {
       return work();
     } catch (thrown) {
-      const { code }: NodeJS.ErrnoException = toError(thrown);
-      const spare = code === 'EMFILE' ? this.held.pop() : undefined;
+      const spare = lacksDescriptors(thrown) ? this.held.pop() : undefined;
       if (spare === undefined) throw thrown;
       closeSync(spare);
       return this.use(work);

@@ -1,11 +1,16 @@
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
+import { Agent, get } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { TOKENS_FILE_NAME } from '../../../src/config/httpConfig';
+import { writeTokens } from '../../unit/http/FakeHttpNode';
 import { CALM, Cluster } from '../cluster/Cluster';
 import { unless } from '../cluster/disturbances';
+import type { NodeProcess } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
+import { HttpCluster } from '../http/HttpCluster';
 import { cpuMs, openFiles } from '../../linuxProcesses';
 
 /** What an operator's machine does to a node that runs for years, on real processes. */
@@ -107,6 +112,43 @@ test('SIGHUP, and a stdout or stderr that nobody reads any more, change nothing 
   expect(added.index).toBeGreaterThan(0);
 });
 
+function limitOpenFiles({ pid }: NodeProcess, limit: number): void {
+  expect(spawnSync('prlimit', ['--pid', String(pid), `--nofile=${limit}:`]).status).toBe(0);
+}
+
+unless(whyNoLimits)(
+  'a node without file descriptors serves its metrics, and reads changed tokens later',
+  async () => {
+    const http = await HttpCluster.calm();
+    cluster = http.cluster;
+    const node = cluster.node(0);
+    await node.addLog('the store', 'has written its marker');
+    const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+    const statusOf = (route: string, token = http.token): Promise<number | undefined> =>
+      new Promise((resolve, reject) => {
+        const headers = { authorization: `Bearer ${token}` };
+        get(`http://127.0.0.1:${http.portOf(0)}${route}`, { agent, headers }, (answer) => {
+          answer.resume().on('end', () => resolve(answer.statusCode));
+        }).on('error', reject);
+      });
+    await cluster.converged();
+    expect(await statusOf('/livez')).toBe(200);
+    limitOpenFiles(node, 3);
+    expect([await statusOf('/metrics'), await statusOf('/openapi.json'), await statusOf('/')]).toEqual([
+      200, 200, 503,
+    ]);
+    writeTokens(path.join(cluster.configDirectory, TOKENS_FILE_NAME), ['read']);
+    await until(SERVES_WITHIN_MS, 'the failed read is reported', () =>
+      node.lastWords.includes('cannot be read (EMFILE)') ? true : undefined,
+    );
+    limitOpenFiles(node, 1024);
+    await until(SERVES_WITHIN_MS, 'the removed token is refused', async () =>
+      (await statusOf('/v1/log')) === 401 ? true : undefined,
+    );
+    expect([await statusOf('/v1/log', 'token-of-read'), await statusOf('/')]).toEqual([200, 200]);
+  },
+);
+
 unless(whyNoLimits).each(['leader', 'follower'] as const)(
   'a %s without file descriptors left goes on, and takes links again when it has some',
   async (role) => {
@@ -114,10 +156,7 @@ unless(whyNoLimits).each(['leader', 'follower'] as const)(
     const before = await standing();
     const node = await (role === 'leader' ? cluster.leader() : cluster.follower());
     const port = cluster.startPort + node.options.index;
-    const soft = (limit: string): void => {
-      expect(spawnSync('prlimit', ['--pid', String(node.pid), `--nofile=${limit}:`]).status).toBe(0);
-    };
-    soft(String(openFiles(node.pid)));
+    limitOpenFiles(node, openFiles(node.pid));
     const strangers: Socket[] = [];
     try {
       for (let count = 0; count < STRANGERS; count++)
@@ -135,7 +174,7 @@ unless(whyNoLimits).each(['leader', 'follower'] as const)(
       );
       await other?.kill();
       const again = cluster.start(other?.options.index ?? 0);
-      soft('1024');
+      limitOpenFiles(node, 1024);
       for (const stranger of strangers) stranger.destroy();
       await until(SERVES_WITHIN_MS, 'the member that came back is connected', async () => {
         const { peers } = await node.info();

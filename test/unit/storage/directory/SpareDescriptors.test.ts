@@ -1,6 +1,13 @@
+import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { DirectoryDisk } from '../../../../src/storage/directory/DirectoryDisk';
+import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
+import { SPARE_DESCRIPTORS } from '../../../../src/storage/StoreLimits';
+import { writeFailed } from '../../../../src/storage/unusable';
 import { LIBRARY } from '../../../programs';
 import { runToEnd } from '../../../StartedProgram';
+import { newDirectory } from '../durable/directories';
+import { OWNER } from '../owner';
 
 const MODULE = join(dirname(LIBRARY), 'storage', 'directory', 'SpareDescriptors.js');
 
@@ -45,4 +52,40 @@ test.each([
 
 test('released descriptors stay free', async () => {
   expect(await withFree(8, 'spares.release(); spares.close(open()); return byOthers().length')).toBe(8);
+});
+
+test('work gets several descriptors if it needs them', async () => {
+  expect(
+    await withFree(
+      8,
+      'byOthers(); spares.use(() => { const first = open(); try { open(); } finally { closeSync(first); } }); return byStore().length',
+    ),
+  ).toBe(3);
+});
+
+test('work that fails for another reason runs once', async () => {
+  expect(
+    await withFree(
+      8,
+      'let runs = 0; try { spares.use(() => { throw new Error(++runs); }); } catch {} return runs',
+    ),
+  ).toBe(1);
+});
+
+test('a store releases its descriptors when it closes', async () => {
+  const countOpen = (): number => readdirSync('/dev/fd').length;
+  const store = await DurableLogStore.open({ directory: newDirectory(), ...OWNER, room: { bytesMax: null } });
+  const before = countOpen();
+  store.close();
+  expect(before - countOpen()).toBeGreaterThan(SPARE_DESCRIPTORS);
+});
+
+test('a write without any descriptor names the limit, not the disk', () => {
+  const error = Object.assign(new Error('too many open files'), { code: 'EMFILE' });
+  expect(writeFailed(error, 'data').message).toMatch(/^cannot write to data: .*ulimit -n/);
+});
+
+test('a later sync reports a folder that it cannot open to its callback', async () => {
+  const disk = new DirectoryDisk(newDirectory());
+  expect(await new Promise((done) => disk.syncNamesLater('', done))).toMatchObject({ code: 'ENOENT' });
 });
