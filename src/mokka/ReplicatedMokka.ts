@@ -178,14 +178,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const successor = new Successor({ log, links: this, election: leadership, timing, writeTimes, clock });
     const stoppingLeader = new StoppingLeader(log, this.logApi, leadership, successor, view, this.log);
     const fullLeader = new FullLeader(log, stoppingLeader);
-    this.handover = new LeaderHandover(
-      log,
-      stoppingLeader,
-      timing,
-      clock,
-      () => this.nodes.size > 0,
-      () => this.step(this.flush),
-    );
+    const hasPeers = (): boolean => this.nodes.size > 0;
+    const flush = (): void => this.step(this.flush);
+    this.handover = new LeaderHandover(log, stoppingLeader, timing, clock, hasPeers, flush);
     const trims = (this.trims = new TrimRequests(log, gate, outbox, flushes, clock, limits));
     const changingMembers = (this.changingMembers = this.newChangingMembers(limits));
     const { requests: memberRequests } = changingMembers;
