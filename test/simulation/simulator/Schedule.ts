@@ -227,7 +227,7 @@ class Schedule {
     const next = cluster.electorates.nextWith(null);
     // Whichever register these nodes find the newest, they are a majority by it, and by the one that a leader may write next.
     const areEnough = (nodes: readonly number[]): boolean =>
-      [newest, ...next, ...active].every(
+      [newest, cluster.electorates.newestOn(nodes), ...next, ...active].every(
         (electorate) => electorate.voters.filter((node) => nodes.includes(node)).length >= electorate.quorum,
       );
     const quorum = voters.findIndex((_, last) => areEnough(voters.slice(0, last + 1))) + 1;

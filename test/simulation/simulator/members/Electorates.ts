@@ -61,7 +61,12 @@ export class Electorates {
 
   /** By the newest register on a disk. */
   get newest(): Electorate {
-    const all = this.disks.machines.map(({ disk }) => this.by(disk.kept.memberRegister));
+    return this.newestOn([...this.disks.machines.keys()]);
+  }
+
+  /** By the newest register that these nodes have. Cut off from the others, they count by it. */
+  newestOn(nodes: readonly number[]): Electorate {
+    const all = nodes.map((node) => this.by(this.disks.machines[node]?.disk.kept.memberRegister));
     return all.reduce(
       (one, other) => (compareRegisters(one.version, other.version) < 0 ? other : one),
       this.founders,
