@@ -132,6 +132,8 @@ class Schedule {
       machine.process?.dieInNextEffect(false);
       // Whoever waits for a disk that hangs, or stops, is replaced.
       if (machine.process?.isHanging === true || machine.process?.isStopping === true) cluster.crash(node);
+      // A failed sync would end it after the healing.
+      else if (machine.disk.durable?.hasFailed === true) cluster.crash(node);
       // People copy the present cluster.json to a member that waits for others.
       else if (this.plan.changes && machine.disk.membership === 'none') cluster.crash(node);
       // People upgrade the members that the cluster refuses.

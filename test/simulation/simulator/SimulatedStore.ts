@@ -33,6 +33,8 @@ export class SimulatedStore {
   /** Changes until one fails; negative: none does. */
   private failsAfter = -1;
   isFull = false;
+  /** Whether a write or a sync has failed since the store was opened. Its node may notice that only at its next write. */
+  hasFailed = false;
   /** Runs the end of a sync beside the thread, some time later. */
   onLater: (end: () => void) => void = () => undefined;
 
@@ -115,10 +117,12 @@ export class SimulatedStore {
 
   private attach(): void {
     const { files } = this;
+    this.hasFailed = false;
     files.onLater = (end) => this.onLater(end);
     files.isFull = () => this.isFull;
     const mayFail = (): void => {
       if (this.failsAfter < 0 || this.failsAfter-- > 0) return;
+      this.hasFailed = true;
       throw new Error('EIO: a simulated write failed');
     };
     files.beforeChange = mayFail;
