@@ -294,11 +294,12 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
     return this.founders === 1 && node === 0 && hasChanged && this.machine(node).file === this.firstFile;
   }
 
-  /** Whether a node's register of members has none of the others. */
+  /** Whether a node's register of members has none of the others that still are members. */
   knowsNoneOf(node: number, others: readonly number[]): boolean {
     const { register } = this.electorates.by(this.machine(node).disk.kept.memberRegister);
     const known = register?.members.map((member) => this.nodeOf(keyOf(member)) ?? -1);
-    return others.length > 1 && known?.some((other) => other !== node && others.includes(other)) === false;
+    const present = others.filter((other) => other !== node && this.members.includes(other));
+    return present.length > 0 && known?.some((other) => present.includes(other)) === false;
   }
 
   /** Whether without a node enough voters are left for a majority: then the cluster bears that it loses its disk. */
