@@ -286,12 +286,17 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
   }
 
   /**
-   * Whether a node without data would form a second cluster: it founded this one alone, and still has its first cluster.json.
-   * People must not start it (docs/members.md).
+   * Whether the founders could form a second cluster if this one lost its disk: none of them would have data, and all may run with
+   * their first cluster.json. People must not let that happen (docs/members.md).
    */
-  wouldFoundAlone(node: number): boolean {
-    const hasChanged = this.electorates.newest.register !== null;
-    return this.founders === 1 && node === 0 && hasChanged && this.machine(node).file === this.firstFile;
+  wouldFoundAgain(victim: number): boolean {
+    const { newest, founders } = this.electorates;
+    const isAsAtFirst = (node: number): boolean => {
+      const { file, process, disk } = this.machine(node);
+      if (node === victim) return file === this.firstFile;
+      return disk.kept.membership === 'none' && (file === this.firstFile || process !== null);
+    };
+    return newest.register !== null && founders.voters.includes(victim) && founders.voters.every(isAsAtFirst);
   }
 
   /** Whether a node's register of members has none of the others that still are members. */

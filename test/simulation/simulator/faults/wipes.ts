@@ -18,7 +18,7 @@ export function wipe(random: Random): Strike {
 
 /** Returns whether it lost its disk: not where the cluster would not bear it. */
 function wipeOne(cluster: SimulatedCluster, victim: number, down: number): boolean {
-  if (cluster.wouldFoundAlone(victim)) return false;
+  if (cluster.wouldFoundAgain(victim)) return false;
   if (!cluster.hasQuorumWithout(victim)) {
     if (!cluster.isEmptyWithout(victim)) return false;
     cluster.lostWhileForming = true;
