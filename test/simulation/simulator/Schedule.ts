@@ -332,6 +332,9 @@ class Schedule {
     const isSettled = (): boolean =>
       operators.isAnswered && operators.members.every(({ role }) => role === 'voter') && agrees();
     this.reach('the members that were asked for', isSettled);
+    // The leader may still have a change whose caller has stopped waiting.
+    cluster.runUntil(cluster.now + 500 * MS);
+    this.reach('the members of a late change', isSettled);
     operators.stopFormer();
     const { length } = operators.members;
     const types = [
