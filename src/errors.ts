@@ -150,9 +150,3 @@ export function invariant(holds: boolean, describe: () => string): asserts holds
 export function toError(thrown: unknown): Error {
   return isNativeError(thrown) ? thrown : new Error(String(thrown));
 }
-
-/** Whether an error of the system says that this process, or its machine, has no free file descriptor. */
-export function lacksDescriptors(thrown: unknown): boolean {
-  const error = toError(thrown);
-  return 'code' in error && (error.code === 'EMFILE' || error.code === 'ENFILE');
-}

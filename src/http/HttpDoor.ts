@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { RequestError, toError } from '../errors';
-import { notBound } from '../listenErrors';
+import { notBound } from '../systemErrors';
 import {
   HTTP_CONNECTIONS_MAX,
   HTTP_HEAD_BYTES_MAX,

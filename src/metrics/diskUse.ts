@@ -1,6 +1,6 @@
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { lacksDescriptors } from '../errors';
+import { lacksDescriptors } from '../systemErrors';
 import { isMissing } from '../storage/directory/durableFile';
 
 /** The disk space that a store uses, and the free space, bytes; null for a store without a directory. */

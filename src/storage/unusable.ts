@@ -1,4 +1,5 @@
-import { BackupError, InvariantError, lacksDescriptors, StartError, toError } from '../errors';
+import { BackupError, InvariantError, StartError, toError } from '../errors';
+import { lacksDescriptors } from '../systemErrors';
 
 /** Advice for errors of the system, which follows the system's message. */
 const ADVICE: Readonly<Record<string, string>> = {

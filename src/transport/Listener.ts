@@ -3,7 +3,7 @@ import type { SecureContextOptions } from 'node:tls';
 import { RepSocket } from './axonSockets';
 import { type StartError, toError } from '../errors';
 import { ANSWER_PACKETS_MAX, HANDSHAKES_MAX, PACKET_BYTES_MAX } from '../limits';
-import { cannotListen, notBound } from '../listenErrors';
+import { cannotListen, notBound } from '../systemErrors';
 import { claimPort } from '../offeredPorts';
 import { decodeRequest, encodeAnswer } from './frames';
 import type { Hello } from './hello';

@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { lacksDescriptors, RequestError } from '../../errors';
+import { RequestError } from '../../errors';
+import { lacksDescriptors } from '../../systemErrors';
 import { NOT_STORED } from '../answers/caching';
 import type { HttpExchange } from '../answers/HttpExchange';
 import type { Route } from '../contract/Route';

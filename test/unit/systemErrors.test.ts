@@ -1,4 +1,4 @@
-import { notBound } from '../../src/listenErrors';
+import { notBound } from '../../src/systemErrors';
 
 const ADVICE = {
   where: 'for HTTP on \u001b[1mhost:80',

@@ -1,5 +1,11 @@
-import { StartError } from './errors';
+import { StartError, toError } from './errors';
 import { escapeControls } from './escapeControls';
+
+/** Whether an error of the system says that this process, or its machine, has no free file descriptor. */
+export function lacksDescriptors(thrown: unknown): boolean {
+  const { code }: NodeJS.ErrnoException = toError(thrown);
+  return code === 'EMFILE' || code === 'ENFILE';
+}
 
 /** The parts of an error's advice when a node cannot listen. */
 export interface ListenAdvice {
@@ -27,8 +33,9 @@ export function cannotListen(where: string, why: string, cause: Error): StartErr
   return new StartError('CANNOT_LISTEN', escapeControls(`cannot listen ${where}: ${why}`), { cause });
 }
 
-function whyNot(setting: string, { code, message }: NodeJS.ErrnoException): string {
-  if (code === 'EMFILE' || code === 'ENFILE')
+function whyNot(setting: string, error: NodeJS.ErrnoException): string {
+  const { code, message } = error;
+  if (lacksDescriptors(error))
     return `${code}; too many files are open: raise the limit (ulimit -n), or open fewer`;
   if (code === 'EACCES')
     return 'EACCES; this user may not use the port: choose one from 1024 on, or give the right to it';
