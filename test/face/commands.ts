@@ -14,13 +14,15 @@ const run = promisify(execFile);
 
 /** npm's scripts, the commands and programs with their options, and the codes of errors, as the helps list them. */
 export async function commandLines(clone: string, { bin, scripts }: Manifest): Promise<string[]> {
+  const scriptLines = Object.keys(scripts).map((name) => `npm script ${name}`);
+  if (bin === undefined) return scriptLines;
   const { PROGRAMS } = moduleOf(clone, 'bin/programs') as typeof import('../../src/bin/programs');
   const program = join(clone, bin['mokka-cluster'] ?? '');
   const options = PROGRAMS.map(async ({ name }) =>
     optionLines(name, (await run(process.execPath, [program, name, '--help'])).stdout),
   );
   return [
-    ...Object.keys(scripts).map((name) => `npm script ${name}`),
+    ...scriptLines,
     ...Object.keys(bin).map((name) => `command of the package ${name}`),
     ...PROGRAMS.map(({ usage }) => `program ${usage}`),
     ...ownCommandLines(clone, PROGRAMS),

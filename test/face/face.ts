@@ -14,10 +14,11 @@ import { configurationLines } from './configuration';
 import { httpLines } from './http';
 import { libraryLines } from './library';
 
-/** What the face needs of a package.json. */
+/** What the face needs of a package.json. That of 0.1.0 has neither `bin` nor `exports`. */
 export interface Manifest {
-  readonly bin: Readonly<Record<string, string>>;
-  readonly exports: Readonly<Record<string, string | { readonly types: string }>>;
+  readonly types: string;
+  readonly bin?: Readonly<Record<string, string>>;
+  readonly exports?: Readonly<Record<string, string | { readonly types: string }>>;
   readonly scripts: Readonly<Record<string, string>>;
 }
 
@@ -27,8 +28,8 @@ async function faceOf(clone: string, samples: string | undefined): Promise<strin
   const commands = commandLines(clone, manifest);
   const lines = [
     ...libraryLines(clone, manifest),
-    ...httpLines(clone),
-    ...configurationLines(clone),
+    // 0.1.0 has no HTTP, and no page of settings.
+    ...(manifest.bin === undefined ? [] : [...httpLines(clone), ...configurationLines(clone)]),
     ...(samples === undefined ? [] : answerLines(samples)),
     ...(await commands),
   ];

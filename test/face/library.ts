@@ -5,8 +5,11 @@ import type { Manifest } from './face';
 const FORMAT: ts.TypeFormatFlags =
   ts.TypeFormatFlags.NoTruncation | ts.TypeFormatFlags.UseSingleQuotesForStringLiteralType;
 
-/** Each export of the package; of an interface, a class and an object of settings also each member with its type. */
-export function libraryLines(clone: string, { exports }: Manifest): string[] {
+/**
+ * Each export of the package; of an interface, a class and an object of settings also each member with its type, protected
+ * ones too. A type that is not exported appears by its name alone, except for LogApi.
+ */
+export function libraryLines(clone: string, { types, exports = { '.': { types } } }: Manifest): string[] {
   const options = {
     strict: true,
     skipLibCheck: true,
@@ -63,13 +66,16 @@ class Entry {
     const { checker, source } = this;
     if ((symbol.flags & ts.SymbolFlags.Class) !== 0) {
       const constructor = checker.getTypeOfSymbolAtLocation(symbol, source);
+      const instance = checker.getDeclaredTypeOfSymbol(symbol);
+      const logApi = instance.getProperty('logApi');
       return [
         `class ${name}`,
         ...constructor
           .getConstructSignatures()
           .map((each) => `new ${name}${withoutPaths(checker.signatureToString(each, source, FORMAT))}`),
         ...this.memberLines(name, constructor),
-        ...this.memberLines(`${name}#`, checker.getDeclaredTypeOfSymbol(symbol)),
+        ...this.memberLines(`${name}#`, instance),
+        ...(logApi === undefined ? [] : this.memberLines('LogApi#', checker.getTypeOfSymbol(logApi))),
       ];
     }
     if ((symbol.flags & (ts.SymbolFlags.Interface | ts.SymbolFlags.TypeAlias)) === 0)
@@ -88,7 +94,7 @@ class Entry {
       .map((member) => {
         const optional = (member.flags & ts.SymbolFlags.Optional) === 0 ? '' : '?';
         const memberType = this.checker.getTypeOfSymbolAtLocation(member, this.source);
-        return `${owner}.${member.name}${optional}: ${this.text(memberType)}`;
+        return `${isProtected(member) ? 'protected ' : ''}${owner}.${member.name}${optional}: ${this.text(memberType)}`;
       });
   }
 
@@ -107,14 +113,17 @@ function withoutPaths(type: string): string {
   return type.replace(/import\("[^"]*"\)\./g, '');
 }
 
+function isProtected({ declarations = [] }: ts.Symbol): boolean {
+  return declarations.some((each) => (ts.getCombinedModifierFlags(each) & ts.ModifierFlags.Protected) !== 0);
+}
+
 function isHidden({ name, declarations = [] }: ts.Symbol): boolean {
-  const hiding = ts.ModifierFlags.Private | ts.ModifierFlags.Protected;
   return (
     name.startsWith('__') ||
     declarations.some((each) => {
       const { name: written } = each as ts.NamedDeclaration;
       const isPrivate = written !== undefined && ts.isPrivateIdentifier(written);
-      return isPrivate || (ts.getCombinedModifierFlags(each) & hiding) !== 0;
+      return isPrivate || (ts.getCombinedModifierFlags(each) & ts.ModifierFlags.Private) !== 0;
     })
   );
 }

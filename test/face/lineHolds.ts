@@ -16,7 +16,7 @@ interface Kind {
 /** Lines of another kind are held as they are. */
 const KINDS: readonly Kind[] = [
   { pattern: /^(library \S+ new \w+)(\(.+)$/, holds: constructorHolds },
-  { pattern: /^(library \S+ (?:value )?[^\s:]+): (.+)$/, holds: typeHolds },
+  { pattern: /^(library \S+ (?:value |protected )?[^\s:]+): (.+)$/, holds: typeHolds },
   { pattern: /^(http .+: body\S* string) (\S+)$/, holds: enumerationHolds },
   { pattern: /^((?:environment|cluster\.json) \S+) ?(.*)$/, holds: limitsHold },
   { pattern: /^((?:command|program) \S+) ?(.*)$/, holds: usageHolds },

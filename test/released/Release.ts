@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { REPOSITORY } from '../integration/cluster/NodeProcess';
-import { unpack } from './samples';
+import { newFolder, unpack, VERSIONS, type Version } from './samples';
 
 /** The compiled programs and modules of one version. */
 export interface Release {
@@ -19,15 +19,35 @@ export interface Release {
 /** The version that this clone compiles. */
 export const TODAY = releaseIn(REPOSITORY, 'today');
 
+/** Unpacks each release whose nodes speak with today's. */
+export function unpackReleases(): Release[] {
+  return VERSIONS.filter((version) => version !== '0.1.0').map(unpackRelease);
+}
+
+/** Each of those releases together with today's version, in both orders. */
+export function releasePairs(): (readonly [Release, Release])[] {
+  return unpackReleases().flatMap(
+    (release) =>
+      [
+        [release, TODAY],
+        [TODAY, release],
+      ] as const,
+  );
+}
+
+/** A compiled module of a release, by its path in src. */
+export function moduleIn({ library }: Release, path: string): unknown {
+  return jest.requireActual(join(dirname(library), `${path}.js`));
+}
+
 /**
- * Unpacks release 0.2.0 for a test file. It runs with the packages that this clone has.
+ * Unpacks a release for a test file. It runs with the packages that this clone has.
  *
  * @throws Error when this clone lacks a package that the release needs.
  */
-export function unpackRelease(): Release {
-  const folder = join(unpack('mokka-cluster-0.2.0.tgz'), 'package');
-  const { version, dependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
-    version: string;
+export function unpackRelease(version: Version): Release {
+  const folder = join(unpack(`mokka-cluster-${version}.tgz`, newFolder(), version), 'package');
+  const { dependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
     dependencies: Record<string, string>;
   };
   const packages = join(REPOSITORY, 'node_modules');

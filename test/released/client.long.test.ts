@@ -4,16 +4,13 @@ import type * as Client from '../../src/client';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig';
 import { Cluster, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
 import { until } from '../integration/cluster/until';
-import { TODAY, unpackRelease } from './Release';
+import { releasePairs } from './Release';
 
 /** A program with the client of one release, and the nodes of another. */
 
-const RELEASED = unpackRelease();
+const PAIRS = releasePairs().map(([program, nodes]) => ({ program, nodes }));
 
-describe.each([
-  { program: RELEASED, nodes: TODAY },
-  { program: TODAY, nodes: RELEASED },
-])('the client of $program.version, nodes of $nodes.version', ({ program, nodes }) => {
+describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', ({ program, nodes }) => {
   let client: typeof Client;
   let cluster: Cluster;
   beforeAll(async () => {

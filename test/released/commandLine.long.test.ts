@@ -3,12 +3,12 @@ import type { LogEntry } from '../../src/entry/Entry';
 import { Cluster, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
 import { until } from '../integration/cluster/until';
 import { StartedProgram, type Ending } from '../StartedProgram';
-import { TODAY, unpackRelease } from './Release';
+import { releasePairs, TODAY } from './Release';
 import { newFolder } from './samples';
 
 /** The command line of one release asks the nodes of another: an operator upgrades one of them first. */
 
-const RELEASED = unpackRelease();
+const PAIRS = releasePairs().map(([users, nodes]) => ({ users, nodes }));
 
 /** Lines, with spaces at both ends. */
 const VALUE = ' {\n "a": "é👍"\n}\n ';
@@ -52,10 +52,7 @@ const TEXTS: readonly [words: readonly string[], text: RegExp][] = [
   [['status'], /^(node [012] .*\n){3}$/],
 ];
 
-describe.each([
-  { users: RELEASED, nodes: TODAY },
-  { users: TODAY, nodes: RELEASED },
-])('the command line of $users.version, nodes of $nodes.version', ({ users, nodes }) => {
+describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.version', ({ users, nodes }) => {
   let cluster: Cluster;
   beforeAll(async () => {
     cluster = await Cluster.create();

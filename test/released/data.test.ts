@@ -11,10 +11,11 @@ import { verifyStore } from '../../src/storage/durable/verifyStore';
 import { lastIndex } from '../../src/storage/storeRules';
 import { MOKKA_CLUSTER } from '../programs';
 import { runToEnd } from '../StartedProgram';
+import { BACKUPS, DIRECTORIES } from './levelSamples';
 import { unpackRelease } from './Release';
 import { answeredLogs, CLUSTER_ID, KEYS, MANIFEST, newFolder, ownerOf, sample, unpack } from './samples';
 
-/** Data of release 0.2.0 open whole with today's code. */
+/** Data of releases open whole with today's code. They are of 0.2.0 where a test names no release. */
 
 const MEMBERS = [0, 1, 2];
 const IDENTITY = '90673659fd45d7920fc26b8fe41dc58f';
@@ -146,7 +147,7 @@ test('release 0.2.0 refuses data whose marker has a higher format, by that', asy
   writeFileSync(marker, textOf({ ...raised, checksum }));
   const { status, stderr } = await runToEnd([
     process.execPath,
-    ...unpackRelease().mokkaCluster,
+    ...unpackRelease('0.2.0').mokkaCluster,
     'verify',
     directory,
   ]);
@@ -170,5 +171,39 @@ test('a backup of release 0.1.0, which says less, is restored whole', async () =
     .trim()
     .split('\n');
   expect(logsIn(store)).toEqual(lines.map((line) => JSON.parse(line) as LogEntry));
+  store.close();
+});
+
+test.each(DIRECTORIES)(
+  'the nodes in %s of 0.3.0 open with their logs, receipts, level and members',
+  async (name, held) => {
+    const folder = unpack(name, newFolder(), '0.3.0');
+    for (const [node, { entries, head }] of Object.entries(held.nodes)) {
+      const directory = join(folder, `node-${node}`);
+      expect(await verifyStore([directory], () => undefined)).toMatchObject({ entries, headHash: head });
+      const store = await DurableLogStore.open({ directory, ...ownerOf(Number(node), '0.3.0') });
+      expect(logsIn(store)).toHaveLength(held.logs);
+      expect(logsIn(store).at(-1)).toMatchObject({ index: held.lastLog, hash: held.lastLogHash });
+      expect([store.level, store.identity, store.receipts.first]).toEqual([
+        held.level,
+        held.identity ?? null,
+        1,
+      ]);
+      expect(store.memberRegister?.members.map(({ number }) => number)).toEqual(
+        held.level === 0 ? undefined : [0, 1, 3],
+      );
+      store.close();
+    }
+  },
+);
+
+test.each(BACKUPS)('%s of 0.3.0 is restored with its logs and receipts', async (name, held) => {
+  const directory = join(newFolder(), 'node-0');
+  const owner = ownerOf(0, '0.3.0');
+  const head = await restoreBackup({ file: sample(name, '0.3.0'), directory, owner, sameCluster: true });
+  expect(head).toMatchObject({ entries: held.entries, logs: held.logs, headHash: held.head });
+  const store = await DurableLogStore.open({ directory, ...owner });
+  expect([store.floor.logNumber, store.receipts.first]).toEqual([held.floor, 1]);
+  expect(logsIn(store).at(-1)).toMatchObject({ index: held.lastLog, hash: held.lastLogHash });
   store.close();
 });

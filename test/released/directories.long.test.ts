@@ -37,7 +37,7 @@ const FLOOR = LARGE;
 const UNDER_WAY = 20;
 const ANSWERED = 600;
 
-const RELEASED = unpackRelease();
+const RELEASED = unpackRelease('0.2.0');
 let cluster: Cluster;
 /** Logs that a node answered to an add, without those that are trimmed. */
 let answered: LogEntry[];

@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { asksForMore, isHeld } from '../face/lineHolds';
 import { BY_TS_NODE } from '../programs';
 import { runToEnd } from '../StartedProgram';
+import { EXCEPTIONS, RENAMED } from './faceExceptions';
+import { sample, VERSIONS, type Version } from './samples';
 
 /**
  * Programs that were written for a release keep working: what they could name then is there now. test/face/lineHolds.ts
@@ -10,9 +12,6 @@ import { runToEnd } from '../StartedProgram';
  */
 
 const ROOT = join(__dirname, '..', '..');
-
-/** Released lines that are not held, or lines of today that ask for more, each with its reason. */
-const EXCEPTIONS: Readonly<Record<string, string>> = {};
 
 let today: string[];
 beforeAll(async () => {
@@ -30,14 +29,28 @@ function linesOf(text: string): string[] {
   return text.trimEnd().split('\n');
 }
 
-test.each(['b2553cb'])('what programs written for %s name is there', (release) => {
-  const face = linesOf(readFileSync(join(__dirname, release, 'face.txt'), 'utf8'));
+function faceOf(version: Version): string[] {
+  const face = linesOf(readFileSync(sample('face.txt', version), 'utf8'));
   // Fields of recorded answers: they are held by a replay.
-  const released = face.filter((line) => !line.startsWith('json '));
-  expect(released.length).toBeGreaterThan(700);
+  return face.filter((line) => !line.startsWith('json '));
+}
+
+/** What a line of the library is about, as `TCPMokka#.step`. */
+function nameOf(line: string): string {
+  return /^library \. (?:protected )?([^:?(]+)/.exec(line)?.[1] ?? line;
+}
+
+/** A released line whose type has today's names. */
+function renamed(line: string): string {
+  return line.replace(/: .*/, (type) => type.replace(/\w+/g, (word) => RENAMED.get(word) ?? word));
+}
+
+test.each(VERSIONS)('what programs written for %s name is there', (version) => {
+  const released = faceOf(version);
+  expect(released.map(nameOf)).toEqual(expect.arrayContaining(['LogApi#.push', 'TCPMokka#.onTick']));
   const broken = [
-    ...released.filter((line) => !isHeld(line, today)),
+    ...released.filter((line) => !isHeld(line, today) && !isHeld(renamed(line), today)),
     ...today.filter((line) => asksForMore(line, released)),
   ];
-  expect(new Set(broken)).toEqual(new Set(Object.keys(EXCEPTIONS)));
+  expect(new Set(broken.map(nameOf))).toEqual(new Set(EXCEPTIONS[version]));
 });

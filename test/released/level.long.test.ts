@@ -10,7 +10,7 @@ import { newFolder } from './samples';
  * 0.2.0 neither joins the cluster nor opens its data.
  */
 
-const RELEASED = unpackRelease();
+const RELEASED = unpackRelease('0.2.0');
 const WITH_FEATURE = ['--require', join(__dirname, 'withTestFeature.cjs'), ...TODAY.node];
 
 test('the first use of a new feature ends the way back to release 0.2.0', async () => {

@@ -1,13 +1,13 @@
 import { EmbeddedCluster } from '../integration/embedded/EmbeddedCluster';
-import { TODAY, unpackRelease } from './Release';
+import { releasePairs } from './Release';
 
 /**
- * Two programs, each with one member of a cluster in its process: one has the library of 0.2.0, the other today's. They are
+ * Two programs, each with one member of a cluster in its process: one has the library of a release, the other today's. They are
  * one cluster as long as both speak a common version of the protocol (PROTOCOL_VERSION and PROTOCOL_VERSION_LOWEST in
  * src/transport/hello.ts).
  */
 
-const RELEASED = unpackRelease();
+const PAIRS = releasePairs().map(([leader, follower]) => ({ leader, follower }));
 
 /** The first stands for election at once, the second not while a test runs. */
 const LEADS = { heartbeat: 50, electionTimeout: 500 };
@@ -15,10 +15,7 @@ const FOLLOWS = { heartbeat: 50, electionTimeout: 600_000 };
 
 const PUSHES = 500;
 
-test.each([
-  { leader: RELEASED, follower: TODAY },
-  { leader: TODAY, follower: RELEASED },
-])('$leader.version leads, $follower.version follows', async ({ leader, follower }) => {
+test.each(PAIRS)('$leader.version leads, $follower.version follows', async ({ leader, follower }) => {
   const cluster = await EmbeddedCluster.start([
     { ...LEADS, library: leader.library },
     { ...FOLLOWS, library: follower.library },

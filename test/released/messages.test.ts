@@ -1,4 +1,3 @@
-import { dirname, join } from 'node:path';
 import { buildEntry, encodePayload } from '../../src/entry/Entry';
 import { GENESIS_HASH } from '../../src/entry/LogPoint';
 import { Receipts } from '../../src/entry/Receipts';
@@ -6,7 +5,7 @@ import type { LogMessage } from '../../src/mokka/messages/LogMessage';
 import { decodeLogMessage, encodeLogMessage } from '../../src/mokka/messages/versions/encoding';
 import type { Messages } from '../../src/mokka/messages/versions/forms';
 import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../src/transport/hello';
-import { unpackRelease } from './Release';
+import { moduleIn, unpackRelease } from './Release';
 
 /**
  * The bytes of every message between nodes, in each form that a released protocol version speaks. They are never edited. A
@@ -244,19 +243,27 @@ test.each(UNKNOWN)('version $version neither sends nor takes $type', ({ version,
   expect(() => decodeLogMessage(bytes, version)).toThrow('a log message of no known type');
 });
 
-test('release 0.2.0 itself writes and reads the same bytes in version 7, and refuses the same messages', () => {
-  const { library } = unpackRelease();
-  const released = jest.requireActual<{
-    readonly encodeLogMessage: (message: LogMessage) => Buffer;
-    readonly decodeLogMessage: (bytes: Buffer) => unknown;
-  }>(join(dirname(library), 'mokka', 'messages', 'LogMessage.js'));
-  const { known, unknown } = samplesOf(7);
-  expect(known.length).toBeGreaterThan(0);
-  for (const { message, bytes } of known) {
-    expect(released.encodeLogMessage(message).toString('hex')).toBe(bytes.toString('hex'));
-    // Entries are of that release's own class.
-    expect(JSON.stringify(released.decodeLogMessage(bytes))).toBe(JSON.stringify(decodeLogMessage(bytes, 7)));
-  }
-  for (const { bytes } of unknown)
-    expect(() => released.decodeLogMessage(bytes)).toThrow('a log message of no known type');
-});
+test.each([
+  { release: '0.2.0', version: 7, path: 'LogMessage' },
+  { release: '0.3.0', version: 7, path: 'versions/encoding' },
+  { release: '0.3.0', version: 8, path: 'versions/encoding' },
+] as const)(
+  'release $release itself writes and reads the same bytes in version $version, and refuses the same messages',
+  ({ release, version, path }) => {
+    const released = moduleIn(unpackRelease(release), `mokka/messages/${path}`) as {
+      readonly encodeLogMessage: typeof encodeLogMessage;
+      readonly decodeLogMessage: typeof decodeLogMessage;
+    };
+    const { known, unknown } = samplesOf(version);
+    expect(known.length).toBeGreaterThan(0);
+    for (const { message, bytes } of known) {
+      expect(released.encodeLogMessage(message, version).toString('hex')).toBe(bytes.toString('hex'));
+      // Entries are of that release's own class.
+      expect(JSON.stringify(released.decodeLogMessage(bytes, version))).toBe(
+        JSON.stringify(decodeLogMessage(bytes, version)),
+      );
+    }
+    for (const { bytes } of unknown)
+      expect(() => released.decodeLogMessage(bytes, version)).toThrow('a log message of no known type');
+  },
+);

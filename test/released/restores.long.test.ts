@@ -10,7 +10,7 @@ import { KEYS, sample } from './samples';
 /** Clusters that one release restored, with nodes of the other one. */
 jest.setTimeout(300_000);
 
-const RELEASED = unpackRelease();
+const RELEASED = unpackRelease('0.2.0');
 
 let cluster: Cluster;
 

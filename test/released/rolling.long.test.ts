@@ -10,7 +10,7 @@ import { TODAY, unpackRelease, type Release } from './Release';
 
 /** A cluster is upgraded one machine at a time while programs append logs, and goes back in the same way. */
 
-const RELEASED = unpackRelease();
+const RELEASED = unpackRelease('0.2.0');
 const MEMBERS = [0, 1, 2];
 
 /** How many entries one member lacks when it is replaced. */

@@ -1,10 +1,13 @@
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { HTTP_PORT_OFFSET } from '../../src/config/httpConfig';
 import { CALM, Cluster } from '../integration/cluster/Cluster';
-import { MOKKA_CLUSTER } from '../programs';
+import { MOKKA_CLUSTER, NODE } from '../programs';
 import { runToEnd, type Ending } from '../StartedProgram';
-import { answeredLogs, KEYS, MANIFEST, sample, unpack } from './samples';
+import { DIRECTORIES, RETRIES, TOKEN } from './levelSamples';
+import { answeredLogs, KEYS, MANIFEST, readJson, sample, unpack } from './samples';
 
-/** Data and backups of release 0.2.0 in real nodes, which are stopped, killed, checked and started again. */
+/** Data and backups of 0.2.0 and 0.3.0 in real nodes, which are stopped, killed, checked and started again. */
 
 const MEMBERS = [0, 1, 2];
 
@@ -65,3 +68,47 @@ test.each([
     await cluster.end();
   }
 });
+
+test.each(DIRECTORIES)(
+  'the nodes in %s of 0.3.0 go on, and know the appends that are repeated',
+  async (name, held) => {
+    const cluster = await Cluster.createWithOwnKeys();
+    const write = (file: string, content = readJson(`cluster/${file}`, '0.3.0')): void =>
+      writeFileSync(join(cluster.configDirectory, file), JSON.stringify(content), { mode: 0o600 });
+    try {
+      unpack(name, cluster.dataDirectory, '0.3.0');
+      const config = readJson(`cluster/${held.config}`, '0.3.0') as { members: readonly object[] };
+      const httpPort = cluster.startPort + HTTP_PORT_OFFSET;
+      const members = config.members.map((member, at) => ({
+        ...member,
+        address: `tcp://127.0.0.1:${cluster.startPort + at}`,
+        httpPort: httpPort + at,
+      }));
+      write('cluster.json', { ...config, members });
+      write('tokens.json');
+      for (const node of Object.keys(held.nodes)) {
+        write(`node-${node}.key`);
+        cluster.start(Number(node), {}, NODE);
+      }
+      await cluster.leader();
+      expect(await cluster.converged()).toEqual({ index: held.lastLog, hash: held.lastLogHash });
+      for (const { idempotencyKey, key, value, index, hash } of RETRIES.filter(
+        (retry) => retry.index <= held.lastLog,
+      )) {
+        const again = await fetch(`http://127.0.0.1:${httpPort}/v1/log`, {
+          method: 'POST',
+          headers: {
+            authorization: `Bearer ${TOKEN}`,
+            'content-type': 'application/json',
+            'idempotency-key': idempotencyKey,
+          },
+          body: JSON.stringify({ key, value }),
+        });
+        expect(await again.json()).toMatchObject({ index, hash });
+      }
+      expect(await cluster.node(1).addLog('after', 'the upgrade')).toMatchObject({ index: held.lastLog + 1 });
+    } finally {
+      await cluster.end();
+    }
+  },
+);

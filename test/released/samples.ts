@@ -7,9 +7,14 @@ import { keyPairFromSecret, type NodeKeys } from '../../src/config/members/keyPa
 import type { LogEntry } from '../../src/entry/Entry';
 import type { StoreOwner } from '../../src/storage/directory/MarkerFile';
 
-/** The samples of release 0.2.0, as README.md describes them. */
+/** The samples of releases, as README.md describes them. Where no version is given, they are those of 0.2.0. */
 
-const RELEASE = join(__dirname, 'b2553cb');
+/** The folder of each release. */
+const COMMITS = { '0.1.0': 'ca35129', '0.2.0': 'b2553cb', '0.3.0': '0c603f1' } as const;
+
+export type Version = keyof typeof COMMITS;
+
+export const VERSIONS = Object.keys(COMMITS) as readonly Version[];
 
 /** Where the samples of a test file are unpacked; it is removed after the file. */
 const home = mkdtempSync(join(tmpdir(), 'mokka-released-'));
@@ -30,24 +35,33 @@ interface Manifest {
 export const MANIFEST = readJson('manifest.json') as Manifest;
 
 /** The keys of the three members, by INDEX. */
-export const KEYS: readonly NodeKeys[] = [0, 1, 2].map((index) =>
-  keyPairFromSecret((readJson(`cluster/node-${index}.key`) as { secretKey: string }).secretKey),
-);
+export const KEYS: readonly NodeKeys[] = foundersOf('0.2.0');
 
-export const CLUSTER_ID = clusterFingerprint(KEYS.map(({ publicKey }) => publicKey));
+export const CLUSTER_ID = ownerOf(0).clusterId;
+
+export function keysOf(index: number, version: Version): NodeKeys {
+  return keyPairFromSecret(
+    (readJson(`cluster/node-${index}.key`, version) as { secretKey: string }).secretKey,
+  );
+}
+
+function foundersOf(version: Version): NodeKeys[] {
+  return [0, 1, 2].map((index) => keysOf(index, version));
+}
 
 /** The owner of a member's data. */
-export function ownerOf(index: number): StoreOwner {
-  return { clusterId: CLUSTER_ID, publicKey: KEYS[index]?.publicKey ?? '' };
+export function ownerOf(index: number, version: Version = '0.2.0'): StoreOwner {
+  const clusterId = clusterFingerprint(foundersOf(version).map(({ publicKey }) => publicKey));
+  return { clusterId, publicKey: keysOf(index, version).publicKey };
 }
 
 /** Where a sample is, which is never written to. */
-export function sample(name: string): string {
-  return join(RELEASE, name);
+export function sample(name: string, version: Version = '0.2.0'): string {
+  return join(__dirname, COMMITS[version], name);
 }
 
-export function readJson(name: string): unknown {
-  return JSON.parse(readFileSync(sample(name), 'utf8'));
+export function readJson(name: string, version?: Version): unknown {
+  return JSON.parse(readFileSync(sample(name, version), 'utf8'));
 }
 
 /** A path in a folder that is removed after the test file. */
@@ -56,8 +70,8 @@ export function newFolder(): string {
 }
 
 /** Unpacks an archive of data directories; returns the folder that they are in. */
-export function unpack(name: string, folder = newFolder()): string {
-  execFileSync('tar', ['xzf', sample(name), '-C', folder]);
+export function unpack(name: string, folder = newFolder(), version?: Version): string {
+  execFileSync('tar', ['xzf', sample(name, version), '-C', folder]);
   return folder;
 }
 

@@ -6,7 +6,7 @@ import { TODAY, unpackRelease } from './Release';
 
 /** A cluster is upgraded one machine at a time: each node of today's release shows which member runs which one. */
 
-const RELEASED = unpackRelease();
+const RELEASED = unpackRelease('0.2.0');
 const OWN = packageVersion();
 
 test('the versions of all members are shown, of one that is down too, until all are upgraded', async () => {
