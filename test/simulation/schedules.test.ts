@@ -37,6 +37,11 @@ test('a leader whose clock is hours behind, and that knows one other clock, date
   expect((await runSchedule(schedule)).failure).toBeNull();
 });
 
+test('a schedule keeps the only disk that knows of a third voter', async () => {
+  const schedule = { seed: 9_742_417, size: null, plant: null, only: null, words: false };
+  expect((await runSchedule(schedule)).failure).toBeNull();
+});
+
 test('a schedule with Mokka’s own arithmetic passes', async () => {
   const seed = Array.from({ length: 2000 }, (_, number) => number).find(
     (number) => planOf(number, 3).realArithmetic,

@@ -311,7 +311,9 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
   hasQuorumWithout(victim: number): boolean {
     const { electorates } = this;
     const { newest, active } = electorates;
-    return [newest, ...electorates.nextWith(victim), ...active].every((electorate) =>
+    // The newest register may be on this disk alone.
+    const left = electorates.newestOn(this.nodes.filter((node) => node !== victim));
+    return [newest, left, ...electorates.nextWith(victim), ...active].every((electorate) =>
       electorates.canElect(electorate, victim),
     );
   }
