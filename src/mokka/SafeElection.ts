@@ -113,7 +113,7 @@ export abstract class SafeElection extends Mokka {
     const founders = (): ReturnType<SafeElection['founders']> => this.founders();
     const members = new Members({ store: observed, savesRegister, self, nodes, changed, founders });
     this.electorate = members;
-    this.savedRegisters = new SavedRegisters(self, members);
+    this.savedRegisters = new SavedRegisters(members);
     this.node = new MokkaNode(
       this,
       (work) => void this.stepOfMokka(work),

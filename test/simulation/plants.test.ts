@@ -93,6 +93,11 @@ test.each(TRIED)('$name is caught: $story', async (plant) => {
   expect(await fails(seed, scenario, undefined)).toBe(false);
 });
 
+test('the replacement with a wiped member fails if the leader counts that member', async () => {
+  const played = playStory('wiped-during-replacement', 1, plants.get('wiped-member-allows-change'));
+  await expect(played).rejects.toThrow(/State Machine Safety|with 2 of 4 voters in its term/);
+});
+
 test('a plant that does not fit any more is no bug that is caught', async () => {
   const story = 'It plants its bug where there is nothing.';
   const onStart = (mokka: object): void => plantField(mokka, 'noSuchField', 1, 2);

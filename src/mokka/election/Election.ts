@@ -1,6 +1,7 @@
 import { ProtocolError } from '../../errors';
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { compareRegisters } from '../../storage/MemberRegister';
+import { counts } from '../members/quorum';
 import { PacketType, versionOf, type ElectionPacket, type PacketOf } from '../messages/ElectionPacket';
 import { Ballot } from './Ballot';
 import type { ElectionNode, ElectionParts } from './ElectionNode';
@@ -235,12 +236,12 @@ export class Election {
 
   /** Whether this node has a vote: in the cluster, and by its disk. */
   private get mayVote(): boolean {
-    return this.ballot.mayVote && this.parts.members.isVoter(this.node.publicKey);
+    return counts(this.parts.members, this.node.publicKey, { voter: this.ballot.mayVote });
   }
 
   /** Mokka throws on a vote of a member that has none. */
-  private isVoter({ publicKey }: ElectionPacket): boolean {
-    return this.parts.members.isVoter(publicKey);
+  private isVoter({ publicKey, data }: ElectionPacket): boolean {
+    return counts(this.parts.members, publicKey, { voter: data.votes });
   }
 
   private isOfThisCandidacy({ term, data }: PacketOf<typeof PacketType.VOTED>): boolean {

@@ -1,4 +1,4 @@
-import type { Voters } from '../members/Members';
+import { quorumValue, type Voters } from '../members/quorum';
 
 /** The last answer of one process of a follower. */
 interface Heard {
@@ -28,11 +28,6 @@ export class LeaderContact {
     private since: number,
   ) {}
 
-  /** How many followers make a quorum with the leader. */
-  private get followersNeeded(): number {
-    return this.voters.quorum - 1;
-  }
-
   /** Number of the next round of heartbeats. */
   beginRound(): number {
     return ++this.lastRound;
@@ -49,7 +44,7 @@ export class LeaderContact {
       round: Math.max(round, known?.round ?? 0),
       voter: voter || known?.voter === true,
     });
-    const confirmed = this.confirmedRound();
+    const confirmed = this.quorumValue((each) => each.round);
     while (this.confirmations[0] !== undefined && this.confirmations[0].round <= confirmed)
       this.confirmations.shift()?.done(true);
   }
@@ -68,7 +63,6 @@ export class LeaderContact {
 
   /** When a quorum was last heard. */
   quorumHeardAt(): number {
-    if (this.followersNeeded === 0) return Infinity;
     return Math.max(
       this.since,
       this.quorumValue((peer) => peer.heardAt),
@@ -84,7 +78,7 @@ export class LeaderContact {
    * leadership ends first. Returns whether a round must be begun for it.
    */
   confirm(done: (leads: boolean) => void): boolean {
-    if (this.followersNeeded === 0) {
+    if (this.voters.quorum === 1) {
       done(true);
       return false;
     }
@@ -103,14 +97,8 @@ export class LeaderContact {
     for (const { done } of this.confirmations.splice(0)) done(false);
   }
 
-  private confirmedRound(): number {
-    return this.followersNeeded === 0 ? this.lastRound : this.quorumValue((peer) => peer.round);
-  }
-
+  /** The leader itself is never behind. */
   private quorumValue(value: (peer: Heard) => number): number {
-    const values = [...this.peers]
-      .filter(([publicKey, { voter }]) => voter && this.voters.isVoter(publicKey))
-      .map(([, peer]) => value(peer));
-    return values.sort((a, b) => b - a)[this.followersNeeded - 1] ?? 0;
+    return quorumValue(this.voters, this.peers, value, Infinity);
   }
 }

@@ -35,8 +35,10 @@ export class MemberUpdates {
   heard(packet: ElectionPacket): void {
     const { publicKey, term, data } = packet;
     this.teach(packet);
-    if (packet.type === PacketType.HEARD && term === this.node.term)
-      this.saved.heard(publicKey, packet.data.incarnation, versionOf(data));
+    if (packet.type === PacketType.HEARD && term === this.node.term) {
+      const { incarnation, voter } = packet.data;
+      this.saved.heard(publicKey, { incarnation, voter, version: versionOf(data) });
+    }
     // An earlier leader began the first change of members, and this leader has not heard of it.
     const isNewer = compareRegisters(versionOf(data), this.members.version) > 0;
     if (isNewer && this.node.role === 'leader' && term <= this.node.term) this.takeIntoTerm();

@@ -1,6 +1,7 @@
 import { PacketType, versionOf, type PacketOf } from '../messages/ElectionPacket';
 import { compareRegisters } from '../../storage/MemberRegister';
 import type { Members } from '../members/Members';
+import { counts } from '../members/quorum';
 import type { Ballot, LogEnd } from './Ballot';
 import type { ElectionNode, ElectionParts } from './ElectionNode';
 import type { ElectionTimer } from './ElectionTimer';
@@ -71,8 +72,8 @@ export class PreVote {
 
   /** Another member has answered. */
   count({ publicKey, data }: PacketOf<typeof PacketType.PRE_VOTED>): void {
-    const counts = this.members.isVoter(publicKey);
-    if (counts && data.agrees && data.round === this.round) this.underWay?.agreed.add(publicKey);
+    if (!counts(this.members, publicKey, { voter: data.votes })) return;
+    if (data.agrees && data.round === this.round) this.underWay?.agreed.add(publicKey);
   }
 
   /** Whether a quorum, this node included, agrees. */

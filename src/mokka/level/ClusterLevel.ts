@@ -1,6 +1,6 @@
 import { StartError } from '../../errors';
 import type { LogStore } from '../../storage/LogStore';
-import type { Voters } from '../members/Members';
+import { hasQuorum, type Report, type Voters } from '../members/quorum';
 import { PacketType, type ElectionPacket } from '../messages/ElectionPacket';
 import { highestLevel, type Feature } from './features';
 
@@ -39,7 +39,7 @@ export class ClusterLevel {
   /** The term in which this node leads; null while it does not lead. */
   private term: number | null = null;
   /** The level that each follower has saved, as it reported in this term. */
-  private readonly reported = new Map<string, number>();
+  private readonly reported = new Map<string, Report & { readonly level: number }>();
   private uses: Use[] = [];
 
   /** @throws StartError DATA_FOREIGN when the cluster has used a feature that this release does not know */
@@ -63,7 +63,8 @@ export class ClusterLevel {
     if (level > this.level && level <= highestLevel()) this.raise(level);
     this.follow();
     // An answer of a later term does not count. Its sender may have voted for another leader before it knew the level.
-    if (type === PacketType.HEARD && term === this.term) this.reported.set(publicKey, votes ? level : 0);
+    if (type === PacketType.HEARD && term === this.term)
+      this.reported.set(publicKey, { level, voter: votes });
     this.settle();
   }
 
@@ -74,16 +75,10 @@ export class ClusterLevel {
   use({ level, protocolVersion }: Feature, done: Use['done']): void {
     const { members, protocolVersionOf, leaderTerm } = this.parts;
     this.follow();
-    const outdated: string[] = [];
-    let ready = 1;
-    for (const peer of members.peers) {
-      const version = protocolVersionOf(peer);
-      if (version === null) continue;
-      if (version < protocolVersion) outdated.push(peer);
-      else if (members.isVoter(peer)) ready++;
-    }
+    const outdated = members.peers.filter((peer) => (protocolVersionOf(peer) ?? Infinity) < protocolVersion);
+    const reachesQuorum = hasQuorum(members, this.reported, (_, peer) => protocolVersionOf(peer) !== null);
     if (outdated.length > 0) done({ reason: 'outdated', members: outdated });
-    else if (leaderTerm() === null || ready < members.quorum) done({ reason: 'no leader' });
+    else if (leaderTerm() === null || !reachesQuorum) done({ reason: 'no leader' });
     else {
       if (level > this.level) this.raise(level);
       this.uses.push({ level, done });
@@ -119,9 +114,6 @@ export class ClusterLevel {
   }
 
   private hasQuorum(wanted: number): boolean {
-    let count = 1;
-    const { members } = this.parts;
-    for (const [peer, level] of this.reported) if (level >= wanted && members.isVoter(peer)) count++;
-    return count >= members.quorum;
+    return hasQuorum(this.parts.members, this.reported, ({ level }) => level >= wanted);
   }
 }

@@ -8,14 +8,7 @@ import {
   type RegisteredMember,
   type RegisterVersion,
 } from '../../storage/MemberRegister';
-import { quorumOf } from './quorum';
-
-/** The members that vote and count towards a commit. */
-export interface Voters {
-  isVoter(publicKey: string): boolean;
-  /** How many voters are a majority. */
-  readonly quorum: number;
-}
+import { quorumOf, type Voters } from './quorum';
 
 export interface MembersParts {
   readonly store: LogStore;

@@ -1,21 +1,24 @@
 import { compareRegisters, type RegisterVersion } from '../../storage/MemberRegister';
 import type { Members } from './Members';
+import { hasQuorum, type Report } from './quorum';
+
+interface RegisterReport extends Report {
+  readonly incarnation: string;
+  readonly version: RegisterVersion;
+}
 
 /**
  * On a leader: which register each member has on its disk, as it reported in this term. A report holds for one process of the
  * member, because the next one may have lost its disk.
  */
 export class SavedRegisters {
-  private readonly reports = new Map<string, { incarnation: string; version: RegisterVersion }>();
+  private readonly reports = new Map<string, RegisterReport>();
 
-  constructor(
-    private readonly self: string,
-    private readonly members: Members,
-  ) {}
+  constructor(private readonly members: Members) {}
 
   /** A process of a member answered a heartbeat of this term. */
-  heard(member: string, incarnation: string, version: RegisterVersion): void {
-    this.reports.set(member, { incarnation, version });
+  heard(member: string, report: RegisterReport): void {
+    this.reports.set(member, report);
   }
 
   /** Reports of earlier terms do not count. */
@@ -34,19 +37,19 @@ export class SavedRegisters {
    */
   mayReadmit(member: string, incarnation: string): boolean {
     if (this.members.register === null) return true;
-    return (
-      this.reports.get(member)?.incarnation === incarnation && this.has(member) && this.isSavedWithout(member)
-    );
+    const report = this.reports.get(member);
+    return report?.incarnation === incarnation && this.isPresent(report) && this.isSavedWithout(member);
   }
 
   private isSavedWithout(left: string | null): boolean {
-    const { voters, quorum } = this.members;
-    const count = voters.filter((voter) => voter !== left && (voter === this.self || this.has(voter))).length;
-    return count >= quorum;
+    return hasQuorum(
+      this.members,
+      this.reports,
+      (report, member) => member !== left && this.isPresent(report),
+    );
   }
 
-  private has(member: string): boolean {
-    const report = this.reports.get(member);
-    return report !== undefined && compareRegisters(report.version, this.members.version) === 0;
+  private isPresent({ version }: RegisterReport): boolean {
+    return compareRegisters(version, this.members.version) === 0;
   }
 }

@@ -27,8 +27,6 @@ export class Progress {
    * for a process it stays true, because only a lost disk ends it.
    */
   voter = false;
-  /** Whether the follower is a voter of the cluster. A new member that catches up is none yet. */
-  isElector = true;
   /** Counts how often the leader started over with this follower. Answers to earlier epochs are void. */
   epoch = 1;
   /** The process that made these claims; null: none has answered since the link was lost. */
@@ -71,6 +69,8 @@ export class Progress {
   private guess: number;
 
   constructor(
+    /** The follower's public key. */
+    readonly peer: string,
     lastIndex: number,
     private readonly limits: LogLimits,
   ) {
@@ -85,11 +85,6 @@ export class Progress {
       this.underWay.length < this.limits.APPENDS_IN_FLIGHT_MAX &&
       this.bytesUnderWay < APPEND_BYTES_IN_FLIGHT_MAX
     );
-  }
-
-  /** Whether the follower counts towards a commit. */
-  get counts(): boolean {
-    return this.voter && this.isElector;
   }
 
   /** Whether an append is unanswered. */

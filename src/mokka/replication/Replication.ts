@@ -8,8 +8,7 @@ import type { Refusal } from '../messages/pushes';
 import type { Clock } from './Clock';
 import type { LocalLog } from '../log/LocalLog';
 import { Progress } from './Progress';
-import type { Voters } from '../members/Members';
-import { quorumIndex } from '../members/quorum';
+import { counts, hasQuorum, quorumValue, type Voters } from '../members/quorum';
 
 /** The members of the cluster, as its leader counts them. */
 export interface ReplicationMembers extends Voters {
@@ -96,7 +95,6 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
  */
 export class Replication {
   private readonly progress = new Map<string, Progress>();
-  private quorum = 0;
   /**
    * Only entries from this index on are committed by counting copies, since they are from this leader's term (Raft,
    * 5.4.2).
@@ -137,18 +135,14 @@ export class Replication {
   membersChanged(): void {
     const { members, log, progress } = this;
     const { peers } = members;
-    this.quorum = members.quorum;
     for (const peer of progress.keys()) if (!peers.includes(peer)) progress.delete(peer);
-    for (const peer of peers) {
-      const known = progress.get(peer) ?? new Progress(log.lastIndex, log.limits);
-      known.isElector = members.isVoter(peer);
-      progress.set(peer, known);
-    }
+    for (const peer of peers)
+      if (!progress.has(peer)) progress.set(peer, new Progress(peer, log.lastIndex, log.limits));
   }
 
   /** Whether a majority of the present voters has everything that is committed. */
   get isCommitShared(): boolean {
-    return quorumIndex(this.matchIndexes(), this.quorum) >= this.log.commitIndex;
+    return this.quorumIndex() >= this.log.commitIndex;
   }
 
   /** How many entries a follower lacks. null: it has not caught up since it was new, or lost its disk. */
@@ -170,7 +164,7 @@ export class Replication {
   /** Whether an entry was sent to a voter. If so, messages that are sent to the voter now arrive after that entry. */
   wasSent(peer: string, index: number): boolean {
     const progress = this.progress.get(peer);
-    return progress !== undefined && isVoter(progress) && progress.nextIndex > index;
+    return progress !== undefined && this.isActiveVoter(progress) && progress.nextIndex > index;
   }
 
   /** Whether a follower must be sent more entries now. Entries from disk are sent one append in a step. */
@@ -187,19 +181,19 @@ export class Replication {
     );
   }
 
-  /** Whether the followers with other committed entries are so numerous that the rest is no quorum. */
+  /** Whether so many followers have other committed entries that the rest can never be a quorum, even if all of it counts. */
   get isBlocked(): boolean {
     let agreeing = 1;
     // This runs for each push, so it makes no list.
-    for (const { divergedAt, isElector } of this.progress.values())
-      if (divergedAt === null && isElector) agreeing++;
-    return agreeing < this.quorum;
+    for (const { divergedAt, peer } of this.progress.values())
+      if (divergedAt === null && this.members.isVoter(peer)) agreeing++;
+    return agreeing < this.members.quorum;
   }
 
   /** The voters that answer and have the whole log. If some of them have room, only those. */
   get upToDateVoters(): string[] {
     const voters = [...this.progress].filter(
-      ([, progress]) => isVoter(progress) && progress.matchIndex === this.log.lastIndex,
+      ([, progress]) => this.isActiveVoter(progress) && progress.matchIndex === this.log.lastIndex,
     );
     const roomy = voters.filter(([, { room }]) => room === 'some');
     return (roomy.length > 0 ? roomy : voters).map(([peer]) => peer);
@@ -214,14 +208,14 @@ export class Replication {
    */
   get fullness(): 'leader' | 'quorum' | null {
     const isFull = this.log.room !== 'some';
-    let answering = 1;
-    let roomy = isFull ? 0 : 1;
-    for (const progress of this.progress.values()) {
-      if (!isVoter(progress)) continue;
-      answering++;
-      if (progress.room === 'some') roomy++;
-    }
-    if (roomy < this.quorum && answering >= this.quorum) return 'quorum';
+    const { members, progress } = this;
+    const hasRoom = hasQuorum(
+      members,
+      progress,
+      (each) => isReplicating(each) && each.room === 'some',
+      !isFull,
+    );
+    if (!hasRoom && hasQuorum(members, progress, isReplicating)) return 'quorum';
     return isFull ? 'leader' : null;
   }
 
@@ -438,9 +432,7 @@ export class Replication {
 
   /** Whether there is a quorum without the voters that report room `none`. The leader always counts. */
   private get hasQuorumWithRoom(): boolean {
-    let count = 1;
-    for (const progress of this.progress.values()) if (isVoter(progress) && progress.room !== 'none') count++;
-    return count >= this.quorum;
+    return hasQuorum(this.members, this.progress, (each) => isReplicating(each) && each.room !== 'none');
   }
 
   /**
@@ -456,9 +448,15 @@ export class Replication {
   }
 
   private isInNextQuorum(progress: Progress): boolean {
-    const voters = [...this.progress.values()].filter(isVoter);
-    if (!isVoter(progress)) return voters.length < this.quorum - 1;
-    return voters.sort(byNextQuorum).indexOf(progress) < this.quorum - 1;
+    const voters = [...this.progress.values()].filter((each) => this.isActiveVoter(each));
+    const needed = this.members.quorum - 1;
+    if (!voters.includes(progress)) return voters.length < needed;
+    return voters.sort(byNextQuorum).indexOf(progress) < needed;
+  }
+
+  /** Whether a follower counts, and takes entries now. */
+  private isActiveVoter(progress: Progress): boolean {
+    return isReplicating(progress) && counts(this.members, progress.peer, progress);
   }
 
   /** Whether many entries are made, in this tick or the last one. */
@@ -521,15 +519,13 @@ export class Replication {
     }
   }
 
-  /** Index up to which each voter has the log on disk, this leader included. */
-  private matchIndexes(): number[] {
-    const matchIndexes = [this.log.savedIndex];
-    for (const { counts, matchIndex } of this.progress.values()) if (counts) matchIndexes.push(matchIndex);
-    return matchIndexes;
+  /** Index up to which a majority of the voters has the log on disk. */
+  private quorumIndex(): number {
+    return quorumValue(this.members, this.progress, ({ matchIndex }) => matchIndex, this.log.savedIndex);
   }
 
   private advanceCommit(): void {
-    const reached = quorumIndex(this.matchIndexes(), this.quorum);
+    const reached = this.quorumIndex();
     if (reached >= this.firstIndex && this.log.commitTo(reached)) this.onCommit();
   }
 
@@ -550,6 +546,6 @@ function byNextQuorum(a: Progress, b: Progress): number {
   return Number(b.isWaitedFor) - Number(a.isWaitedFor) || b.matchIndex - a.matchIndex;
 }
 
-function isVoter({ counts, state }: Progress): boolean {
-  return counts && state === 'replicating';
+function isReplicating({ state }: Progress): boolean {
+  return state === 'replicating';
 }

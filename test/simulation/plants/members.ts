@@ -1,7 +1,8 @@
+import { quorumValue } from '../../../src/mokka/members/quorum';
 import type { Progress } from '../../../src/mokka/replication/Progress';
 import type { Replication } from '../../../src/mokka/replication/Replication';
 import type { Plant } from '../simulator/Plant';
-import { localLogOf, plantField, plantInContacts, plantInLeaders } from './inside';
+import { localLogOf, plantInContacts, plantInLeaders } from './inside';
 
 /** Keeps what a member claimed when its process or its link is another. */
 function keepWhenLost(
@@ -16,6 +17,13 @@ function keepWhenLost(
       restore(progress, { voter, fence });
     };
   }
+}
+
+/** The same reports, as if no member had lost its disk. */
+function asVoters<Report extends object>(
+  reports: ReadonlyMap<string, Report>,
+): Map<string, Report & { voter: true }> {
+  return new Map([...reports].map(([member, report]) => [member, { ...report, voter: true }]));
 }
 
 export const claimsOutliveProcess: Plant = {
@@ -91,10 +99,13 @@ export const nonVotersCommit: Plant = {
   scenario: 'wiped-voter',
   onStart(mokka) {
     plantInLeaders(mokka, (replication) => {
-      replication['matchIndexes'] = () => [
-        localLogOf(mokka).savedIndex,
-        ...[...replication['progress'].values()].map(({ matchIndex }) => matchIndex),
-      ];
+      replication['quorumIndex'] = () =>
+        quorumValue(
+          replication['members'],
+          asVoters(replication['progress']),
+          ({ matchIndex }) => matchIndex,
+          localLogOf(mokka).savedIndex,
+        );
     });
   },
 };
@@ -105,15 +116,8 @@ export const nonVotersConfirm: Plant = {
   scenario: 'stale-miss',
   onStart(mokka) {
     plantInContacts(mokka, (contact) => {
-      const quorumValue = contact['quorumValue'].bind(contact);
-      contact['quorumValue'] = (value) => {
-        const peers = contact['peers'];
-        const voters = new Map([...peers].map(([peer, heard]) => [peer, { ...heard, voter: true }]));
-        plantField(contact, 'peers', peers, voters);
-        const found = quorumValue(value);
-        plantField(contact, 'peers', voters, peers);
-        return found;
-      };
+      contact['quorumValue'] = (value) =>
+        quorumValue(contact['voters'], asVoters(contact['peers']), value, Infinity);
     });
   },
 };

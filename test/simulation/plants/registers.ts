@@ -21,6 +21,17 @@ export const twoChangesAtOnce: Plant = {
   },
 };
 
+export const wipedMemberAllowsChange: Plant = {
+  ...ofMembers,
+  name: 'wiped-member-allows-change',
+  story: 'Before a change, a leader counts a member that lost its disk as being in its term.',
+  onStart(mokka) {
+    const saved = mokka['savedRegisters'];
+    const heard = saved.heard.bind(saved);
+    saved.heard = (member, report) => heard(member, { ...report, voter: true });
+  },
+};
+
 export const changeBeforeOwnCommit: Plant = {
   ...ofMembers,
   name: 'change-before-own-commit',
@@ -88,11 +99,9 @@ export const learnerCounts: Plant = {
   story: 'A new member counts towards a commit before it is a voter.',
   onStart(mokka) {
     plantInLeaders(mokka, (replication) => {
-      const membersChanged = replication.membersChanged.bind(replication);
-      replication.membersChanged = () => {
-        membersChanged();
-        for (const progress of replication['progress'].values()) progress.isElector = true;
-      };
+      const members = replication['members'];
+      const all = Object.create(members, { isVoter: { value: () => true } }) as typeof members;
+      plantField(replication, 'members', members, all);
     });
   },
 };

@@ -1,5 +1,6 @@
 import { votes } from '../../../src/mokka/members/Members';
 import type { MemberChange } from '../../../src/api';
+import { between } from '../simulator/faults/links';
 import type { Scenario } from './Scenario';
 
 /** Asks a node for a change of members, and waits until the cluster has made it. */
@@ -67,4 +68,35 @@ export function olderRegister(it: Scenario): boolean {
   for (const node of it.cluster.leaders) it.beginPush(node);
   it.wait(1000);
   return votersOn(it, removed).split(' ').length === 4;
+}
+
+/**
+ * A new member is promoted, and at that moment it is cut off with its leader. The other two elect a leader by the earlier register,
+ * and commit. One of them loses its disk and returns to the first leader. That leader must not count it, and so remove the other one.
+ */
+export function wipedDuringReplacement(it: Scenario): boolean {
+  const { cluster } = it;
+  const [founders, added] = [[0, 1, 2], 3];
+  it.push(0);
+  const leader = it.leader(founders);
+  const [wiped = 0, replaced = 0] = founders.filter((node) => node !== leader);
+  cluster.operators.ask(leader, { type: 'replace', node: replaced, address: cluster.addressOf(added) });
+  it.until('the new member is promoted', () => votersOn(it, leader) === '0 1 2 3');
+  it.cut([leader, added], [wiped, replaced]);
+  it.wait(10);
+  // So it does not step down meanwhile.
+  it.freeze(leader);
+  const first = it.push(it.leader([wiped, replaced]), null, 'first');
+  it.wipe(wiped);
+  it.cut([replaced], [wiped]);
+  for (const [from, to] of between([wiped], [leader, added])) cluster.network.heal(from, to);
+  it.start(wiped);
+  it.thaw(leader);
+  const stillLeads = cluster.leaders.includes(leader);
+  const second = it.beginPush(leader, null, 'second');
+  it.wait(3000);
+  expect([second.index, votersOn(it, leader)]).toEqual([null, '0 1 2 3']);
+  it.heal();
+  expect(it.get(leader, first)).toBe('first');
+  return stillLeads;
 }

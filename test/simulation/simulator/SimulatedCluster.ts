@@ -7,6 +7,7 @@ import nacl from 'tweetnacl';
 import { lowestVersionAt } from '../../../src/mokka/level/features';
 import { PROTOCOL_VERSION } from '../../../src/transport/hello';
 import { Releases } from './Releases';
+import { Transitions } from './Transitions';
 import { EventQueue } from './world/EventQueue';
 import { newMachine, type Machine } from './Machine';
 import { fileOf, firstFile, lists, type ClusterFile } from './members/ClusterFile';
@@ -85,6 +86,7 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
   readonly releases: Releases;
   readonly machines: readonly Machine[];
   readonly electorates: Electorates;
+  readonly transitions: Transitions;
   readonly operators = new Operators(this);
   readonly random: Random;
   /** Set when a voter loses its disk while the cluster forms, see {@link isEmptyWithout}. */
@@ -114,6 +116,7 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
     for (const machine of this.machines.slice(0, size)) machine.file = this.firstFile;
     for (const { disk } of this.machines) disk.logBytesMax = settings.logBytesMax;
     this.electorates = new Electorates(this);
+    this.transitions = new Transitions(this.electorates);
     this.checks = new SafetyChecks(this);
     this.releases = new Releases(this, new Random(seed, 'releases'));
     this.network = new SimulatedNetwork(size + spares, settings.network, this, new Random(seed, 'network'));
@@ -403,6 +406,7 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
 
   stepped(process: SimulatedProcess): void {
     this.checks.check(process);
+    this.transitions.stepped(process);
     if (this.settings.plant?.keepsUnsynced?.(process.disk) !== true) process.disk.sync();
     const machine = this.machine(process.node);
     const { membership } = machine.disk;

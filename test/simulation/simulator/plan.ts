@@ -61,6 +61,7 @@ const kinds = {
   elections: { rivals: 6, crash: 1 },
   figure8: { strandedLeader: 6, crash: 1, dieInEvent: 2 },
   isolation: {},
+  aimed: { aimedCut: 4, aimedWipe: 1, aimedCrash: 1 },
   wipedMajority: { cutOff: 2, crash: 2, wipeTwo: 3 },
   mixed: {
     crash: 2,
@@ -84,7 +85,7 @@ const kinds = {
 
 export type ScheduleKind = keyof typeof kinds;
 
-const KIND_WEIGHTS: Record<ScheduleKind, number> = {
+const KIND_WEIGHTS: Partial<Record<ScheduleKind, number>> = {
   crashes: 2,
   storms: 1,
   cuts: 2,
@@ -124,6 +125,9 @@ const CHANGES_PER_MILLE = 250;
 /** Schedules of lower seeds change no members: tests name them for what happens in them. */
 const CHANGES_FROM_SEED = 10_000;
 
+/** The share of schedules whose faults are aimed at transitions, per mille. Members change in all of them. */
+const AIMED_PER_MILLE = 200;
+
 /** How much longer members have for their changes, µs. */
 const CHANGES_TIME = 3000 * MS;
 
@@ -139,7 +143,7 @@ const REAL_ARITHMETIC_EVERY = 100;
 /** Makes the plan of a seed. `size` null: the seed chooses it, from 1 to 7. */
 export function planOf(seed: number, size: number | null): SchedulePlan {
   const random = new Random(seed, 'plan');
-  const kind = weighted(random, KIND_WEIGHTS);
+  const kind = kindOf(seed, random);
   const members =
     size ?? random.pick(kind === 'elections' ? [3, 3, 4, 5] : [1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7]);
   const isQuiet = kind === 'isolation';
@@ -206,10 +210,16 @@ export function planOf(seed: number, size: number | null): SchedulePlan {
   };
 }
 
+/** Later kinds have draws of their own, so that most seeds keep their schedules. */
+function kindOf(seed: number, random: Random): ScheduleKind {
+  if (seed >= CHANGES_FROM_SEED && new Random(seed, 'aimed').perMille(AIMED_PER_MILLE)) return 'aimed';
+  return weighted(random, KIND_WEIGHTS);
+}
+
 /** A cluster that lost a majority of its disks cannot change its members. */
 function changesMembers(seed: number, kind: ScheduleKind): boolean {
   if (seed < CHANGES_FROM_SEED || kind === 'isolation' || kind === 'wipedMajority') return false;
-  return new Random(seed, 'changes').perMille(CHANGES_PER_MILLE);
+  return kind === 'aimed' || new Random(seed, 'changes').perMille(CHANGES_PER_MILLE);
 }
 
 function weighted<Name extends string>(
@@ -227,6 +237,7 @@ function startsOf(random: Random, members: number, kind: ScheduleKind): number[]
 
 function networkOf(kind: ScheduleKind, random: Random, heartbeat: number): NetworkSettings {
   if (kind === 'elections') return quickLinks(random);
+  if (kind === 'aimed' && random.perMille(700)) return quickLinks(random);
   if (kind === 'isolation' || random.perMille(300)) return QUIET_NETWORK;
   const delayMin = random.pick([0, 100, 1000, 5000]);
   return {

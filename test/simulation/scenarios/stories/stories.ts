@@ -1,4 +1,4 @@
-import { olderRegister } from '../changes';
+import { olderRegister, wipedDuringReplacement } from '../changes';
 import { QUIET_NETWORK, type NetworkSettings } from '../../simulator/SimulatedNetwork';
 import type { Plant } from '../../simulator/Plant';
 import type { LogLimits } from '../../../../src/mokka/log/LogLimits';
@@ -12,6 +12,7 @@ import { story, type Scenario } from '../Scenario';
 /** A named story that planted bugs are played against. */
 interface NamedStory {
   readonly size: number;
+  readonly spares?: number;
   readonly limits?: Partial<LogLimits>;
   /** Returns whether it came to what it is about; what happens before is left to chance. */
   readonly tell: (it: Scenario) => boolean;
@@ -33,6 +34,7 @@ const stories = {
   'retry-after-start': { size: 3, limits: { REMEMBER_STEP_ENTRIES: 1 }, tell: retryAfterStart },
   'told-of-replaced': { size: 3, tell: toldOfReplaced },
   'older-register': { size: 5, tell: olderRegister },
+  'wiped-during-replacement': { size: 3, spares: 1, tell: wipedDuringReplacement },
   forming: { size: 5, tell: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;
 
@@ -47,9 +49,9 @@ export const storyNames = Object.keys(stories) as readonly (keyof typeof stories
 export async function playStory(name: string, seed: number, plant?: Plant): Promise<boolean> {
   const named = storyNames.find((known) => known === name);
   if (named === undefined) throw new Error(`there is no story '${name}'`);
-  const { size, limits = {}, tell }: NamedStory = stories[named];
+  const { size, spares = 0, limits = {}, tell }: NamedStory = stories[named];
   let came = false;
-  const options = { seed, limits, network: QUICK_LINKS, ...(plant === undefined ? {} : { plant }) };
+  const options = { seed, spares, limits, network: QUICK_LINKS, ...(plant === undefined ? {} : { plant }) };
   await story(size, (it) => (came = tell(it)), options);
   return came;
 }

@@ -22,13 +22,15 @@ export interface CheckedMembers {
 
 /**
  * The rules by which members change (docs/consensus.md, Members), checked after every event: a leader changes them only when
- * the present register and the log are safe, by one voter at a time; any two registers that could elect a leader have a
+ * the present register and the log are safe and a majority is in its term, by one voter at a time; any two registers that could elect a leader have a
  * member in common in all their majorities; nobody votes by an older register, or reports one that is not on its disk.
  */
 export class MemberChecks {
   private readonly contents = new Map<string, string>();
   /** The register of each node after its last event. */
   private readonly last = new Map<number, Electorate>();
+  /** For each register: the nodes that have had it while they were in its term, and could vote by their disks. */
+  private readonly inTerm = new Map<Electorate, Set<number>>();
 
   constructor(private readonly world: CheckedMembers) {}
 
@@ -63,6 +65,8 @@ export class MemberChecks {
   sent({ node, disk }: SimulatedProcess, packet: Buffer, to: number): void {
     const { electorates } = this.world;
     const own = electorates.by(disk.memberRegister);
+    if (disk.membership === 'voter' && disk.hardState.term === own.version.term)
+      this.inTerm.set(own, (this.inTerm.get(own) ?? new Set<number>()).add(node));
     if (packet[0] !== 0x7b) {
       if (own.register !== null && packet.length <= READMISSION_BYTES_MAX)
         this.sentLogMessage(own, packet, to);
@@ -84,11 +88,15 @@ export class MemberChecks {
     const { electorates } = this.world;
     if (decodeLogMessage(packet, PROTOCOL_VERSION).type !== 'readmit') return;
     const others = own.voters.filter((voter) => voter !== to);
-    const count = electorates.countOf(others, own.version);
+    const count = this.countInTerm(others, own);
     if (count < own.quorum || electorates.countOf([to], own.version) === 0)
       this.fail(
         `node ${to} is readmitted under the register ${nameOf(own.version)}, which ${count} others have`,
       );
+  }
+
+  private countInTerm(nodes: readonly number[], electorate: Electorate): number {
+    return nodes.filter((node) => this.inTerm.get(electorate)?.has(node)).length;
   }
 
   private saved(process: SimulatedProcess, register: MemberRegister, commitBefore: number): void {
@@ -121,6 +129,9 @@ export class MemberChecks {
     if (!after.voters.includes(node)) this.fail(`${what} and is no member any more`);
     const saved = electorates.countOf(voters, version);
     if (saved < quorum) this.fail(`${what}, which is on ${saved} disks of ${voters.length}`);
+    const followers = voters.filter((voter) => voter !== node);
+    const inTerm = 1 + this.countInTerm(followers, before);
+    if (inTerm < quorum) this.fail(`${what}, with ${inTerm} of ${voters.length} voters in its term`);
     if (!this.world.hasCommittedIn(version.term))
       this.fail(`${what} before an entry of its term is committed`);
     const holders = this.world.holdersOf(commitBefore, voters);

@@ -1,4 +1,5 @@
 import type { Random } from '../world/Random';
+import { aimedCrash, aimedCut, aimedWipe } from './aimed';
 import { blackout, crash, dieInEvent, pause, rivals, stop, storm } from './crashes';
 import type { Fault, Strike } from './Fault';
 import { cutOff, cutOneWay, cutPair, slowNetwork, slowWay, split, strandedLeader } from './links';
@@ -35,6 +36,9 @@ const strikes = {
   wipeTwo,
   changeMembers,
   newFile,
+  aimedCrash,
+  aimedCut,
+  aimedWipe,
 } satisfies Record<string, (random: Random) => Strike>;
 
 export type FaultName = keyof typeof strikes;

@@ -17,7 +17,7 @@ export function wipe(random: Random): Strike {
 }
 
 /** Returns whether it lost its disk: not where the cluster would not bear it. */
-function wipeOne(cluster: SimulatedCluster, victim: number, down: number): boolean {
+export function wipeOne(cluster: SimulatedCluster, victim: number, down: number): boolean {
   if (cluster.wouldFoundAgain(victim)) return false;
   if (!cluster.hasQuorumWithout(victim)) {
     if (!cluster.isEmptyWithout(victim)) return false;

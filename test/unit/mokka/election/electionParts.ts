@@ -74,7 +74,7 @@ export function electorateOf(
     changed: null,
     founders,
   });
-  return { members, saved: new SavedRegisters(node.publicKey, members) };
+  return { members, saved: new SavedRegisters(members) };
 }
 
 /** What a part of an election is given. It waits for just one election timeout, and its disks are quick. */

@@ -32,6 +32,7 @@ class Member {
       leaderTerm: () => this.leaderTerm,
       onRaised: () => this.raisedTo.push(this.store.level),
     });
+    for (const peer of peers) this.hear(peer, 0);
   }
 
   use(): void {
@@ -107,6 +108,13 @@ test('a member that runs an earlier release prevents the first use, and nothing 
   expect(leader.store.level).toBe(0);
 });
 
+test('the level does not rise while the linked members have lost their disks', () => {
+  const leader = new Member();
+  for (const peer of ['b', 'c', 'd']) leader.hear(peer, 0, { votes: false });
+  leader.use();
+  expect([leader.results, leader.store.level]).toEqual([[{ reason: 'no leader' }], 0]);
+});
+
 test('a member that is away does not prevent the first use', () => {
   const leader = new Member();
   leader.versions.set('b', null);
@@ -136,6 +144,7 @@ test('a use ends with the leadership, and reports of that term count no more', (
   leader.level.follow();
   expect(leader.results).toEqual([{ reason: 'no leader' }]);
   leader.leaderTerm = TERM + 2;
+  for (const peer of ['d', 'e']) leader.hear(peer, 0, { term: TERM + 2 });
   leader.use();
   leader.hear('c', 1, { term: TERM + 2 });
   expect(leader.results).toHaveLength(1);
