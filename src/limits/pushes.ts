@@ -57,6 +57,12 @@ export const FORWARD_BYTES_IN_FLIGHT_MAX = 8 * MiB;
 export const FORWARDS_WAITING_MAX = 2 * FORWARDS_IN_FLIGHT_MAX;
 export const FORWARD_BYTES_WAITING_MAX = 2 * FORWARD_BYTES_IN_FLIGHT_MAX;
 
+/**
+ * A node remembers at least this many pushes that ended without an answer to each try, and at most twice as many. That is all
+ * pushes in flight at four changes of the leader, in a few MB.
+ */
+export const UNANSWERED_PUSHES_MAX = 4 * FORWARDS_IN_FLIGHT_MAX;
+
 /** Committed entries that a follower searches for its own pushes in one step. They may have to be read from disk. */
 export const ANSWER_STEP_ENTRIES = 512;
 

@@ -44,6 +44,7 @@ import { PushDeadlines } from './PushDeadlines';
 import type { PushSource } from './PushIntake';
 import { formatSince, parseSince, type Since } from './since';
 import { OutgoingPushes } from './OutgoingPushes';
+import { UnansweredPushes } from './UnansweredPushes';
 
 /** The part of a committed entry that an answer has. The pusher knows the rest. */
 interface CommittedFields extends Omit<CommittedPush, 'hash'> {
@@ -67,6 +68,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   private readonly pending: PendingPushes;
   private readonly unsent: OutgoingPushes;
   private readonly deadlines = new PushDeadlines();
+  private readonly unanswered = new UnansweredPushes();
   /** Calls of {@link push} without an answer. Several may wait for the same push. */
   private waitingCallers = 0;
   /** Estimated memory of the pushes that wait, bytes. */
@@ -337,6 +339,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     for (let count = 0; count < PUSH_CHECK_STEP; count++) {
       const push = this.deadlines.next(now);
       if (push === undefined) return true;
+      if (push.attempts > 0) this.unanswered.add(push.id);
       this.reject(push, push.attempts === 0 ? unsent() : sent());
     }
     return false;
@@ -352,7 +355,13 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     // The push stays under way, and is sent again when its answer is overdue.
     if (refusal === 'NO_LEADER' || refusal === 'CONDITION_FAILED' || refusal === 'TRIMMED') return;
     // A `since` that the caller gave is never raised, because the push may be a retry of one made on another node.
-    if (refusal === 'STALE_NONCE' && push.since !== null && !named && push.attempts === 1) {
+    if (
+      refusal === 'STALE_NONCE' &&
+      push.since !== null &&
+      !named &&
+      push.attempts === 1 &&
+      !this.hasOtherTry(push)
+    ) {
       // The leader no longer remembers enough pushes to know whether this one is in the log: `since` is too low. But
       // this was the first try, and that leader did not append it. So the push is not among the leader's committed
       // entries, and `since` may rise to the leader's commitIndex for the next try. It must not rise higher: entries
@@ -363,7 +372,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
       this.unsent.sendAgain(push);
       return;
     }
-    if (refusal === 'STORE_FULL') this.reject(push, storeFull(push.attempts > 1));
+    if (refusal === 'STORE_FULL') this.reject(push, storeFull(this.hasOtherTry(push)));
     else if (refusal !== 'STALE_NONCE') this.reject(push, refusalError(refusal));
     else if (!named || push.attempts > 1) this.reject(push, forgottenPush());
     else this.reject(push, push.since === null ? refusalError(refusal) : staleSince());
@@ -377,15 +386,20 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     const { ifLast, ifKeyLast } = push;
     const wanted = ifLast ?? ifKeyLast;
     if (push.ended || wanted === null) return;
-    // An earlier try may still be under way, and be appended once the log has grown to the required number. If there
-    // was only one try, there is no other copy of the push, because links never repeat a packet.
-    const mayBeStored = push.attempts > 1 && lastLogNumber < wanted;
+    // Another try may still be appended, once the log has grown to the required number. If the refusal names that very number,
+    // it is the answer to an earlier call with another condition.
+    const mayBeStored = lastLogNumber <= wanted && this.hasOtherTry(push);
     if (isForgotten) {
       this.reject(push, keyForgotten(lastLogNumber, mayBeStored));
       return;
     }
     const failed = { wanted, lastLogNumber, ofKey: ifKeyLast !== null };
     this.reject(push, (mayBeStored ? perhapsUnderWay : conditionFailed)(failed));
+  }
+
+  /** Whether a try other than the refused one may be under way, of this call or an earlier one. Links never repeat a packet. */
+  private hasOtherTry({ id, attempts }: PendingPush): boolean {
+    return attempts > 1 || this.unanswered.has(id);
   }
 
   private reject(push: PendingPush, error: RequestError): void {
@@ -428,6 +442,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   private end(push: PendingPush): void {
+    if (push.attempts > 1) this.unanswered.add(push.id);
     this.unsent.end(push);
     push.ended = true;
     this.pending.delete(push);

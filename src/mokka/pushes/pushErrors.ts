@@ -106,7 +106,7 @@ export function conditionFailed({ wanted, lastLogNumber, ofKey }: Unfulfilled): 
 export function perhapsUnderWay({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
   return new RequestError(
     'UNKNOWN_OUTCOME',
-    `the last log${ofKey ? ' of this key' : ''} is ${lastLogNumber}, not yet ${wanted}, but an earlier try may still be under way: look with get_log before you try again`,
+    `the last log${ofKey ? ' of this key' : ''} was ${lastLogNumber} when a try was refused, but another try may still be stored after log ${wanted}: look with get_log before you try again`,
   );
 }
 

@@ -70,3 +70,13 @@ export const sinceRises: Plant = {
     };
   },
 };
+
+export const repeatIsFirstTry: Plant = {
+  name: 'repeat-is-first-try',
+  story:
+    'The repeat of a push that ended without an answer takes the late refusal of the earlier try as final.',
+  scenario: 'late-refusal',
+  onStart(mokka) {
+    mokka.logApi['unanswered'].has = () => false;
+  },
+};

@@ -163,6 +163,13 @@ export class Scenario {
     return this.clients.push({ ...plan, deadline: patience, patience: patience * MS });
   }
 
+  /** As {@link beginPushBehind}, with this deadline in ms. After an error the push is repeated once, on the same node. */
+  beginRepeatedPushBehind(node: number, behind: number, deadline: number): PushRecord {
+    const named = { session: '00c0ffee00c0ffee', nonce: ++this.count };
+    const plan = { value: `v${this.count}`, named, behind, nodes: [node, node] };
+    return this.clients.push({ ...plan, deadline, patience: PATIENCE * MS });
+  }
+
   private begin(plan: Omit<PushPlan, 'deadline' | 'patience'>): Pushed {
     const pushed: Pushed = { value: plan.value, index: null, error: null };
     const times = { deadline: PATIENCE, patience: 2 * PATIENCE * MS };

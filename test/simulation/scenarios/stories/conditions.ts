@@ -84,3 +84,19 @@ export function retryAfterStart(it: Scenario): boolean {
   expect(it.push(next, name, 'again')).toBe(index);
   return remembersAll === false;
 }
+
+/** A conditional push ends without an answer, and is repeated when its condition holds. Then the first try's refusal arrives. */
+export function lateRefusal(it: Scenario): boolean {
+  const leader = it.leader();
+  const [pusher = 0] = it.followers();
+  it.push(leader);
+  it.expectEqualLogs();
+  it.intercept((_from, _to, words) => (words.startsWith('answers') ? [400] : null));
+  const record = it.beginRepeatedPushBehind(pusher, 1, 200);
+  it.wait(50);
+  it.push(leader);
+  it.intercept((_from, _to, words) => (words.startsWith('forward') ? [300] : null));
+  it.wait(2000);
+  expect(record.failedConditions).toEqual([]);
+  return it.logs.includes(record.value);
+}

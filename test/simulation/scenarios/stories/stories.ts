@@ -2,7 +2,13 @@ import { olderRegister, wipedDuringReplacement } from '../changes';
 import { QUIET_NETWORK, type NetworkSettings } from '../../simulator/SimulatedNetwork';
 import type { Plant } from '../../simulator/Plant';
 import type { LogLimits } from '../../../../src/mokka/log/LogLimits';
-import { judgedByALostTail, judgedByAnOldLeader, retryAfterStart, retryWithSince } from './conditions';
+import {
+  judgedByALostTail,
+  judgedByAnOldLeader,
+  lateRefusal,
+  retryAfterStart,
+  retryWithSince,
+} from './conditions';
 import { toldOfReplaced } from './disks';
 import { formedOnAnswersOfDifferentMoments } from './forming';
 import { lateWords, standingFence, wipedVoter } from './readmissions';
@@ -30,6 +36,7 @@ const stories = {
   'round-under-way': { size: 3, tell: roundUnderWay },
   'judged-by-a-lost-tail': { size: 3, tell: judgedByALostTail },
   'judged-by-an-old-leader': { size: 3, tell: judgedByAnOldLeader },
+  'late-refusal': { size: 3, tell: lateRefusal },
   'retry-with-since': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, tell: retryWithSince },
   'retry-after-start': { size: 3, limits: { REMEMBER_STEP_ENTRIES: 1 }, tell: retryAfterStart },
   'told-of-replaced': { size: 3, tell: toldOfReplaced },

@@ -258,7 +258,7 @@ function isDenial(attempt: AttemptOutcome): boolean {
 }
 
 /** The code of the error that an attempt ended with. */
-export function codeOf(attempt: AttemptOutcome): string | null {
+function codeOf(attempt: AttemptOutcome): string | null {
   if (attempt === null || 'entry' in attempt) return null;
   return attempt.error instanceof RequestError ? attempt.error.code : null;
 }

@@ -1,6 +1,6 @@
 import { ConditionFailedError, toError, TrimmedError } from '../../../../src/errors';
 import type { LogEntry } from '../../../../src/entry/Entry';
-import { codeOf, History, type AttemptOutcome, type PushRecord } from '../checks/History';
+import { History, type AttemptOutcome, type PushRecord } from '../checks/History';
 import type { SimulatedCluster } from '../SimulatedCluster';
 import type { SimulatedProcess } from '../SimulatedProcess';
 
@@ -182,9 +182,7 @@ export class Clients {
       plan.triedSince.set(process, invokedAt);
       const answer = (outcome: AttemptOutcome) =>
         process.answer((at) => {
-          // The leader's answer to this call may still come, and then answers the next one (docs/library.md).
-          if (!record.attempts.concat(outcome).some((each) => codeOf(each) === 'UNKNOWN_OUTCOME'))
-            plan.triedSince.delete(process);
+          plan.triedSince.delete(process);
           this.answered(record, slot, outcome, { invokedAt, completedAt: at }, node);
           settled();
         });
