@@ -6,7 +6,7 @@ import { VALUE_BYTES_MAX } from './log';
 /** How long a read that missed waits for the leader's confirmation, ms. */
 export const READ_DEADLINE_MS = 10_000;
 
-/** If a confirmation does not come within this time, ms, it is requested again. */
+/** If a confirmation does not come within this time, ms, it is requested again. A late answer still counts. */
 export const READ_CONFIRM_RETRY_MS = 300;
 
 /**

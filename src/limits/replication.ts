@@ -38,6 +38,12 @@ export const CATCH_UP_FACTOR = 1.5;
 export const APPEND_RESEND_MS = 500;
 
 /**
+ * APPEND_RESEND_MS and PUSH_RETRY_MS grow to this many heartbeats, up to ANSWER_MS_MAX. A heartbeat is longer than a round trip. The
+ * slowest answer, a failed condition at a follower, takes four round trips.
+ */
+export const ANSWER_HEARTBEATS = 4;
+
+/**
  * A follower whose disk is full may still get entries if the cluster needs it for a quorum. The leader first waits
  * this long, ms, after the follower reported that it is full or refused entries. In this time the other followers
  * report whether they have room. A follower that keeps refusing costs one append a second.

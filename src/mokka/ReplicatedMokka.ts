@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks';
 import { clusterNameOf } from '../config/members/clusterFingerprint';
 import type { StartError } from '../errors';
 import { KEY_STEPS_A_TURN } from '../limits';
-import { LOG_LIMITS, type LogLimits } from './log/LogLimits';
+import { limitsFor, type LogLimits } from './log/LogLimits';
 import type { LogEntry } from '../entry/Entry';
 import { IDENTITY_BYTES } from '../entry/LogPoint';
 import { AddCounts } from '../counts/AddCounts';
@@ -141,12 +141,13 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   };
 
   /**
-   * @param limits what a simulation makes small
+   * @param given the limits that a simulation makes small
    * @throws StartError BAD_CONFIG when the members do not name this node, or one of them twice, or there are neither
    * members nor an index.
    */
-  constructor(settings: ReplicatedMokkaSettings | JoiningSettings, limits: LogLimits = LOG_LIMITS) {
+  constructor(settings: ReplicatedMokkaSettings | JoiningSettings, given: Partial<LogLimits> = {}) {
     super(settings);
+    const limits = limitsFor(settings.heartbeat, given);
     const joined = (this.joined = JoinedMembers.of(settings, this, this.electorate));
     this.index = joined.numberOf(this.publicKey);
     this.knownIdentity = settings.store.identity;

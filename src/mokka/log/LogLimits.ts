@@ -1,7 +1,10 @@
 import {
+  ANSWER_HEARTBEATS,
+  ANSWER_MS_MAX,
   ANSWER_STEP_ENTRIES,
   APPENDS_IN_FLIGHT_MAX,
   APPEND_ENTRIES_MAX,
+  APPEND_RESEND_MS,
   FLUSH_ENTRIES_MAX,
   FORWARDS_IN_FLIGHT_MAX,
   FORWARDS_WAITING_MAX,
@@ -11,6 +14,7 @@ import {
   LATE_BYTES_MAX,
   LATE_ENTRIES_MAX,
   PUSHES_WAITING_BYTES_MAX,
+  PUSH_RETRY_MS,
   READ_DEADLINE_MS,
   RECENT_ENTRIES_MAX,
   REMEMBERED_PUSHES_MAX,
@@ -27,6 +31,7 @@ export const LOG_LIMITS = {
   ANSWER_STEP_ENTRIES,
   APPENDS_IN_FLIGHT_MAX,
   APPEND_ENTRIES_MAX,
+  APPEND_RESEND_MS,
   FLUSH_ENTRIES_MAX,
   FORWARDS_IN_FLIGHT_MAX,
   FORWARDS_WAITING_MAX,
@@ -36,6 +41,7 @@ export const LOG_LIMITS = {
   LATE_BYTES_MAX,
   LATE_ENTRIES_MAX,
   PUSHES_WAITING_BYTES_MAX,
+  PUSH_RETRY_MS,
   READ_DEADLINE_MS,
   RECENT_ENTRIES_MAX,
   REMEMBERED_PUSHES_MAX,
@@ -45,3 +51,14 @@ export const LOG_LIMITS = {
 };
 
 export type LogLimits = Readonly<typeof LOG_LIMITS>;
+
+/** The limits of a cluster with this heartbeat, ms. Members that are far apart have a long one, and wait longer for an answer. */
+export function limitsFor(heartbeat: number, given: Partial<LogLimits>): LogLimits {
+  const answerMs = Math.min(ANSWER_HEARTBEATS * heartbeat, ANSWER_MS_MAX);
+  return {
+    ...LOG_LIMITS,
+    APPEND_RESEND_MS: Math.max(APPEND_RESEND_MS, answerMs),
+    PUSH_RETRY_MS: Math.max(PUSH_RETRY_MS, answerMs),
+    ...given,
+  };
+}

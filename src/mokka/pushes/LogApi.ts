@@ -1,11 +1,5 @@
 import { RequestError, toError } from '../../errors';
-import {
-  PUSH_BYTES_OWN,
-  PUSH_CHECK_MS,
-  PUSH_CHECK_STEP,
-  PUSH_RETRY_MS,
-  WATCHED_KEYS_MAX,
-} from '../../limits/pushes';
+import { PUSH_BYTES_OWN, PUSH_CHECK_MS, PUSH_CHECK_STEP, WATCHED_KEYS_MAX } from '../../limits/pushes';
 import type { LogLimits } from '../log/LogLimits';
 import {
   encodePayload,
@@ -67,7 +61,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   private readonly limits: LogLimits;
   private readonly pending: PendingPushes;
   private readonly unsent: OutgoingPushes;
-  private readonly deadlines = new PushDeadlines();
+  private readonly deadlines: PushDeadlines;
   private readonly unanswered = new UnansweredPushes();
   /** Calls of {@link push} without an answer. Several may wait for the same push. */
   private waitingCallers = 0;
@@ -97,6 +91,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     private readonly parts: LogApiParts,
   ) {
     this.limits = parts.limits;
+    this.deadlines = new PushDeadlines(parts.limits.PUSH_RETRY_MS);
     this.pending = new PendingPushes(session);
     this.unsent = new OutgoingPushes(parts.limits);
     this.searchedTo = parts.log.localLog.commitIndex;
@@ -322,6 +317,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
    * this one again would only add to its work.
    */
   private isOverdue({ sentAt }: PendingPush, now: number): boolean {
+    const { PUSH_RETRY_MS } = this.limits;
     if (now - sentAt < PUSH_RETRY_MS) return false;
     return sentAt < this.lastAnsweredSentAt || now - this.answeredAt >= PUSH_RETRY_MS;
   }

@@ -1,4 +1,4 @@
-import { PUSH_CHECK_MS, PUSH_DEADLINE_MS, PUSH_RETRY_MS } from '../../limits/pushes';
+import { PUSH_CHECK_MS, PUSH_DEADLINE_MS } from '../../limits/pushes';
 import { SortedList } from '../../collections/SortedList';
 import type { PendingPush } from './PendingPush';
 
@@ -22,6 +22,9 @@ export class PushDeadlines {
   /** How long no push was answered while some waited, ms. */
   private quietMs = 0;
   private lookedAt = 0;
+
+  /** @param tryMs how long the answer to one try may take */
+  constructor(private readonly tryMs: number) {}
 
   /** When the deadline of a push that is made now is checked, monotonic ms. */
   static dueAt(now: number, deadline: number | null): number {
@@ -56,7 +59,7 @@ export class PushDeadlines {
     for (;;) {
       const { first } = this.given;
       if (first === undefined || first.dueAt > now) break;
-      const tryEndsAt = first.deadline === 0 && first.underWay ? first.sentAt + PUSH_RETRY_MS : 0;
+      const tryEndsAt = first.deadline === 0 && first.underWay ? first.sentAt + this.tryMs : 0;
       if (tryEndsAt <= now) return first;
       this.given.delete(first);
       first.dueAt = tryEndsAt;

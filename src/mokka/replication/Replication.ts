@@ -1,5 +1,5 @@
 import { invariant, ProtocolError } from '../../errors';
-import { APPEND_BYTES_MAX, APPEND_RESEND_MS, CATCH_UP_FACTOR, FLUSH_BYTES_MAX } from '../../limits';
+import { APPEND_BYTES_MAX, CATCH_UP_FACTOR, FLUSH_BYTES_MAX } from '../../limits';
 import { entryHash, type Entry, type PushId } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
 import type { AppendedMessage } from '../messages/LogMessage';
@@ -365,6 +365,7 @@ export class Replication {
    * appends, and repeats readmissions.
    */
   tick(now: number): void {
+    const { APPEND_RESEND_MS } = this.log.limits;
     this.madeInLastTick = this.log.lastIndex - this.lastTickIndex;
     this.lastTickIndex = this.log.lastIndex;
     for (const [peer, progress] of this.progress) {

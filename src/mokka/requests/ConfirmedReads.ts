@@ -29,8 +29,12 @@ interface WaitingRead {
 export class ConfirmedReads {
   /** Misses that no confirmation covers yet. */
   private unasked: WaitingRead[] = [];
-  /** Misses that the confirmation under way covers. */
-  private asked: { id: number; at: number; reads: WaitingRead[] } | null = null;
+  /**
+   * Misses by the first question that was sent after they came. The answer to that question covers them however late it is, and so
+   * does the answer to any later one.
+   */
+  private asked: { id: number; term: number; reads: WaitingRead[] }[] = [];
+  private askedAt = -Infinity;
   /** Misses that a leader confirmed in a term, until this node's commitIndex reaches the confirmed one. */
   private confirmed: { term: number; commitIndex: number; reads: WaitingRead[] }[] = [];
   /** Begins at random, so that an answer to an earlier process of this node does not count. */
@@ -73,11 +77,11 @@ export class ConfirmedReads {
 
   /** The leader answered what is committed. */
   answered(id: number, commitIndex: number | null): void {
-    if (this.asked?.id !== id) return;
-    const { reads } = this.asked;
-    this.asked = null;
-    if (commitIndex === null) this.unasked.unshift(...reads);
-    else this.confirmed.push({ term: this.replicatedLog.term, commitIndex, reads });
+    if (id > this.lastId) return;
+    const covered = this.asked.filter((group) => group.id <= id);
+    this.asked = this.asked.slice(covered.length);
+    if (commitIndex === null) this.unasked.unshift(...covered.flatMap(({ reads }) => reads));
+    else for (const { term, reads } of covered) this.confirmed.push({ term, commitIndex, reads });
     this.committed();
     if (commitIndex !== null) this.ask();
   }
@@ -94,17 +98,13 @@ export class ConfirmedReads {
     return logNumber <= this.log.floor.logNumber;
   }
 
-  /** Called every few ms: repeats questions that were lost, and ends reads whose deadline passed. */
+  /** Called every few ms: repeats questions that may be lost, and ends reads whose deadline passed. */
   tick(now: number): void {
     if (this.waiting === 0) return;
     this.reject(
       (read) => now >= read.deadlineAt,
       () => new RequestError('NO_LEADER', 'no leader could confirm in time what is committed; try again'),
     );
-    if (this.asked !== null && now - this.asked.at >= READ_CONFIRM_RETRY_MS) {
-      this.unasked.unshift(...this.asked.reads);
-      this.asked = null;
-    }
     this.askAgain();
     this.ask();
   }
@@ -131,13 +131,14 @@ export class ConfirmedReads {
       return false;
     };
     this.unasked = this.unasked.filter(goesOn);
-    if (this.asked !== null) this.asked.reads = this.asked.reads.filter(goesOn);
-    for (const group of this.confirmed) group.reads = group.reads.filter(goesOn);
+    for (const group of [...this.asked, ...this.confirmed]) group.reads = group.reads.filter(goesOn);
+    this.asked = this.asked.filter((group) => group.reads.length > 0);
     this.confirmed = this.confirmed.filter((group) => group.reads.length > 0);
   }
 
   private get waiting(): number {
-    let count = this.unasked.length + (this.asked?.reads.length ?? 0);
+    let count = this.unasked.length;
+    for (const group of this.asked) count += group.reads.length;
     for (const group of this.confirmed) count += group.reads.length;
     return count;
   }
@@ -155,10 +156,14 @@ export class ConfirmedReads {
   }
 
   private ask(): void {
-    const { agreedLeader, leads } = this.replicatedLog;
-    if (this.asked !== null || this.unasked.length === 0 || (agreedLeader === null && !leads)) return;
+    const { agreedLeader, leads, term } = this.replicatedLog;
+    const now = this.clock.now();
+    const isDue =
+      this.asked.length === 0 ? this.unasked.length > 0 : now - this.askedAt >= READ_CONFIRM_RETRY_MS;
+    if (!isDue || (agreedLeader === null && !leads)) return;
     const id = ++this.lastId;
-    this.asked = { id, at: this.clock.now(), reads: this.unasked };
+    this.askedAt = now;
+    if (this.unasked.length > 0) this.asked.push({ id, term, reads: this.unasked });
     this.unasked = [];
     if (agreedLeader !== null) this.outbox.send(agreedLeader, { type: 'confirm', id });
     else this.confirmation.confirmCommitIndex((commitIndex) => this.answered(id, commitIndex));

@@ -130,3 +130,26 @@ export const staleMiss: Plant = {
       localLogOf(mokka).committedLog(index) === null ? Promise.resolve(null) : get(index);
   },
 };
+
+export const lateConfirmationDropped: Plant = {
+  name: 'late-confirmation-dropped',
+  story:
+    'A node takes only the answer to its last question. Far from its leader it always asks again before that.',
+  onStart(mokka) {
+    const reads = mokka['reads'];
+    const answered = reads.answered.bind(reads);
+    reads.answered = (id, commitIndex) => {
+      if (id === reads['lastId']) answered(id, commitIndex);
+    };
+  },
+};
+
+export const earlyConfirmationCounts: Plant = {
+  name: 'early-confirmation-counts',
+  story: 'A late confirmation also answers the reads that began after its question was sent.',
+  onStart(mokka) {
+    const reads = mokka['reads'];
+    const answered = reads.answered.bind(reads);
+    reads.answered = (_id, commitIndex) => answered(reads['lastId'], commitIndex);
+  },
+};

@@ -8,7 +8,7 @@ import type { LogLimits } from '../../../src/mokka/log/LogLimits';
 import { inMacrotask } from '../simulator/world/microtasks';
 import type { Plant } from '../simulator/Plant';
 import { hashOf } from '../simulator/checks/SafetyChecks';
-import { QUIET_CLUSTER, SimulatedCluster } from '../simulator/SimulatedCluster';
+import { QUIET_CLUSTER, SimulatedCluster, type ClusterSettings } from '../simulator/SimulatedCluster';
 import type { NetworkSettings } from '../simulator/SimulatedNetwork';
 import { Trace } from '../simulator/checks/Trace';
 
@@ -27,6 +27,8 @@ export interface ScenarioOptions {
   readonly seed?: number;
   readonly network?: NetworkSettings;
   readonly plant?: Plant;
+  /** Other settings than those of a quiet cluster. */
+  readonly settings?: Partial<ClusterSettings>;
 }
 
 /** A session and a nonce of a caller's own; without a nonce the node picks one. */
@@ -56,7 +58,16 @@ export function story(
   return inMacrotask(() => {
     const { seed = size, spares = 0, network = QUIET_CLUSTER.network, plant = null } = options;
     const cluster = new SimulatedCluster(
-      { ...QUIET_CLUSTER, seed, size, spares, network, limits: options.limits ?? {}, plant },
+      {
+        ...QUIET_CLUSTER,
+        ...options.settings,
+        seed,
+        size,
+        spares,
+        network,
+        limits: options.limits ?? {},
+        plant,
+      },
       new Trace(true),
     );
     const scenario = new Scenario(cluster);

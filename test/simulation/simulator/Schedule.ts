@@ -6,7 +6,7 @@ import { inMacrotask } from './world/microtasks';
 import type { ClientStep } from './clients/clientSteps';
 import { ListClients } from './clients/ListClients';
 import { LATE_TELL_TIMES, WALL_START } from './Machine';
-import { errorsOf, planOf, type SchedulePlan } from './plan';
+import { DISTANT_PACE, errorsOf, planOf, type SchedulePlan } from './plan';
 import type { Plant } from './Plant';
 import { Random } from './world/Random';
 import { hashOf } from './checks/SafetyChecks';
@@ -48,6 +48,9 @@ const RETAINS_WITHIN = (2 * CLOCK_JUMP_REST_MS) / RETENTION_PACE;
 
 /** Pushes after which a log has files that its cluster does not retain. */
 const MORE_PUSHES = 40;
+
+/** Late pushes add fewer logs than this after the healing. */
+const FAR_AHEAD = 1000;
 
 /** How often somebody asks for a feature that an earlier release does not know. */
 const FEATURE_USES = 3;
@@ -290,6 +293,9 @@ class Schedule {
     let read = false;
     this.clients.get(reader, index, (entry) => (read = entry !== null));
     this.reach(`a get on node ${reader}`, () => read);
+    let isMissed = false;
+    this.clients.get(reader, index + FAR_AHEAD, (entry) => (isMissed = entry === null));
+    this.reach(`a confirmed miss on node ${reader}`, () => isMissed);
     this.retain();
   }
 
@@ -333,7 +339,7 @@ class Schedule {
       operators.isAnswered && operators.members.every(({ role }) => role === 'voter') && agrees();
     this.reach('the members that were asked for', isSettled);
     // The leader may still have a change whose caller has stopped waiting.
-    cluster.runUntil(cluster.now + 500 * MS);
+    cluster.runUntil(cluster.now + this.pace * 500 * MS);
     this.reach('the members of a late change', isSettled);
     operators.stopFormer();
     const { length } = operators.members;
@@ -400,7 +406,7 @@ class Schedule {
 
   private mend(nodes: readonly number[]): void {
     const { cluster } = this;
-    cluster.network.calm();
+    cluster.network.calm(this.plan.kind === 'distant' ? this.plan.settings.network : undefined);
     for (const node of nodes) {
       // People start it with the present cluster.json.
       if (this.plan.changes) cluster.updateFile(node);
@@ -439,7 +445,13 @@ class Schedule {
     });
   }
 
-  private reach(what: string, holds: () => boolean, within = HEALED_WITHIN / MS): void {
+  /** How many times as long as usual the cluster may take. */
+  private get pace(): number {
+    return this.plan.kind === 'distant' ? DISTANT_PACE : 1;
+  }
+
+  private reach(what: string, holds: () => boolean, ms = HEALED_WITHIN / MS): void {
+    const within = this.pace * ms;
     if (!this.cluster.runUntil(this.cluster.now + within * MS, holds))
       this.fail(`not reached within ${within} ms: ${what}`);
   }

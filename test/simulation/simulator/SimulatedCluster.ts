@@ -1,7 +1,7 @@
 import type { Retain } from '../../../src/api';
 import { StartError } from '../../../src/errors';
 import { MEMBERS_MAX } from '../../../src/limits';
-import { LOG_LIMITS, type LogLimits } from '../../../src/mokka/log/LogLimits';
+import type { LogLimits } from '../../../src/mokka/log/LogLimits';
 import { keyPairFromSecret, type NodeKeys } from '../../../src/config/members/keyPair';
 import nacl from 'tweetnacl';
 import { lowestVersionAt } from '../../../src/mokka/level/features';
@@ -513,7 +513,7 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
         },
         levelRaised: () => this.at(this.now, () => this.network.reviewAll(node)),
       },
-      { ...LOG_LIMITS, ...limits },
+      limits,
     );
     mokka.on('fatal', (error: Error) => process.fail(error));
     mokka.on('error', (error: Error) => this.violated(`node ${node} blames a peer: ${error.message}`));

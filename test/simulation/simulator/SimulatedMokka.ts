@@ -1,4 +1,4 @@
-import { LOG_LIMITS, type LogLimits } from '../../../src/mokka/log/LogLimits';
+import type { LogLimits } from '../../../src/mokka/log/LogLimits';
 import NodeStates from 'mokka/dist/consensus/constants/NodeStates';
 import type { LinkState } from '../../../src/mokka/status/NodeView';
 import { ReplicatedMokka, type ReplicatedMokkaSettings } from '../../../src/mokka/ReplicatedMokka';
@@ -23,7 +23,7 @@ export class SimulatedMokka extends ReplicatedMokka {
   constructor(
     settings: ReplicatedMokkaSettings,
     private readonly links: SimulatedLinks,
-    limits: LogLimits = LOG_LIMITS,
+    limits: Partial<LogLimits> = {},
   ) {
     super(settings, limits);
     const { retention } = this;

@@ -30,6 +30,11 @@ export const QUIET_NETWORK: NetworkSettings = {
   connectMax: 400_000,
 };
 
+/** A quiet network between members that are far apart. @param roundTrip ms */
+export function distantNetwork(roundTrip: number): NetworkSettings {
+  return { ...QUIET_NETWORK, delayMin: 475 * roundTrip, delayMax: 500 * roundTrip };
+}
+
 /** What the network needs of the world around it. */
 export interface NetworkSurroundings {
   readonly now: number;
@@ -87,8 +92,8 @@ export class SimulatedNetwork {
   }
 
   /** From now on nothing is cut, lost, doubled or late. */
-  calm(): void {
-    this.settings = QUIET_NETWORK;
+  calm(settings = QUIET_NETWORK): void {
+    this.settings = settings;
     this.healAll();
   }
 

@@ -14,7 +14,7 @@ import {
 import { DENIALS } from './checks/History';
 import { Random } from './world/Random';
 import { SPARES_MAX, type ClusterSettings } from './SimulatedCluster';
-import { QUIET_NETWORK, type NetworkSettings } from './SimulatedNetwork';
+import { distantNetwork, QUIET_NETWORK, type NetworkSettings } from './SimulatedNetwork';
 
 /** A schedule, before it runs: all of it follows from the seed. */
 export interface SchedulePlan {
@@ -61,6 +61,7 @@ const kinds = {
   elections: { rivals: 6, crash: 1 },
   figure8: { strandedLeader: 6, crash: 1, dieInEvent: 2 },
   isolation: {},
+  distant: { crash: 2, stop: 2, cutOff: 1, cutPair: 1, pause: 1, slowDisk: 2, wipe: 1 },
   aimed: { aimedCut: 4, aimedWipe: 1, aimedCrash: 1 },
   wipedMajority: { cutOff: 2, crash: 2, wipeTwo: 3 },
   mixed: {
@@ -128,6 +129,15 @@ const CHANGES_FROM_SEED = 10_000;
 /** The share of schedules whose faults are aimed at transitions, per mille. Members change in all of them. */
 const AIMED_PER_MILLE = 200;
 
+/** The share of the others whose members are far apart, per mille. They stay so after the healing. */
+const DISTANT_PER_MILLE = 50;
+
+/** Faults and healing take this many times as long there. */
+export const DISTANT_PACE = 5;
+
+/** The heartbeat of such members, in round trips (docs/cluster.md). */
+const HEARTBEAT_ROUND_TRIPS = 1.25;
+
 /** How much longer members have for their changes, µs. */
 const CHANGES_TIME = 3000 * MS;
 
@@ -142,6 +152,35 @@ const REAL_ARITHMETIC_EVERY = 100;
 
 /** Makes the plan of a seed. `size` null: the seed chooses it, from 1 to 7. */
 export function planOf(seed: number, size: number | null): SchedulePlan {
+  const plan = nearPlanOf(seed, size);
+  return plan.kind === 'distant'
+    ? spreadOut(plan, new Random(seed, 'round trip').pick([100, 160, 220, 300, 400]))
+    : plan;
+}
+
+/** The same plan for members with this round trip, ms. Small limits would let them catch up by one entry in a round trip. */
+function spreadOut(plan: SchedulePlan, roundTrip: number): SchedulePlan {
+  const heartbeat = HEARTBEAT_ROUND_TRIPS * roundTrip;
+  const later = <Step extends { readonly at: number }>(step: Step): Step => ({
+    ...step,
+    at: DISTANT_PACE * step.at,
+  });
+  return {
+    ...plan,
+    settings: {
+      ...plan.settings,
+      heartbeat,
+      electionTimeout: 4 * heartbeat,
+      network: distantNetwork(roundTrip),
+    },
+    limits: { REMEMBERED_PUSHES_MAX: plan.limits.REMEMBERED_PUSHES_MAX ?? REMEMBERED_PUSHES_MAX },
+    faults: plan.faults.map(later),
+    clientSteps: plan.clientSteps.map(later),
+    faultsEndAt: DISTANT_PACE * plan.faultsEndAt,
+  };
+}
+
+function nearPlanOf(seed: number, size: number | null): SchedulePlan {
   const random = new Random(seed, 'plan');
   const kind = kindOf(seed, random);
   const members =
@@ -212,7 +251,10 @@ export function planOf(seed: number, size: number | null): SchedulePlan {
 
 /** Later kinds have draws of their own, so that most seeds keep their schedules. */
 function kindOf(seed: number, random: Random): ScheduleKind {
-  if (seed >= CHANGES_FROM_SEED && new Random(seed, 'aimed').perMille(AIMED_PER_MILLE)) return 'aimed';
+  const is = (kind: ScheduleKind, perMille: number): boolean =>
+    seed >= CHANGES_FROM_SEED && new Random(seed, kind).perMille(perMille);
+  if (is('aimed', AIMED_PER_MILLE)) return 'aimed';
+  if (is('distant', DISTANT_PER_MILLE)) return 'distant';
   return weighted(random, KIND_WEIGHTS);
 }
 
