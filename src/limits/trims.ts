@@ -7,8 +7,8 @@
 export const CLOCK_APART_MS = 600_000;
 
 /**
- * For this time, ms, after the clock of a one-node cluster has jumped, nothing is trimmed for its age. One hour is
- * little compared with days, and gives a person time to correct the clock.
+ * For this time, ms, after the time of a cluster has jumped, nothing is trimmed for its age. One hour is
+ * little compared with days, and gives a person time to correct the clocks.
  */
 export const CLOCK_JUMP_REST_MS = 3_600_000;
 

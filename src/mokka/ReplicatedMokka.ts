@@ -23,7 +23,7 @@ import type {
 } from '../api';
 import { LogApi } from './pushes/LogApi';
 import { ConfirmedReads, type CommitConfirmation } from './requests/ConfirmedReads';
-import { isElectionPacket, type ElectionPacket } from './messages/ElectionPacket';
+import { isElectionPacket, type ElectionPacket, type SenderState } from './messages/ElectionPacket';
 import { ClusterLevel } from './level/ClusterLevel';
 import { decodeLogMessage, encodeLogMessage, knowsMessage } from './messages/versions/encoding';
 import { ChangingMembers } from './changes/ChangingMembers';
@@ -37,6 +37,7 @@ import { FlushTurn } from './FlushTurn';
 import { FullLeader } from './handover/FullLeader';
 import { LeaderAnswers } from './pushes/LeaderAnswers';
 import { PushIntake } from './pushes/PushIntake';
+import { ClockJumps } from './status/ClockJumps';
 import { MemberClocks } from './status/MemberClocks';
 import { NodeView, type LinkState } from './status/NodeView';
 import { ReplicatedLog } from './replication/ReplicatedLog';
@@ -101,7 +102,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     },
   };
   private readonly adds = new AddCounts();
-  private readonly warnings: (() => string | null)[] = [];
+  private readonly warnings: (() => string | null)[] = [() => this.clockJumps.warning];
   private readonly replicatedLog: ReplicatedLog;
   private readonly clusterLevel: ClusterLevel;
   private readonly gate: RequestGate;
@@ -111,6 +112,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly answered: AnsweredLogs;
   private readonly view: NodeView;
   private readonly clocks: MemberClocks;
+  /** @internal */
+  private readonly clockJumps: ClockJumps;
   private readonly lagQuestions: LagQuestions;
   private readonly nodeReads: NodeReads;
   private readonly trims: TrimRequests;
@@ -155,6 +158,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.clusterLevel = this.newLevel(store);
     const [clock, wallClock] = [performance, Date];
     const clocks = (this.clocks = new MemberClocks(this.publicKey, clock, wallClock));
+    this.clockJumps = new ClockJumps(clocks, clock, wallClock, limits.CLOCK_JUMP_REST_MS);
     this.lagQuestions = new LagQuestions(outbox, clock);
     this.replicatedLog = this.newLog(limits);
     // Not to be confused with `this.log`, which writes log records for people.
@@ -197,20 +201,17 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     });
     this.receiver = new MessageReceiver(log, this.intake, this.logApi, questions, leadership, clock);
     const { retain } = settings;
-    const retention = retain && new Retention(retain, log, store, clocks, limits);
+    const retention = retain && new Retention(retain, log, store, clocks, this.clockJumps, limits);
     const archiveLog = new ArchiveLog(store, this.log);
-    const timed = [
+    const requests = [this.logApi, reads, answered, lagQuestions, trims];
+    this.timed = [
       log,
-      this.logApi,
-      reads,
-      answered,
-      lagQuestions,
-      trims,
+      ...requests,
       archiveLog,
       fullLeader,
       changingMembers,
+      ...(retention ? [retention] : []),
     ];
-    this.timed = retention ? [...timed, retention] : timed;
     this.listen();
   }
 
@@ -327,7 +328,14 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   protected override packetCame(packet: ElectionPacket): void {
     this.clocks.seen(packet.publicKey, packet.timestamp);
+    this.clockJumps.reported(packet.data.clockPauseMs ?? 0);
     this.clusterLevel.heard(packet);
+  }
+
+  /** @internal */
+  protected override senderState(): SenderState {
+    const { ownPauseMs } = this.clockJumps;
+    return { ...super.senderState(), clockPauseMs: ownPauseMs === 0 ? undefined : ownPauseMs };
   }
 
   protected override onTick(now: number): void {

@@ -1,17 +1,11 @@
-import {
-  CLOCK_APART_MS,
-  CLOCK_JUMP_REST_MS,
-  RETAIN_EXCESS_LOOK_MS,
-  RETAIN_FULL_LOOK_MS,
-  RETAIN_LOOK_MS,
-  RETAIN_PARTS_A_LOOK,
-} from '../limits';
+import { RETAIN_EXCESS_LOOK_MS, RETAIN_FULL_LOOK_MS, RETAIN_LOOK_MS, RETAIN_PARTS_A_LOOK } from '../limits';
 import type { Retain } from '../api';
-import type { LogPart, LogStore } from '../storage/LogStore';
+import type { LogStore } from '../storage/LogStore';
 import type { LogLimits } from './log/LogLimits';
 import type { ReplicatedLog } from './replication/ReplicatedLog';
 import { LogAge } from './LogAge';
-import type { MemberClocks } from './status/MemberClocks';
+import type { Clock } from './replication/Clock';
+import type { ClockJumps } from './status/ClockJumps';
 
 const DAY_MS = 86_400_000;
 
@@ -23,35 +17,32 @@ const DAY_MS = 86_400_000;
  * without a trim. `bytes` does not keep them, and neither does a trim for full disks, because then the disk is short.
  *
  * A trim cannot be undone, and clocks are set wrong now and then. So the age is measured by the time of the cluster, which is
- * the median of its members' clocks. A cluster of one node has no other clock. There, no log is too old for a while after the
- * clock has jumped.
+ * the median of its members' clocks. After a jump of that time no log is too old for a while.
  */
 export class Retention {
   private lookedAt = -Infinity;
   private readonly age: LogAge;
-  /** The wall clock less the monotonic one. null: not read yet. */
-  private ahead: number | null = null;
-  private jumpedAt = -Infinity;
 
   constructor(
     private readonly retain: Retain,
     private readonly log: ReplicatedLog,
     private readonly store: Pick<LogStore, 'trimmable' | 'receipts' | 'excess'>,
-    private readonly clocks: Pick<MemberClocks, 'now' | 'isAlone'>,
+    clusterTime: Clock,
+    private readonly jumps: Pick<ClockJumps, 'trustedTime'>,
     private readonly limits: LogLimits,
   ) {
-    this.age = new LogAge(log.localLog, store, clocks);
+    this.age = new LogAge(log.localLog, store, clusterTime);
   }
 
   /** Called every few ms. */
   tick(now: number): void {
-    this.watchClock(now);
+    const oldBefore = this.oldBefore();
     const isFull = this.log.fullness !== null;
     if (now - this.lookedAt < this.pauseMs(isFull)) return;
     this.lookedAt = now;
     const { readIndex, takesPushes, localLog } = this.log;
     if (readIndex === null || !takesPushes) return;
-    const floorIndex = this.due(isFull, now);
+    const floorIndex = this.due(isFull, oldBefore);
     if (floorIndex <= localLog.floor.index) return;
     this.log.proposeTrim(floorIndex);
   }
@@ -62,7 +53,7 @@ export class Retention {
   }
 
   /** The index up to which nothing is retained, the last of a file; 0 where that is none. */
-  private due(isFull: boolean, now: number): number {
+  private due(isFull: boolean, oldBefore: number | null): number {
     const { localLog } = this.log;
     const parts = this.store.trimmable();
     let tooMany = this.excess;
@@ -71,7 +62,7 @@ export class Retention {
       for (const part of parts) kept += part.bytes;
       tooMany = Math.max(tooMany, kept - this.retain.bytes);
     }
-    const oldTo = this.tooOldTo(parts, now);
+    const oldTo = oldBefore === null ? 0 : this.age.madeBefore(oldBefore, parts);
     let due = 0;
     for (const part of parts.slice(0, RETAIN_PARTS_A_LOOK)) {
       const isRemembered = !isFull && localLog.commitIndex - part.last < this.limits.REMEMBERED_PUSHES_MAX;
@@ -93,17 +84,11 @@ export class Retention {
     return logs !== undefined && localLog.committedLogNumber - localLog.logNumberAt(index) >= logs;
   }
 
-  /** The index up to which all entries are too old. 0: none is. */
-  private tooOldTo(parts: readonly LogPart[], now: number): number {
+  /** The date before which logs are too old; null: none is. */
+  private oldBefore(): number | null {
     const { days } = this.retain;
-    if (days === undefined || now - this.jumpedAt < CLOCK_JUMP_REST_MS) return 0;
-    return this.age.madeBefore(this.clocks.now() - days * DAY_MS, parts);
-  }
-
-  private watchClock(now: number): void {
-    const ahead = this.clocks.now() - now;
-    if (this.clocks.isAlone && this.ahead !== null && Math.abs(ahead - this.ahead) > CLOCK_APART_MS)
-      this.jumpedAt = now;
-    this.ahead = ahead;
+    if (days === undefined) return null;
+    const time = this.jumps.trustedTime();
+    return time === null ? null : time - days * DAY_MS;
   }
 }

@@ -79,7 +79,7 @@ export abstract class SafeElection extends Mokka {
   /** A random name of this process of the node. */
   protected readonly incarnation = randomBytes(8).toString('hex');
   /** The program of this node, for the other members and for people. */
-  private readonly program: MemberProgram;
+  private readonly program: MemberProgram = { version: runningRelease() };
   private readonly slowDiskLog = new SlowDiskLog((fields, message) => this.log.warn(fields, message));
   private timer: NodeJS.Timeout | null = null;
   private stopped = false;
@@ -90,7 +90,6 @@ export abstract class SafeElection extends Mokka {
   constructor(settings: ElectionSettings) {
     const { address, privateKey, heartbeat, electionTimeout, store, logger } = settings;
     const writeTimes = new WriteTimes(QUICK_WRITE_SHARE * electionTimeout);
-    const program = { version: runningRelease() };
     const observed = new ObservedStore(store, (kind, write) => this.timeWrite(kind, write));
     super({
       address,
@@ -99,13 +98,11 @@ export abstract class SafeElection extends Mokka {
       electionTimeout,
       proofExpiration: NEVER,
       logger,
-      resMiddleware: (packet: PacketModel) =>
-        Promise.resolve(withSenderState(packet, observed, writeTimes, program)),
+      resMiddleware: (packet: PacketModel) => Promise.resolve(withSenderState(packet, this.senderState())),
     });
     this.store = observed;
     this.log = logger;
     this.writeTimes = writeTimes;
-    this.program = program;
     this.timing = { heartbeat, electionTimeout };
     const { nodes, publicKey: self } = this;
     const { changed = null } = settings;
@@ -257,6 +254,20 @@ export abstract class SafeElection extends Mokka {
     };
   }
 
+  /** @internal The part of every packet that describes this node. */
+  protected senderState(): SenderState {
+    const { last, membership, level = 0, memberRegister } = this.store;
+    return {
+      lastTerm: last?.term ?? 0,
+      lastPosition: last?.index ?? 0,
+      votes: membership === 'voter',
+      writeMs: this.writeTimes.ofSelf(performance.now()),
+      version: this.program.version ?? undefined,
+      level: level === 0 ? undefined : level,
+      members: memberRegister ? [memberRegister.term, memberRegister.version] : undefined,
+    };
+  }
+
   /** The members of a cluster whose members have never changed. */
   protected abstract founders(): Pick<MemberRegister, 'members' | 'nextNumber'>;
 
@@ -392,23 +403,8 @@ export abstract class SafeElection extends Mokka {
 }
 
 /** A copy of a packet of Mokka's, with the state of its sender. It is a copy because Mokka sends one object to all peers. */
-function withSenderState(
-  packet: PacketModel,
-  store: LogStore,
-  writeTimes: WriteTimes,
-  program: MemberProgram,
-): PacketModel {
+function withSenderState(packet: PacketModel, senderState: SenderState): PacketModel {
   const { type, state, term, publicKey, proof, timestamp } = packet;
-  const { last, membership, level = 0, memberRegister } = store;
-  const senderState: SenderState = {
-    lastTerm: last?.term ?? 0,
-    lastPosition: last?.index ?? 0,
-    votes: membership === 'voter',
-    writeMs: writeTimes.ofSelf(performance.now()),
-    version: program.version ?? undefined,
-    level: level === 0 ? undefined : level,
-    members: memberRegister ? [memberRegister.term, memberRegister.version] : undefined,
-  };
   const data = { ...(packet.data as object | null), ...senderState };
   return Object.assign(new PacketModel(type, state, term, publicKey, proof, data), { timestamp });
 }

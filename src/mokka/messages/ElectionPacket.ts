@@ -51,6 +51,9 @@ const version = z.string().regex(/^[0-9A-Za-z.+-]{1,128}$/);
  * - `version`: the release that it runs. 0.2.0 does not send it. People see it, and no decision depends on it.
  * - `level`: the cluster's level as the sender has saved it. Left out at level 0. See ClusterLevel.
  * - `members`: term and version of its register of members. Left out if it has none.
+ * - `clockPauseMs`: the rest of its pause after a jump of the cluster's time. Left out if there is none. See ClockJumps.
+ *
+ * Earlier releases ignore the fields that they do not know.
  */
 const senderState = {
   lastTerm: entryNumber,
@@ -60,6 +63,7 @@ const senderState = {
   version: version.optional(),
   level: wholeNumber.min(1).optional(),
   members: z.tuple([entryNumber, wholeNumber]).optional(),
+  clockPauseMs: wholeNumber.optional(),
 };
 
 /** The leader that the sender follows, or the sender itself if it leads. Only `info` uses this. */

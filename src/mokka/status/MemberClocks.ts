@@ -51,9 +51,9 @@ export class MemberClocks implements Clock {
     return seen === undefined ? null : Math.round(seen.ahead - this.ownAhead);
   }
 
-  /** Whether the own clock is the only one that is known. */
-  get isAlone(): boolean {
-    return this.peers.size === 0;
+  /** How many clocks are known, with the own one. */
+  get known(): number {
+    return this.peers.size + 1;
   }
 
   /** The time of the cluster. */

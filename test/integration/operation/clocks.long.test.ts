@@ -15,8 +15,9 @@ const LOOKS = 5;
 const SET_CLOCK = `
 const { readFileSync } = require('node:fs');
 const now = Date.now.bind(Date);
-let ahead = 0;
-setInterval(() => (ahead = Number(readFileSync(process.env.CLOCK_AHEAD, 'utf8'))), 50).unref();
+const read = () => Number(readFileSync(process.env.CLOCK_AHEAD, 'utf8'));
+let ahead = read();
+setInterval(() => (ahead = read()), 50).unref();
 Date.now = () => now() + ahead;
 `;
 
@@ -25,19 +26,23 @@ let http: HttpCluster;
 beforeAll(async () => {
   http = await HttpCluster.calm({ retain: { days: 30 }, storeBytesMax: 4 * SEGMENT_BYTES });
   const { cluster } = http;
-  const program = join(cluster.dataDirectory, 'setClock.cjs');
-  writeFileSync(program, SET_CLOCK);
+  writeFileSync(clockProgram(), SET_CLOCK);
   for (const node of MEMBERS) {
     setClock(node, 0);
     await cluster.node(node).kill();
-    const clock = { NODE_OPTIONS: `--require=${program}`, CLOCK_AHEAD: clockOf(node) };
-    cluster.start(node, { HTTP_PORT: String(http.portOf(node)), ...clock });
+    start(node);
     await cluster.leader();
   }
 });
 afterAll(() => http.cluster.end());
 
 const clockOf = (node: number): string => join(http.cluster.dataDirectory, `clock-${node}`);
+const clockProgram = (): string => join(http.cluster.dataDirectory, 'setClock.cjs');
+
+function start(node: number): void {
+  const clock = { NODE_OPTIONS: `--require=${clockProgram()}`, CLOCK_AHEAD: clockOf(node) };
+  http.cluster.start(node, { HTTP_PORT: String(http.portOf(node)), ...clock });
+}
 
 function setClock(node: number, days: number): void {
   writeFileSync(clockOf(node), String(days * 86_400_000));
@@ -47,7 +52,7 @@ async function floors(): Promise<(number | undefined)[]> {
   return (await http.cluster.infos()).map(({ floor }) => floor);
 }
 
-test('one clock that is wrong removes no log, and is named; what all clocks show has passed', async () => {
+test('one or two clocks that jump remove no log, and info names them; time that passed during a stop counts', async () => {
   const value = 'v'.repeat(VALUE_BYTES_MAX);
   // A full store looks each second.
   while ((await http.push(0, 'large', value)).status === 201);
@@ -59,7 +64,21 @@ test('one clock that is wrong removes no log, and is named; what all clocks show
   );
   await new Promise((resolve) => setTimeout(resolve, LOOKS * RETAIN_FULL_LOOK_MS));
   expect(await floors()).toEqual([0, 0, 0]);
-  for (const node of MEMBERS) setClock(node, DAYS_AHEAD);
+  setClock((index + 1) % MEMBERS.length, DAYS_AHEAD);
+  await until(SERVES_WITHIN_MS, 'each node names the pause', async () =>
+    (await http.cluster.infos()).every(({ problem }) =>
+      /removes no log for \d+ min, until 2/.test(problem ?? ''),
+    )
+      ? true
+      : undefined,
+  );
+  await new Promise((resolve) => setTimeout(resolve, LOOKS * RETAIN_FULL_LOOK_MS));
+  expect(await floors()).toEqual([0, 0, 0]);
+  for (const node of MEMBERS) await http.cluster.node(node).kill();
+  for (const node of MEMBERS) {
+    setClock(node, DAYS_AHEAD);
+    start(node);
+  }
   await until(SERVES_WITHIN_MS, 'the logs are old', async () =>
     (await floors()).every((floor) => floor !== undefined && floor > 0) ? true : undefined,
   );

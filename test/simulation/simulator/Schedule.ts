@@ -43,7 +43,7 @@ const DAY = 86_400_000 * MS;
 /** Within this simulated time a healed cluster must do its work, µs: links come back, a leader is elected, logs are equal. */
 const HEALED_WITHIN = 20_000 * MS;
 
-/** The same for what it retains, ms: a leader whose clock jumped before it knew another one rests for CLOCK_JUMP_REST_MS. */
+/** The same for what it retains, ms: after a jump of its time a cluster rests for CLOCK_JUMP_REST_MS. */
 const RETAINS_WITHIN = (2 * CLOCK_JUMP_REST_MS) / RETENTION_PACE;
 
 /** Pushes after which a log has files that its cluster does not retain. */

@@ -1,4 +1,5 @@
 import type { LogLimits } from '../../../src/mokka/log/LogLimits';
+import { CLOCK_JUMP_REST_MS } from '../../../src/limits';
 import NodeStates from 'mokka/dist/consensus/constants/NodeStates';
 import type { LinkState } from '../../../src/mokka/status/NodeView';
 import { ReplicatedMokka, type ReplicatedMokkaSettings } from '../../../src/mokka/ReplicatedMokka';
@@ -25,7 +26,7 @@ export class SimulatedMokka extends ReplicatedMokka {
     private readonly links: SimulatedLinks,
     limits: Partial<LogLimits> = {},
   ) {
-    super(settings, limits);
+    super(settings, { CLOCK_JUMP_REST_MS: CLOCK_JUMP_REST_MS / RETENTION_PACE, ...limits });
     const { retention } = this;
     if (retention === undefined) return;
     const tick = retention.tick.bind(retention);

@@ -1,5 +1,4 @@
 import {
-  CLOCK_JUMP_REST_MS,
   RETAIN_EXCESS_LOOK_MS,
   RETAIN_FULL_LOOK_MS,
   RETAIN_LOOK_MS,
@@ -21,6 +20,7 @@ class Retained {
   readonly bus = new LogBus(['a', 'b', 'c']);
   parts: LogPart[] = [];
   wallTime = BEGIN_MS;
+  hasJumped = false;
   looks = 0;
   readonly store = {
     excess: 0,
@@ -32,7 +32,7 @@ class Retained {
   private readonly retention: Retention;
   private now = 0;
 
-  constructor(retain: Retain, remembered = 20, isAlone = false) {
+  constructor(retain: Retain, remembered = 20) {
     this.bus.elect('a', 1);
     for (let nonce = 1; nonce <= 100; nonce++) this.bus.propose('a', nonce);
     this.bus.settle('a');
@@ -41,7 +41,8 @@ class Retained {
       retain,
       this.bus.log('a'),
       this.store,
-      { now: () => this.wallTime, isAlone },
+      { now: () => this.wallTime },
+      { trustedTime: () => (this.hasJumped ? null : this.wallTime) },
       { ...LOG_LIMITS, REMEMBERED_PUSHES_MAX: remembered },
     );
   }
@@ -71,23 +72,12 @@ test('by days, those go whose last entry is older', () => {
   expect(retained.look()).toBe(80);
 });
 
-test('after the only clock has jumped nothing is too old for an hour', () => {
-  const retained = new Retained({ days: 2 }, 20, true);
-  expect(retained.look()).toBe(0);
+test('during the pause after a jump no log is too old, and the other settings still trim', () => {
+  const retained = new Retained({ days: 2, logs: 75 });
   retained.wallTime += 60 * DAY_MS;
-  expect(retained.look()).toBe(0);
-  // Set right again, and old by now.
-  retained.wallTime = BEGIN_MS + 2 * DAY_MS + 1000;
-  expect(retained.look()).toBe(0);
-  retained.wallTime += CLOCK_JUMP_REST_MS;
-  expect(retained.look(CLOCK_JUMP_REST_MS - 1)).toBe(0);
-  expect(retained.look()).toBe(80);
-});
-
-test('what several clocks show has passed', () => {
-  const retained = new Retained({ days: 2 });
-  expect(retained.look()).toBe(0);
-  retained.wallTime += 60 * DAY_MS;
+  retained.hasJumped = true;
+  expect(retained.look()).toBe(20);
+  retained.hasJumped = false;
   expect(retained.look()).toBe(80);
 });
 

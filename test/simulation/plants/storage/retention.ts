@@ -43,9 +43,8 @@ export const ageByOwnClock: Plant = {
   onStore,
   onStart(mokka) {
     plantInRetention(mokka, (retention) => {
-      const clocks = retention['clocks'];
-      const own = { now: () => Date.now(), isAlone: false };
-      plantField(retention, 'clocks', clocks, own);
+      const own = { now: () => Date.now() };
+      plantField(retention, 'jumps', retention['jumps'], { trustedTime: own.now });
       plantField(retention['age'], 'clock', retention['age']['clock'], own);
     });
   },
@@ -74,5 +73,26 @@ export const retainsMore: Plant = {
         if (retention['lookedAt'] < 0) tick(now);
       };
     });
+  },
+};
+
+export const jumpIsTrusted: Plant = {
+  name: 'jump-is-trusted',
+  story:
+    'A leader measures the age of logs by the median of the clocks, right after most of them have jumped.',
+  scenario: 'clocks-jump',
+  onStore,
+  onStart(mokka) {
+    mokka['clockJumps'].trustedTime = () => mokka['clocks'].now();
+  },
+};
+
+export const restartEndsPause: Plant = {
+  name: 'restart-ends-pause',
+  story: 'A node that restarts after a jump of the clocks does not learn the pause from the others.',
+  scenario: 'clocks-jump',
+  onStore,
+  onStart(mokka) {
+    mokka['clockJumps'].reported = () => undefined;
   },
 };

@@ -1,7 +1,7 @@
 import { olderRegister, wipedDuringReplacement } from '../changes';
 import { QUIET_NETWORK, type NetworkSettings } from '../../simulator/SimulatedNetwork';
 import type { Plant } from '../../simulator/Plant';
-import type { LogLimits } from '../../../../src/mokka/log/LogLimits';
+import { clocksJump, RETAINING } from './clocks';
 import {
   judgedByALostTail,
   judgedByAnOldLeader,
@@ -13,13 +13,11 @@ import { toldOfReplaced } from './disks';
 import { formedOnAnswersOfDifferentMoments } from './forming';
 import { lateWords, standingFence, wipedVoter } from './readmissions';
 import { lateAnswers, roundUnderWay, staleMiss } from './reads';
-import { story, type Scenario } from '../Scenario';
+import { story, type Scenario, type ScenarioOptions } from '../Scenario';
 
 /** A named story that planted bugs are played against. */
-interface NamedStory {
+interface NamedStory extends ScenarioOptions {
   readonly size: number;
-  readonly spares?: number;
-  readonly limits?: Partial<LogLimits>;
   /** Returns whether it came to what it is about; what happens before is left to chance. */
   readonly tell: (it: Scenario) => boolean;
 }
@@ -42,6 +40,7 @@ const stories = {
   'told-of-replaced': { size: 3, tell: toldOfReplaced },
   'older-register': { size: 5, tell: olderRegister },
   'wiped-during-replacement': { size: 3, spares: 1, tell: wipedDuringReplacement },
+  'clocks-jump': { size: 3, ...RETAINING, tell: clocksJump },
   forming: { size: 5, tell: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;
 
@@ -56,9 +55,9 @@ export const storyNames = Object.keys(stories) as readonly (keyof typeof stories
 export async function playStory(name: string, seed: number, plant?: Plant): Promise<boolean> {
   const named = storyNames.find((known) => known === name);
   if (named === undefined) throw new Error(`there is no story '${name}'`);
-  const { size, spares = 0, limits = {}, tell }: NamedStory = stories[named];
+  const { size, tell, ...own }: NamedStory = stories[named];
   let came = false;
-  const options = { seed, spares, limits, network: QUICK_LINKS, ...(plant === undefined ? {} : { plant }) };
+  const options = { ...own, seed, network: QUICK_LINKS, ...(plant === undefined ? {} : { plant }) };
   await story(size, (it) => (came = tell(it)), options);
   return came;
 }
