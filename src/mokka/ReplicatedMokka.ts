@@ -28,6 +28,7 @@ import { ClusterLevel } from './level/ClusterLevel';
 import { decodeLogMessage, encodeLogMessage, knowsMessage } from './messages/versions/encoding';
 import { ChangingMembers } from './changes/ChangingMembers';
 import { JoinedMembers } from './changes/JoinedMembers';
+import { changedOf } from './changes/memberKeys';
 import { MessageReceiver } from './MessageReceiver';
 import { leaveUncaught } from './NodeEvents';
 import type { NodeVitals } from './status/NodeVitals';
@@ -149,9 +150,10 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
    * members nor an index.
    */
   constructor(settings: ReplicatedMokkaSettings | JoiningSettings, given: Partial<LogLimits> = {}) {
-    super(settings);
+    const changed = settings.changed ?? changedOf(settings.store.clusterFile, settings.members);
+    super({ ...settings, changed });
     const limits = limitsFor(settings.heartbeat, given);
-    const joined = (this.joined = JoinedMembers.of(settings, this, this.electorate));
+    const joined = (this.joined = JoinedMembers.of({ ...settings, changed }, this, this.electorate));
     this.index = joined.numberOf(this.publicKey);
     this.knownIdentity = settings.store.identity;
     const { store, outbox, flushes } = this;

@@ -38,7 +38,7 @@ export interface ElectionSettings extends ElectionTiming {
   readonly logger: ElectionLogger;
   /**
    * Set if the listed members are no longer the cluster's founders, as a current cluster.json says. Such a node never forms a
-   * cluster.
+   * cluster. A store from `openStore` has this value, so it may be left out.
    */
   readonly changed?: ChangedCluster | null | undefined;
 }
@@ -106,9 +106,8 @@ export abstract class SafeElection extends Mokka {
     this.timing = { heartbeat, electionTimeout };
     const { nodes, publicKey: self } = this;
     const { changed = null } = settings;
-    const savesRegister = store.setMemberRegister !== undefined;
     const founders = (): ReturnType<SafeElection['founders']> => this.founders();
-    const members = new Members({ store: observed, savesRegister, self, nodes, changed, founders });
+    const members = new Members({ store: observed, self, nodes, changed, founders });
     this.electorate = members;
     this.savedRegisters = new SavedRegisters(members);
     this.node = new MokkaNode(
@@ -245,6 +244,7 @@ export abstract class SafeElection extends Mokka {
       term,
       leader,
       state,
+      lacksRegister: this.election.memberUpdates.lacksRegister,
       missing: this.election.missingMembers,
       leaderOfOthers: this.memberReports.leaderOfOthers(now),
       nonVoters: this.memberReports.nonVoters(now),
@@ -265,6 +265,7 @@ export abstract class SafeElection extends Mokka {
       version: this.program.version ?? undefined,
       level: level === 0 ? undefined : level,
       members: memberRegister ? [memberRegister.term, memberRegister.version] : undefined,
+      savesNoMembers: this.electorate.canChange ? undefined : true,
     };
   }
 

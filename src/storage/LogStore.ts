@@ -1,3 +1,4 @@
+import type { ClusterOfFile } from '../config/members/foundersOf';
 import type { Entry } from '../entry/Entry';
 import type { LogPoint } from '../entry/LogPoint';
 import type { Receipts } from '../entry/Receipts';
@@ -87,6 +88,8 @@ export interface LogStore {
   readonly level?: number;
   /** The members of the cluster; null until they first change. If left out, they cannot change. */
   readonly memberRegister?: MemberRegister | null;
+  /** @internal The cluster.json with which `openStore` opened the store; null for the demo cluster. It is not saved. */
+  readonly clusterFile?: ClusterOfFile | null;
   /** The commitIndex saved with the last append, which may be too low. 0 at first. */
   readonly commitIndex: number;
   /** The last trimmed entry: the log begins after it. {@link GENESIS} when nothing is trimmed. */

@@ -1,3 +1,4 @@
+import type { ClusterOfFile } from '../config/members/foundersOf';
 import type { Entry } from '../entry/Entry';
 import type { LogPoint } from '../entry/LogPoint';
 import type { Receipts } from '../entry/Receipts';
@@ -16,11 +17,16 @@ export type WriteObserver = (kind: WriteKind, write: () => void) => void;
 export class ObservedStore implements LogStore {
   /** The cluster's level, for a store that does not save it. */
   private levelInMemory = 0;
+  /** Left out if the store lacks it, so that no caller takes a register for saved. */
+  readonly setMemberRegister?: (register: MemberRegister) => void;
 
   constructor(
     private readonly store: LogStore,
     private readonly observe: WriteObserver,
-  ) {}
+  ) {
+    if (store.setMemberRegister !== undefined)
+      this.setMemberRegister = (register) => observe('members', () => store.setMemberRegister?.(register));
+  }
 
   get place(): string {
     return this.store.place;
@@ -48,6 +54,11 @@ export class ObservedStore implements LogStore {
 
   get memberRegister(): MemberRegister | null {
     return this.store.memberRegister ?? null;
+  }
+
+  /** @internal */
+  get clusterFile(): ClusterOfFile | null {
+    return this.store.clusterFile ?? null;
   }
 
   get commitIndex(): number {
@@ -93,10 +104,6 @@ export class ObservedStore implements LogStore {
   setLevel(level: number): void {
     this.levelInMemory = level;
     this.observe('level', () => this.store.setLevel?.(level));
-  }
-
-  setMemberRegister(register: MemberRegister): void {
-    this.observe('members', () => this.store.setMemberRegister?.(register));
   }
 
   saveHardState(hardState: HardState): void {

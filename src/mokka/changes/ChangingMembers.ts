@@ -1,17 +1,13 @@
 import type { ClusterMembers, ClusterName, Db } from '../../api';
-import type { MemberReports } from '../election/MemberReports';
 import { MemberChanges } from '../members/MemberChanges';
 import type { SavedRegisters } from '../members/SavedRegisters';
 import { clusterMembers } from '../status/clusterMembers';
-import type { MemberNumbers } from '../status/NodeView';
 import { LeaderOfMembers, type LeaderOfMembersParts } from './LeaderOfMembers';
 import { MemberRequests, type MemberRequestsParts } from './MemberRequests';
 
 export interface ChangingMembersParts
-  extends Omit<LeaderOfMembersParts, 'describe'>, Omit<MemberRequestsParts, 'changes' | 'describe'> {
+  extends LeaderOfMembersParts, Omit<MemberRequestsParts, 'changes' | 'describe'> {
   readonly saved: SavedRegisters;
-  readonly numbers: MemberNumbers;
-  readonly reports: MemberReports;
   readonly getDb: () => Db;
   readonly clusterName: () => ClusterName;
 }
@@ -22,16 +18,8 @@ export class ChangingMembers {
   private readonly changes: MemberChanges;
 
   constructor(private readonly parts: ChangingMembersParts) {
-    const { members, saved, numbers, reports } = parts;
-    const describe = (member: string): string => {
-      const version = reports.programOf(member)?.version ?? 'an earlier release';
-      return `node ${numbers.numberOf(member)} runs ${version}`;
-    };
-    const changes = (this.changes = new MemberChanges(
-      members,
-      saved,
-      new LeaderOfMembers({ ...parts, describe }),
-    ));
+    const { members, saved } = parts;
+    const changes = (this.changes = new MemberChanges(members, saved, new LeaderOfMembers(parts)));
     this.requests = new MemberRequests({ ...parts, changes, describe: () => this.describe() });
   }
 

@@ -1,12 +1,13 @@
 import type { Election } from '../election/Election';
 import type { ElectionTiming } from '../election/ElectionNode';
+import type { MemberReports } from '../election/MemberReports';
 import type { ClusterLevel, LevelRefusal } from '../level/ClusterLevel';
 import { CHANGING_MEMBERS } from '../level/features';
 import type { Members } from '../members/Members';
 import type { ChangingLeader } from '../members/MemberChanges';
 import type { ChangeRefusal } from '../messages/LogMessage';
 import type { Clock } from '../replication/Clock';
-import type { LinkState } from '../status/NodeView';
+import type { LinkState, MemberNumbers } from '../status/NodeView';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 
 /** A member is silent when a leader has not heard it for this many election timeouts. */
@@ -22,8 +23,8 @@ export interface LeaderOfMembersParts {
   readonly timing: ElectionTiming;
   readonly handOver: () => void;
   readonly links: { linkState(publicKey: string): LinkState };
-  /** Describes a member that runs an earlier release. */
-  readonly describe: (member: string) => string;
+  readonly numbers: MemberNumbers;
+  readonly reports: MemberReports;
 }
 
 /** This node, as {@link ChangingLeader}. */
@@ -57,9 +58,10 @@ export class LeaderOfMembers implements ChangingLeader {
   }
 
   begin(done: (refusal: ChangeRefusal | null) => void): void {
-    const { level, election, members } = this.parts;
-    if (!members.canChange) {
-      done({ code: 'CHANGE_REFUSED', message: 'the store of this program cannot save other members' });
+    const { level, election } = this.parts;
+    const unfit = this.unfitStores();
+    if (unfit !== null) {
+      done(unfit);
       return;
     }
     level.use(CHANGING_MEMBERS, (refusal) => {
@@ -76,8 +78,33 @@ export class LeaderOfMembers implements ChangingLeader {
     this.parts.handOver();
   }
 
+  /** Refuses the first change while a member runs whose store could not save it. */
+  private unfitStores(): ChangeRefusal | null {
+    const { self, members, reports, links, numbers } = this.parts;
+    const unfit = members.voters.filter((member) =>
+      member === self
+        ? !members.canChange
+        : reports.savesNoMembers(member) && links.linkState(member).connected,
+    );
+    if (unfit.length === 0) return null;
+    const names = unfit
+      .map((member) => `node ${numbers.numberOf(member)}`)
+      .sort()
+      .join(' and ');
+    return {
+      code: 'CHANGE_REFUSED',
+      message: `${names} cannot save other members: a program’s own LogStore needs memberRegister and setMemberRegister (docs/library.md)`,
+    };
+  }
+
   private outdated({ members }: Extract<LevelRefusal, { reason: 'outdated' }>): ChangeRefusal {
-    const names = members.map(this.parts.describe).join(', and ');
+    const { numbers, reports } = this.parts;
+    const names = members
+      .map(
+        (member) =>
+          `node ${numbers.numberOf(member)} runs ${reports.programOf(member)?.version ?? 'an earlier release'}`,
+      )
+      .join(', and ');
     return { code: 'CHANGE_REFUSED', message: `${names}: upgrade it first` };
   }
 }

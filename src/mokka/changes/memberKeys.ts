@@ -1,3 +1,5 @@
+import type { ChangedCluster } from '../../api';
+import type { ClusterOfFile } from '../../config/members/foundersOf';
 import { keyOf } from '../../config/members/Member';
 import { StartError } from '../../errors';
 import type { MemberNumbers } from '../status/NodeView';
@@ -59,4 +61,20 @@ export function joinedMembers(
     },
     numberOf,
   };
+}
+
+/**
+ * `changed` for a program that does not pass it, as none did before 0.3.0. It is that of the store's cluster.json.
+ *
+ * @param listed the program's members. If one of them is not in the file, the file does not count.
+ */
+export function changedOf(
+  file: ClusterOfFile | null | undefined,
+  listed: readonly string[] = [],
+): ChangedCluster | null {
+  if (!file?.changed) return null;
+  const { members, changed } = file;
+  const keys = members.map(({ publicKey }) => publicKey);
+  const numbers = listed.flatMap((address) => changed.numbers[keys.indexOf(keyOf({ address }))] ?? []);
+  return numbers.length === listed.length ? { ...changed, numbers } : null;
 }

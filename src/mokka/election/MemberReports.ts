@@ -6,12 +6,13 @@ import type { SenderState } from '../messages/ElectionPacket';
 const SILENT_RELEASES: ReadonlyMap<number | null, string> = new Map([[7, '0.2.0']]);
 
 /**
- * The latest reports of the other members, about themselves and about a leader. `info` and `status` show them. No decision
- * depends on them. Times are monotonic, in ms. Of reports older than MEMBER_REPORT_MS only the programs still count.
+ * The latest reports of the other members, about themselves and about a leader. `info` and `status` show them. No rule of
+ * consensus depends on them. Times are monotonic, in ms. Of reports older than MEMBER_REPORT_MS only the programs still count.
  */
 export class MemberReports {
   private readonly votes = new Map<string, { readonly at: number; readonly mayVote: boolean }>();
   private readonly programs = new Map<string, MemberProgram>();
+  private readonly savingNoMembers = new Set<string>();
   private leader: { readonly at: number; readonly publicKey: string; readonly heardBy: string } | null = null;
 
   /** A member reported whether it may vote. */
@@ -20,8 +21,15 @@ export class MemberReports {
   }
 
   /** A member described itself, on a link with this version of the protocol; null: the link is gone. */
-  program(member: string, { version }: SenderState, protocolVersion: number | null): void {
+  program(member: string, { version, savesNoMembers }: SenderState, protocolVersion: number | null): void {
     this.programs.set(member, { version: version ?? SILENT_RELEASES.get(protocolVersion) ?? null });
+    if (savesNoMembers === true) this.savingNoMembers.add(member);
+    else this.savingNoMembers.delete(member);
+  }
+
+  /** Whether a member last reported that its store cannot save a register of members. */
+  savesNoMembers(member: string): boolean {
+    return this.savingNoMembers.has(member);
   }
 
   /** The program that a member last reported; null: it was not heard since this node started. */

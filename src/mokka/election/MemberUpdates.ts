@@ -15,6 +15,11 @@ import type { ElectionNode, ElectionParts } from './ElectionNode';
  * is newer.
  */
 export class MemberUpdates {
+  /**
+   * Whether a member has a register, and this node's store cannot save one. The node then goes on as if no register had reached it,
+   * which is safe: it follows no leader that has one.
+   */
+  lacksRegister = false;
   private readonly node: ElectionNode;
   private readonly members: Members;
   private readonly saved: SavedRegisters;
@@ -39,14 +44,16 @@ export class MemberUpdates {
       const { incarnation, voter } = packet.data;
       this.saved.heard(publicKey, { incarnation, voter, version: versionOf(data) });
     }
+    if (compareRegisters(versionOf(data), this.members.version) <= 0) return;
+    if (!this.members.canChange) this.lacksRegister = true;
     // An earlier leader began the first change of members, and this leader has not heard of it.
-    const isNewer = compareRegisters(versionOf(data), this.members.version) > 0;
-    if (isNewer && this.node.role === 'leader' && term <= this.node.term) this.takeIntoTerm();
+    else if (this.node.role === 'leader' && term <= this.node.term) this.takeIntoTerm();
   }
 
   /** A member sent a newer register. */
   receive({ term, data: { register } }: PacketOf<typeof PacketType.MEMBERS>): void {
     if (register.term > term) throw new ProtocolError(`members of term ${register.term} in term ${term}`);
+    if (!this.members.canChange) return;
     // After a long way this node reaches the term in steps.
     if (register.term > this.node.term) return;
     if (this.parts.store.membership === 'none' || compareRegisters(register, this.members.version) <= 0)

@@ -1,6 +1,6 @@
 import type { ChangedCluster } from '../../api';
 import { keyOf } from '../../config/members/Member';
-import { StartError } from '../../errors';
+import { invariant } from '../../errors';
 import type { LogStore } from '../../storage/LogStore';
 import {
   NO_REGISTER,
@@ -12,8 +12,6 @@ import { quorumOf, type Voters } from './quorum';
 
 export interface MembersParts {
   readonly store: LogStore;
-  /** Whether the store implements setMemberRegister. */
-  readonly savesRegister: boolean;
   readonly self: string;
   /** The peers that have joined, by public key. */
   readonly nodes: ReadonlyMap<string, unknown>;
@@ -103,21 +101,14 @@ export class Members implements Voters {
 
   /** Whether the store can save a register. A program's own store may be written for an earlier release. */
   get canChange(): boolean {
-    return this.parts.savesRegister;
+    return this.parts.store.setMemberRegister !== undefined;
   }
 
-  /**
-   * Saves a newer register, and counts by it from then on.
-   *
-   * @throws StartError STORE_FAILED when the store cannot save it. After a restart this node would count earlier members.
-   */
+  /** Saves a newer register, and counts by it from then on. */
   adopt(register: MemberRegister): void {
-    const { store, savesRegister } = this.parts;
-    if (!savesRegister)
-      throw new StartError(
-        'STORE_FAILED',
-        `the members of the cluster have changed, and ${store.place} cannot save them: its program must implement setMemberRegister`,
-      );
+    const { store } = this.parts;
+    // After a restart this node would count earlier members.
+    invariant(this.canChange, () => `${store.place} cannot save a register`);
     store.setMemberRegister?.(register);
     this.read();
   }

@@ -27,6 +27,8 @@ export interface ElectionView {
   /** The leader's public key. */
   readonly leader: string | null;
   readonly state: NodeInfo['state'];
+  /** See MemberUpdates. */
+  readonly lacksRegister: boolean;
   /** Members that a forming cluster waits for. */
   readonly missing: readonly string[];
   /** A leader that another member said lately that it follows, or is. */
@@ -220,7 +222,7 @@ export class NodeView {
 
   private problem(): string | null {
     const { self, address, electorate, store, election, links, heartbeat, electionTimeout } = this.options;
-    const { leader, missing, leaderOfOthers, nonVoters, slowestWrites } = election();
+    const { leader, lacksRegister, missing, leaderOfOthers, nonVoters, slowestWrites } = election();
     const name = (publicKey: string): string =>
       publicKey === self ? 'this node' : `node ${this.memberIndex(publicKey)}`;
     const lost = (store.membership === 'rejoining' ? [self, ...nonVoters] : nonVoters).filter((member) =>
@@ -232,6 +234,7 @@ export class NodeView {
       membership: store.membership,
       hasLeader: leader !== null,
       isRemoved: electorate.isRemoved,
+      lacksRegister,
       size: electorate.voters.length,
       quorum: electorate.quorum,
       address,

@@ -7,6 +7,8 @@ export interface Standing {
   readonly hasLeader: boolean;
   /** Whether the cluster has removed this node. */
   readonly isRemoved: boolean;
+  /** Whether the members have changed, and this node's store cannot save that. */
+  readonly lacksRegister: boolean;
   readonly size: number;
   readonly quorum: number;
   /** Members that a forming cluster waits for. */
@@ -48,7 +50,7 @@ const MAY_START_MS = 10_000;
 type Cause = (standing: Standing) => string | null;
 
 /** Causes that a person must decide about, whether a leader is known or not. */
-const ALWAYS: readonly Cause[] = [removed, twoClusters, twoHistories];
+const ALWAYS: readonly Cause[] = [removed, unfitStore, twoClusters, twoHistories];
 
 /** Causes while no leader is known; the first that is the case is named. */
 const WITHOUT_LEADER: readonly Cause[] = [
@@ -85,6 +87,11 @@ export function describeProblem(standing: Standing): string | null {
 function removed({ isRemoved }: Standing): string | null {
   if (!isRemoved) return null;
   return 'This node was removed from the cluster. Stop it; its data directory is no longer needed.';
+}
+
+function unfitStore({ lacksRegister }: Standing): string | null {
+  if (!lacksRegister) return null;
+  return 'The members of the cluster have changed, and this node’s store cannot save them. Add memberRegister and setMemberRegister to the program’s LogStore (docs/library.md), and restart it.';
 }
 
 /** The facts about the room on disks. */

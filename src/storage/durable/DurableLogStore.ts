@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
+import type { ClusterOfFile } from '../../config/members/foundersOf';
 import { invariant, type StartError } from '../../errors';
 import { EntryKind, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
@@ -71,6 +72,8 @@ export class DurableLogStore implements LogStore {
   private readonly entries: CheckedEntries;
   private readonly keys: KeySearch;
   readonly receipts: KeptReceipts;
+  /** @internal */
+  clusterFile: ClusterOfFile | null = null;
   private failure: StartError | null = null;
   private closed = false;
   private syncing = false;

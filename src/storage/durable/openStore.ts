@@ -15,7 +15,7 @@ import { DurableLogStore } from './DurableLogStore';
  * @throws StartError DATA_LOCKED, DATA_FOREIGN, DATA_DAMAGED, STORE_FAILED; BAD_CONFIG for the archive
  */
 export async function openStore(config: NodeConfig, conversion?: ConversionListener): Promise<LogStore> {
-  const { dataDirectory: directory, members, keys, storeBytesMax } = config;
+  const { dataDirectory: directory, members, keys, storeBytesMax, demo, changed = null } = config;
   const publicKeys = members.map(({ publicKey }) => publicKey);
   const archive = openArchive(config);
   const room = { bytesMax: storeBytesMax };
@@ -25,6 +25,7 @@ export async function openStore(config: NodeConfig, conversion?: ConversionListe
     members: listByNumber(memberNumbers(config), publicKeys, ''),
   };
   const store = await DurableLogStore.open({ directory, ...owner, archive, room, conversion });
+  if (!demo || changed !== null) store.clusterFile = { members, changed };
   archive?.watch();
   return store;
 }

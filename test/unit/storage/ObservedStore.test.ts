@@ -32,3 +32,9 @@ test('a store that cannot save the level has it as long as the node runs', () =>
   node.setLevel(1);
   expect(node.level).toBe(1);
 });
+
+test('a store that cannot save members does not seem to when it is observed', () => {
+  expect(observed(store).setMemberRegister).toBeDefined();
+  Object.defineProperty(store, 'setMemberRegister', { value: undefined });
+  expect(observed(store).setMemberRegister).toBeUndefined();
+});

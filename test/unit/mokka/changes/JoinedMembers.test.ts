@@ -22,7 +22,7 @@ function start(listed: readonly number[], changed: ChangedCluster | null = null,
   store.setLevel(1);
   const founders = (): JoinedMembers['founders'] => joined.founders;
   const [self = ''] = keys;
-  members = new Members({ store, savesRegister: true, self, nodes, changed, founders });
+  members = new Members({ store, self, nodes, changed, founders });
   const nodeApi = {
     join: (address: string) =>
       void nodes.set(keyOf({ address }), { address: address.slice(0, address.lastIndexOf('/')) }),

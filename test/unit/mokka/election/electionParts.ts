@@ -68,7 +68,7 @@ export function electorateOf(
   };
   const members = new Members({
     store,
-    savesRegister: true,
+
     self: node.publicKey,
     nodes,
     changed: null,

@@ -53,7 +53,7 @@ beforeEach(() => {
     members: founders,
     nextNumber: 3,
   });
-  members = new Members({ store, savesRegister: true, self: a, nodes, changed: null, founders: first });
+  members = new Members({ store, self: a, nodes, changed: null, founders: first });
   saved = { isSaved: true };
   begun = [];
   outcomes = [];

@@ -5,6 +5,7 @@ export const CALM: Standing = {
   membership: 'voter',
   hasLeader: false,
   isRemoved: false,
+  lacksRegister: false,
   size: 3,
   quorum: 2,
   missing: [],
