@@ -445,7 +445,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       level: this.clusterLevel,
       members: electorate,
       saved: savedRegisters,
-      numbers: joined,
+      joined,
       reports: memberReports,
       timing: this.timing,
       speaksLatest: (peer) => this.speaksLatest(peer),

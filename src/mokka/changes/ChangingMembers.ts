@@ -30,8 +30,12 @@ export class ChangingMembers {
   }
 
   private async describe(): Promise<ClusterMembers> {
-    const { getDb, members, clusterName } = this.parts;
+    const { getDb, members, joined, clusterName } = this.parts;
     const statuses = await getDb().getState().getStatus();
-    return clusterMembers(members.register ?? members.founders, statuses, clusterName());
+    return clusterMembers(
+      joined.withAddresses(members.register ?? members.founders),
+      statuses,
+      clusterName(),
+    );
   }
 }

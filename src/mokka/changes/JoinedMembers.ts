@@ -37,6 +37,8 @@ export class JoinedMembers implements PresentMembers {
   private readonly join: NodeApi['join'];
   /** The last registers whose members have joined, of different versions. The latest one is first. */
   private followed: readonly MemberRegister[] = [];
+  /** Members whose address in the register has changed since this node started. */
+  private readonly readdressed = new Set<string>();
 
   /**
    * @param node Mokka
@@ -101,10 +103,22 @@ export class JoinedMembers implements PresentMembers {
     return { members, nextNumber: keys.length };
   }
 
-  /** Whether the settings list other members, or other addresses, than the register has. */
+  /**
+   * The register with the addresses that this node uses. They differ after people have moved the cluster, until its next change
+   * of members saves them.
+   */
+  withAddresses<Register extends Pick<MemberRegister, 'members'>>(register: Register): Register {
+    const members = register.members.map((member) => ({
+      ...member,
+      address: this.addressOf(member.address),
+    }));
+    return { ...register, members };
+  }
+
+  /** Whether the settings list other members, or other addresses, than this node uses. */
   get isFileOlder(): boolean {
     const { listed, members } = this.parts;
-    const registered = members.register?.members.map(({ address }) => address);
+    const registered = members.register?.members.map(({ address }) => this.addressOf(address));
     if (listed === undefined || registered === undefined) return false;
     return registered.length !== listed.length || registered.some((address) => !listed.includes(address));
   }
@@ -121,6 +135,8 @@ export class JoinedMembers implements PresentMembers {
   follow(): void {
     const { members, nodes, self, nodeApi } = this.parts;
     const { register } = members;
+    for (const earlier of this.followed[0]?.members ?? [])
+      if (members.find(keyOf(earlier))?.address !== earlier.address) this.readdressed.add(keyOf(earlier));
     if (register !== null)
       this.followed = [
         register,
@@ -157,15 +173,19 @@ export class JoinedMembers implements PresentMembers {
   }
 
   /**
-   * The address at which a member is reached: that of the settings if they are as new as the register, because people may have
-   * moved the whole cluster. Otherwise that of the register.
+   * The address at which a member is reached. People move a whole cluster by editing its cluster.json, and the register does not
+   * know that. So the address in the settings counts in two cases:
+   * - The settings are as new as the register.
+   * - They have moved this node itself, and the cluster has not given the member another address since this node started.
    */
   private addressOf(address: string): string {
-    const { changed, listed = [], members } = this.parts;
+    const { changed, listed = [], members, self } = this.parts;
     const publicKey = keyOf({ address });
     const isFileCurrent = members.register === null || (changed?.version ?? 0) >= members.version.version;
     const inFile = listed.find((each) => keyOf({ address: each }) === publicKey);
-    if (isFileCurrent && inFile !== undefined) return inFile;
+    const hasMoved = (members.find(self.publicKey)?.address ?? self.address) !== self.address;
+    if (inFile !== undefined && (isFileCurrent || (hasMoved && !this.readdressed.has(publicKey))))
+      return inFile;
     return members.find(publicKey)?.address ?? address;
   }
 }

@@ -1,3 +1,4 @@
+import type { MemberRegister } from '../../storage/MemberRegister';
 import type { Election } from '../election/Election';
 import type { ElectionTiming } from '../election/ElectionNode';
 import type { MemberReports } from '../election/MemberReports';
@@ -7,8 +8,9 @@ import type { Members } from '../members/Members';
 import type { ChangingLeader } from '../members/MemberChanges';
 import type { ChangeRefusal } from '../messages/LogMessage';
 import type { Clock } from '../replication/Clock';
-import type { LinkState, MemberNumbers } from '../status/NodeView';
+import type { LinkState } from '../status/NodeView';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
+import type { JoinedMembers } from './JoinedMembers';
 
 /** A member is silent when a leader has not heard it for this many election timeouts. */
 const SILENT_TIMEOUTS = 5;
@@ -23,7 +25,7 @@ export interface LeaderOfMembersParts {
   readonly timing: ElectionTiming;
   readonly handOver: () => void;
   readonly links: { linkState(publicKey: string): LinkState };
-  readonly numbers: MemberNumbers;
+  readonly joined: JoinedMembers;
   readonly reports: MemberReports;
 }
 
@@ -70,6 +72,10 @@ export class LeaderOfMembers implements ChangingLeader {
     });
   }
 
+  withAddresses(register: MemberRegister): MemberRegister {
+    return this.parts.joined.withAddresses(register);
+  }
+
   change(members: Parameters<ChangingLeader['change']>[0]): void {
     this.parts.election.memberUpdates.change(members);
   }
@@ -80,7 +86,7 @@ export class LeaderOfMembers implements ChangingLeader {
 
   /** Refuses the first change while a member runs whose store could not save it. */
   private unfitStores(): ChangeRefusal | null {
-    const { self, members, reports, links, numbers } = this.parts;
+    const { self, members, reports, links, joined } = this.parts;
     const unfit = members.voters.filter((member) =>
       member === self
         ? !members.canChange
@@ -88,7 +94,7 @@ export class LeaderOfMembers implements ChangingLeader {
     );
     if (unfit.length === 0) return null;
     const names = unfit
-      .map((member) => `node ${numbers.numberOf(member)}`)
+      .map((member) => `node ${joined.numberOf(member)}`)
       .sort()
       .join(' and ');
     return {
@@ -98,11 +104,11 @@ export class LeaderOfMembers implements ChangingLeader {
   }
 
   private outdated({ members }: Extract<LevelRefusal, { reason: 'outdated' }>): ChangeRefusal {
-    const { numbers, reports } = this.parts;
+    const { joined, reports } = this.parts;
     const names = members
       .map(
         (member) =>
-          `node ${numbers.numberOf(member)} runs ${reports.programOf(member)?.version ?? 'an earlier release'}`,
+          `node ${joined.numberOf(member)} runs ${reports.programOf(member)?.version ?? 'an earlier release'}`,
       )
       .join(', and ');
     return { code: 'CHANGE_REFUSED', message: `${names}: upgrade it first` };

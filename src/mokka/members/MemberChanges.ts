@@ -23,6 +23,8 @@ export interface ChangingLeader extends MembersView {
    * present members exists when `done` is called.
    */
   begin(done: (refusal: ChangeRefusal | null) => void): void;
+  /** The register with the addresses at which it reaches the members. */
+  withAddresses(register: MemberRegister): MemberRegister;
   /** Saves other members, and sends them to all. */
   change(members: NextMembers): void;
   /** Lets another voter lead, because this one is to leave. */
@@ -68,7 +70,7 @@ export class MemberChanges {
     this.follow();
     if (this.term === null) this.endAll('no leader');
     else if (this.members.register === null) this.beginIfAsked();
-    else if (this.mayChange) this.step(this.members.register);
+    else if (this.mayChange) this.step(this.leader.withAddresses(this.members.register));
   }
 
   private follow(): void {

@@ -37,10 +37,15 @@ function start(listed: readonly number[], changed: ChangedCluster | null = null,
   for (const address of settings.members) if (address !== settings.address) nodeApi.join(address);
 }
 
+/** Adopts a register in which this node is at its first address, and the others are at new ones. */
 function adopt(version: number, ...numbers: number[]): void {
+  adoptAt((number) => (number === 0 ? 'old' : 'new'), version, ...numbers);
+}
+
+function adoptAt(hostOf: (number: number) => string, version: number, ...numbers: number[]): void {
   const registered = numbers.map((number): RegisteredMember => ({
     number,
-    address: addressOf(number, 'new'),
+    address: addressOf(number, hostOf(number)),
     role: 'voter',
   }));
   members.adopt({ term: 1, version, members: registered, nextNumber: 4, electors: keys.slice(0, 3) });
@@ -90,9 +95,26 @@ test('an address in a current cluster.json counts, because the whole cluster may
   start([0, 1, 3], { founders: FOUNDERS, version: 5, numbers: [0, 1, 3] }, 'moved');
   adopt(5, 0, 1, 3);
   expect(peers()).toEqual(['1 moved', '3 moved']);
-  adopt(6, 0, 1, 3);
+  expect(joined.isFileOlder).toBe(false);
+  adoptAt((number) => (number === 0 ? 'moved' : 'new'), 6, 0, 1, 3);
   expect(peers()).toEqual(['1 new', '3 new']);
   expect(joined.clusterName).toBe(FOUNDERS);
+});
+
+test('an older cluster.json that moves this node has the addresses, until the cluster changes one', () => {
+  start([0, 1, 3], { founders: FOUNDERS, version: 4, numbers: [0, 1, 3] }, 'moved');
+  adoptAt(() => 'old', 5, 0, 1, 3);
+  expect(peers()).toEqual(['1 moved', '3 moved']);
+  adoptAt((number) => (number === 3 ? 'new' : 'old'), 6, 0, 1, 3);
+  expect(peers()).toEqual(['1 moved', '3 new']);
+});
+
+test('a single member that is moved while it runs reports its next address', () => {
+  start([0]);
+  adoptAt(() => 'old', 0, 0);
+  adoptAt(() => 'new', 1, 0);
+  expect(joined.withAddresses(joined.founders).members).toMatchObject([{ address: addressOf(0, 'new') }]);
+  expect(joined.isFileOlder).toBe(true);
 });
 
 test('a member that only a newer cluster.json lists keeps the address that it took over', () => {

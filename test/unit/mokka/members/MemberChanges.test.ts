@@ -58,6 +58,7 @@ beforeEach(() => {
   begun = [];
   outcomes = [];
   leader = {
+    withAddresses: (register) => register,
     self: a,
     term: 3,
     isCommitShared: true,
