@@ -6,6 +6,7 @@ import { lowestVersionAt } from './mokka/level/features';
 import { warmUpVoting } from './mokka/warmUp';
 import type { LinkState } from './mokka/status/NodeView';
 import { ReplicatedMokka, type JoiningSettings, type ReplicatedMokkaSettings } from './mokka/ReplicatedMokka';
+import { descriptorWarning } from './systemErrors';
 import { helloOf } from './transport/hello';
 import { Link, type LinkIdentity } from './transport/Link';
 import { Listener } from './transport/Listener';
@@ -64,6 +65,7 @@ export class TCPMokka extends ReplicatedMokka {
           lowestVersionAt(this.store.level ?? 0),
         ),
     };
+    this.addWarning(descriptorWarning);
     this.on('join', (node) => this.join(node));
     this.on('leave', (node) => this.leave(node));
   }
@@ -78,6 +80,7 @@ export class TCPMokka extends ReplicatedMokka {
       this.take(packet, publicKey, version, null),
     );
     this.listener.on('refused', (peer: string, reason: string) => this.logRefusal(peer, reason));
+    this.listener.on('stranger', (isForeign: boolean) => this.election.strangers.called(isForeign));
     this.listener.on('unbound', (error: StartError) => this.emitFatal(error));
     this.listener.on('bound', (absent: string[]) => this.logAbsent(absent));
     this.listener.bind(this.address);

@@ -1,3 +1,5 @@
+import { closeSync, openSync } from 'node:fs';
+import { devNull } from 'node:os';
 import { StartError, toError } from './errors';
 import { escapeControls } from './escapeControls';
 
@@ -5,6 +7,17 @@ import { escapeControls } from './escapeControls';
 export function lacksDescriptors(thrown: unknown): boolean {
   const { code }: NodeJS.ErrnoException = toError(thrown);
   return code === 'EMFILE' || code === 'ENFILE';
+}
+
+/** For `info`: a warning if this process cannot open a file now; else null. */
+export function descriptorWarning(): string | null {
+  try {
+    closeSync(openSync(devNull, 'r'));
+    return null;
+  } catch (thrown) {
+    if (!lacksDescriptors(thrown)) return null;
+    return 'This node has no free file descriptor, so it cannot make or accept connections. Raise the limit (ulimit -n, or LimitNOFILE of the service), or let clients open fewer connections.';
+  }
 }
 
 /** The parts of an error's advice when a node cannot listen. */

@@ -28,3 +28,13 @@ export const MEMBER_ANSWERS_MAX = 256;
 
 /** A learner that lacks at most this many entries becomes a voter. A leader sends them within a few ms. */
 export const LEARNER_BEHIND_MAX = 1000;
+
+/**
+ * An empty node of a cluster.json listens this long, ms, and this many heartbeats more, before it forms a cluster. Members of an
+ * existing one call within RETRY_MS_MAX, or NAME_LOOKUP_PAUSE_MS. Their connection takes up to three round trips.
+ */
+export const FORM_LISTEN_MS = 1000;
+export const FORM_LISTEN_HEARTBEATS = 3;
+
+/** How long the call of a stranger counts, ms. A member calls three times a second, and may restart in between. */
+export const STRANGER_CALL_MS = 10_000;

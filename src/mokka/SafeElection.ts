@@ -245,6 +245,8 @@ export abstract class SafeElection extends Mokka {
       leader,
       state,
       lacksRegister: this.election.memberUpdates.lacksRegister,
+      isListening: this.election.isListening,
+      strangers: this.election.strangers,
       missing: this.election.missingMembers,
       leaderOfOthers: this.memberReports.leaderOfOthers(now),
       nonVoters: this.memberReports.nonVoters(now),

@@ -5,6 +5,7 @@ import { ProtocolError } from '../errors';
 import { ANSWER_MS_MAX, CONNECT_MS_MAX, KEEP_ALIVE_MS, LINK_BYTES_UNANSWERED_MAX } from '../limits';
 import { LINK_REQUESTS_UNANSWERED_MAX, NAME_LOOKUP_PAUSE_MS, PACKET_BYTES_MAX } from '../limits';
 import { RETRY_MS_MAX, RETRY_MS_MIN } from '../limits';
+import { lacksDescriptors } from '../systemErrors';
 import { decodeAnswer, encodeKeepAlive, encodeRequest } from './frames';
 import { connectTls } from './tls/handshake';
 import type { Hello } from './hello';
@@ -19,6 +20,8 @@ export interface LinkState {
   readonly reason?: string;
   /** Whether the peer's data belong to another cluster that had the same keys. */
   readonly isForeign?: boolean;
+  /** Whether the peer runs, and does not know this node as a member. */
+  readonly refusesThis?: boolean;
 }
 
 /** This node's identity for the peer. */
@@ -40,6 +43,9 @@ export interface LinkPeer {
  * is closed. Each packet is a request, and the peer's answer may contain packets too. While there is no connection,
  * packets are dropped.
  *
+ * A peer that does not know this node's key sends its hello, and then closes the connection without a reason. So after such an
+ * end, the next connection counts only once the peer has answered a request. If that one ends too, the peer refuses this node.
+ *
  * Emits 'link' (connected: boolean), 'packet' (packet: Buffer, protocolVersion: number) and 'refused' (reason: string).
  */
 export class Link extends ReqSocket implements ConnectionOwner {
@@ -48,6 +54,12 @@ export class Link extends ReqSocket implements ConnectionOwner {
   private connection: SealedConnection | null = null;
   private reason = 'it is not connected yet';
   private isForeign = false;
+  /** Whether the last 'link' event said so. */
+  private isUp = false;
+  /** Whether the peer has sent its hello on this connection, and no answer yet. */
+  private awaitsFirstAnswer = false;
+  /** Connections in a row that the peer ended between its hello and its first answer. */
+  private endedUnanswered = 0;
   private readonly port: number;
   private readonly addresses: PeerAddresses;
   /** The address of the connection or of the last try. */
@@ -81,7 +93,9 @@ export class Link extends ReqSocket implements ConnectionOwner {
   }
 
   get state(): LinkState {
-    if (this.connection?.isOpen === true) return { connected: true };
+    if (this.isUp && this.connection?.isOpen === true) return { connected: true };
+    if (this.endedUnanswered > 1)
+      return { connected: false, reason: 'it does not know this node as a member', refusesThis: true };
     const { problem } = this.addresses;
     const foreign = this.isForeign ? { isForeign: true } : {};
     if (problem === null) return { connected: false, reason: this.reason, ...foreign };
@@ -175,7 +189,9 @@ export class Link extends ReqSocket implements ConnectionOwner {
       if (this.unanswered === 0 && this.ids === sentBefore) this.request(null);
       sentBefore = this.ids;
     }, KEEP_ALIVE_MS);
-    this.emit('link', true);
+    this.awaitsFirstAnswer = true;
+    if (this.endedUnanswered === 0) this.setUp(true);
+    else this.request(null);
   }
 
   frame(_connection: SealedConnection, args: Buffer[]): void {
@@ -184,11 +200,15 @@ export class Link extends ReqSocket implements ConnectionOwner {
     if (callback === undefined) throw new ProtocolError('an answer to no request');
     Reflect.deleteProperty(this.callbacks, id);
     this.answerDeadline?.refresh();
+    this.awaitsFirstAnswer = false;
+    this.endedUnanswered = 0;
+    this.setUp(true);
     callback(packets);
   }
 
   closed(_connection: SealedConnection, ending: ConnectionEnding, reason: string): void {
-    const wasUp = this.socks.length > 0;
+    this.endedUnanswered = ending === 'lost' && this.awaitsFirstAnswer ? this.endedUnanswered + 1 : 0;
+    this.awaitsFirstAnswer = false;
     this.socks = [];
     this.callbacks = {};
     this.answered = this.ids;
@@ -197,8 +217,14 @@ export class Link extends ReqSocket implements ConnectionOwner {
     this.clearTimers();
     this.reason = reason;
     this.isForeign = ending === 'foreign';
-    if (wasUp) this.emit('link', false);
+    this.setUp(false);
     if (ending === 'refused' || ending === 'foreign' || ending === 'malformed') this.emit('refused', reason);
+  }
+
+  private setUp(isUp: boolean): void {
+    if (isUp === this.isUp) return;
+    this.isUp = isUp;
+    this.emit('link', isUp);
   }
 
   /** Connects to the peer's next address, when one is known. */
@@ -243,6 +269,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
   private checkConnected(raw: Socket): void {
     setImmediate(() => {
       if (!raw.connecting) return;
+      this.endedUnanswered = 0;
       this.reason = `it does not answer${this.where}`;
       raw.destroy();
     });
@@ -251,10 +278,12 @@ export class Link extends ReqSocket implements ConnectionOwner {
   /** Only for errors before TCP has connected. Afterwards the connection reports a better reason. */
   private noteConnectError(error: NodeJS.ErrnoException): void {
     if (this.connectDeadline === null) return;
-    this.reason =
-      error.code === 'ECONNREFUSED'
-        ? `nothing listens there${this.where}: is the node running?`
-        : `it cannot be reached${this.where}: ${error.code ?? error.message}`;
+    this.endedUnanswered = 0;
+    if (lacksDescriptors(error))
+      this.reason = 'this node has no free file descriptor: raise its limit (ulimit -n)';
+    else if (error.code === 'ECONNREFUSED')
+      this.reason = `nothing listens there${this.where}: is the node running?`;
+    else this.reason = `it cannot be reached${this.where}: ${error.code ?? error.message}`;
   }
 
   /** The tried address, for messages about a peer whose address is a name. */

@@ -6,7 +6,7 @@ import { ANSWER_PACKETS_MAX, HANDSHAKES_MAX, PACKET_BYTES_MAX } from '../limits'
 import { cannotListen, notBound } from '../systemErrors';
 import { claimPort } from '../offeredPorts';
 import { decodeRequest, encodeAnswer } from './frames';
-import type { Hello } from './hello';
+import { identityMismatch, type Hello } from './hello';
 import { hostAndPort, lookUpName, type NameLookup } from './nameLookup';
 import { SealedConnection, type ConnectionOwner, type ConnectionEnding } from './SealedConnection';
 import { TlsAcceptor } from './tls/TlsAcceptor';
@@ -26,7 +26,8 @@ interface PendingReply {
  *
  * Emits 'message' (packet: Buffer, publicKey: string, protocolVersion: number), 'refused' (peer: string, reason:
  * string), 'bound' (the host's addresses that this machine lacks: string[]) and, when it cannot listen, 'unbound'
- * (error: StartError PORT_TAKEN or CANNOT_LISTEN).
+ * (error: StartError PORT_TAKEN or CANNOT_LISTEN). Emits 'stranger' (isForeign: boolean) for a caller with an unknown
+ * key that names this node's founders and an identity.
  */
 export class Listener extends RepSocket implements ConnectionOwner {
   readonly wrongKey = 'its key is not that of a member';
@@ -144,6 +145,10 @@ export class Listener extends RepSocket implements ConnectionOwner {
     if (this.strangers.size <= HANDSHAKES_MAX) return;
     const [oldest] = this.strangers;
     oldest?.close('timeout', `${HANDSHAKES_MAX} others have come since`);
+  }
+
+  metStranger(theirs: Hello): void {
+    if (theirs.identity !== null) this.emit('stranger', identityMismatch(this.hello(), theirs) !== null);
   }
 
   opened(connection: SealedConnection): void {

@@ -33,6 +33,8 @@ export interface ConnectionOwner {
   memberOf(signingKey: string): string | null;
   /** The reason to report for a key that `memberOf` does not know. */
   readonly wrongKey: string;
+  /** A peer with such a key has named this node's founders. The connection is refused. */
+  metStranger?(theirs: Hello): void;
   /** The peer has proven its key, and its hello agrees. `socket` is for axon's `socks`. */
   opened(connection: SealedConnection, socket: TLSSocket): void;
   /**
@@ -176,6 +178,7 @@ export class SealedConnection {
     const reason = mismatch ?? (this.peer === null ? this.owner.wrongKey : null);
     if (reason !== null) {
       this.refuse('refused', reason);
+      if (mismatch === null) this.owner.metStranger?.(theirs);
       return;
     }
     this.theirs = theirs;

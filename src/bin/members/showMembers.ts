@@ -29,7 +29,7 @@ ${OPTIONS_HELP}`,
     const { length } = members.members;
     const next = members.members.some(({ leads }) => leads)
       ? 'copy it to every node'
-      : 'write it again when this node knows a leader, before you copy it';
+      : `copy it to the nodes that missed a change, and restart them. It has version ${members.version} of the members; without a leader another node may write a higher one, which you should prefer`;
     const text = `${length === 1 ? 'one member' : `${length} members`}, written to ${escapeControls(written)}: ${next}`;
     return { fields: { written }, text };
   },

@@ -10,6 +10,7 @@ import { Joining } from './Joining';
 import { Leadership } from './Leadership';
 import { MemberUpdates } from './MemberUpdates';
 import { PreVote } from './PreVote';
+import { Strangers } from './Strangers';
 
 /**
  * Raft's rules of election (docs/consensus.md, Election): ticks and packets in; packets, writes and changes of the node's
@@ -20,6 +21,8 @@ import { PreVote } from './PreVote';
  */
 export class Election {
   readonly ballot: Ballot;
+  /** @internal */
+  readonly strangers: Strangers;
   private readonly node: ElectionNode;
   private readonly timer: ElectionTimer;
   private readonly preVote: PreVote;
@@ -35,7 +38,8 @@ export class Election {
     this.ballot = new Ballot(store, node.publicKey);
     this.timer = new ElectionTimer(timing, writeTimes, random);
     this.preVote = new PreVote(parts, this.ballot, this.timer);
-    this.joining = new Joining(parts, this.ballot, this.timer);
+    this.strangers = new Strangers(parts.clock);
+    this.joining = new Joining(parts, this.ballot, this.timer, this.strangers);
     this.memberUpdates = new MemberUpdates(parts);
   }
 
@@ -170,6 +174,11 @@ export class Election {
   /** Members that a forming cluster still waits for; empty when this node has its place. */
   get missingMembers(): string[] {
     return this.joining.missingMembers;
+  }
+
+  /** Whether this node has no place, and still listens for an existing cluster. */
+  get isListening(): boolean {
+    return this.joining.isListening;
   }
 
   private get now(): number {

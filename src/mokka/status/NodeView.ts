@@ -4,8 +4,17 @@ import type { LogStore } from '../../storage/LogStore';
 import type { MemberProgram, MemberStatus, NodeInfo, PeerInfo } from '../../api';
 import { CATCH_UP_SHOWN_ENTRIES } from '../../limits';
 import type { Clock } from '../replication/Clock';
+import type { Strangers } from '../election/Strangers';
 import type { Members } from '../members/Members';
-import { describeClocks, describeProblem, describeRoom, FILE_OLDER, type DivergedHistory } from './problem';
+import {
+  describeClocks,
+  describeProblem,
+  describeRoom,
+  FILE_OLDER,
+  SECOND_CLUSTER,
+  type DivergedHistory,
+  type Standing,
+} from './problem';
 import type { Lags } from './LagQuestions';
 import type { MemberClocks } from './MemberClocks';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
@@ -17,6 +26,8 @@ export interface LinkState {
   readonly reason?: string;
   /** Whether the peer's data are of another cluster that had the same keys. */
   readonly isForeign?: boolean;
+  /** Whether the peer runs, and does not know this node as a member. */
+  readonly refusesThis?: boolean;
   /** Whether the peer has connected to this node, where that is known. */
   readonly reachesThis?: boolean;
 }
@@ -27,7 +38,11 @@ export interface ElectionView {
   /** The leader's public key. */
   readonly leader: string | null;
   readonly state: NodeInfo['state'];
-  /** See MemberUpdates. */
+  /** @internal See Joining. */
+  readonly isListening: boolean;
+  /** @internal */
+  readonly strangers: Pick<Strangers, 'areCalling' | 'areForeign'>;
+  /** @internal See MemberUpdates. */
   readonly lacksRegister: boolean;
   /** Members that a forming cluster waits for. */
   readonly missing: readonly string[];
@@ -221,16 +236,29 @@ export class NodeView {
   }
 
   private problem(): string | null {
-    const { self, address, electorate, store, election, links, heartbeat, electionTimeout } = this.options;
-    const { leader, lacksRegister, missing, leaderOfOthers, nonVoters, slowestWrites } = election();
     const name = (publicKey: string): string =>
-      publicKey === self ? 'this node' : `node ${this.memberIndex(publicKey)}`;
+      publicKey === this.options.self ? 'this node' : `node ${this.memberIndex(publicKey)}`;
+    return describeProblem(this.standing(name)) ?? this.lag() ?? this.warnings(name);
+  }
+
+  private standing(name: (publicKey: string) => string): Standing {
+    const { self, address, electorate, store, election, links, heartbeat, electionTimeout } = this.options;
+    const {
+      leader,
+      lacksRegister,
+      isListening,
+      strangers,
+      missing,
+      leaderOfOthers,
+      nonVoters,
+      slowestWrites,
+    } = election();
     const lost = (store.membership === 'rejoining' ? [self, ...nonVoters] : nonVoters).filter((member) =>
       electorate.isVoter(member),
     );
     const peers = this.peers.map((publicKey) => ({ publicKey, link: links.linkState(publicKey) }));
     const greeted = this.options.clock.now() - this.startedAt < GREETED_WITHIN_MS;
-    const problem = describeProblem({
+    return {
       membership: store.membership,
       hasLeader: leader !== null,
       isRemoved: electorate.isRemoved,
@@ -238,6 +266,9 @@ export class NodeView {
       size: electorate.voters.length,
       quorum: electorate.quorum,
       address,
+      isListening,
+      isCalledByStranger: strangers.areCalling,
+      refusing: peers.filter(({ link }) => link.refusesThis === true).map(({ publicKey }) => name(publicKey)),
       missing: missing.map(name),
       foreign: peers.filter(({ link }) => link.isForeign === true).map(({ publicKey }) => name(publicKey)),
       diverged: this.diverged(name),
@@ -269,15 +300,17 @@ export class NodeView {
               heartbeat,
               electionTimeout,
             },
-    });
-    if (problem !== null) return problem;
-    const lag = this.lag();
-    if (lag !== null) return lag;
-    // The cluster works, and each of these may end that.
+    };
+  }
+
+  /** The cluster works, and each of these may end that. */
+  private warnings(name: (publicKey: string) => string): string | null {
+    const { store, election } = this.options;
+    const second = election().strangers.areForeign ? SECOND_CLUSTER : null;
     const clocks = describeClocks(this.options.clocks.apart, name);
     const others = this.options.warnings.map((warning) => warning());
     const file = this.options.members.isFileOlder ? FILE_OLDER : null;
-    const warnings = [this.room(name), store.archiveProblem, clocks, file, ...others].filter(
+    const warnings = [second, this.room(name), store.archiveProblem, clocks, file, ...others].filter(
       (one) => one !== null,
     );
     return warnings.length === 0 ? null : warnings.join(' ');

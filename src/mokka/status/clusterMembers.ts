@@ -47,7 +47,9 @@ function waitsFor(members: readonly ClusterMember[]): string | null {
     if (role === 'leaving')
       return [leads ? `node ${node} hands over first` : `node ${node} is about to leave`];
     if (!reachable) return [`node ${node} has not connected yet: start it with a current cluster.json`];
-    return [`node ${node} receives the log${behind === null ? '' : `: it lacks ${behind} entries`}`];
+    // A link to the learner does not show that entries reach its disk.
+    const state = behind === null || behind === 0 ? 'does not vote yet' : `lacks ${behind} entries`;
+    return [`node ${node} ${state}: if that lasts, run info on node ${node}`];
   });
   return sentences.length === 0 ? null : sentences.join('; ');
 }

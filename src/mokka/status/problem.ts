@@ -11,6 +11,12 @@ export interface Standing {
   readonly lacksRegister: boolean;
   readonly size: number;
   readonly quorum: number;
+  /** Whether this node is empty, and listens for an existing cluster before it forms one. */
+  readonly isListening: boolean;
+  /** Whether a node calls that claims to be of this cluster, and whose key is unknown here. */
+  readonly isCalledByStranger: boolean;
+  /** Peers that do not know this node as a member. */
+  readonly refusing: readonly string[];
   /** Members that a forming cluster waits for. */
   readonly missing: readonly string[];
   /** Peers whose data are of another cluster that had the same keys. */
@@ -54,8 +60,11 @@ const ALWAYS: readonly Cause[] = [removed, unfitStore, twoClusters, twoHistories
 
 /** Causes while no leader is known; the first that is the case is named. */
 const WITHOUT_LEADER: readonly Cause[] = [
+  formedBefore,
+  unknownToPeers,
   notFormed,
   leaderUnheard,
+  missedChange,
   majorityLost,
   tooFewReachable,
   tooFewVoters,
@@ -67,6 +76,13 @@ const WITHOUT_LEADER: readonly Cause[] = [
 /** A warning while the cluster works. */
 export const FILE_OLDER =
   'This node started with an older cluster.json: write a current one by npx mokka-cluster members --write FILE, then restart this node.';
+
+/** A warning while the cluster works. Only a stranger says so. */
+export const SECOND_CLUSTER =
+  'A caller that is no member claims to be of another cluster with the same founders. If this node lost its data and started with an old cluster.json, it has begun a second cluster: send it no more logs, and see docs/members.md, A second cluster. Otherwise stop that caller.';
+
+const COPY_CURRENT_FILE =
+  'Run npx mokka-cluster members --write FILE at a current member, copy FILE over this node’s cluster.json, and restart this node.';
 
 const DECIDE =
   'A data directory is an old copy, or from before all data were lost. Decide which history to keep (npx mokka-cluster backup ' +
@@ -155,8 +171,26 @@ function twoHistories({ diverged }: Standing): string | null {
   return `${list(diverged.names)} and this node know different logs to be committed, from log ${diverged.from} on. ${DECIDE}`;
 }
 
-function notFormed({ membership, missing, unreachable }: Standing): string | null {
+function formedBefore({ membership, isCalledByStranger }: Standing): string | null {
+  if (membership !== 'none' || !isCalledByStranger) return null;
+  return `This node has no data, and forms no new cluster: a caller that its cluster.json does not list says that the cluster exists. ${COPY_CURRENT_FILE} To begin a new cluster instead, stop the nodes of the old one.`;
+}
+
+/** Either side may have missed a change of members. Nothing in a refusal shows which. */
+function unknownToPeers({ refusing }: Standing): string | null {
+  if (refusing.length === 0) return null;
+  return `This node is not known as a member by ${list(refusing)}. It may have been removed: if npx mokka-cluster members there shows a leader and not this node, stop this node. Otherwise a change of members was missed there: run npx mokka-cluster members --write FILE here, copy FILE over the cluster.json of ${list(refusing)}, and restart ${refusing.length === 1 ? 'that node' : 'those nodes'}.`;
+}
+
+function missedChange({ isCalledByStranger, unreachable }: Standing): string | null {
+  if (!isCalledByStranger || unreachable.length === 0) return null;
+  return `The members may have changed while this node was away: a caller of this cluster is unknown here. ${COPY_CURRENT_FILE} If that caller is a removed member, stop it. Not reachable: ${list(unreachable.map(describePeer))}.`;
+}
+
+function notFormed({ membership, isListening, missing, unreachable }: Standing): string | null {
   if (membership !== 'none') return null;
+  if (isListening && unreachable.length === 0)
+    return 'This node has no data. It listens for an existing cluster for a moment, and then forms a new one.';
   if (missing.length === 0)
     return (
       'This node has no data, and no member with data answers it. npx mokka-cluster members at another node shows whether it is a member; ' +

@@ -170,3 +170,21 @@ export const formInOneRound: Plant = {
     };
   },
 };
+
+export const formWithoutListening: Plant = {
+  name: 'form-without-listening',
+  story: 'Empty founders form a cluster before a member of the existing one has had time to call.',
+  scenario: 'wiped-founders',
+  onStart(mokka) {
+    mokka['election']['joining']['listensFor'] = 0;
+  },
+};
+
+export const formWhileCalled: Plant = {
+  name: 'form-while-called',
+  story: 'Empty founders form a cluster while a member of the existing one calls.',
+  scenario: 'wiped-founders',
+  onStart(mokka) {
+    mokka['election'].strangers.called = () => undefined;
+  },
+};

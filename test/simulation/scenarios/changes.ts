@@ -100,3 +100,25 @@ export function wipedDuringReplacement(it: Scenario): boolean {
   expect(it.get(leader, first)).toBe('first');
   return stillLeads;
 }
+
+/**
+ * Two of three founders are replaced. All three then start without data and with their first cluster.json. They must form no second
+ * cluster, although the later members call only the one that stayed.
+ */
+export function wipedFounders(it: Scenario): boolean {
+  const founders = [0, 1, 2];
+  it.push(0);
+  replace(it, 2, 0, 3);
+  replace(it, 2, 1, 4);
+  it.expectEqualLogs([2, 3, 4]);
+  it.wait(500);
+  it.wipe(...founders);
+  it.cut([0, 1], [3, 4]);
+  it.start(...founders);
+  it.wait(5000);
+  expect(founders.map((node) => it.membership(node))).toEqual(['none', 'none', 'none']);
+  expect(it.info(2).problem).toContain('forms no new cluster');
+  it.crash(2);
+  startWithPresentFile(it, 2);
+  return it.push(2) === 2;
+}

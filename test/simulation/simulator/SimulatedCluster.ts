@@ -1,6 +1,6 @@
 import type { Retain } from '../../../src/api';
 import { StartError } from '../../../src/errors';
-import { MEMBERS_MAX } from '../../../src/limits';
+import { MEMBERS_MAX, RETRY_MS_MAX } from '../../../src/limits';
 import type { LogLimits } from '../../../src/mokka/log/LogLimits';
 import { keyPairFromSecret, type NodeKeys } from '../../../src/config/members/keyPair';
 import nacl from 'tweetnacl';
@@ -235,6 +235,22 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
       process.mokka.connect();
     });
     this.network.reviewAll(node);
+    if (this.settings.spares > 0) this.callAsStranger(process);
+  }
+
+  /** A process calls the members that do not know it, again and again, as a Link does. */
+  private callAsStranger(caller: SimulatedProcess): void {
+    this.at(this.now + RETRY_MS_MAX * 1000, () => {
+      const { node, alive, isPaused, disk } = caller;
+      if (!alive) return;
+      this.callAsStranger(caller);
+      if (isPaused || disk.identity === null) return;
+      for (const other of this.nodes) {
+        if (!this.knows(node, other) || this.knows(other, node) || this.network.isCut(node, other)) continue;
+        const called = this.processAt(other);
+        called?.handle(() => called.mokka['election'].strangers.called(false));
+      }
+    });
   }
 
   crash(node: number): void {
@@ -273,6 +289,8 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
     this.trace.add(this.now, 'wipe', node, 0, () => `node ${node} loses its disk`);
     machine.lostDisks.push(machine.disk.wipe());
     machine.lastMembership = 'none';
+    // A node of a cluster.json listens before it forms a cluster. At a first start that would only delay the schedule.
+    if (this.settings.spares > 0) machine.disk.clusterFile = { members: [] };
     this.settings.plant?.onWipe?.(machine.disk);
     this.checks.diskLost(node);
   }
@@ -290,7 +308,7 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
 
   /**
    * Whether the founders could form a second cluster if this one lost its disk: none of them would have data, and all may run with
-   * their first cluster.json. People must not let that happen (docs/members.md).
+   * their first cluster.json. Only the call of a later member prevents that, and random faults may cut it off (docs/members.md).
    */
   wouldFoundAgain(victim: number): boolean {
     const { newest, founders } = this.electorates;

@@ -1,3 +1,4 @@
+import type { ClusterOfFile } from '../../../src/config/members/foundersOf';
 import { StartError } from '../../../src/errors';
 import type { Entry } from '../../../src/entry/Entry';
 import type { LogPoint } from '../../../src/entry/LogPoint';
@@ -42,6 +43,7 @@ export interface DiskHealth {
  * must be like after each crash.
  */
 export class SimulatedDisk implements LogStore {
+  clusterFile: ClusterOfFile | null = null;
   readonly place = 'a simulated disk';
   readonly archiveProblem = null;
   /** The room for its logs, bytes. */

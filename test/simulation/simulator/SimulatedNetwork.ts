@@ -225,7 +225,7 @@ export class SimulatedNetwork {
       );
   }
 
-  private isCut(one: number, other: number): boolean {
+  isCut(one: number, other: number): boolean {
     return this.cuts.has(pair(one, other)) || this.cuts.has(pair(other, one));
   }
 

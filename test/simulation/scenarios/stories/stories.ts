@@ -1,4 +1,4 @@
-import { olderRegister, wipedDuringReplacement } from '../changes';
+import { olderRegister, wipedDuringReplacement, wipedFounders } from '../changes';
 import { QUIET_NETWORK, type NetworkSettings } from '../../simulator/SimulatedNetwork';
 import type { Plant } from '../../simulator/Plant';
 import { clocksJump, RETAINING } from './clocks';
@@ -40,6 +40,7 @@ const stories = {
   'told-of-replaced': { size: 3, tell: toldOfReplaced },
   'older-register': { size: 5, tell: olderRegister },
   'wiped-during-replacement': { size: 3, spares: 1, tell: wipedDuringReplacement },
+  'wiped-founders': { size: 3, spares: 2, tell: wipedFounders },
   'clocks-jump': { size: 3, ...RETAINING, tell: clocksJump },
   forming: { size: 5, tell: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;

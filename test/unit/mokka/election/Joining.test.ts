@@ -1,8 +1,14 @@
 import { ProtocolError } from '../../../../src/errors';
-import { TERMS_AHEAD_MAX } from '../../../../src/limits';
+import {
+  FORM_LISTEN_HEARTBEATS,
+  FORM_LISTEN_MS,
+  STRANGER_CALL_MS,
+  TERMS_AHEAD_MAX,
+} from '../../../../src/limits';
 import { Ballot } from '../../../../src/mokka/election/Ballot';
 import { ElectionTimer } from '../../../../src/mokka/election/ElectionTimer';
 import { Joining } from '../../../../src/mokka/election/Joining';
+import { Strangers } from '../../../../src/mokka/election/Strangers';
 import { PacketType } from '../../../../src/mokka/messages/ElectionPacket';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { HEAD, HEARTBEAT, INCARNATION, NOW, OF_SENDER, partsOf, StandInNode, TIMEOUT } from './electionParts';
@@ -13,15 +19,21 @@ let store: MemoryLogStore;
 let node: StandInNode;
 let timer: ElectionTimer;
 let joining: Joining;
+let strangers: Strangers;
+let now: number;
 
-beforeEach(() => {
-  store = new MemoryLogStore();
+beforeEach(() => start(new MemoryLogStore()));
+
+function start(opened: MemoryLogStore): void {
+  store = opened;
+  now = NOW;
+  strangers = new Strangers({ now: () => now });
   node = new StandInNode(store);
   const parts = partsOf(node, store);
   timer = new ElectionTimer(parts.timing, parts.writeTimes, parts.random);
   timer.reset(NOW);
-  joining = new Joining(parts, new Ballot(store, 'm'), timer);
-});
+  joining = new Joining(parts, new Ballot(store, 'm'), timer, strangers);
+}
 
 /** Another has answered: it has no log, and is in term 3, unless `said` is something else. */
 function answered(from: string, round: number, said: Partial<typeof ANSWER> = {}): void {
@@ -109,4 +121,41 @@ describe('a member that waits for readmission', () => {
     form();
     expect([store.membership, store.hardState.term]).toEqual([membership, 0]);
   });
+});
+
+/** Whether it answers the second round of another founder. */
+function letsOthersForm(): boolean {
+  const data = { ...OF_SENDER, ...ANSWER, round: 2, termAtLeast: 0 };
+  node.sent.length = 0;
+  joining.answer({ ...HEAD, type: PacketType.HELLO, term: 0, publicKey: 'a', data });
+  return node.sent.length > 0;
+}
+
+test('a node of a cluster.json listens before it forms, and time in which it did not run does not count', () => {
+  start(Object.assign(new MemoryLogStore(), { clusterFile: { members: [] } }));
+  form();
+  for (let beat = 0; beat < FORM_LISTEN_MS / HEARTBEAT + FORM_LISTEN_HEARTBEATS; beat++) {
+    expect(letsOthersForm()).toBe(false);
+    joining.tick((now += FORM_LISTEN_MS));
+    expect(store.membership).toBe('none');
+  }
+  joining.tick(now + HEARTBEAT);
+  expect([store.membership, letsOthersForm()]).toEqual(['voter', true]);
+});
+
+test('no cluster forms until a stranger has stopped calling, and a later call changes nothing', () => {
+  strangers.called(false);
+  form();
+  joining.tick((now += STRANGER_CALL_MS - 1));
+  expect([store.membership, letsOthersForm()]).toEqual(['none', false]);
+  joining.tick((now += HEARTBEAT));
+  strangers.called(false);
+  expect([store.membership, letsOthersForm()]).toEqual(['voter', true]);
+});
+
+test('a node that listens, and that a stranger calls, rejoins a member with a log at once', () => {
+  start(Object.assign(new MemoryLogStore(), { clusterFile: { members: [] } }));
+  strangers.called(false);
+  answered('a', 1, { lastTerm: 3, lastPosition: 1 });
+  expect([store.membership, letsOthersForm()]).toEqual(['rejoining', true]);
 });

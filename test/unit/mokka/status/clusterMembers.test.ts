@@ -33,3 +33,13 @@ test('a learner replaces a member only while that is there', () => {
   expect(replaced(member(0), member(2), learner)).toEqual([null, null, 2]);
   expect(replaced(member(0), member(1), learner)).toEqual([null, null, null]);
 });
+
+test.each([
+  [7, 'lacks 7 entries'],
+  [0, 'does not vote yet'],
+  [null, 'does not vote yet'],
+])('a linked learner that is %s behind is not said to receive the log', (behind, state) => {
+  const statuses = [...LED, { ...status(3, 'follower'), behind }];
+  const { waitsFor } = clusterMembers({ version: 4, members: [member(0), learner] }, statuses, FOUNDERS);
+  expect(waitsFor).toBe(`node 3 ${state}: if that lasts, run info on node 3`);
+});
