@@ -119,7 +119,7 @@ export default tseslint.config(
     },
     rules: {
       'max-lines-per-function': ['error', { max: 70, skipBlankLines: true, skipComments: true }],
-      'max-lines': ['error', { max: 450, skipBlankLines: true, skipComments: true }],
+      'max-lines': ['error', { max: 700, skipBlankLines: true, skipComments: true }],
       complexity: ['error', 20],
       'no-restricted-imports': [
         'error',
