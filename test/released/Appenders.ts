@@ -1,4 +1,5 @@
 import type { LogEntry } from '../../src/entry/Entry';
+import { SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
 import { until } from '../integration/cluster/until';
 import type { HttpCluster } from '../integration/http/HttpCluster';
 import { LongestPause } from './LongestPause';
@@ -48,8 +49,12 @@ export class Appenders {
   }
 
   static async start(http: HttpCluster): Promise<Appenders> {
-    const since = (await http.fetch(0, '/v1/info')).headers.get('mokka-since');
-    if (since === null) throw new Error('the cluster has not formed');
+    // A node knows its leader a moment before it knows the cluster's identity.
+    const since = await until(
+      SERVES_WITHIN_MS,
+      'the cluster has an identity',
+      async () => (await http.fetch(0, '/v1/info')).headers.get('mokka-since') ?? undefined,
+    );
     return new Appenders(http, since);
   }
 
