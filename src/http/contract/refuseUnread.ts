@@ -19,8 +19,9 @@ export function refuseUnread({ method, headers }: IncomingMessage): void {
       `a body with Content-Encoding: ${coding} is not read, and nothing was stored: send it as it is`,
       { 'accept-encoding': 'identity' },
     );
+  // `If-Match: *` only requires that the log exists.
   const condition =
-    headers['if-match'] !== undefined
+    (headers['if-match'] ?? '*') !== '*'
       ? 'If-Match'
       : headers['if-none-match'] === '*'
         ? 'If-None-Match'

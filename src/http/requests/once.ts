@@ -35,33 +35,43 @@ export interface PushWords {
 }
 
 /**
- * Refuses a header that comes twice, if it identifies the push. `headers` has both values joined, which would identify
- * another push.
+ * Returns the headers of a request. A header of the push that comes twice with one value has it once. Node joins both, which would
+ * identify another push.
  *
- * @throws RequestError BAD_ARGUMENT
+ * @throws RequestError BAD_ARGUMENT when the values differ
  */
-export function refuseTwice(incoming: IncomingMessage): void {
-  for (const name of PUSH_HEADERS)
-    if (incoming.headers[name]?.includes(',') === true && (incoming.headersDistinct[name]?.length ?? 0) > 1)
-      throw badArgument(`the header ${name} stands twice`);
+export function withoutRepeats(incoming: IncomingMessage): IncomingHttpHeaders {
+  let { headers } = incoming;
+  for (const name of PUSH_HEADERS) {
+    if (headers[name]?.includes(',') !== true) continue;
+    const [value, ...others] = new Set(incoming.headersDistinct[name]);
+    if (others.length > 0) throw badArgument(`the header ${name} stands twice, with different values`);
+    headers = { ...headers, [name]: value };
+  }
+  return headers;
+}
+
+/** Spellings of a condition, or of a push's name. Hyphens and underscores are removed first. */
+const OF_A_PUSH =
+  /^(mokka)?(if(key)?last|idempotencykey)$|^mokka(session|nonce|since)$|^mokkaif(key|last|match|none)/i;
+
+function isOfAPush(name: string): boolean {
+  return /^mokka-if-/i.test(name) || OF_A_PUSH.test(name.replace(/[-_]/g, ''));
 }
 
 /**
- * Names that identify a push or set a condition in an NDJSON line or a header. In the query of an address they have no
- * effect.
- */
-const NOT_IN_ADDRESS = /^(session|if(key)?last|mokka-.*|idempotency-?key)$/i;
-
-/**
- * Refuses an unknown header `Mokka-…`, and such names in the query. Otherwise the log would be stored without the
- * condition or identity that the client meant.
+ * Refuses a condition, or the name of a push, that would be ignored: in a misspelt header, or in the query. Other headers and
+ * parameters are the caller's own.
  *
  * @throws RequestError BAD_ARGUMENT
  */
-export function refuseUnknown({ headers }: IncomingMessage, query: Readonly<Record<string, string>>): void {
+export function refuseIgnored({ headers }: IncomingMessage, query: Readonly<Record<string, string>>): void {
   const known: readonly string[] = PUSH_HEADERS;
-  const header = Object.keys(headers).find((name) => name.startsWith('mokka-') && !known.includes(name));
-  const parameter = Object.keys(query).find((name) => NOT_IN_ADDRESS.test(name));
+  const header = Object.keys(headers).find(
+    (name) => name.startsWith('mokka') && !known.includes(name) && isOfAPush(name),
+  );
+  const namesPush = query['nonce'] !== undefined && SESSION.test(query['session'] ?? '');
+  const parameter = namesPush ? 'session' : Object.keys(query).find(isOfAPush);
   if (header === undefined && parameter === undefined) return;
   const what = header === undefined ? `${parameter} in the address` : `the header ${header}`;
   throw badArgument(`${what} is not known here, and nothing was stored: use ${PUSH_HEADERS.join(', ')}`);

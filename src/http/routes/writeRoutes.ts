@@ -14,7 +14,7 @@ import {
   trimSchema,
 } from '../contract/schemas';
 import { NdjsonAppends } from './NdjsonAppends';
-import { PUSH_HEADERS, pushNameOf, refuseTwice, refuseUnknown } from '../requests/once';
+import { PUSH_HEADERS, pushNameOf, refuseIgnored, withoutRepeats } from '../requests/once';
 import { mediaType, parseBody, readBody, requireJson } from '../requests/requestBody';
 
 /** The media types under which clients send NDJSON. */
@@ -69,7 +69,7 @@ export const trimRoute: Route = {
 async function append(exchange: HttpExchange, parts: DoorParts): Promise<void> {
   const { node, bytes } = parts;
   const { headers } = exchange.incoming;
-  refuseUnknown(exchange.incoming, exchange.query);
+  refuseIgnored(exchange.incoming, exchange.query);
   const type = mediaType(headers['content-type']);
   if (NDJSON_TYPES.includes(type)) {
     refusePushHeaders(exchange);
@@ -77,8 +77,7 @@ async function append(exchange: HttpExchange, parts: DoorParts): Promise<void> {
     return;
   }
   requireJson(exchange, 'a log', `, or lines of them as ${NDJSON_TYPE}`);
-  refuseTwice(exchange.incoming);
-  const { nonce, options } = pushNameOf(headers);
+  const { nonce, options } = pushNameOf(withoutRepeats(exchange.incoming));
   const { key, value } = parseBody(await readBody(exchange, bytes), appendSchema);
   const entry = await node.logApi.push(key, nonce === undefined ? { value } : { value, nonce }, options);
   exchange.answer(jsonAnswer(201, entry, { etag: etagOf(entry.hash), location: `/v1/log/${entry.index}` }));

@@ -134,3 +134,45 @@ describe('a client that asks before it sends the body', () => {
     expect(text.match(/HTTP\/1\.1 \d+/g)).toEqual(['HTTP/1.1 100', expect.stringMatching(/20[01]$/)]);
   });
 });
+
+describe('an append with a header or parameter that the node does not read', () => {
+  const append = (extra: string): Promise<string> =>
+    answersTo(
+      extra.startsWith('?')
+        ? post('Content-Length: 23\r\n', JSON_LOG).replace('/v1/log', `/v1/log${extra}`)
+        : post(`${extra}\r\nContent-Length: 23\r\n`, JSON_LOG),
+    );
+
+  test.each([
+    'Mokka-Trace-Id: 1',
+    'Mokka-Iface: eth0',
+    'If-Match: *',
+    '?session=web',
+    '?session=web&nonce=1',
+    '?session=00c0ffee00c0ffee',
+    '?mokka-trace=1',
+  ])('%s is stored, as by 0.2.0', async (extra) => {
+    expect(await append(extra)).toMatch(/^HTTP\/1.1 201/);
+  });
+
+  test.each([
+    'Mokka-If-Lats: 0',
+    'Mokka_If_Last: 0',
+    'Mokka-IfKeyLast: 0',
+    'Mokka-Idempotency-Key: a',
+    '?ifLast=0',
+    '?if_last=0',
+    '?Mokka-Nonce=1',
+    '?idempotencyKey=a',
+    '?session=00c0ffee00c0ffee&nonce=1',
+  ])('%s is refused, because it would be ignored', async (extra) => {
+    expect(await append(extra)).toMatch(/^HTTP\/1.1 400[^]*nothing was stored/);
+  });
+
+  test('the same Idempotency-Key twice names the same push as once', async () => {
+    const push = jest.spyOn(opened.node.logApi, 'push');
+    expect(await append('Idempotency-Key: a,b\r\nIdempotency-Key: a,b')).toMatch(/^HTTP\/1.1 201/);
+    await append('Idempotency-Key: a,b');
+    expect(push.mock.calls[0]).toEqual(push.mock.calls[1]);
+  });
+});
