@@ -311,6 +311,8 @@ export interface CommittedLog {
   read(from: number): Promise<Entry[]>;
   /** Some receipts of trimmed entries, from an index on; null when none are kept there. */
   receipts(from: number): Promise<Receipts | null>;
+  /** @internal The same with the entries that this node does not know to be committed. A leader may still replace those. */
+  readonly whole?: CommittedLog;
 }
 
 /** The result of a trim. */

@@ -9,43 +9,51 @@ import { BackupWriter } from './BackupWriter';
 
 /** The node from which a backup is taken. */
 export interface BackupSource {
-  /** Describes the committed log and its cluster. */
+  /** Whether it has entries that may not be committed, and that a leader can replace during the copy. */
+  readonly mayChange?: boolean;
+  /** Describes the log and its cluster. */
   head(): Promise<BackupHead>;
   /** Some receipts of trimmed entries, from an index on; null when none are kept there. */
   receipts?(from: number): Promise<Receipts | null>;
   /**
-   * Committed entries from an index on: at least one, and a bounded number of bytes.
+   * Entries from an index on: at least one, and a bounded number of bytes.
    *
    * @throws RequestError TRIMMED when the entries are trimmed.
    */
   read(from: number): Promise<readonly Entry[]>;
 }
 
+/** A backup that was written. */
+export interface TakenBackup extends BackupHead {
+  /** The term of its last entry. */
+  readonly lastTerm: number;
+}
+
 /** Called with the number of entries done, and of all entries. */
 export type OnProgress = (done: number, total: number) => void;
 
 /**
- * Copies a node's committed log to a file. The copy ends with the last entry that is committed when it begins.
+ * Copies a node's log to a file. The copy ends with the last entry that the source has when it begins.
  * Committed entries never change, so the copy is consistent even while logs are added. The hash of each entry is
  * checked. If the backup fails, no file remains. `onProgress` is called after each page.
  *
  * @throws BackupError TARGET_EXISTS, FILE_FAILED; RequestError TRIMMED when the log is trimmed before the copy is
- * complete; the errors of the source.
+ * complete, BUSY when its end is replaced; the errors of the source.
  */
 export async function takeBackup(
   source: BackupSource,
   out: string,
   onProgress: OnProgress = () => undefined,
-): Promise<BackupHead> {
+): Promise<TakenBackup> {
   const writer = BackupWriter.create(out);
   try {
     const plain = await source.head();
     const receipts = await readReceipts(source, plain.floor);
     const head = receipts === null ? plain : { ...plain, receipts };
     writer.begin(head);
-    await copyEntries(source, head, writer, onProgress);
+    const last = await copyEntries(source, head, writer, onProgress);
     writer.finish();
-    return head;
+    return { ...head, lastTerm: last.term };
   } catch (error) {
     writer.abandon();
     throw error;
@@ -66,29 +74,37 @@ async function readReceipts(source: BackupSource, floor: LogPoint): Promise<Rece
   return all?.slice(all.first, floor.index) ?? null;
 }
 
+/** Returns the last entry. */
 async function copyEntries(
   source: BackupSource,
   head: BackupHead,
   writer: BackupWriter,
   onProgress: OnProgress,
-): Promise<void> {
+): Promise<LogPoint> {
+  const mismatch = (what: string): Error =>
+    source.mayChange === true
+      ? new RequestError(
+          'BUSY',
+          'a leader replaced the end of the log while it was copied: take the backup again',
+        )
+      : new InvariantError(what);
   const { floor, entries } = head;
   const lastIndex = lastIndexOf(head);
   let last: LogPoint = floor;
   while (last.index < lastIndex) {
     const page = (await readPage(source, last.index + 1)).slice(0, lastIndex - last.index);
-    if (page.length === 0) throw new InvariantError(`the node gave no entry at position ${last.index + 1}`);
+    if (page.length === 0) throw mismatch(`the node gave no entry at position ${last.index + 1}`);
     for (const entry of page) {
       const fault = chainFault(entry, last);
-      if (fault !== null)
-        throw new InvariantError(`the node gave a wrong entry at ${last.index + 1}: ${fault}`);
+      if (fault !== null) throw mismatch(`the node gave a wrong entry at ${last.index + 1}: ${fault}`);
       last = entry;
     }
     writer.write(page);
     onProgress(last.index - floor.index, entries);
   }
   if (entryHash(last).toString('hex') !== head.headHash)
-    throw new InvariantError(`the node's entry ${lastIndex} is not the one that it named`);
+    throw mismatch(`the node's entry ${lastIndex} is not the one that it named`);
+  return last;
 }
 
 async function readPage(source: BackupSource, from: number): Promise<readonly Entry[]> {

@@ -1,22 +1,28 @@
 /**
- * `mokka-cluster backup [--node N] [--unconfirmed] [--json] OUT`: copies the committed log of a running node of this
+ * `mokka-cluster backup [--node N] [--unconfirmed] [--all] [--json] OUT`: copies the log of a running node of this
  * machine to a file. It uses the socket in the node's data directory (DATA_DIR, and INDEX or --node). It ends with
  * status 0, or with the status of the error.
  */
 import { join, resolve } from 'node:path';
-import { takeBackup, type OnProgress } from '../backup/takeBackup';
+import { z } from 'zod';
+import { takeBackup, type OnProgress, type TakenBackup } from '../backup/takeBackup';
 import { backupSourceOf } from '../cli/client/backupSource';
 import { logsInWords } from '../cli/shell/logsInWords';
 import { runFileScript, tell, type FileResult, type OptionValues } from '../cli/shell/fileScript';
 import { NodeClient } from '../cli/client/NodeClient';
 import { nodeNumber } from '../cli/shell/shellWords';
 
-const USAGE = `npx mokka-cluster backup [--node N] [--unconfirmed] [--json] OUT
+const USAGE = `npx mokka-cluster backup [--node N] [--unconfirmed] [--all] [--json] OUT
 
 Copies the committed log of a running node of this machine to the file OUT, which must not exist.
   --node N       the node's number in DATA_DIR (default INDEX, else 0)
   --unconfirmed  what the node itself knows to be committed, where no leader can confirm that it is all
+  --all          the node's whole log, with logs that may never have been acknowledged; needs no leader.
+                 Use it when a majority has lost its data
   --json         one line of JSON`;
+
+/** The part of `info` that says which logs the node has. */
+const heldSchema = z.object({ index: z.int(), committedIndex: z.int() });
 
 const { env } = process;
 let client: NodeClient | null = null;
@@ -26,13 +32,37 @@ const backup = async (file: string, values: OptionValues, onProgress: OnProgress
   const node = nodeNumber(String(values['node'] ?? env['INDEX'] ?? '0'));
   client = await NodeClient.connect(join(env['DATA_DIR'] ?? 'data', `node-${node}`));
   try {
-    const head = await takeBackup(backupSourceOf(client, values['unconfirmed'] !== true), file, onProgress);
+    const extent =
+      values['all'] === true ? 'all' : values['unconfirmed'] === true ? 'unconfirmed' : 'confirmed';
+    const held = extent === 'confirmed' ? null : heldSchema.parse(await client.request('info'));
+    const head = await takeBackup(backupSourceOf(client, extent), file, onProgress);
     const made = resolve(file);
-    return { head, made, advice: `${logsInWords(head)}, written to ${made}` };
+    const result = { head, made, advice: `${logsInWords(head)}, written to ${made}` };
+    return held === null ? result : withoutLeader(result, held, extent === 'all');
   } finally {
     client.close();
   }
 };
+
+/** Adds to the result how to choose among the backups of several nodes, and which logs are in doubt. */
+function withoutLeader(
+  result: FileResult & { readonly head: TakenBackup },
+  held: z.infer<typeof heldSchema>,
+  isAll: boolean,
+): FileResult {
+  const { lastTerm, floor, logs } = result.head;
+  const lastIndex = floor.logNumber + logs;
+  const uncertain = isAll ? Math.max(0, lastIndex - held.committedIndex) : 0;
+  const leftOut = isAll ? 0 : Math.max(0, held.index - lastIndex);
+  const doubt = isAll ? `; ${uncertain} of the logs may never have been acknowledged` : '';
+  const warning = `warning: this backup leaves out ${leftOut} of the node's logs, which may have been acknowledged: --all copies them too`;
+  return {
+    ...result,
+    advice: `${result.advice}; last term ${lastTerm}, last index ${lastIndex}${doubt}`,
+    fields: { lastTerm, lastIndex, uncertain, leftOut },
+    ...(leftOut > 0 ? { warning } : {}),
+  };
+}
 
 /** On a signal, the partial file is removed before the process ends. */
 const endOnSignals = (): void => {
@@ -44,7 +74,11 @@ const endOnSignals = (): void => {
     });
 };
 
-const options = { node: { type: 'string' }, unconfirmed: { type: 'boolean' } } as const;
+const options = {
+  node: { type: 'string' },
+  unconfirmed: { type: 'boolean' },
+  all: { type: 'boolean' },
+} as const;
 
 export async function run(args: readonly string[]): Promise<void> {
   endOnSignals();

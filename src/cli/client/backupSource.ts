@@ -7,6 +7,7 @@ import { Receipts } from '../../entry/Receipts';
 import {
   HEAD,
   headSchema,
+  OF_ALL,
   PAGE,
   pageSchema,
   RECEIPTS,
@@ -16,23 +17,38 @@ import {
 import type { NodeClient } from './NodeClient';
 
 /**
- * Uses a running node as the source of a backup. `confirmed`: the leader confirms first that no committed entry is
- * missing. Otherwise the backup has the entries that this node knows to be committed, which needs no leader.
+ * Which entries a backup has. Only the first needs a leader.
+ * - `confirmed`: the committed ones. The leader confirms first that none is missing.
+ * - `unconfirmed`: those that the node knows to be committed.
+ * - `all`: the node's whole log.
  */
-export function backupSourceOf(client: NodeClient, confirmed: boolean): BackupSource {
+export type BackupExtent = 'confirmed' | 'unconfirmed' | 'all';
+
+/** Uses a running node as the source of a backup. */
+export function backupSourceOf(client: NodeClient, extent: BackupExtent): BackupSource {
+  const ending = extent === 'all' ? OF_ALL : '';
   return {
+    mayChange: extent === 'all',
     head: async () => {
-      const answer = await client.request(confirmed ? HEAD : `${HEAD} ${UNCONFIRMED}`);
+      const answer = await client
+        .request(extent === 'confirmed' ? HEAD : `${HEAD}${ending} ${UNCONFIRMED}`)
+        .catch((error: unknown) => {
+          if (extent !== 'all' || !isUnknownCommand(error)) throw error;
+          throw new RequestError(
+            'BAD_COMMAND',
+            '--all needs a node of release 0.4.0 or later: restart the node with this release',
+          );
+        });
       const { floor, ...head } = headSchema.parse(answer);
       return { ...head, floor: decodePoint(Buffer.from(floor, 'hex')) };
     },
     receipts: async (from) => {
-      const answer = await client.request(`${RECEIPTS} ${from}`).catch(noneOfEarlier);
+      const answer = await client.request(`${RECEIPTS}${ending} ${from}`).catch(noneOfEarlier);
       const { receipts } = receiptsSchema.parse(answer);
       return receipts === null ? null : Receipts.decode(Buffer.from(receipts, 'base64'));
     },
     read: async (from) => {
-      const { entries } = pageSchema.parse(await client.request(`${PAGE} ${from}`));
+      const { entries } = pageSchema.parse(await client.request(`${PAGE}${ending} ${from}`));
       return decodeEntries(Buffer.from(entries, 'base64'));
     },
   };
@@ -40,6 +56,10 @@ export function backupSourceOf(client: NodeClient, confirmed: boolean): BackupSo
 
 /** Nodes of release 0.2.0 have no receipts, and do not know the command. */
 function noneOfEarlier(error: unknown): z.infer<typeof receiptsSchema> {
-  if (error instanceof RequestError && error.code === 'BAD_COMMAND') return { receipts: null };
+  if (isUnknownCommand(error)) return { receipts: null };
   throw error;
+}
+
+function isUnknownCommand(error: unknown): boolean {
+  return error instanceof RequestError && error.code === 'BAD_COMMAND';
 }

@@ -13,6 +13,8 @@ export const HEAD = 'backup_head';
 export const PAGE = 'backup_page';
 export const RECEIPTS = 'backup_receipts';
 export const UNCONFIRMED = 'unconfirmed';
+/** With this ending of its name, each command works on the node's whole log. */
+export const OF_ALL = '_all';
 
 const hexOf = (bytes: number): z.ZodString => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`));
 /** The results of the commands. */
@@ -31,16 +33,24 @@ export const receiptsSchema = z.strictObject({ receipts: z.string().nullable() }
 
 /** Commands that `npm run backup` sends to a node's socket. Prompts do not have them, and help does not show them. */
 export function backupCommands(log: CommittedLog, clusterId: string): readonly Command[] {
+  const committed = commandsOf(
+    log,
+    clusterId,
+    'this node knows no entry to be committed: backup --all copies all that it has',
+  );
+  const all = log.whole
+    ? commandsOf(log.whole, clusterId, 'this node has no log: there is nothing to back up')
+    : [];
+  return [...committed, ...all.map((command) => ({ ...command, name: command.name + OF_ALL }))];
+}
+
+function commandsOf(log: CommittedLog, clusterId: string, whyEmpty: string): readonly Command[] {
   const head = {
     name: HEAD,
     parse: parseConfirmed,
     run: async (_context, confirmed) => {
       const range = await log.head(confirmed);
-      if (range === null)
-        throw new RequestError(
-          'NOT_FOUND',
-          'this node holds nothing of which it knows that it is committed: there is nothing to back up',
-        );
+      if (range === null) throw new RequestError('NOT_FOUND', whyEmpty);
       const { floor, last, identity } = range;
       return {
         entries: last.index - floor.index,

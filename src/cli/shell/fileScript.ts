@@ -21,6 +21,10 @@ export interface FileResult {
   readonly made: string;
   /** A description of the result, and the next steps for the user. */
   readonly advice: string;
+  /** More fields for programs. */
+  readonly fields?: object;
+  /** A line for stderr, also with --json. */
+  readonly warning?: string;
 }
 
 /** A program that works on one backup file, such as `mokka-cluster backup`. */
@@ -63,12 +67,13 @@ export async function runFileScript(
         `name one file: ${script.usage.split('\n', 1).join()}; --help tells the rest`,
       );
     requireWorkingDirectory(file);
-    const { head, made, advice } = await script.run(file, values, (done, total) =>
+    const { head, made, advice, fields, warning } = await script.run(file, values, (done, total) =>
       progress.count(done, total, 'entries'),
     );
-    if (json)
-      return { status: 0, stdout: JSON.stringify({ command: name, ok: true, result: resultOf(head, made) }) };
-    return { status: 0, stdout: `${head.entries} entries, head ${head.headHash}\n${escapeControls(advice)}` };
+    const stdout = json
+      ? JSON.stringify({ command: name, ok: true, result: { ...resultOf(head, made), ...fields } })
+      : `${head.entries} entries, head ${head.headHash}\n${escapeControls(advice)}`;
+    return { status: 0, stdout, ...(warning === undefined ? {} : { stderr: warning }) };
   } catch (thrown) {
     return failedScript(name, json, thrown);
   } finally {

@@ -103,24 +103,33 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
 
   /** The committed log as it is stored. */
   readonly committedLog: CommittedLog = {
-    head: async (confirmed) => {
-      if (confirmed) await this.confirmed();
-      const { localLog } = this.parts.log;
-      return this.reading(() => {
-        const { floor, identity } = localLog;
-        const last = localLog.entryAt(localLog.commitIndex);
-        return last === null ? null : { floor, last, identity };
-      });
-    },
-    read: (from) =>
-      this.reading(() => {
-        if (from <= this.floor.index) throw new TrimmedError(this.floor.logNumber);
-        return this.parts.log.readCommitted(from, BACKUP_PAGE_BYTES_MAX, BACKUP_PAGE_ENTRIES_MAX);
-      }),
-    receipts: (from) => this.reading(() => this.parts.log.localLog.receiptsFrom(from)),
+    ...this.logUpTo('commitIndex'),
+    whole: this.logUpTo('writtenIndex'),
   };
 
   constructor(private readonly parts: NodeReadsParts) {}
+
+  private logUpTo(end: 'commitIndex' | 'writtenIndex'): CommittedLog {
+    return {
+      head: async (confirmed) => {
+        if (confirmed) await this.confirmed();
+        const { localLog } = this.parts.log;
+        return this.reading(() => {
+          const { floor, identity } = localLog;
+          const last = localLog.entryAt(localLog[end]);
+          return last === null ? null : { floor, last, identity };
+        });
+      },
+      read: (from) =>
+        this.reading(() => {
+          const { localLog } = this.parts.log;
+          if (from <= this.floor.index) throw new TrimmedError(this.floor.logNumber);
+          const count = Math.min(BACKUP_PAGE_ENTRIES_MAX, localLog[end] - from + 1);
+          return count <= 0 ? [] : localLog.read(from, BACKUP_PAGE_BYTES_MAX, count);
+        }),
+      receipts: (from) => this.reading(() => this.parts.log.localLog.receiptsFrom(from)),
+    };
+  }
 
   readFrom(logNumber: number, maxBytes: number, maxCount: number): Entry[] {
     return this.readNow(() => {

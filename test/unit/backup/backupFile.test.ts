@@ -62,7 +62,8 @@ describe('a backup', () => {
     ['a mixed log', entries],
     ['a long log', longLog],
   ])('of %s is read back as it was, in pages within the limit', async (_name, log) => {
-    const head = await takeBackup(sourceOf(log), path);
+    const { lastTerm, ...head } = await takeBackup(sourceOf(log), path);
+    expect(lastTerm).toBe(log.at(-1)?.term);
     expect(head).toEqual(headOf(log));
     const maxBytes = 500_000;
     const read = readAll(path, maxBytes);
@@ -82,7 +83,7 @@ describe('a backup', () => {
     const head = await takeBackup(sourceOf(entries.slice(3), { floor }), path);
     expect(head).toMatchObject({ entries: entries.length - 3, logs: 5, floor });
     const read = readAll(path, 400);
-    expect(read.head).toEqual(head);
+    expect({ ...read.head, lastTerm: 3 }).toEqual(head);
     expect(read.pages.flat()).toEqual(entries.slice(3));
   });
 
@@ -315,4 +316,14 @@ test('tells after each page how much is copied', async () => {
   await takeBackup(sourceOf(entries, { pageSize: 3 }), path, (...progress) => told.push(progress));
   expect(told[0]).toEqual([3, entries.length]);
   expect(told.at(-1)).toEqual([entries.length, entries.length]);
+});
+
+test('a backup of a whole log whose end is replaced meanwhile is BUSY, and leaves no file', async () => {
+  const source = {
+    ...sourceOf(entries.slice(0, -1)),
+    head: () => Promise.resolve(headOf(entries)),
+    mayChange: true,
+  };
+  await expect(takeBackup(source, path)).rejects.toMatchObject({ code: 'BUSY' });
+  expect(existsSync(path)).toBe(false);
 });

@@ -66,7 +66,7 @@ function clientOf(log: CommittedLog): NodeClient {
 }
 
 test('a node’s log travels as it is', async () => {
-  const source = backupSourceOf(clientOf(logOf(entries)), true);
+  const source = backupSourceOf(clientOf(logOf(entries)), 'confirmed');
   expect(await source.head()).toEqual(headOf(entries));
   expect(encodeEntries(await source.read(3))).toEqual(encodeEntries(entries.slice(2, 4)));
 });
@@ -74,7 +74,7 @@ test('a node’s log travels as it is', async () => {
 test('a trimmed log travels from its floor on; what is before it is refused', async () => {
   const floor = pointOf(entries, 3);
   const client = clientOf(logOf(entries.slice(3), { floor, identity: null }));
-  const source = backupSourceOf(client, true);
+  const source = backupSourceOf(client, 'confirmed');
   expect(await source.head()).toEqual({ ...headOf(entries, floor), identity: null });
   expect(encodeEntries(await source.read(4))).toEqual(encodeEntries(entries.slice(3, 5)));
   await expect(source.read(3)).rejects.toMatchObject({ code: 'TRIMMED' });
@@ -82,12 +82,12 @@ test('a trimmed log travels from its floor on; what is before it is refused', as
 
 test('what no leader confirms is refused, unless that is asked for', async () => {
   const client = clientOf(logOf(entries, { confirmable: false }));
-  await expect(backupSourceOf(client, true).head()).rejects.toMatchObject({ code: 'NO_LEADER' });
-  expect(await backupSourceOf(client, false).head()).toEqual(headOf(entries));
+  await expect(backupSourceOf(client, 'confirmed').head()).rejects.toMatchObject({ code: 'NO_LEADER' });
+  expect(await backupSourceOf(client, 'unconfirmed').head()).toEqual(headOf(entries));
 });
 
 test('a node without a committed entry says so', async () => {
-  const head = backupSourceOf(clientOf(logOf([])), false).head();
+  const head = backupSourceOf(clientOf(logOf([])), 'unconfirmed').head();
   await expect(head).rejects.toMatchObject({ code: 'NOT_FOUND' });
 });
 
@@ -107,4 +107,16 @@ test('no prompt has these commands, and no list shows them', async () => {
   expect(commands?.map(({ name }) => name)).toEqual(COMMANDS.map(({ name }) => name));
   const unknown = await client.ask('nonsense');
   expect(JSON.stringify(unknown)).not.toContain('backup_');
+});
+
+test('only a backup of all has the entries that are not known to be committed', async () => {
+  const client = clientOf({ ...logOf(entries.slice(0, 2)), whole: logOf(entries, { confirmable: false }) });
+  expect(await backupSourceOf(client, 'unconfirmed').head()).toEqual(headOf(entries.slice(0, 2)));
+  const all = backupSourceOf(client, 'all');
+  expect([await all.head(), all.mayChange]).toEqual([headOf(entries), true]);
+  expect(encodeEntries(await all.read(5))).toEqual(encodeEntries(entries.slice(4)));
+});
+
+test('a backup of all from a node of an earlier release names the release that it needs', async () => {
+  await expect(backupSourceOf(clientOf(logOf(entries)), 'all').head()).rejects.toThrow('0.4.0 or later');
 });
