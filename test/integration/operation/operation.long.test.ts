@@ -134,6 +134,7 @@ unless(whyNoLimits)(
     await cluster.converged();
     expect(await statusOf('/livez')).toBe(200);
     limitOpenFiles(node, 3);
+    expect((await node.info()).problem).toContain('no free file descriptor');
     expect([await statusOf('/metrics'), await statusOf('/openapi.json'), await statusOf('/')]).toEqual([
       200, 200, 503,
     ]);
@@ -142,6 +143,7 @@ unless(whyNoLimits)(
       node.lastWords.includes('cannot be read (EMFILE)') ? true : undefined,
     );
     limitOpenFiles(node, 1024);
+    expect((await node.info()).problem).toBeNull();
     await until(SERVES_WITHIN_MS, 'the removed token is refused', async () =>
       (await statusOf('/v1/log')) === 401 ? true : undefined,
     );
