@@ -184,12 +184,6 @@ export interface Db {
   };
 }
 
-/** {@link Db} as release 0.1.0 had it. Programs may have implemented it themselves. */
-export interface DbFace {
-  getEntry(): Pick<ReturnType<Db['getEntry']>, 'get'>;
-  getState(): ReturnType<Db['getState']>;
-}
-
 /** Selects logs of a key. */
 export interface HistoryOptions {
   /** Only logs before the one with this index. By default all. */

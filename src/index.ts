@@ -17,14 +17,12 @@ export {
 } from './errors';
 export type {
   Db,
-  DbFace,
   FollowOptions,
   HistoryOptions,
   LogHistory,
   LogPage,
   LogReader,
   MemberStatus,
-  NodeInfo,
   PageOptions,
   PeerInfo,
   PushApi,
@@ -50,4 +48,5 @@ export { MemoryLogStore } from './storage/MemoryLogStore';
 export { openStore } from './storage/durable/openStore';
 export type { Conversion, ConversionListener, ConversionProgress } from './storage/earlier/convertEarlier';
 export { watchedStore, type WatchedStoreOptions } from './watch/watchedStore';
-export { TCPMokka, type TCPMokkaSettings } from './TCPMokka';
+export { TCPMokka } from './TCPMokka';
+export type { DbFace, NodeInfo, TCPMokkaSettings } from './earlierTypes';

@@ -73,7 +73,7 @@ export interface JoiningSettings extends Omit<ReplicatedMokkaSettings, 'members'
    * This node's INDEX. Its peers get the other numbers in the order in which they join. So every node must join them in
    * the same order. If there are `members`, their order counts.
    */
-  readonly index: number;
+  readonly index?: number;
   readonly members?: readonly string[];
 }
 
@@ -113,7 +113,6 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly answered: AnsweredLogs;
   private readonly view: NodeView;
   private readonly clocks: MemberClocks;
-  /** @internal */
   private readonly clockJumps: ClockJumps;
   private readonly lagQuestions: LagQuestions;
   private readonly nodeReads: NodeReads;
@@ -328,8 +327,11 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.replicatedLog.heard(publicKey, incarnation, performance.now());
   }
 
+  protected override packetFrom(publicKey: string, sentAt: number): void {
+    this.clocks.seen(publicKey, sentAt);
+  }
+
   protected override packetCame(packet: ElectionPacket): void {
-    this.clocks.seen(packet.publicKey, packet.timestamp);
     this.clockJumps.reported(packet.data.clockPauseMs ?? 0);
     this.clusterLevel.heard(packet);
   }

@@ -280,6 +280,9 @@ export abstract class SafeElection extends Mokka {
   /** A follower answered a heartbeat of this leader. */
   protected abstract followerHeard(publicKey: string, incarnation: string): void;
 
+  /** A packet of a member's election arrived that it sent at `sentAt` of its wall clock, ms since 1970. */
+  protected abstract packetFrom(publicKey: string, sentAt: number): void;
+
   /** A packet of a member's election arrived. The election has not handled it yet. */
   protected abstract packetCame(packet: ElectionPacket): void;
 
@@ -378,6 +381,7 @@ export abstract class SafeElection extends Mokka {
       this.election.memberUpdates.teach(packet);
       return;
     }
+    this.packetFrom(from, packet.timestamp);
     this.packetCame(packet);
     this.writeTimes.reported(from, packet.data.writeMs);
     this.memberReports.vote(from, packet.data.votes, now);
@@ -402,6 +406,36 @@ export abstract class SafeElection extends Mokka {
     if (kind !== 'append' && kind !== 'hardState') return;
     this.writeTimes.measured(writeMs, now);
     this.slowDiskLog.wrote({ place: this.store.place, writeMs, ...this.timing }, now);
+  }
+
+  // Only for subclasses of earlier releases: `guard` is of 0.2.0 and 0.1.0, the others of 0.1.0. The node does not call them.
+
+  protected guard(work: () => void, from?: string): void {
+    this.step(work, from);
+  }
+
+  protected get missingMembers(): string[] {
+    return this.election.missingMembers;
+  }
+
+  protected confirmLeadership(done: (leads: boolean) => void): void {
+    this.election.confirmLeadership(done);
+  }
+
+  protected handOver(publicKey: string): void {
+    this.election.handOver(publicKey);
+  }
+
+  protected heardAt(publicKey: string): number {
+    return this.election.followerHeardAt(publicKey);
+  }
+
+  protected leaderSpoke(): void {
+    this.election.heardLeader();
+  }
+
+  protected leaderLost(): void {
+    this.election.leaderGone();
   }
 }
 

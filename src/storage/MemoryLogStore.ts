@@ -235,6 +235,11 @@ export class MemoryLogStore implements LogStore {
     return this.empties.indexOfLog(logNumber);
   }
 
+  /** The name of {@link indexOfLog} in 0.1.0. */
+  positionOfIndex(index: number): number | null {
+    return this.indexOfLog(index);
+  }
+
   lastOfKey(key: Buffer, below: number): Entry | number {
     this.checkOpen();
     const end = Math.min(below, lastIndex(this) + 1);

@@ -54,3 +54,9 @@ test.each(VERSIONS)('what programs written for %s name is there', (version) => {
   ];
   expect(new Set(broken.map(nameOf))).toEqual(new Set(EXCEPTIONS[version]));
 });
+
+test('the declarations have no protected member, and none of LogApi, that no release had', () => {
+  const released = new Set(VERSIONS.flatMap(faceOf).map(nameOf));
+  const internals = today.filter((line) => /^library \. (protected |LogApi#)/.test(line));
+  expect(internals.map(nameOf).filter((name) => !released.has(name))).toEqual([]);
+});

@@ -7,15 +7,17 @@ export const RENAMED: ReadonlyMap<string, string> = new Map([
   ['LmdbLogStoreOptions', 'DurableLogStoreOptions'],
 ]);
 
-/** Released lines that are not held, and lines of today that ask for more. docs/upgrading.md tells users what to do. */
+/** Listed as optional, and read as before (src/earlierTypes.ts). library.long.test.ts compiles such reads. */
+const MAY_BE_LEFT_OUT = ['NodeInfo.floor', 'TCPMokkaSettings.members'];
+
+/** Released lines that are not held, and lines of today that ask for more. docs/upgrading.md lists those that break a program. */
 export const EXCEPTIONS: Readonly<Record<Version, readonly string[]>> = {
   '0.1.0': [
-    // The same types, written in other words.
+    // The same type, written in other words.
     'DbFace.getEntry',
-    'DbFace.getState',
-    // Programs of later releases need these types as they are.
+    // As MAY_BE_LEFT_OUT.
     'TCPMokkaSettings.index',
-    'TCPMokkaSettings.members',
+    // A store of one's own for a later release lacks it.
     'LogStore.positionOfIndex',
     // A store of one's own has to do more.
     ...'archiveProblem beginAt fill floor identity indexOfLog lastOfKey place room seal setIdentity trimTo trimmable'
@@ -27,26 +29,18 @@ export const EXCEPTIONS: Readonly<Record<Version, readonly string[]>> = {
     'LogApi#.committed',
     'LogApi#.followed',
     'LogApi#.refused',
-    // Missing in 0.3.0.
-    'LmdbLogStore#.positionOfIndex',
-    'MemoryLogStore#.positionOfIndex',
     'LogApi#.flush',
-    'TCPMokka#.confirmLeadership',
+    // It does not name the follower's process, so the report of a lost disk could count.
     'TCPMokka#.followerSpoke',
-    'TCPMokka#.guard',
-    'TCPMokka#.handOver',
-    'TCPMokka#.heardAt',
-    'TCPMokka#.leaderLost',
-    'TCPMokka#.leaderSpoke',
-    'TCPMokka#.missingMembers',
-    'TCPMokka#.packetFrom',
   ],
   '0.2.0': [
+    ...MAY_BE_LEFT_OUT,
     // Only the node's own parts called it.
     'LogApi#.proposeNext',
-    // Missing in 0.3.0.
-    'TCPMokka#.guard',
-    'TCPMokka#.packetFrom',
   ],
-  '0.3.0': [],
+  '0.3.0': [
+    ...MAY_BE_LEFT_OUT,
+    // The same type, written in other words.
+    'DbFace.getState',
+  ],
 };

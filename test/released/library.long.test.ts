@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { runToEnd } from '../StartedProgram';
 import { earlierProgram, linkPackages } from './earlierProgram';
 
-/** Programs that were written for 0.1.0 compile with today's types, under strict rules. */
+/** Programs that were written for earlier releases compile with today's types, under strict rules. */
 
 const TSC = join(resolve(__dirname, '..', '..'), 'node_modules', 'typescript', 'bin', 'tsc');
 
@@ -51,14 +51,66 @@ export function codeOf(thrown: unknown): RequestErrorCode | StartErrorCode | nul
   return thrown instanceof RequestError || thrown instanceof StartError ? thrown.code : null;
 }
 
+export function settingsOf({ logger, store }: TCPMokkaSettings): TCPMokkaSettings {
+  const settings: TCPMokkaSettings = { address: '', index: 0, heartbeat: 1, electionTimeout: 4, logger, store, privateKey: '', secretKey: '' };
+  void new TCPMokka({ ...settings, index: settings.index + 1 });
+  return settings;
+}
+
+const info: NodeInfo = {
+  index: 0, hash: '', term: 0, createdAt: 0, committedIndex: 0, node: 0, state: 'leader', leader: 0, currentTerm: 1,
+  membership: 'voter', peers: [], problem: null,
+};
+export const handMade: DbFace = {
+  getEntry: () => ({ get: async () => null }),
+  getState: () => ({ getInfo: async () => ({ ...info, index: 1 }), getStatus: async () => [] }),
+};
+export const positionIn = (store: LmdbLogStore | MemoryLogStore): number | null => store.positionOfIndex(1);
+
 void run(new TCPMokka({} as TCPMokkaSettings).getDb(), generateKeyPair(), console as never);
+`;
+
+/** What programs of 0.2.0 and 0.3.0 do with the same types. */
+const LATER = `
+import { TCPMokka, type NodeInfo, type TCPMokkaSettings } from 'mokka-cluster';
+import type { NodeInfo as ClientInfo } from 'mokka-cluster/client';
+
+export const first = ({ floor }: NodeInfo): number => floor + 1;
+
+export interface TimedInfo extends NodeInfo {
+  readonly at: number;
+}
+export interface NamedSettings extends TCPMokkaSettings {
+  readonly name: string;
+}
+export const sizeOf = (settings: NamedSettings): number => settings.members.length;
+
+export const asByClient = (node: TCPMokka): Promise<ClientInfo> => node.getDb().getState().getInfo();
+export const asByLibrary = (info: ClientInfo): NodeInfo => info;
+
+// The exception of docs/upgrading.md, and its cure.
+// @ts-expect-error
+export const plain = (info: NodeInfo): { floor: number } => info;
+export const cured = (info: NodeInfo & { floor: number }): ClientInfo => info;
+
+export class Watching extends TCPMokka {
+  constructor(settings: Omit<TCPMokkaSettings, 'heartbeat'>) {
+    super({ ...settings, heartbeat: 50 });
+  }
+  joinAll({ members }: TCPMokkaSettings): void {
+    members.forEach((member) => this.nodeApi.join(member));
+  }
+  protected override packetFrom(publicKey: string, sentAt: number): void {
+    this.guard(() => super.packetFrom(publicKey, sentAt));
+  }
+}
 `;
 
 let directory: string;
 beforeAll(() => (directory = mkdtempSync(join(tmpdir(), 'mokka-earlier-'))));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-test('the program of its README, and one that uses each name', async () => {
+test('the program of the README of 0.1.0, one that uses each name, and one of 0.2.0 compile', async () => {
   linkPackages(directory, ['bunyan', '@types/bunyan', '@types/node']);
   writeFileSync(join(directory, 'package.json'), JSON.stringify({ type: 'module' }));
   const compilerOptions = {
@@ -68,6 +120,7 @@ test('the program of its README, and one that uses each name', async () => {
   writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
   writeFileSync(join(directory, 'program.ts'), earlierProgram(2000));
   writeFileSync(join(directory, 'names.ts'), NAMES);
+  writeFileSync(join(directory, 'later.ts'), LATER);
   const run = await runToEnd([process.execPath, TSC], { cwd: directory });
   expect(run).toMatchObject({ status: 0, stdout: '' });
 });

@@ -21,7 +21,6 @@ import { Strangers } from './Strangers';
  */
 export class Election {
   readonly ballot: Ballot;
-  /** @internal */
   readonly strangers: Strangers;
   private readonly node: ElectionNode;
   private readonly timer: ElectionTimer;

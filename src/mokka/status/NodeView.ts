@@ -38,11 +38,10 @@ export interface ElectionView {
   /** The leader's public key. */
   readonly leader: string | null;
   readonly state: NodeInfo['state'];
-  /** @internal See Joining. */
+  /** See Joining. */
   readonly isListening: boolean;
-  /** @internal */
   readonly strangers: Pick<Strangers, 'areCalling' | 'areForeign'>;
-  /** @internal See MemberUpdates. */
+  /** See MemberUpdates. */
   readonly lacksRegister: boolean;
   /** Members that a forming cluster waits for. */
   readonly missing: readonly string[];

@@ -350,6 +350,11 @@ export class DurableLogStore implements LogStore {
     return this.loaded.empties.indexOfLog(logNumber);
   }
 
+  /** The name of {@link indexOfLog} in 0.1.0. */
+  positionOfIndex(index: number): number | null {
+    return this.indexOfLog(index);
+  }
+
   lastOfKey(key: Buffer, below: number): Entry | number {
     this.checkUsable();
     return this.keys.step(key, below);

@@ -110,6 +110,10 @@ export class LoneElection extends SafeElection {
     // There is no log here.
   }
 
+  protected override packetFrom(): void {
+    // Nor clocks to compare.
+  }
+
   protected override packetCame(): void {
     // Nor a status.
   }
