@@ -1,4 +1,4 @@
-/** Who counts towards a majority. Votes, commits, heartbeats, registers and levels are all counted by this one definition. */
+/** The members that count towards a majority. Votes, commits, heartbeats, registers and levels are all counted by this one definition. */
 
 /** The voters by a register of members. */
 export interface Voters {

@@ -181,7 +181,7 @@ export class Replication {
     );
   }
 
-  /** Whether so many followers have other committed entries that the rest can never be a quorum, even if all of it counts. */
+  /** Whether too few voters agree with the committed entries of this leader to ever be a quorum. */
   get isBlocked(): boolean {
     let agreeing = 1;
     // This runs for each push, so it makes no list.

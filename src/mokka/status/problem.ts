@@ -79,7 +79,7 @@ export const FILE_OLDER =
 
 /** A warning while the cluster works. Only a stranger says so. */
 export const SECOND_CLUSTER =
-  'A caller that is no member claims to be of another cluster with the same founders. If this node lost its data and started with an old cluster.json, it has begun a second cluster: send it no more logs, and see docs/members.md, A second cluster. Otherwise stop that caller.';
+  'A caller that is no member claims to be of another cluster with the same founders. If this node lost its data and started with an old cluster.json, it has begun a second cluster: send it no more logs, and see docs/members.md#a-second-cluster. Otherwise stop that caller.';
 
 const COPY_CURRENT_FILE =
   'Run npx mokka-cluster members --write FILE at a current member, copy FILE over this node’s cluster.json, and restart this node.';

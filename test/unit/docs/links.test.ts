@@ -39,7 +39,7 @@ describe('the README', () => {
 
 test('every page that a comment or a message names exists, with the heading and the number', () => {
   const comments = sources('src').replaceAll(/\n\s*(?:\*|\/\/) /g, ' ');
-  const cited = [...comments.matchAll(/\b(docs\/\w+\.md)(?:, (\w+)(?: (\d+))?)?/g)];
+  const cited = [...comments.matchAll(/\b(docs\/\w+\.md)(?:(?:, |#)([\w-]+)(?: (\d+))?)?/g)];
   expect(cited.length).toBeGreaterThan(20);
   for (const [, page = '', heading, number] of cited) {
     expect(PAGES.keys()).toContain(page);
