@@ -6,10 +6,11 @@ import type { ReadableLog } from './log/LocalLog';
 /**
  * The age of the parts of a log. An entry has the date of its leader's clock, which may have been wrong. But entries are in
  * the order in which they were made. So a date counts only if it is not in the future, and not earlier than the last date
- * that counts. If the last entry of a part has no such date, the part is as old as the next part that has one.
+ * that counts. If the last entry of a part has no such date, the part is as old as the next part that has one. Only the first and
+ * the last entry of each part are read.
  */
 export class LogAge {
-  /** Dates of the last entries of parts, by their indexes. */
+  /** Dates of the first and last entries of parts, by their indexes. */
   private readonly dates = new Map<number, number>();
 
   constructor(
@@ -27,9 +28,13 @@ export class LogAge {
     if (counting > now) counting = 0;
     let madeBefore = 0;
     let reads = 0;
+    let first = floorIndex + 1;
     for (const { last } of parts) {
       // The next look begins there.
       if (!this.dates.has(last) && ++reads > RETAIN_PARTS_A_LOOK) break;
+      const begun = this.dateOf(first);
+      if (begun <= now) counting = Math.max(counting, begun);
+      first = last + 1;
       const date = this.dateOf(last);
       if (date > now || date < counting) continue;
       if (date >= time) break;

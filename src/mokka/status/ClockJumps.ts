@@ -30,8 +30,8 @@ export class ClockJumps {
     const ahead = time - now;
     this.last = { ahead, known };
     if (last !== null && Math.abs(ahead - last.ahead) > CLOCK_APART_MS) {
-      // The median also moves while a node first hears the others. That matters only if it passes this node's own clock.
-      const isHarmless = known > last.known && time - this.wallClock.now() <= CLOCK_APART_MS;
+      // The median also moves when a node first hears another. A move back makes no log older.
+      const isHarmless = known > last.known && ahead < last.ahead;
       if (!isHarmless) this.ownUntil = now + this.restMs;
     }
     return this.pauseMs > 0 ? null : time;

@@ -8,16 +8,18 @@ import { buildLog, logs } from '../storage/logFixture';
 const DAY = 86_400_000;
 const [entry] = buildLog(logs(1));
 
-/** Parts of one entry each, made on these days; the floor is the one before, of `floorDay`. */
+/** Entries made on these days, in parts of `size`; the floor is the one before, of `floorDay`. Returns how many are old. */
 function madeBefore(
-  { now, time, floorDay }: { now: number; time: number; floorDay?: number },
+  { now, time, floorDay, size = 1 }: { now: number; time: number; floorDay?: number; size?: number },
   days: readonly number[],
 ): number {
   const at = (day: number): Entry => {
     if (entry === undefined) throw new Error('no entry');
     return { ...entry, createdAt: day * DAY };
   };
-  const parts: LogPart[] = days.map((_, index) => ({ last: index + 2, bytes: 1 }));
+  const parts: LogPart[] = days
+    .map((_, index) => ({ last: index + 2, bytes: 1 }))
+    .filter(({ last }) => (last - 1) % size === 0);
   const store: Pick<LogStore, 'receipts'> = {
     receipts: {
       first: floorDay === undefined ? 2 : 1,
@@ -47,6 +49,14 @@ test.each([
   { what: 'a floor of the future tells nothing', floorDay: 99, days: [1, 2, 3], parts: 2 },
 ])('on day 10, made before day 3: $what', ({ days, parts, ...floor }) => {
   expect(madeBefore({ now: 10, time: 3, ...floor }, days)).toBe(parts);
+});
+
+test.each([
+  { days: [9, -51, -51, -51, 9, 9], old: 0 },
+  { days: [1, 2, 9, -51, 9, 9], old: 2 },
+  { days: [400, 1, 2, 9], old: 2 },
+])('of parts with two entries, one that ends before it began is not old: $days', ({ days, old }) => {
+  expect(madeBefore({ now: 10, time: 3, size: 2 }, days)).toBe(old);
 });
 
 test('a long run of wrong dates is passed in some looks', () => {

@@ -53,7 +53,8 @@ test('the warning says until when the pause lasts', () => {
 
 test.each([
   [[60, 0, 0], true],
-  [[0, -60, 0], true],
+  [[0, -60, 0], false],
+  [[60, 0, 60], false],
   [[0, 60, 60], false],
 ])('a node that starts, and hears of the clocks %j one by one, trusts the time: %s', (days, trusts) => {
   const node = new Watcher();
