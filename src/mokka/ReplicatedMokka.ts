@@ -570,6 +570,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private linkChanged(publicKey: string, connected: boolean): void {
     this.view.linkChanged(publicKey, connected);
     if (connected) {
+      this.joined.reached(publicKey);
       // Messages that were sent on the earlier link, or while there was none, may be lost.
       if (publicKey === this.leader) this.logApi.leaderChanged();
       return;

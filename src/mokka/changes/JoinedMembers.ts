@@ -39,6 +39,8 @@ export class JoinedMembers implements PresentMembers {
   private followed: readonly MemberRegister[] = [];
   /** Members whose address in the register has changed since this node started. */
   private readonly readdressed = new Set<string>();
+  /** The `tcp://host:port` at which this node last reached each member. */
+  private readonly reachedAt = new Map<string, string | undefined>();
 
   /**
    * @param node Mokka
@@ -103,22 +105,31 @@ export class JoinedMembers implements PresentMembers {
     return { members, nextNumber: keys.length };
   }
 
+  /** This node's link to a member is up. */
+  reached(publicKey: string): void {
+    this.reachedAt.set(publicKey, this.parts.nodes.get(publicKey)?.address);
+  }
+
   /**
-   * The register with the addresses that this node uses. They differ after people have moved the cluster, until its next change
-   * of members saves them.
+   * The register with the addresses that people have given the members when they moved the cluster. Its next change of members
+   * saves them. A typo in one node's file must not become the cluster's address. So a peer's address from the settings is taken
+   * only if the peer was reached there, or if this node has moved too.
    */
   withAddresses<Register extends Pick<MemberRegister, 'members'>>(register: Register): Register {
-    const members = register.members.map((member) => ({
-      ...member,
-      address: this.addressOf(member.address),
-    }));
+    const members = register.members.map((member) => {
+      const address = this.addressOf(member.address);
+      const isTaken = this.hasMoved || this.reachedAt.get(keyOf(member)) === placeOf({ address });
+      return isTaken ? { ...member, address } : member;
+    });
     return { ...register, members };
   }
 
-  /** Whether the settings list other members, or other addresses, than this node uses. */
+  /** Whether the settings list other members, or other addresses, than the cluster has. */
   get isFileOlder(): boolean {
     const { listed, members } = this.parts;
-    const registered = members.register?.members.map(({ address }) => this.addressOf(address));
+    const registered = members.register
+      ? this.withAddresses(members.register).members.map(({ address }) => address)
+      : undefined;
     if (listed === undefined || registered === undefined) return false;
     return registered.length !== listed.length || registered.some((address) => !listed.includes(address));
   }
@@ -165,6 +176,12 @@ export class JoinedMembers implements PresentMembers {
     for (const [publicKey, address] of peers) if (!nodes.has(publicKey)) this.join(address);
   }
 
+  /** Whether this node runs at another address than the register has for it. */
+  private get hasMoved(): boolean {
+    const { members, self } = this.parts;
+    return (members.find(self.publicKey)?.address ?? self.address) !== self.address;
+  }
+
   /** Whether the settings list a node, or the last change removed it. */
   private isKnown(publicKey: string): boolean {
     const former = this.followed.flatMap((each) => each.members);
@@ -179,12 +196,11 @@ export class JoinedMembers implements PresentMembers {
    * - They have moved this node itself, and the cluster has not given the member another address since this node started.
    */
   private addressOf(address: string): string {
-    const { changed, listed = [], members, self } = this.parts;
+    const { changed, listed = [], members } = this.parts;
     const publicKey = keyOf({ address });
     const isFileCurrent = members.register === null || (changed?.version ?? 0) >= members.version.version;
     const inFile = listed.find((each) => keyOf({ address: each }) === publicKey);
-    const hasMoved = (members.find(self.publicKey)?.address ?? self.address) !== self.address;
-    if (inFile !== undefined && (isFileCurrent || (hasMoved && !this.readdressed.has(publicKey))))
+    if (inFile !== undefined && (isFileCurrent || (this.hasMoved && !this.readdressed.has(publicKey))))
       return inFile;
     return members.find(publicKey)?.address ?? address;
   }

@@ -23,7 +23,7 @@ export interface ChangingLeader extends MembersView {
    * present members exists when `done` is called.
    */
   begin(done: (refusal: ChangeRefusal | null) => void): void;
-  /** The register with the addresses at which it reaches the members. */
+  /** The register with the new addresses of members that people have moved. */
   withAddresses(register: MemberRegister): MemberRegister;
   /** Saves other members, and sends them to all. */
   change(members: NextMembers): void;

@@ -109,6 +109,17 @@ test('an older cluster.json that moves this node has the addresses, until the cl
   expect(peers()).toEqual(['1 moved', '3 new']);
 });
 
+test('a node that has not moved takes a peer’s address from its file only after it has reached the peer there', () => {
+  start([0, 1, 3], { founders: FOUNDERS, version: 5, numbers: [0, 1, 3] });
+  adopt(5, 0, 1, 3);
+  const taken = () =>
+    members.register && joined.withAddresses(members.register).members.map(({ address }) => address);
+  joined.reached(keys[1] ?? '');
+  expect([taken(), joined.isFileOlder]).toEqual([[addressOf(0), addressOf(1), addressOf(3, 'new')], true]);
+  joined.reached(keys[3] ?? '');
+  expect([taken(), joined.isFileOlder]).toEqual([[addressOf(0), addressOf(1), addressOf(3)], false]);
+});
+
 test('a single member that is moved while it runs reports its next address', () => {
   start([0]);
   adoptAt(() => 'old', 0, 0);
