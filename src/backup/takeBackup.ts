@@ -1,5 +1,5 @@
 import { InvariantError, RequestError } from '../errors';
-import { entryHash, type Entry } from '../entry/Entry';
+import { entryHash, EntryKind, entryTrim, type Entry } from '../entry/Entry';
 import type { LogPoint } from '../entry/LogPoint';
 import { Receipts } from '../entry/Receipts';
 import { RECEIPTS_MAX } from '../storage/StoreLimits';
@@ -27,6 +27,8 @@ export interface BackupSource {
 export interface TakenBackup extends BackupHead {
   /** The term of its last entry. */
   readonly lastTerm: number;
+  /** The last log that is trimmed once all its entries are committed. Above the floor if a trim was under way. */
+  readonly trimsTo: number;
 }
 
 /** Called with the number of entries done, and of all entries. */
@@ -51,9 +53,9 @@ export async function takeBackup(
     const receipts = await readReceipts(source, plain.floor);
     const head = receipts === null ? plain : { ...plain, receipts };
     writer.begin(head);
-    const last = await copyEntries(source, head, writer, onProgress);
+    const end = await copyEntries(source, head, writer, onProgress);
     writer.finish();
-    return { ...head, lastTerm: last.term };
+    return { ...head, ...end };
   } catch (error) {
     writer.abandon();
     throw error;
@@ -74,13 +76,12 @@ async function readReceipts(source: BackupSource, floor: LogPoint): Promise<Rece
   return all?.slice(all.first, floor.index) ?? null;
 }
 
-/** Returns the last entry. */
 async function copyEntries(
   source: BackupSource,
   head: BackupHead,
   writer: BackupWriter,
   onProgress: OnProgress,
-): Promise<LogPoint> {
+): Promise<Pick<TakenBackup, 'lastTerm' | 'trimsTo'>> {
   const mismatch = (what: string): Error =>
     source.mayChange === true
       ? new RequestError(
@@ -91,12 +92,14 @@ async function copyEntries(
   const { floor, entries } = head;
   const lastIndex = lastIndexOf(head);
   let last: LogPoint = floor;
+  let trimsTo = floor.logNumber;
   while (last.index < lastIndex) {
     const page = (await readPage(source, last.index + 1)).slice(0, lastIndex - last.index);
     if (page.length === 0) throw mismatch(`the node gave no entry at position ${last.index + 1}`);
     for (const entry of page) {
       const fault = chainFault(entry, last);
       if (fault !== null) throw mismatch(`the node gave a wrong entry at ${last.index + 1}: ${fault}`);
+      if (entry.kind === EntryKind.Trim) trimsTo = Math.max(trimsTo, entryTrim(entry).floor.logNumber);
       last = entry;
     }
     writer.write(page);
@@ -104,7 +107,7 @@ async function copyEntries(
   }
   if (entryHash(last).toString('hex') !== head.headHash)
     throw mismatch(`the node's entry ${lastIndex} is not the one that it named`);
-  return last;
+  return { lastTerm: last.term, trimsTo };
 }
 
 async function readPage(source: BackupSource, from: number): Promise<readonly Entry[]> {

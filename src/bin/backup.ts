@@ -50,17 +50,25 @@ function withoutLeader(
   held: z.infer<typeof heldSchema>,
   isAll: boolean,
 ): FileResult {
-  const { lastTerm, floor, logs } = result.head;
+  const { lastTerm, trimsTo, floor, logs } = result.head;
   const lastIndex = floor.logNumber + logs;
   const uncertain = isAll ? Math.max(0, lastIndex - held.committedIndex) : 0;
   const leftOut = isAll ? 0 : Math.max(0, held.index - lastIndex);
   const doubt = isAll ? `; ${uncertain} of the logs may never have been acknowledged` : '';
-  const warning = `warning: this backup leaves out ${leftOut} of the node's logs, which may have been acknowledged: --all copies them too`;
+  const warnings: string[] = [];
+  if (leftOut > 0)
+    warnings.push(
+      `warning: this backup leaves out ${leftOut} of the node's logs, which may have been acknowledged: --all copies them too`,
+    );
+  if (trimsTo > floor.logNumber)
+    warnings.push(
+      `warning: this backup has a trim that was under way: a cluster restored from it removes the logs up to ${trimsTo}`,
+    );
   return {
     ...result,
     advice: `${result.advice}; last term ${lastTerm}, last index ${lastIndex}${doubt}`,
-    fields: { lastTerm, lastIndex, uncertain, leftOut },
-    ...(leftOut > 0 ? { warning } : {}),
+    fields: { lastTerm, lastIndex, uncertain, leftOut, trimsTo },
+    ...(warnings.length > 0 ? { warning: warnings.join('\n') } : {}),
   };
 }
 

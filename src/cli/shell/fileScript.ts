@@ -23,7 +23,7 @@ export interface FileResult {
   readonly advice: string;
   /** More fields for programs. */
   readonly fields?: object;
-  /** A line for stderr, also with --json. */
+  /** Text for stderr, also with --json. */
   readonly warning?: string;
 }
 

@@ -16,10 +16,17 @@ import { BACKUP_FORMAT, CHECKSUM_BYTES, HEAD_BYTES, encodeHead } from '../../../
 import { encodeEntries, LENGTH_BYTES } from '../../../src/entry/entryFrames';
 import { takeBackup } from '../../../src/backup/takeBackup';
 import { BackupError, TrimmedError } from '../../../src/errors';
-import { ENTRY_BYTES_MAX, ENTRY_BYTES_MIN, type Entry } from '../../../src/entry/Entry';
+import {
+  buildEntry,
+  ENTRY_BYTES_MAX,
+  ENTRY_BYTES_MIN,
+  EntryKind,
+  type Entry,
+} from '../../../src/entry/Entry';
+import { encodeTrim } from '../../../src/entry/trim';
 import { encodePoint, GENESIS, IDENTITY_BYTES, POINT_BYTES } from '../../../src/entry/LogPoint';
 import { buildLog, empty, logs } from '../storage/logFixture';
-import { headOf, pointOf, readAll, sourceOf, thrownBy } from './backupFixture';
+import { headOf, IDENTITY, pointOf, readAll, sourceOf, thrownBy } from './backupFixture';
 import { runs } from '../../runs';
 
 const entries = buildLog([empty(1), ...logs(4), empty(3), ...logs(3, 3, 200)]);
@@ -62,8 +69,8 @@ describe('a backup', () => {
     ['a mixed log', entries],
     ['a long log', longLog],
   ])('of %s is read back as it was, in pages within the limit', async (_name, log) => {
-    const { lastTerm, ...head } = await takeBackup(sourceOf(log), path);
-    expect(lastTerm).toBe(log.at(-1)?.term);
+    const { lastTerm, trimsTo, ...head } = await takeBackup(sourceOf(log), path);
+    expect([lastTerm, trimsTo]).toEqual([log.at(-1)?.term, 0]);
     expect(head).toEqual(headOf(log));
     const maxBytes = 500_000;
     const read = readAll(path, maxBytes);
@@ -83,8 +90,22 @@ describe('a backup', () => {
     const head = await takeBackup(sourceOf(entries.slice(3), { floor }), path);
     expect(head).toMatchObject({ entries: entries.length - 3, logs: 5, floor });
     const read = readAll(path, 400);
-    expect({ ...read.head, lastTerm: 3 }).toEqual(head);
+    expect({ ...read.head, lastTerm: 3, trimsTo: floor.logNumber }).toEqual(head);
     expect(read.pages.flat()).toEqual(entries.slice(3));
+  });
+
+  test('of a log that ends with an uncommitted trim reports up to which log a restore trims', async () => {
+    const [floor, last] = [pointOf(entries, 3), pointOf(entries, entries.length)];
+    const content = encodeTrim({ floor, identity: IDENTITY });
+    const trim = buildEntry(
+      { ...last, index: last.index + 1, createdAt: 1 },
+      content,
+      last,
+      undefined,
+      EntryKind.Trim,
+    );
+    const taken = await takeBackup(sourceOf([...entries, trim]), path);
+    expect(taken).toMatchObject({ floor: GENESIS, trimsTo: 2 });
   });
 
   test('of a log that is trimmed while it is copied: refused, and no file is left', async () => {
