@@ -4,6 +4,9 @@ import { StatusError } from '../answers/problemAnswer';
 /** Codings of compressed bodies. Other values, such as utf-8, are sent by mistake, with a plain body. */
 const COMPRESSED = /\b(gzip|deflate|br|zstd|compress)\b/i;
 
+/** A header without a tag. Node joins a repeated one with commas. */
+const ONLY_STARS = /^[*,\s]*$/;
+
 /**
  * Refuses a request to change something that has a compressed body, or a condition that this server does not check.
  *
@@ -20,12 +23,11 @@ export function refuseUnread({ method, headers }: IncomingMessage): void {
       { 'accept-encoding': 'identity' },
     );
   // `If-Match: *` only requires that the log exists.
-  const condition =
-    (headers['if-match'] ?? '*') !== '*'
-      ? 'If-Match'
-      : headers['if-none-match'] === '*'
-        ? 'If-None-Match'
-        : null;
+  const condition = !ONLY_STARS.test(headers['if-match'] ?? '')
+    ? 'If-Match'
+    : headers['if-none-match']?.split(/\s*,\s*/).includes('*') === true
+      ? 'If-None-Match'
+      : null;
   if (condition !== null)
     throw new StatusError(
       412,

@@ -53,7 +53,7 @@ export function withoutRepeats(incoming: IncomingMessage): IncomingHttpHeaders {
 
 /** Spellings of a condition, or of a push's name. Hyphens and underscores are removed first. */
 const OF_A_PUSH =
-  /^(mokka)?(if(key)?last|idempotencykey)$|^mokka(session|nonce|since)$|^mokkaif(key|last|match|none)/i;
+  /^(mokka)?(if(key)?last|idempotencykey)$|^mokka(session|nonce|since|(key)?last)$|^mokkaif($|key|last|index|match|none)/i;
 
 function isOfAPush(name: string): boolean {
   return /^mokka-if-/i.test(name) || OF_A_PUSH.test(name.replace(/[-_]/g, ''));
@@ -70,7 +70,10 @@ export function refuseIgnored({ headers }: IncomingMessage, query: Readonly<Reco
   const header = Object.keys(headers).find(
     (name) => name.startsWith('mokka') && !known.includes(name) && isOfAPush(name),
   );
-  const namesPush = query['nonce'] !== undefined && SESSION.test(query['session'] ?? '');
+  const lowered = new Map(
+    Object.entries(query).map(([name, value]) => [name.toLowerCase(), value.toLowerCase()]),
+  );
+  const namesPush = lowered.has('nonce') && SESSION.test(lowered.get('session') ?? '');
   const parameter = namesPush ? 'session' : Object.keys(query).find(isOfAPush);
   if (header === undefined && parameter === undefined) return;
   const what = header === undefined ? `${parameter} in the address` : `the header ${header}`;

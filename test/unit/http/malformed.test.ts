@@ -146,7 +146,10 @@ describe('an append with a header or parameter that the node does not read', () 
   test.each([
     'Mokka-Trace-Id: 1',
     'Mokka-Iface: eth0',
+    'Idempotency_Key: a',
     'If-Match: *',
+    'If-Match: *\r\nIf-Match: *',
+    'If-Match:',
     '?session=web',
     '?session=web&nonce=1',
     '?session=00c0ffee00c0ffee',
@@ -160,6 +163,10 @@ describe('an append with a header or parameter that the node does not read', () 
     'Mokka_If_Last: 0',
     'Mokka-IfKeyLast: 0',
     'Mokka-Idempotency-Key: a',
+    'Mokka-Key-Last: 0',
+    'Mokka-IfIndex: 0',
+    'Mokka-If: 0',
+    '?Session=00C0FFEE00C0FFEE&Nonce=1',
     '?ifLast=0',
     '?if_last=0',
     '?Mokka-Nonce=1',
@@ -167,6 +174,10 @@ describe('an append with a header or parameter that the node does not read', () 
     '?session=00c0ffee00c0ffee&nonce=1',
   ])('%s is refused, because it would be ignored', async (extra) => {
     expect(await append(extra)).toMatch(/^HTTP\/1.1 400[^]*nothing was stored/);
+  });
+
+  test('If-None-Match: * is refused when it comes twice too', async () => {
+    expect(await append('If-None-Match: *\r\nIf-None-Match: *')).toMatch(/^HTTP\/1.1 412/);
   });
 
   test('the same Idempotency-Key twice names the same push as once', async () => {
