@@ -220,7 +220,7 @@ const PACKET_FRAMING_BYTES = 5;
 /** The error of a node that cannot listen on an address, with advice. */
 export function notBoundAt(address: string, error: Error): StartError {
   const where = `on ${address}`;
-  const taken = 'or choose other ports with START_PORT';
+  const taken = 'or choose other ports with START_PORT, or in cluster.json if you use one';
   return notBound({ where, taken, setting: 'the address in the configuration' }, error);
 }
 

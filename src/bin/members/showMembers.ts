@@ -1,4 +1,5 @@
 /** `mokka-cluster members`: shows the members of the cluster, as a running node of this machine knows them. */
+import type { ClusterMembers } from '../../api';
 import { tell } from '../../cli/shell/fileScript';
 import { shellStyle } from '../../cli/shell/shellStyle';
 import { RequestError } from '../../errors';
@@ -27,13 +28,19 @@ ${OPTIONS_HELP}`,
       throw new RequestError('BAD_ARGUMENT', '--write needs the name of a file');
     const written = writeClusterFile(write, members, env['CLUSTER_CONFIG']);
     const { length } = members.members;
-    const next = members.members.some(({ leads }) => leads)
-      ? 'copy it to every node'
-      : `copy it to the nodes that missed a change, and restart them. It has version ${members.version} of the members; without a leader another node may write a higher one, which you should prefer`;
-    const text = `${length === 1 ? 'one member' : `${length} members`}, written to ${escapeControls(written)}: ${next}`;
+    const text = `${length === 1 ? 'one member' : `${length} members`}, written to ${escapeControls(written)}: ${nextStep(members)}`;
     return { fields: { written }, text };
   },
 };
+
+/** Without a leader the node may have missed a change, or lost its data. */
+function nextStep({ members, version }: ClusterMembers): string {
+  if (members.some(({ leads }) => leads)) return 'copy it to every node';
+  const known = `it has version ${version} of the members, and this node knows no leader.`;
+  return version === 0
+    ? `${known} If the members have ever changed, do not copy it: write it at another node`
+    : `${known} Copy it to the nodes that write a lower version, and restart them`;
+}
 
 export async function run(args: readonly string[]): Promise<void> {
   const { env, stdout } = process;

@@ -75,7 +75,7 @@ const WITHOUT_LEADER: readonly Cause[] = [
 
 /** A warning while the cluster works. */
 export const FILE_OLDER =
-  'This node started with an older cluster.json: write a current one by npx mokka-cluster members --write FILE, then restart this node.';
+  'This node started with an older cluster.json (if you have edited its addresses, see docs/members.md#move-the-whole-cluster): write a current one by npx mokka-cluster members --write FILE, then restart this node.';
 
 /** A warning while the cluster works. Only a stranger says so. */
 export const SECOND_CLUSTER =
@@ -87,7 +87,7 @@ const COPY_CURRENT_FILE =
 const DECIDE =
   'A data directory is an old copy, or from before all data were lost. Decide which history to keep (npx mokka-cluster backup ' +
   '--all saves a node’s own first), stop the nodes of the other, move their data directories away, and start ' +
-  'them again: they get the log from those that stayed.';
+  'them again with a current cluster.json: they get the log from those that stayed.';
 
 /** One sentence that says why nothing can be committed now and what to do, or null when it can. */
 export function describeProblem(standing: Standing): string | null {
@@ -179,7 +179,7 @@ function formedBefore({ membership, isCalledByStranger }: Standing): string | nu
 /** Either side may have missed a change of members. Nothing in a refusal shows which. */
 function unknownToPeers({ refusing }: Standing): string | null {
   if (refusing.length === 0) return null;
-  return `This node is not known as a member by ${list(refusing)}. It may have been removed: if npx mokka-cluster members there shows a leader and not this node, stop this node. Otherwise a change of members was missed there: run npx mokka-cluster members --write FILE here, copy FILE over the cluster.json of ${list(refusing)}, and restart ${refusing.length === 1 ? 'that node' : 'those nodes'}.`;
+  return `This node is not known as a member by ${list(refusing)}. It may have been removed: if npx mokka-cluster members there shows a leader and not this node, stop this node. Otherwise one side missed a change of members: run npx mokka-cluster members --write FILE on both. If the version is higher here, copy FILE over the cluster.json of ${list(refusing)}, and restart ${refusing.length === 1 ? 'that node' : 'those nodes'}. If it is higher there, stop this node.`;
 }
 
 function missedChange({ isCalledByStranger, unreachable }: Standing): string | null {

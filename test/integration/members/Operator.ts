@@ -9,13 +9,15 @@ import { until } from '../cluster/until';
 /** A person who types the commands of docs/members.md one by one, and may leave a step out. */
 export class Operator {
   readonly file: string;
+  readonly firstFile: string;
   /** The environment of a node that still has the cluster's first cluster.json. */
   readonly withFirstFile: NodeJS.ProcessEnv;
 
   private constructor(readonly cluster: Cluster) {
     this.file = join(cluster.configDirectory, 'cluster.json');
-    this.withFirstFile = { CLUSTER_CONFIG: `${this.file}.first` };
-    copyFileSync(this.file, `${this.file}.first`);
+    this.firstFile = `${this.file}.first`;
+    this.withFirstFile = { CLUSTER_CONFIG: this.firstFile };
+    copyFileSync(this.file, this.firstFile);
   }
 
   /** No node of the cluster is started yet. */

@@ -79,8 +79,11 @@ test('a member that missed a replacement, and the new member, both name the file
   expect(await person.see(/changed while this node was away.*members --write/, 2, 'info')).not.toContain(
     'Start them',
   );
-  await person.see(/members --write FILE here, copy FILE over the cluster.json of node 2/, 3, 'info');
-  await person.writeFile(3);
+  await person.see(/higher here, copy FILE over the cluster.json of node 2/, 3, 'info');
+  expect(await person.type(2, 'members', '--write', person.firstFile)).toMatch(/version 0.*do not copy it/);
+  expect(await person.type(3, 'members', '--write', person.file)).toMatch(
+    /version [1-9].*Copy it to the nodes/,
+  );
   await person.restart(2);
   expect(await person.addLog(2)).toBe(2);
 });
