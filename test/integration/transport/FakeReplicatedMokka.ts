@@ -1,5 +1,6 @@
 import type { ClusterName } from '../../../src/api';
 import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
+import { Strangers } from '../../../src/mokka/election/Strangers';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 import { Mokka } from 'mokka';
 
@@ -7,6 +8,9 @@ import { Mokka } from 'mokka';
 export abstract class ReplicatedMokka extends Mokka {
   /** Links read of it which cluster the node is of. */
   protected readonly store = new MemoryLogStore();
+
+  /** The listener tells it of unknown callers. */
+  protected readonly election = { strangers: new Strangers({ now: () => 0 }) };
 
   protected readonly mayConnect = true;
 
@@ -18,6 +22,10 @@ export abstract class ReplicatedMokka extends Mokka {
 
   override connect(): void {
     // Mokka's own would start to elect.
+  }
+
+  protected addWarning(): void {
+    // There is no `info` to show it.
   }
 
   protected emitFatal(error: Error): void {

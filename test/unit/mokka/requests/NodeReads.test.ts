@@ -33,6 +33,10 @@ function nodeReads(
       return committed;
     },
     committedLog: (number: number) => (number <= committed ? (entries[number] ?? null) : null),
+    get commitIndex() {
+      return committed + 1;
+    },
+    read: (from: number, _maxBytes: number, count: number) => entries.slice(from - 1, from - 1 + count),
   };
   const parts = {
     gate: { isOpen: true, historiesDiffer: (number: number) => (number <= shared ? null : differ) },
