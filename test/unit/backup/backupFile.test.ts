@@ -348,3 +348,17 @@ test('a backup of a whole log whose end is replaced meanwhile is BUSY, and leave
   await expect(takeBackup(source, path)).rejects.toMatchObject({ code: 'BUSY' });
   expect(existsSync(path)).toBe(false);
 });
+
+test.each([
+  ['last entry', 5],
+  ['last two entries', 4],
+])('a backup of a whole log whose %s a leader replaces between two pages is BUSY', async (_, kept) => {
+  const before = buildLog(logs(6));
+  const after = buildLog([...logs(kept), ...Array.from({ length: 6 - kept }, () => empty(2))]);
+  const source = {
+    ...sourceOf([...before.slice(0, 5), ...after.slice(5)], { pageSize: 5 }),
+    mayChange: true,
+  };
+  source.head = () => Promise.resolve(headOf(before));
+  await expect(takeBackup(source, path)).rejects.toMatchObject({ code: 'BUSY' });
+});

@@ -1,4 +1,4 @@
-import { joinedMembers, memberKeys } from '../../../../src/mokka/changes/memberKeys';
+import { changedOf, joinedMembers, memberKeys } from '../../../../src/mokka/changes/memberKeys';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { generateKeyPair } from '../../../../src/config/members/keyPair';
 import { SimulatedMokka } from '../../../simulation/simulator/SimulatedMokka';
@@ -89,5 +89,18 @@ describe('without a list of members, as in 0.1.0', () => {
 
   test.each([undefined, '0', -1, 0.5])('an index of %p is refused', (index) => {
     expect(() => joined(index, [])).toThrow(/`members`, the addresses of all members, or `index`/);
+  });
+});
+
+describe('a program that does not pass `changed`', () => {
+  const changed = { founders: { size: 3, fingerprint: 'f'.repeat(64) }, version: 4, numbers: [0, 5] };
+  const file = { members: [A, B].map((member) => ({ publicKey: member?.keys.publicKey ?? '' })), changed };
+
+  test('gets that of its cluster.json, with the numbers in the order of its own list', () => {
+    expect(changedOf(file, [second, first])).toEqual({ ...changed, numbers: [5, 0] });
+  });
+
+  test('gets none when it lists a member that its cluster.json lacks', () => {
+    expect(changedOf(file, [first, second, third])).toBeNull();
   });
 });

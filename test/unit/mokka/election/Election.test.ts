@@ -160,6 +160,13 @@ describe('a vote', () => {
     store.setMembership('rejoining');
     expect(ask('a', 5)).toBeUndefined();
   });
+
+  test('of a member that reports a lost disk is not counted', () => {
+    node.become('candidate', 5, null);
+    const isCounted = (votes: boolean): boolean =>
+      receive('a', PacketType.VOTED, 5, { nonce: node.candidacyNonce, signature: 'abc', votes });
+    expect([isCounted(false), isCounted(true)]).toEqual([false, true]);
+  });
 });
 
 describe('a pre-vote (Raft dissertation, 9.6)', () => {

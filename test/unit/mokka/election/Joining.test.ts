@@ -125,7 +125,11 @@ describe('a member that waits for readmission', () => {
 
 /** Whether it answers the second round of another founder. */
 function letsOthersForm(): boolean {
-  const data = { ...OF_SENDER, ...ANSWER, round: 2, termAtLeast: 0 };
+  return answersHello(2);
+}
+
+function answersHello(round: number): boolean {
+  const data = { ...OF_SENDER, ...ANSWER, round, termAtLeast: 0 };
   node.sent.length = 0;
   joining.answer({ ...HEAD, type: PacketType.HELLO, term: 0, publicKey: 'a', data });
   return node.sent.length > 0;
@@ -158,4 +162,16 @@ test('a node that listens, and that a stranger calls, rejoins a member with a lo
   strangers.called(false);
   answered('a', 1, { lastTerm: 3, lastPosition: 1 });
   expect([store.membership, letsOthersForm()]).toEqual(['rejoining', true]);
+});
+
+test('a node that listens answers the first round of hellos, and not the second', () => {
+  start(Object.assign(new MemoryLogStore(), { clusterFile: { members: [] } }));
+  expect([1, 2].map(answersHello)).toEqual([true, false]);
+});
+
+test('a node that has met a formed cluster listens no longer', () => {
+  start(Object.assign(new MemoryLogStore(), { clusterFile: { members: [] } }));
+  expect(joining.isListening).toBe(true);
+  joining.meetCluster();
+  expect(joining.isListening).toBe(false);
 });

@@ -41,8 +41,16 @@ function agreesWith(from: string, { now = NOW, term = 4, lastTerm = 1, lastPosit
   return (answer?.data as { agrees: boolean }).agrees;
 }
 
-function answered(from: string): void {
-  const data = { ...OF_SENDER, leader: null, round: 1, agrees: true, lastTerm: 1, lastPosition: 3 };
+function answered(from: string, sender = {}): void {
+  const data = {
+    ...OF_SENDER,
+    ...sender,
+    leader: null,
+    round: 1,
+    agrees: true,
+    lastTerm: 1,
+    lastPosition: 3,
+  };
   preVote.count({ ...HEAD, type: PacketType.PRE_VOTED, term: 4, publicKey: from, data });
 }
 
@@ -115,5 +123,11 @@ test('of three the answer of one is enough; no answer counts after the round has
   expect(preVote.isWon).toBe(true);
   preVote.end();
   answered('z');
+  expect(preVote.isWon).toBe(false);
+});
+
+test('the agreement of a member that lost its disk wins no round', () => {
+  preVote.begin(NOW);
+  answered('a', { votes: false });
   expect(preVote.isWon).toBe(false);
 });

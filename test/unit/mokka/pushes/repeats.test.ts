@@ -1,7 +1,7 @@
 import { PUSH_RETRY_MS, UNANSWERED_PUSHES_MAX } from '../../../../src/limits';
 import type { Refusal } from '../../../../src/mokka/messages/pushes';
 import { UnansweredPushes } from '../../../../src/mokka/pushes/UnansweredPushes';
-import { COMMITTED, follower } from './follower';
+import { COMMITTED, follower, SESSION } from './follower';
 
 const ID = { session: '00c0ffee00c0ffee', nonce: 1 };
 
@@ -62,6 +62,40 @@ test('the repeat of a push whose only try was answered gets a final refusal', as
     refuse('CONDITION_FAILED', 1);
     expect(await pushed).toMatchObject({ code: 'CONDITION_FAILED' });
   }
+});
+
+test('the repeat of a push that was never sent gets a final refusal', async () => {
+  const { api, pass } = follower(null);
+  const push = (deadline: number) =>
+    api.push('key', { value: 'value', nonce: ID.nonce }, { session: ID.session, ifLast: 2, deadline });
+  const first = push(100);
+  pass(200);
+  await expect(first).rejects.toMatchObject({ code: 'NO_LEADER' });
+  const repeat = push(100);
+  const refused = [{ ...ID, refused: 'CONDITION_FAILED', since: null, lastLogNumber: 1 }] as const;
+  api.answered({ type: 'answers', term: 1, commitIndex: COMMITTED, committed: [], refused });
+  await expect(repeat).rejects.toMatchObject({ code: 'CONDITION_FAILED' });
+});
+
+test('the repeat of an unanswered push without a session is not sent again when it is stale', async () => {
+  const { api, pass, sent } = follower();
+  const push = () => api.push('key', { value: 'value', nonce: 7 }, { deadline: 100 });
+  const first = push();
+  pass(200);
+  await expect(first).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+  const repeat = push().catch((error: unknown) => error);
+  const refused = [
+    { session: SESSION, nonce: 7, refused: 'STALE_NONCE', since: COMMITTED, lastLogNumber: null },
+  ] as const;
+  api.answered({ type: 'answers', term: 1, commitIndex: COMMITTED + 6, committed: [], refused });
+  expect(sent).toHaveLength(2);
+  expect(await repeat).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+});
+
+test('an unanswered push is not taken for one of another session with the same nonce', () => {
+  const unanswered = new UnansweredPushes();
+  unanswered.add(ID);
+  expect([ID, { ...ID, session: SESSION }].map((id) => unanswered.has(id))).toEqual([true, false]);
 });
 
 test('unanswered pushes are forgotten past their limit, the oldest first', () => {

@@ -144,3 +144,31 @@ test('a removed node says so before anything else', () => {
 test('an older cluster.json is read again only at a start, so the warning ends with that', () => {
   expect(FILE_OLDER).toMatch(/members --write FILE, then restart this node\.$/);
 });
+
+test('a store that cannot save changed members is named, although there is a leader', () => {
+  expect(describeProblem({ ...calm, hasLeader: true, lacksRegister: true })).toMatch(
+    /store cannot save them/,
+  );
+});
+
+test('a member that a stranger calls is told of a missed change only while a peer is not reachable', () => {
+  const called = { ...calm, isCalledByStranger: true };
+  expect(describeProblem({ ...called, unreachable })).toMatch(/^The members may have changed/);
+  expect(describeProblem(called)).toBe(describeProblem(calm));
+});
+
+test('an empty node that listens says so, unless a founder is not reachable', () => {
+  const listening = {
+    ...calm,
+    membership: 'none',
+    isListening: true,
+    missing: ['node 1', 'node 2'],
+  } as const;
+  expect(describeProblem(listening)).toMatch(/It listens for an existing cluster/);
+  expect(describeProblem({ ...listening, unreachable })).toMatch(/still missing: node 1/);
+});
+
+test('an empty node that its peers refuse is told that it may have been removed', () => {
+  const refused = { ...calm, membership: 'none', missing: ['node 1'], refusing: ['node 1'] } as const;
+  expect(describeProblem(refused)).toMatch(/by node 1\. It may have been removed/);
+});

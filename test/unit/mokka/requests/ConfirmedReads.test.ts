@@ -1,0 +1,70 @@
+import { GENESIS } from '../../../../src/entry/LogPoint';
+import { READ_CONFIRM_RETRY_MS } from '../../../../src/limits';
+import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
+import { ConfirmedReads } from '../../../../src/mokka/requests/ConfirmedReads';
+
+const COMMITTED = 1;
+
+/** The reads of a follower that has no log, and whose leader answers only when the test says so. */
+function follower() {
+  let now = 0;
+  const questions: number[] = [];
+  const ended: number[] = [];
+  const reads = new ConfirmedReads(
+    { term: 1, agreedLeader: 'leader', leads: false },
+    { commitIndex: COMMITTED, floor: GENESIS, committedLog: () => null },
+    { confirmCommitIndex: () => undefined },
+    { send: (_to, message) => message.type === 'confirm' && questions.push(message.id) },
+    { now: () => now },
+    LOG_LIMITS,
+  );
+  return {
+    questions,
+    get: (logNumber: number) => void reads.get(logNumber).then(() => ended.push(logNumber)),
+    pass: (ms: number) => reads.tick((now += ms)),
+    /** Answers a question. Returns the reads that have ended so far. */
+    answer: async (id = NaN) => {
+      reads.answered(id, COMMITTED);
+      await Promise.resolve();
+      return [...ended];
+    },
+  };
+}
+
+/** A follower that has asked for log 1, and later for log 2, and has no answer yet. */
+function askedTwice(): ReturnType<typeof follower> {
+  const node = follower();
+  node.get(1);
+  node.pass(READ_CONFIRM_RETRY_MS - 1);
+  node.get(2);
+  node.pass(1);
+  expect(node.questions).toHaveLength(2);
+  return node;
+}
+
+test('a late answer ends the reads that came before its question, and no later one', async () => {
+  const { answer, questions } = askedTwice();
+  expect(await answer(questions[0])).toEqual([1]);
+  expect(await answer(questions[1])).toEqual([1, 2]);
+});
+
+test('an answer also ends the reads of an earlier question whose answer was lost', async () => {
+  const { answer, questions } = askedTwice();
+  expect(await answer(questions[1])).toEqual([1, 2]);
+});
+
+test('an answer to a question of an earlier process ends no read, whether its id is lower or higher', async () => {
+  const { answer, questions } = askedTwice();
+  expect(await answer(Math.min(...questions) - 1)).toEqual([]);
+  expect(await answer(Math.max(...questions) + 1)).toEqual([]);
+});
+
+test('a question without an answer is repeated once in each READ_CONFIRM_RETRY_MS', () => {
+  const { get, pass, questions } = follower();
+  get(1);
+  const counts = [READ_CONFIRM_RETRY_MS - 1, 1, READ_CONFIRM_RETRY_MS - 1, 1].map((ms) => {
+    pass(ms);
+    return questions.length;
+  });
+  expect(counts).toEqual([1, 2, 2, 3]);
+});
