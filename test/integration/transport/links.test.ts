@@ -132,12 +132,11 @@ test('nodes whose configurations differ refuse each other, and both name the fie
   expect(five.linkState(three.publicKey).reason).toContain('cluster size 3 there, 5 here');
   await untilLinkedTo(five, unknown);
   await until('all have logged it', () => logs.every(({ errors }) => errors.length > 0));
-  expect(logs[0]?.errors.some((line) => line.includes(five.address) && line.includes('cluster size 5'))).toBe(
-    true,
-  );
-  expect(logs[0]?.errors.some((line) => line.includes('a stranger') && line.includes('cluster size 5'))).toBe(
-    true,
-  );
+  for (const peer of [five.address, 'a stranger'])
+    await until(
+      `the first node has logged ${peer}`,
+      () => logs[0]?.errors.some((line) => line.includes(peer) && line.includes('cluster size 5')) === true,
+    );
 
   const otherThird = start(third, [first ?? fail(), third ?? fail(), fifth ?? fail()]);
   await until('other members are refused', () =>
