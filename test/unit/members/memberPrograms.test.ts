@@ -277,7 +277,7 @@ describe('members --write', () => {
     writeFileSync(file, textOf(keys));
     api.loseLeader();
     const { stdout } = await run('members', '--write', file);
-    expect(stdout).toMatch(/\n3 members, written to .*: write it again when this node knows a leader/);
+    expect(stdout).toMatch(/\n3 members, written to .*: it has version 0 .* do not copy it/);
   });
 
   test.each([
