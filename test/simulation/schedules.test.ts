@@ -42,6 +42,11 @@ test('a schedule keeps the only disk that knows of a third voter', async () => {
   expect((await runSchedule(schedule)).failure).toBeNull();
 });
 
+test('a schedule restarts a wiped founder whose first file lists only removed members', async () => {
+  const schedule = { seed: 431_403_139, size: null, plant: null, only: null, words: false };
+  expect((await runSchedule(schedule)).failure).toBeNull();
+});
+
 test('a schedule with Mokka’s own arithmetic passes', async () => {
   const seed = Array.from({ length: 2000 }, (_, number) => number).find(
     (number) => planOf(number, 3).realArithmetic,

@@ -320,10 +320,11 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
     return newest.register !== null && founders.voters.includes(victim) && founders.voters.every(isAsAtFirst);
   }
 
-  /** Whether a node's register of members has none of the others that still are members. */
+  /** Whether a node knows none of the others that still are members: by its register, or else by the file that it runs with. */
   knowsNoneOf(node: number, others: readonly number[]): boolean {
     const { register } = this.electorates.by(this.machine(node).disk.kept.memberRegister);
-    const known = register?.members.map((member) => this.nodeOf(keyOf(member)) ?? -1);
+    const keys = register?.members.map(keyOf) ?? this.processAt(node)?.mokka.nodes.keys();
+    const known = keys && [...keys].map((key) => this.nodeOf(key) ?? -1);
     const present = others.filter((other) => other !== node && this.members.includes(other));
     return present.length > 0 && known?.some((other) => present.includes(other)) === false;
   }
