@@ -37,13 +37,12 @@ test('a leader whose clock is hours behind, and that knows one other clock, date
   expect((await runSchedule(schedule)).failure).toBeNull();
 });
 
-test('a schedule keeps the only disk that knows of a third voter', async () => {
-  const schedule = { seed: 9_742_417, size: null, plant: null, only: null, words: false };
-  expect((await runSchedule(schedule)).failure).toBeNull();
-});
-
-test('a schedule restarts a wiped founder whose first file lists only removed members', async () => {
-  const schedule = { seed: 431_403_139, size: null, plant: null, only: null, words: false };
+test.each([
+  ['keeps the only disk that knows of a third voter', 9_742_417],
+  ['restarts a wiped founder whose first file lists only removed members', 431_403_139],
+  ['heals a majority without the replaced one of seven voters', 725_226_294],
+])('a schedule %s', async (_what, seed) => {
+  const schedule = { seed, size: null, plant: null, only: null, words: false };
   expect((await runSchedule(schedule)).failure).toBeNull();
 });
 

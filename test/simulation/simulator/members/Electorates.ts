@@ -1,4 +1,5 @@
 import { keyOf } from '../../../../src/config/members/Member';
+import { MEMBERS_MAX } from '../../../../src/limits';
 import { votes } from '../../../../src/mokka/members/Members';
 import { quorumOf } from '../../../../src/mokka/members/quorum';
 import {
@@ -75,7 +76,7 @@ export class Electorates {
 
   /**
    * The voters to whom a leader may go over before it learns that this node's disk is lost: without the members that are
-   * leaving, or with this node if it is a learner. null: no disk is lost.
+   * leaving, or with this node if it is a learner. Of seven voters, one that is replaced leaves at once. null: no disk is lost.
    */
   nextWith(node: number | null): Electorate[] {
     const { newest, disks } = this;
@@ -85,7 +86,13 @@ export class Electorates {
     const mayVote = node !== null && disks.machines[node]?.disk.kept.membership === 'voter';
     const isLearner = members.some((member) => !votes(member) && placeOf(member) === node);
     const staying = newest.voters.filter((voter) => !leaving.includes(voter));
-    return [staying, ...(mayVote && isLearner ? [[...newest.voters, node]] : [])].map((voters) => ({
+    const replaced = members
+      .filter(({ number }) => members.some(({ replaces }) => replaces === number))
+      .map(placeOf);
+    const next = [staying];
+    if (mayVote && isLearner) next.push([...newest.voters, node]);
+    if (newest.voters.length >= MEMBERS_MAX) next.push(staying.filter((voter) => !replaced.includes(voter)));
+    return next.map((voters) => ({
       ...newest,
       voters,
       quorum: quorumOf(voters.length),
