@@ -91,7 +91,10 @@ const filesOf = (room) => `./src/${room}/*`;
 
 const upward = rooms.map((room, at) => ({
   target: filesOf(room),
-  from: [...[...rooms.slice(at + 1), 'bin'].map(filesOf), './src/{TCPMokka,cluster_node,earlierTypes,index}.ts'],
+  from: [
+    ...[...rooms.slice(at + 1), 'bin'].map(filesOf),
+    './src/{TCPMokka,cluster_node,earlierTypes,index}.ts',
+  ],
   message: 'nothing imports upward: see the rooms in eslint.config.mjs',
 }));
 
