@@ -228,11 +228,11 @@ class Schedule {
       cluster.machine(node).disk.membership === 'voter' && cluster.machine(node).file !== null;
     const voters = random.shuffle(cluster.nodes.filter(isVoter));
     const others = random.shuffle(cluster.nodes.filter((node) => !isVoter(node)));
-    const { newest, active } = cluster.electorates;
+    const { newest, active, overtaken } = cluster.electorates;
     const next = cluster.electorates.nextWith(null);
     // Whichever register these nodes find the newest, they are a majority by it, and by the one that a leader may write next.
     const areEnough = (nodes: readonly number[]): boolean =>
-      [newest, cluster.electorates.newestOn(nodes), ...next, ...active].every(
+      [newest, cluster.electorates.newestOn(nodes), ...next, ...active, ...overtaken].every(
         (electorate) => electorate.voters.filter((node) => nodes.includes(node)).length >= electorate.quorum,
       );
     const quorum = voters.findIndex((_, last) => areEnough(voters.slice(0, last + 1))) + 1;

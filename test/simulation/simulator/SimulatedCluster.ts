@@ -332,10 +332,10 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
   /** Whether without a node enough voters are left for a majority: then the cluster bears that it loses its disk. */
   hasQuorumWithout(victim: number): boolean {
     const { electorates } = this;
-    const { newest, active } = electorates;
+    const { newest, active, overtaken } = electorates;
     // The newest register may be on this disk alone.
     const left = electorates.newestOn(this.nodes.filter((node) => node !== victim));
-    return [newest, left, ...electorates.nextWith(victim), ...active].every((electorate) =>
+    return [newest, left, ...electorates.nextWith(victim), ...active, ...overtaken].every((electorate) =>
       electorates.canElect(electorate, victim),
     );
   }

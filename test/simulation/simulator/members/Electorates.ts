@@ -108,6 +108,21 @@ export class Electorates {
     return [...held].filter((electorate) => this.canElect(electorate, null));
   }
 
+  /**
+   * Registers of voters that have saved a removal, which a later leader never saw. They do not listen to the removed member, so
+   * they may need a majority of their own register to learn the newest one (docs/consensus.md, Members).
+   */
+  get overtaken(): Electorate[] {
+    const { newest, disks } = this;
+    const held = newest.voters.map((node) => this.by(disks.machines[node]?.disk.kept.memberRegister));
+    return held.filter(({ register, version }) => {
+      const listed = register?.members.map((member) => disks.nodeOf(keyOf(member))) ?? newest.voters;
+      return (
+        version.version >= newest.version.version && newest.voters.some((node) => !listed.includes(node))
+      );
+    });
+  }
+
   /** Whether a register could elect a leader, without a node too. */
   canElect({ voters, quorum, version }: Electorate, without: number | null): boolean {
     const able = voters.filter((node) => {
