@@ -36,6 +36,15 @@ export function revalidated(hash: string, headers: IncomingHttpHeaders, body: ()
 }
 
 function hasTag(ifNoneMatch: string | undefined, etag: string): boolean {
-  if (ifNoneMatch === undefined) return false;
-  return ifNoneMatch.split(',').some((tag) => ['*', etag].includes(tag.trim().replace(/^W\//, '')));
+  return tagsOf(ifNoneMatch).some((tag) => ['*', etag].includes(tag.replace(/^W\//, '')));
+}
+
+/** The tags of If-Match or If-None-Match. Node joins a repeated header with commas. */
+export function tagsOf(header: string | undefined): string[] {
+  return (
+    header
+      ?.split(',')
+      .map((tag) => tag.trim())
+      .filter((tag) => tag !== '') ?? []
+  );
 }

@@ -1,11 +1,9 @@
 import type { IncomingMessage } from 'node:http';
+import { tagsOf } from '../answers/caching';
 import { StatusError } from '../answers/problemAnswer';
 
 /** Codings of compressed bodies. Other values, such as utf-8, are sent by mistake, with a plain body. */
 const COMPRESSED = /\b(gzip|deflate|br|zstd|compress)\b/i;
-
-/** A header without a tag. Node joins a repeated one with commas. */
-const ONLY_STARS = /^[*,\s]*$/;
 
 /**
  * Refuses a request to change something that has a compressed body, or a condition that this server does not check.
@@ -23,9 +21,9 @@ export function refuseUnread({ method, headers }: IncomingMessage): void {
       { 'accept-encoding': 'identity' },
     );
   // `If-Match: *` only requires that the log exists.
-  const condition = !ONLY_STARS.test(headers['if-match'] ?? '')
+  const condition = tagsOf(headers['if-match']).some((tag) => tag !== '*')
     ? 'If-Match'
-    : headers['if-none-match']?.split(/\s*,\s*/).includes('*') === true
+    : tagsOf(headers['if-none-match']).includes('*')
       ? 'If-None-Match'
       : null;
   if (condition !== null)
