@@ -70,14 +70,19 @@ export function refuseIgnored({ headers }: IncomingMessage, query: Readonly<Reco
   const header = Object.keys(headers).find(
     (name) => name.startsWith('mokka') && !known.includes(name) && isOfAPush(name),
   );
-  const lowered = new Map(
-    Object.entries(query).map(([name, value]) => [name.toLowerCase(), value.toLowerCase()]),
-  );
-  const namesPush = lowered.has('nonce') && SESSION.test(lowered.get('session') ?? '');
-  const parameter = namesPush ? 'session' : Object.keys(query).find(isOfAPush);
+  const parameter = ignoredParameter(query);
   if (header === undefined && parameter === undefined) return;
   const what = header === undefined ? `${parameter} in the address` : `the header ${header}`;
   throw badArgument(`${what} is not known here, and nothing was stored: use ${PUSH_HEADERS.join(', ')}`);
+}
+
+/** `session` alone is a common name of a caller's own. It names a push only with a session's value, and beside a nonce. */
+function ignoredParameter(query: Readonly<Record<string, string>>): string | undefined {
+  const names = Object.keys(query);
+  const namesPush =
+    names.some((name) => /^nonce$/i.test(name)) &&
+    names.some((name) => /^session$/i.test(name) && SESSION.test(query[name]?.toLowerCase() ?? ''));
+  return namesPush ? 'session' : names.find(isOfAPush);
 }
 
 /** Identifies the push of a request by its headers. @throws RequestError BAD_ARGUMENT */
