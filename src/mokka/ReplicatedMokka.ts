@@ -71,7 +71,7 @@ export interface ReplicatedMokkaSettings extends ElectionSettings {
 export interface JoiningSettings extends Omit<ReplicatedMokkaSettings, 'members'> {
   /**
    * This node's INDEX. Its peers get the other numbers in the order in which they join. So every node must join them in
-   * the same order. If there are `members`, their order counts.
+   * the same order. If there are `members`, their order counts. It is optional because the exported settings may leave out either.
    */
   readonly index?: number;
   readonly members?: readonly string[];

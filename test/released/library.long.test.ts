@@ -70,7 +70,7 @@ export const positionIn = (store: LmdbLogStore | MemoryLogStore): number | null 
 void run(new TCPMokka({} as TCPMokkaSettings).getDb(), generateKeyPair(), console as never);
 `;
 
-/** What programs of 0.2.0 and 0.3.0 do with the same types. */
+/** A program of 0.2.0 or 0.3.0 that uses the same types. */
 const LATER = `
 import { TCPMokka, type NodeInfo, type TCPMokkaSettings } from 'mokka-cluster';
 import type { NodeInfo as ClientInfo } from 'mokka-cluster/client';
@@ -88,8 +88,7 @@ export const sizeOf = (settings: NamedSettings): number => settings.members.leng
 export const asByClient = (node: TCPMokka): Promise<ClientInfo> => node.getDb().getState().getInfo();
 export const asByLibrary = (info: ClientInfo): NodeInfo => info;
 
-// The exception of docs/upgrading.md, and its cure.
-// @ts-expect-error
+// @ts-expect-error docs/upgrading.md lists this break. The line after it has the cure.
 export const plain = (info: NodeInfo): { floor: number } => info;
 export const cured = (info: NodeInfo & { floor: number }): ClientInfo => info;
 

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
 import { until } from '../integration/cluster/until';
 import type { HttpCluster } from '../integration/http/HttpCluster';
+import { joiningOf } from '../integration/members/ChangingCluster';
 import { runToEnd } from '../StartedProgram';
 import type { Release } from './Release';
 
@@ -36,9 +37,7 @@ export async function replaceLastMember(http: HttpCluster, release: Release): Pr
     '--address',
     `tcp://127.0.0.1:${cluster.member(2).port}`,
   ]);
-  const [, keyFile] = /^wrote (.*)$/m.exec(made) ?? [];
-  const [, address] = /_member (?:\d+ )?(tcp:.*)$/m.exec(made) ?? [];
-  if (keyFile === undefined || address === undefined) throw new Error(made);
+  const { address, keyFile } = joiningOf(made);
   await run(['replace_member', '2', address, '--json']);
   await run(['members', '--write', file, '--json'], address);
   const environment = { HTTP_PORT: String(http.portOf(2)), NODE_KEY_FILE: keyFile };

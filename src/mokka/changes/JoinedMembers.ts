@@ -127,10 +127,8 @@ export class JoinedMembers implements PresentMembers {
   /** Whether the settings list other members, or other addresses, than the cluster has. */
   get isFileOlder(): boolean {
     const { listed, members } = this.parts;
-    const registered = members.register
-      ? this.withAddresses(members.register).members.map(({ address }) => address)
-      : undefined;
-    if (listed === undefined || registered === undefined) return false;
+    if (listed === undefined || members.register === null) return false;
+    const registered = this.withAddresses(members.register).members.map(({ address }) => address);
     return registered.length !== listed.length || registered.some((address) => !listed.includes(address));
   }
 

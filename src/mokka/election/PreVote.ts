@@ -52,8 +52,7 @@ export class PreVote {
     const { publicKey: from, term, data } = packet;
     const { leader, role } = this.node;
     const isOpen =
-      this.ballot.mayVote &&
-      this.members.isVoter(this.node.publicKey) &&
+      counts(this.members, this.node.publicKey, { voter: this.ballot.mayVote }) &&
       compareRegisters(versionOf(data), this.members.version) >= 0 &&
       role !== 'leader' &&
       this.timer.isLeaderSilent(leader, now) &&

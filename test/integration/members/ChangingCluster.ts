@@ -22,6 +22,14 @@ interface Joining {
   readonly keyFile: string;
 }
 
+/** Reads the output of `gen-keys --join`. */
+export function joiningOf(printed: string): Joining {
+  const [, keyFile] = /^wrote (.*)$/m.exec(printed) ?? [];
+  const [, address] = /_member (?:\d+ )?(tcp:.*)$/m.exec(printed) ?? [];
+  if (keyFile === undefined || address === undefined) throw new Error(printed);
+  return { address, keyFile };
+}
+
 /** A refusal of a change, which is not repeated. */
 export class ChangeRefused extends Error {}
 
@@ -181,10 +189,7 @@ export class ChangingCluster {
     const { stdout, stderr } = await this.run(
       ...['gen-keys', '--join', this.clusterFile, '--address', `tcp://127.0.0.1:${port}`],
     );
-    const [, keyFile] = /^wrote (.*)$/m.exec(stdout) ?? [];
-    const [, address] = /_member (?:\d+ )?(tcp:.*)$/m.exec(stdout) ?? [];
-    if (keyFile === undefined || address === undefined) throw new Error(stdout + stderr);
-    return { address, keyFile };
+    return joiningOf(stdout + stderr);
   }
 
   private async startNew({ address, keyFile }: Joining, { members }: ClusterMembers): Promise<number> {

@@ -5,6 +5,7 @@ import { MOKKA_CLUSTER, NODE } from '../../programs';
 import { runToEnd } from '../../StartedProgram';
 import { CALM, Cluster, freeStartPort, SERVES_WITHIN_MS } from '../cluster/Cluster';
 import { until } from '../cluster/until';
+import { joiningOf } from './ChangingCluster';
 
 /** A person who types the commands of docs/members.md one by one, and may leave a step out. */
 export class Operator {
@@ -68,7 +69,7 @@ export class Operator {
       '--address',
       `tcp://127.0.0.1:${await freeStartPort()}`,
     );
-    const [, keyFile = '', address = ''] = /^wrote (.*)$[^]*?_member (tcp:.*)$/m.exec(made) ?? [];
+    const { address, keyFile } = joiningOf(made);
     renameSync(keyFile, join(this.cluster.configDirectory, `node-${number}.key`));
     return address;
   }

@@ -36,6 +36,7 @@ export interface MemberDisks {
 export class Electorates {
   private readonly known = new Map<string, Electorate>();
   readonly founders: Electorate;
+  private readonly nodeOf = (member: RegisteredMember): number => this.disks.nodeOf(keyOf(member)) ?? -1;
 
   constructor(private readonly disks: MemberDisks) {
     const voters = Array.from({ length: disks.founders }, (_, node) => node);
@@ -49,7 +50,7 @@ export class Electorates {
     const name = nameOf(register);
     const known = this.known.get(name);
     if (known !== undefined) return known;
-    const voters = register.members.filter(votes).map((member) => this.disks.nodeOf(keyOf(member)) ?? -1);
+    const voters = register.members.filter(votes).map(this.nodeOf);
     const electorate = { version: register, register, voters, quorum: quorumOf(voters.length) };
     this.known.set(name, electorate);
     return electorate;
@@ -81,14 +82,13 @@ export class Electorates {
   nextWith(node: number | null): Electorate[] {
     const { newest, disks } = this;
     const members = newest.register?.members ?? [];
-    const placeOf = (member: RegisteredMember): number | null => disks.nodeOf(keyOf(member));
-    const leaving = members.filter(({ role }) => role === 'leaving').map(placeOf);
+    const leaving = members.filter(({ role }) => role === 'leaving').map(this.nodeOf);
     const mayVote = node !== null && disks.machines[node]?.disk.kept.membership === 'voter';
-    const isLearner = members.some((member) => !votes(member) && placeOf(member) === node);
+    const isLearner = members.some((member) => !votes(member) && this.nodeOf(member) === node);
     const staying = newest.voters.filter((voter) => !leaving.includes(voter));
     const replaced = members
       .filter(({ number }) => members.some(({ replaces }) => replaces === number))
-      .map(placeOf);
+      .map(this.nodeOf);
     const next = [staying];
     if (mayVote && isLearner) next.push([...newest.voters, node]);
     if (newest.voters.length >= MEMBERS_MAX) next.push(staying.filter((voter) => !replaced.includes(voter)));
@@ -116,7 +116,7 @@ export class Electorates {
     const { newest, disks } = this;
     const held = newest.voters.map((node) => this.by(disks.machines[node]?.disk.kept.memberRegister));
     return held.filter(({ register, version }) => {
-      const listed = register?.members.map((member) => disks.nodeOf(keyOf(member))) ?? newest.voters;
+      const listed = register?.members.map(this.nodeOf) ?? newest.voters;
       return (
         version.version >= newest.version.version && newest.voters.some((node) => !listed.includes(node))
       );

@@ -4,7 +4,7 @@ import { SavedRegisters } from '../../../../src/mokka/members/SavedRegisters';
 const PRESENT = { term: 2, version: 5 };
 const REPORT = { incarnation: 'second', voter: true, version: PRESENT };
 
-/** What the leader of three voters knows, once the other two have sent these reports. */
+/** The saved registers on a leader of three voters, after these reports of the other two. */
 function savedBy(reports: Record<'b' | 'c', Partial<typeof REPORT>>): SavedRegisters {
   const members = { register: PRESENT, version: PRESENT, quorum: 2, isVoter: () => true };
   const saved = new SavedRegisters(members as unknown as Members);
