@@ -103,8 +103,8 @@ export interface PushOptions {
   readonly deadline?: number;
   /**
    * The value that `logApi.since` had, on any node, before the push was first made. It needs a `session`. With it a
-   * retried push is never appended twice, however late the retry comes. If the cluster has appended too much since
-   * then to know whether the push is stored, the push fails with STALE_NONCE.
+   * retried push is never appended twice, however late the retry comes. If the push is not found, and the log is
+   * trimmed past this `since` or is another cluster's, the push fails with STALE_NONCE.
    */
   readonly since?: string;
   /**
@@ -148,6 +148,15 @@ export interface PushMarks {
    * formed.
    */
   readonly since: string | null;
+}
+
+/** @internal Pushes in order. */
+export interface OrderedPushes {
+  /**
+   * Begins a sequence of pushes. Each is stored only if all earlier ones are in the log before it. After a failure the later
+   * ones fail with BUSY, or with UNKNOWN_OUTCOME if that is the failure.
+   */
+  sequence(): PushApi;
 }
 
 /** `getDb()` of the tutorial. */
@@ -232,7 +241,7 @@ export interface LogReader {
    * Yields the logs from an index on, each once and without gaps, then new logs as they are committed. It ends when
    * `signal` is aborted. Logs are read in pages, on demand: a reader that pauses costs one page of memory.
    *
-   * @throws RequestError for the first log: BAD_ARGUMENT, BUSY (64 readers follow already); for any log:
+   * @throws RequestError for the first log: BAD_ARGUMENT, BUSY (too many readers follow); for any log:
    * NODE_UNREACHABLE (this node has stopped, or is not connected yet), TRIMMED (a TrimmedError), HISTORIES_DIFFER.
    */
   follow(options?: FollowOptions): AsyncGenerator<LogEntry, void, undefined>;
@@ -421,4 +430,6 @@ export interface ServedNode extends ClusterNode {
   readonly storedLogs: StoredLogs;
   /** Missing in a program's own node: its members cannot be shown or changed over HTTP. */
   readonly memberApi?: MemberApi;
+  /** @internal Missing in a program's own node: it does not apply `Prefer: ordered`. */
+  readonly orderedApi?: OrderedPushes & { readonly leads: boolean };
 }

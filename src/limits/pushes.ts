@@ -71,3 +71,18 @@ export const ANSWER_STEP_ENTRIES = 512;
  * one place. The keys of further pushes are searched when it is their turn.
  */
 export const WATCHED_KEYS_MAX = 1024;
+
+/**
+ * A leader remembers its position in at least this many sequences of pushes, and at most twice as many. That is one for each
+ * push that a node may have in flight.
+ */
+export const SEQUENCES_MAX = FORWARDS_IN_FLIGHT_MAX;
+
+/** Keys whose logs a node searches for old pushes at the same time, as for pages of reads by key. Others wait for their turn. */
+export const PUSH_SEARCHES_MAX = 8;
+
+/** Such a search goes forwards in ranges. This many of them are as long as the window of remembered pushes. */
+export const SEARCH_RANGES_A_WINDOW = 8;
+
+/** Pushes that ended during their search, and whose repeats continue it. With the longest keys they take 8 MB. */
+export const UNFINISHED_SEARCHES_MAX = FORWARDS_IN_FLIGHT_MAX;

@@ -31,11 +31,18 @@ export const LIST_BYTES_MAX = VALUE_BYTES_MAX;
 export const LIST_ENTRIES_DEFAULT = 10;
 
 /**
- * One page for a program that follows the log, bytes of entries and their number: a step of a few ms at most. A
- * program that reads no further keeps no more in memory.
+ * One page for a program that follows the log, bytes of entries and their number. A program that reads no further keeps no more
+ * in memory, and there may be thousands of them.
  */
-export const FOLLOW_PAGE_BYTES_MAX = 256 * KiB;
+export const FOLLOW_PAGE_BYTES_MAX = 16 * KiB;
 export const FOLLOW_PAGE_ENTRIES_MAX = 512;
+
+/** Bytes and pages that all such programs together get in one turn of the event loop: a step of a few ms at most. */
+export const FOLLOW_TURN_BYTES_MAX = 256 * KiB;
+export const FOLLOW_TURN_PAGES_MAX = 64;
+
+/** Bytes of the last pages that are kept for other readers at the same position: the longest log, and some pages more. */
+export const FOLLOW_SHARED_BYTES_MAX = VALUE_BYTES_MAX + FOLLOW_TURN_BYTES_MAX;
 
 /**
  * Steps that a search for a key makes in one turn of the event loop, so that heartbeats are sent in between. A step
@@ -52,11 +59,8 @@ export const KEY_READS_MAX = 1024;
  */
 export const KEY_PAGES_MAX = 8;
 
-/**
- * Readers that follow the log of one node. Each holds a page, which may be one value of 1 MiB. Further ones are
- * refused (BUSY).
- */
-export const FOLLOWERS_MAX = 64;
+/** Readers that follow the log of one node, each with a page and a connection. Further ones are refused (BUSY). */
+export const FOLLOWERS_MAX = 10_000;
 
 /**
  * One page for a backup, bytes of entries and their number. It is made between two heartbeats, so that a backup

@@ -61,3 +61,10 @@ export const PROCESS_MET_MS_MIN = 500;
  * soon that a person has removed one of the histories, and next to no work until then.
  */
 export const DIVERGENCE_PROBE_MS = 1_000;
+
+/**
+ * A follower with live readers reports them this often, ms, and a report counts for the second time. One may be lost, and a
+ * follower whose readers have left soon costs no more than others.
+ */
+export const READERS_REPORT_MS = 400;
+export const READERS_REPORT_VALID_MS = 1_000;

@@ -27,11 +27,17 @@ export class MessageReceiver {
       case 'askReceipts':
       case 'receipts':
       case 'needed':
+      case 'readers':
         this.replicate(from, message);
         break;
       case 'forward':
         if (!log.takesPushes) break;
         for (const push of message.pushes) this.intake.take(from, push);
+        break;
+      case 'forwardInOrder':
+        if (!log.takesPushes) break;
+        for (const [after, push] of message.pushes.entries())
+          this.intake.take(from, push, { ...message.first, position: message.first.position + after });
         break;
       case 'answers':
         if (message.term !== log.term || from !== log.agreedLeader) break;

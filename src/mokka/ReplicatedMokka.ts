@@ -172,7 +172,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const session = randomBytes(8).toString('hex');
     const leadership = this.election;
     const parts = { limits, log, gate, answered, counts: this.adds, outbox, flushes, clock, wallClock };
-    this.logApi = new LogApi(session, parts);
+    this.logApi = new LogApi(session, { ...parts, knowsOrder: (peer) => this.knowsOrder(peer) });
     this.leaderAnswers = new LeaderAnswers(log, outbox, limits, leadership, this.logApi);
     this.intake = new PushIntake(log, this.logApi, this.leaderAnswers, limits);
     this.reads = new ConfirmedReads(log, localLog, this.confirmation, outbox, clock, limits);
@@ -234,7 +234,13 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** This node for HTTP and the commands: see {@link servedNode}. */
   get served(): ServedNode {
-    return servedNode(this.logApi, this.nodeReads, this.trims, this.changingMembers.requests);
+    return servedNode(
+      this.logApi,
+      this.nodeReads,
+      this.trims,
+      this.changingMembers.requests,
+      this.replicatedLog,
+    );
   }
 
   follow(options?: FollowOptions): AsyncGenerator<LogEntry, void, undefined> {
@@ -345,6 +351,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   protected override onTick(now: number): void {
     super.onTick(now);
     for (const part of this.timed) part.tick(now);
+    if (this.nodeReads.followers.count > 0) this.replicatedLog.reportReaders(now);
     if (this.replicatedLog.sharedIndex !== null) this.nodeReads.followers.readAgain();
     // In a step of its own: a heartbeat of this one would leave only after the write.
     if (this.replicatedLog.isCommitIndexDue(now))
@@ -372,6 +379,10 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   /** Whether a peer knows the messages that protocol 8 has brought. */
   private speaksLatest(peer: string): boolean {
     return this.versionOf(peer) >= PROTOCOL_VERSION_OF_RECEIPTS;
+  }
+
+  private knowsOrder(peer: string): boolean {
+    return knowsMessage(this.versionOf(peer), 'forwardInOrder');
   }
 
   /** The version for messages to a peer. Without a link none arrives, so any version is right. */
@@ -518,6 +529,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   protected override afterStep(): void {
     this.handover.step();
     if (this.hasWork) this.flushes.want();
+    if (this.gate.isOpen && this.logApi.isSearching) this.keySearches.want();
     this.tellCommit();
   }
 
@@ -565,6 +577,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   /** Searches in turns of their own. Pushes that need no search continue meanwhile. */
   private readonly searchKeys = (): void => {
     this.replicatedLog.searchKeys(KEY_STEPS_A_TURN);
+    this.logApi.search(KEY_STEPS_A_TURN);
   };
 
   private linkChanged(publicKey: string, connected: boolean): void {

@@ -1,4 +1,4 @@
-import type { ServedNode } from '../api';
+import type { PushApi, ServedNode } from '../api';
 import { PUSH_DEADLINE_MS } from '../limits/pushes';
 import type { MemberRequests } from './changes/MemberRequests';
 import type { LogApi } from './pushes/LogApi';
@@ -14,18 +14,29 @@ export function servedNode(
   reads: NodeReads,
   trims: TrimRequests,
   memberApi: MemberRequests,
+  log: { readonly leads: boolean },
 ): ServedNode {
   return {
     logApi: {
       get since() {
         return logApi.since;
       },
-      push: (key, value, options) =>
-        logApi.push(key, value, { ...options, deadline: options?.deadline ?? PUSH_DEADLINE_MS }),
+      push: withDeadline(logApi),
+    },
+    orderedApi: {
+      get leads() {
+        return log.leads;
+      },
+      sequence: () => ({ push: withDeadline(logApi.sequence()) }),
     },
     storedLogs: reads.storedLogs,
     getDb: () => reads.servedDb,
     trim: (index) => trims.trim(index),
     memberApi,
   };
+}
+
+function withDeadline(api: PushApi): PushApi['push'] {
+  return (key, value, options) =>
+    api.push(key, value, { ...options, deadline: options?.deadline ?? PUSH_DEADLINE_MS });
 }

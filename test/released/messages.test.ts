@@ -132,6 +132,20 @@ const SAMPLES: { readonly [Type in keyof Messages]: Samples<Messages[Type]> } = 
       ],
     ],
   },
+  forwardInOrder: {
+    9: [
+      [
+        {
+          type: 'forwardInOrder',
+          first: { sequence: 301, position: 5, committed: 2 },
+          pushes: [{ since: 300, ifLast: null, ifKeyLast: 0, payload }],
+        },
+        `95 12 cd012d 05 02 c43a 4072c00000000000 bff0000000000000 0000000000000000 0000001e
+          8c895a6f10a1e269 427a28b25b6da000 0003 00000005 6b6579 76616c7565`,
+      ],
+    ],
+  },
+  readers: { 9: [[{ type: 'readers', term: 7 }, '92 13 07']] },
   answers: {
     7: [
       [

@@ -43,6 +43,8 @@ export type ReadableLog = Readonly<
     | 'entryAt'
     | 'logNumberAt'
     | 'committedLog'
+    | 'lastOfKey'
+    | 'rememberedEntry'
   >
 >;
 
@@ -246,6 +248,12 @@ export class LocalLog {
     }
     const receipts = this.store.receipts?.read(index, 1);
     return receipts?.hasPayload(index, payload) === true ? receipts.at(index) : null;
+  }
+
+  /** The committed entry or the receipt of a push, if {@link pushes} has it; else null. */
+  rememberedEntry({ id, payload }: StagedPush): PushedEntry | null {
+    const index = this.pushes.find(id);
+    return index === undefined || index > this.commitIndex ? null : this.answerTo(payload, index);
   }
 
   /**

@@ -159,7 +159,9 @@ export class RememberedPushes {
    */
   wouldKnow(id: PushId, since: number | null): boolean {
     if (this.first === 1) return true;
-    if (since !== null) return since + 1 >= this.first;
+    // Each idempotency key has the nonce 0. A client adds a `since` of its own to it, which may be later than the first try of
+    // an earlier process. Such a push relies on the whole window.
+    if (since !== null) return since + 1 >= this.first && (id.nonce !== 0 || this.isComplete);
     if (!this.isComplete) return false;
     const session = this.sessions.get(id.session);
     return session === undefined || this.remembersLower(session, id.nonce);

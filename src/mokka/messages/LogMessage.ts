@@ -2,16 +2,17 @@ import type { MemberChange } from '../../api';
 import type { Entry } from '../../entry/Entry';
 import type { Receipts } from '../../entry/Receipts';
 import type { Room } from '../../storage/LogStore';
-import type { CommittedAnswer, ForwardedPush, RefusedAnswer } from './pushes';
+import type { CommittedAnswer, ForwardedPush, PushOrder, RefusedAnswer } from './pushes';
 
 /**
  * Messages of the log: what they mean. `replication/`, `pushes/` and `questions/` have their forms on the wire. Decoding
  * checks the limits of every field, so the code after it trusts them.
  */
-export type LogMessage = ReplicationMessage | ForwardMessage | AnswersMessage | QuestionMessage;
+export type LogMessage =
+  ReplicationMessage | ForwardMessage | ForwardInOrderMessage | AnswersMessage | QuestionMessage;
 
 /** Messages of replication between the election's leader and its followers. */
-export type ReplicationMessage = LeaderMessage | AppendedMessage | AskReceiptsMessage;
+export type ReplicationMessage = LeaderMessage | AppendedMessage | AskReceiptsMessage | ReadersMessage;
 
 /** Messages of replication that a leader sends. */
 export type LeaderMessage = AppendMessage | ReadmitMessage | CommitMessage | ReceiptsMessage | NeededMessage;
@@ -115,9 +116,23 @@ export interface NeededMessage {
   readonly index: number;
 }
 
+/** Readers follow the log of this follower, so it wants entries and commitIndex at once. Since protocol 9. */
+export interface ReadersMessage {
+  readonly type: 'readers';
+  readonly term: number;
+}
+
 /** Pushes by a follower's users, forwarded to the leader. */
 export interface ForwardMessage {
   readonly type: 'forward';
+  readonly pushes: readonly ForwardedPush[];
+}
+
+/** The same for consecutive pushes of one PushSequence. Since protocol 9. */
+export interface ForwardInOrderMessage {
+  readonly type: 'forwardInOrder';
+  /** The place of the first push. */
+  readonly first: PushOrder;
   readonly pushes: readonly ForwardedPush[];
 }
 

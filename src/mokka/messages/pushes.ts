@@ -17,6 +17,16 @@ export interface ForwardedPush {
   readonly payload: Buffer;
 }
 
+/** The place of a push in a PushSequence. */
+export interface PushOrder {
+  /** The id of the sequence. */
+  readonly sequence: number;
+  /** 0, 1, 2, … */
+  readonly position: number;
+  /** How many pushes of the sequence, from the first one on, its node knows to be committed. */
+  readonly committed: number;
+}
+
 /** The fields of a push's entry that the pusher does not know yet. */
 export interface CommittedPush {
   readonly logNumber: number;

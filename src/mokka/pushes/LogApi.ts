@@ -1,5 +1,11 @@
 import { RequestError, toError } from '../../errors';
-import { PUSH_BYTES_OWN, PUSH_CHECK_MS, PUSH_CHECK_STEP, WATCHED_KEYS_MAX } from '../../limits/pushes';
+import {
+  PUSH_BYTES_OWN,
+  PUSH_CHECK_MS,
+  PUSH_CHECK_STEP,
+  SEARCH_RANGES_A_WINDOW,
+  WATCHED_KEYS_MAX,
+} from '../../limits/pushes';
 import type { LogLimits } from '../log/LogLimits';
 import {
   encodePayload,
@@ -11,16 +17,18 @@ import {
   type LogEntry,
   type PushId,
 } from '../../entry/Entry';
-import type { PushApi, PushMarks, PushOptions } from '../../api';
+import type { PushedEntry } from '../../entry/LogPoint';
+import type { OrderedPushes, PushApi, PushMarks, PushOptions } from '../../api';
 import type { AnswersMessage } from '../messages/LogMessage';
 import type { CommittedPush, Refusal } from '../messages/pushes';
 import { checkPush } from './checkPush';
 import type { LogApiParts } from './LogApiParts';
-import { PendingPush, type PushAnswers } from './PendingPush';
+import { PendingPush, PushSequence, type PushAnswers } from './PendingPush';
 import { PendingPushes } from './PendingPushes';
 import {
   clusterUnknown,
   conditionFailed,
+  earlierFailed,
   foreignSince,
   forgottenPush,
   keyForgotten,
@@ -31,11 +39,13 @@ import {
   refusalError,
   storeFull,
   staleSince,
+  stillSearched,
   stoppedBefore,
   tooManyWait,
 } from './pushErrors';
 import { PushDeadlines } from './PushDeadlines';
 import type { PushSource } from './PushIntake';
+import { PushSearches } from './PushSearches';
 import { formatSince, parseSince, type Since } from './since';
 import { OutgoingPushes } from './OutgoingPushes';
 import { UnansweredPushes } from './UnansweredPushes';
@@ -57,11 +67,12 @@ interface CommittedFields extends Omit<CommittedPush, 'hash'> {
  * Pushes wait here until they are answered. Each flush sends those that came since the last one, up to a limit. Leader and
  * followers find most answers in the same way: they search the committed entries of their own log for the entry of the push.
  */
-export class LogApi implements PushApi, PushMarks, PushSource {
+export class LogApi implements PushApi, PushMarks, OrderedPushes, PushSource {
   private readonly limits: LogLimits;
   private readonly pending: PendingPushes;
   private readonly unsent: OutgoingPushes;
   private readonly deadlines: PushDeadlines;
+  private readonly searches: PushSearches;
   private readonly unanswered = new UnansweredPushes();
   /** Calls of {@link push} without an answer. Several may wait for the same push. */
   private waitingCallers = 0;
@@ -69,6 +80,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   private waitingBytes = 0;
   private lastPlace = 0;
   private lastNonce = 0;
+  private lastSequence: number;
   /** When {@link tick} next looks at the pushes, monotonic ms. */
   private checkAt = 0;
   /** Whether a push was answered since {@link tick} last looked. */
@@ -94,23 +106,49 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.deadlines = new PushDeadlines(parts.limits.PUSH_RETRY_MS);
     this.pending = new PendingPushes(session);
     this.unsent = new OutgoingPushes(parts.limits);
+    const rangeEntries = Math.ceil(parts.limits.REMEMBERED_PUSHES_MAX / SEARCH_RANGES_A_WINDOW);
+    this.searches = new PushSearches(parts.log.localLog, rangeEntries, {
+      found: (push, entry) => this.committedAs(push, entry, parts.clock.now()),
+      missing: (push, searchedTo) => this.notInLog(push, searchedTo),
+    });
+    // The ids of sequences begin at random, as the session does.
+    this.lastSequence = Number.parseInt(session.slice(-12), 16);
     this.searchedTo = parts.log.localLog.commitIndex;
   }
 
   push(key: string, value: { value: string; nonce?: number }, options: PushOptions = {}): Promise<LogEntry> {
+    return this.pushIn(null, key, value, options);
+  }
+
+  /** @internal See {@link OrderedPushes.sequence}. */
+  sequence(): PushApi {
+    const sequence = new PushSequence(++this.lastSequence);
+    return { push: (key, value, options = {}) => this.pushIn(sequence, key, value, options) };
+  }
+
+  private pushIn(
+    sequence: PushSequence | null,
+    key: string,
+    value: { value: string; nonce?: number },
+    options: PushOptions,
+  ): Promise<LogEntry> {
+    const position = sequence?.end ?? 0;
     // This check comes first, so that it costs next to nothing to refuse a program that pushes without end. `then()`
     // returns a promise that is rejected a little later, when the caller has added a handler. For a promise that is
     // rejected before that, Node keeps a record, which costs more than the promise itself.
     if (this.waitingBytes + PUSH_BYTES_OWN > this.limits.PUSHES_WAITING_BYTES_MAX) {
       const { error, answer } = this.refuseMore();
       this.parts.counts.refused(error);
+      sequence?.fail(position);
       return answer.then();
     }
     return new Promise((resolve, reject) => {
       try {
+        if (sequence?.hasFailed === true) throw earlierFailed(false);
         checkPush(key, value, options);
-        this.accept(key, value, options, { resolve, reject });
+        this.accept(key, value, options, { resolve, reject, sequence, position });
       } catch (thrown) {
+        sequence?.fail(position);
         const error = toError(thrown);
         this.parts.counts.refused(error);
         reject(error);
@@ -120,22 +158,22 @@ export class LogApi implements PushApi, PushMarks, PushSource {
 
   /** Sends waiting pushes to the leader if this node follows one, up to the limits of pushes under way. */
   forward(): void {
-    const { log, outbox, clock } = this.parts;
+    const { log, outbox, clock, knowsOrder } = this.parts;
     const { agreedLeader } = log;
     if (agreedLeader === null) return;
     const now = clock.now();
     if (!this.endDue(now)) return;
     for (;;) {
-      const pushes = this.unsent.nextForwarded(now, log.clusterCommitIndex);
-      if (pushes.length === 0) return;
-      outbox.send(agreedLeader, { type: 'forward', pushes });
+      const message = this.unsent.nextForwarded(now, log.clusterCommitIndex, knowsOrder(agreedLeader));
+      if (message === null) return;
+      outbox.send(agreedLeader, message);
     }
   }
 
   /** On the leader: the next push for its log, which counts as sent now. See {@link PushSource}. */
   nextProposal(now: number): PendingPush | null {
     if (!this.endDue(now)) return null;
-    const push = this.unsent.nextProposal;
+    const push = this.unsent.nextProposal();
     const { log } = this.parts;
     if (push === undefined || !log.canPropose(push)) return null;
     this.unsent.sent(push, now, log.clusterCommitIndex);
@@ -193,6 +231,16 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     }
   }
 
+  /** @internal Whether {@link search} has something to do. */
+  get isSearching(): boolean {
+    return this.searches.hasWork && this.parts.log.agreesWithLeader;
+  }
+
+  /** @internal Searches the log for pushes whose `since` is too old for the leader, in at most this number of steps. */
+  search(steps: number): void {
+    if (this.isSearching) this.searches.step(steps);
+  }
+
   /** Called every few ms: ends pushes whose deadline has passed, and sends pushes again whose answer is overdue. */
   tick(now: number): void {
     if (now < this.checkAt) return;
@@ -224,7 +272,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   close(): void {
     const sent = once(() => stoppedBefore(true));
     const unsent = once(() => stoppedBefore(false));
-    for (const push of this.pending.list()) this.reject(push, push.attempts === 0 ? unsent() : sent());
+    for (const push of this.pending.list())
+      if (!push.ended) this.reject(push, push.attempts === 0 ? unsent() : sent());
   }
 
   /** Whether {@link findCommitted} or {@link forward} has something to do. */
@@ -236,7 +285,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
 
   /** On the leader: whether a push waits to be proposed, and the limits of pushes under way allow it. */
   get hasUnsent(): boolean {
-    return this.unsent.nextProposal !== undefined;
+    return this.unsent.hasProposable;
   }
 
   private accept(
@@ -258,31 +307,51 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     // A push that is made before `connect` waits for it.
     const refusal = gate.isNotYetOpen ? null : gate.refusal();
     if (refusal !== null) throw refusal;
-    const sinceIndex = since === undefined ? null : this.indexOfSince(parseSince(since));
+    const from = since === undefined ? null : parseSince(since);
+    const isForeign = from !== null && this.isForeign(from);
+    if (isForeign && !named) throw foreignSince();
     const same = this.pending.find(id);
-    if (same !== undefined && (same.key !== key || same.value !== value)) throw refusalError('NONCE_REUSED');
-    const memory = PUSH_BYTES_OWN + (same === undefined ? bytes : 0);
-    if (this.waitingBytes + memory > this.limits.PUSHES_WAITING_BYTES_MAX) throw this.refuseMore().error;
-    this.waitingCallers++;
-    this.waitingBytes += memory;
     if (same !== undefined) {
-      same.answers.push(answer);
+      this.join(same, key, value, answer);
       return;
     }
+    this.countCaller(bytes);
     const acceptedAt = this.parts.clock.now();
     const deadline = given ?? null;
     const [last, keyLast] = [ifLast ?? null, ifKeyLast ?? null];
     const push = new PendingPush(
-      { id, key, value, bytes, named, ifLast: last, ifKeyLast: keyLast, deadline, acceptedAt },
+      { id, key, value, bytes, named, isForeign, ifLast: last, ifKeyLast: keyLast, deadline, acceptedAt },
       ++this.lastPlace,
       PushDeadlines.dueAt(acceptedAt, deadline),
-      named ? sinceIndex : null,
+      named ? (from?.index ?? null) : null,
       answer,
     );
+    this.begin(push);
+  }
+
+  /** A call repeats a push that still waits, and gets its answer too. */
+  private join(push: PendingPush, key: string, value: string, answer: PushAnswers): void {
+    if (push.key !== key || push.value !== value) throw refusalError('NONCE_REUSED');
+    this.countCaller(0);
+    push.answers.push(answer);
+    answer.sequence?.add(push);
+  }
+
+  /** @throws RequestError BUSY when the waiting pushes have no memory for this caller and its bytes */
+  private countCaller(bytes: number): void {
+    const memory = PUSH_BYTES_OWN + bytes;
+    if (this.waitingBytes + memory > this.limits.PUSHES_WAITING_BYTES_MAX) throw this.refuseMore().error;
+    this.waitingCallers++;
+    this.waitingBytes += memory;
+  }
+
+  private begin(push: PendingPush): void {
     this.pending.add(push);
     this.deadlines.add(push);
     this.unsent.add(push);
-    this.foresee(push);
+    push.sequence?.add(push);
+    if (push.isForeign) this.beginSearch(push);
+    else this.foresee(push);
     this.parts.flushes.want();
   }
 
@@ -296,11 +365,10 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.parts.log.foresee({ ifKeyLast, payload: encodePayload(id, key, '') });
   }
 
-  private indexOfSince({ identity, index }: Since): number {
+  private isForeign({ identity }: Since): boolean {
     const known = this.parts.log.localLog.identity;
     if (known === null) throw clusterUnknown();
-    if (identity !== known) throw foreignSince();
-    return index;
+    return identity !== known;
   }
 
   private refuseMore(): NonNullable<typeof this.busy> {
@@ -336,7 +404,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
       const push = this.deadlines.next(now);
       if (push === undefined) return true;
       if (push.attempts > 0) this.unanswered.add(push.id);
-      this.reject(push, push.attempts === 0 ? unsent() : sent());
+      this.reject(push, push.attempts > 0 ? sent() : push.heldFor === 'search' ? stillSearched() : unsent());
     }
     return false;
   }
@@ -347,31 +415,53 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   private refuse(push: PendingPush, refusal: Refusal, leaderCommitIndex: number): void {
-    const { named } = push;
     // The push stays under way, and is sent again when its answer is overdue.
     if (refusal === 'NO_LEADER' || refusal === 'CONDITION_FAILED' || refusal === 'TRIMMED') return;
-    // A `since` that the caller gave is never raised, because the push may be a retry of one made on another node.
-    if (
-      refusal === 'STALE_NONCE' &&
-      push.since !== null &&
-      !named &&
-      push.attempts === 1 &&
-      !this.hasOtherTry(push)
-    ) {
-      // The leader no longer remembers enough pushes to know whether this one is in the log: `since` is too low. But
-      // this was the first try, and that leader did not append it. So the push is not among the leader's committed
-      // entries, and `since` may rise to the leader's commitIndex for the next try. It must not rise higher: entries
-      // above that may still be replaced, and another leader may append the push in their place.
-      push.attempts = 0;
-      if (leaderCommitIndex <= push.since) return; // Sent again when overdue, after more commits.
-      push.since = leaderCommitIndex;
+    if (refusal === 'STORE_FULL') this.reject(push, storeFull(this.hasOtherTry(push)));
+    else if (refusal === 'NONCE_REUSED') this.reject(push, refusalError(refusal));
+    else if (push.since !== null) this.tooOld(push, push.since, leaderCommitIndex);
+    else this.reject(push, push.attempts > 1 ? forgottenPush() : refusalError(refusal));
+  }
+
+  /** The leader no longer remembers enough pushes to know whether this one is in the log: `since` is too low. */
+  private tooOld(push: PendingPush, since: number, leaderCommitIndex: number): void {
+    if (push.heldFor === 'search') return;
+    const isFirstTry = push.attempts === 1 && !this.hasOtherTry(push);
+    if (isFirstTry) push.attempts = 0;
+    // A push with its caller's name may be the retry of one that was made on another node. Any other first try is not among
+    // the leader's committed entries, so `since` may rise to the leader's commitIndex. It must not rise higher: entries
+    // above that may still be replaced, and another leader may append the push in their place.
+    const isNew = isFirstTry && !push.named;
+    const knownTo = isNew ? leaderCommitIndex : this.parts.log.localLog.commitIndex;
+    if (knownTo <= since) return; // Sent again when overdue, after more commits.
+    if (isNew) {
+      push.since = knownTo;
       this.unsent.sendAgain(push);
+    } else this.beginSearch(push);
+    // The leader drops the later pushes of the sequence. Those that are as old share the search.
+    for (const later of push.sequence?.after(push.position) ?? [])
+      if (!isNew && later.since !== null && later.since <= since) this.beginSearch(later);
+      else this.unsent.sendAgain(later);
+  }
+
+  private beginSearch(push: PendingPush): void {
+    if (push.heldFor === 'search' || push.since === null) return;
+    this.unsent.hold(push, 'search');
+    this.searches.add(push, push.since);
+  }
+
+  /** The search has not found a push. See {@link SearchResults.missing}. */
+  private notInLog(push: PendingPush, searchedTo: number | null): void {
+    if (searchedTo !== null && !push.isForeign) {
+      push.since = searchedTo;
+      this.unsent.release(push, 'search');
       return;
     }
-    if (refusal === 'STORE_FULL') this.reject(push, storeFull(this.hasOtherTry(push)));
-    else if (refusal !== 'STALE_NONCE') this.reject(push, refusalError(refusal));
-    else if (!named || push.attempts > 1) this.reject(push, forgottenPush());
-    else this.reject(push, push.since === null ? refusalError(refusal) : staleSince());
+    const { log, clock } = this.parts;
+    const receipt = log.localLog.rememberedEntry(push);
+    if (receipt !== null) this.answerWith(push, receipt, clock.now());
+    else if (push.isForeign) this.reject(push, foreignSince());
+    else this.reject(push, push.attempts > 0 || !push.named ? forgottenPush() : staleSince());
   }
 
   /**
@@ -404,14 +494,29 @@ export class LogApi implements PushApi, PushMarks, PushSource {
       this.parts.counts.refused(error);
       reject(error);
     }
+    for (const { sequence, position } of push.answers)
+      if (sequence !== null) this.rejectLater(sequence.fail(position), error.code === 'UNKNOWN_OUTCOME');
+  }
+
+  /** Rejects the pushes after a failed one of their sequence. They can only be stored if that one is. */
+  private rejectLater(pushes: readonly PendingPush[], mayBeStored: boolean): void {
+    const unknown = once(() => earlierFailed(true));
+    const skipped = once(() => earlierFailed(false));
+    for (const push of pushes) {
+      if (push.ended) continue;
+      const isUnknown = mayBeStored && push.attempts > 0;
+      if (isUnknown) this.unanswered.add(push.id);
+      this.reject(push, isUnknown ? unknown() : skipped());
+    }
   }
 
   /** An entry with this push's id is committed. */
   private committedAs(push: PendingPush, entry: Entry, now: number): void {
-    if (!entryHasPayload(entry, push.payload)) {
-      this.reject(push, refusalError('NONCE_REUSED'));
-      return;
-    }
+    if (entryHasPayload(entry, push.payload)) this.answerWith(push, entry, now);
+    else this.reject(push, refusalError('NONCE_REUSED'));
+  }
+
+  private answerWith(push: PendingPush, entry: PushedEntry, now: number): void {
     const { logNumber, term, createdAt } = entry;
     this.answer(push, { logNumber, term, createdAt, hash: entryHashHex(entry) }, now);
   }
@@ -420,6 +525,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     if (push.underWay) this.lastAnsweredSentAt = Math.max(this.lastAnsweredSentAt, push.sentAt);
     this.wasAnswered = true;
     this.end(push);
+    push.isCommitted = true;
     const { logNumber, term, hash, createdAt } = committed;
     this.parts.answered.answered(logNumber);
     const { id, key, value } = push;
@@ -431,9 +537,10 @@ export class LogApi implements PushApi, PushMarks, PushSource {
       log: { key, value: { value, nonce: id.nonce } },
     };
     const tookMs = now - push.acceptedAt;
-    for (const { resolve } of push.answers) {
+    for (const { resolve, sequence } of push.answers) {
       this.parts.counts.committed.took(tookMs);
       resolve(answer);
+      this.unsent.release(sequence?.advance(), 'sequence');
     }
   }
 

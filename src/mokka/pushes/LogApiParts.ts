@@ -31,7 +31,12 @@ export type PushLog = Pick<
   | 'clusterCommitIndex'
   | 'canPropose'
   | 'foresee'
-> & { readonly localLog: Pick<ReadableLog, 'commitIndex' | 'entryAt' | 'floor' | 'identity'> };
+> & {
+  readonly localLog: Pick<
+    ReadableLog,
+    'commitIndex' | 'entryAt' | 'floor' | 'identity' | 'lastOfKey' | 'rememberedEntry'
+  >;
+};
 
 /** The parts of a node that LogApi works with. */
 export interface LogApiParts {
@@ -42,6 +47,8 @@ export interface LogApiParts {
   readonly answered: Pick<AnsweredLogs, 'answered'>;
   readonly counts: AddCounts;
   readonly outbox: Outbox;
+  /** Whether a peer supports the message `forwardInOrder`. */
+  readonly knowsOrder: (peer: string) => boolean;
   readonly flushes: FlushRequests;
   readonly clock: Clock;
   /** For the nonces of pushes whose caller gave none. */

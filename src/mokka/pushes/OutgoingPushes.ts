@@ -2,12 +2,13 @@ import { FORWARD_BYTES_MAX } from '../../limits/pushes';
 import { UNCOMMITTED_BYTES_MAX } from '../../limits/log';
 import type { LogLimits } from '../log/LogLimits';
 import { SortedList } from '../../collections/SortedList';
+import type { ForwardInOrderMessage, ForwardMessage } from '../messages/LogMessage';
 import type { ForwardedPush } from '../messages/pushes';
 import type { PendingPush } from './PendingPush';
 
 /**
- * The pushes of this node's users on their way to the leader. Until it ends, each push either waits to be sent or is
- * under way: sent, and not answered yet. On the leader, a push counts as sent when it is proposed to the log. Pushes are
+ * The pushes of this node's users on their way to the leader. Until it ends, each push waits to be sent, is held back, or
+ * is under way: sent, and not answered yet. On the leader, a push counts as sent when it is proposed to the log. Pushes are
  * sent in the order in which they were made, even if they are sent again.
  */
 export class OutgoingPushes {
@@ -22,14 +23,18 @@ export class OutgoingPushes {
     return this.unsent.length;
   }
 
-  /**
-   * On the leader: the next push for its log; undefined if none waits or the limits of pushes under way are reached.
-   */
-  get nextProposal(): PendingPush | undefined {
-    const isFull =
-      this.unanswered.length >= this.limits.FORWARDS_IN_FLIGHT_MAX ||
-      this.bytesUnderWay >= UNCOMMITTED_BYTES_MAX;
-    return isFull ? undefined : this.unsent.first;
+  /** On the leader: whether a push waits to be proposed, and the limits of pushes under way allow it. */
+  get hasProposable(): boolean {
+    return (
+      this.unsent.length > 0 &&
+      this.unanswered.length < this.limits.FORWARDS_IN_FLIGHT_MAX &&
+      this.bytesUnderWay < UNCOMMITTED_BYTES_MAX
+    );
+  }
+
+  /** On the leader: the next push for its log, if there is one. */
+  nextProposal(): PendingPush | undefined {
+    return this.hasProposable ? this.next(true) : undefined;
   }
 
   add(push: PendingPush): void {
@@ -48,6 +53,20 @@ export class OutgoingPushes {
     push.underWay = true;
     this.unanswered.add(push);
     this.bytesUnderWay += push.bytes;
+    this.release(push.sequence?.at(push.position + 1), 'sequence');
+  }
+
+  /** A push is not sent until it is released. A try that is under way counts as lost. */
+  hold(push: PendingPush, reason: 'sequence' | 'search'): void {
+    this.end(push);
+    push.heldFor = reason;
+  }
+
+  /** If a push is held back for this reason, it waits to be sent again. */
+  release(push: PendingPush | undefined, reason: 'sequence' | 'search'): void {
+    if (push?.heldFor !== reason) return;
+    push.heldFor = null;
+    this.unsent.add(push);
   }
 
   /** If a push is under way, it is to be sent again. */
@@ -65,7 +84,7 @@ export class OutgoingPushes {
   /** A push was answered or rejected. */
   end(push: PendingPush): void {
     if (push.underWay) this.endTry(push);
-    else this.unsent.delete(push);
+    else if (push.heldFor === null) this.unsent.delete(push);
   }
 
   /** Returns the pushes under way, in a new array. */
@@ -83,18 +102,25 @@ export class OutgoingPushes {
   }
 
   /**
-   * Returns the pushes for the next message to the leader, and marks them as sent. Returns none if none waits or the
-   * limits of pushes under way are reached.
+   * Returns the next message to the leader, and marks its pushes as sent. Returns null if none waits or the limits of pushes
+   * under way are reached.
    */
-  nextForwarded(now: number, commitIndex: number): ForwardedPush[] {
+  nextForwarded(
+    now: number,
+    commitIndex: number,
+    leaderKeepsOrder: boolean,
+  ): ForwardMessage | ForwardInOrderMessage | null {
+    const head = this.hasForwardable ? this.next(leaderKeepsOrder) : undefined;
+    if (head === undefined) return null;
+    const first = leaderKeepsOrder ? head.order : null;
     const pushes: ForwardedPush[] = [];
-    if (this.bytesUnderWay >= this.limits.FORWARD_BYTES_IN_FLIGHT_MAX) return pushes;
     let bytes = 0;
     const room = this.limits.FORWARDS_IN_FLIGHT_MAX - this.unanswered.length;
     const countMax = Math.min(this.limits.FORWARD_PUSHES_MAX, room);
     while (pushes.length < countMax) {
-      const push = this.unsent.first;
-      if (push === undefined) break;
+      const push = this.next(leaderKeepsOrder);
+      if (push === undefined || (leaderKeepsOrder && push.sequence !== head.sequence)) break;
+      if (first !== null && push.position !== first.position + pushes.length) break;
       bytes += push.bytes;
       if (bytes > FORWARD_BYTES_MAX && pushes.length > 0) break;
       this.sent(push, now, commitIndex);
@@ -105,7 +131,16 @@ export class OutgoingPushes {
         payload: push.payload,
       });
     }
-    return pushes;
+    return first === null ? { type: 'forward', pushes } : { type: 'forwardInOrder', first, pushes };
+  }
+
+  /** The first push that may be sent now. Those before it are held back. */
+  private next(leaderKeepsOrder: boolean): PendingPush | undefined {
+    for (;;) {
+      const push = this.unsent.first;
+      if (push?.sequence?.maySend(push.position, leaderKeepsOrder) !== false) return push;
+      this.hold(push, 'sequence');
+    }
   }
 
   /** The push was answered, or its last try counts as lost. */

@@ -3,9 +3,16 @@ import type { LogLimits } from '../log/LogLimits';
 import { payloadId } from '../../entry/Entry';
 import { Deque } from '../../collections/Deque';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import type { Proposal } from '../replication/Replication';
-import type { ForwardedPush } from '../messages/pushes';
+import { isFailedCondition, type Proposal } from '../replication/Replication';
+import type { ForwardedPush, PushOrder } from '../messages/pushes';
 import type { LeaderAnswers } from './LeaderAnswers';
+import { SequencePositions } from './SequencePositions';
+
+/** A push that waits for the leader's log. */
+interface WaitingPush extends Proposal {
+  /** null: it belongs to no sequence. */
+  readonly order: PushOrder | null;
+}
 
 /** Pushes that wait for the leader's log, either of its own users or of one peer. */
 export interface PushSource {
@@ -15,7 +22,7 @@ export interface PushSource {
    *
    * @param now monotonic ms
    */
-  nextProposal(now: number): Proposal | null;
+  nextProposal(now: number): WaitingPush | null;
 }
 
 /**
@@ -27,6 +34,7 @@ export class PushIntake {
   private readonly forwarded = new Map<string, ForwardedQueue>();
   /** The node's own pushes first, then those of each peer. `pusher` is the peer, and null for this node. */
   private readonly sources: { readonly pusher: string | null; readonly pushes: PushSource }[];
+  private readonly positions = new SequencePositions();
   private turn = 0;
 
   constructor(
@@ -50,7 +58,11 @@ export class PushIntake {
    *
    * @throws MalformedEntryError when the payload is malformed.
    */
-  take(peer: string, { since, ifLast, ifKeyLast, payload }: ForwardedPush): void {
+  take(
+    peer: string,
+    { since, ifLast, ifKeyLast, payload }: ForwardedPush,
+    order: PushOrder | null = null,
+  ): void {
     const id = payloadId(payload);
     let queue = this.forwarded.get(peer);
     if (queue === undefined) {
@@ -58,7 +70,7 @@ export class PushIntake {
       this.forwarded.set(peer, queue);
       this.sources.push({ pusher: peer, pushes: queue });
     }
-    queue.add({ id, since, ifLast, ifKeyLast, payload });
+    queue.add({ id, since, ifLast, ifKeyLast, payload, order });
   }
 
   /** Proposes as many pushes as the log has room for. Each flush calls this. */
@@ -70,7 +82,7 @@ export class PushIntake {
       if (source === undefined || push === null) empty++;
       else {
         empty = 0;
-        this.answers.proposed(source.pusher, push, log.propose(push, source.pusher));
+        this.propose(push, source.pusher);
       }
     }
   }
@@ -78,12 +90,22 @@ export class PushIntake {
   /** Drops the pushes of other nodes: this node no longer leads, or leads in another term. */
   clear(): void {
     for (const queue of this.forwarded.values()) queue.clear();
+    this.positions.clear();
+  }
+
+  private propose(push: WaitingPush, pusher: string | null): void {
+    const { order } = push;
+    if (order !== null && !this.positions.allows(order)) return;
+    const result = this.log.propose(push, pusher);
+    if (order !== null && typeof result !== 'string' && !isFailedCondition(result))
+      this.positions.appended(order);
+    this.answers.proposed(pusher, push, result);
   }
 }
 
 /** The pushes that one peer forwarded, in their order. */
 class ForwardedQueue implements PushSource {
-  pushes = new Deque<Proposal>();
+  pushes = new Deque<WaitingPush>();
   private bytes = 0;
 
   constructor(
@@ -91,7 +113,7 @@ class ForwardedQueue implements PushSource {
     private readonly limits: LogLimits,
   ) {}
 
-  add(push: Proposal): void {
+  add(push: WaitingPush): void {
     const bytes = this.bytes + push.payload.length;
     if (this.pushes.length >= this.limits.FORWARDS_WAITING_MAX || bytes > FORWARD_BYTES_WAITING_MAX) return;
     this.bytes = bytes;
@@ -99,7 +121,7 @@ class ForwardedQueue implements PushSource {
     this.log.foresee(push);
   }
 
-  nextProposal(): Proposal | null {
+  nextProposal(): WaitingPush | null {
     const push = this.pushes.at(0);
     if (push === undefined || !this.log.canPropose(push)) return null;
     this.pushes.shift();

@@ -60,19 +60,37 @@ export function refusalError(refusal: 'STALE_NONCE' | 'NONCE_REUSED'): RequestEr
   );
 }
 
-/** Too many entries were appended after the push's `since`. */
+/** Entries after the push's `since` are trimmed, and the others do not have the push. */
 export function staleSince(): RequestError {
   return new RequestError(
     'STALE_NONCE',
-    'more was appended after this `since` than is remembered: the push may be in the log; look for it before you make it anew, with a later `since`',
+    'the log is trimmed past this `since`, and the push may be among the trimmed logs: look for it in a backup or archive before you make it anew, with a later `since`',
   );
+}
+
+/** The push's deadline passed while the log was searched for it. */
+export function stillSearched(): RequestError {
+  return new RequestError(
+    'BUSY',
+    'the log is still searched for an earlier try of this push; this try stored nothing: repeat it, and the search goes on',
+  );
+}
+
+/** An earlier push of the sequence has failed. `mayBeStored`: both may still be stored, in their order. */
+export function earlierFailed(mayBeStored: boolean): RequestError {
+  return mayBeStored
+    ? neverAnswered()
+    : new RequestError(
+        'BUSY',
+        'an earlier log of this request failed; this one was not stored: send it again',
+      );
 }
 
 /** The push's `since` is from another cluster, or from data that were replaced. */
 export function foreignSince(): RequestError {
   return new RequestError(
     'STALE_NONCE',
-    'this `since` is of another cluster, or of data that were replaced: whether the push was stored there is not known here',
+    'this `since` is of another cluster, or of data that were replaced, and the push is not in this log: whether it was stored there is not known here',
   );
 }
 
@@ -141,7 +159,7 @@ export function storeFull(mayBeStored: boolean): RequestError {
       );
 }
 
-/** The leader no longer remembers enough pushes to know whether an earlier try of this one is in the log. */
+/** Neither the leader nor the log can show whether an earlier try of this push was stored. */
 export function forgottenPush(): RequestError {
   return new RequestError(
     'UNKNOWN_OUTCOME',

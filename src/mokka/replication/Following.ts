@@ -1,4 +1,5 @@
 import { invariant, ProtocolError } from '../../errors';
+import { READERS_REPORT_MS } from '../../limits/replication';
 import { entryHash, EntryKind, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import type { Receipts } from '../../entry/Receipts';
@@ -40,6 +41,8 @@ export class Following {
   private divergence: Divergence | null = null;
   /** The room on this node's disk that was last reported to the leader. */
   private toldRoom: Room | null = null;
+  /** When this node last reported its readers to the present leader, monotonic ms. */
+  private reportedReadersAt = -Infinity;
   /** Whether an answer to the leader waits for the disk. {@link saved} then sends it. */
   private owesAnswer = false;
   /** The index of the leader's last `needed` message. */
@@ -81,6 +84,7 @@ export class Following {
       this.verifiedIndex = 0;
     }
     this.owesNothing();
+    this.reportedReadersAt = -Infinity;
     this.term = term;
     this.leader = leader;
   }
@@ -131,6 +135,13 @@ export class Following {
     const { agreedLeader } = this;
     if (agreedLeader !== null && this.toldRoom !== null && this.toldRoom !== this.log.room)
       this.answer(agreedLeader, true, this.heldIndex);
+  }
+
+  /** Reports to the leader, now and then, that readers follow the log of this node. */
+  reportReaders(now: number): void {
+    if (this.leader === null || now - this.reportedReadersAt < READERS_REPORT_MS) return;
+    this.reportedReadersAt = now;
+    this.options.outbox.send(this.leader, { type: 'readers', term: this.term });
   }
 
   private append(from: string, message: AppendMessage): void {

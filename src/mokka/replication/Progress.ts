@@ -42,6 +42,8 @@ export class Progress {
   noticedCommitIndex = 0;
   /** Index of the last entry that a push of the follower's users waits for. */
   waitedForIndex = 0;
+  /** When the follower last reported live readers, monotonic ms; null if that is too long ago. */
+  readersAt: number | null = null;
   /**
    * When the follower last answered an append, or when the first append under way was sent, whichever is later.
    * Monotonic ms.

@@ -271,6 +271,11 @@ export class ReplicatedLog {
     this.localLog.rememberOlder();
   }
 
+  /** Called every few ms while readers follow the log of this node. */
+  reportReaders(now: number): void {
+    this.following.reportReaders(now);
+  }
+
   /** Whether it is time to call {@link saveCommitIndex}. */
   isCommitIndexDue(now: number): boolean {
     return now - this.commitSavedAt >= COMMIT_INDEX_SAVE_MS;
@@ -307,6 +312,7 @@ export class ReplicatedLog {
     if (message.term !== this.term) return;
     if (message.type === 'appended') this.replication?.appended(from, message, now);
     else if (message.type === 'askReceipts') this.replication?.sendReceipts(from, message.from);
+    else if (message.type === 'readers') this.replication?.hasReaders(from, now);
     else if (from === this.leader) {
       this.following.receive(from, message);
       if (message.type === 'append') this.leaderCommitted(message.commitIndex);

@@ -1,5 +1,5 @@
 import { invariant, ProtocolError } from '../../errors';
-import { APPEND_BYTES_MAX, CATCH_UP_FACTOR, FLUSH_BYTES_MAX } from '../../limits';
+import { APPEND_BYTES_MAX, CATCH_UP_FACTOR, FLUSH_BYTES_MAX, READERS_REPORT_VALID_MS } from '../../limits';
 import { entryHash, type Entry, type PushId } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
 import type { AppendedMessage } from '../messages/LogMessage';
@@ -74,7 +74,7 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
  *
  * Waiting users. A follower finds the entry of its user's push in its own log, once it knows that the entry is committed.
  * So the leader sends commitIndex at once to a follower whose user waits, in a `commit` message. Other followers learn it
- * with their next append.
+ * with their next append. A follower that reports live readers waits for every entry: it gets entries and commitIndex at once.
  *
  * The floor. Trimmed entries are never sent again. A follower that lacks some of them gets the floor and the entries
  * after it. Its log then begins at that floor.
@@ -322,6 +322,12 @@ export class Replication {
     this.progress.get(peer)?.lost();
   }
 
+  /** A follower reported that readers follow its log. */
+  hasReaders(peer: string, now: number): void {
+    const progress = this.progress.get(peer);
+    if (progress !== undefined) progress.readersAt = now;
+  }
+
   /** Sends a follower receipts of trimmed entries, from an index on. */
   sendReceipts(peer: string, from: number): void {
     this.outbox.send(peer, { type: 'receipts', term: this.term, receipts: this.log.receiptsFrom(from) });
@@ -371,6 +377,7 @@ export class Replication {
     for (const [peer, progress] of this.progress) {
       if (progress.busy && now - progress.answeredAt > APPEND_RESEND_MS) progress.becomeWaiting();
       progress.endPause(now);
+      if (now - (progress.readersAt ?? now) > READERS_REPORT_VALID_MS) progress.readersAt = null;
       const caughtUpTo = progress.nextIndex + CATCH_UP_FACTOR * this.madeInLastTick;
       do this.sendEntries(peer, progress, now);
       while (progress.nextIndex < caughtUpTo && this.owesTo(progress));
@@ -444,6 +451,7 @@ export class Replication {
     const { nextIndex } = progress;
     if (this.isInNextQuorum(progress)) return false;
     if (!this.log.isRecent(nextIndex)) return this.isBusy;
+    if (progress.readersAt !== null) return false;
     if (this.sendableTo - nextIndex >= this.log.limits.LATE_ENTRIES_MAX) return false;
     return this.log.areRecent(nextIndex, this.sendableTo, this.log.limits.LATE_BYTES_MAX);
   }
@@ -512,7 +520,8 @@ export class Replication {
   /** Sends commitIndex to the followers whose users wait for a committed entry, if no append has brought it. */
   private sendCommits(): void {
     for (const [peer, progress] of this.progress) {
-      const commitIndex = Math.min(this.log.commitIndex, progress.waitedForIndex);
+      const wanted = progress.readersAt === null ? progress.waitedForIndex : Infinity;
+      const commitIndex = Math.min(this.log.commitIndex, wanted);
       const sent = Math.max(progress.sentCommitIndex, progress.noticedCommitIndex);
       if (commitIndex <= sent || !this.wasSent(peer, commitIndex)) continue;
       progress.noticedCommitIndex = commitIndex;
@@ -542,9 +551,13 @@ export class Replication {
   }
 }
 
-/** Followers whose users wait come first, because they find the entries in their own logs. */
+/** Followers whose users wait come first, because they find the entries in their own logs. Those with readers get them anyway. */
 function byNextQuorum(a: Progress, b: Progress): number {
-  return Number(b.isWaitedFor) - Number(a.isWaitedFor) || b.matchIndex - a.matchIndex;
+  return (
+    Number(b.isWaitedFor) - Number(a.isWaitedFor) ||
+    b.matchIndex - a.matchIndex ||
+    Number(b.readersAt !== null) - Number(a.readersAt !== null)
+  );
 }
 
 function isReplicating({ state }: Progress): boolean {

@@ -1,22 +1,13 @@
 import { setMaxListeners } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestError } from '../../errors';
-import { FOLLOW_PAGE_BYTES_MAX, FOLLOW_PAGE_ENTRIES_MAX, FOLLOWERS_MAX } from '../../limits';
+import { FOLLOWERS_MAX } from '../../limits';
 import type { FollowOptions } from '../../api';
 import { DecodedEntries } from '../../entry/DecodedEntries';
 import type { Entry, LogEntry } from '../../entry/Entry';
 import { badArgument } from '../pushes/checkPush';
 import { checkIndex, checkObject } from './checkRead';
-
-/** The committed logs of a node, as far as reads may return them. */
-export interface FollowedLogs {
-  /**
-   * Returns the logs from this number on: as many as the limits allow, but at least one if this node knows one.
-   *
-   * @throws RequestError NODE_UNREACHABLE, HISTORIES_DIFFER
-   */
-  readFrom(logNumber: number, maxBytes: number, maxCount: number): Entry[];
-}
+import { FollowedPages, type FollowedLogs } from './FollowedPages';
 
 /** How pages are followed. */
 export interface PageFollowOptions extends FollowOptions {
@@ -37,16 +28,18 @@ const AWAKE = (): void => undefined;
 
 /**
  * Readers that follow the log: they read it from some log on, and then each log as it comes. A reader takes one page at a
- * time, when it asks for the next log. So a reader that stops costs one page, and the log waits for nobody. Only one page is
- * read in a turn of the event loop, for all readers together, so that heartbeats leave in time.
+ * time, when it asks for the next log. So a reader that stops costs one page, and the log waits for nobody.
  */
 export class LogFollowers {
   private readonly decoded = new DecodedEntries();
   private readonly waiting = new Set<Follower>();
   private countNow = 0;
   private lastTurn = Promise.resolve();
+  private readonly pages: FollowedPages;
 
-  constructor(private readonly logs: FollowedLogs) {}
+  constructor(logs: FollowedLogs) {
+    this.pages = new FollowedPages(logs);
+  }
 
   /** How many there are. */
   get count(): number {
@@ -73,7 +66,9 @@ export class LogFollowers {
         `${FOLLOWERS_MAX} readers follow the log of this node: end some of them`,
       );
     this.countNow++;
-    return () => this.countNow--;
+    return () => {
+      if (--this.countNow === 0) this.pages.clear();
+    };
   }
 
   /** The log with this number and all before it are committed. */
@@ -83,6 +78,7 @@ export class LogFollowers {
 
   /** No more logs come: the node has stopped, or histories differ. Each reader gets the reason when it reads. */
   readAgain(): void {
+    this.pages.clear();
     this.committedTo(Infinity);
   }
 
@@ -112,9 +108,13 @@ export class LogFollowers {
     try {
       let next = from;
       for (;;) {
-        await this.turn();
-        if (hasEnded(options, follower)) return;
-        const page = this.logs.readFrom(next, FOLLOW_PAGE_BYTES_MAX, FOLLOW_PAGE_ENTRIES_MAX);
+        const turn = this.pages.turn();
+        if (turn !== null) await turn;
+        if (hasEnded(options, follower)) {
+          this.pages.pass();
+          return;
+        }
+        const page = this.pages.read(next, this.countNow > 1);
         next += page.length;
         if (page.length > 0) yield page;
         else await this.committed(next, follower);
@@ -138,7 +138,7 @@ export class LogFollowers {
     });
   }
 
-  /** Resolves in a turn of the event loop in which nobody else reads a page. */
+  /** Resolves in a turn of the event loop in which no other request reads a page. */
   turn(): Promise<void> {
     this.lastTurn = this.lastTurn.then(() => nextTurn());
     return this.lastTurn;

@@ -2,7 +2,7 @@ import { RequestError, StartError, toError, TrimmedError } from '../../errors';
 import {
   BACKUP_PAGE_BYTES_MAX,
   BACKUP_PAGE_ENTRIES_MAX,
-  FOLLOW_PAGE_BYTES_MAX,
+  FOLLOW_TURN_BYTES_MAX,
   LIST_BYTES_MAX,
   LIST_ENTRIES_MAX,
 } from '../../limits';
@@ -10,7 +10,8 @@ import { EntryKind, toLogEntry, type Entry, type LogEntry } from '../../entry/En
 import type { LogPoint } from '../../entry/LogPoint';
 import type { CommittedLog, Db, LogPage, PageOptions, StoredLogs, StoredPage } from '../../api';
 import { checkIndex, checkLimit, checkObject, noNumber } from './checkRead';
-import { LogFollowers, type FollowedLogs } from './LogFollowers';
+import type { FollowedLogs } from './FollowedPages';
+import { LogFollowers } from './LogFollowers';
 import { KeyReads, type SearchedLogs } from './KeyReads';
 import type { ConfirmedReads } from './ConfirmedReads';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
@@ -91,7 +92,7 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
     get: async (index) => {
       if (this.lastWasLong) await this.followers.turn();
       const entry = await this.storedLog(index);
-      this.lastWasLong = entry !== null && entry.bytes.length > FOLLOW_PAGE_BYTES_MAX;
+      this.lastWasLong = entry !== null && entry.bytes.length > FOLLOW_TURN_BYTES_MAX;
       return entry;
     },
     page: (options) => this.storedPage(options),

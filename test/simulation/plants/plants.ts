@@ -5,6 +5,7 @@ import * as election from './election';
 import * as lists from './lists';
 import * as log from './log';
 import * as members from './members';
+import * as pushes from './pushes';
 import * as registers from './registers';
 import * as releases from './releases';
 import * as retention from './storage/retention';
@@ -14,7 +15,21 @@ import * as trims from './storage/trims';
 
 /** Every planted bug, by name. */
 export const plants: ReadonlyMap<string, Plant> = new Map(
-  [election, log, lists, commits, conditions, members, registers, store, trims, rooms, retention, releases]
+  [
+    election,
+    log,
+    lists,
+    commits,
+    conditions,
+    members,
+    registers,
+    store,
+    trims,
+    rooms,
+    retention,
+    releases,
+    pushes,
+  ]
     .flatMap((file) => Object.values(file))
     .map((plant) => [plant.name, plant]),
 );

@@ -181,6 +181,19 @@ export class Scenario {
     return this.clients.push({ ...plan, deadline, patience: PATIENCE * MS });
   }
 
+  /** Begins a sequence with a push for each of these conditions: see {@link PushPlan.behind}. */
+  beginSequence(node: number, conditions: readonly (number | null)[]): PushRecord[] {
+    const pushes = conditions.map((behind) => ({ value: `v${++this.count}`, behind }));
+    const session = String(this.count).padStart(16, 'c');
+    return this.clients.pushInOrder({
+      session,
+      pushes,
+      nodes: [node],
+      deadline: PATIENCE,
+      patience: 2 * PATIENCE * MS,
+    });
+  }
+
   private begin(plan: Omit<PushPlan, 'deadline' | 'patience'>): Pushed {
     const pushed: Pushed = { value: plan.value, index: null, error: null };
     const times = { deadline: PATIENCE, patience: 2 * PATIENCE * MS };

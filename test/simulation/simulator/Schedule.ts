@@ -172,6 +172,14 @@ class Schedule {
       this.clients.push(step.plan);
       return;
     }
+    if (step.kind === 'sequence') {
+      this.clients.pushInOrder(step.plan);
+      return;
+    }
+    if (step.kind === 'reader') {
+      this.clients.addReader(step.node);
+      return;
+    }
     if (step.kind === 'repeat') {
       this.clients.repeat(step.node, step.draw);
       return;

@@ -8,6 +8,7 @@ import {
   clientStepsOf,
   listStepsOf,
   repeatStepsOf,
+  sequenceStepsOf,
   trimStepsOf,
   type ClientStep,
 } from './clients/clientSteps';
@@ -144,6 +145,10 @@ const CHANGES_TIME = 3000 * MS;
 /** In so many schedules in a thousand clients also ask for several logs at once. What a leader confirms for them may hide other faults. */
 const LISTS_PER_MILLE = 500;
 
+/** Schedules with pushes in order, and with live readers. Lower seeds keep the schedules by which planted bugs are found. */
+const SEQUENCES_PER_MILLE = 300;
+const SEQUENCES_FROM_SEED = 20_000;
+
 /** So many schedules in a thousand have the store that users run; the others are faster. */
 const DURABLE_PER_MILLE = 500;
 
@@ -207,6 +212,7 @@ function nearPlanOf(seed: number, size: number | null): SchedulePlan {
   const rooms = happens('rooms', ROOMS_PER_MILLE);
   const lists = happens('lists', LISTS_PER_MILLE);
   const rolls = happens('rolls', ROLLS_PER_MILLE);
+  const sequences = isQuiet ? [] : sequencesOf(seed, machines, faultsEndAt);
   const isTrimmed = trims || retain !== null;
   const forgets = forgetsPushes(limits, rolls, isTrimmed);
   const faults = (name: string, weights: Partial<Record<FaultName, number>>): Fault[] =>
@@ -222,7 +228,7 @@ function nearPlanOf(seed: number, size: number | null): SchedulePlan {
       logBytesMax,
       rolls,
       network: exactLinksFor(
-        isTrimmed || forgets || rooms,
+        [isTrimmed, forgets, rooms, sequences.length > 0].includes(true),
         networkOf(kind, new Random(seed, 'links'), timing.heartbeat),
       ),
     },
@@ -243,10 +249,17 @@ function nearPlanOf(seed: number, size: number | null): SchedulePlan {
       ...clientStepsOf(new Random(seed, 'clients'), machines, faultsEndAt, forgets),
       ...(lists ? listStepsOf(new Random(seed, 'list steps'), machines, faultsEndAt) : []),
       ...repeatStepsOf(new Random(seed, 'repeat steps'), machines, faultsEndAt),
+      ...sequences,
       ...(trims ? trimStepsOf(new Random(seed, 'trim steps'), machines, faultsEndAt) : []),
     ],
     faultsEndAt,
   };
+}
+
+function sequencesOf(seed: number, machines: number, endAt: number): ClientStep[] {
+  const hasSome =
+    seed >= SEQUENCES_FROM_SEED && new Random(seed, 'sequenced pushes').perMille(SEQUENCES_PER_MILLE);
+  return hasSome ? sequenceStepsOf(new Random(seed, 'sequence steps'), machines, endAt) : [];
 }
 
 /** Later kinds have draws of their own, so that most seeds keep their schedules. */
@@ -302,7 +315,8 @@ function forgetsPushes(
 }
 
 /**
- * Returns the codes of errors that a push may get. STALE_NONCE is one of them only if nodes forget pushes.
+ * Returns the codes of errors that a push may get. STALE_NONCE is one of them only if nodes forget pushes, and
+ * the log that would show them is trimmed.
  */
 export function errorsOf({ limits, trims, rooms, settings }: SchedulePlan): string[] {
   const { retain, logBytesMax, rolls } = settings;
@@ -310,7 +324,7 @@ export function errorsOf({ limits, trims, rooms, settings }: SchedulePlan): stri
   return [
     ...DENIALS.filter((code) => rooms || logBytesMax < Infinity || code !== 'STORE_FULL'),
     'UNKNOWN_OUTCOME',
-    ...(forgetsPushes(limits, rolls, isTrimmed) ? ['STALE_NONCE'] : []),
+    ...(isTrimmed && forgetsPushes(limits, rolls, isTrimmed) ? ['STALE_NONCE'] : []),
     ...(isTrimmed ? ['TRIMMED'] : []),
   ];
 }

@@ -27,7 +27,7 @@ const LENGTH_AT = IF_KEY_LAST_AT + 8;
 const PAYLOAD_AT = LENGTH_AT + 4;
 
 /** Encodes pushes into one buffer. */
-function encodePushes(pushes: readonly ForwardedPush[]): Buffer {
+export function encodePushes(pushes: readonly ForwardedPush[]): Buffer {
   let length = 0;
   for (const { payload } of pushes) length += PAYLOAD_AT + payload.length;
   const bytes = Buffer.allocUnsafe(length);
@@ -44,7 +44,7 @@ function encodePushes(pushes: readonly ForwardedPush[]): Buffer {
 }
 
 /** Decodes the result of {@link encodePushes}. The payloads are views of `bytes`. @throws ProtocolError */
-function decodePushes(bytes: Buffer): ForwardedPush[] {
+export function decodePushes(bytes: Buffer): ForwardedPush[] {
   const pushes: ForwardedPush[] = [];
   let at = 0;
   while (at < bytes.length) {

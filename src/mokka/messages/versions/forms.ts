@@ -3,6 +3,7 @@ import type { LogMessage } from '../LogMessage';
 import type { MessageForm } from '../MessageForm';
 import { answersV7 } from '../pushes/answers.v7';
 import { forwardV7 } from '../pushes/forward.v7';
+import { forwardInOrderV9 } from '../pushes/forwardInOrder.v9';
 import { changeMembersV8 } from '../questions/changeMembers.v8';
 import { lagsV8 } from '../questions/lags.v8';
 import { membersChangedV8 } from '../questions/membersChanged.v8';
@@ -17,6 +18,7 @@ import { appendedV7 } from '../replication/appended.v7';
 import { askReceiptsV8 } from '../replication/askReceipts.v8';
 import { commitV7 } from '../replication/commit.v7';
 import { neededV8 } from '../replication/needed.v8';
+import { readersV9 } from '../replication/readers.v9';
 import { readmitV7 } from '../replication/readmit.v7';
 import { receiptsV8 } from '../replication/receipts.v8';
 
@@ -45,6 +47,7 @@ const VERSION_7 = {
   trimRefused: trimRefusedV7,
 } satisfies Forms;
 
+/** Release 0.3.0 speaks this version. */
 const VERSION_8 = {
   ...VERSION_7,
   askReceipts: askReceiptsV8,
@@ -55,11 +58,14 @@ const VERSION_8 = {
   membersChanged: membersChangedV8,
 } satisfies Forms;
 
+const VERSION_9 = { ...VERSION_8, forwardInOrder: forwardInOrderV9, readers: readersV9 } satisfies Forms;
+
 type Lowest = typeof PROTOCOL_VERSION_LOWEST;
 type Latest = typeof PROTOCOL_VERSION;
 
 /** The forms of each protocol version. The latest has one of every message: the compiler reports a missing one. */
-export const FORMS: Readonly<Record<Lowest, Forms> & Record<Latest, AllForms>> = {
+export const FORMS: Readonly<Record<Lowest | 8, Forms> & Record<Latest, AllForms>> = {
   7: VERSION_7,
   8: VERSION_8,
+  9: VERSION_9,
 };

@@ -1,4 +1,5 @@
 import { RequestError } from '../../../../src/errors';
+import type { AttemptOutcome } from '../../simulator/checks/History';
 import { Overthrow } from './overthrow';
 import type { Scenario } from '../Scenario';
 
@@ -47,23 +48,42 @@ export function judgedByAnOldLeader(it: Scenario): boolean {
 /** How many other pushes come between a push and its retry: more than are remembered. */
 const PUSHES_BETWEEN = 12;
 
-/** A push is committed and its answer lost; when it is tried again elsewhere with the same `since`, nobody remembers it. */
+/** A push is committed and its answer lost. It is tried again elsewhere with the same `since`, when no leader remembers it. */
 export function retryWithSince(it: Scenario): boolean {
+  const retry = lateRetry(it, () => undefined);
+  return retry !== null && 'entry' in retry && retry.entry.index === 2;
+}
+
+/** The same, but the log of the first try is trimmed meanwhile. */
+export function retryAfterTrim(it: Scenario): boolean {
+  const retry = lateRetry(it, (leader) => it.trim(leader, 3));
+  return (
+    retry !== null &&
+    'error' in retry &&
+    retry.error instanceof RequestError &&
+    retry.error.code === 'STALE_NONCE'
+  );
+}
+
+/** Returns the outcome of the retry; null if the first try was not committed. */
+function lateRetry(it: Scenario, meanwhile: (leader: number) => void): AttemptOutcome {
   const leader = it.leader();
   const [lonely = 0, other = 0] = it.followers();
   it.push(leader);
   it.expectEqualLogs();
   it.intercept((from, to) => (from === leader && to === lonely ? [] : null));
-  const record = it.beginRetriedPush([lonely, other], { session: '00000000000000aa', nonce: 1 }, 2000);
+  const record = it.beginRetriedPush([lonely, other], { session: '00000000000000aa', nonce: 1 }, 8000);
   it.wait(100);
   const isCommitted = it.logs.includes(record.value);
-  it.pushMany(leader, PUSHES_BETWEEN);
-  it.until('it was tried again', () => (record.attempts[1] ?? null) !== null);
+  it.crash(lonely);
   it.intercept(() => null);
+  it.start(lonely);
+  it.pushMany(leader, PUSHES_BETWEEN);
+  meanwhile(leader);
+  expect(record.attempts).toEqual([null]);
+  it.until('it was tried again', () => (record.attempts[1] ?? null) !== null, 12_000);
   it.expectEqualLogs();
-  const [, retry = null] = record.attempts;
-  const code = retry !== null && 'error' in retry && retry.error instanceof RequestError && retry.error.code;
-  return isCommitted && code === 'STALE_NONCE';
+  return isCommitted ? (record.attempts[1] ?? null) : null;
 }
 
 /** More pushes than a node reads back, one a tick, from its start until it leads. */

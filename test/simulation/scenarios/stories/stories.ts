@@ -7,12 +7,14 @@ import {
   judgedByAnOldLeader,
   lateRefusal,
   retryAfterStart,
+  retryAfterTrim,
   retryWithSince,
 } from './conditions';
 import { toldOfReplaced } from './disks';
 import { formedOnAnswersOfDifferentMoments } from './forming';
 import { lateWords, standingFence, wipedVoter } from './readmissions';
 import { lateAnswers, roundUnderWay, staleMiss } from './reads';
+import { lostForward, refusedInSequence } from './sequences';
 import { story, type Scenario, type ScenarioOptions } from '../Scenario';
 
 /** A named story that planted bugs are played against. */
@@ -36,6 +38,9 @@ const stories = {
   'judged-by-an-old-leader': { size: 3, tell: judgedByAnOldLeader },
   'late-refusal': { size: 3, tell: lateRefusal },
   'retry-with-since': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, tell: retryWithSince },
+  'retry-after-trim': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, tell: retryAfterTrim },
+  'lost-forward': { size: 3, limits: { FORWARD_PUSHES_MAX: 2 }, tell: lostForward },
+  'refused-in-sequence': { size: 3, tell: refusedInSequence },
   'retry-after-start': { size: 3, limits: { REMEMBER_STEP_ENTRIES: 1 }, tell: retryAfterStart },
   'told-of-replaced': { size: 3, tell: toldOfReplaced },
   'older-register': { size: 5, tell: olderRegister },

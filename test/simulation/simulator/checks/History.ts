@@ -76,6 +76,8 @@ export class History {
   ) {}
 
   readonly pushes: PushRecord[] = [];
+  /** The values of each sequence of pushes, in their order. */
+  readonly sequences: (readonly string[])[] = [];
   private floors: ReadonlySet<number> = new Set();
   readonly gets: GetRecord[] = [];
   readonly lists: ListRecord[] = [];
@@ -121,6 +123,10 @@ export class History {
         pushFault(push, at, logs) ??
         this.conditionFault(push, at, logs) ??
         this.trimmedFault(push, at);
+      if (fault !== null) return fault;
+    }
+    for (const values of this.sequences) {
+      const fault = sequenceFault(values, indexes);
       if (fault !== null) return fault;
     }
     for (const { index, entry, node } of this.gets)
@@ -221,6 +227,16 @@ function wantedOfAll(key: string, condition: Condition | null, logs: readonly Lo
   if (condition === null) return 0;
   const { wanted, ofKey } = condition;
   return !ofKey || logs[wanted - 1]?.log.key === key ? wanted : 0;
+}
+
+/** A push of a sequence is in the log only after the one before it. */
+function sequenceFault(values: readonly string[], indexes: ReadonlyMap<string, number>): string | null {
+  for (const [position, value] of values.entries()) {
+    const [at, before] = [indexes.get(value), values[position - 1]];
+    if (at !== undefined && before !== undefined && (indexes.get(before) ?? Infinity) > at)
+      return `${value} stands at index ${at}, and ${before} of its sequence does not stand before it`;
+  }
+  return null;
 }
 
 function firstDisorder(lower: readonly number[], upper: readonly number[]): string | null {

@@ -9,11 +9,11 @@ const names = new Map<number, string>(Object.entries(PacketType).map(([name, typ
 export function describePacket(packet: Buffer): string {
   if (isElectionPacket(packet)) return describeElectionPacket(packet);
   const message = decodeLogMessage(packet, PROTOCOL_VERSION);
-  if (message.type === 'forward') {
+  if (message.type === 'forward' || message.type === 'forwardInOrder') {
     const pushes = message.pushes.map(
       ({ since, payload }) => `${name(payloadId(payload))} since ${since ?? 'never'}`,
     );
-    return `forward ${pushes.join(', ')}`;
+    return `${message.type} ${pushes.join(', ')}`;
   }
   if (message.type === 'answers') {
     const answers = [

@@ -1,4 +1,5 @@
 import { ConditionFailedError, toError, TrimmedError } from '../../../../src/errors';
+import type { PushApi } from '../../../../src/api';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import { History, type AttemptOutcome, type PushRecord } from '../checks/History';
 import type { SimulatedCluster } from '../SimulatedCluster';
@@ -24,6 +25,12 @@ export interface PushPlan {
   readonly patience: number;
 }
 
+/** Pushes that a client makes in order. On each next node it tries those again that it has no index of. */
+export interface SequencePlan extends Pick<PushPlan, 'nodes' | 'deadline' | 'patience'> {
+  readonly session: string;
+  readonly pushes: readonly Pick<PushPlan, 'key' | 'value' | 'behind'>[];
+}
+
 /**
  * A push under way, with what its first node gave for its `since`, and since when each process has tried it: a second try
  * at the same one joins the first, and gets its answer.
@@ -42,6 +49,49 @@ export class Clients {
 
   /** Pushes; `done` is called once it is acknowledged. */
   push(plan: PushPlan, done: (index: number) => void = () => undefined): PushRecord {
+    const record = this.recordOf(plan);
+    const begun = { ...plan, since: null, triedSince: new Map() };
+    this.attempt(begun, record, 0, (index) => {
+      if (plan.named !== null) this.named.push({ plan: begun, record });
+      done(index);
+    });
+    return record;
+  }
+
+  pushInOrder({ session, pushes, ...tries }: SequencePlan): PushRecord[] {
+    const { cluster } = this;
+    const all = pushes.map((push, at) => {
+      const named = { session, nonce: at + 1 };
+      const plan: BegunPush = {
+        ...push,
+        ...tries,
+        named,
+        bringsSince: true,
+        since: null,
+        triedSince: new Map(),
+      };
+      return { plan, record: this.recordOf(plan) };
+    });
+    this.history.sequences.push(pushes.map(({ value }) => value));
+    const attempt = (node: number): void => {
+      const first = all.findIndex(({ record }) => record.index === null);
+      const sequence = cluster.processAt(node)?.mokka.logApi.sequence();
+      if (first >= 0)
+        for (const { plan, record } of all.slice(first))
+          this.tryOn(node, plan, record, () => undefined, sequence);
+    };
+    for (const [number, node] of tries.nodes.entries())
+      if (number === 0) attempt(node);
+      else cluster.at(cluster.now + number * tries.patience, () => attempt(node));
+    return all.map(({ record }) => record);
+  }
+
+  /** A reader follows the log of a node from now on, so the leader sends it every commit at once. */
+  addReader(node: number): void {
+    this.cluster.processAt(node)?.mokka.storedLogs.takePlace();
+  }
+
+  private recordOf(plan: PushPlan): PushRecord {
     const { key = 'key', behindKey: ofKey = false, behind = null } = plan;
     const known = this.history.highestIndex(ofKey ? key : null);
     const record: PushRecord = {
@@ -55,11 +105,6 @@ export class Clients {
       attempts: [],
     };
     this.history.pushes.push(record);
-    const begun = { ...plan, since: null, triedSince: new Map() };
-    this.attempt(begun, record, 0, (index) => {
-      if (plan.named !== null) this.named.push({ plan: begun, record });
-      done(index);
-    });
     return record;
   }
 
@@ -154,7 +199,13 @@ export class Clients {
   }
 
   /** Makes a push on a node; `settled` is called when it is answered. */
-  private tryOn(node: number, plan: BegunPush, record: PushRecord, settled: () => void): void {
+  private tryOn(
+    node: number,
+    plan: BegunPush,
+    record: PushRecord,
+    settled: () => void,
+    sequence?: PushApi,
+  ): void {
     const { cluster } = this;
     const process = cluster.processAt(node);
     if (process === null) return;
@@ -186,7 +237,7 @@ export class Clients {
           this.answered(record, slot, outcome, { invokedAt, completedAt: at }, node);
           settled();
         });
-      void process.mokka.logApi
+      void (sequence ?? process.mokka.logApi)
         .push(record.key, { value, ...(named?.nonce === undefined ? {} : { nonce: named.nonce }) }, options)
         .then(
           (entry) => answer({ entry }),

@@ -1,5 +1,5 @@
 import type { Random } from '../world/Random';
-import type { PushPlan } from './Clients';
+import type { PushPlan, SequencePlan } from './Clients';
 
 const MS = 1000;
 
@@ -9,6 +9,8 @@ const KEYS = ['key', 'other-key', 'third-key'];
 /** What a client does at a time (µs). */
 export type ClientStep = { readonly at: number } & (
   | { readonly kind: 'push'; readonly plan: PushPlan }
+  | { readonly kind: 'sequence'; readonly plan: SequencePlan }
+  | { readonly kind: 'reader'; readonly node: number }
   | {
       readonly kind: 'get';
       readonly node: number;
@@ -94,6 +96,29 @@ export function listStepsOf(random: Random, size: number, endAt: number): Client
     const key = random.pick([...KEYS, 'no-key']);
     const limit = random.between(1, 12);
     steps.push({ at, kind: 'list', node: random.below(size), what, key, limit, draw: random.below(1000) });
+  }
+  return steps;
+}
+
+/** Pushes in order, some with a condition, as the client sends them; and some live readers. */
+export function sequenceStepsOf(random: Random, size: number, endAt: number): ClientStep[] {
+  const steps: ClientStep[] = [];
+  const pause = random.pick([150, 400, 1000]);
+  for (let at = 200 * MS; at < endAt; at += random.between(1, 2 * pause) * MS) {
+    const number = steps.length;
+    const plan = {
+      session: String(number).padStart(16, 'c'),
+      pushes: Array.from({ length: random.between(2, 9) }, (_, position) => ({
+        key: random.pick(KEYS),
+        value: `s${number}.${position}`,
+        behind: random.perMille(60) ? position + random.pick([0, 0, 3]) : null,
+      })),
+      nodes: Array.from({ length: random.between(1, 4) }, () => random.below(size)),
+      deadline: random.pick([100, 500, 3000]),
+      patience: random.pick([5, 30, 400, 1500]) * MS,
+    };
+    steps.push({ at, kind: 'sequence', plan });
+    if (random.perMille(100)) steps.push({ at, kind: 'reader', node: random.below(size) });
   }
   return steps;
 }

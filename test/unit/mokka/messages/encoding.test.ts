@@ -80,6 +80,12 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
   }),
   fc.record({ type: fc.constant('commit' as const), term: entryNumber, commitIndex: entryNumber }),
   fc.record({ type: fc.constant('needed' as const), term: entryNumber, index: entryNumber }),
+  fc.record({ type: fc.constant('readers' as const), term: entryNumber }),
+  fc.record({
+    type: fc.constant('forwardInOrder' as const),
+    first: fc.record({ sequence: entryNumber, position: entryNumber, committed: entryNumber }),
+    pushes: fc.array(fc.record({ since: entryNumber, ifLast: entryNumber, ifKeyLast: entryNumber, payload })),
+  }),
   fc.record({
     type: fc.constant('forward' as const),
     pushes: fc.array(

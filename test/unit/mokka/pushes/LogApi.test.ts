@@ -366,39 +366,31 @@ describe('a push that its caller named', () => {
       refused: [{ ...id, refused, since: given, lastLogNumber }],
     });
 
-  test('is sent with its own since, which never rises: it may be a retry', async () => {
-    const { api, sent } = follower();
-    const pushed = named(api, { since });
-    expect(sent.map(sinceOf)).toEqual([COMMITTED]);
+  test('keeps its since while its own node has nothing to search, whatever the leader has committed', () => {
+    const { api, sent, pass } = follower();
+    void named(api, { since });
     refuse(api, 'STALE_NONCE', COMMITTED);
-    expect(await pushed).toBe('STALE_NONCE');
     expect(sent).toHaveLength(1);
+    pass(PUSH_RETRY_MS);
+    expect(sent.map(sinceOf)).toEqual([COMMITTED, COMMITTED]);
   });
 
-  test('may have been stored by an earlier try of this node, which the leader has forgotten', async () => {
+  test('without a since may have been stored by an earlier try of this node, which the leader has forgotten', async () => {
     const { api, sent, pass } = follower();
-    const pushed = named(api, { since });
+    const pushed = named(api, {});
     pass(PUSH_RETRY_MS);
     expect(sent).toHaveLength(2);
-    refuse(api, 'STALE_NONCE', COMMITTED);
+    refuse(api, 'STALE_NONCE', null);
     expect(await pushed).toBe('UNKNOWN_OUTCOME');
   });
 
-  test.each([
-    [
-      'with a since: what it may do is found by that',
-      { since },
-      COMMITTED,
-      /more was appended after this `since`/,
-    ],
-    ['without one', {}, null, /older than what is remembered of its session/],
-  ])('is told why it is stale, %s', async (_, options, given, message) => {
+  test('without a since is stale if its nonce is too low', async () => {
     const { api } = follower();
-    const pushed = api.push('key', { value: 'value', nonce: 7 }, { session, ...options });
-    refuse(api, 'STALE_NONCE', given);
+    const pushed = api.push('key', { value: 'value', nonce: 7 }, { session });
+    refuse(api, 'STALE_NONCE', null);
     await expect(pushed).rejects.toMatchObject({
       code: 'STALE_NONCE',
-      message: expect.stringMatching(message) as string,
+      message: expect.stringMatching(/older than what is remembered of its session/) as string,
     });
   });
 

@@ -20,7 +20,8 @@ beforeEach(() => {
   for (const push of pushes) unsent.add(push);
 });
 
-const next = (): number[] => unsent.nextForwarded(0, 0).map(({ payload }) => payloadId(payload).nonce);
+const next = (): number[] =>
+  (unsent.nextForwarded(0, 0, true)?.pushes ?? []).map(({ payload }) => payloadId(payload).nonce);
 
 test('what has ended is not sent, and takes no place of those that are', () => {
   for (const push of pushes.slice(0, 4)) unsent.end(push);
@@ -54,7 +55,7 @@ test('what is larger than a message should be goes alone', () => {
 
 test('a leader’s own log is given a part of a burst at a time, too', () => {
   const proposed: PendingPush[] = [];
-  for (let push = unsent.nextProposal; push !== undefined; push = unsent.nextProposal) {
+  for (let push = unsent.nextProposal(); push !== undefined; push = unsent.nextProposal()) {
     unsent.sent(push, 0, 0);
     proposed.push(push);
   }
@@ -66,7 +67,7 @@ test('a push is first looked for behind what was committed when it was sent; the
   const named = makePush({ id: { session: '00000000000000bb', nonce: 1 }, named: true }, 9);
   unsent = new OutgoingPushes(LOG_LIMITS);
   for (const push of [...pushes.slice(0, 1), named]) unsent.add(push);
-  expect(unsent.nextForwarded(0, 44).map(({ since }) => since)).toEqual([44, null]);
+  expect((unsent.nextForwarded(0, 44, true)?.pushes ?? []).map(({ since }) => since)).toEqual([44, null]);
   unsent.sendAllAgain();
-  expect(unsent.nextForwarded(0, 50).map(({ since }) => since)).toEqual([44, null]);
+  expect((unsent.nextForwarded(0, 50, true)?.pushes ?? []).map(({ since }) => since)).toEqual([44, null]);
 });

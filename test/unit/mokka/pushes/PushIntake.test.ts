@@ -52,9 +52,9 @@ function intakeWith(own: number[] = []): {
     },
   };
   const source = {
-    nextProposal(): Proposal | null {
+    nextProposal() {
       const nonce = own.shift();
-      const push = { since: null, ifLast: null, ifKeyLast: null, payload: Buffer.alloc(0) };
+      const push = { since: null, ifLast: null, ifKeyLast: null, payload: Buffer.alloc(0), order: null };
       return nonce === undefined ? null : { id: { session: SESSION, nonce }, ...push };
     },
   };

@@ -1,5 +1,5 @@
 import { AddCounts } from '../../../../src/counts/AddCounts';
-import { buildEntry, encodePayload, type Entry, type PushId } from '../../../../src/entry/Entry';
+import { buildEntry, encodePayload, hasKey, type Entry, type PushId } from '../../../../src/entry/Entry';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { FORWARDS_IN_FLIGHT_MAX, PUSH_BYTES_OWN } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
@@ -23,6 +23,7 @@ export const FEW = {
 export function follower(
   leader: string | null = 'leader',
   limits = LOG_LIMITS,
+  knowsOrder = true,
 ): {
   api: LogApi;
   sent: LogMessage[];
@@ -49,6 +50,8 @@ export function follower(
       },
       floor: GENESIS,
       entryAt: (index) => entries[index - COMMITTED - 1] ?? null,
+      lastOfKey: (key, below) => entries.findLast((entry) => entry.index < below && hasKey(entry, key)) ?? 1,
+      rememberedEntry: () => null,
     },
   };
   const counts = new AddCounts();
@@ -58,6 +61,7 @@ export function follower(
     gate: { isNotYetOpen: false, refusal: () => null },
     answered: { answered: () => undefined },
     counts,
+    knowsOrder: () => knowsOrder,
     outbox: { send: (_peer, message) => sent.push(message) },
     flushes: {
       want: () => {
@@ -72,7 +76,8 @@ export function follower(
   });
   /** As after a step of the node: it flushes while there is work, which ends. */
   const afterStep = (): void => {
-    while (api.hasWork) {
+    while (api.hasWork || api.isSearching) {
+      api.search(1);
       api.findCommitted();
       api.forward();
     }

@@ -46,6 +46,8 @@ class Leader {
       commitIndex: COMMITTED,
       floor: GENESIS,
       entryAt: (index: number): Entry => buildEntry({ index, ...HEADER }, null, null),
+      lastOfKey: () => 1,
+      rememberedEntry: () => null,
     },
   };
   private now = 0;
@@ -56,6 +58,7 @@ class Leader {
     answered: { answered: () => undefined },
     counts: this.counts,
     outbox: { send: () => undefined },
+    knowsOrder: () => true,
     flushes: { want: () => undefined },
     clock: { now: () => this.now },
     wallClock: { now: () => 1 },
@@ -81,6 +84,7 @@ class Leader {
   }
 
   proposeAll(): void {
+    while (this.api.isSearching) this.api.search(1);
     this.intake.step(this.now);
     this.answers.send();
   }
@@ -218,6 +222,8 @@ test('a push that was tried before is not taken for absent when it is refused as
   leader.log.clusterCommitIndex += 5;
   leader.pass(PUSH_RETRY_MS);
   expect(leader.proposed.map(({ since }) => since)).toEqual([CLUSTER_COMMITTED, CLUSTER_COMMITTED]);
+  expect(leader.api.idle).toBe(false);
+  leader.api.close();
   expect(await told).toBe('UNKNOWN_OUTCOME');
 });
 

@@ -3,7 +3,7 @@ import { PushDeadlines } from '../../../../src/mokka/pushes/PushDeadlines';
 
 const CONTENT: PushContent = {
   id: { session: '00000000000000aa', nonce: 1 },
-  ...{ key: 'k', value: 'v', bytes: 100, named: false, ifLast: null, ifKeyLast: null },
+  ...{ key: 'k', value: 'v', bytes: 100, named: false, isForeign: false, ifLast: null, ifKeyLast: null },
   ...{ deadline: null, acceptedAt: 0 },
 };
 
@@ -12,5 +12,10 @@ export function makePush(content: Partial<PushContent>, place = 1): PendingPush 
   const push = { ...CONTENT, ...content };
   const dueAt = PushDeadlines.dueAt(push.acceptedAt, push.deadline);
   const silent = (): void => undefined;
-  return new PendingPush(push, place, dueAt, null, { resolve: silent, reject: silent });
+  return new PendingPush(push, place, dueAt, null, {
+    resolve: silent,
+    reject: silent,
+    sequence: null,
+    position: 0,
+  });
 }

@@ -89,6 +89,7 @@ test('the repeat of an unanswered push without a session is not sent again when 
   ] as const;
   api.answered({ type: 'answers', term: 1, commitIndex: COMMITTED + 6, committed: [], refused });
   expect(sent).toHaveLength(2);
+  pass(200);
   expect(await repeat).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
 });
 

@@ -170,7 +170,7 @@ export class LogBus {
 }
 
 function isOfReplication(message: LogMessage): message is ReplicationMessage {
-  return ['append', 'appended', 'readmit', 'commit', 'askReceipts', 'receipts', 'needed'].includes(
+  return ['append', 'appended', 'readmit', 'commit', 'askReceipts', 'receipts', 'needed', 'readers'].includes(
     message.type,
   );
 }

@@ -1,4 +1,4 @@
-import { PROCESS_MET_MS_MIN } from '../../../../src/limits';
+import { PROCESS_MET_MS_MIN, READERS_REPORT_MS, READERS_REPORT_VALID_MS } from '../../../../src/limits';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { hashAt, LogBus, run } from './LogBus';
 
@@ -47,6 +47,49 @@ describe('a follower whose user waits for an entry', () => {
     bus.propose('a', 1, 'value', 'c');
     bus.log('a').flush(bus.now);
     expect(['b', 'c'].map((name, nth) => bus.entriesSentTo(name) - (before[nth] ?? 0))).toEqual([0, 1]);
+  });
+});
+
+describe('a follower with live readers', () => {
+  /** The commitIndexes of all nodes after one more entry, without a tick. */
+  function afterOneMore(bus: LogBus, nonce: number): number[] {
+    bus.deliver();
+    bus.propose('a', nonce);
+    bus.log('a').flush(bus.now);
+    bus.deliver();
+    return bus.names.map((name) => bus.log(name).localLog.commitIndex);
+  }
+
+  test('gets entries and commitIndex at once, even if no quorum needs it; other followers do not', () => {
+    const bus = new LogBus(['a', 'b', 'c', 'd', 'e']);
+    bus.elect('a', 1);
+    for (const name of ['c', 'd', 'e']) bus.log(name).reportReaders(bus.now);
+    expect(afterOneMore(bus, 1)).toEqual([2, 1, 2, 2, 2]);
+  });
+
+  test('is treated as any other once its last report is too old', () => {
+    const bus = new LogBus(['a', 'b', 'c']);
+    bus.elect('a', 1);
+    bus.log('c').reportReaders(bus.now);
+    bus.deliver();
+    bus.log('a').tick((bus.now += READERS_REPORT_VALID_MS));
+    expect(afterOneMore(bus, 1)).toEqual([2, 1, 2]);
+    bus.now += 1;
+    bus.settle('a');
+    expect(afterOneMore(bus, 2)).toEqual([3, 2, 2]);
+  });
+
+  test('reports them once in each period, and at once to a new leader', () => {
+    const bus = new LogBus(['a', 'b', 'c']);
+    bus.elect('a', 1);
+    for (const ms of [0, READERS_REPORT_MS - 1, READERS_REPORT_MS]) bus.log('c').reportReaders(ms);
+    bus.elect('b', 2);
+    bus.log('c').reportReaders(READERS_REPORT_MS);
+    expect(bus.sent.filter(({ message }) => message.type === 'readers').map(({ to }) => to)).toEqual([
+      'a',
+      'a',
+      'b',
+    ]);
   });
 });
 

@@ -2,9 +2,15 @@ import { getEventListeners } from 'node:events';
 import fc from 'fast-check';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestError } from '../../../../src/errors';
-import { FOLLOW_PAGE_ENTRIES_MAX, FOLLOWERS_MAX } from '../../../../src/limits';
+import {
+  FOLLOW_PAGE_ENTRIES_MAX,
+  FOLLOW_TURN_BYTES_MAX,
+  FOLLOW_TURN_PAGES_MAX,
+  FOLLOWERS_MAX,
+} from '../../../../src/limits';
 import { buildEntry, encodePayload, toLogEntry, type Entry } from '../../../../src/entry/Entry';
-import { LogFollowers, type FollowedLogs } from '../../../../src/mokka/requests/LogFollowers';
+import type { FollowedLogs } from '../../../../src/mokka/requests/FollowedPages';
+import { LogFollowers } from '../../../../src/mokka/requests/LogFollowers';
 
 /** A log of so many entries, that counts what is read of it. */
 class CountedLogs implements FollowedLogs {
@@ -123,17 +129,47 @@ test('a node that stops ends each with its error, those that wait at once', asyn
   await expect(indexesTo(1)).rejects.toMatchObject({ code: 'NODE_UNREACHABLE' });
 });
 
-test('however many follow, one page is read in a turn of the event loop', async () => {
-  commit(3 * FOLLOW_PAGE_ENTRIES_MAX);
-  const following = Array.from({ length: 20 }, () => indexesTo(logs.last));
-  const reads = [0];
-  while (logs.reads < 60) {
+test.each([
+  [
+    'full pages',
+    FOLLOW_PAGE_ENTRIES_MAX,
+    Math.ceil(FOLLOW_TURN_BYTES_MAX / (FOLLOW_PAGE_ENTRIES_MAX * logOf(1).bytes.length)),
+  ],
+  ['short pages', 1, FOLLOW_TURN_PAGES_MAX],
+])('of many readers of %s, only as many as fit get theirs in one turn', async (_, count, pagesATurn) => {
+  commit(count);
+  let served = 0;
+  const following = Array.from({ length: 3 * pagesATurn }, () =>
+    followers
+      .followPages()
+      .next()
+      .then(() => served++),
+  );
+  const counts = [];
+  for (let turn = 0; turn < 3; turn++) {
+    for (let step = 0; step < 1000; step++) await Promise.resolve();
+    counts.push(served);
     await nextTurn();
-    reads.push(logs.reads);
   }
   await Promise.all(following);
-  // A turn may have its page before or after this test looks.
-  for (const [at, read] of reads.entries()) expect(read - (reads[at - 1] ?? 0)).toBeLessThanOrEqual(2);
+  expect(counts).toEqual([pagesATurn, 2 * pagesATurn, 3 * pagesATurn]);
+});
+
+test('readers at the same position get the same page, but not after the node has stopped', async () => {
+  const readers = [1, 2, 3].map(() => followers.followPages().next());
+  commit(2);
+  const [first, ...others] = (await Promise.all(readers)).map(({ value }) => value);
+  for (const page of others) expect(page).toBe(first);
+  logs.stopped = true;
+  await expect(followers.followPages().next()).rejects.toMatchObject({ code: 'NODE_UNREACHABLE' });
+});
+
+test('a reader that ends while it waits for its turn lets the others go on', async () => {
+  commit(1);
+  const readers = Array.from({ length: FOLLOW_TURN_PAGES_MAX + 2 }, () => followers.followPages());
+  const pages = readers.map((reader) => reader.next());
+  await readers[FOLLOW_TURN_PAGES_MAX]?.return();
+  expect((await pages.at(-1))?.value).toHaveLength(1);
 });
 
 test('one that waits is ended by return at once, and makes room', async () => {

@@ -1,0 +1,155 @@
+import { entryPushId, type Entry, type PushId } from '../../entry/Entry';
+import { PUSH_SEARCHES_MAX, UNFINISHED_SEARCHES_MAX } from '../../limits/pushes';
+import { KEY_STEP_BYTES } from '../../limits/reads';
+import type { ReadableLog } from '../log/LocalLog';
+import type { PendingPush } from './PendingPush';
+
+/** Receives the result of each search. */
+export interface SearchResults {
+  /** A committed entry has the push's id. */
+  found(push: PendingPush, entry: Entry): void;
+  /** The push is in no entry up to this index. null: that is not known, because some of these entries are trimmed. */
+  missing(push: PendingPush, searchedTo: number | null): void;
+}
+
+/** A push that is searched for after an index. */
+interface Wanted {
+  readonly push: PendingPush;
+  readonly after: number;
+}
+
+/** One search through the logs of a key, range by range. The store searches each range backwards. */
+interface KeySearch {
+  readonly key: Buffer;
+  /** By the names of their ids. */
+  readonly wanted: Map<string, Wanted>;
+  /** The present range has the entries after `from`, up to `to`. Those from `below` on are searched. */
+  from: number;
+  to: number;
+  below: number;
+  /** Whether the range ends with the last entry that was committed when it began. */
+  isLast: boolean;
+  /** Entries up to this index were trimmed before the search reached them. */
+  trimmedTo: number;
+}
+
+/** How far the search for a push had come when the push ended. */
+interface Unfinished {
+  readonly key: string;
+  readonly since: number;
+  readonly searchedTo: number;
+}
+
+/**
+ * Searches this node's committed log for pushes whose `since` is older than the pushes that the leader remembers. Only the
+ * logs of the push's key are read, a few in each step. Pushes of one key that wait together share a search.
+ *
+ * The search goes forwards, because a first try is mostly stored soon after its `since`. If a push ends before its search
+ * does, a repeat on this node continues there. So a key with more logs than one deadline allows is searched to its end too.
+ */
+export class PushSearches {
+  private readonly waiting = new Map<string, Wanted[]>();
+  private readonly running: KeySearch[] = [];
+  private readonly unfinished = new Map<string, Unfinished>();
+
+  /** @param rangeEntries the length of one range */
+  constructor(
+    private readonly log: Pick<ReadableLog, 'commitIndex' | 'floor' | 'lastOfKey'>,
+    private readonly rangeEntries: number,
+    private readonly results: SearchResults,
+  ) {}
+
+  /** Whether {@link step} has something to do. */
+  get hasWork(): boolean {
+    return this.running.length + this.waiting.size > 0;
+  }
+
+  /** Begins to search for a push among the entries after `since`. */
+  add(push: PendingPush, since: number): void {
+    const earlier = this.unfinished.get(nameOf(push.id));
+    const after = earlier?.key === push.key && earlier.since === since ? earlier.searchedTo : since;
+    const others = this.waiting.get(push.key);
+    if (others === undefined) this.waiting.set(push.key, [{ push, after }]);
+    else others.push({ push, after });
+  }
+
+  /** Goes on with the searches in turn, for at most this number of steps. */
+  step(steps: number): void {
+    for (let left = steps; left > 0;) {
+      this.begin();
+      const search = this.running.shift();
+      if (search === undefined) return;
+      left -= this.stepOf(search);
+      if (search.wanted.size > 0) this.running.push(search);
+    }
+  }
+
+  private begin(): void {
+    for (const [key, all] of this.waiting) {
+      if (this.running.length >= PUSH_SEARCHES_MAX) return;
+      this.waiting.delete(key);
+      const live = all.filter(({ push }) => !push.ended);
+      if (live.length === 0) continue;
+      const wanted = new Map(live.map((each) => [nameOf(each.push.id), each]));
+      const to = live.reduce((lowest, { after }) => Math.min(lowest, after), Infinity);
+      const search = { key: Buffer.from(key), wanted, from: to, to, below: 0, isLast: false, trimmedTo: 0 };
+      this.nextRange(search);
+      this.running.push(search);
+    }
+  }
+
+  /** Returns the number of steps that it counts as. */
+  private stepOf(search: KeySearch): number {
+    if (search.below <= Math.max(search.from, this.log.floor.index) + 1) {
+      this.endRange(search);
+      return 1;
+    }
+    const found = this.log.lastOfKey(search.key, search.below);
+    if (typeof found === 'number') {
+      search.below = found;
+      return 1;
+    }
+    search.below = found.index;
+    const id = entryPushId(found);
+    const push = id === null ? undefined : search.wanted.get(nameOf(id))?.push;
+    if (push !== undefined) {
+      search.wanted.delete(nameOf(push.id));
+      if (!push.ended) this.results.found(push, found);
+    }
+    return 1 + Math.floor(found.bytes.length / KEY_STEP_BYTES);
+  }
+
+  private endRange(search: KeySearch): void {
+    const { floor } = this.log;
+    if (floor.index > search.from) search.trimmedTo = floor.index;
+    for (const [name, { push, after }] of search.wanted) {
+      if (!push.ended && !search.isLast) continue;
+      search.wanted.delete(name);
+      const searchedTo = after < search.trimmedTo ? null : Math.max(after, search.to);
+      if (!push.ended) this.results.missing(push, searchedTo);
+      else if (searchedTo !== null) this.keepUnfinished(name, push, searchedTo);
+    }
+    this.nextRange(search);
+  }
+
+  private nextRange(search: KeySearch): void {
+    const { commitIndex, floor } = this.log;
+    search.from = search.to;
+    search.to = Math.min(commitIndex, Math.max(search.from, floor.index) + this.rangeEntries);
+    search.below = search.to + 1;
+    search.isLast = search.to === commitIndex;
+  }
+
+  private keepUnfinished(name: string, { key, since, isCommitted }: PendingPush, searchedTo: number): void {
+    if (since === null || isCommitted) return;
+    this.unfinished.delete(name);
+    this.unfinished.set(name, { key, since, searchedTo });
+    const [oldest] = this.unfinished.keys();
+    if (oldest !== undefined && this.unfinished.size > UNFINISHED_SEARCHES_MAX)
+      this.unfinished.delete(oldest);
+  }
+}
+
+function nameOf({ session, nonce }: PushId): string {
+  return `${session} ${nonce}`;
+}

@@ -1,0 +1,99 @@
+import { Deque } from '../../collections/Deque';
+import type { Entry } from '../../entry/Entry';
+import {
+  FOLLOW_PAGE_BYTES_MAX,
+  FOLLOW_PAGE_ENTRIES_MAX,
+  FOLLOW_SHARED_BYTES_MAX,
+  FOLLOW_TURN_BYTES_MAX,
+  FOLLOW_TURN_PAGES_MAX,
+} from '../../limits';
+
+/** The committed logs of a node, as far as reads may return them. */
+export interface FollowedLogs {
+  /**
+   * Returns the logs from this number on: as many as the limits allow, but at least one if this node knows one.
+   *
+   * @throws RequestError NODE_UNREACHABLE, HISTORIES_DIFFER
+   */
+  readFrom(logNumber: number, maxBytes: number, maxCount: number): Entry[];
+}
+
+/**
+ * Reads pages for the readers that follow the log. Readers at the same position get the same array, so that HTTP encodes it
+ * once for all. In a turn of the event loop only some pages are returned, so that adds and heartbeats go on. Other readers wait,
+ * in the order in which they came.
+ */
+export class FollowedPages {
+  /** The pages that were read last, by the number of their first log. */
+  private readonly shared = new Map<number, readonly Entry[]>();
+  private sharedBytes = 0;
+  private bytesLeft = FOLLOW_TURN_BYTES_MAX;
+  private isRefillDue = false;
+  private readonly waiting = new Deque<() => void>();
+
+  constructor(private readonly logs: FollowedLogs) {}
+
+  /** Null if the caller may read now; else resolves when it may. Then it must call {@link read} or {@link pass}. */
+  turn(): Promise<void> | null {
+    if (this.waiting.length === 0 && this.bytesLeft > 0) return null;
+    return new Promise((resolve) => this.waiting.push(resolve));
+  }
+
+  /**
+   * Returns the page from this log on; it is empty if there is no such log yet.
+   *
+   * @param isShared whether other readers may want it too
+   */
+  read(from: number, isShared: boolean): readonly Entry[] {
+    try {
+      const known = this.shared.get(from);
+      // A known page is returned only if its logs may still be read.
+      const read = this.logs.readFrom(from, FOLLOW_PAGE_BYTES_MAX, known ? 1 : FOLLOW_PAGE_ENTRIES_MAX);
+      if (read.length === 0) return read;
+      if (known === undefined && isShared) this.share(from, read);
+      this.spend(costOf(known ?? read));
+      return known ?? read;
+    } finally {
+      this.pass();
+    }
+  }
+
+  /** Lets the next reader go on. */
+  pass(): void {
+    if (this.bytesLeft > 0) this.waiting.shift()?.();
+  }
+
+  /** Drops the shared pages. */
+  clear(): void {
+    this.shared.clear();
+    this.sharedBytes = 0;
+  }
+
+  private share(from: number, page: readonly Entry[]): void {
+    this.shared.set(from, page);
+    this.sharedBytes += costOf(page);
+    for (const [first, oldest] of this.shared) {
+      if (this.sharedBytes <= FOLLOW_SHARED_BYTES_MAX) return;
+      this.shared.delete(first);
+      this.sharedBytes -= costOf(oldest);
+    }
+  }
+
+  private spend(bytes: number): void {
+    this.bytesLeft -= bytes;
+    if (this.isRefillDue) return;
+    this.isRefillDue = true;
+    setImmediate(() => {
+      this.isRefillDue = false;
+      this.bytesLeft = FOLLOW_TURN_BYTES_MAX;
+      this.pass();
+    });
+  }
+}
+
+/** The bytes that a page counts as. To send even a short one takes time. */
+function costOf(page: readonly Entry[]): number {
+  let bytes = 0;
+  for (const entry of page) bytes += entry.bytes.length;
+  return Math.max(bytes, FOLLOW_TURN_BYTES_MAX / FOLLOW_TURN_PAGES_MAX);
+}

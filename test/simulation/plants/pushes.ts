@@ -1,0 +1,46 @@
+import type { Plant } from '../simulator/Plant';
+
+export const searchFindsNothing: Plant = {
+  name: 'search-finds-nothing',
+  story: 'A node raises the `since` of an old push without reading the logs of its key.',
+  scenario: 'retry-with-since',
+  onStart(mokka) {
+    mokka.logApi['searches']['results'].found = (push) =>
+      mokka.logApi['notInLog'](push, mokka['replicatedLog'].localLog.commitIndex);
+  },
+};
+
+export const searchIgnoresTrim: Plant = {
+  name: 'search-ignores-trim',
+  story:
+    'A push that is not among the remaining logs counts as new, though logs after its `since` are trimmed.',
+  scenario: 'retry-after-trim',
+  onStart(mokka) {
+    const { logApi } = mokka;
+    const notInLog = logApi['notInLog'].bind(logApi);
+    logApi['notInLog'] = (push) => notInLog(push, mokka['replicatedLog'].localLog.commitIndex);
+  },
+};
+
+export const leaderIgnoresOrder: Plant = {
+  name: 'leader-ignores-order',
+  story: 'A leader appends a push of a sequence although an earlier one was lost on its way.',
+  scenario: 'lost-forward',
+  onStart(mokka) {
+    mokka['intake']['positions'].allows = () => true;
+  },
+};
+
+export const refusalKeepsOrder: Plant = {
+  name: 'refusal-counts-as-appended',
+  story: 'A leader goes on with a sequence after it has refused one of its pushes.',
+  scenario: 'refused-in-sequence',
+  onStart(mokka) {
+    const positions = mokka['intake']['positions'];
+    const allows = positions.allows.bind(positions);
+    positions.allows = (order) => {
+      if (allows(order)) positions.appended(order);
+      return allows(order);
+    };
+  },
+};

@@ -1,0 +1,154 @@
+import type { PushApi } from '../../../../src/api';
+import { buildEntry, encodePayload, payloadId } from '../../../../src/entry/Entry';
+import { PUSH_RETRY_MS, SEQUENCES_MAX } from '../../../../src/limits';
+import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
+import type { Refusal } from '../../../../src/mokka/messages/pushes';
+import { SequencePositions } from '../../../../src/mokka/pushes/SequencePositions';
+import { COMMITTED, follower, IDENTITY } from './follower';
+
+const SESSION = '00c0ffee00c0ffee';
+const SINCE = 3;
+
+function pusher(knowsOrder = true) {
+  const node = follower('leader', LOG_LIMITS, knowsOrder);
+  let index = COMMITTED;
+  return {
+    ...node,
+    /** Resolves with the index, or the code of the error. */
+    push: (api: PushApi, nonce: number, options: object = {}) =>
+      api
+        .push(
+          'key',
+          { value: 'value', nonce },
+          { session: SESSION, since: `${IDENTITY}-${SINCE}`, ...options },
+        )
+        .then(
+          (entry) => entry.index,
+          (error: unknown) => (error as { code: string }).code,
+        ),
+    /** The nonces that were sent since the last call. */
+    forwarded: () =>
+      node.sent
+        .splice(0)
+        .flatMap((message) =>
+          'pushes' in message ? message.pushes.map(({ payload }) => payloadId(payload).nonce) : [],
+        ),
+    store: (nonce: number) => {
+      const header = { index: ++index, term: 1, logNumber: index, createdAt: 0 };
+      node.commit(buildEntry(header, encodePayload({ session: SESSION, nonce }, 'key', 'value'), null));
+    },
+    refuse: (nonce: number, refused: Refusal) => {
+      const answer = { session: SESSION, nonce, refused, since: SINCE, lastLogNumber: null };
+      node.api.answered({ type: 'answers', term: 1, commitIndex: index, committed: [], refused: [answer] });
+    },
+  };
+}
+
+describe('the pushes of a sequence', () => {
+  test('are under way together, each with its position and the number of committed ones', () => {
+    const { api, push, sent, store } = pusher();
+    const sequence = api.sequence();
+    for (const nonce of [1, 2]) void push(sequence, nonce);
+    store(1);
+    void push(sequence, 3);
+    expect(sent).toMatchObject(
+      [
+        [0, 0],
+        [1, 0],
+        [2, 1],
+      ].map(([position, committed]) => ({ first: { position, committed } })),
+    );
+  });
+
+  test('go to a leader of an earlier release one at a time, as plain forwards', () => {
+    const { api, push, sent, forwarded, store } = pusher(false);
+    const sequence = api.sequence();
+    for (const nonce of [1, 2, 3]) void push(sequence, nonce);
+    void push(api, 9);
+    expect(sent.map(({ type }) => type)).toEqual(['forward', 'forward']);
+    expect(forwarded()).toEqual([1, 9]);
+    store(1);
+    expect(forwarded()).toEqual([2]);
+  });
+
+  test('wait for a push that was under way before them, and that one of them repeats', async () => {
+    const { api, push, forwarded, store } = pusher();
+    void push(api, 1);
+    const sequence = api.sequence();
+    const [repeat] = [push(sequence, 1), push(sequence, 2)];
+    expect(forwarded()).toEqual([1]);
+    store(1);
+    expect([await repeat, forwarded()]).toEqual([COMMITTED + 1, [2]]);
+  });
+
+  test('after a refused one fail as not stored, also those that come later; earlier ones go on', async () => {
+    const { api, push, refuse, store } = pusher();
+    const sequence = api.sequence();
+    const results = [1, 2, 3].map((nonce) => push(sequence, nonce));
+    refuse(2, 'STORE_FULL');
+    results.push(push(sequence, 4));
+    store(1);
+    expect(await Promise.all(results)).toEqual([COMMITTED + 1, 'STORE_FULL', 'BUSY', 'BUSY']);
+  });
+
+  test('after a malformed one are not sent', async () => {
+    const { api, push, forwarded } = pusher();
+    const sequence = api.sequence();
+    expect(await Promise.all([push(sequence, -1), push(sequence, 2)])).toEqual(['BAD_ARGUMENT', 'BUSY']);
+    expect(forwarded()).toEqual([]);
+  });
+
+  test.each([
+    [true, 'UNKNOWN_OUTCOME'],
+    [false, 'BUSY'],
+  ])('after one without an answer are in doubt only if they were sent: %s', async (knowsOrder, code) => {
+    const { api, push, pass } = pusher(knowsOrder);
+    const sequence = api.sequence();
+    const results = [push(sequence, 1, { deadline: 100 }), push(sequence, 2)];
+    pass(200);
+    expect(await Promise.all(results)).toEqual(['UNKNOWN_OUTCOME', code]);
+  });
+
+  test('are all searched for when the first is too old, and the missing ones are sent with the index reached', async () => {
+    const { api, push, sent, refuse, store } = pusher();
+    store(1);
+    const sequence = api.sequence();
+    const [found] = [1, 2, 3].map((nonce) => push(sequence, nonce));
+    sent.length = 0;
+    refuse(1, 'STALE_NONCE');
+    expect(await found).toBe(COMMITTED + 1);
+    const pushes = sent.flatMap((message) => ('pushes' in message ? message.pushes : []));
+    expect(pushes.map(({ since }) => since)).toEqual([COMMITTED + 1, COMMITTED + 1]);
+  });
+});
+
+describe('a push with the since of another cluster', () => {
+  const FOREIGN = { since: `${'cd'.repeat(16)}-3` };
+
+  test('returns its first index if the log has it, fails if not, and is never sent', async () => {
+    const { api, push, pass, forwarded, store } = pusher();
+    store(1);
+    const results = [push(api, 1, FOREIGN), push(api, 2, FOREIGN)];
+    pass(PUSH_RETRY_MS);
+    expect([await Promise.all(results), forwarded()]).toEqual([[COMMITTED + 1, 'STALE_NONCE'], []]);
+  });
+});
+
+describe('a leader', () => {
+  const at = (position: number, sequence = 1, committed = 0) => ({ sequence, position, committed });
+
+  test('allows a position after appended or committed ones, and a repeat does not take that back', () => {
+    const positions = new SequencePositions();
+    for (const position of [0, 1, 0]) positions.appended(at(position));
+    const orders = [at(2), at(3), at(3, 1, 3), at(1, 2)];
+    expect(orders.map((order) => positions.allows(order))).toEqual([true, false, true, false]);
+    positions.clear();
+    expect(positions.allows(at(1))).toBe(false);
+  });
+
+  test('forgets the oldest sequences past its limit', () => {
+    const positions = new SequencePositions();
+    for (let sequence = 0; sequence <= 2 * SEQUENCES_MAX; sequence++) positions.appended(at(0, sequence));
+    expect([0, SEQUENCES_MAX].map((sequence) => positions.allows(at(1, sequence)))).toEqual([false, true]);
+  });
+});
