@@ -6,9 +6,9 @@
 import { KiB, MiB } from './limits/bytes';
 
 /**
- * Requests in progress at once. One more is refused (BUSY). A prompt may have the same number of commands in flight.
- * Requests that need no token have this number of places of their own. So programs cannot keep probes from an answer,
- * and strangers cannot keep programs out.
+ * Requests of one kind in progress at once. One more is refused (BUSY). A prompt may have the same number of commands in flight.
+ * The kinds are changes, reads, and requests that need no token. So readers cannot keep appends out, programs cannot keep probes
+ * from an answer, and strangers cannot keep programs out. Streams and long polls count as FOLLOWERS_MAX says.
  */
 export const HTTP_REQUESTS_MAX = 256;
 
@@ -22,14 +22,20 @@ export const HTTP_PIPELINED_MAX = 32;
 export const HTTP_BODY_BYTES_MAX = 2 * MiB;
 
 /**
- * Lines of one NDJSON request that may be unanswered at once, as in a pipe. No more lines are read until some are
- * answered.
+ * Bytes of one NDJSON request's lines that may be unanswered at once. No more lines are read until some are answered. That is
+ * about as many short lines as a node may have in flight, so a distant leader does not slow them down.
  */
-export const NDJSON_LINES_MAX = 256;
+export const NDJSON_WINDOW_BYTES_MAX = 4 * MiB;
+
+/** A request reserves room for its unanswered lines in steps of this size, bytes. */
+export const NDJSON_WINDOW_STEP_BYTES = 128 * KiB;
+
+/** Bytes that a line counts as in addition to its own: the node's notes on it, and its answer. */
+export const NDJSON_LINE_BYTES_OWN = 384;
 
 /**
- * Bytes of request bodies, answers and followed logs that all connections together may hold. A request that finds no
- * room waits, and fails with BUSY after HTTP_ROOM_MS_MAX. NDJSON requests and followers wait for as long as it takes.
+ * Bytes of request bodies that all connections together may hold. Answers and followed logs may hold as many again. A request
+ * that finds no room waits, and fails with BUSY after HTTP_ROOM_MS_MAX. NDJSON requests and followers wait for as long as it takes.
  */
 export const HTTP_BYTES_MAX = 12 * MiB;
 
@@ -99,21 +105,19 @@ export const HTTP_LOOK_MS = 2000;
 /** Size of a request's head, bytes: many times what a token, an Idempotency-Key and a browser's headers take. */
 export const HTTP_HEAD_BYTES_MAX = 16 * KiB;
 
-/**
- * Logs whose JSON is kept for all followers: one page of them. The second value is the longest such JSON, characters,
- * and the longest such entry, bytes. Together they take a few MiB. The JSON of a longer log is made as bytes, when it
- * is sent.
- */
-export const LOG_TEXTS_MAX = 512;
+/** The longest entry whose JSON is made as text, bytes. The JSON of a longer one is made as bytes, when it is sent. */
 export const LOG_TEXT_LENGTH_MAX = 4096;
 
 /**
- * Connections at once. One more closes the connection that has been idle for longest. A thousand idle ones take about
+ * Connections at once, without those of streams and long polls. One more closes the connection that has been idle for longest. A thousand idle ones take about
  * 20 MB.
  */
 export const HTTP_CONNECTIONS_MAX = 1100;
 
-/** The same over TLS, where a connection costs several times as much. */
+/** Connections that the system keeps until the node accepts them. The readers of a node that has died all come at once. */
+export const HTTP_BACKLOG = 4096;
+
+/** HTTP_CONNECTIONS_MAX over TLS, where a connection costs several times as much. */
 export const HTTPS_CONNECTIONS_MAX = 320;
 
 /**
@@ -131,7 +135,7 @@ export const READY_BEHIND_ENTRIES = 10_000;
 /** How long a probe waits for the node, ms. A supervisor should wait longer. */
 export const PROBE_MS_MAX = 1500;
 
-/** Length of an Idempotency-Key, characters: many times that of a UUID. */
+/** Length of an Idempotency-Key, bytes: many times that of a UUID. */
 export const IDEMPOTENCY_KEY_LENGTH_MAX = 255;
 
 /**

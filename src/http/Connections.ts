@@ -25,13 +25,13 @@ export class Connections {
 
   constructor(
     private readonly server: Server,
-    private readonly max: number,
+    private readonly max: () => number,
   ) {}
 
   /** Starts counting connections. `event`: the event that the server emits for each one. */
   watch(event: 'connection' | 'secureConnection'): void {
     this.server.on(event, (socket: Socket) => {
-      if (this.open.size >= this.max) this.closeOneIdle();
+      if (this.open.size >= this.max()) this.closeOneIdle();
       const use: Use = { unanswered: [], last: ++this.begun };
       this.open.set(socket, use);
       socket.once('end', () => watchReader(socket, use));

@@ -9,6 +9,12 @@ export class ExchangesUnderWay {
   private readonly places: (HttpExchange | null)[] = [];
   private readonly free: number[] = [];
 
+  constructor(private readonly max: number) {}
+
+  get isFull(): boolean {
+    return this.size >= this.max;
+  }
+
   /** The number of requests in progress. */
   get size(): number {
     return this.places.length - this.free.length;

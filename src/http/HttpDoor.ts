@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { RequestError, toError } from '../errors';
 import { notBound } from '../systemErrors';
 import {
+  HTTP_BACKLOG,
   HTTP_CONNECTIONS_MAX,
   HTTP_HEAD_BYTES_MAX,
   HTTP_HEAD_MS,
@@ -17,6 +18,7 @@ import type { Allowed, Origins } from './access/Origins';
 import type { Tokens } from './access/Tokens';
 import { HttpExchange } from './answers/HttpExchange';
 import { problemAnswer } from './answers/problemAnswer';
+import { ReaderPlaces } from './ReaderPlaces';
 import { Connections } from './Connections';
 import { allowedBy } from './contract/asked';
 import { refuseUnread } from './contract/refuseUnread';
@@ -45,8 +47,14 @@ export class HttpDoor {
   private readonly allowed: Allowed;
   private readonly server: Server;
   private readonly connections: Connections;
-  private readonly withToken = new ExchangesUnderWay();
-  private readonly withoutToken = new ExchangesUnderWay();
+  private readonly underWay = {
+    changes: new ExchangesUnderWay(HTTP_REQUESTS_MAX),
+    reads: new ExchangesUnderWay(HTTP_REQUESTS_MAX),
+    /** ReaderPlaces limits these. */
+    live: new ExchangesUnderWay(Infinity),
+    withoutToken: new ExchangesUnderWay(HTTP_REQUESTS_MAX),
+  };
+  private readonly readers: ReaderPlaces;
   private readonly authority: Authority;
   private stopping = false;
   private onIdle: () => void = () => undefined;
@@ -58,12 +66,11 @@ export class HttpDoor {
   ) {
     this.table = new RouteTable(routes);
     this.allowed = allowedBy(routes);
+    this.readers = new ReaderPlaces(parts.node.storedLogs);
     this.authority = new Authority(access.tokens);
     this.server = this.createServer((incoming, outgoing) => void this.serve(incoming, outgoing));
-    this.connections = new Connections(
-      this.server,
-      access.tls === null ? HTTP_CONNECTIONS_MAX : HTTPS_CONNECTIONS_MAX,
-    );
+    const connectionsMax = access.tls === null ? HTTP_CONNECTIONS_MAX : HTTPS_CONNECTIONS_MAX;
+    this.connections = new Connections(this.server, () => connectionsMax + this.underWay.live.size);
     this.connections.watch(access.tls === null ? 'connection' : 'secureConnection');
     refuseNoRequests(this.server, this.connections);
     if (access.tls !== null) new TlsHandshakes(HTTPS_HANDSHAKES_MAX).watch(this.server);
@@ -91,7 +98,7 @@ export class HttpDoor {
           ),
         );
       server.once('error', onError);
-      server.listen({ host, port }, () => {
+      server.listen({ host, port, backlog: HTTP_BACKLOG }, () => {
         server.off('error', onError);
         // From now on an error means that a connection could not be accepted, because too many files are open. The
         // other connections continue.
@@ -113,13 +120,13 @@ export class HttpDoor {
     this.access.tokens.close();
     this.access.tls?.close();
     this.connections.closeIdle();
-    this.withToken.endAll();
+    for (const kind of Object.values(this.underWay)) kind.endAll();
     if (!this.isIdle) await this.idle(deadline);
     if (again || this.isIdle) this.connections.closeAll();
   }
 
   private get isIdle(): boolean {
-    return this.withToken.size + this.withoutToken.size === 0;
+    return Object.values(this.underWay).every(({ size }) => size === 0);
   }
 
   private idle(deadline: number): Promise<void> {
@@ -182,8 +189,15 @@ export class HttpDoor {
       exchange.isAuthorized = true;
       refuseUnread(exchange.incoming);
     }
-    this.begin(exchange, route.scope === null ? this.withoutToken : this.withToken);
+    const isLive = route.isLive?.(exchange.query) === true;
+    this.begin(exchange, isLive ? this.underWay.live : this.kindOf(route, exchange.incoming));
+    if (isLive) this.readers.take(exchange);
     return route.serve(exchange, this.parts);
+  }
+
+  private kindOf({ scope }: Asked['route'], { method }: IncomingMessage): ExchangesUnderWay {
+    const { changes, reads, withoutToken } = this.underWay;
+    return scope === null ? withoutToken : method === 'GET' || method === 'HEAD' ? reads : changes;
   }
 
   /** Counts a request until its answer is sent, or its client is gone. @throws RequestError BUSY, NODE_UNREACHABLE */
@@ -193,7 +207,7 @@ export class HttpDoor {
       outgoing.setHeader('connection', 'close');
       throw new RequestError('NODE_UNREACHABLE', 'this node stops: ask another');
     }
-    if (underWay.size >= HTTP_REQUESTS_MAX)
+    if (underWay.isFull)
       throw new RequestError(
         'BUSY',
         `${HTTP_REQUESTS_MAX} requests are under way at this node; nothing was done: try again when some are answered`,

@@ -5,7 +5,7 @@ import type { Route } from './contract/Route';
 
 /** The route of a request, with the values from its URL. */
 export interface Asked {
-  readonly route: Pick<Route, 'scope' | 'serve'>;
+  readonly route: Pick<Route, 'scope' | 'isLive' | 'serve'>;
   /** The value for the name in the route's path, such as `index`. */
   readonly path: Readonly<Record<string, string>>;
   /** The parameters of the query. If a name comes twice, its first value counts. */

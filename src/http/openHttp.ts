@@ -59,23 +59,15 @@ export async function openHttp(
       `HTTP on ${host}, which other machines reach, needs TLS (settings.http.tls), or "plain": true behind a proxy or in a container`,
     );
   // Loaded only for a node that serves HTTP.
-  const [
-    { HttpDoor },
-    { Origins },
-    { Tokens },
-    { BytesUnderWay },
-    { LogTexts },
-    { allRoutes },
-    { Certificate },
-  ] = await Promise.all([
-    import('./HttpDoor'),
-    import('./access/Origins'),
-    import('./access/Tokens'),
-    import('./answers/BytesUnderWay'),
-    import('./answers/LogTexts'),
-    import('./routes/allRoutes'),
-    import('./Certificate'),
-  ]);
+  const [{ HttpDoor }, { Origins }, { Tokens }, { BytesUnderWay }, { allRoutes }, { Certificate }] =
+    await Promise.all([
+      import('./HttpDoor'),
+      import('./access/Origins'),
+      import('./access/Tokens'),
+      import('./answers/BytesUnderWay'),
+      import('./routes/allRoutes'),
+      import('./Certificate'),
+    ]);
   const { tokensFile = null, sharedTokenFile = null } = settings;
   const token = sharedTokenFile === null ? null : sharedToken(sharedTokenFile);
   const tokens = new Tokens(tokensFile, token, unexpected);
@@ -83,8 +75,8 @@ export async function openHttp(
   const parts = {
     node: node.served ?? node,
     bytes: new BytesUnderWay(),
+    readBytes: new BytesUnderWay(),
     unread: new BytesUnderWay(HTTP_UNREAD_BYTES_MAX),
-    texts: new LogTexts(),
     metrics: metrics ?? null,
     doors,
   };

@@ -32,12 +32,24 @@ export function httpLines(clone: string): string[] {
     clone,
     'http/contract/openApi',
   ) as typeof import('../../src/http/contract/openApi');
-  const document = JSON.parse(JSON.stringify(openApi(allRoutes(true), ''))) as Document;
+  const document = inlined(openApi(allRoutes(true), '')) as Document;
   return Object.entries(document.paths).flatMap(([path, methods]) =>
     Object.entries(methods).flatMap(([method, operation]) =>
       operationLines(`http ${method.toUpperCase()} ${path}`, operation),
     ),
   );
+}
+
+/** A document in which each schema stands where it is used, and a stream has the schema of its items. */
+export function inlined(document: object, part: unknown = document): unknown {
+  if (Array.isArray(part)) return part.map((each) => inlined(document, each));
+  if (typeof part !== 'object' || part === null) return part;
+  if ('x-itemSchema' in part) return { schema: inlined(document, part['x-itemSchema']) };
+  if ('$ref' in part) {
+    const { schemas } = (document as { components: { schemas: Record<string, unknown> } }).components;
+    return inlined(document, schemas[String(part.$ref).replace('#/components/schemas/', '')]);
+  }
+  return Object.fromEntries(Object.entries(part).map(([name, each]) => [name, inlined(document, each)]));
 }
 
 function operationLines(route: string, { parameters, requestBody, responses }: Operation): string[] {

@@ -3,7 +3,7 @@ import { isLoopback, parseHost } from '../../config/members/Member';
 import { StatusError } from '../answers/problemAnswer';
 import { CORS_MAX_AGE_S } from '../../httpLimits';
 
-const SHOWN_HEADERS = 'ETag, Location, Mokka-Since, Retry-After';
+const SHOWN_HEADERS = 'ETag, Location, Mokka-Role, Mokka-Since, Preference-Applied, Retry-After';
 
 /** The methods and headers that a page of another origin may use (CORS). */
 export interface Allowed {

@@ -84,7 +84,10 @@ export class JsonText {
    * client reads it.
    */
   toSend(): string | Buffer {
-    if (this.pieces.length === 0) return this.text;
+    return this.pieces.length === 0 ? this.text : this.toBytes();
+  }
+
+  toBytes(): Buffer {
     this.endPiece();
     const sent = Buffer.allocUnsafeSlow(this.bytes);
     let at = 0;

@@ -1,6 +1,5 @@
 import type { z } from 'zod';
 import type { BytesUnderWay } from '../answers/BytesUnderWay';
-import type { LogTexts } from '../answers/LogTexts';
 import type { Scope } from '../access/scopes';
 import type { HttpExchange } from '../answers/HttpExchange';
 import type { HttpMetrics, HttpNode } from './HttpNode';
@@ -8,10 +7,12 @@ import type { HttpMetrics, HttpNode } from './HttpNode';
 /** The parts that all routes share. */
 export interface DoorParts {
   readonly node: HttpNode;
+  /** Room for the bodies of requests. */
   readonly bytes: BytesUnderWay;
+  /** Room for the answers to reads. */
+  readonly readBytes: BytesUnderWay;
   /** Room for answers to NDJSON lines that clients have not read yet. */
   readonly unread: BytesUnderWay;
-  readonly texts: LogTexts;
   readonly metrics: HttpMetrics | null;
   /** The address of each member's HTTP server, by the member's number; null if none is known. */
   readonly doors: readonly (string | null)[];
@@ -20,7 +21,9 @@ export interface DoorParts {
 /** One kind of answer of a route. */
 export interface DocumentedAnswer {
   readonly description: string;
-  /** The schema for each media type; null: plain text. */
+  /** The description of each header. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** The schema for each media type; null: plain text. For a stream it is that of one line or event. */
   readonly content?: Readonly<Record<string, z.ZodType | null>>;
 }
 
@@ -29,6 +32,8 @@ export interface Route {
   readonly method: 'get' | 'post' | 'put' | 'delete';
   /** As OpenAPI writes it: `/v1/log/{index}`. */
   readonly path: string;
+  /** Generated clients name their functions by it. */
+  readonly operationId: string;
   /** The scope that the caller's token needs; null if no token is needed. */
   readonly scope: Scope | null;
   readonly summary: string;
@@ -39,6 +44,8 @@ export interface Route {
   /** The schema for each media type. */
   readonly body?: Readonly<Record<string, z.ZodType>>;
   readonly answers: Readonly<Record<number, DocumentedAnswer>>;
+  /** Whether a request with this query waits for new logs. It then has a place among the node's readers. */
+  readonly isLive?: (query: HttpExchange['query']) => boolean;
   /** Answers the request. An error that it throws is answered as a problem. */
   readonly serve: (exchange: HttpExchange, parts: DoorParts) => Promise<void> | void;
 }

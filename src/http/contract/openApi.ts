@@ -1,10 +1,41 @@
 import { z } from 'zod';
+import { invariant } from '../../errors';
+import { NDJSON_TYPE, SSE_TYPE } from '../answers/mediaTypes';
+import { membersSchema, newMemberSchema } from './memberSchemas';
 import type { DocumentedAnswer, Route } from './Route';
-import { problemSchema } from './schemas';
+import * as schemas from './schemas';
 
 type Json = Readonly<Record<string, unknown>>;
 
 const PROBLEM_TYPE = 'application/problem+json';
+
+/** The bodies, by the names that generated clients give their types. */
+const NAMED: Readonly<Record<string, z.ZodType>> = {
+  LogEntry: schemas.entrySchema,
+  LogPage: schemas.pageSchema,
+  LogHistory: schemas.historySchema,
+  NewLog: schemas.appendSchema,
+  NewLogLine: schemas.appendLineSchema,
+  AnswerLine: schemas.answerLineSchema,
+  Trim: schemas.trimSchema,
+  Trimmed: schemas.trimmedSchema,
+  NodeInfo: schemas.infoSchema,
+  ClusterStatus: schemas.statusSchema,
+  ClusterMembers: membersSchema,
+  NewMember: newMemberSchema,
+  Liveness: schemas.livenessSchema,
+  Readiness: schemas.readinessSchema,
+  Problem: schemas.problemSchema,
+  OpenApiDocument: schemas.documentSchema,
+};
+
+/** With `input`, zod forbids additional fields in strict objects only. With `output`, it would forbid them in every object. */
+const AS_INPUT = { io: 'input' } as const;
+
+const SINCE_HEADER = {
+  'Mokka-Since': 'for appends that are first tried from now on, once the cluster has formed',
+};
+const PROBLEM_HEADERS = { 'Retry-After': 'with 503: seconds until the next try' };
 
 /** The OpenAPI 3.1 document of some routes. */
 export function openApi(routes: readonly Route[], version: string): Json {
@@ -23,7 +54,9 @@ export function openApi(routes: readonly Route[], version: string): Json {
         'Answers may get more fields in later versions: pass over those that you do not know.',
       license: { name: 'AGPL-3.0-only', identifier: 'AGPL-3.0-only' },
     },
+    servers: [{ url: '/', description: 'The node that serves this document' }],
     components: {
+      schemas: { ...namedSchemas(), Stream: false },
       securitySchemes: {
         token: { type: 'http', scheme: 'bearer', description: 'as mokka-cluster token create prints it' },
       },
@@ -33,15 +66,31 @@ export function openApi(routes: readonly Route[], version: string): Json {
 }
 
 function operation(route: Route): Json {
-  const { scope, summary, body, answers } = route;
+  const { operationId, scope, summary, body, answers } = route;
+  const shared = scope === null ? {} : SINCE_HEADER;
+  const problem = {
+    description: 'An error',
+    headers: PROBLEM_HEADERS,
+    content: { [PROBLEM_TYPE]: schemas.problemSchema },
+  };
   return {
+    operationId,
     summary: scope === null ? summary : `${summary} Scope: ${scope}.`,
     security: scope === null ? [] : [{ token: [] }],
     parameters: parameters(route),
-    ...(body === undefined ? {} : { requestBody: { required: true, content: contentOf(body) } }),
+    ...(body === undefined
+      ? {}
+      : {
+          requestBody: {
+            required: true,
+            content: mapValues(body, (schema) => ({ schema: referenceTo(schema) })),
+          },
+        }),
     responses: {
-      ...Object.fromEntries(Object.entries(answers).map(([status, answer]) => [status, response(answer)])),
-      default: { description: 'An error', content: contentOf({ [PROBLEM_TYPE]: problemSchema }) },
+      ...Object.fromEntries(
+        Object.entries(answers).map(([status, answer]) => [status, response(answer, shared)]),
+      ),
+      default: response(problem, shared),
     },
   };
 }
@@ -74,26 +123,60 @@ function parametersIn(place: 'path' | 'query', schema: z.ZodObject | undefined):
   });
 }
 
-function response({ description, content }: DocumentedAnswer): Json {
-  return { description, ...(content === undefined ? {} : { content: contentOf(content) }) };
-}
-
-function contentOf(schemas: Readonly<Record<string, z.ZodType | null>>): Json {
-  return Object.fromEntries(
-    Object.entries(schemas).map(([type, schema]) => [
-      type,
-      { schema: schema === null ? { type: 'string' } : jsonSchema(schema) },
-    ]),
-  );
+function response(
+  { description, headers, content }: DocumentedAnswer,
+  shared: Readonly<Record<string, string>>,
+): Json {
+  return {
+    description,
+    headers: mapValues({ ...headers, ...shared }, (text) => ({
+      description: text,
+      schema: { type: 'string' },
+    })),
+    ...(content === undefined ? {} : { content: mapValues(content, mediaType) }),
+  };
 }
 
 /**
- * With `input`, zod forbids additional fields in strict objects only. With `output`, it would forbid them in every
- * object.
+ * A stream is no JSON value, so no value matches its schema. That keeps it out of the type that a generated client gives the JSON
+ * of the same route. `x-itemSchema` describes each line or event, as `itemSchema` does in OpenAPI 3.2.
  */
+function mediaType(schema: z.ZodType | null, type: string): Json {
+  if (schema === null) return { schema: { type: 'string' } };
+  const isStream = type === NDJSON_TYPE || type === SSE_TYPE;
+  return isStream
+    ? { schema: { $ref: pathOf('Stream') }, 'x-itemSchema': referenceTo(schema) }
+    : { schema: referenceTo(schema) };
+}
+
+function referenceTo(schema: z.ZodType): Json {
+  const name = Object.keys(NAMED).find((each) => NAMED[each] === schema);
+  invariant(name !== undefined, () => 'the schema of a body has no name');
+  return { $ref: pathOf(name) };
+}
+
+function pathOf(name: string): string {
+  return `#/components/schemas/${name}`;
+}
+
+function namedSchemas(): Json {
+  const registry = z.registry<{ id: string }>();
+  for (const [id, schema] of Object.entries(NAMED)) registry.add(schema, { id });
+  return mapValues(z.toJSONSchema(registry, { ...AS_INPUT, uri: pathOf }).schemas, embedded);
+}
+
 function jsonSchema(schema: z.ZodType): Json {
-  const made: Record<string, unknown> = z.toJSONSchema(schema, { io: 'input' });
-  // The whole document has the same dialect.
-  delete made['$schema'];
-  return made;
+  return embedded(z.toJSONSchema(schema, AS_INPUT));
+}
+
+/** The whole document has one dialect, and one address. */
+function embedded(schema: Json): Json {
+  return Object.fromEntries(Object.entries(schema).filter(([name]) => name !== '$schema' && name !== '$id'));
+}
+
+function mapValues<Value>(
+  record: Readonly<Record<string, Value>>,
+  map: (value: Value, name: string) => Json,
+): Json {
+  return Object.fromEntries(Object.entries(record).map(([name, value]) => [name, map(value, name)]));
 }

@@ -60,6 +60,14 @@ export const appendSchema = z
 
 export const appendLineSchema = appendSchema
   .extend({
+    idempotencyKey: z
+      .string()
+      .refine(
+        (key) => !/\p{Surrogate}/u.test(key),
+        'has one half of a surrogate pair, which UTF-8 cannot hold',
+      )
+      .optional()
+      .describe('as Idempotency-Key'),
     session: z.string().optional().describe('16 hex digits; as Mokka-Session'),
     nonce: z.int().min(0).optional().describe('as Mokka-Nonce'),
     since: z.string().optional().describe('as Mokka-Since'),

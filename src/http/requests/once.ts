@@ -23,10 +23,10 @@ export const PUSH_HEADERS = [
   'idempotency-key',
 ] as const;
 
-const UNNAMED: PushName = { nonce: undefined, options: {} };
-
 /** The values that identify a push and its conditions, from headers or from a line of NDJSON. */
 export interface PushWords {
+  /** As the bytes of a header: a character for each. */
+  readonly idempotencyKey?: string | undefined;
   readonly session?: string | undefined;
   readonly nonce?: number | undefined;
   readonly since?: string | undefined;
@@ -90,54 +90,53 @@ export function pushNameOf(headers: IncomingHttpHeaders): PushName {
   const [session, nonce, since, ifLast, ifKeyLast, idempotencyKey] = PUSH_HEADERS.map((name) =>
     headerOf(headers, name),
   );
-  const condition = {
-    ifLast: ifLast === undefined ? undefined : numberOf('Mokka-If-Last', ifLast),
-    ifKeyLast: ifKeyLast === undefined ? undefined : numberOf('Mokka-If-Key-Last', ifKeyLast),
-  };
-  if (idempotencyKey !== undefined) {
-    if (session !== undefined || nonce !== undefined)
-      throw badArgument('a request has an Idempotency-Key, or Mokka-Session and Mokka-Nonce, not both');
-    return namedBy({ session: sessionOf(idempotencyKey), nonce: 0, since, ...condition });
-  }
-  if (
-    session === undefined &&
-    nonce === undefined &&
-    since === undefined &&
-    ifLast === undefined &&
-    ifKeyLast === undefined
-  )
-    return UNNAMED;
   return namedBy({
+    idempotencyKey,
     session,
-    nonce: nonce === undefined ? undefined : numberOf('Mokka-Nonce', nonce),
+    nonce: numberOf('Mokka-Nonce', nonce),
     since,
-    ...condition,
+    ifLast: numberOf('Mokka-If-Last', ifLast),
+    ifKeyLast: numberOf('Mokka-If-Key-Last', ifKeyLast),
   });
 }
 
-/** The same for values that are already parsed. @throws RequestError BAD_ARGUMENT */
-export function namedBy({ session, nonce, since, ifLast, ifKeyLast }: PushWords): PushName {
-  const condition = {
-    ...(ifLast === undefined ? {} : { ifLast }),
-    ...(ifKeyLast === undefined ? {} : { ifKeyLast }),
-  };
+/**
+ * Identifies the push of a line of NDJSON.
+ *
+ * @param shared the session of lines with a nonce, and the `since` of lines with a name, if they have none of their own
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function lineNameOf(line: PushWords, shared: Pick<PushWords, 'session' | 'since'>): PushName {
+  const { idempotencyKey: key, nonce, ifLast, ifKeyLast } = line;
+  const session = line.session ?? (nonce === undefined ? undefined : shared.session);
+  const since = line.since ?? ((session ?? key) === undefined ? undefined : shared.since);
+  // The same text names the same push as in a header, which has it in UTF-8.
+  const idempotencyKey = key === undefined ? undefined : Buffer.from(key).toString('latin1');
+  return namedBy({ idempotencyKey, session, nonce, since, ifLast, ifKeyLast });
+}
+
+function namedBy({ idempotencyKey, session, nonce, since, ifLast, ifKeyLast }: PushWords): PushName {
+  const options: { -readonly [Name in keyof PushOptions]: PushOptions[Name] } = {};
+  if (ifLast !== undefined) options.ifLast = ifLast;
+  if (ifKeyLast !== undefined) options.ifKeyLast = ifKeyLast;
+  if (since !== undefined) options.since = since;
+  if (idempotencyKey !== undefined) {
+    if (session !== undefined || nonce !== undefined)
+      throw badArgument('an append has an Idempotency-Key, or Mokka-Session and Mokka-Nonce, not both');
+    options.session = sessionOf(idempotencyKey);
+    return { nonce: 0, options };
+  }
   if (session === undefined) {
     if (nonce !== undefined) throw badArgument('a nonce (Mokka-Nonce) needs its session (Mokka-Session)');
     if (since !== undefined)
       throw badArgument('since (Mokka-Since) needs a session (Mokka-Session), or an Idempotency-Key');
-    return { nonce, options: condition };
+    return { nonce, options };
   }
   if (!SESSION.test(session)) throw badArgument('a session (Mokka-Session) is 16 hex digits, 0-9 and a-f');
   if (nonce === undefined)
     throw badArgument('a session (Mokka-Session) needs a nonce (Mokka-Nonce) for each push');
-  return {
-    nonce,
-    options: {
-      session,
-      ...(since === undefined ? {} : { since }),
-      ...condition,
-    },
-  };
+  options.session = session;
+  return { nonce, options };
 }
 
 /**
@@ -147,17 +146,18 @@ export function namedBy({ session, nonce, since, ifLast, ifKeyLast }: PushWords)
 function sessionOf(idempotencyKey: string): string {
   const key = /^"(.*)"$/.exec(idempotencyKey)?.[1] ?? idempotencyKey;
   if (key === '' || key.length > IDEMPOTENCY_KEY_LENGTH_MAX)
-    throw badArgument(`an Idempotency-Key has 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} characters`);
+    throw badArgument(`an Idempotency-Key has 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} bytes`);
   return createHash('sha256').update(`idempotency-key:${key}`).digest('hex').slice(0, 16);
 }
 
-function headerOf(headers: IncomingHttpHeaders, name: string): string | undefined {
+export function headerOf(headers: IncomingHttpHeaders, name: string): string | undefined {
   const value = headers[name];
   if (Array.isArray(value)) throw badArgument(`the header ${name} stands twice`);
   return value;
 }
 
-function numberOf(name: string, text: string): number {
+function numberOf(name: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
   if (!isWholeNumber(text)) throw badArgument(`${name} is a whole number from 0 to 2^53 - 1`);
   return Number(text);
 }

@@ -64,8 +64,10 @@ export async function readBody(exchange: HttpExchange, bytes: BytesUnderWay): Pr
     });
     incoming.once('end', resolve);
     // An error means that the client is gone, or that it sent malformed HTTP.
-    for (const event of ['close', 'error'])
-      incoming.once(event, () => reject(new RequestError('BAD_ARGUMENT', 'the body was cut short')));
+    const cutShort = (): void => {
+      if (!incoming.readableEnded) reject(new RequestError('BAD_ARGUMENT', 'the body was cut short'));
+    };
+    incoming.once('close', cutShort).once('error', cutShort);
   });
   return decode(Buffer.concat(chunks, length));
 }

@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
@@ -7,18 +6,22 @@ import {
   FOLLOW_LOOKS_WITHOUT_LEADER_MAX,
   FOLLOW_POSITION_MS,
   FOLLOW_STALL_MS,
-  LOG_TEXT_LENGTH_MAX,
 } from '../../httpLimits';
 import { FOLLOW_PAGE_BYTES_MAX } from '../../limits';
-import { JoinedTexts } from '../../lines/JoinedTexts';
 import type { Release } from '../answers/BytesUnderWay';
 import { STREAMED } from '../answers/caching';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { JsonText } from '../answers/JsonText';
-import { NDJSON_TYPE } from '../answers/mediaTypes';
+import { NDJSON_TYPE, SSE_TYPE } from '../answers/mediaTypes';
 import { problemOf, type Problem } from '../answers/problemAnswer';
 import type { DoorParts } from '../contract/Route';
 import { checkSeen } from '../requests/position';
+
+/** The text of a page in one format. Its bytes are made when the first reader has room for them. */
+interface PageText {
+  readonly json: JsonText;
+  bytes: Buffer | null;
+}
 
 /** The text format of a stream of logs. */
 export interface StreamFormat {
@@ -32,16 +35,19 @@ export interface StreamFormat {
   readonly after: string;
   /** The last text of the stream, sent when the node cannot continue. */
   problem(problem: Problem): string;
+  /** Readers at the same position get the same page, and share its text. */
+  readonly texts: WeakMap<readonly Entry[], PageText>;
 }
 
 /** Server-sent events. `id` is the log's index, from which a browser resumes. */
 export const SSE: StreamFormat = {
-  contentType: 'text/event-stream',
+  contentType: SSE_TYPE,
   comment: ':\n\n',
   noLeader: ': no leader\n\n',
   before: (index) => `id: ${index}\ndata: `,
   after: '\n\n',
   problem: (problem) => `event: problem\ndata: ${JSON.stringify(problem)}\n\n`,
+  texts: new WeakMap(),
 };
 
 /**
@@ -55,19 +61,16 @@ export const NDJSON: StreamFormat = {
   after: '\n',
   problem: ({ code, detail, floor }) =>
     `${JSON.stringify({ error: { code, message: detail, ...(floor === undefined ? {} : { floor }) } })}\n`,
+  texts: new WeakMap(),
 };
 
 /**
  * Sends the logs from an index on, and new ones as they are committed, as fast as the client reads them. For a slow
- * reader, one batch waits in memory, with the page that it came from. For a reader that has stopped, the page is
- * dropped.
+ * reader, one page and its text wait in memory. For a reader that has stopped, the page is dropped.
  */
 export class FollowStream {
-  private readonly batch = new JoinedTexts((text) => {
-    if (!this.exchange.gone) this.write(text);
-  });
   private release: Release | null = null;
-  /** Length of a log for which there was no room, bytes; otherwise 0. */
+  /** Length of a page's text for which there was no room, bytes; otherwise 0. */
   private wanted = 0;
   private wroteAt = performance.now();
   /** The number of checks in a row at which the node knew no leader. */
@@ -79,7 +82,7 @@ export class FollowStream {
 
   constructor(
     private readonly exchange: HttpExchange,
-    private readonly parts: Pick<DoorParts, 'node' | 'bytes' | 'texts'>,
+    private readonly parts: Pick<DoorParts, 'node' | 'readBytes'>,
     private readonly format: StreamFormat,
   ) {}
 
@@ -93,7 +96,6 @@ export class FollowStream {
     const { signal, outgoing } = this.exchange;
     this.seen = seen;
     let next = from;
-    const leavePlace = this.parts.node.storedLogs.takePlace();
     const comments = setInterval(() => void this.comment(), FOLLOW_COMMENT_MS);
     this.exchange.trial = () => this.tryReader();
     try {
@@ -101,17 +103,14 @@ export class FollowStream {
         next = await this.follow(next);
         await this.goOn();
       }
-      this.batch.flush();
       if (this.foreign !== null) throw this.foreign;
       if (this.looksWithoutLeader >= FOLLOW_LOOKS_WITHOUT_LEADER_MAX) throw cutOff();
       if (!this.exchange.gone && !this.exchange.isHead) throw stops();
     } catch (thrown) {
       if (!outgoing.headersSent) throw thrown;
-      this.batch.add(this.format.problem(problemOf(thrown)));
-      this.batch.flush();
+      if (!this.exchange.gone) this.write(this.format.problem(problemOf(thrown)));
     } finally {
       clearInterval(comments);
-      leavePlace();
       this.release?.();
     }
     outgoing.end();
@@ -129,15 +128,15 @@ export class FollowStream {
       await this.begin(first);
       // The answer to HEAD ends after its head.
       if (this.exchange.isHead) this.exchange.end();
-      for (let told = await first; told.done !== true; told = await pages.next())
-        for (const entry of told.value) {
-          if (signal.aborted || !this.add(entry)) return next;
-          next = entry.logNumber + 1;
-          if (!outgoing.writableNeedDrain) continue;
-          // Such a long log is alone in its page. The page is dropped while the log is sent.
-          if (entry.bytes.length > FOLLOW_PAGE_BYTES_MAX) return next;
-          if (!(await this.drained(FOLLOW_STALL_MS))) return next;
-        }
+      for (let told = await first; told.done !== true; told = await pages.next()) {
+        const page = told.value;
+        if (signal.aborted || !this.send(page)) return next;
+        next += page.length;
+        if (!outgoing.writableNeedDrain) continue;
+        // A long log is alone in its page. The page is dropped while the log is sent.
+        if ((page[0]?.bytes.length ?? 0) > FOLLOW_PAGE_BYTES_MAX) return next;
+        if (!(await this.drained(FOLLOW_STALL_MS))) return next;
+      }
       return next;
     } finally {
       await pages.return();
@@ -158,24 +157,17 @@ export class FollowStream {
     outgoing.write(this.format.comment);
   }
 
-  /** Sends a log. Returns false if there is no room for it. */
-  private add(entry: Entry): boolean {
-    const { format } = this;
-    const before = format.before(entry.logNumber);
-    if (entry.bytes.length <= LOG_TEXT_LENGTH_MAX) {
-      this.batch.add(before + this.parts.texts.jsonOf(entry) + format.after);
-      return true;
-    }
-    const text = new JsonText().add(before).addLog(entry).add(format.after);
-    const release = this.release ?? this.parts.bytes.tryTake(text.length);
+  /** Sends a page. Returns false if there is no room for it. */
+  private send(page: readonly Entry[]): boolean {
+    const text = textOf(page, this.format);
+    const release = this.release ?? this.parts.readBytes.tryTake(text.json.length);
     this.release = null;
     if (release === null) {
-      this.wanted = text.length;
+      this.wanted = text.json.length;
       return false;
     }
-    this.batch.flush();
     if (this.exchange.gone) release();
-    else this.write(text.toSend(), release);
+    else this.write((text.bytes ??= text.json.toBytes()), release);
     return true;
   }
 
@@ -189,30 +181,27 @@ export class FollowStream {
 
   /** Waits until a reader that has stopped reads on, and until there is room for the next log. */
   private async goOn(): Promise<void> {
-    this.batch.flush();
     const { outgoing, signal } = this.exchange;
     if (outgoing.writableNeedDrain && !signal.aborted) await this.drained(Infinity);
     if (this.wanted === 0) return;
-    this.release = await this.parts.bytes.takeInTime(this.wanted, () => !signal.aborted);
+    this.release = await this.parts.readBytes.takeInTime(this.wanted, () => !signal.aborted);
     this.wanted = 0;
   }
 
   /** Whether the client reads everything that was written within this time. */
-  private async drained(ms: number): Promise<boolean> {
+  private drained(ms: number): Promise<boolean> {
     const { outgoing, signal } = this.exchange;
-    const late = new AbortController();
-    const end = (): void => late.abort();
-    const timer = ms === Infinity ? undefined : setTimeout(end, ms);
-    signal.addEventListener('abort', end);
-    try {
-      await once(outgoing, 'drain', { signal: late.signal });
-      return true;
-    } catch {
-      return false;
-    } finally {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', end);
-    }
+    return new Promise((resolve) => {
+      const end = (): void => {
+        clearTimeout(timer);
+        outgoing.off('drain', end);
+        signal.removeEventListener('abort', end);
+        resolve(!outgoing.writableNeedDrain);
+      };
+      const timer = ms === Infinity ? undefined : setTimeout(end, ms);
+      outgoing.on('drain', end);
+      signal.addEventListener('abort', end);
+    });
   }
 
   /**
@@ -256,6 +245,16 @@ export class FollowStream {
     if (this.looksWithoutLeader >= FOLLOW_LOOKS_WITHOUT_LEADER_MAX) this.exchange.end();
     else outgoing.write(this.looksWithoutLeader > 0 ? this.format.noLeader : this.format.comment);
   }
+}
+
+function textOf(page: readonly Entry[], format: StreamFormat): PageText {
+  let text = format.texts.get(page);
+  if (text === undefined) {
+    const json = new JsonText();
+    for (const entry of page) json.add(format.before(entry.logNumber)).addLog(entry).add(format.after);
+    format.texts.set(page, (text = { json, bytes: null }));
+  }
+  return text;
 }
 
 function cutOff(): RequestError {

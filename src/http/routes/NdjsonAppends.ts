@@ -1,24 +1,46 @@
+import { z } from 'zod';
+import type { PushApi } from '../../api';
+import { Deque } from '../../collections/Deque';
+import type { LogEntry } from '../../entry/Entry';
 import { errorNumbers, RequestError, toError } from '../../errors';
-import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, HTTP_IDLE_MS, NDJSON_LINES_MAX } from '../../httpLimits';
+import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, HTTP_IDLE_MS, NDJSON_LINE_BYTES_OWN } from '../../httpLimits';
 import { LineReader, RefusedLine, type InputLine } from '../../lines/LineReader';
 import type { Release } from '../answers/BytesUnderWay';
 import { STREAMED } from '../answers/caching';
 import type { HttpExchange } from '../answers/HttpExchange';
+import { LineWindow } from '../answers/LineWindow';
 import { NDJSON_TYPE } from '../answers/mediaTypes';
 import { problemOf } from '../answers/problemAnswer';
 import { UnreadAnswers } from '../answers/UnreadAnswers';
 import type { DoorParts } from '../contract/Route';
 import { appendLineSchema } from '../contract/schemas';
-import { namedBy } from '../requests/once';
+import { lineNameOf } from '../requests/once';
+import type { Preferences } from '../requests/preferences';
 import { notJson, parseBody } from '../requests/requestBody';
+
+/** What holds for all lines of a request. */
+export interface LinesRequest extends Preferences {
+  readonly api: PushApi;
+  /** See {@link lineNameOf}. */
+  readonly session: string | undefined;
+  readonly since: string | undefined;
+  /** Additional headers of the answer. */
+  readonly headers: Readonly<Record<string, string>>;
+}
 
 /** An accepted line. The slots are in the order of the lines. */
 interface Slot {
   /** Its answer, once there is one. */
   answer: string | null;
+  /** Its part of the window. */
   readonly bytes: number;
-  readonly release: Release;
 }
+
+const lineSchema = z.compile(appendLineSchema);
+
+const SKIPPED = failed(
+  new RequestError('BUSY', 'an earlier line of this request failed; this one was not stored: send it again'),
+);
 
 /**
  * A request in which each line is a log. Lines are pushed as they come, and answered in their order as they are
@@ -27,12 +49,15 @@ interface Slot {
  */
 export class NdjsonAppends {
   private readonly reader = new LineReader(HTTP_BODY_BYTES_MAX);
-  private readonly slots: Slot[] = [];
-  /** Bytes of lines that need no reserved room: up to HTTP_BYTES_OWN together. */
-  private ownBytes = 0;
+  private readonly slots = new Deque<Slot>();
+  private readonly window: LineWindow;
   /** The reserved room of a long line that is not complete yet. */
   private unfinished: Release | null = null;
   private tellSoon = false;
+  /** Whether all lines are accepted. */
+  private hasAll = false;
+  /** Whether a line of an ordered request has failed. No later one is pushed then. */
+  private skipsRest = false;
   /** Whether further lines are refused, and whether one was already. */
   private refusesRest = false;
   private refused = false;
@@ -42,7 +67,9 @@ export class NdjsonAppends {
   constructor(
     private readonly exchange: HttpExchange,
     private readonly parts: Pick<DoorParts, 'node' | 'bytes' | 'unread'>,
+    private readonly request: LinesRequest,
   ) {
+    this.window = new LineWindow(parts.bytes);
     this.unread = new UnreadAnswers(exchange.outgoing, parts.unread, () => this.wake());
   }
 
@@ -51,7 +78,7 @@ export class NdjsonAppends {
     const { incoming, outgoing } = this.exchange;
     const since = this.exchange.sinceHeader();
     this.exchange.askForBody();
-    outgoing.writeHead(200, { ...STREAMED, 'content-type': NDJSON_TYPE, ...since });
+    outgoing.writeHead(200, { ...STREAMED, 'content-type': NDJSON_TYPE, ...since, ...this.request.headers });
     outgoing.flushHeaders();
     const goOn = (): void => this.wake();
     this.exchange.signal.addEventListener('abort', goOn);
@@ -59,8 +86,10 @@ export class NdjsonAppends {
     outgoing.on('timeout', () => this.idle());
     incoming.on('readable', goOn).once('end', goOn);
     await this.takeChunks();
+    this.hasAll = true;
     while (this.slots.length > 0 && !this.exchange.gone) await this.progress();
-    for (const { release } of this.slots) release();
+    for (let slot = this.slots.shift(); slot !== undefined; slot = this.slots.shift())
+      this.window.remove(slot.bytes);
     outgoing.end();
   }
 
@@ -93,7 +122,10 @@ export class NdjsonAppends {
       if (line === null) return;
       // The line reserves its own room. If it kept this room meanwhile, several requests could wait for each other.
       this.releaseUnfinished();
-      await this.take(line);
+      if (typeof line === 'string' && line.trim() === '') continue;
+      const bytes = NDJSON_LINE_BYTES_OWN + (typeof line === 'string' ? line.length : 0);
+      if (this.refusesRest) this.refuseRest();
+      else if (this.window.tryAdd(bytes) || (await this.addLater(bytes))) this.take(line, bytes);
     }
   }
 
@@ -112,22 +144,40 @@ export class NdjsonAppends {
   }
 
   private get hasRoom(): boolean {
-    return this.refusesRest || (this.slots.length < NDJSON_LINES_MAX && this.unread.mayGrow());
+    return this.refusesRest || this.unread.mayGrow();
   }
 
-  private async take(line: InputLine): Promise<void> {
-    if (typeof line === 'string' && line.trim() === '') return;
-    if (this.refusesRest) {
-      this.refuseRest();
+  /** Waits until the window takes a line. Returns false if the line is not to be pushed any more. */
+  private async addLater(bytes: number): Promise<boolean> {
+    while (!this.window.isEmpty && !this.exchange.gone && !this.refusesRest) {
+      await this.progress();
+      if (this.window.tryAdd(bytes)) return true;
+    }
+    if (this.refusesRest) this.refuseRest();
+    if (this.refusesRest || this.exchange.gone) return false;
+    await this.window.addInTime(bytes, () => !this.ended);
+    return true;
+  }
+
+  private take(line: InputLine, bytes: number): void {
+    const slot: Slot = { answer: null, bytes };
+    this.slots.push(slot);
+    if (this.skipsRest) {
+      this.answer(slot, SKIPPED);
       return;
     }
-    const slot = await this.slotFor(typeof line === 'string' ? line.length : 0);
-    if (line instanceof RefusedLine) this.answer(slot, failed(reasonOf(line)));
-    else
-      this.push(line).then(
-        (answer) => this.answer(slot, answer),
-        (thrown: unknown) => this.answer(slot, failed(thrown)),
+    try {
+      if (line instanceof RefusedLine) throw reasonOf(line);
+      const words = parseBody(line, lineSchema);
+      const { key, value } = words;
+      const { nonce, options } = lineNameOf(words, this.request);
+      this.request.api.push(key, nonce === undefined ? { value } : { value, nonce }, options).then(
+        (entry) => this.answer(slot, this.succeeded(entry, options.session !== undefined)),
+        (thrown: unknown) => this.fail(slot, thrown),
       );
+    } catch (thrown) {
+      this.fail(slot, thrown);
+    }
   }
 
   /** Answers the first refused line. This answer is also for all lines after it. */
@@ -138,34 +188,22 @@ export class NdjsonAppends {
       'BUSY',
       `no answer was read for ${HTTP_IDLE_MS} ms, and there is no room for more: this line and all behind it were not stored; read answers while lines are sent, or send fewer lines at once`,
     );
-    this.slots.push({ answer: failed(error), bytes: 0, release: () => undefined });
+    this.slots.push({ answer: failed(error), bytes: 0 });
     this.tellNext();
   }
 
-  private async slotFor(bytes: number): Promise<Slot> {
-    const isOwn = this.ownBytes + bytes <= HTTP_BYTES_OWN;
-    let release: Release;
-    if (isOwn) {
-      this.ownBytes += bytes;
-      release = () => (this.ownBytes -= bytes);
-    } else
-      release = await this.parts.bytes.takeInTime(Math.max(bytes, HTTP_BYTES_OWN + 1), () => !this.ended);
-    const slot: Slot = { answer: null, bytes, release };
-    this.slots.push(slot);
-    return slot;
-  }
-
-  private async push(line: string): Promise<string> {
-    const { key, value, ...words } = parseBody(line, appendLineSchema);
-    const { nonce, options } = namedBy(words);
-    const entry = await this.parts.node.logApi.push(
-      key,
-      nonce === undefined ? { value } : { value, nonce },
-      options,
-    );
-    const since = options.session === undefined ? null : this.parts.node.logApi.since;
+  private succeeded(entry: LogEntry, isNamed: boolean): string {
+    const { index, term, hash, createdAt } = entry;
+    if (this.request.minimal)
+      return `{"command":"add_log","ok":true,"result":{"index":${index},"term":${term},"hash":"${hash}","createdAt":${createdAt}}}\n`;
+    const since = isNamed ? this.parts.node.logApi.since : null;
     const tail = since === null ? '' : `,"since":${JSON.stringify(since)}`;
     return `{"command":"add_log","ok":true,"result":${JSON.stringify(entry)}${tail}}\n`;
+  }
+
+  private fail(slot: Slot, thrown: unknown): void {
+    this.skipsRest = this.request.ordered;
+    this.answer(slot, failed(thrown));
   }
 
   private answer(slot: Slot, answer: string): void {
@@ -175,7 +213,7 @@ export class NdjsonAppends {
 
   /** Sends the next answers soon. Those of logs that are committed together go out in one write. */
   private tellNext(): void {
-    if (this.tellSoon || (this.slots[0]?.answer ?? null) === null) return;
+    if (this.tellSoon || (this.slots.at(0)?.answer ?? null) === null) return;
     this.tellSoon = true;
     setImmediate(() => {
       this.tellSoon = false;
@@ -185,20 +223,27 @@ export class NdjsonAppends {
 
   private tell(): void {
     let text = '';
-    let told = 0;
-    for (const { answer } of this.slots) {
-      if (answer === null) break;
-      text += answer;
-      told++;
-      if (text.length >= HTTP_BYTES_OWN) break;
+    let bytes = 0;
+    for (
+      let slot = this.slots.at(0);
+      slot?.answer != null && text.length < HTTP_BYTES_OWN;
+      slot = this.slots.at(0)
+    ) {
+      text += slot.answer;
+      bytes += slot.bytes;
+      this.slots.shift();
     }
-    const slots = this.slots.splice(0, told);
     const release = (): void => {
-      for (const slot of slots) slot.release();
+      this.window.remove(bytes);
       this.wake();
     };
-    if (this.exchange.gone) release();
-    else if (told > 0) this.unread.send(text, release);
+    const { outgoing, gone } = this.exchange;
+    if (gone) release();
+    else if (this.hasAll && this.slots.length === 0 && text.length < HTTP_BYTES_OWN) {
+      // The last answers and the end of the body leave in one write.
+      outgoing.end(text);
+      release();
+    } else this.unread.send(text, release);
     this.tellNext();
     this.wake();
   }

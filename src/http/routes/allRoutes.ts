@@ -18,6 +18,7 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
   const documentRoute: Route = {
     method: 'get',
     path: '/openapi.json',
+    operationId: 'getOpenApi',
     scope: null,
     summary: 'This document.',
     querySchema: noQuerySchema,

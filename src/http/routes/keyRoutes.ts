@@ -20,14 +20,15 @@ import { checked } from '../requests/requestBody';
 export const keyRoute: Route = {
   method: 'get',
   path: '/v1/keys/{key}',
+  operationId: 'getLatest',
   scope: 'read',
   summary: 'The last log of a key, as a quorum confirms.',
   pathSchema: keyPathSchema,
   querySchema: noQuerySchema,
   answers: { 200: { description: 'The log', content: { [JSON_TYPE]: entrySchema } } },
-  serve: (exchange, { node, bytes }) => {
+  serve: (exchange, { node, readBytes }) => {
     const { key } = checked(exchange.path, keyPathSchema);
-    return answerWithRoom(exchange, bytes, async () => {
+    return answerWithRoom(exchange, readBytes, async () => {
       const entry = await node.storedLogs.latest(key);
       if (entry === null) throw new RequestError('NOT_FOUND', 'there is no log of this key yet');
       return found(new JsonText().addLog(entry));
@@ -39,16 +40,17 @@ export const keyRoute: Route = {
 export const keyHistoryRoute: Route = {
   method: 'get',
   path: '/v1/keys/{key}/log',
+  operationId: 'getHistory',
   scope: 'read',
   summary:
     'The logs of a key, the latest first, none for a key without any. A quorum confirms that none is missing.',
   pathSchema: keyPathSchema,
   querySchema: historyQuerySchema,
   answers: { 200: { description: 'A page of them', content: { [JSON_TYPE]: historySchema } } },
-  serve: (exchange, { node, bytes }) => {
+  serve: (exchange, { node, readBytes }) => {
     const { key } = checked(exchange.path, keyPathSchema);
     const { limit = HTTP_PAGE_DEFAULT, before } = checked(exchange.query, historyQuerySchema);
-    return answerWithRoom(exchange, bytes, async () => {
+    return answerWithRoom(exchange, readBytes, async () => {
       const range = { limit, ...(before === undefined ? {} : { before }) };
       const { entries, next } = await node.storedLogs.history(key, range);
       return found(logsJson(entries, `"next":${next ?? 'null'}`));

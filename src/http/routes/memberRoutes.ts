@@ -19,6 +19,7 @@ const CHANGED = {
 const showRoute: Route = {
   method: 'get',
   path: '/v1/members',
+  operationId: 'getMembers',
   scope: 'admin',
   summary: 'The members of the cluster, and what the change under way waits for.',
   querySchema: noQuerySchema,
@@ -30,6 +31,7 @@ const showRoute: Route = {
 const addRoute: Route = {
   method: 'post',
   path: '/v1/members',
+  operationId: 'addMember',
   scope: 'admin',
   summary: 'Adds a member. To ask again does no harm.',
   querySchema: noQuerySchema,
@@ -43,6 +45,7 @@ const addRoute: Route = {
 const replaceRoute: Route = {
   method: 'put',
   path: '/v1/members/{node}',
+  operationId: 'replaceMember',
   scope: 'admin',
   summary:
     'Replaces a member by a new one, which gets its own number. For a new key at the same address, stop the node first. To ask again does no harm.',
@@ -60,6 +63,7 @@ const replaceRoute: Route = {
 const removeRoute: Route = {
   method: 'delete',
   path: '/v1/members/{node}',
+  operationId: 'removeMember',
   scope: 'admin',
   summary: 'Removes a member, for ever. To ask again does no harm.',
   pathSchema: memberPathSchema,

@@ -44,6 +44,7 @@ const HEADERS = {
 export const pageRoute: Route = {
   method: 'get',
   path: '/',
+  operationId: 'getPage',
   scope: null,
   summary:
     'A page for a browser: who leads, the members, the last logs, those of a key. It asks for a token.',
@@ -56,6 +57,7 @@ export const pageRoute: Route = {
 export const pageFileRoute: Route = {
   method: 'get',
   path: '/page/{file}',
+  operationId: 'getPageFile',
   scope: null,
   summary: 'What the page is made of.',
   pathSchema: z.strictObject({ file: z.string() }),

@@ -12,6 +12,7 @@ import { checked } from '../requests/requestBody';
 export const liveRoute: Route = {
   method: 'get',
   path: '/livez',
+  operationId: 'getLiveness',
   scope: null,
   summary: 'Whether the process and its store work.',
   querySchema: noQuerySchema,
@@ -35,6 +36,7 @@ export interface Check {
 export const readyRoute: Route = {
   method: 'get',
   path: '/readyz',
+  operationId: 'getReadiness',
   scope: null,
   summary: 'Whether the node can serve: a leader is known and its log is nearly up to date.',
   querySchema: readyQuerySchema,

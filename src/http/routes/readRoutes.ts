@@ -24,18 +24,19 @@ import { checked } from '../requests/requestBody';
 export const entryRoute: Route = {
   method: 'get',
   path: '/v1/log/{index}',
+  operationId: 'getLog',
   scope: 'read',
   summary: 'One log. A miss is confirmed by a quorum.',
   pathSchema: entryPathSchema,
   querySchema: noQuerySchema,
   headers: { 'If-None-Match': 'the ETag of the log, where it is known' },
   answers: {
-    200: { description: 'The log', content: { [JSON_TYPE]: entrySchema } },
+    200: { description: 'The log', headers: { ETag: 'its hash' }, content: { [JSON_TYPE]: entrySchema } },
     304: { description: 'It is what the ETag names' },
   },
-  serve: (exchange, { node, bytes }) => {
+  serve: (exchange, { node, readBytes }) => {
     const index = indexIn(exchange.path);
-    return answerWithRoom(exchange, bytes, async () => {
+    return answerWithRoom(exchange, readBytes, async () => {
       const entry = await node.storedLogs.get(index);
       if (entry === null)
         throw new RequestError('NOT_FOUND', `there is no log ${index} yet: /v1/info has the last index`);
@@ -57,6 +58,7 @@ function indexIn(path: HttpExchange['path']): number {
 export const logRoute: Route = {
   method: 'get',
   path: '/v1/log',
+  operationId: 'getLogs',
   scope: 'read',
   summary: 'Logs in order: a page; with wait, as soon as there are some; with follow, those that come too.',
   querySchema: readQuerySchema,
@@ -68,10 +70,12 @@ export const logRoute: Route = {
     200: {
       description:
         'A page; or, with follow, events whose id is the index and whose data is a log, or a log a line. The last may be a problem: NO_LEADER at a node that has known none for 10 to 20 s, POSITION_FOREIGN where a log that was seen is not there',
-      content: { [JSON_TYPE]: pageSchema, [SSE.contentType]: null, [NDJSON.contentType]: entrySchema },
+      headers: { ETag: 'of a full page: the hash of its last log' },
+      content: { [JSON_TYPE]: pageSchema, [SSE.contentType]: entrySchema, [NDJSON.contentType]: entrySchema },
     },
     304: { description: 'The page is what the ETag names' },
   },
+  isLive: ({ follow, wait = '0' }) => follow !== undefined || wait !== '0',
   serve: async (exchange, parts) => {
     const { from = 1, limit, wait, follow, identity } = checked(exchange.query, readQuerySchema);
     if (follow !== undefined && (limit !== undefined || wait !== undefined))
@@ -100,11 +104,11 @@ interface PageQuestion {
 
 async function readPage(
   exchange: HttpExchange,
-  { node, bytes }: DoorParts,
+  { node, readBytes }: DoorParts,
   { from, limit, wait, seen }: PageQuestion,
 ): Promise<void> {
   if (wait !== undefined && wait > 0 && !exchange.isHead) await committed(exchange, node, from, wait);
-  await answerWithRoom(exchange, bytes, async (): Promise<HttpAnswer> => {
+  await answerWithRoom(exchange, readBytes, async (): Promise<HttpAnswer> => {
     const { entries, next, upToDate } = await node.storedLogs.page({ from, limit });
     const last = entries.at(-1);
     if (last === undefined && seen > 0) await checkSeen(node, seen);
@@ -141,7 +145,7 @@ async function committed(
   seconds: number,
 ): Promise<void> {
   const { signal, incoming } = exchange;
-  const logs = node.storedLogs.follow({ from, signal });
+  const logs = node.storedLogs.follow({ from, signal, hasPlace: true });
   // Nothing is sent or received meanwhile, and the connection must stay open.
   incoming.socket.setTimeout(HTTP_IDLE_MS + 1000 * seconds);
   const end = (): void => void logs.return();

@@ -8,6 +8,7 @@ import { infoSchema, noQuerySchema, statusSchema } from '../contract/schemas';
 export const infoRoute: Route = {
   method: 'get',
   path: '/v1/info',
+  operationId: 'getInfo',
   scope: 'read',
   summary: 'The last log, and the state of this node; problem says why nothing can be committed.',
   querySchema: noQuerySchema,
@@ -20,6 +21,7 @@ export const infoRoute: Route = {
 export const statusRoute: Route = {
   method: 'get',
   path: '/v1/status',
+  operationId: 'getStatus',
   scope: 'read',
   summary: 'A row a member: role, whether it is reachable, how far it is behind, its clock, its own door.',
   querySchema: noQuerySchema,
@@ -40,6 +42,7 @@ export const statusRoute: Route = {
 export const metricsRoute: Route = {
   method: 'get',
   path: '/metrics',
+  operationId: 'getMetrics',
   scope: 'read',
   summary: 'The node’s figures for Prometheus.',
   querySchema: noQuerySchema,

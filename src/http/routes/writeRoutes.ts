@@ -14,16 +14,29 @@ import {
   trimSchema,
 } from '../contract/schemas';
 import { NdjsonAppends } from './NdjsonAppends';
-import { PUSH_HEADERS, pushNameOf, refuseIgnored, withoutRepeats } from '../requests/once';
+import { appliedHeader, preferencesOf, type Preferences } from '../requests/preferences';
+import { headerOf, PUSH_HEADERS, pushNameOf, refuseIgnored, withoutRepeats } from '../requests/once';
 import { mediaType, parseBody, readBody, requireJson } from '../requests/requestBody';
 
 /** The media types under which clients send NDJSON. */
 const NDJSON_TYPES = [NDJSON_TYPE, 'application/ndjson', 'application/jsonl'];
 
+/**
+ * The headers that the lines of an ordered request may share. Earlier releases refuse them. So a client that sends them never
+ * has its lines stored by a node that ignores their order.
+ */
+const SHARED_HEADERS: readonly string[] = ['mokka-session', 'mokka-since'];
+
+const APPEND_HEADERS = {
+  'Mokka-Role': 'leader or follower; an append at the leader takes one step less',
+  'Preference-Applied': 'the preferences of the request that the node has applied',
+};
+
 /** `POST /v1/log`: one log as JSON, or any number of logs as lines of JSON. */
 export const appendRoute: Route = {
   method: 'post',
   path: '/v1/log',
+  operationId: 'append',
   scope: 'append',
   summary:
     'Appends a log, answered when it is on the disks of a majority; or a log a line, answered a line each.',
@@ -38,14 +51,22 @@ export const appendRoute: Route = {
     'Mokka-If-Last': 'store only behind the log with this index (0: as the first)',
     'Mokka-If-Key-Last':
       'store only if the log with this index is the last one of the key (0: there is none)',
+    Prefer:
+      'return=minimal: the answer has no `log`. ordered, with NDJSON: a line is stored only after all earlier ones',
   },
   body: { [JSON_TYPE]: appendSchema, [NDJSON_TYPE]: appendLineSchema },
   answers: {
     200: {
-      description: 'A line for each line, in their order',
-      content: { [NDJSON_TYPE]: answerLineSchema },
+      description: 'A line for each line, in their order. One log as JSON is answered with 201',
+      headers: APPEND_HEADERS,
+      // openapi-fetch needs some JSON type for each status of success. Otherwise that of 201 is of no use.
+      content: { [NDJSON_TYPE]: answerLineSchema, [JSON_TYPE]: entrySchema },
     },
-    201: { description: 'It is committed', content: { [JSON_TYPE]: entrySchema } },
+    201: {
+      description: 'It is committed. With Prefer: return=minimal the entry has no `log`',
+      headers: { ...APPEND_HEADERS, ETag: 'the hash of the log', Location: 'the path of the log' },
+      content: { [JSON_TYPE]: entrySchema },
+    },
   },
   serve: append,
 };
@@ -54,6 +75,7 @@ export const appendRoute: Route = {
 export const trimRoute: Route = {
   method: 'post',
   path: '/v1/trim',
+  operationId: 'trim',
   scope: 'admin',
   summary: 'Forgets the logs up to an index, on every node, for ever. To ask again does no harm.',
   querySchema: noQuerySchema,
@@ -68,28 +90,45 @@ export const trimRoute: Route = {
 
 async function append(exchange: HttpExchange, parts: DoorParts): Promise<void> {
   const { node, bytes } = parts;
-  const { headers } = exchange.incoming;
-  refuseIgnored(exchange.incoming, exchange.query);
-  const type = mediaType(headers['content-type']);
-  if (NDJSON_TYPES.includes(type)) {
-    refusePushHeaders(exchange);
-    await new NdjsonAppends(exchange, parts).run();
-    return;
-  }
+  const { incoming } = exchange;
+  refuseIgnored(incoming, exchange.query);
+  if (NDJSON_TYPES.includes(mediaType(incoming.headers['content-type']))) return appendLines(exchange, parts);
   requireJson(exchange, 'a log', `, or lines of them as ${NDJSON_TYPE}`);
-  const { nonce, options } = pushNameOf(withoutRepeats(exchange.incoming));
+  const preferences = preferencesOf(incoming.headers, false);
+  const { nonce, options } = pushNameOf(withoutRepeats(incoming));
   const { key, value } = parseBody(await readBody(exchange, bytes), appendSchema);
   const entry = await node.logApi.push(key, nonce === undefined ? { value } : { value, nonce }, options);
-  exchange.answer(jsonAnswer(201, entry, { etag: etagOf(entry.hash), location: `/v1/log/${entry.index}` }));
+  const { index, term, hash, createdAt } = entry;
+  const headers = { etag: etagOf(hash), location: `/v1/log/${index}`, ...headersOf(node, preferences) };
+  exchange.answer(jsonAnswer(201, preferences.minimal ? { index, term, hash, createdAt } : entry, headers));
 }
 
-/** Refuses headers that identify a push: with NDJSON they could be meant for one line only. */
-function refusePushHeaders({ incoming: { headers } }: HttpExchange): void {
-  const found = PUSH_HEADERS.find((name) => headers[name] !== undefined);
+function appendLines(exchange: HttpExchange, parts: DoorParts): Promise<void> {
+  const { node } = parts;
+  const preferences = preferencesOf(exchange.incoming.headers, node.orderedApi !== undefined);
+  const headers = withoutRepeats(exchange.incoming);
+  const allowed = preferences.ordered ? SHARED_HEADERS : [];
+  const found = PUSH_HEADERS.find((name) => headers[name] !== undefined && !allowed.includes(name));
+  // Such a header could be meant for one line only.
   if (found !== undefined)
     throw new StatusError(
       400,
       'BAD_ARGUMENT',
-      `with NDJSON each line names its own push: session, nonce, since, ifLast and ifKeyLast stand in it, not in the header ${found}`,
+      `with NDJSON each line names its own push: idempotencyKey, session, nonce, since, ifLast and ifKeyLast stand in it, not in the header ${found}`,
     );
+  const [session, since] = SHARED_HEADERS.map((name) => headerOf(headers, name));
+  const api = (preferences.ordered ? node.orderedApi?.sequence() : undefined) ?? node.logApi;
+  const request = { ...preferences, api, session, since, headers: headersOf(node, preferences) };
+  return new NdjsonAppends(exchange, parts, request).run();
+}
+
+/** The role lets a client find the leader. It also shows that the node knows the preferences. */
+function headersOf(
+  { orderedApi }: DoorParts['node'],
+  preferences: Preferences,
+): Readonly<Record<string, string>> {
+  const applied = appliedHeader(preferences);
+  return orderedApi === undefined
+    ? applied
+    : { 'mokka-role': orderedApi.leads ? 'leader' : 'follower', ...applied };
 }

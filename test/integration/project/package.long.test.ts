@@ -155,6 +155,17 @@ test('the client and its types import nothing but its own files', () => {
   expect(imported.filter((path) => !/^\.\/\w+$/.test(path))).toEqual([]);
 });
 
+test('its types resolve in every mode of TypeScript, as @arethetypeswrong/cli sees it', () => {
+  const attw = join(REPOSITORY, 'node_modules', '.bin', 'attw');
+  const { status, stdout } = spawnSync(attw, ['--no-definitely-typed', '--format', 'ascii', packed], {
+    encoding: 'utf8',
+  });
+  expect({ status, stdout }).toEqual({
+    status: 0,
+    stdout: expect.stringContaining('No problems found') as string,
+  });
+});
+
 /** A page's headings, as links name them. */
 function chaptersOf(page: string): string[] {
   const headings = readFileSync(page, 'utf8').matchAll(/^#+ (.+)$/gm);

@@ -28,6 +28,7 @@ import type { Scope } from '../../../src/http/access/scopes';
 import { formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import type { HttpNode } from '../../../src/http/contract/HttpNode';
 import { openHttp, type HttpOptions, type OpenHttp } from '../../../src/http/openHttp';
+import { FOLLOWERS_MAX } from '../../../src/limits';
 import { LogFollowers, type PageFollowOptions } from '../../../src/mokka/requests/LogFollowers';
 import { CALM_INFO } from '../calmInfo';
 
@@ -51,13 +52,16 @@ export class FakeHttpNode implements HttpNode {
     clockOffset: 0,
   };
   memberApi?: MemberApi;
+  orderedApi?: NonNullable<HttpNode['orderedApi']>;
   /** Index of the last log that is forgotten. */
   floor = 0;
   private readonly known = new Map<string, LogEntry>();
   private readonly followers = new LogFollowers({
-    readFrom: (index, _bytes, count) => {
+    readFrom: (index, maxBytes, count) => {
       this.checkFloor(index);
-      return this.stored.slice(index - 1, index - 1 + count);
+      let bytes = 0;
+      const all = this.stored.slice(index - 1, index - 1 + count);
+      return all.filter((entry, at) => (bytes += entry.bytes.length) <= maxBytes || at === 0);
     },
   });
 
@@ -99,6 +103,11 @@ export class FakeHttpNode implements HttpNode {
     this.logApi.since = `mark-${index}`;
     this.followers.committedTo(index);
     return toLogEntry(entry);
+  }
+
+  /** Takes all places for readers but this many. */
+  leavePlaces(count: number): void {
+    for (let place = count; place < FOLLOWERS_MAX; place++) this.followers.takePlace();
   }
 
   private checkFloor(index: number): void {

@@ -2,10 +2,8 @@ import { createServer } from 'node:http';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { FOLLOW_COMMENT_MS, HTTP_BYTES_OWN } from '../../../src/httpLimits';
-import { FOLLOWERS_MAX } from '../../../src/limits';
 import { BytesUnderWay } from '../../../src/http/answers/BytesUnderWay';
 import { HttpExchange } from '../../../src/http/answers/HttpExchange';
-import { LogTexts } from '../../../src/http/answers/LogTexts';
 import { FollowStream, NDJSON, SSE } from '../../../src/http/routes/FollowStream';
 import { FakeHttpNode } from './FakeHttpNode';
 
@@ -17,7 +15,7 @@ test('a log that finds no room is waited for, and comes once; its room is given 
   for (const length of [1, 2 * HTTP_BYTES_OWN, 1]) node.add('key', 'v'.repeat(length));
   const server = createServer((incoming, outgoing) => {
     const exchange = new HttpExchange(incoming, outgoing, {}, {}, node);
-    void new FollowStream(exchange, { node, bytes, texts: new LogTexts() }, NDJSON).run(1);
+    void new FollowStream(exchange, { node, readBytes: bytes }, NDJSON).run(1);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const release = bytes.tryTake(MAX);
@@ -33,15 +31,10 @@ test('a log that finds no room is waited for, and comes once; its room is given 
   await readTo(1);
   for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
   expect(node.follows).toBe(1);
-  // Meanwhile it keeps its place: others may take all that are left.
-  const others = Array.from({ length: FOLLOWERS_MAX - 1 }, () => node.storedLogs.takePlace());
-  expect(() => node.storedLogs.takePlace()).toThrow(expect.objectContaining({ code: 'BUSY' }) as Error);
   release?.();
   await readTo(3);
   expect(lines().map((line) => (JSON.parse(line) as { index: number }).index)).toEqual([1, 2, 3]);
-  expect(node.follows).toBe(2);
   await reader?.cancel();
-  for (const leave of others) leave();
   while (bytes.tryTake(MAX) === null) await new Promise(setImmediate);
   server.close();
   server.closeAllConnections();
@@ -60,7 +53,7 @@ test.each([
       look = call;
       return setTimeout(() => undefined, 0);
     });
-    const parts = { node, bytes: new BytesUnderWay(MAX), texts: new LogTexts() };
+    const parts = { node, readBytes: new BytesUnderWay(MAX) };
     const server = createServer((incoming, outgoing) => {
       void new FollowStream(new HttpExchange(incoming, outgoing, {}, {}, node), parts, format).run(1);
       every.mockRestore();

@@ -8,7 +8,13 @@ import {
 } from 'node:http';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
-import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, HTTP_UNREAD_STEP_BYTES } from '../../../src/httpLimits';
+import {
+  HTTP_BODY_BYTES_MAX,
+  HTTP_BYTES_OWN,
+  HTTP_UNREAD_STEP_BYTES,
+  NDJSON_LINE_BYTES_OWN,
+  NDJSON_WINDOW_BYTES_MAX,
+} from '../../../src/httpLimits';
 import { BytesUnderWay } from '../../../src/http/answers/BytesUnderWay';
 import { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { NdjsonAppends } from '../../../src/http/routes/NdjsonAppends';
@@ -30,7 +36,19 @@ beforeEach(async () => {
   unread = new BytesUnderWay(UNREAD_MAX);
   server = createServer((incoming, outgoing) => {
     answering = outgoing;
-    void new NdjsonAppends(new HttpExchange(incoming, outgoing, {}, {}, node), { node, bytes, unread }).run();
+    const request = {
+      api: node.logApi,
+      minimal: false,
+      ordered: false,
+      session: undefined,
+      since: undefined,
+      headers: {},
+    };
+    void new NdjsonAppends(
+      new HttpExchange(incoming, outgoing, {}, {}, node),
+      { node, bytes, unread },
+      request,
+    ).run();
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -86,6 +104,32 @@ test('one whose client goes gives its room back', async () => {
   await until(() => !hasRoom());
   lines.destroy();
   await until(hasRoom);
+});
+
+describe('the window of unanswered lines', () => {
+  const LINE = `{"key":"k","value":"${'v'.repeat(100)}"}`;
+  const LINE_BYTES = LINE.length + NDJSON_LINE_BYTES_OWN;
+
+  test.each([
+    ['without shared room has a request’s own bytes', 0, HTTP_BYTES_OWN],
+    ['with shared room has its maximum', 2 * NDJSON_WINDOW_BYTES_MAX, NDJSON_WINDOW_BYTES_MAX],
+  ])('%s, and gives the room back', async (_, room, windowBytes) => {
+    bytes = new BytesUnderWay(room + MAX);
+    const others = bytes.tryTake(MAX);
+    let release: () => void = () => undefined;
+    node.held = new Promise((resolve) => (release = resolve));
+    const fitting = Math.floor(windowBytes / LINE_BYTES);
+    const { lines, answer } = await begun();
+    lines.end(`${LINE}\n`.repeat(fitting + 50));
+    await until(() => node.pushes.length >= fitting);
+    for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
+    expect(node.pushes).toHaveLength(fitting);
+    release();
+    await once(answer.resume(), 'end');
+    expect(node.stored).toHaveLength(fitting + 50);
+    others?.();
+    expect(bytes.tryTake(room + MAX)).not.toBeNull();
+  });
 });
 
 describe('a client that sends all before it reads', () => {

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
-import { FOLLOWERS_MAX } from '../../../src/limits';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { until } from '../../integration/cluster/until';
 import { OpenedDoor } from './FakeHttpNode';
@@ -92,16 +91,33 @@ describe.each(['http', 'https'])('over %s a client that closes its half', (proto
   test.each(['wait=50', 'follow=sse', 'follow=ndjson'])(
     'and then goes, gives back its place for %s',
     async (asked) => {
-      opened.node.add('a', 'the only one');
-      const path = `/v1/log?from=2&${asked}`;
-      for (let client = 0; client < FOLLOWERS_MAX; client++) new Client(get(path));
-      await opened.followed(FOLLOWERS_MAX);
-      expect(await new Client(get(path)).whole()).toContain('BUSY');
-      for (const client of clients) client.destroy();
-      await until(WITHIN_MS, 'a place is free', async () => {
-        const answer = await new Client(get('/v1/log?from=1&wait=1')).whole();
-        return answer.includes('BUSY') ? undefined : true;
+      opened.node.leavePlaces(1);
+      const client = new Client(get(`/v1/log?from=2&${asked}`));
+      await opened.followed(1);
+      expect(() => opened.node.storedLogs.takePlace()).toThrow('readers follow');
+      client.socket.destroy();
+      await until(WITHIN_MS, 'its place is free', () => {
+        try {
+          return Promise.resolve(opened.node.storedLogs.takePlace());
+        } catch {
+          return Promise.resolve(undefined);
+        }
       });
+    },
+  );
+
+  test.each(['wait=50', 'follow=ndjson'])(
+    'loses its place for %s to a new reader if all are taken',
+    async (asked) => {
+      opened.node.leavePlaces(1);
+      const first = new Client(get(`/v1/log?from=2&${asked}`));
+      // The node tests a client only after it has seen the end of its request.
+      await first.reads(asked === 'wait=50' ? '100 Continue' : '1\r\n\n\r\n1\r\n\n');
+      const second = new Client(get('/v1/log?from=1&wait=50'));
+      await opened.followed(2);
+      opened.node.add('a', 'for the second');
+      expect(await second.whole()).toContain('for the second');
+      expect(await first.whole()).not.toContain('for the second');
     },
   );
 });

@@ -1,12 +1,15 @@
 import { z } from 'zod';
 import { allRoutes } from '../../../src/http/routes/allRoutes';
+import { inlined } from '../../face/http';
 import { OpenedDoor } from './FakeHttpNode';
 
 interface Content {
+  readonly headers?: object;
   readonly content?: Readonly<Record<string, { schema: Parameters<typeof z.fromJSONSchema>[0] }>>;
 }
 
 interface Operation {
+  readonly operationId: string;
   readonly parameters: readonly { name: string; in: string; required: boolean }[];
   readonly security: readonly object[];
   readonly requestBody?: Content;
@@ -24,7 +27,7 @@ beforeAll(async () => {
   const metrics = { contentType: 'text/plain; version=0.0.4', text: () => Promise.resolve('mokka_term 1\n') };
   opened = await OpenedDoor.open({}, { metrics });
   opened.node.add('a', '1');
-  document = (await (await opened.fetch('/openapi.json')).json()) as Document;
+  document = inlined((await (await opened.fetch('/openapi.json')).json()) as object) as Document;
 });
 afterAll(() => opened.close());
 
@@ -68,6 +71,23 @@ test('every route is in it, with its parameters, and nothing else', () => {
   });
 });
 
+test('each operation has an id of its own, and an append has the headers that the document lists', async () => {
+  const ids = Object.values(document.paths).flatMap((methods) =>
+    Object.values(methods).map(({ operationId }) => operationId),
+  );
+  expect(new Set(ids).size).toBe(allRoutes(true).length);
+  opened.node.orderedApi = { leads: false, sequence: () => opened.node.logApi };
+  const { headers } = await opened.post({ key: 'b', value: '2' }, { prefer: 'return=minimal' });
+  const listed = Object.keys(document.paths['/v1/log']?.['post']?.responses['201']?.headers ?? {});
+  expect(listed.filter((name) => headers.has(name))).toEqual([
+    'Mokka-Role',
+    'Preference-Applied',
+    'ETag',
+    'Location',
+    'Mokka-Since',
+  ]);
+});
+
 test('answers may get more fields, and requests may not', () => {
   for (const methods of Object.values(document.paths))
     for (const { requestBody, responses } of Object.values(methods)) {
@@ -90,7 +110,7 @@ test('what it says needs no token needs none, and all else needs one', async () 
 
 test.each([
   ['/v1/log', '/v1/log?from=1&limit=1'],
-  ['/v1/log', '/v1/log?from=2'],
+  ['/v1/log', '/v1/log?from=9'],
   ['/v1/log/{index}', '/v1/log/1'],
   ['/v1/keys/{key}', '/v1/keys/a'],
   ['/v1/keys/{key}/log', '/v1/keys/a/log'],

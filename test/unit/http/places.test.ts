@@ -37,7 +37,7 @@ test('probes are answered while programs have all their places, and one more pro
   await pushed(HTTP_REQUESTS_MAX);
   const more = await opened.post(BODY);
   expect([more.status, ((await more.json()) as { code: string }).code]).toEqual([503, 'BUSY']);
-  for (const path of ['/livez', '/readyz']) expect((await opened.fetch(path)).status).toBe(200);
+  for (const path of ['/livez', '/readyz', '/v1/info']) expect((await opened.fetch(path)).status).toBe(200);
   release();
   for (const answer of await Promise.all(pushes)) expect(answer.status).toBe(201);
 });
@@ -56,9 +56,9 @@ test('clients that go give back the places of all that they have asked for, behi
   const connections = HTTP_REQUESTS_MAX / HTTP_PIPELINED_MAX;
   const sockets = Array.from({ length: connections }, () => send(push().repeat(HTTP_PIPELINED_MAX)));
   await pushed(HTTP_REQUESTS_MAX);
-  expect((await opened.fetch('/v1/info')).status).toBe(503);
+  expect((await opened.post('no JSON')).status).toBe(503);
   for (const socket of sockets) socket.destroy();
-  while ((await opened.fetch('/v1/info')).status === 503);
+  while ((await opened.post('no JSON')).status === 503);
   const more = Array.from({ length: HTTP_REQUESTS_MAX }, () => opened.post(BODY));
   await pushed(2 * HTTP_REQUESTS_MAX);
   release();
@@ -73,7 +73,23 @@ test('a body that its client breaks off is no fault of the node, and gives its p
     await opened.fetch('/livez');
     socket.resetAndDestroy();
   }
-  expect((await opened.fetch('/v1/info')).status).toBe(200);
+  expect((await opened.post('no JSON')).status).toBe(400);
   expect(faults).toEqual([]);
   expect(opened.node.pushes).toEqual([]);
 });
+
+test.each(['wait=50', 'follow=ndjson'])(
+  'more readers with %s than requests take no place of an append',
+  async (asked) => {
+    const readers = HTTP_REQUESTS_MAX + 1;
+    opened.node.leavePlaces(readers);
+    const head = `GET /v1/log?${asked} HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer token-of-admin\r\n\r\n`;
+    const sockets = Array.from({ length: readers }, () => send(head));
+    await opened.followed(readers);
+    expect((await opened.fetch(`/v1/log?${asked}`)).status).toBe(503);
+    expect((await opened.fetch('/v1/log?wait=0')).status).toBe(200);
+    release();
+    expect((await opened.post(BODY)).status).toBe(201);
+    for (const socket of sockets) socket.destroy();
+  },
+);

@@ -5,7 +5,13 @@ import { RouteTable } from '../../../../src/http/RouteTable';
 import { OpenedDoor } from '../FakeHttpNode';
 
 function routeOf(method: 'get' | 'post', path: string): Route {
-  const served = { summary: path, querySchema: noQuerySchema, answers: {}, serve: () => undefined };
+  const served = {
+    operationId: path,
+    summary: path,
+    querySchema: noQuerySchema,
+    answers: {},
+    serve: () => undefined,
+  };
   return { method, path, scope: 'read', ...served };
 }
 

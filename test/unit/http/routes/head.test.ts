@@ -1,4 +1,3 @@
-import { FOLLOWERS_MAX } from '../../../../src/limits';
 import { OpenedDoor } from '../FakeHttpNode';
 
 let opened: OpenedDoor;
@@ -12,7 +11,8 @@ test.each([
   ['follow=sse', 'text/event-stream'],
   ['follow=ndjson', 'application/x-ndjson'],
 ])('HEAD with %s is answered at once, and keeps no place', async (asked, type) => {
-  for (let times = 0; times <= FOLLOWERS_MAX; times++) {
+  opened.node.leavePlaces(2);
+  for (let times = 0; times < 5; times++) {
     const answer = await head(`/v1/log?from=1&${asked}`);
     expect([answer.status, answer.headers.get('content-type')]).toEqual([200, type]);
     expect(await answer.text()).toBe('');

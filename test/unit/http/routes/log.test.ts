@@ -169,19 +169,6 @@ describe('lines of pushes', () => {
       expect((await post('{"key":"a","value":"1"}', { [header]: '1' })).status).toBe(400);
     expect(opened.node.log).toHaveLength(0);
   });
-
-  test('a thousand of them, of which 256 wait at once', async () => {
-    let release: () => void = () => undefined;
-    opened.node.held = new Promise((resolve) => (release = resolve));
-    const asked = post(`${JSON.stringify(LOG)}\n`.repeat(1000));
-    const answer = await asked;
-    while (opened.node.pushes.length < 256) await new Promise(setImmediate);
-    for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
-    expect(opened.node.pushes).toHaveLength(256);
-    release();
-    expect((await answer.text()).trim().split('\n')).toHaveLength(1000);
-    expect(opened.node.log).toHaveLength(1000);
-  });
 });
 
 describe('reading', () => {

@@ -1,5 +1,5 @@
 import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../../../src/httpLimits';
-import { namedBy, pushNameOf, type PushName } from '../../../../src/http/requests/once';
+import { lineNameOf, pushNameOf, type PushName } from '../../../../src/http/requests/once';
 
 const SESSION = '00000000000000aa';
 /** What the first node that took this key made of it. */
@@ -37,7 +37,7 @@ describe('what headers name', () => {
     const named = (key: string): PushName => pushNameOf({ 'idempotency-key': key });
     expect(named('k'.repeat(IDEMPOTENCY_KEY_LENGTH_MAX)).nonce).toBe(0);
     for (const key of ['', '""', 'k'.repeat(IDEMPOTENCY_KEY_LENGTH_MAX + 1)])
-      expect(() => named(key)).toThrow(/1 to 255 characters/);
+      expect(() => named(key)).toThrow(/1 to 255 bytes/);
   });
 
   test.each([
@@ -53,6 +53,31 @@ describe('what headers name', () => {
 });
 
 test('a line of NDJSON that has a condition keeps it, beside a session or alone', () => {
-  expect(namedBy({ session: SESSION, nonce: 1, ifLast: 0 }).options).toEqual({ session: SESSION, ifLast: 0 });
-  expect(namedBy({ ifLast: 0 }).options).toEqual({ ifLast: 0 });
+  expect(lineNameOf({ session: SESSION, nonce: 1, ifLast: 0 }, {}).options).toEqual({
+    session: SESSION,
+    ifLast: 0,
+  });
+  expect(lineNameOf({ ifLast: 0 }, {}).options).toEqual({ ifLast: 0 });
+});
+
+test('an idempotencyKey in a line names the same push as the header with its bytes of UTF-8', () => {
+  expect(lineNameOf({ idempotencyKey: 'a1b2' }, {})).toEqual(pushNameOf({ 'idempotency-key': 'a1b2' }));
+  expect(lineNameOf({ idempotencyKey: 'é' }, {})).toEqual(pushNameOf({ 'idempotency-key': '\xc3\xa9' }));
+  expect(() => lineNameOf({ idempotencyKey: 'a', nonce: 1 }, {})).toThrow('not both');
+});
+
+test.each([
+  [{}, {}],
+  [{ nonce: 1 }, { session: SESSION, since: 'shared' }],
+  [
+    { nonce: 1, since: 'own' },
+    { session: SESSION, since: 'own' },
+  ],
+  [
+    { nonce: 1, session: SESSION_OF_A1B2 },
+    { session: SESSION_OF_A1B2, since: 'shared' },
+  ],
+  [{ idempotencyKey: 'a1b2' }, { session: SESSION_OF_A1B2, since: 'shared' }],
+])('the line %j takes only the shared session and since that it lacks', (line, options) => {
+  expect(lineNameOf(line, { session: SESSION, since: 'shared' }).options).toEqual(options);
 });
