@@ -187,7 +187,7 @@ export default tseslint.config(
       'no-restricted-globals': ['error', 'Buffer', 'process', 'require', 'setImmediate'],
       'no-restricted-imports': [
         'error',
-        { patterns: [{ regex: '^[^.]', message: 'The client has no dependency.' }] },
+        { patterns: [{ regex: '^[^.]', allowTypeImports: true, message: 'The client has no dependency.' }] },
       ],
     },
   },

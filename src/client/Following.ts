@@ -55,7 +55,7 @@ export class Following {
   async take(): Promise<LogEntry | null> {
     for (;;) {
       if (this.ended) return null;
-      const node = this.stream?.node ?? this.requests.current;
+      const node = this.stream?.node ?? this.requests.endpoints.current;
       try {
         const line = this.line();
         if (line === null) await this.read();
@@ -167,7 +167,7 @@ export class Following {
     const path = `/v1/log/${last.index}`;
     try {
       return await requests.ask(
-        () => ({ path }),
+        { path },
         retries,
         signal,
         (answer) => contentOf(answer, isHashed).hash === last.hash,

@@ -1,36 +1,38 @@
 import { CLIENT_ANSWER_LENGTH_MAX, TIMER_MS_MAX } from './clientLimits';
+import type { AnswerHead, OutgoingRequest, Transfer, Transport } from './Transport';
 
-/** One request to one node. Each wait has a time limit, after which the connection is closed. */
+/** One request to one node. Each wait ends with the signal, and has a time limit. */
 export class HttpRequest {
-  private readonly ending = new AbortController();
-  private readonly decoder = new TextDecoder('utf-8', { ignoreBOM: true });
-  private reader: ReadableStreamDefaultReader<Uint8Array> | null = null;
+  private transfer: Transfer | null = null;
   /** Whether the answer was read to its end. */
   private whole = false;
-  private readonly onAbort = (): void => this.ending.abort(this.signal?.reason);
+  /** Ends the present wait. */
+  private fail: (reason: unknown) => void = () => undefined;
+  private readonly onAbort = (): void => {
+    this.fail(this.signal?.reason);
+    this.close();
+  };
 
   constructor(
-    private readonly fetcher: typeof fetch,
+    private readonly transport: Transport,
     private readonly signal: AbortSignal | undefined,
   ) {
-    if (signal?.aborted === true) this.onAbort();
-    else signal?.addEventListener('abort', this.onAbort);
+    signal?.addEventListener('abort', this.onAbort);
   }
 
   /** Sends the request, and resolves with the head of the answer. */
-  async open(url: string, init: RequestInit, ms: number): Promise<Response> {
-    const { fetcher } = this;
-    const answer = await this.within(ms, fetcher(url, { ...init, signal: this.ending.signal }));
-    this.reader = answer.body?.getReader() ?? null;
-    return answer;
+  open(url: string, request: OutgoingRequest, ms: number): Promise<AnswerHead> {
+    this.signal?.throwIfAborted();
+    this.transfer = this.transport(url, request);
+    return this.within(ms, this.transfer.head);
   }
 
   /** The next piece of the answer; null after the last. */
   async read(ms: number): Promise<string | null> {
-    if (this.reader === null) return null;
-    const { done, value } = await this.within(ms, this.reader.read());
-    this.whole = done;
-    return done ? null : this.decoder.decode(value, { stream: true });
+    this.signal?.throwIfAborted();
+    const piece = this.transfer === null ? null : await this.within(ms, this.transfer.read());
+    this.whole = piece === null;
+    return piece;
   }
 
   /** Returns the whole answer; `ms` is the time limit of each piece. */
@@ -46,19 +48,16 @@ export class HttpRequest {
   /** Releases the connection, or aborts it if the answer was not read to its end. */
   close(): void {
     this.signal?.removeEventListener('abort', this.onAbort);
-    if (!this.whole) this.ending.abort();
+    if (!this.whole) this.transfer?.abort();
   }
 
   private async within<T>(ms: number, come: Promise<T>): Promise<T> {
     let timer: ReturnType<typeof setTimeout> | undefined;
     try {
       return await new Promise<T>((resolve, reject) => {
+        this.fail = reject;
         if (ms <= TIMER_MS_MAX)
-          timer = setTimeout(() => {
-            const late = new Error(`nothing came for ${Math.round(ms)} ms`);
-            reject(late);
-            this.ending.abort(late);
-          }, ms);
+          timer = setTimeout(() => reject(new Error(`nothing came for ${Math.round(ms)} ms`)), ms);
         come.then(resolve, reject);
       });
     } finally {

@@ -1,45 +1,52 @@
-import { contentOf, refusalOf } from './answers';
-import { badArgument, ConditionFailedError, Fault, RequestError, TrimmedError } from './clientErrors';
-import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_UNDER_WAY_MAX } from './clientLimits';
+import { contentOf, sinceIn, type NodeAnswer } from './answers';
+import { AppendQueue } from './AppendQueue';
+import { NO_APPENDS } from './appendRequests';
+import {
+  checkOptions,
+  headerText,
+  idempotencyKeyOf,
+  msOf,
+  textOf,
+  wholeNumber,
+  wrongType,
+} from './checkArguments';
+import { badArgument, RequestError } from './clientErrors';
+import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_UNDER_WAY_MAX, CLIENT_WAITING_MAX } from './clientLimits';
 import type {
+  Appended,
+  AppendManyOptions,
   AppendOptions,
-  ConnectOptions,
+  ConnectArguments,
   EntriesOptions,
   HistoryOptions,
   FollowOptions,
   LogEntry,
   LogHistory,
   LogPage,
+  NewLog,
   NodeInfo,
   RequestOptions,
   Trimmed,
 } from './contract';
+import { Endpoints } from './Endpoints';
+import { fetchTransport } from './fetchTransport';
 import { Following } from './Following';
+import { ManyAppends } from './ManyAppends';
 import { NodeRequests, type RequestContent } from './NodeRequests';
+import { nodeTransport } from './nodeTransport';
 import { Retries } from './Retries';
-import { RequestSlots } from './RequestSlots';
+import { RequestSlots, tooManyWait } from './RequestSlots';
+import type { Append } from './WaitingAppends';
 
 /** The length of a session, which is written as hex digits. */
 const SESSION_BYTES = 8;
 
-const APPEND = {
-  path: '/v1/log',
-  method: 'POST',
-  doubt: 'an earlier try may have been stored, or may be yet: look for it in the log',
-} as const;
 const TRIM = {
   path: '/v1/trim',
   method: 'POST',
+  headers: { 'content-type': 'application/json' },
   doubt: 'an earlier try may have trimmed the log, or may yet: ask again, which does no harm',
 } as const;
-const JSON_HEADERS = { 'content-type': 'application/json' };
-/** A request without any line. It stores nothing, and its answer has a fresh `since` for everybody who may append. */
-const NO_APPENDS: RequestContent = {
-  path: '/v1/log',
-  method: 'POST',
-  headers: { 'content-type': 'application/x-ndjson' },
-  body: '',
-};
 const PAGE_DEFAULT = 100;
 
 /** A full page does not say whether there are more logs. */
@@ -47,73 +54,87 @@ type ToldPage = Omit<LogPage, 'upToDate'> & Partial<Pick<LogPage, 'upToDate'>>;
 
 /**
  * The log of a cluster over HTTP, from any node that answers. Each call is retried until it succeeds, its deadline
- * passes or its signal ends it. An append is stored once, however often it is retried.
+ * passes or its signal ends it. An append is stored once, however often it is retried. The appends that succeed are in the log
+ * in the order of their calls.
  */
 export class LogClient {
   private readonly requests: NodeRequests;
   private readonly turns: RequestSlots;
+  private readonly appends: AppendQueue;
+  private readonly appendsMax: number;
   private readonly deadline: number;
   private readonly named: boolean;
-  private readonly session: string | (() => Promise<string>);
-  private lastNonce = 0;
+  private lastPlace = 0;
 
   /** @throws RequestError BAD_ARGUMENT */
-  constructor({
-    endpoints,
-    token,
-    session,
-    deadline = CLIENT_DEADLINE_MS,
-    idle = CLIENT_IDLE_MS,
-    underWay = CLIENT_UNDER_WAY_MAX,
-    fetch: fetcher = (input, init) => fetch(input, init),
-  }: ConnectOptions) {
+  constructor(options: ConnectArguments) {
+    checkOptions('connect', options);
+    const { token, session, fetch: fetcher } = options;
+    const { deadline = CLIENT_DEADLINE_MS, idle = CLIENT_IDLE_MS, underWay = CLIENT_UNDER_WAY_MAX } = options;
     if (!(deadline > 0) || !(idle > 0)) throw badArgument('deadline and idle are numbers of ms above 0');
     if (!Number.isSafeInteger(underWay) || underWay < 1)
-      throw badArgument('underWay is a whole number from 1 on');
+      throw wrongType('underWay is a whole number from 1 on', underWay);
     if (session === '') throw badArgument('a session is named by a text that is not empty');
-    this.requests = new NodeRequests(endpoints, token, idle, fetcher);
+    if (fetcher !== undefined && typeof fetcher !== 'function')
+      throw wrongType('fetch is a function', fetcher);
+    const byFetch = fetchTransport(fetcher ?? ((input, init) => fetch(input, init)));
+    const transport = (fetcher === undefined ? nodeTransport(byFetch) : null) ?? byFetch;
+    const bearer = token === undefined ? undefined : headerText('token', token);
+    this.requests = new NodeRequests(new Endpoints(options.endpoints), bearer, idle, transport);
     this.turns = new RequestSlots(underWay);
+    this.appendsMax = underWay + CLIENT_WAITING_MAX;
     this.deadline = deadline;
     this.named = session !== undefined;
-    let made: Promise<string> | null = null;
-    this.session = session === undefined ? randomSession() : () => (made ??= namedSession(session));
+    let made: string | Promise<string> | undefined;
+    this.appends = new AppendQueue(
+      this.requests,
+      () => (made ??= session === undefined ? randomSession() : namedSession(session)),
+    );
   }
 
   /**
-   * Appends a log. Resolves with the log when it is on the disks of a majority.
+   * Appends a log. Resolves with the log when it is on the disks of a majority. Calls that come while a request is in flight
+   * share the next one.
    *
    * @throws ConditionFailedError when `ifLast` or `ifKeyLast` does not hold; RequestError; the signal's reason, after
    * which the log may have been stored.
    */
   append(key: string, value: string, options: AppendOptions = {}): Promise<LogEntry> {
-    return this.inTurn(options, async (retries) => {
-      const { signal, ifLast, ifKeyLast } = options;
-      const name = await this.nameOf(options);
-      const headers = {
-        ...JSON_HEADERS,
-        ...name,
-        ...(ifLast === undefined ? {} : { 'mokka-if-last': String(ifLast) }),
-        ...(ifKeyLast === undefined ? {} : { 'mokka-if-key-last': String(ifKeyLast) }),
-      };
-      const holdsForAll = (refusal: RequestError): boolean => isPassed(refusal, ifLast ?? ifKeyLast);
-      const body = JSON.stringify({ key, value });
-      let { since } = options;
-      const tryOf = async (): Promise<RequestContent> => {
-        // While no earlier try can have been stored, the next one may use a newer since.
-        if (since === undefined || (!this.named && !retries.mayBeDoneBefore))
-          since = this.requests.recentSince ?? (await this.freshSince(retries, signal));
-        return { ...APPEND, headers: { ...headers, 'mokka-since': since }, body, holdsForAll };
-      };
-      return this.requests.ask(tryOf, retries, signal, (answer) => {
-        try {
-          return contentOf(answer, isEntry);
-        } catch (thrown) {
-          throw this.named || retries.mayBeDoneBefore || answer.since === null
-            ? thrown
-            : tooOldToKnow(thrown);
-        }
-      });
+    return new Promise((resolve, reject) => {
+      checkOptions('append', options);
+      options.signal?.throwIfAborted();
+      if (this.appends.length >= this.appendsMax) throw tooManyWait();
+      this.appends.add(this.appendOf(key, value, options, resolve, reject));
     });
+  }
+
+  /**
+   * Appends any number of logs, in their order. It takes them from their source only as fast as they are stored. It is not atomic:
+   * it stops at the first failure, and the logs before that stay. Logs of other programs may come between them.
+   *
+   * @throws AppendManyError, which says how many logs are stored; RequestError BAD_ARGUMENT before the first log.
+   */
+  async appendMany(
+    logs: Iterable<NewLog> | AsyncIterable<NewLog>,
+    options: AppendManyOptions = {},
+  ): Promise<Appended> {
+    checkOptions('appendMany', options);
+    if (!isIterable(logs))
+      throw wrongType('appendMany takes an array or another iterable of { key, value }', logs);
+    const { deadline = this.deadline, signal } = options;
+    const many = new ManyAppends(this.appends, (log, resolve, reject) => {
+      checkOptions('a log of appendMany', log);
+      const { idempotencyKey, nonce, ifLast, ifKeyLast } = log;
+      const since = log.since ?? ((idempotencyKey ?? nonce) === undefined ? undefined : options.since);
+      return this.appendOf(
+        log.key,
+        log.value,
+        { idempotencyKey, nonce, since, ifLast, ifKeyLast, deadline },
+        resolve,
+        reject,
+      );
+    });
+    return many.run(logs, signal);
   }
 
   /**
@@ -122,8 +143,9 @@ export class LogClient {
    * @throws TrimmedError when the log is trimmed; RequestError; the signal's reason.
    */
   async get(index: number, options: RequestOptions = {}): Promise<LogEntry | null> {
+    checkOptions('get', options);
     try {
-      return await this.read(`/v1/log/${index}`, options, isEntry);
+      return await this.read(`/v1/log/${wholeNumber('index', index)}`, options, isEntry);
     } catch (thrown) {
       if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
       throw thrown;
@@ -135,6 +157,7 @@ export class LogClient {
    * reason.
    */
   async latest(key: string, options: RequestOptions = {}): Promise<LogEntry | null> {
+    checkOptions('latest', options);
     try {
       return await this.read(pathOf(key), options, isEntry);
     } catch (thrown) {
@@ -146,28 +169,21 @@ export class LogClient {
   /**
    * Some logs of a key, the latest first. Pass `before: next` to get more. @throws RequestError; the signal's reason.
    */
-  async history(
-    key: string,
-    { limit = PAGE_DEFAULT, before, ...options }: HistoryOptions = {},
-  ): Promise<LogHistory> {
-    const range = before === undefined ? '' : `&before=${before}`;
-    return this.read(`${pathOf(key)}/log?limit=${limit}${range}`, options, isHistory);
+  async history(key: string, options: HistoryOptions = {}): Promise<LogHistory> {
+    checkOptions('history', options);
+    const { limit = PAGE_DEFAULT, before } = options;
+    const range = before === undefined ? '' : `&before=${wholeNumber('before', before)}`;
+    return this.read(`${pathOf(key)}/log?limit=${wholeNumber('limit', limit)}${range}`, options, isHistory);
   }
 
   /** A page of logs. Pass `from: next` to get more. @throws TrimmedError; RequestError; the signal's reason. */
-  async entries({
-    from = 1,
-    limit = PAGE_DEFAULT,
-    identity = null,
-    ...options
-  }: EntriesOptions = {}): Promise<LogPage> {
+  async entries(options: EntriesOptions = {}): Promise<LogPage> {
+    checkOptions('entries', options);
+    const { from = 1, limit = PAGE_DEFAULT, identity = null } = options;
     checkIdentity(identity);
     const cluster = identity === null ? '' : `&identity=${identity}`;
-    const {
-      logs,
-      next,
-      upToDate = false,
-    } = await this.read(`/v1/log?from=${from}&limit=${limit}${cluster}`, options, isPage);
+    const path = `/v1/log?from=${wholeNumber('from', from)}&limit=${wholeNumber('limit', limit)}${cluster}`;
+    const { logs, next, upToDate = false } = await this.read(path, options, isPage);
     return { logs, next, upToDate };
   }
 
@@ -178,31 +194,29 @@ export class LogClient {
    * @throws RequestError NOT_FOUND when there is no such log yet; the signal's reason, after which the logs may be
    * trimmed.
    */
-  trim(index: number, options: RequestOptions = {}): Promise<Trimmed> {
-    const question: RequestContent = { ...TRIM, headers: JSON_HEADERS, body: JSON.stringify({ index }) };
-    return this.inTurn(options, (retries) =>
-      this.requests.ask(
-        () => question,
-        retries,
-        options.signal,
-        (answer) => contentOf(answer, isTrimmed),
-      ),
+  async trim(index: number, options: RequestOptions = {}): Promise<Trimmed> {
+    checkOptions('trim', options);
+    if (typeof index !== 'number') throw wrongType('the index of a trim is a number', index);
+    return this.ask({ ...TRIM, body: JSON.stringify({ index }) }, options, (answer) =>
+      contentOf(answer, isTrimmed),
     );
   }
 
   /** The state of the node that answers. @throws RequestError; the signal's reason. */
-  info(options: RequestOptions = {}): Promise<NodeInfo> {
+  async info(options: RequestOptions = {}): Promise<NodeInfo> {
+    checkOptions('info', options);
     return this.read('/v1/info', options, isInfo);
   }
 
   /**
-   * Returns the `since` for an append in a named session. Call it before the first try, keep the result with the
-   * data, and pass the same `since` with each try. Then no retry stores the data again, however late it comes.
+   * Returns the `since` for an append with an `idempotencyKey`, or in a named session. Call it before the first try, keep the
+   * result with the data, and pass the same `since` with each try. Then no retry stores the data again, however late it comes.
    *
    * @throws RequestError; the signal's reason.
    */
-  since(options: RequestOptions = {}): Promise<string> {
-    return this.inTurn(options, (retries) => this.freshSince(retries, options.signal));
+  async since(options: RequestOptions = {}): Promise<string> {
+    checkOptions('since', options);
+    return this.ask(NO_APPENDS, options, sinceIn);
   }
 
   /**
@@ -213,13 +227,11 @@ export class LogClient {
    * a node refuses; POSITION_FOREIGN when the cluster's data were restored or removed, so that the logs before the
    * next one may differ.
    */
-  async *follow({
-    from = 1,
-    identity = null,
-    signal,
-    deadline = this.deadline,
-  }: FollowOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
-    if (!Number.isSafeInteger(from) || from < 1) throw badArgument('from is the index of a log, from 1 on');
+  async *follow(options: FollowOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
+    checkOptions('follow', options);
+    const { from = 1, identity = null, signal, deadline = this.deadline } = options;
+    if (!Number.isSafeInteger(from) || from < 1)
+      throw wrongType('from is the index of a log, a number from 1 on', from);
     checkIdentity(identity);
     const retries = new Retries(deadline, signal);
     const following = new Following(this.requests, retries, signal, { next: from, identity });
@@ -239,78 +251,69 @@ export class LogClient {
     options: RequestOptions,
     isOne: (content: object) => content is T,
   ): Promise<T> {
-    return this.inTurn(options, (retries) =>
-      this.requests.ask(
-        () => ({ path }),
-        retries,
-        options.signal,
-        (answer) => contentOf(answer, isOne),
-      ),
-    );
+    return this.ask({ path }, options, (answer) => contentOf(answer, isOne));
   }
 
-  private async inTurn<T>(
+  private async ask<T>(
+    question: RequestContent,
     { deadline = this.deadline, signal }: RequestOptions,
-    work: (retries: Retries) => Promise<T>,
+    read: (answer: NodeAnswer) => T,
   ): Promise<T> {
     const retries = new Retries(deadline, signal);
     await this.turns.take(deadline, signal);
     try {
-      return await work(retries);
+      return await this.requests.ask(question, retries, signal, read);
     } finally {
       this.turns.end();
     }
   }
 
-  /** The headers that identify an append, the same for each try. */
-  private async nameOf({ nonce, since }: AppendOptions): Promise<Record<string, string>> {
-    if (this.named !== (nonce !== undefined) || this.named !== (since !== undefined))
-      throw badArgument(
-        this.named
-          ? 'an append of a named session brings its nonce and its since'
-          : 'a nonce and a since are of a session that connect names',
-      );
+  /** Checks the arguments of an append, and names it. @throws RequestError BAD_ARGUMENT */
+  private appendOf(
+    key: string,
+    value: string,
+    options: { readonly [Name in keyof AppendOptions]: AppendOptions[Name] | undefined },
+    resolve: Append['resolve'],
+    reject: Append['reject'],
+  ): Append {
+    const { idempotencyKey, nonce, since, ifLast, ifKeyLast, signal, deadline = this.deadline } = options;
+    this.checkName(idempotencyKey !== undefined, nonce !== undefined, since !== undefined);
+    const place = ++this.lastPlace;
     return {
-      'mokka-session': typeof this.session === 'string' ? this.session : await this.session(),
-      'mokka-nonce': String(nonce ?? ++this.lastNonce),
+      key: textOf('key', key),
+      value: textOf('value', value),
+      idempotencyKey: idempotencyKey === undefined ? undefined : idempotencyKeyOf(idempotencyKey),
+      nonce: idempotencyKey === undefined ? wholeNumber('nonce', nonce ?? place) : 0,
+      since: since === undefined ? undefined : headerText('since', since),
+      keepsSince: since !== undefined,
+      ifLast: ifLast === undefined ? undefined : wholeNumber('ifLast', ifLast),
+      ifKeyLast: ifKeyLast === undefined ? undefined : wholeNumber('ifKeyLast', ifKeyLast),
+      place,
+      deadline,
+      endsAt: performance.now() + msOf(deadline),
+      signal: signal ?? undefined,
+      isInDoubt: false,
+      hasEnded: false,
+      resolve,
+      reject,
     };
   }
 
-  private freshSince(retries: Retries, signal: AbortSignal | undefined): Promise<string> {
-    return this.requests.ask(
-      () => NO_APPENDS,
-      retries,
-      signal,
-      (answer) => {
-        if (answer.status !== 200) throw refusalOf(answer);
-        if (answer.since !== null) return answer.since;
-        throw new Fault(
-          new RequestError('NO_LEADER', `${answer.url} has not met its cluster yet; nothing was stored`),
-          false,
-        );
-      },
+  private checkName(hasKey: boolean, hasNonce: boolean, hasSince: boolean): void {
+    if (hasKey && hasNonce) throw badArgument('an append has an idempotencyKey or a nonce, not both');
+    if (hasKey || (this.named === hasNonce && this.named === hasSince)) return;
+    throw badArgument(
+      this.named
+        ? 'an append of a named session brings its nonce and its since'
+        : 'a nonce needs a session that connect names, and a since needs that or an idempotencyKey',
     );
   }
 }
 
-/**
- * STALE_NONCE: the try's since was too old for the cluster to know whether the append was stored. That try itself
- * stored nothing. If no earlier try can have been stored either, the next one uses a newer since, which the node has
- * just sent.
- */
-function tooOldToKnow(thrown: unknown): unknown {
-  return thrown instanceof RequestError && thrown.code === 'STALE_NONCE' ? new Fault(thrown, false) : thrown;
-}
-
-/**
- * Whether the log has grown past the place that the append requires. Then no earlier try was stored: the retry would
- * have been answered as done. And none will be, since no log ever gets that place again. While the log is shorter, an
- * earlier try that is still in flight may yet be stored.
- */
-function isPassed(refusal: RequestError, wanted: number | undefined): boolean {
-  if (wanted === undefined) return false;
-  if (refusal instanceof ConditionFailedError) return refusal.lastIndex >= wanted;
-  return refusal instanceof TrimmedError && refusal.floor >= wanted;
+function isIterable(logs: unknown): boolean {
+  return (
+    typeof logs === 'object' && logs !== null && (Symbol.iterator in logs || Symbol.asyncIterator in logs)
+  );
 }
 
 /** @throws RequestError BAD_ARGUMENT */
@@ -336,7 +339,9 @@ function isHistory(content: object): content is LogHistory {
 }
 
 /** The path of a key. @throws RequestError BAD_ARGUMENT for a key that a path cannot hold. */
-function pathOf(key: string): string {
+function pathOf(key: unknown): string {
+  if (typeof key === 'number' || typeof key === 'bigint') return pathOf(String(key));
+  if (typeof key !== 'string') return pathOf(textOf('key', key));
   if (key === '' || key === '.' || key === '..' || /\p{Surrogate}/u.test(key))
     throw badArgument('a key that is asked for is a text of its own, and not . or ..');
   return `/v1/keys/${encodeURIComponent(key)}`;

@@ -19,11 +19,7 @@ export class RequestSlots {
       this.underWay++;
       return;
     }
-    if (this.waiting.size >= CLIENT_WAITING_MAX)
-      throw new RequestError(
-        'BUSY',
-        `${CLIENT_WAITING_MAX} calls wait for their turn; nothing was sent: await what was asked for before`,
-      );
+    if (this.waiting.size >= CLIENT_WAITING_MAX) throw tooManyWait();
     await this.wait(ms, signal);
   }
 
@@ -59,4 +55,12 @@ export class RequestSlots {
       signal?.addEventListener('abort', abort);
     });
   }
+}
+
+/** The error of a call beyond CLIENT_WAITING_MAX. */
+export function tooManyWait(): RequestError {
+  return new RequestError(
+    'BUSY',
+    `${CLIENT_WAITING_MAX} calls wait for their turn; nothing was sent: await earlier calls first, or use appendMany`,
+  );
 }

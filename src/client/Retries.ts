@@ -19,11 +19,6 @@ export class Retries {
     return Math.max(0, this.endsAt - performance.now());
   }
 
-  /** Whether an earlier try may have succeeded. */
-  get mayBeDoneBefore(): boolean {
-    return this.doubt !== undefined;
-  }
-
   /** Restarts the deadline, unless tries have failed. */
   begin(): void {
     if (this.faults === 0) this.endsAt = performance.now() + this.deadline;
@@ -35,44 +30,56 @@ export class Retries {
   }
 
   /**
-   * Pauses before the next try. The pause is random, so that clients that failed together do not come back together.
+   * Pauses before the next try.
    *
    * @param doubt the text for the final error if the failed try may have succeeded, or may yet
    * @throws RequestError when the deadline leaves no time for another try; the signal's reason.
    */
   async pause(error: RequestError, doubt: string | undefined): Promise<void> {
     this.doubt ??= doubt;
-    const longest = Math.min(CLIENT_PAUSE_MS_MAX, CLIENT_PAUSE_MS * 2 ** this.faults++);
-    const ms = Math.random() * longest;
-    if (ms >= this.left) {
-      await this.wait(this.left);
-      throw this.last(error, `${error.message} (it was tried for ${this.deadline} ms)`);
-    }
-    await this.wait(ms);
+    const ms = pauseAfter(this.faults++);
+    const isLast = ms >= this.left;
+    await wait(Math.min(ms, this.left), this.signal);
+    this.signal?.throwIfAborted();
+    if (isLast) throw finalError(error, this.doubt, this.deadline);
   }
 
-  /** The final error of a call: UNKNOWN_OUTCOME if an earlier try may have succeeded, else the last error. */
-  last(error: RequestError, message = error.message): RequestError {
-    const { doubt } = this;
-    if (doubt === undefined && message === error.message) return error;
-    const isKnown = doubt === undefined || error.code === 'UNKNOWN_OUTCOME';
-    return new RequestError(
-      doubt === undefined ? error.code : 'UNKNOWN_OUTCOME',
-      isKnown ? message : `${message}; but ${doubt}`,
-      { cause: error },
-    );
+  /** The final error of a call that was refused. */
+  last(error: RequestError): RequestError {
+    return finalError(error, this.doubt);
   }
+}
 
-  private async wait(ms: number): Promise<void> {
-    const { signal } = this;
-    signal?.throwIfAborted();
-    let end: () => void = () => undefined;
-    const ended = new Promise<void>((resolve) => (end = resolve));
-    const timer = setTimeout(end, ms);
-    signal?.addEventListener('abort', end);
-    await ended;
-    clearTimeout(timer);
-    signal?.removeEventListener('abort', end);
-    signal?.throwIfAborted();
-  }
+/** The pause after this many earlier failures, ms. It is random, so that clients that failed together do not come back together. */
+export function pauseAfter(faults: number): number {
+  return Math.random() * Math.min(CLIENT_PAUSE_MS_MAX, CLIENT_PAUSE_MS * 2 ** faults);
+}
+
+/**
+ * The final error of a call: UNKNOWN_OUTCOME if an earlier try may have succeeded, else the last error.
+ *
+ * @param doubt says that one may have
+ * @param triedMs the deadline, if it has ended the call
+ */
+export function finalError(error: RequestError, doubt: string | undefined, triedMs?: number): RequestError {
+  if (doubt === undefined && triedMs === undefined) return error;
+  const message = triedMs === undefined ? error.message : `${error.message} (it was tried for ${triedMs} ms)`;
+  const isKnown = doubt === undefined || error.code === 'UNKNOWN_OUTCOME';
+  return new RequestError(
+    doubt === undefined ? error.code : 'UNKNOWN_OUTCOME',
+    isKnown ? message : `${message}; but ${doubt}`,
+    { cause: error },
+  );
+}
+
+/** Resolves after this time, or when the signal is aborted. */
+export async function wait(ms: number, signal: AbortSignal | undefined): Promise<void> {
+  if (signal?.aborted === true) return;
+  let end: () => void = () => undefined;
+  const ended = new Promise<void>((resolve) => (end = resolve));
+  const timer = setTimeout(end, ms);
+  signal?.addEventListener('abort', end);
+  await ended;
+  clearTimeout(timer);
+  signal?.removeEventListener('abort', end);
 }

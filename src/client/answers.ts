@@ -4,6 +4,8 @@ import { ConditionFailedError, Fault, isCode, RequestError, TrimmedError } from 
 const TRIED_AGAIN = [503, 504];
 /** The one status of these after which the request may have been done. */
 const MAY_BE_DONE = 504;
+/** The request came too slowly, for instance because this program was blocked. */
+const TOO_SLOW = 408;
 /** From this status on, the failure came after the server got the request. */
 const SERVER_FAULT = 500;
 
@@ -31,10 +33,12 @@ export function contentOf<T extends object>(answer: NodeAnswer, isOne: (content:
 export function refusalOf(answer: NodeAnswer, content = parse(answer.text)): Error {
   const { status } = answer;
   const error = toldError(content, 'detail');
+  if (error !== null && status === TOO_SLOW) return new Fault(unreachable(answer.url, error.message), false);
   if (error !== null) return TRIED_AGAIN.includes(status) ? new Fault(error, status === MAY_BE_DONE) : error;
   // The status of a proxy that lost its node, perhaps after it sent the request. So even 503 does not promise here
   // that nothing was done.
-  if (status >= SERVER_FAULT) return new Fault(unreachable(answer.url, `it answered ${status}`), true);
+  if (status >= SERVER_FAULT || status === TOO_SLOW)
+    return new Fault(unreachable(answer.url, `it answered ${status}`), true);
   return new RequestError('BAD_ARGUMENT', `${answer.url} is no node: it answered ${status}`);
 }
 
@@ -63,6 +67,18 @@ export function parse(text: string): object | null {
   }
 }
 
-function noAnswer({ url, status }: NodeAnswer): Fault {
+/** The `since` in the answer to a request without lines. @throws RequestError or Fault */
+export function sinceIn(answer: NodeAnswer): string {
+  if (answer.status !== 200) throw refusalOf(answer);
+  if (answer.since !== null) return answer.since;
+  const error = new RequestError(
+    'NO_LEADER',
+    `${answer.url} has not met its cluster yet; nothing was stored`,
+  );
+  throw new Fault(error, false);
+}
+
+/** The fault for an answer that is not one of a node. */
+export function noAnswer({ url, status }: NodeAnswer): Fault {
   return new Fault(unreachable(url, `what it answered (${status}) is no answer of a node`), true);
 }

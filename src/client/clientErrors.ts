@@ -1,3 +1,5 @@
+import type { LogEntry } from './contract';
+
 /**
  * The codes of a failed request. They are the same over HTTP, at the prompt and in the library, and never change
  * meaning.
@@ -69,6 +71,31 @@ export class TrimmedError extends RequestError {
     message: string,
   ) {
     super('TRIMMED', message);
+  }
+}
+
+/**
+ * `appendMany` has stopped. The first `stored` logs are stored, the next `uncertain` ones may be, and no later one is. `cause` is
+ * the error of the failed log, the error of the source, or the signal's reason. The last two have the codes BAD_ARGUMENT and
+ * UNKNOWN_OUTCOME.
+ */
+export class AppendManyError extends RequestError {
+  override readonly name = 'AppendManyError';
+  readonly stored: number;
+  readonly uncertain: number;
+  /** The entry of the last stored log; null if there is none. */
+  readonly last: LogEntry | null;
+
+  constructor(
+    code: RequestErrorCode,
+    message: string,
+    { stored, uncertain, last }: Pick<AppendManyError, 'stored' | 'uncertain' | 'last'>,
+    cause: unknown,
+  ) {
+    super(code, message, { cause });
+    this.stored = stored;
+    this.uncertain = uncertain;
+    this.last = last;
   }
 }
 

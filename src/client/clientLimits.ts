@@ -20,8 +20,8 @@ export const CLIENT_PAUSE_MS = 50;
 export const CLIENT_PAUSE_MS_MAX = 2_000;
 
 /**
- * Requests in flight at once, unless `connect` gets another number. Further requests wait. A quarter of what one node
- * accepts.
+ * Requests other than appends that are in flight at once, unless `connect` gets another number. Further requests wait. A
+ * quarter of what one node accepts.
  */
 export const CLIENT_UNDER_WAY_MAX = 64;
 
@@ -29,8 +29,8 @@ export const CLIENT_UNDER_WAY_MAX = 64;
 export const CLIENT_WAITING_MAX = 16_384;
 
 /**
- * How long a since from a node may be used for pushes, ms. At full speed 131,072 logs take 1.5 s; after as many, a
- * since is too old.
+ * How long a since from a node may be used for pushes, ms. At full speed 131,072 logs take 1.5 s. After as many, the
+ * node must search its log for each push.
  */
 export const CLIENT_SINCE_MS = 1_000;
 
@@ -38,6 +38,32 @@ export const CLIENT_SINCE_MS = 1_000;
  * Characters of one answer, or of one of its lines: enough for a page of 1 MiB in which JSON escapes each character.
  */
 export const CLIENT_ANSWER_LENGTH_MAX = 8 * 1024 * 1024;
+
+/**
+ * Appends in one request, and characters of their keys and values; at least one append. That is enough for full speed. With
+ * its JSON such a request mostly stays below the 1 MiB that proxies allow by default.
+ */
+export const CLIENT_BATCH_LOGS_MAX = 4096;
+export const CLIENT_BATCH_LENGTH_MAX = 512 * 1024;
+
+/** After a refusal the next request has twice as many appends as were stored before it, but may have this many. */
+export const CLIENT_BATCH_LOGS_AFTER_REFUSAL = 16;
+
+/**
+ * A request leaves when no append has come for this many steps of promises. A result passes each async function of its caller
+ * in one to three steps. All steps together take about a µs.
+ */
+export const CLIENT_GATHER_STEPS = 16;
+
+/** While appends go to a follower, the other endpoints are asked for their roles this often, ms, and have this time to answer. */
+export const CLIENT_FIND_LEADER_MS = 2_000;
+export const CLIENT_ROLE_ANSWER_MS = 1_000;
+
+/** Characters of an answer that are received before the caller reads them. Then the node must wait. */
+export const CLIENT_READ_AHEAD_LENGTH = 64 * 1024;
+
+/** Bytes of an idempotency key, as nodes allow. */
+export const IDEMPOTENCY_KEY_BYTES_MAX = 255;
 
 /** The longest time that a timer accepts, ms. Longer waits have no timer. */
 export const TIMER_MS_MAX = 2 ** 31 - 1;

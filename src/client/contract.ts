@@ -97,18 +97,23 @@ export interface ConnectOptions {
   readonly token?: string;
   /**
    * Names the session of the appends, with any text. Programs with the same text share the session. Then each append
-   * needs its own `nonce` and `since`.
+   * needs its own `nonce` and `since`. An `idempotencyKey` is simpler.
    */
   readonly session?: string;
   /** How long each request is retried, ms; 60,000 by default. Infinity: until its signal ends it. */
   readonly deadline?: number;
   /** A connection on which nothing comes for this time, ms, is closed; 20,000 by default. */
   readonly idle?: number;
-  /** Requests in flight at once; 64 by default. Further requests wait. */
+  /** Requests other than appends that are in flight at once; 64 by default. Further requests wait. */
   readonly underWay?: number;
-  /** Replaces the global `fetch`, for instance in a test, or to trust your own certificates. */
+  /** Sends all requests, for instance in a test, or to trust your own certificates. By default Node.js uses `node:http`. */
   readonly fetch?: typeof fetch;
 }
+
+/** {@link ConnectOptions} whose `endpoints` may also be one text: an address, or several with commas between them. */
+export type ConnectArguments = Omit<ConnectOptions, 'endpoints'> & {
+  readonly endpoints: readonly string[] | string;
+};
 
 /** When a request ends without an answer. */
 export interface RequestOptions {
@@ -133,10 +138,38 @@ export interface AppendOptions extends RequestOptions {
    * has no log left, it fails with a TrimmedError. Pass that error's `floor` here to append nevertheless.
    */
   readonly ifKeyLast?: number;
+  /**
+   * Names the append, for instance by a UUID or the id of a row: up to 255 bytes. Another append with this name, by any program,
+   * returns the entry of the first.
+   */
+  readonly idempotencyKey?: string;
   /** Only with a `session` of `connect`: a whole number, a different one for each append of the session. */
   readonly nonce?: number;
-  /** Only with a `session` of `connect`: the result of `since()` from before the first try, the same for each try. */
+  /**
+   * With `idempotencyKey` or `nonce`: the result of `since()` from before the first try, the same for each try. Without it an
+   * idempotency key is remembered for 131,072 logs.
+   */
   readonly since?: string;
+}
+
+/** One log of {@link LogClient.appendMany}. */
+export interface NewLog extends Omit<AppendOptions, keyof RequestOptions> {
+  readonly key: string;
+  readonly value: string;
+}
+
+/** `deadline` counts for each log, from when it is taken from its source. */
+export interface AppendManyOptions extends RequestOptions {
+  /** The `since` of the logs that have an `idempotencyKey` or a `nonce`, and no `since` of their own. */
+  readonly since?: string;
+}
+
+/** The result of {@link LogClient.appendMany}. */
+export interface Appended {
+  /** How many logs are stored. */
+  readonly count: number;
+  /** The entry of the last one; null if there was none. */
+  readonly last: LogEntry | null;
 }
 
 /** Selects the logs to follow. */

@@ -1,9 +1,17 @@
 /** `mokka-cluster/client`: the log of a cluster over HTTP, for any program. It contains no code of a node. */
-import type { ConnectOptions } from './contract';
+import type { ConnectArguments } from './contract';
 import { LogClient } from './LogClient';
 
-export { ConditionFailedError, RequestError, TrimmedError, type RequestErrorCode } from './clientErrors';
+export {
+  AppendManyError,
+  ConditionFailedError,
+  RequestError,
+  TrimmedError,
+  type RequestErrorCode,
+} from './clientErrors';
 export type {
+  Appended,
+  AppendManyOptions,
   AppendOptions,
   ConnectOptions,
   EntriesOptions,
@@ -12,6 +20,7 @@ export type {
   LogEntry,
   LogHistory,
   LogPage,
+  NewLog,
   NodeInfo,
   PeerInfo,
   RequestOptions,
@@ -25,6 +34,6 @@ export { LogClient } from './LogClient';
  *
  * @throws RequestError BAD_ARGUMENT
  */
-export function connect(options: ConnectOptions): LogClient {
+export function connect(options: ConnectArguments): LogClient {
   return new LogClient(options);
 }

@@ -76,6 +76,19 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
     expect(followed).toEqual(appended);
   });
 
+  test('concurrent appends all succeed, and with today’s client in the order of their calls', async () => {
+    const log = connect();
+    const entries = await Promise.all(
+      Array.from({ length: 200 }, (_, at) => log.append('ordered', String(at))),
+    );
+    const indexes = entries.map(({ index }) => index);
+    expect(new Set(indexes).size).toBe(200);
+    if (!('appendMany' in log)) return;
+    expect(indexes).toEqual(indexes.toSorted((one, other) => one - other));
+    const logs = ['a', 'é'].map((name) => ({ key: 'named', value: name, idempotencyKey: name }));
+    expect(await log.appendMany(logs)).toEqual(await connect().appendMany(logs));
+  });
+
   test('an append of a named session is stored once', async () => {
     const saved = { nonce: 17, since: await connect('billing').since() };
     const { index } = await connect('billing').append('once', 'value', saved);

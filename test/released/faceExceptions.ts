@@ -10,6 +10,12 @@ export const RENAMED: ReadonlyMap<string, string> = new Map([
 /** Listed as optional, and read as before (src/earlierTypes.ts). library.long.test.ts compiles such reads. */
 const MAY_BE_LEFT_OUT = ['NodeInfo.floor', 'TCPMokkaSettings.members'];
 
+/** They accept more: `endpoints` may be one text. */
+const ACCEPT_MORE = [
+  'library ./client new LogClient({ endpoints, token, session, deadline, idle, underWay, fetch: fetcher, }: ConnectOptions): LogClient',
+  'library ./client value connect: (options: ConnectOptions) => LogClient',
+];
+
 /** Released lines that are not held, and lines of today that ask for more. docs/upgrading.md lists those that break a program. */
 export const EXCEPTIONS: Readonly<Record<Version, readonly string[]>> = {
   '0.1.0': [
@@ -35,11 +41,13 @@ export const EXCEPTIONS: Readonly<Record<Version, readonly string[]>> = {
   ],
   '0.2.0': [
     ...MAY_BE_LEFT_OUT,
+    ...ACCEPT_MORE,
     // Only the node's own parts called it.
     'LogApi#.proposeNext',
   ],
   '0.3.0': [
     ...MAY_BE_LEFT_OUT,
+    ...ACCEPT_MORE,
     // The same type, written in other words.
     'DbFace.getState',
   ],

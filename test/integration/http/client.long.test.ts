@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, type LogClient, type LogEntry, TrimmedError } from '../../../src/client';
 import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
+import { REMEMBERED_PUSHES_MAX } from '../../../src/limits';
 import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
 import { until } from '../cluster/until';
 import { runs } from '../../runs';
@@ -130,4 +131,87 @@ test('appends are stored where each log is trimmed as it is worked off', async (
   stop.abort();
   await working;
   expect(done).toEqual(jobs);
+});
+
+test('under kill -9 of each node in turn, the appends of one client are stored once and in the order of their calls', async () => {
+  const log = client();
+  const { index: before } = await log.append('ordered', 'begin');
+  const state = { isKilling: true, count: 0 };
+  const killing = (async () => {
+    // The leader first, since the client prefers it; then any node.
+    for (let kill = 0; kill < 3; kill++) {
+      const index = kill % 2 === 0 ? ((await log.info()).leader ?? 0) : kill % 3;
+      await cluster.node(index).kill();
+      cluster.start(index);
+      await cluster.leader();
+    }
+    state.isKilling = false;
+  })();
+  // One client stays at a single node, which is mostly a follower.
+  const [byFollower, all] = [client([1]), log];
+  async function* logs() {
+    for (let at = 0; state.isKilling; at++) {
+      if (at % 50 === 0) await delay(5);
+      yield { key: 'many', value: String(at) };
+    }
+  }
+  const many = byFollower.appendMany(logs());
+  const appending = Array.from({ length: 200 }, async () => {
+    while (state.isKilling) {
+      await all.append('ordered', String(state.count++));
+      await delay(20);
+    }
+  });
+  const [{ count, last }] = await Promise.all([many, killing, ...appending]);
+  const end = Math.max(last?.index ?? 0, (await log.latest('ordered'))?.index ?? 0);
+  const next: Record<string, number> = { ordered: 0, many: 0 };
+  for await (const { index, log: stored } of log.follow({ from: before + 1 })) {
+    const wanted = next[stored.key] ?? NaN;
+    if (stored.value.value !== String(wanted))
+      throw new Error(`log ${index} is ${stored.value.value}, not ${wanted}`);
+    next[stored.key] = wanted + 1;
+    if (index === end) break;
+  }
+  expect(next).toEqual({ ordered: state.count, many: count });
+});
+
+test('long after its since, a stored append returns its index, and one that was never sent is stored once', async () => {
+  const log = client();
+  const since = await log.since();
+  const first = await log.append('late', 'stored', { idempotencyKey: 'first', since });
+  const others = Array.from({ length: REMEMBERED_PUSHES_MAX + 100 }, (_, at) => ({
+    key: at % 4 === 0 ? 'late' : 'k',
+    value: '',
+  }));
+  const { last } = await log.appendMany(others);
+  const entries = [];
+  for (const node of [0, 1, 2]) {
+    const one = client([node]);
+    const repeats = [
+      one.append('late', 'stored', { idempotencyKey: 'first', since }),
+      one.append('late', 'new', { idempotencyKey: 'second', since }),
+    ];
+    entries.push(await Promise.all(repeats));
+  }
+  expect(entries).toMatchObject([0, 1, 2].map(() => [first, { index: (last?.index ?? 0) + 1 }]));
+  await expect(log.append('late', 'another', { idempotencyKey: 'first', since })).rejects.toMatchObject({
+    code: 'NONCE_REUSED',
+  });
+  await log.trim(first.index);
+  await expect(log.append('late', 'stored', { idempotencyKey: 'first', since })).rejects.toMatchObject({
+    code: 'STALE_NONCE',
+  });
+});
+
+test('1,000 live readers of one node each get every log', async () => {
+  const log = client();
+  const { index } = await log.append('live', 'first');
+  const reader = client([1]);
+  const readers = Array.from({ length: 1000 }, () => reader.follow({ from: index }));
+  const next = async () =>
+    new Set((await Promise.all(readers.map((each) => each.next()))).map(({ value }) => value?.index));
+  expect(await next()).toEqual(new Set([index]));
+  await reader.append('live', 'second');
+  expect(await next()).toEqual(new Set([index + 1]));
+  await Promise.all(readers.map((each) => each.return()));
 });

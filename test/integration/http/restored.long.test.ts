@@ -23,6 +23,8 @@ let browser: Browser | null = null;
 let page: Page | null = null;
 /** The cluster's identity before the restore. */
 let identity: string;
+/** From before the first log. */
+let since: string;
 /** What follows the log while it is restored. */
 let client: Promise<unknown>;
 let shell: StartedProgram;
@@ -31,6 +33,8 @@ let whileShorter: Response;
 beforeAll(async () => {
   http = await HttpCluster.calm();
   const file = join(http.cluster.dataDirectory, 'log.backup');
+  since = await logOf().since();
+  await logOf().append('key', 'first 1', { idempotencyKey: 'backed up', since });
   await addTo(BACKED_UP, 'first');
   expect(await run('backup', file)).toMatchObject({ status: 0 });
   await addTo(SEEN, 'lost');
@@ -122,6 +126,12 @@ async function valueInBrowser(index: number): Promise<string | undefined> {
 }
 
 const FOREIGN = { code: 'POSITION_FOREIGN' };
+
+test('an append with a since from before returns its first index if the backup has it, and is stale if not', async () => {
+  const repeat = (idempotencyKey: string) => logOf().append('key', 'first 1', { idempotencyKey, since });
+  expect(await repeat('backed up')).toMatchObject({ index: 1 });
+  await expect(repeat('lost')).rejects.toMatchObject({ code: 'STALE_NONCE' });
+});
 
 test('while its log is shorter, who has seen more is told so', async () => {
   expect(whileShorter.status).toBe(409);

@@ -142,7 +142,6 @@ describe('append', () => {
   });
 
   test.each([
-    [409, 'STALE_NONCE'],
     [400, 'BAD_ARGUMENT'],
     [401, 'UNAUTHENTICATED'],
     [422, 'NONCE_REUSED'],
@@ -224,7 +223,7 @@ describe('append', () => {
     await expect(log.append('c', '', { signal: stop.signal })).rejects.toBe(reason);
   });
 
-  test('so many are under way and no more', async () => {
+  test('as many reads as underWay are in flight, and no more', async () => {
     const held: ServerResponse[] = [];
     let told: () => void = () => undefined;
     const node = await fake((_, answer) => {
@@ -232,7 +231,7 @@ describe('append', () => {
       told();
     });
     const log = clientOf([node], { underWay: 2 });
-    const all = ['a', 'b', 'c', 'd', 'e'].map((value) => log.append('key', value));
+    const all = [1, 2, 3, 4, 5].map((index) => log.get(index));
     let most = 0;
     for (let answered = 0; answered < all.length; answered++) {
       while (held.length < Math.min(2, all.length - answered)) await new Promise<void>((go) => (told = go));

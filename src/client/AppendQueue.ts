@@ -1,0 +1,247 @@
+import { sinceIn, unreachable } from './answers';
+import {
+  NO_APPENDS,
+  outcomeOfMany,
+  outcomeOfOne,
+  requestForMany,
+  requestForOne,
+  type Outcome,
+} from './appendRequests';
+import { ConditionFailedError, Fault, RequestError, TrimmedError } from './clientErrors';
+import {
+  CLIENT_BATCH_LENGTH_MAX,
+  CLIENT_BATCH_LOGS_MAX,
+  CLIENT_BATCH_LOGS_AFTER_REFUSAL,
+  CLIENT_FIND_LEADER_MS,
+  CLIENT_GATHER_STEPS,
+  CLIENT_ROLE_ANSWER_MS,
+} from './clientLimits';
+import type { NodeRequests } from './NodeRequests';
+import { finalError, pauseAfter, wait } from './Retries';
+import { WaitingAppends, type Append } from './WaitingAppends';
+
+const DOUBT = 'an earlier try may have been stored, or may be yet: look for it in the log';
+
+/** One request, and the appends that wait for it. */
+interface Try {
+  readonly node: string;
+  readonly appends: readonly Append[];
+  /** How many of them have not ended. */
+  waiting: number;
+  /** false: the request only asks for a `since`. */
+  readonly sendsThem: boolean;
+}
+
+/**
+ * Sends the appends of one client, so that those that succeed are in the log in the order of their calls.
+ *
+ * One request is in flight at a time. It has the first appends that wait, and the node stores each only after all before it in
+ * that request. So whichever try stores an append, each earlier one is in the log already, or has failed for its caller. After
+ * a failure the rest is sent again: with the failed append if it may be retried, else without it.
+ *
+ * A node of release 0.3.0 or earlier keeps no order, and gets one append at a time.
+ */
+export class AppendQueue {
+  private readonly waiting = new WaitingAppends({
+    late: (append) => this.fail(append, this.lateError(append)),
+    aborted: (append) => this.fail(append, append.signal?.reason),
+  });
+  private isRunning = false;
+  private current: Try | null = null;
+  /** Ends the request or pause that no append waits for any more. */
+  private ending = new AbortController();
+  /** The tries that have failed in a row, and the error of the last. */
+  private faults = 0;
+  private lastError: RequestError | null = null;
+  private batchLogs = CLIENT_BATCH_LOGS_MAX;
+  private askedRolesAt = -Infinity;
+
+  constructor(
+    private readonly requests: NodeRequests,
+    private readonly session: () => string | Promise<string>,
+  ) {}
+
+  /** How many appends have no result yet. */
+  get length(): number {
+    return this.waiting.count;
+  }
+
+  add(append: Append): void {
+    this.waiting.add(append);
+    if (!this.isRunning) void this.run();
+  }
+
+  /** Ends an append without a result. Returns whether it may be stored. */
+  cancel(append: Append): boolean {
+    const mayBeStored = this.mayBeStored(append);
+    if (!this.waiting.end(append)) return mayBeStored;
+    append.isInDoubt = mayBeStored;
+    const { current } = this;
+    const wasLast = current !== null && this.isCurrent(append) && --current.waiting === 0;
+    if (wasLast || this.waiting.count === 0) this.ending.abort();
+    return mayBeStored;
+  }
+
+  private async run(): Promise<void> {
+    this.isRunning = true;
+    do {
+      await this.gather();
+      if (this.ending.signal.aborted) this.ending = new AbortController();
+      if (this.waiting.count > 0) await this.tryFirst(this.ending.signal);
+    } while (this.waiting.count > 0);
+    this.faults = 0;
+    this.lastError = null;
+    this.isRunning = false;
+  }
+
+  /** Lets callers that have just got their results make their next calls. That takes steps of promises, and no timer. */
+  private async gather(): Promise<void> {
+    const { waiting } = this;
+    for (let quiet = 0; quiet < CLIENT_GATHER_STEPS && waiting.count < this.batchLogs;) {
+      const before = waiting.count;
+      await Promise.resolve();
+      quiet = waiting.count === before ? quiet + 1 : 0;
+    }
+  }
+
+  /** Makes one request for the first appends, and handles its outcome. */
+  private async tryFirst(signal: AbortSignal): Promise<void> {
+    const { endpoints } = this.requests;
+    const { current: node, recentSince } = endpoints;
+    const appends = this.firstAppends(endpoints.roleOf(node) === null ? 1 : this.batchLogs);
+    const renewed = appends.filter(({ keepsSince, isInDoubt }) => !keepsSince && !isInDoubt);
+    for (const append of renewed) append.since = recentSince ?? undefined;
+    const sendsThem = recentSince !== null || renewed.length === 0;
+    const tried = (this.current = { node, appends, waiting: appends.length, sendsThem });
+    const outcome = await this.send(tried, signal);
+    this.current = null;
+    const fault = this.settle(tried, outcome);
+    if (fault === null || outcome.stored.length > 0) this.faults = 0;
+    this.lastError = signal.aborted ? this.lastError : (fault?.error ?? null);
+    if (fault === null) return;
+    endpoints.failed(node);
+    if (this.waiting.count > 0) await wait(pauseAfter(this.faults++), signal);
+  }
+
+  private firstAppends(countMax: number): Append[] {
+    const first: Append[] = [];
+    let length = 0;
+    for (const append of this.waiting.list()) {
+      length += append.key.length + append.value.length;
+      if (first.length === countMax || (length > CLIENT_BATCH_LENGTH_MAX && first.length > 0)) break;
+      first.push(append);
+    }
+    return first;
+  }
+
+  private async send({ node, appends, sendsThem }: Try, signal: AbortSignal): Promise<Outcome> {
+    const { requests } = this;
+    const one = appends.length === 1 ? appends[0] : undefined;
+    try {
+      if (!sendsThem) {
+        sinceIn(await requests.askOnce(node, NO_APPENDS, signal));
+        return { stored: [], failure: null, mayHaveStoredMore: false };
+      }
+      const session = await this.session();
+      const request = one
+        ? requestForOne(one, session, requests.endpoints.roleOf(node) !== null)
+        : requestForMany(appends, session);
+      const answer = await requests.askOnce(node, request, signal);
+      if (requests.endpoints.roleOf(node) === 'follower') this.findLeader(node);
+      return one ? outcomeOfOne(one, answer) : outcomeOfMany(appends, answer);
+    } catch (thrown) {
+      if (thrown instanceof Fault)
+        return { stored: [], failure: thrown, mayHaveStoredMore: thrown.mayBeDone };
+      const failure =
+        thrown instanceof RequestError
+          ? thrown
+          : new RequestError('INTERNAL', String(thrown), { cause: thrown });
+      if (one !== undefined || !sendsThem) return { stored: [], failure, mayHaveStoredMore: false };
+      // No single append is to blame. The node may run an earlier release by now, or a proxy may take no long request.
+      this.batchLogs = 1;
+      const mayBeDone = failure.code === 'INTERNAL';
+      return { stored: [], failure: new Fault(failure, mayBeDone), mayHaveStoredMore: mayBeDone };
+    }
+  }
+
+  /** Asks the other endpoints for their roles, while appends go on. At the leader they take one step less. */
+  private findLeader(follower: string): void {
+    const { requests } = this;
+    const { endpoints } = requests;
+    if (performance.now() - this.askedRolesAt < CLIENT_FIND_LEADER_MS) return;
+    this.askedRolesAt = performance.now();
+    for (const node of endpoints.urls.filter((url) => url !== follower))
+      requests
+        .askOnce(node, NO_APPENDS, undefined, () => CLIENT_ROLE_ANSWER_MS)
+        .then(
+          ({ status }) => {
+            if (status === 200 && endpoints.roleOf(node) === 'leader') endpoints.prefer(node);
+          },
+          // A node that does not answer is not preferred.
+          () => undefined,
+        );
+  }
+
+  /** Ends the appends that have their result. Returns the fault if the others are to be tried again at another node. */
+  private settle({ appends, sendsThem }: Try, { stored, failure, mayHaveStoredMore }: Outcome): Fault | null {
+    for (const [at, entry] of stored.entries()) {
+      const append = appends[at];
+      if (append !== undefined && this.waiting.end(append)) append.resolve(entry);
+    }
+    const failed = appends[stored.length];
+    if (failure === null || failed === undefined) {
+      if (sendsThem) this.batchLogs = Math.min(CLIENT_BATCH_LOGS_MAX, 2 * this.batchLogs);
+      return null;
+    }
+    // INTERNAL says by itself that the append may be stored.
+    const firstInDoubt = stored.length + (failure instanceof Fault ? 0 : 1);
+    if (sendsThem && mayHaveStoredMore)
+      for (const append of appends.slice(firstInDoubt)) append.isInDoubt = true;
+    if (failure instanceof Fault) return failure;
+    // This try stored nothing, and no earlier one did. So the next one may have a newer `since`.
+    const mayRenew = sendsThem && !failed.keepsSince && !failed.isInDoubt;
+    if (failure.code === 'STALE_NONCE' && mayRenew) return new Fault(failure, false);
+    // Otherwise each of many refusals would cost a whole batch.
+    this.batchLogs = Math.max(CLIENT_BATCH_LOGS_AFTER_REFUSAL, 2 * stored.length);
+    const isSettled = !failed.isInDoubt || isPassed(failure, failed.ifLast ?? failed.ifKeyLast);
+    this.fail(failed, isSettled ? failure : finalError(failure, DOUBT));
+    return null;
+  }
+
+  private fail(append: Append, reason: unknown): void {
+    if (append.hasEnded) return;
+    this.cancel(append);
+    append.reject(reason);
+  }
+
+  private lateError(append: Append): RequestError {
+    const { current, lastError } = this;
+    const { deadline } = append;
+    const error =
+      lastError ?? (current && this.isCurrent(append) ? unreachable(current.node, 'no answer came') : null);
+    if (error === null && !append.isInDoubt)
+      return new RequestError('BUSY', `earlier appends did not end within ${deadline} ms; nothing was sent`);
+    const last = error ?? new RequestError('BUSY', 'earlier appends did not end');
+    return finalError(last, this.mayBeStored(append) ? DOUBT : undefined, deadline);
+  }
+
+  private mayBeStored(append: Append): boolean {
+    return append.isInDoubt || (this.current?.sendsThem === true && this.isCurrent(append));
+  }
+
+  /** A try has the first appends that waited. */
+  private isCurrent({ place }: Append): boolean {
+    return place <= (this.current?.appends.at(-1)?.place ?? 0);
+  }
+}
+
+/**
+ * Whether the log has grown past the place that the append requires. Then no earlier try was stored: the retry would
+ * have been answered as done. And none will be, since no log ever gets that place again. While the log is shorter, an
+ * earlier try that is still in flight may yet be stored.
+ */
+function isPassed(refusal: RequestError, wanted: number | undefined): boolean {
+  if (wanted === undefined) return false;
+  if (refusal instanceof ConditionFailedError) return refusal.lastIndex >= wanted;
+  return refusal instanceof TrimmedError && refusal.floor >= wanted;
+}

@@ -1,0 +1,110 @@
+import type { AppendQueue } from './AppendQueue';
+import { AppendManyError, RequestError, type RequestErrorCode } from './clientErrors';
+import { CLIENT_BATCH_LENGTH_MAX, CLIENT_BATCH_LOGS_MAX } from './clientLimits';
+import type { Appended, LogEntry, NewLog } from './contract';
+import { fieldsOf } from './Transport';
+import type { Append } from './WaitingAppends';
+
+/** Checks a log, and makes its append. @throws RequestError BAD_ARGUMENT */
+export type AppendOf = (log: NewLog, resolve: Append['resolve'], reject: Append['reject']) => Append;
+
+/**
+ * One call of `appendMany`. It takes logs from their source while fewer than two batches of them wait: one is in flight, and the
+ * next is ready. The first failure cancels all later logs in the same step, so none of them is sent without it.
+ */
+export class ManyAppends {
+  /** The appends without a result, in order. */
+  private readonly waiting = new Set<Append>();
+  private waitingLength = 0;
+  private count = 0;
+  private last: LogEntry | null = null;
+  private hasFailed = false;
+  private wake: () => void = () => undefined;
+  private reject: (error: AppendManyError) => void = () => undefined;
+
+  constructor(
+    private readonly queue: AppendQueue,
+    private readonly appendOf: AppendOf,
+  ) {}
+
+  /** A failure rejects at once, even while the source waits for its next log. */
+  async run(
+    logs: Iterable<NewLog> | AsyncIterable<NewLog>,
+    signal: AbortSignal | undefined,
+  ): Promise<Appended> {
+    const abort = (): void => this.fail('UNKNOWN_OUTCOME', signal?.reason);
+    signal?.addEventListener('abort', abort);
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.reject = reject;
+        if (signal?.aborted === true) abort();
+        else void this.feed(logs).then(resolve);
+      });
+      return { count: this.count, last: this.last };
+    } finally {
+      signal?.removeEventListener('abort', abort);
+    }
+  }
+
+  private async feed(logs: Iterable<NewLog> | AsyncIterable<NewLog>): Promise<void> {
+    try {
+      for await (const log of logs) {
+        if (!this.hasFailed) this.add(log);
+        while (this.isFull) await this.progress();
+        if (this.hasFailed) return;
+      }
+      await this.drained();
+    } catch (thrown) {
+      // The logs before a bad one, or before an error of the source, are stored first.
+      await this.drained();
+      this.fail('BAD_ARGUMENT', thrown);
+    }
+  }
+
+  private get isFull(): boolean {
+    return (
+      this.waiting.size >= 2 * CLIENT_BATCH_LOGS_MAX || this.waitingLength >= 2 * CLIENT_BATCH_LENGTH_MAX
+    );
+  }
+
+  private add(log: NewLog): void {
+    const stored = (entry: LogEntry): void => {
+      this.waiting.delete(append);
+      this.waitingLength -= append.key.length + append.value.length;
+      this.count++;
+      this.last = entry;
+      this.wake();
+    };
+    const append = this.appendOf(log, stored, this.refused);
+    this.waiting.add(append);
+    this.waitingLength += append.key.length + append.value.length;
+    this.queue.add(append);
+  }
+
+  private readonly refused = (cause: unknown): void =>
+    this.fail(cause instanceof RequestError ? cause.code : 'INTERNAL', cause);
+
+  private fail(code: RequestErrorCode, cause: unknown): void {
+    if (this.hasFailed) return;
+    this.hasFailed = true;
+    const inDoubt = [...this.waiting].map((append) => this.queue.cancel(append)).lastIndexOf(true) + 1;
+    this.waiting.clear();
+    this.waitingLength = 0;
+    this.wake();
+    // A later log can only be stored after the failed one.
+    const uncertain = code === 'UNKNOWN_OUTCOME' ? inDoubt : code === 'INTERNAL' ? Math.max(1, inDoubt) : 0;
+    const rest = uncertain === 0 ? 'no later one is' : `the next ${uncertain} may be`;
+    const message = `the first ${this.count} logs are stored, and ${rest}: ${String(fieldsOf(cause).message ?? cause)}`;
+    this.reject(
+      new AppendManyError(code, message, { stored: this.count, uncertain, last: this.last }, cause),
+    );
+  }
+
+  private async drained(): Promise<void> {
+    while (this.waiting.size > 0) await this.progress();
+  }
+
+  private progress(): Promise<void> {
+    return new Promise((resolve) => (this.wake = resolve));
+  }
+}

@@ -1,0 +1,107 @@
+import type { NamedLog } from './appendRequests';
+import { TIMER_MS_MAX } from './clientLimits';
+import type { LogEntry } from './contract';
+
+/** An append from its call until its result. */
+export interface Append extends NamedLog {
+  /** The number of its call in its client: 1, 2, 3, … */
+  readonly place: number;
+  since: string | undefined;
+  /** Whether the caller gave `since`. Otherwise each try gets a fresh one, until a try may have stored the log. */
+  readonly keepsSince: boolean;
+  /** How long it is tried, and until when, ms. */
+  readonly deadline: number;
+  readonly endsAt: number;
+  readonly signal: AbortSignal | undefined;
+  /** Whether a try may have stored it, or may yet. */
+  isInDoubt: boolean;
+  hasEnded: boolean;
+  readonly resolve: (entry: LogEntry) => void;
+  readonly reject: (reason: unknown) => void;
+}
+
+/** Ends appends without an answer of a node. */
+export interface Interruptions {
+  late(append: Append): void;
+  aborted(append: Append): void;
+}
+
+/**
+ * The appends of a client that have no result yet, in the order of their calls. It watches their deadlines with one timer, and
+ * each signal with one listener. One of each for every append would cost more than to send it.
+ */
+export class WaitingAppends {
+  /** Only this class sets it. */
+  count = 0;
+  /** Some of these may have ended. */
+  private appends: Append[] = [];
+  private timer: ReturnType<typeof setTimeout> | undefined;
+  private timerAt = Infinity;
+  /** The number of appends that wait with each signal. */
+  private readonly signals = new Map<AbortSignal, number>();
+
+  constructor(private readonly interruptions: Interruptions) {}
+
+  add(append: Append): void {
+    this.appends.push(append);
+    this.count++;
+    this.wakeAt(append.endsAt);
+    const { signal } = append;
+    if (signal === undefined) return;
+    const others = this.signals.get(signal) ?? 0;
+    if (others === 0) signal.addEventListener('abort', this.interrupt);
+    this.signals.set(signal, others + 1);
+  }
+
+  /** All that wait, in order. */
+  list(): readonly Append[] {
+    if (this.appends.length > this.count) this.appends = this.appends.filter(({ hasEnded }) => !hasEnded);
+    return this.appends;
+  }
+
+  /** Removes an append. Returns false if it had ended before. */
+  end(append: Append): boolean {
+    if (append.hasEnded) return false;
+    append.hasEnded = true;
+    if (--this.count === 0) {
+      this.appends = [];
+      this.stopTimer();
+    }
+    const { signal } = append;
+    if (signal === undefined) return true;
+    const others = (this.signals.get(signal) ?? 0) - 1;
+    if (others > 0) this.signals.set(signal, others);
+    else {
+      this.signals.delete(signal);
+      signal.removeEventListener('abort', this.interrupt);
+    }
+    return true;
+  }
+
+  private readonly interrupt = (): void => {
+    this.stopTimer();
+    const now = performance.now();
+    let next = Infinity;
+    for (const append of this.list())
+      if (append.hasEnded) continue;
+      else if (append.signal?.aborted === true) this.interruptions.aborted(append);
+      else if (append.endsAt <= now) this.interruptions.late(append);
+      else next = Math.min(next, append.endsAt);
+    if (this.count > 0) this.wakeAt(next);
+  };
+
+  private wakeAt(at: number): void {
+    if (at >= this.timerAt) return;
+    clearTimeout(this.timer);
+    this.timerAt = at;
+    this.timer = setTimeout(
+      this.interrupt,
+      Math.min(Math.ceil(Math.max(0, at - performance.now())), TIMER_MS_MAX),
+    );
+  }
+
+  private stopTimer(): void {
+    clearTimeout(this.timer);
+    this.timerAt = Infinity;
+  }
+}

@@ -1,0 +1,124 @@
+import { contentOf, noAnswer, parse, refusalOf, toldError, type NodeAnswer } from './answers';
+import { Fault, type RequestError } from './clientErrors';
+import type { LogEntry } from './contract';
+import type { RequestContent } from './NodeRequests';
+
+/** The requests that append logs, and their answers. */
+
+/** One append, as a node gets it. */
+export interface NamedLog {
+  readonly key: string;
+  readonly value: string;
+  /** If there is one, it names the append, and the nonce is 0. */
+  readonly idempotencyKey: string | undefined;
+  readonly nonce: number;
+  readonly since: string | undefined;
+  readonly ifLast: number | undefined;
+  readonly ifKeyLast: number | undefined;
+}
+
+/** The result of a request. */
+export interface Outcome {
+  /** The entries of its first logs. */
+  readonly stored: readonly LogEntry[];
+  /** Why the next log has none; null if all have one. */
+  readonly failure: Fault | RequestError | null;
+  /** Whether the request may have stored logs after that one. */
+  readonly mayHaveStoredMore: boolean;
+}
+
+/** After a line with one of these codes, another try may succeed. They are those of the statuses 503 and 504. */
+const TRIED_AGAIN = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE', 'HISTORIES_DIFFER', 'UNKNOWN_OUTCOME'];
+
+const POST = { path: '/v1/log', method: 'POST' } as const;
+const NDJSON = { 'content-type': 'application/x-ndjson' };
+
+/** A request without any line. It stores nothing. Its answer has a fresh `since`, and the node's role. */
+export const NO_APPENDS: RequestContent = { ...POST, headers: NDJSON, body: '' };
+
+/**
+ * The request for one log, which nodes of all releases accept.
+ *
+ * @param knowsPrefer an earlier node does not allow a browser to send that header
+ */
+export function requestForOne(log: NamedLog, session: string, knowsPrefer: boolean): RequestContent {
+  const { key, value, idempotencyKey, nonce, since, ifLast, ifKeyLast } = log;
+  const headers: Record<string, string> = { 'content-type': 'application/json' };
+  if (idempotencyKey === undefined) {
+    headers['mokka-session'] = session;
+    headers['mokka-nonce'] = String(nonce);
+  } else headers['idempotency-key'] = String.fromCharCode(...new TextEncoder().encode(idempotencyKey));
+  if (since !== undefined) headers['mokka-since'] = since;
+  if (ifLast !== undefined) headers['mokka-if-last'] = String(ifLast);
+  if (ifKeyLast !== undefined) headers['mokka-if-key-last'] = String(ifKeyLast);
+  if (knowsPrefer) headers['prefer'] = 'return=minimal';
+  return { ...POST, headers, body: JSON.stringify({ key, value }) };
+}
+
+/**
+ * The request for several logs. A node stores each only after all earlier ones. A node that cannot promise this refuses the
+ * whole request, because of its header Mokka-Session.
+ */
+export function requestForMany(logs: readonly NamedLog[], session: string): RequestContent {
+  const shared = logs[0]?.since ?? '';
+  let body = '';
+  for (const { key, value, idempotencyKey, nonce, since, ifLast, ifKeyLast } of logs) {
+    body += `{"key":${JSON.stringify(key)},"value":${JSON.stringify(value)}`;
+    body +=
+      idempotencyKey === undefined
+        ? `,"nonce":${nonce}`
+        : `,"idempotencyKey":${JSON.stringify(idempotencyKey)}`;
+    if (since !== shared) body += `,"since":${JSON.stringify(since)}`;
+    if (ifLast !== undefined) body += `,"ifLast":${ifLast}`;
+    if (ifKeyLast !== undefined) body += `,"ifKeyLast":${ifKeyLast}`;
+    body += '}\n';
+  }
+  const headers = {
+    ...NDJSON,
+    prefer: 'ordered, return=minimal',
+    'mokka-session': session,
+    'mokka-since': shared,
+  };
+  return { ...POST, headers, body };
+}
+
+/** Reads the answer to {@link requestForOne}. @throws RequestError or Fault if the log was not stored */
+export function outcomeOfOne(log: NamedLog, answer: NodeAnswer): Outcome {
+  return { stored: [entryOf(log, contentOf(answer, isResult))], failure: null, mayHaveStoredMore: false };
+}
+
+/** Reads the answer to {@link requestForMany}. @throws RequestError or Fault if the request failed as a whole */
+export function outcomeOfMany(logs: readonly NamedLog[], answer: NodeAnswer): Outcome {
+  if (answer.status >= 400) throw refusalOf(answer);
+  const lines = answer.text.split('\n');
+  const stored: LogEntry[] = [];
+  for (const log of logs) {
+    const { result, error } = (parse(lines[stored.length] ?? '') ?? {}) as Line;
+    if (isResult(result)) {
+      stored.push(entryOf(log, result));
+      continue;
+    }
+    const told = toldError(error ?? null, 'message');
+    if (told === null) return { stored, failure: noAnswer(answer), mayHaveStoredMore: true };
+    const isUnknown = told.code === 'UNKNOWN_OUTCOME';
+    const failure = TRIED_AGAIN.includes(told.code) ? new Fault(told, isUnknown) : told;
+    return { stored, failure, mayHaveStoredMore: isUnknown || told.code === 'INTERNAL' };
+  }
+  return { stored, failure: null, mayHaveStoredMore: false };
+}
+
+interface Line {
+  readonly result?: unknown;
+  readonly error?: object;
+}
+
+/** An entry in an answer. With `return=minimal` it has no log. */
+type Result = Omit<LogEntry, 'log'> & Partial<Pick<LogEntry, 'log'>>;
+
+function isResult(content: unknown): content is Result {
+  return typeof content === 'object' && content !== null && 'index' in content && 'hash' in content;
+}
+
+function entryOf({ key, value, nonce }: NamedLog, result: Result): LogEntry {
+  return Object.assign(result, { log: result.log ?? { key, value: { value, nonce } } });
+}

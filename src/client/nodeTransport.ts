@@ -1,0 +1,99 @@
+import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
+import { CLIENT_READ_AHEAD_LENGTH } from './clientLimits';
+import { NotSent, type AnswerHead, type OutgoingRequest, type Transfer, type Transport } from './Transport';
+
+/** `node:http` or `node:https`. */
+type HttpModule = Pick<typeof import('node:http'), 'Agent' | 'request'>;
+
+/** The part of Node's `process` that is used here. */
+interface Runtime {
+  readonly getBuiltinModule?: (name: string) => unknown;
+  readonly versions?: Readonly<Record<string, string | undefined>>;
+}
+
+const REDIRECTS = [301, 302, 303, 307, 308];
+
+/** All clients of a process share their connections. An idle one does not keep the process alive. */
+const agents = new Map<HttpModule, Agent>();
+
+/**
+ * Sends requests by `node:http`, which takes half the CPU of Node's `fetch`. The module is not imported, so that a bundler does
+ * not see it. Returns null in browsers, in Bun and Deno, whose `fetch` is their own, and before Node.js 20.16.
+ *
+ * @param redirected repeats a request that a proxy has redirected, and follows the redirect
+ */
+export function nodeTransport(redirected: Transport): Transport | null {
+  const { getBuiltinModule, versions } = (globalThis as { process?: Runtime }).process ?? {};
+  if (getBuiltinModule === undefined || (versions?.['bun'] ?? versions?.['deno']) !== undefined) return null;
+  return (url, request) => {
+    const http = getBuiltinModule(url.startsWith('https:') ? 'node:https' : 'node:http') as HttpModule;
+    let transfer: Transfer = new NodeTransfer(http, url, request);
+    const head = transfer.head.then((first) => {
+      if (!REDIRECTS.includes(first.status)) return first;
+      transfer.abort();
+      transfer = redirected(url, request);
+      return transfer.head;
+    });
+    return { head, read: () => transfer.read(), abort: () => transfer.abort() };
+  };
+}
+
+class NodeTransfer implements Transfer {
+  readonly head: Promise<AnswerHead>;
+  private readonly outgoing: ClientRequest;
+  private answer: IncomingMessage | null = null;
+  /** The part of the body that has come, and was not read yet. */
+  private text = '';
+  private end: 'whole' | Error | null = null;
+  private wake: () => void = () => undefined;
+
+  constructor(http: HttpModule, url: string, { method, headers, body }: OutgoingRequest) {
+    let agent = agents.get(http);
+    if (agent === undefined) agents.set(http, (agent = new http.Agent({ keepAlive: true })));
+    const outgoing = (this.outgoing = http.request(url, { method, headers, agent }));
+    let isConnected = outgoing.reusedSocket;
+    if (!isConnected)
+      outgoing.once('socket', (socket) => {
+        socket.once(url.startsWith('https:') ? 'secureConnect' : 'connect', () => (isConnected = true));
+      });
+    this.head = new Promise((resolve, reject) => {
+      outgoing.on('error', (error) => {
+        reject(isConnected ? error : new NotSent(error));
+        this.ended(error);
+      });
+      outgoing.on('response', (answer) => resolve(this.begin(answer)));
+    });
+    // Node sends a text in one piece with the head, and would then encode the head as UTF-8 too.
+    outgoing.end(body === undefined ? undefined : new TextEncoder().encode(body));
+  }
+
+  async read(): Promise<string | null> {
+    while (this.text === '' && this.end === null) await new Promise<void>((resolve) => (this.wake = resolve));
+    const { text, end } = this;
+    this.text = '';
+    if (text.length >= CLIENT_READ_AHEAD_LENGTH) this.answer?.resume();
+    if (text !== '') return text;
+    if (end === 'whole' || end === null) return null;
+    throw end;
+  }
+
+  abort(): void {
+    this.outgoing.destroy();
+  }
+
+  private begin(answer: IncomingMessage): AnswerHead {
+    this.answer = answer.setEncoding('utf8');
+    answer.on('data', (text: string) => {
+      this.text += text;
+      if (this.text.length >= CLIENT_READ_AHEAD_LENGTH) answer.pause();
+      this.wake();
+    });
+    answer.on('end', () => this.ended('whole')).on('error', (error) => this.ended(error));
+    return { status: answer.statusCode ?? 0, header: (name) => answer.headers[name]?.toString() ?? null };
+  }
+
+  private ended(end: 'whole' | Error): void {
+    this.end ??= end;
+    this.wake();
+  }
+}

@@ -1,0 +1,128 @@
+import { connect, type LogClient } from '../../../src/client';
+import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
+import { entry, refuse, tell } from './FakeNode';
+
+afterEach(stopFakes);
+
+/** The client as plain JavaScript sees it. */
+type Untyped = Record<keyof LogClient, (...args: unknown[]) => Promise<unknown> & AsyncGenerator>;
+
+async function untyped() {
+  const node = await fake((_, answer) => tell(answer, 200, { ...entry(1), logs: [], next: 1 }));
+  return { node, log: clientOf([node]) as unknown as Untyped };
+}
+
+test.each<[keyof LogClient, unknown[], string]>([
+  ['append', ['k', 'v', { ifKeylast: 0 }], 'ifKeylast is no option of append: write ifKeyLast'],
+  ['append', ['k', 'v', { if_last: 0 }], 'write ifLast'],
+  ['append', ['k', 'v', { idempotenceKey: 'a' }], 'write idempotencyKey'],
+  ['append', ['k', 'v', { session: 'billing' }], 'session is no option of append'],
+  ['append', ['k', 'v', 3], 'not the number 3'],
+  ['append', ['k', { a: 1 }], 'the value of a log is a string, not an object'],
+  ['append', [undefined, 'v'], 'the key of a log is a string, not undefined'],
+  ['append', ['k', 'v', { ifLast: -1 }], 'ifLast is a whole number'],
+  ['append', ['k', 'v', { ifLast: null }], 'not null'],
+  ['append', ['k', 'v', { idempotencyKey: 17 }], 'not the number 17'],
+  ['append', ['k', 'v', { idempotencyKey: 'a\nb' }], 'no control character'],
+  ['append', ['k', 'v', { idempotencyKey: 'é'.repeat(128) }], '1 to 255 bytes'],
+  ['append', ['k', 'v', { idempotencyKey: 'a', nonce: 1 }], 'not both'],
+  ['append', ['k', 'v', { signal: new AbortController() }], 'the signal of an AbortController'],
+  ['append', ['k', 'v', { deadline: '5s' }], 'deadline is a number'],
+  ['appendMany', [{ key: 'k', value: 'v' }], 'an array or another iterable'],
+  ['appendMany', [[], { ifLast: 0 }], 'ifLast is no option of appendMany'],
+  ['follow', [3], 'follow takes an object'],
+  ['follow', [{ from: '3' }], "not the string '3'"],
+  ['follow', [{ form: 3 }], 'write from'],
+  ['follow', [{ limit: 3 }], 'limit is no option of follow'],
+  ['history', ['k', { from: 3 }], 'from is no option of history'],
+  ['history', ['k', { limits: 3 }], 'write limit'],
+  ['entries', [{ before: 3 }], 'before is no option of entries'],
+  ['entries', [{ limt: 3 }], 'write limit'],
+  ['entries', [{ from: '3&limit=1' }], 'from is a whole number'],
+  ['latest', ['k', { before: 3 }], 'before is no option of latest'],
+  ['latest', [undefined], 'not undefined'],
+  ['get', ['../info'], 'index is a whole number'],
+  ['trim', ['3'], "not the string '3'"],
+])('%s with %j is refused, and nothing is sent', async (call, args, words) => {
+  const { node, log } = await untyped();
+  const error = await errorOf(call === 'follow' ? log.follow(...args).next() : log[call](...args));
+  expect([error.code, error.message]).toEqual(['BAD_ARGUMENT', expect.stringContaining(words)]);
+  expect(node.asked).toEqual([]);
+});
+
+test.each<[keyof LogClient, unknown[]]>([
+  ['append', ['k', 'v', { traceId: 'a', limit: 3, ifKeylast: undefined }]],
+  ['append', ['k', 'v', { ifLast: '3', iflast: 3 }]],
+  ['append', ['k', new Date(0)]],
+  ['entries', [{ from: '3', limit: 10n, label: 'mine' }]],
+  ['get', ['3', 0]],
+  ['latest', [17, { limit: 1 }]],
+])('%s with harmless arguments of earlier programs works: case %#', async (call, args) => {
+  const { node, log } = await untyped();
+  await log[call](...args);
+  expect(node.asked).toHaveLength(1);
+});
+
+test('connect takes one text as endpoints, and a token with a line end', async () => {
+  const node = await fake((_, answer) => tell(answer, 200, entry(1)));
+  for (const endpoints of [node.url, `${node.url}, ${node.url}`])
+    await connect({ endpoints, token: 'secret\n' }).get(1);
+  expect(node.asked.map(({ headers }) => headers.authorization)).toEqual(['Bearer secret', 'Bearer secret']);
+});
+
+test.each([
+  [{ endpoint: 'http://a.test' }, 'write endpoints'],
+  [{ endpoints: 'http://a.test', Token: 'a' }, 'write token'],
+  [{ endpoints: 'http://a.test', token: 'a\nb' }, 'token has a line end'],
+  [{ endpoints: 2100 }, 'not the number 2100'],
+  ['http://a.test', 'connect takes an object'],
+])('connect with %j is refused', (options, words) => {
+  expect(() => connect(options as never)).toThrow(words);
+});
+
+test('an append that a node answers with 408 is repeated, and is not in doubt', async () => {
+  const node = await fake(
+    inOrder(
+      (answer) => refuse(answer, 408, 'BAD_ARGUMENT'),
+      (answer) => refuse(answer, 507, 'STORE_FULL'),
+    ),
+  );
+  expect(await errorOf(clientOf([node]).append('k', 'v'))).toMatchObject({ code: 'STORE_FULL' });
+});
+
+test.each([
+  ['Bun', Object.assign(new Error('Unable to connect'), { code: 'ConnectionRefused' })],
+  [
+    'Deno',
+    new TypeError(
+      'error sending request for url (http://a.test/): client error (Connect): tcp connect error',
+    ),
+  ],
+])('a refused connection in %s means that nothing was stored', async (_, refused) => {
+  const log = connect({ endpoints: 'http://a.test', fetch: () => Promise.reject(refused), deadline: 100 });
+  const error = await errorOf(log.append('k', 'v', { idempotencyKey: 'a', since: 'kept' }));
+  expect(error.code).toBe('NODE_UNREACHABLE');
+});
+
+test('a redirect is followed, and the token does not reach another origin', async () => {
+  const other = await fake((_, answer) => tell(answer, 200, entry(2)));
+  const node = await fake(({ url }, answer) => {
+    if (url === '/moved') tell(answer, 200, entry(1));
+    else answer.writeHead(307, { location: url === '/v1/log/1' ? '/moved' : other.url }).end();
+  });
+  const log = clientOf([node]);
+  expect([await log.get(1), await log.get(2)]).toEqual([entry(1), entry(2)]);
+  expect(other.asked.map(({ headers }) => headers.authorization)).toEqual([undefined]);
+});
+
+test('under Node.js the client does not call fetch, and sends an idempotency key as UTF-8', async () => {
+  const node = await fake((_, answer) => tell(answer, 201, entry(1)));
+  const fetched = jest.spyOn(globalThis, 'fetch');
+  await clientOf([node]).append('k', 'ü', { idempotencyKey: 'é' });
+  expect(fetched.mock.calls.length > 0).toBe(!('getBuiltinModule' in process));
+  expect(node.asked[0]).toMatchObject({
+    headers: { 'idempotency-key': '\xc3\xa9' },
+    body: '{"key":"k","value":"ü"}',
+  });
+  fetched.mockRestore();
+});
