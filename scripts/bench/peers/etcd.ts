@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { rounded } from '../report/percentiles';
-import type { PeerLevel } from './peerScript';
+import type { PeerLevel } from './PeerLevel';
 import { levelLength } from '../load/fill';
 import { Payloads } from '../load/requests';
 import type { Run } from '../Run';

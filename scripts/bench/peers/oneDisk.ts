@@ -6,7 +6,7 @@ import { levelLength } from '../load/fill';
 import { Payloads } from '../load/requests';
 import { Window } from '../load/Window';
 import type { Run } from '../Run';
-import type { PeerLevel } from './peerScript';
+import type { PeerLevel } from './PeerLevel';
 
 /** The name under which its rows stand. */
 export const ONE_DISK = 'one-disk';

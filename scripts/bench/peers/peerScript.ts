@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { eachLine } from '../../../src/cli/lines/eachLine';
 import { etcdFailovers, etcdLevels } from './etcd';
 import { ONE_DISK, oneDiskLevels } from './oneDisk';
+import { peerLevelSchema, type PeerLevel } from './PeerLevel';
 import type { Run } from '../Run';
 
 /** A system that stands beside this product, and the server that it needs. */
@@ -28,18 +29,7 @@ const SCRIPT_PEERS: readonly Peer[] = [
 /** Where Debian puts servers: not in every user's PATH. */
 const SERVER_DIRECTORIES = ['/usr/sbin', '/usr/local/sbin'];
 
-const levelSchema = z.object({
-  peer: z.string(),
-  inflight: z.number(),
-  rate: z.number(),
-  p50_ms: z.number().nullable(),
-  p99_ms: z.number().nullable(),
-});
-
 const failoverSchema = z.object({ peer: z.string(), ms: z.array(z.number()) });
-
-/** One level as a peers script prints it. */
-export type PeerLevel = z.infer<typeof levelSchema>;
 
 /** The peers that can be run: the bench's own, or those of a script that was named. Why others cannot is noted. */
 export function availablePeers(run: Run): Peer[] {
@@ -63,7 +53,7 @@ export async function peerLevels(run: Run, { peer, server }: Peer): Promise<Peer
     return server === null ? oneDiskLevels(run) : etcdLevels(run, serverPath(server) ?? '');
   const { inflight, seconds, warmup, keyBytes, valueBytes } = run.options;
   const options = { inflight: inflight.join(','), seconds, warmup, key: keyBytes, value: valueBytes };
-  return z.array(levelSchema).parse(await runScript(run, peer, options));
+  return z.array(peerLevelSchema).parse(await runScript(run, peer, options));
 }
 
 /** Runs a peer's failovers: ms of each; none, with a note, when its script fails. */
