@@ -12,8 +12,8 @@ const STATUS_OF_SIGNAL = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 } as const;
 
 /** How a process is treated at the end of the run. */
 interface ChildCare {
-  /** It is asked to end (SIGTERM) and cleans up after itself; others are killed at once. */
-  readonly cleansUp?: boolean;
+  /** The signal at which it cleans up after itself and ends; without one it is killed at once. */
+  readonly endSignal?: NodeJS.Signals;
   /** The last lines of its stderr, shown when the run fails. */
   readonly lastWords?: readonly string[];
 }
@@ -70,7 +70,7 @@ export class RunLife {
   async end(status: number): Promise<void> {
     if (this.#ending) return;
     this.#ending = true;
-    await Promise.all([...this.#children].map(([child, { cleansUp = false }]) => endChild(child, cleansUp)));
+    await Promise.all([...this.#children].map(([child, { endSignal }]) => endChild(child, endSignal)));
     // 'exit' removes the rest.
     process.exit(status);
   }
@@ -81,10 +81,10 @@ export class RunLife {
   }
 }
 
-function endChild(child: ChildProcess, cleansUp: boolean): Promise<void> {
+function endChild(child: ChildProcess, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
   return new Promise((resolve) => {
     child.once('close', () => resolve());
-    child.kill(cleansUp ? 'SIGTERM' : 'SIGKILL');
-    if (cleansUp) setTimeout(() => child.kill('SIGKILL'), CLEAN_UP_MS);
+    child.kill(signal);
+    if (signal !== 'SIGKILL') setTimeout(() => child.kill('SIGKILL'), CLEAN_UP_MS);
   });
 }

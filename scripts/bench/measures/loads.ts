@@ -1,20 +1,13 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { BenchCluster } from '../cluster/BenchCluster';
 import type { BenchNode } from '../cluster/BenchNode';
+import { idleMemories, nodeRows } from '../cluster/nodeRows';
 import { addLoad, fillTo, levelLength } from '../load/fill';
 import type { Load, LoadResult, SampledEntry } from '../load/load';
-import { rounded } from '../report/percentiles';
-import { diskBytes, memoryOf, type Memory } from '../cluster/resources';
 import { OURS, type Row, type Run } from '../Run';
 import { runLoad } from '../load/runLoad';
 
-/** How long a cluster does nothing before its idle memory is taken, ms. */
-const IDLE_MS = 1000;
-
 /** Entries of a load that are compared with another node's. */
 const COMPARED_MAX = 200;
-
-const BYTES_PER_MB = 1_000_000;
 
 /** What is measured of one level. */
 export interface Level {
@@ -28,8 +21,7 @@ export interface Level {
 export async function measureLoads(run: Run): Promise<Level[]> {
   const { options, life, directory } = run;
   const cluster = await BenchCluster.start({ ...options, directory }, life);
-  await delay(IDLE_MS);
-  const idle = cluster.running.map((node) => memoryOf(node.process.pid));
+  const idle = await idleMemories(cluster);
   if (options.get) await fillTo(run, cluster, options.entries);
   const levels: Level[] = [];
   for (const inflight of options.inflight) {
@@ -89,22 +81,4 @@ async function compareWithAnother(
         `node ${other.index} holds another entry ${index} than node ${node.index} acknowledged`,
       );
   }
-}
-
-async function nodeRows(cluster: BenchCluster, idle: readonly Memory[]): Promise<Row[]> {
-  const { entries } = await cluster.settled();
-  const leader = await cluster.leader();
-  return cluster.running.map((node, at) => {
-    const { rss_mb, file_pages_mb } = memoryOf(node.process.pid);
-    const disk = diskBytes(cluster.dataDirectoryOf(node.index));
-    return {
-      measure: 'nodes',
-      node: node.index,
-      role: node === leader ? 'leader' : 'follower',
-      idle_rss_mb: idle[at]?.rss_mb ?? null,
-      ...{ rss_mb, file_pages_mb, entries },
-      disk_mb: rounded(disk / BYTES_PER_MB, 1),
-      disk_bytes_per_entry: entries === 0 ? null : Math.round(disk / entries),
-    };
-  });
 }

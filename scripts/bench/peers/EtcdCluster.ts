@@ -1,11 +1,10 @@
-import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { eachLine } from '../../../src/cli/lines/eachLine';
 import { freePorts } from '../cluster/freePorts';
 import type { Run } from '../Run';
 import { GrpcClient } from './grpc';
 import { bytesField, fieldOf } from './protobuf';
+import { ServerProcess } from './ServerProcess';
 
 const SIZE = 3;
 const STARTS_MS = 30_000;
@@ -17,9 +16,8 @@ const STATUS = '/etcdserverpb.Maintenance/Status';
 
 /** One process of etcd. */
 export class EtcdMember {
-  private process: ChildProcess | null = null;
+  private process: ServerProcess | null = null;
   private client: GrpcClient | null = null;
-  private readonly lastWords: string[] = [];
 
   constructor(
     private readonly server: string,
@@ -29,20 +27,13 @@ export class EtcdMember {
   ) {}
 
   start(): void {
-    const child = spawn(this.server, this.args, { stdio: ['ignore', 'ignore', 'pipe'] });
-    this.run.life.track(child, { lastWords: this.lastWords });
-    eachLine(child.stderr, (line) => this.lastWords.splice(0, Infinity, line));
-    this.process = child;
+    this.process = new ServerProcess(this.server, this.args, this.run.life);
     this.client = new GrpcClient(this.port);
   }
 
   /** Ends it as kill -9 does. */
   async kill(): Promise<void> {
-    const child = this.process;
-    if (child === null || child.exitCode !== null || child.signalCode !== null) return;
-    const ended = new Promise((resolve) => child.once('close', resolve));
-    child.kill('SIGKILL');
-    await ended;
+    await this.process?.end();
     this.client?.close();
   }
 

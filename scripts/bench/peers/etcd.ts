@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { rounded } from '../report/percentiles';
 import type { PeerLevel } from './PeerLevel';
+import { closedLoop } from '../load/closedLoop';
 import { levelLength } from '../load/fill';
 import { Payloads } from '../load/requests';
 import type { Run } from '../Run';
@@ -41,15 +42,9 @@ async function loadLevel(
   const leader = await cluster.leader();
   const payloads = new Payloads(run.options.keyBytes, run.options.valueBytes);
   const window = new Window(levelLength(run), performance.now());
-  let puts = 0;
-  const lane = async (): Promise<void> => {
-    for (let sentAt = performance.now(); window.take(1, sentAt) > 0; sentAt = performance.now()) {
-      const number = first + puts++;
-      await leader.put(payloads.key(number), payloads.value(number));
-      window.answered(performance.now(), sentAt);
-    }
-  };
-  await Promise.all(Array.from({ length: inflight }, lane));
+  const puts = await closedLoop(window, inflight, (number) =>
+    leader.put(payloads.key(first + number), payloads.value(first + number)),
+  );
   const other = cluster.members.find((member) => member !== leader) ?? leader;
   for (let number = first; number < first + puts; number += SAMPLE_EVERY)
     await expectStored(other, payloads, number);

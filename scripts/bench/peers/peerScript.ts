@@ -75,7 +75,7 @@ async function runScript(
   const child = spawn(process.execPath, [options.peersScript ?? '', peer, ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  life.track(child, { cleansUp: true });
+  life.track(child, { endSignal: 'SIGTERM' });
   const lines: string[] = [];
   let lastWords = '';
   eachLine(child.stdout, (line) => lines.push(line));

@@ -1,0 +1,38 @@
+import type { ChildProcess } from 'node:child_process';
+import { fromLibraryNode, type ToLibraryNode } from '../cluster/libraryMessages';
+import type { LoadResult, OnProgress } from './load';
+
+/** A process that runs loads by itself. */
+interface Loader {
+  readonly process: ChildProcess;
+  readonly ended: Promise<void>;
+}
+
+/**
+ * Asks a process over IPC to run a load.
+ *
+ * @param name of the process, for errors.
+ * @throws Error when the load fails, or the process ends.
+ */
+export async function askForLoad(
+  loader: Loader,
+  name: string,
+  message: ToLibraryNode,
+  onProgress: OnProgress,
+): Promise<LoadResult> {
+  let onMessage: (message: unknown) => void = () => undefined;
+  const result = new Promise<LoadResult>((resolve, reject) => {
+    onMessage = (received) => {
+      const { data } = fromLibraryNode.safeParse(received);
+      // Nodes also tell what only `npm start` wants to know.
+      if (data === undefined) return;
+      if ('progress' in data) onProgress(data.progress);
+      else if ('result' in data) resolve(data.result);
+      else reject(new Error(`${name}: ${data.failed}`));
+    };
+    loader.process.on('message', onMessage);
+    void loader.ended.then(() => reject(new Error(`${name} ended under load`)));
+    loader.process.send(message);
+  });
+  return result.finally(() => loader.process.off('message', onMessage));
+}
