@@ -8,6 +8,7 @@ import { ProgressLine } from '../src/cli/process/ProgressLine';
 import { StartError } from '../src/errors';
 import { compareFailover, comparePeers } from './bench/measures/peers';
 import { measureCatchUp } from './bench/measures/catchUp';
+import { compareClients } from './bench/measures/clients';
 import { measureFailover } from './bench/measures/failover';
 import { measureGrow } from './bench/measures/grow';
 import { measureHttp } from './bench/measures/http';
@@ -58,7 +59,7 @@ async function measure(options: BenchOptions, life: RunLife, progress: ProgressL
 }
 
 async function runMeasures(run: Run): Promise<void> {
-  const { get, failover, catchUp, restart, grow, http, peers } = run.options;
+  const { get, failover, catchUp, restart, grow, http, peers, mode } = run.options;
   if (http) await measureHttp(run);
   if (grow) await measureGrow(run);
   if (failover > 0) await measureFailover(run);
@@ -67,6 +68,7 @@ async function runMeasures(run: Run): Promise<void> {
   if (restart > 0) await measureRestart(run);
   const others = http || grow || failover + catchUp + restart > 0;
   if (peers && !others) await comparePeers(run);
+  else if (mode === 'client' && !others) await compareClients(run);
   else if (get || !others) await measureLoads(run);
 }
 

@@ -18,7 +18,9 @@ export interface Row {
     | 'catch-up'
     | 'restart'
     | 'grow'
+    | 'median'
     | 'ratio'
+    | 'versions'
     | 'http'
     | 'followers'
     | 'idle';

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { whyNpmTookOptions } from '../../src/cli/shell/npmOptions';
 import { quote } from '../../src/config/input/faults';
@@ -5,8 +6,8 @@ import { escapeControls } from '../../src/escapeControls';
 import { StartError } from '../../src/errors';
 import { KEY_BYTES_MAX, MEMBERS_MAX, VALUE_BYTES_MAX } from '../../src/limits';
 
-/** How the load reaches the node: JSON lines over pipes from another process, or `logApi.push` inside it. */
-export const MODES = ['pipe', 'library'] as const;
+/** How the load reaches the node: by the shipped client over HTTP, as lines over pipes, or by `logApi.push` inside it. */
+export const MODES = ['client', 'pipe', 'library'] as const;
 export type Mode = (typeof MODES)[number];
 
 /** Which node the load reaches. */
@@ -37,6 +38,8 @@ export interface BenchOptions {
   readonly peers: boolean;
   /** The script that runs the peers; undefined where none was named. */
   readonly peersScript: string | undefined;
+  /** Has the peers' npm clients in `node_modules`, and may have their servers in `bin`. An absolute path. */
+  readonly peersDirectory: string;
   readonly rounds: number;
   readonly json: boolean;
   readonly plot: string | undefined;
@@ -54,10 +57,19 @@ const ROUNDS_MAX = 100;
 /** A failover or a catch-up needs a majority without the node that is away. */
 const SIZE_THAT_LOSES_ONE = 3;
 
+/** In the directory that git ignores, so that the peers' clients stay out of the package. */
+const PEERS_DIRECTORY = 'data/peers';
+
+/** The measures that talk to a node's stdin, or to its library: the client is not for them. */
+const WITHOUT_CLIENT = ['get', 'failover', 'catch-up', 'restart', 'grow', 'http', 'peers'] as const;
+
 export const USAGE = `npm run bench -- [options]
 
 Starts a cluster of real nodes with keys, ports and data of its own, loads it, and removes it.
-What is measured (adds, unless another is named):
+Unless another measure is named, it measures append of mokka-cluster/client. Beside it, alternating in --rounds N
+(default 3), stands each peer that is installed, through its usual npm client: etcd, NATS JetStream with a sync before
+each answer and without, and PostgreSQL with two standbys. A note says how to install a peer that is missing.
+Other measures:
   --get             get_log of random committed entries, after a fill of --entries N (default 100000)
   --failover N      kill -9 of the leader, N times: ms to the next committed add
   --catch-up N      a member that is N entries behind, while 1,000 adds a second go on
@@ -65,16 +77,19 @@ What is measured (adds, unless another is named):
   --grow            adds and memory by number of entries (up to --grow-to N, default 1000000), value and size
   --http            adds as lines of one request beside the pipe; adds and gets of a request each, beside etcd where it is
                     installed; 20 followers of 5,000 adds a second; a node's memory with HTTP and without
-  --peers [SCRIPT]  adds, alternating in --rounds N (default 3), beside etcd, if it is installed, as by Debian's
-                    package etcd-server, and beside one-disk: the same entries written and synced to one store,
-                    without a cluster. SCRIPT has other peers: it prints one line of JSON a level
+  --peers [SCRIPT]  adds through the pipe, alternating in --rounds N, beside etcd by plain gRPC, if it is installed, as
+                    by Debian's package etcd-server, and beside one-disk: the same entries written and synced to one
+                    store, without a cluster. SCRIPT has other peers: it prints one line of JSON a level
 How:
   --inflight 1,64,256         requests that are unanswered at any time, one level each
   --seconds 5  --warmup 1     of each level
   --key 16  --value 100       bytes
   --size 3                    nodes, 1 to ${MEMBERS_MAX}
   --node leader|follower      which node is loaded
-  --mode pipe|library         JSON lines to a node from this process, or logApi.push inside the node
+  --mode client|pipe|library  the shipped client, JSON lines to a node's stdin, or logApi.push inside the node
+                              (default client, and pipe for the measures that need it)
+  --peers-dir DIR             has the peers' npm clients, as after npm install --prefix DIR (default ${PEERS_DIRECTORY});
+                              their servers are looked for in DIR/bin, then in PATH
   --dir DIR                   where the data go: the disk that is measured (default data)
   --json                      one JSON object per row instead of the table
   --plot FILE.svg             also draws what was measured`;
@@ -87,7 +102,7 @@ const OPTIONS = {
   value: { type: 'string', default: '100' },
   size: { type: 'string', default: '3' },
   node: { type: 'string', default: 'leader' },
-  mode: { type: 'string', default: 'pipe' },
+  mode: { type: 'string' },
   get: { type: 'boolean', default: false },
   entries: { type: 'string', default: '100000' },
   failover: { type: 'string' },
@@ -97,6 +112,7 @@ const OPTIONS = {
   'grow-to': { type: 'string', default: '1000000' },
   http: { type: 'boolean', default: false },
   peers: { type: 'boolean', default: false },
+  'peers-dir': { type: 'string' },
   rounds: { type: 'string', default: '3' },
   json: { type: 'boolean', default: false },
   plot: { type: 'string' },
@@ -123,7 +139,7 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     valueBytes: wholeNumber('value', values.value, 1, VALUE_BYTES_MAX),
     size: wholeNumber('size', values.size, 1, MEMBERS_MAX),
     node: oneOf('node', values.node, ROLES),
-    mode: oneOf('mode', values.mode, MODES),
+    mode: modeOf(values),
     get: values.get,
     entries: wholeNumber('entries', values.entries, 1, COUNT_MAX),
     failover: countOf('failover', values.failover, 1000),
@@ -134,6 +150,7 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     http: values.http,
     peers: values.peers,
     peersScript: script,
+    peersDirectory: resolve(pathOf('peers-dir', values['peers-dir']) ?? PEERS_DIRECTORY),
     rounds: wholeNumber('rounds', values.rounds, 1, ROUNDS_MAX),
     json: values.json,
     plot: pathOf('plot', values.plot),
@@ -169,6 +186,15 @@ function parseStrictly(args: readonly string[]) {
   } catch (thrown) {
     throw badOption(thrown instanceof Error ? thrown.message : String(thrown));
   }
+}
+
+function modeOf(values: Parsed['values']): Mode {
+  const measure = WITHOUT_CLIENT.find((name) => values[name] !== undefined && values[name] !== false);
+  if (values.mode === undefined) return measure === undefined ? 'client' : 'pipe';
+  const mode = oneOf('mode', values.mode, MODES);
+  if (mode === 'client' && measure !== undefined)
+    throw badOption(`--${measure} does not use the client: leave out --mode client`);
+  return mode;
 }
 
 function checkTogether({

@@ -8,9 +8,12 @@ import type { LogEntry } from '../../../src/entry/Entry';
 import type { Mode } from '../options';
 import type { RunLife } from '../RunLife';
 
-const ROOT = resolve(__dirname, '..', '..', '..');
+/** The directory of this package. */
+export const ROOT = resolve(__dirname, '..', '..', '..');
+const NODE_PROGRAM = [join(ROOT, 'dist', 'cluster_node.js')];
 const PROGRAM_OF_MODE: Record<Mode, readonly string[]> = {
-  pipe: [join(ROOT, 'dist', 'cluster_node.js')],
+  client: NODE_PROGRAM,
+  pipe: NODE_PROGRAM,
   library: ['-r', 'ts-node/register', join(ROOT, 'scripts', 'bench', 'cluster', 'libraryNode.ts')],
 };
 

@@ -5,7 +5,7 @@ import type { Load, LoadResult } from '../load/load';
 
 const count = z.number().int().nonnegative();
 
-const loadSchema: z.ZodType<Load> = z.object({
+export const loadSchema: z.ZodType<Load> = z.object({
   command: z.enum(['add_log', 'get_log']),
   inflight: count,
   length: z.union([z.object({ warmupMs: z.number(), measureMs: z.number() }), z.object({ requests: count })]),

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
-import { accessSync, constants, existsSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { existsSync } from 'node:fs';
 import { z } from 'zod';
 import { eachLine } from '../../../src/cli/lines/eachLine';
 import { etcdFailovers, etcdLevels } from './etcd';
+import { serverPath } from './installed';
 import { ONE_DISK, oneDiskLevels } from './oneDisk';
 import { peerLevelSchema, type PeerLevel } from './PeerLevel';
 import type { Run } from '../Run';
@@ -26,21 +26,18 @@ const SCRIPT_PEERS: readonly Peer[] = [
   { peer: 'ceiling', server: null },
 ];
 
-/** Where Debian puts servers: not in every user's PATH. */
-const SERVER_DIRECTORIES = ['/usr/sbin', '/usr/local/sbin'];
-
 const failoverSchema = z.object({ peer: z.string(), ms: z.array(z.number()) });
 
 /** The peers that can be run: the bench's own, or those of a script that was named. Why others cannot is noted. */
 export function availablePeers(run: Run): Peer[] {
-  const { peersScript } = run.options;
+  const { peersScript, peersDirectory } = run.options;
   if (peersScript !== undefined && !existsSync(peersScript)) {
     run.progress.note(`peers are skipped: ${peersScript} is not there`);
     return [];
   }
   const peers = peersScript === undefined ? OWN_PEERS : SCRIPT_PEERS;
   return peers.filter(({ peer, server }) => {
-    const available = server === null || serverPath(server) !== null;
+    const available = server === null || serverPath(server, peersDirectory) !== null;
     if (!available)
       run.progress.note(`${peer} is skipped: ${server} is not installed (Debian has it in a package)`);
     return available;
@@ -50,7 +47,9 @@ export function availablePeers(run: Run): Peer[] {
 /** Runs a peer's levels; none, with a note, when its script fails. */
 export async function peerLevels(run: Run, { peer, server }: Peer): Promise<PeerLevel[]> {
   if (run.options.peersScript === undefined)
-    return server === null ? oneDiskLevels(run) : etcdLevels(run, serverPath(server) ?? '');
+    return server === null
+      ? oneDiskLevels(run)
+      : etcdLevels(run, serverPath(server, run.options.peersDirectory) ?? '');
   const { inflight, seconds, warmup, keyBytes, valueBytes } = run.options;
   const options = { inflight: inflight.join(','), seconds, warmup, key: keyBytes, value: valueBytes };
   return z.array(peerLevelSchema).parse(await runScript(run, peer, options));
@@ -58,7 +57,8 @@ export async function peerLevels(run: Run, { peer, server }: Peer): Promise<Peer
 
 /** Runs a peer's failovers: ms of each; none, with a note, when its script fails. */
 export async function peerFailovers(run: Run, { peer, server }: Peer): Promise<number[]> {
-  if (run.options.peersScript === undefined) return etcdFailovers(run, serverPath(server ?? '') ?? '');
+  if (run.options.peersScript === undefined)
+    return etcdFailovers(run, serverPath(server ?? '', run.options.peersDirectory) ?? '');
   const { failover, keyBytes, valueBytes } = run.options;
   const lines = await runScript(run, peer, { failover, key: keyBytes, value: valueBytes });
   return lines.flatMap((line) => failoverSchema.parse(line).ms);
@@ -84,20 +84,4 @@ async function runScript(
   if (status === 0) return lines.map((line): unknown => JSON.parse(line));
   progress.note(`${peer} is skipped: ${lastWords}`);
   return [];
-}
-
-/** Where a server is; null when it is not installed. */
-function serverPath(server: string): string | null {
-  const directories = [...(process.env['PATH'] ?? '').split(delimiter), ...SERVER_DIRECTORIES];
-  const paths = directories.map((directory) => join(directory, server));
-  return paths.find(isProgram) ?? null;
-}
-
-function isProgram(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }

@@ -62,17 +62,19 @@ const TINY = ['--inflight', '64', '--seconds', '1', '--warmup', '0.2', '--json']
 const errorsIn = (stderr: string): string[] => stderr.split('\n').filter((line) => line.includes('bench:'));
 
 describe('npm run bench', () => {
-  test('measures adds of three nodes through a pipe, and says why it skips peers', async () => {
+  test('measures the shipped client without options, and says how to install each missing peer', async () => {
     const plot = path.join(directory, 'plot.svg');
     const none = path.join(directory, 'none');
-    const { status, stdout, stderr } = await bench(...TINY, '--plot', plot, '--peers', none);
-    expect(stderr).toMatch(/^peers are skipped: .* is not there\n$/);
+    const { status, stdout, stderr } = await bench(...TINY, '--plot', plot, '--peers-dir', none);
+    const skipped = [...stderr.matchAll(/^(\S+) is skipped: .*npm install --prefix .*$/gm)];
+    expect(skipped.map(([, peer]) => peer)).toEqual(['etcd', 'nats-sync', 'nats', 'postgres']);
     expect(status).toBe(0);
     const [add, ...nodes] = rowsOf(stdout);
+    expect(nodes.pop()).toMatchObject({ measure: 'versions', system: 'mokka-cluster' });
     expect(add).toMatchObject({
       measure: 'add',
       system: 'mokka-cluster',
-      mode: 'pipe',
+      mode: 'client',
       node: 'leader',
       size: 3,
       inflight: 64,
@@ -146,10 +148,12 @@ describe('npm run bench', () => {
     expect(ratio?.['median_rate']).toBeGreaterThan(1);
   });
 
-  test('sets what one disk alone gives beside its own', async () => {
+  test('sets what one disk alone gives beside adds through the pipe with --peers', async () => {
     const { status, stdout } = await bench(...TINY, '--rounds', '1', '--peers');
     expect(status).toBe(0);
     const rows = rowsOf(stdout);
+    expect(rows[0]).toMatchObject({ measure: 'add', system: 'mokka-cluster', mode: 'pipe', inflight: 64 });
+    expect(rows[0]?.['rate']).toBeGreaterThan(0);
     const disk = rows.find(({ measure, system }) => measure === 'add' && system === 'one-disk');
     expect(disk).toMatchObject({ size: 1, inflight: 64, key_bytes: 16, value_bytes: 100 });
     expect(disk?.['rate']).toBeGreaterThan(0);
@@ -167,19 +171,20 @@ describe('npm run bench', () => {
   test.each([
     ['SIGINT', 130],
     ['SIGKILL', null],
-  ] as const)('%s ends the nodes with it', async (signal, status) => {
-    const { child, ended } = startBench('--seconds', '300');
-    const nodes = await until(RUN_MS_MAX, 'three nodes have data', () => {
+  ] as const)('%s ends the nodes and the client with it', async (signal, status) => {
+    const { child, ended } = startBench('--seconds', '300', '--peers-dir', path.join(directory, 'none'));
+    const started = await until(RUN_MS_MAX, 'three nodes have data, and the client runs', () => {
       const [run] = readdirSync(directory);
       const all = [0, 1, 2].every((index) =>
         existsSync(path.join(directory, run ?? '', `node-${index}`, 'journal-0')),
       );
-      return all ? childrenOf(child.pid) : undefined;
+      const children = all ? childrenOf(child.pid) : [];
+      return children.length > 3 ? children : undefined;
     });
-    expect(nodes).toHaveLength(3);
+    expect(started).toHaveLength(4);
     child.kill(signal);
     expect((await ended).status).toBe(status);
-    await until(RUN_MS_MAX, 'the nodes have ended', () => (nodes.some(isRunning) ? undefined : true));
+    await until(RUN_MS_MAX, 'they have ended', () => (started.some(isRunning) ? undefined : true));
     if (signal === 'SIGINT') expect(readdirSync(directory)).toEqual([]);
   });
 });

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { readOptions } from '../../../scripts/bench/options';
 import { StartError } from '../../../src/errors';
 
@@ -12,7 +13,7 @@ function refusal(line: string, env: NodeJS.ProcessEnv = {}): string {
 }
 
 describe('readOptions', () => {
-  test('has the defaults of issue 6', () => {
+  test('gives the defaults for an empty command line', () => {
     expect(readOptions([], {})).toMatchObject({
       inflight: [1, 64, 256],
       seconds: 5,
@@ -21,7 +22,8 @@ describe('readOptions', () => {
       valueBytes: 100,
       size: 3,
       node: 'leader',
-      mode: 'pipe',
+      mode: 'client',
+      peersDirectory: resolve('data/peers'),
       failover: 0,
       catchUp: 0,
       restart: 0,
@@ -43,6 +45,11 @@ describe('readOptions', () => {
       catchUp: 9,
     });
   });
+
+  test.each(['--get', '--failover 1', '--catch-up 1', '--restart 1', '--grow', '--http', '--peers'])(
+    'chooses the pipe for %s when no mode is named',
+    (line) => expect(readOptions(line.split(' '), {})).toMatchObject({ mode: 'pipe' }),
+  );
 
   test('takes a peers script from the word after --peers', () => {
     const env = {};
@@ -74,7 +81,11 @@ describe('readOptions', () => {
     ['--size 2 --catch-up 1', /need --size 3 or more/],
     ['--size 1 --restart 1', /--restart needs --size 2 or more/],
     ['--node boss', /--node must be leader or follower \(it is "boss"\)/],
-    ['--mode http', /--mode must be pipe or library/],
+    ['--mode http', /--mode must be client or pipe or library/],
+    ['--mode client --get', /--get does not use the client: leave out --mode client/],
+    ['--mode client --peers', /--peers does not use the client/],
+    ['--mode client --failover 1', /--failover does not use the client/],
+    ['--peers-dir=', /--peers-dir needs a path/],
     ['--mode library --peers', /--peers needs --mode pipe/],
     ['--get --peers', /--peers compares adds and failovers/],
     ['--failover 0', /--failover must be a whole number from 1 to 1000/],

@@ -1,0 +1,51 @@
+import { closedLoop } from '../load/closedLoop';
+import { PROGRESS_MS, type Load, type LoadResult, type OnProgress } from '../load/load';
+import { Payloads } from '../load/requests';
+import { Window } from '../load/Window';
+import { rounded } from '../report/percentiles';
+import { until } from '../until';
+import type { Client } from './Client';
+
+/** How long a server may take to show all that was acknowledged, ms: a follower learns of a commit after the leader. */
+const COUNT_MS_MAX = 10_000;
+
+const MICROSECONDS_PER_MS = 1000;
+
+/** Loads of appends through one client of a system that was empty. It is the same code for every system. */
+export class ClientLoad {
+  #acknowledged = 0;
+
+  constructor(
+    private readonly client: Client,
+    private readonly countMsMax = COUNT_MS_MAX,
+  ) {}
+
+  /** @throws Error when an append fails, or the system then holds more or fewer logs than it has acknowledged. */
+  async run(load: Load, onProgress: OnProgress): Promise<LoadResult> {
+    const payloads = new Payloads(load.keyBytes, load.valueBytes);
+    const first = this.#acknowledged;
+    const [startedAt, cpuAtStart] = [performance.now(), process.cpuUsage()];
+    const window = new Window(load.length, startedAt);
+    const timer = setInterval(() => onProgress(window.progress), PROGRESS_MS);
+    const acknowledged = await closedLoop(window, load.inflight, (number) =>
+      this.client.append(payloads.key(first + number), payloads.value(first + number)),
+    ).finally(() => clearInterval(timer));
+    const { user, system } = process.cpuUsage(cpuAtStart);
+    const cores = (user + system) / MICROSECONDS_PER_MS / (performance.now() - startedAt);
+    this.#acknowledged += acknowledged;
+    await this.#checkCount();
+    return { ...window.result(), client_cores: rounded(cores, 2), sample: [] };
+  }
+
+  #checkCount(): Promise<number> {
+    return until(
+      `it holds the ${this.#acknowledged} logs that it acknowledged`,
+      this.countMsMax,
+      async () => {
+        const count = await this.client.count();
+        if (count !== this.#acknowledged) throw new Error(`it holds ${count}`);
+        return count;
+      },
+    );
+  }
+}

@@ -1,0 +1,17 @@
+import { createRequire } from 'node:module';
+import type * as Shipped from '../../../src/client';
+import { HOST, type Client } from './Client';
+
+/** The client as a program gets it: from the build, with its defaults, and with one endpoint. */
+export function connectShipped(port: number, token: string): Shipped.LogClient {
+  const { connect } = createRequire(__filename)('../../../dist/client') as typeof Shipped;
+  return connect({ endpoints: [`http://${HOST}:${port}`], token });
+}
+
+export function mokkaClient(port: number, token: string): Client {
+  const log = connectShipped(port, token);
+  return {
+    append: (key, value) => log.append(key, value),
+    count: async () => (await log.info()).committedIndex,
+  };
+}

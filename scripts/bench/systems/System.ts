@@ -1,0 +1,33 @@
+import type { Target } from '../clients/messages';
+import type { Role } from '../options';
+import type { Row, Run } from '../Run';
+
+/** Servers of each peer: the fewest of which one may fail. */
+export const PEER_SIZE = 3;
+
+/** A system that is installed, and can be loaded through its npm client. */
+export interface System {
+  readonly name: string;
+  /** The names and versions of its server, and of its npm packages. */
+  readonly server: string;
+  readonly client: string;
+  /** What has happened to a log when it is acknowledged. */
+  readonly acknowledges: string;
+  /** Starts new servers without logs, and waits until they serve. */
+  readonly start: (run: Run) => Promise<Servers>;
+}
+
+/** The running servers of a system. */
+export interface Servers {
+  /** The server that is loaded, and its role. */
+  readonly target: Target;
+  readonly role: Role;
+  /** The term of the leader, where the bench can ask for it. */
+  readonly term?: () => Promise<number>;
+  /** Rows about the servers themselves, after their loads. */
+  readonly rows?: () => Promise<Row[]>;
+  /** Ends them and removes their data. */
+  readonly end: () => Promise<void>;
+}
+
+export const MAJORITY_SYNCED = 'synced by a majority';
