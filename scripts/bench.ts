@@ -13,6 +13,7 @@ import { measureFailover } from './bench/measures/failover';
 import { measureGrow } from './bench/measures/grow';
 import { measureHttp } from './bench/measures/http';
 import { measureLoads } from './bench/measures/loads';
+import { measureReaders } from './bench/measures/readers';
 import { measureRestart } from './bench/measures/restart';
 import { type BenchOptions, readOptions, USAGE } from './bench/options';
 import { panelsOf, plotSvg } from './bench/report/plot';
@@ -59,14 +60,15 @@ async function measure(options: BenchOptions, life: RunLife, progress: ProgressL
 }
 
 async function runMeasures(run: Run): Promise<void> {
-  const { get, failover, catchUp, restart, grow, http, peers, mode } = run.options;
+  const { get, failover, catchUp, restart, readers, grow, http, peers, mode } = run.options;
   if (http) await measureHttp(run);
+  if (readers > 0) await measureReaders(run);
   if (grow) await measureGrow(run);
   if (failover > 0) await measureFailover(run);
   if (failover > 0 && peers) await compareFailover(run);
   if (catchUp > 0) await measureCatchUp(run);
   if (restart > 0) await measureRestart(run);
-  const others = http || grow || failover + catchUp + restart > 0;
+  const others = http || grow || failover + catchUp + restart + readers > 0;
   if (peers && !others) await comparePeers(run);
   else if (mode === 'client' && !others) await compareClients(run);
   else if (get || !others) await measureLoads(run);

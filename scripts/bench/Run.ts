@@ -23,6 +23,7 @@ export interface Row {
     | 'versions'
     | 'http'
     | 'followers'
+    | 'readers'
     | 'idle';
   readonly [column: string]: Cell;
 }

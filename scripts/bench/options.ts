@@ -28,10 +28,11 @@ export interface BenchOptions {
   readonly get: boolean;
   /** Entries that are there before gets are measured. */
   readonly entries: number;
-  /** 0: not asked for; so are the two below. */
+  /** 0: not asked for; so are the three below. */
   readonly failover: number;
   readonly catchUp: number;
   readonly restart: number;
+  readonly readers: number;
   readonly grow: boolean;
   readonly growTo: number;
   readonly http: boolean;
@@ -54,6 +55,9 @@ const INFLIGHT_MAX = 65_536;
 const SECONDS_MAX = 3600;
 const ROUNDS_MAX = 100;
 
+/** Each reader takes a port of this machine, and Linux has 28,000 for outgoing connections. */
+const READERS_MAX = 20_000;
+
 /** A failover or a catch-up needs a majority without the node that is away. */
 const SIZE_THAT_LOSES_ONE = 3;
 
@@ -70,6 +74,8 @@ Unless another measure is named, it measures append of mokka-cluster/client. Bes
 (default 3), stands each peer that is installed, through its usual npm client: etcd, NATS JetStream with a sync before
 each answer and without, and PostgreSQL with two standbys. A note says how to install a peer that is missing.
 Other measures:
+  --readers N       ms from append at the leader until follow has the log: one reader at the leader and one at a
+                    follower, alternating in --rounds N; then the last of N readers of one node, and its memory
   --get             get_log of random committed entries, after a fill of --entries N (default 100000)
   --failover N      kill -9 of the leader, N times: ms to the next committed add
   --catch-up N      a member that is N entries behind, while 1,000 adds a second go on
@@ -108,6 +114,7 @@ const OPTIONS = {
   failover: { type: 'string' },
   'catch-up': { type: 'string' },
   restart: { type: 'string' },
+  readers: { type: 'string' },
   grow: { type: 'boolean', default: false },
   'grow-to': { type: 'string', default: '1000000' },
   http: { type: 'boolean', default: false },
@@ -145,6 +152,7 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     failover: countOf('failover', values.failover, 1000),
     catchUp: countOf('catch-up', values['catch-up'], COUNT_MAX),
     restart: countOf('restart', values.restart, COUNT_MAX),
+    readers: countOf('readers', values.readers, READERS_MAX),
     grow: values.grow,
     growTo: wholeNumber('grow-to', values['grow-to'], 1000, COUNT_MAX),
     http: values.http,
@@ -203,6 +211,7 @@ function checkTogether({
   failover,
   catchUp,
   restart,
+  readers,
   mode,
   get,
   http,
@@ -213,6 +222,9 @@ function checkTogether({
   if (size < SIZE_THAT_LOSES_ONE && failover + catchUp > 0)
     throw badOption(`--failover and --catch-up need --size 3 or more: ${size} cannot lose one`);
   if (size < 2 && restart > 0) throw badOption('--restart needs --size 2 or more');
+  if (size < 2 && readers > 0) throw badOption('--readers needs --size 2 or more: one reads at a follower');
+  if (readers > 0 && mode !== 'client')
+    throw badOption('--readers uses the client: leave out --mode and the other measures');
   if (mode === 'library' && peers)
     throw badOption('--peers needs --mode pipe: peers are loaded from another process too');
   if (http && mode === 'library') throw badOption('--http is compared with --mode pipe');

@@ -56,7 +56,7 @@ function isRunning(pid: number): boolean {
   }
 }
 
-const TINY = ['--inflight', '64', '--seconds', '1', '--warmup', '0.2', '--json'];
+const TINY = ['--inflight', '8', '--seconds', '0.5', '--warmup', '0.1', '--json'];
 
 /** What a bench says that it could not do. */
 const errorsIn = (stderr: string): string[] => stderr.split('\n').filter((line) => line.includes('bench:'));
@@ -77,10 +77,10 @@ describe('npm run bench', () => {
       mode: 'client',
       node: 'leader',
       size: 3,
-      inflight: 64,
+      inflight: 8,
       key_bytes: 16,
       value_bytes: 100,
-      seconds: 1,
+      seconds: 0.5,
     });
     for (const column of ['operations', 'rate', 'p50_ms', 'p99_ms', 'max_ms', 'client_cores'])
       expect({ [column]: add?.[column] }).toEqual({ [column]: expect.any(Number) as number });
@@ -101,6 +101,18 @@ describe('npm run bench', () => {
     expect(readdirSync(directory)).toEqual(['plot.svg']);
   });
 
+  test('measures a reader at the leader, one at a follower, and the last of three with --readers 3', async () => {
+    const { status, stdout } = await bench(...TINY, '--rounds', '1', '--readers', '3');
+    expect(status).toBe(0);
+    const rss_mb = expect.any(Number) as number;
+    expect(rowsOf(stdout)).toMatchObject([
+      { measure: 'readers', node: 'leader', readers: 1 },
+      { measure: 'readers', node: 'follower', readers: 1 },
+      { measure: 'readers', node: 'leader', readers: 3, rss_mb },
+      { measure: 'ratio', of: 'reader at a follower', rounds: 1 },
+    ]);
+  });
+
   test('measures gets inside a follower that is used as a library', async () => {
     const { status, stdout } = await bench(
       ...TINY,
@@ -112,10 +124,12 @@ describe('npm run bench', () => {
     expect(get?.['rate']).toBeGreaterThan(0);
   });
 
-  test('measures a failover, a catch-up and a restart', async () => {
-    const { status, stdout } = await bench(
+  test('measures a failover, a catch-up and a restart, and says why it skips a missing script', async () => {
+    const { status, stdout, stderr } = await bench(
       ...['--json', '--failover', '1', '--catch-up', '500', '--restart', '500'],
+      ...['--peers', path.join(directory, 'none')],
     );
+    expect(stderr).toMatch(/^peers are skipped: .* is not there$/m);
     expect(status).toBe(0);
     const [failover, catchUp, restart] = rowsOf(stdout);
     expect(failover).toMatchObject({ measure: 'failover', kills: 1 });
@@ -131,7 +145,7 @@ describe('npm run bench', () => {
     const script = path.join(directory, 'peers.js');
     writeFileSync(
       script,
-      `const level = { peer: process.argv[2], inflight: 64, rate: 0.001, p50_ms: 1e6, p99_ms: 1e6 };
+      `const level = { peer: process.argv[2], inflight: 8, rate: 0.001, p50_ms: 1e6, p99_ms: 1e6 };
        if (level.peer === 'ceiling') console.log(JSON.stringify(level));
        else { console.error('no such peer'); process.exitCode = 1; }`,
     );
@@ -144,7 +158,7 @@ describe('npm run bench', () => {
       'ceiling',
     ]);
     const ratio = rows.find(({ measure, to }) => measure === 'ratio' && to === 'ceiling');
-    expect(ratio).toMatchObject({ inflight: 64, rounds: 1 });
+    expect(ratio).toMatchObject({ inflight: 8, rounds: 1 });
     expect(ratio?.['median_rate']).toBeGreaterThan(1);
   });
 
@@ -152,14 +166,14 @@ describe('npm run bench', () => {
     const { status, stdout } = await bench(...TINY, '--rounds', '1', '--peers');
     expect(status).toBe(0);
     const rows = rowsOf(stdout);
-    expect(rows[0]).toMatchObject({ measure: 'add', system: 'mokka-cluster', mode: 'pipe', inflight: 64 });
+    expect(rows[0]).toMatchObject({ measure: 'add', system: 'mokka-cluster', mode: 'pipe', inflight: 8 });
     expect(rows[0]?.['rate']).toBeGreaterThan(0);
     const disk = rows.find(({ measure, system }) => measure === 'add' && system === 'one-disk');
-    expect(disk).toMatchObject({ size: 1, inflight: 64, key_bytes: 16, value_bytes: 100 });
+    expect(disk).toMatchObject({ size: 1, inflight: 8, key_bytes: 16, value_bytes: 100 });
     expect(disk?.['rate']).toBeGreaterThan(0);
     expect(disk?.['p50_ms']).toBeGreaterThan(0);
     const ratio = rows.find(({ measure, to }) => measure === 'ratio' && to === 'one-disk');
-    expect(ratio).toMatchObject({ inflight: 64, rounds: 1 });
+    expect(ratio).toMatchObject({ inflight: 8, rounds: 1 });
   });
 
   test('refuses a bad option in one line, with status 2', async () => {
