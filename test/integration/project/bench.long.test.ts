@@ -58,6 +58,9 @@ function isRunning(pid: number): boolean {
 
 const TINY = ['--inflight', '8', '--seconds', '0.5', '--warmup', '0.1', '--json'];
 
+/** Enough for the rows beside those of peers, and faster to start than three nodes. */
+const ONE_NODE_ONCE = ['--size', '1', '--rounds', '1'];
+
 /** What a bench says that it could not do. */
 const errorsIn = (stderr: string): string[] => stderr.split('\n').filter((line) => line.includes('bench:'));
 
@@ -102,7 +105,7 @@ describe('npm run bench', () => {
   });
 
   test('measures a reader at the leader, one at a follower, and the last of three with --readers 3', async () => {
-    const { status, stdout } = await bench(...TINY, '--rounds', '1', '--readers', '3');
+    const { status, stdout } = await bench(...TINY, '--size', '2', '--rounds', '1', '--readers', '3');
     expect(status).toBe(0);
     const rss_mb = expect.any(Number) as number;
     expect(rowsOf(stdout)).toMatchObject([
@@ -149,7 +152,7 @@ describe('npm run bench', () => {
        if (level.peer === 'ceiling') console.log(JSON.stringify(level));
        else { console.error('no such peer'); process.exitCode = 1; }`,
     );
-    const { status, stdout, stderr } = await bench(...TINY, '--rounds', '1', '--peers', script);
+    const { status, stdout, stderr } = await bench(...TINY, ...ONE_NODE_ONCE, '--peers', script);
     expect(status).toBe(0);
     for (const name of ['etcd', 'nats']) expect(stderr).toMatch(new RegExp(`^${name} is skipped: `, 'm'));
     const rows = rowsOf(stdout);
@@ -163,7 +166,7 @@ describe('npm run bench', () => {
   });
 
   test('sets what one disk alone gives beside adds through the pipe with --peers', async () => {
-    const { status, stdout } = await bench(...TINY, '--rounds', '1', '--peers');
+    const { status, stdout } = await bench(...TINY, ...ONE_NODE_ONCE, '--peers');
     expect(status).toBe(0);
     const rows = rowsOf(stdout);
     expect(rows[0]).toMatchObject({ measure: 'add', system: 'mokka-cluster', mode: 'pipe', inflight: 8 });
