@@ -14,6 +14,9 @@ const WAITS = /\b100-continue\b/i;
 
 const SINCE_HEADER = 'mokka-since';
 
+/** The reason of every aborted signal. Without one, each would make an error with a stack trace. */
+const ENDED = new Error('the request has ended');
+
 /** One request and its answer. */
 export class HttpExchange {
   /** Whether the request had a token that allows it. */
@@ -39,15 +42,15 @@ export class HttpExchange {
     if (this.ending === null) {
       const ending = new AbortController();
       this.ending = ending;
-      if (this.gone) ending.abort();
-      else this.outgoing.once('close', () => ending.abort());
+      if (this.gone) ending.abort(ENDED);
+      else this.outgoing.once('close', () => ending.abort(ENDED));
     }
     return this.ending.signal;
   }
 
   /** Ends a request that waits or follows, because the server closes. Other work continues. */
   end(): void {
-    this.ending?.abort();
+    this.ending?.abort(ENDED);
   }
 
   /** Whether the client requests only the head of an answer. Such a request never waits for logs. */
@@ -101,7 +104,7 @@ export class HttpExchange {
   answer({ status, headers, body }: HttpAnswer): void {
     const { outgoing } = this;
     if (this.gone) return;
-    const all: Record<string, string | number> = { ...headers };
+    const all: Record<string, string | number> = Object.assign({}, headers);
     const { since } = this;
     if (since !== null) all[SINCE_HEADER] = since;
     if (status === NO_CONTENT || status === NOT_MODIFIED) {

@@ -10,7 +10,7 @@ export function jsonAnswer(
 ): HttpAnswer {
   return {
     status,
-    headers: { ...NOT_STORED, ...headers, 'content-type': JSON_TYPE },
+    headers: Object.assign({ 'content-type': JSON_TYPE }, NOT_STORED, headers),
     body: JSON.stringify(content),
   };
 }

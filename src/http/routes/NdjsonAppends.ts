@@ -79,7 +79,8 @@ export class NdjsonAppends {
     const since = this.exchange.sinceHeader();
     this.exchange.askForBody();
     outgoing.writeHead(200, { ...STREAMED, 'content-type': NDJSON_TYPE, ...since, ...this.request.headers });
-    outgoing.flushHeaders();
+    // A client that streams its lines may wait for the head. One that has sent a batch gets it with the first answers.
+    if (!this.request.ordered || incoming.headers['content-length'] === undefined) outgoing.flushHeaders();
     const goOn = (): void => this.wake();
     this.exchange.signal.addEventListener('abort', goOn);
     // Nothing was sent or received for long: once the accepted lines are answered, the request ends.

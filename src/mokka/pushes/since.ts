@@ -16,11 +16,16 @@ export function formatSince({ identity, index }: Since): string {
   return `${identity}-${index}`;
 }
 
+/** The pushes of a batch have the same `since`. */
+let last: { readonly text: string; readonly since: Since } | null = null;
+
 /** @throws RequestError BAD_ARGUMENT */
 export function parseSince(text: string): Since {
+  if (text === last?.text) return last.since;
   const [, identity, digits] = SINCE.exec(text) ?? [];
   const index = Number(digits);
   if (identity === undefined || !isEntryNumber(index))
     throw new RequestError('BAD_ARGUMENT', 'since is a text that a node gave, as it gave it');
-  return { identity, index };
+  last = { text, since: { identity, index } };
+  return last.since;
 }
