@@ -80,12 +80,6 @@ export const FOLLOW_LOOKS_WITHOUT_LEADER_MAX = 2;
  */
 export const FOLLOW_POSITION_MS = 1000;
 
-/**
- * When a follower reads nothing for this time, ms, the node drops the follower's page from memory. It reads the page
- * again when the follower reads on.
- */
-export const FOLLOW_STALL_MS = 1000;
-
 /** A connection on which nothing is sent or received for this time, ms, is closed, since it occupies a place. */
 export const HTTP_IDLE_MS = 60_000;
 
@@ -110,21 +104,18 @@ export const LOG_TEXT_LENGTH_MAX = 4096;
 
 /**
  * Connections at once, without those of streams and long polls. One more closes the connection that has been idle for longest. A thousand idle ones take about
- * 20 MB.
+ * 20 MB, and over TLS three times as much.
  */
 export const HTTP_CONNECTIONS_MAX = 1100;
 
 /** Connections that the system keeps until the node accepts them. The readers of a node that has died all come at once. */
 export const HTTP_BACKLOG = 4096;
 
-/** HTTP_CONNECTIONS_MAX over TLS, where a connection costs several times as much. */
-export const HTTPS_CONNECTIONS_MAX = 320;
-
 /**
- * Connections in their TLS handshake, which cost as much and need no token. One more closes the oldest. The port for
- * members has the same limit.
+ * Connections in their TLS handshake, which need no token. One more closes the oldest. When a node has died, a thousand of its
+ * readers may come at once.
  */
-export const HTTPS_HANDSHAKES_MAX = 64;
+export const HTTPS_HANDSHAKES_MAX = 1100;
 
 /** How long a client should wait before it tries a refused request again, s. */
 export const RETRY_AFTER_S = 1;

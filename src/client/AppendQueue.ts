@@ -144,7 +144,7 @@ export class AppendQueue {
       }
       const session = await this.session();
       const request = one
-        ? requestForOne(one, session, requests.endpoints.roleOf(node) !== null)
+        ? await requestForOne(one, session, requests.endpoints.roleOf(node) !== null)
         : requestForMany(appends, session);
       const answer = await requests.askOnce(node, request, signal);
       if (requests.endpoints.roleOf(node) === 'follower') this.findLeader(node);

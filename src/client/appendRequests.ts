@@ -2,6 +2,7 @@ import { contentOf, noAnswer, parse, refusalOf, toldError, type NodeAnswer } fro
 import { Fault, type RequestError } from './clientErrors';
 import type { LogEntry } from './contract';
 import type { RequestContent } from './NodeRequests';
+import { isAscii, sessionOfKey } from './sessions';
 
 /** The requests that append logs, and their answers. */
 
@@ -41,13 +42,18 @@ export const NO_APPENDS: RequestContent = { ...POST, headers: NDJSON, body: '' }
  *
  * @param knowsPrefer an earlier node does not allow a browser to send that header
  */
-export function requestForOne(log: NamedLog, session: string, knowsPrefer: boolean): RequestContent {
+export async function requestForOne(
+  log: NamedLog,
+  session: string,
+  knowsPrefer: boolean,
+): Promise<RequestContent> {
   const { key, value, idempotencyKey, nonce, since, ifLast, ifKeyLast } = log;
   const headers: Record<string, string> = { 'content-type': 'application/json' };
-  if (idempotencyKey === undefined) {
-    headers['mokka-session'] = session;
+  if (idempotencyKey !== undefined && isAscii(idempotencyKey)) headers['idempotency-key'] = idempotencyKey;
+  else {
+    headers['mokka-session'] = idempotencyKey === undefined ? session : await sessionOfKey(idempotencyKey);
     headers['mokka-nonce'] = String(nonce);
-  } else headers['idempotency-key'] = String.fromCharCode(...new TextEncoder().encode(idempotencyKey));
+  }
   if (since !== undefined) headers['mokka-since'] = since;
   if (ifLast !== undefined) headers['mokka-if-last'] = String(ifLast);
   if (ifKeyLast !== undefined) headers['mokka-if-key-last'] = String(ifKeyLast);

@@ -1,5 +1,6 @@
 import { badArgument, type RequestError } from './clientErrors';
 import { IDEMPOTENCY_KEY_BYTES_MAX } from './clientLimits';
+import { isAscii } from './sessions';
 
 /** Checks of arguments, for programs in plain JavaScript or with casts. A mistake that would change a result is refused. */
 
@@ -92,8 +93,7 @@ export function textOf(name: 'key' | 'value', given: unknown): string {
 /** Returns a text that a header can hold, without white space at its ends. @throws RequestError BAD_ARGUMENT */
 export function headerText(name: string, given: unknown): string {
   const text = String(given).trim();
-  if (!/^[\x20-\x7e]*$/.test(text))
-    throw badArgument(`${name} has a line end, or another character that no ${name} has`);
+  if (!isAscii(text)) throw badArgument(`${name} has a line end, or another character that no ${name} has`);
   return text;
 }
 

@@ -63,8 +63,7 @@ class NodeTransfer implements Transfer {
       });
       outgoing.on('response', (answer) => resolve(this.begin(answer)));
     });
-    // Node sends a text in one piece with the head, and would then encode the head as UTF-8 too.
-    outgoing.end(body === undefined ? undefined : new TextEncoder().encode(body));
+    outgoing.end(body);
   }
 
   async read(): Promise<string | null> {

@@ -10,7 +10,6 @@ import {
   HTTP_IDLE_MS,
   HTTP_LOOK_MS,
   HTTP_REQUESTS_MAX,
-  HTTPS_CONNECTIONS_MAX,
   HTTPS_HANDSHAKES_MAX,
 } from '../httpLimits';
 import { Authority } from './access/Authority';
@@ -69,8 +68,7 @@ export class HttpDoor {
     this.readers = new ReaderPlaces(parts.node.storedLogs);
     this.authority = new Authority(access.tokens);
     this.server = this.createServer((incoming, outgoing) => void this.serve(incoming, outgoing));
-    const connectionsMax = access.tls === null ? HTTP_CONNECTIONS_MAX : HTTPS_CONNECTIONS_MAX;
-    this.connections = new Connections(this.server, () => connectionsMax + this.underWay.live.size);
+    this.connections = new Connections(this.server, () => HTTP_CONNECTIONS_MAX + this.underWay.live.size);
     this.connections.watch(access.tls === null ? 'connection' : 'secureConnection');
     refuseNoRequests(this.server, this.connections);
     if (access.tls !== null) new TlsHandshakes(HTTPS_HANDSHAKES_MAX).watch(this.server);

@@ -84,5 +84,8 @@ export const PUSH_SEARCHES_MAX = 8;
 /** Such a search goes forwards in ranges. This many of them are as long as the window of remembered pushes. */
 export const SEARCH_RANGES_A_WINDOW = 8;
 
+/** Where a key has no logs, a range grows up to this factor. It then spans several files, and each takes one step. */
+export const SEARCH_RANGE_GROWTH_MAX = 64;
+
 /** Pushes that ended during their search, and whose repeats continue it. With the longest keys they take 8 MB. */
 export const UNFINISHED_SEARCHES_MAX = FORWARDS_IN_FLIGHT_MAX;

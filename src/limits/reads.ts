@@ -41,8 +41,12 @@ export const FOLLOW_PAGE_ENTRIES_MAX = 512;
 export const FOLLOW_TURN_BYTES_MAX = 256 * KiB;
 export const FOLLOW_TURN_PAGES_MAX = 64;
 
-/** Bytes of the last pages that are kept for other readers at the same position: the longest log, and some pages more. */
-export const FOLLOW_SHARED_BYTES_MAX = VALUE_BYTES_MAX + FOLLOW_TURN_BYTES_MAX;
+/**
+ * The last pages that are kept for other readers at the same position, and their bytes; at least one page. Live readers are at
+ * a few positions only. More pages would live long enough to fill V8's old generation.
+ */
+export const FOLLOW_SHARED_PAGES_MAX = 16;
+export const FOLLOW_SHARED_BYTES_MAX = 128 * KiB;
 
 /**
  * Steps that a search for a key makes in one turn of the event loop, so that heartbeats are sent in between. A step

@@ -1,13 +1,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { RecentValues } from '../../collections/RecentValues';
 import type { Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
-import {
-  FOLLOW_COMMENT_MS,
-  FOLLOW_LOOKS_WITHOUT_LEADER_MAX,
-  FOLLOW_POSITION_MS,
-  FOLLOW_STALL_MS,
-} from '../../httpLimits';
-import { FOLLOW_PAGE_BYTES_MAX } from '../../limits';
+import { FOLLOW_COMMENT_MS, FOLLOW_LOOKS_WITHOUT_LEADER_MAX, FOLLOW_POSITION_MS } from '../../httpLimits';
+import { FOLLOW_SHARED_BYTES_MAX, FOLLOW_SHARED_PAGES_MAX } from '../../limits';
 import type { Release } from '../answers/BytesUnderWay';
 import { STREAMED } from '../answers/caching';
 import type { HttpExchange } from '../answers/HttpExchange';
@@ -36,7 +32,7 @@ export interface StreamFormat {
   /** The last text of the stream, sent when the node cannot continue. */
   problem(problem: Problem): string;
   /** Readers at the same position get the same page, and share its text. */
-  readonly texts: WeakMap<readonly Entry[], PageText>;
+  readonly texts: RecentValues<readonly Entry[], PageText>;
 }
 
 /** Server-sent events. `id` is the log's index, from which a browser resumes. */
@@ -47,7 +43,7 @@ export const SSE: StreamFormat = {
   before: (index) => `id: ${index}\ndata: `,
   after: '\n\n',
   problem: (problem) => `event: problem\ndata: ${JSON.stringify(problem)}\n\n`,
-  texts: new WeakMap(),
+  texts: new RecentValues(FOLLOW_SHARED_PAGES_MAX, FOLLOW_SHARED_BYTES_MAX),
 };
 
 /**
@@ -61,12 +57,12 @@ export const NDJSON: StreamFormat = {
   after: '\n',
   problem: ({ code, detail, floor }) =>
     `${JSON.stringify({ error: { code, message: detail, ...(floor === undefined ? {} : { floor }) } })}\n`,
-  texts: new WeakMap(),
+  texts: new RecentValues(FOLLOW_SHARED_PAGES_MAX, FOLLOW_SHARED_BYTES_MAX),
 };
 
 /**
  * Sends the logs from an index on, and new ones as they are committed, as fast as the client reads them. For a slow
- * reader, one page and its text wait in memory. For a reader that has stopped, the page is dropped.
+ * reader, the text of one page waits in memory.
  */
 export class FollowStream {
   private release: Release | null = null;
@@ -117,25 +113,18 @@ export class FollowStream {
   }
 
   /**
-   * Sends logs until the reader stops, or until there is no room for the next one. Returns the index to continue from.
+   * Sends logs until the reader must take them first, or until there is no room for the next one. Returns the index to continue from.
    */
   private async follow(from: number): Promise<number> {
     const { signal, outgoing } = this.exchange;
     const pages = this.parts.node.storedLogs.follow({ from, signal, hasPlace: true });
     let next = from;
     try {
-      const first = pages.next();
-      await this.begin(first);
-      // The answer to HEAD ends after its head.
-      if (this.exchange.isHead) this.exchange.end();
-      for (let told = await first; told.done !== true; told = await pages.next()) {
-        const page = told.value;
-        if (signal.aborted || !this.send(page)) return next;
-        next += page.length;
-        if (!outgoing.writableNeedDrain) continue;
-        // A long log is alone in its page. The page is dropped while the log is sent.
-        if ((page[0]?.bytes.length ?? 0) > FOLLOW_PAGE_BYTES_MAX) return next;
-        if (!(await this.drained(FOLLOW_STALL_MS))) return next;
+      for (let told = await this.begin(pages.next()); told.done !== true; told = await pages.next()) {
+        if (signal.aborted || !this.send(told.value)) break;
+        next += told.value.length;
+        // The page is dropped while the reader takes its text.
+        if (outgoing.writableNeedDrain) break;
       }
       return next;
     } finally {
@@ -144,17 +133,21 @@ export class FollowStream {
   }
 
   /**
-   * Sends the head of the answer. Before that it waits a moment for errors, which can still have their own status then.
+   * Sends the head of the answer, and returns the first page. Before the head it waits a moment for errors, which can still have
+   * their own status then.
    */
-  private async begin(first: Promise<unknown>): Promise<void> {
+  private async begin<Page>(first: Promise<Page>): Promise<Page> {
     const { outgoing } = this.exchange;
-    if (outgoing.headersSent) return;
+    if (outgoing.headersSent) return first;
     const isSeen = this.seen === 0 ? nextTurns() : this.lookForSeen();
     await Promise.race([first, isSeen, pause(FOLLOW_POSITION_MS, undefined, { ref: false })]);
     if (this.foreign !== null) throw this.foreign;
     const since = this.exchange.sinceHeader();
     outgoing.writeHead(200, { ...STREAMED, 'content-type': this.format.contentType, ...since });
     outgoing.write(this.format.comment);
+    // The answer to HEAD ends after its head.
+    if (this.exchange.isHead) this.exchange.end();
+    return first;
   }
 
   /** Sends a page. Returns false if there is no room for it. */
@@ -179,26 +172,23 @@ export class FollowStream {
     this.exchange.outgoing.write(text, written);
   }
 
-  /** Waits until a reader that has stopped reads on, and until there is room for the next log. */
+  /** Waits until the reader has taken all that was sent, and until there is room for the next log. */
   private async goOn(): Promise<void> {
     const { outgoing, signal } = this.exchange;
-    if (outgoing.writableNeedDrain && !signal.aborted) await this.drained(Infinity);
+    if (outgoing.writableNeedDrain && !signal.aborted) await this.drained();
     if (this.wanted === 0) return;
     this.release = await this.parts.readBytes.takeInTime(this.wanted, () => !signal.aborted);
     this.wanted = 0;
   }
 
-  /** Whether the client reads everything that was written within this time. */
-  private drained(ms: number): Promise<boolean> {
+  private drained(): Promise<void> {
     const { outgoing, signal } = this.exchange;
     return new Promise((resolve) => {
       const end = (): void => {
-        clearTimeout(timer);
         outgoing.off('drain', end);
         signal.removeEventListener('abort', end);
-        resolve(!outgoing.writableNeedDrain);
+        resolve();
       };
-      const timer = ms === Infinity ? undefined : setTimeout(end, ms);
       outgoing.on('drain', end);
       signal.addEventListener('abort', end);
     });
@@ -252,7 +242,8 @@ function textOf(page: readonly Entry[], format: StreamFormat): PageText {
   if (text === undefined) {
     const json = new JsonText();
     for (const entry of page) json.add(format.before(entry.logNumber)).addLog(entry).add(format.after);
-    format.texts.set(page, (text = { json, bytes: null }));
+    text = { json, bytes: null };
+    format.texts.add(page, text, json.length);
   }
   return text;
 }

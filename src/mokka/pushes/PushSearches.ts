@@ -1,5 +1,5 @@
 import { entryPushId, type Entry, type PushId } from '../../entry/Entry';
-import { PUSH_SEARCHES_MAX, UNFINISHED_SEARCHES_MAX } from '../../limits/pushes';
+import { PUSH_SEARCHES_MAX, SEARCH_RANGE_GROWTH_MAX, UNFINISHED_SEARCHES_MAX } from '../../limits/pushes';
 import { KEY_STEP_BYTES } from '../../limits/reads';
 import type { ReadableLog } from '../log/LocalLog';
 import type { PendingPush } from './PendingPush';
@@ -27,6 +27,8 @@ interface KeySearch {
   from: number;
   to: number;
   below: number;
+  /** The length of the next range. It grows while ranges have no log of the key. */
+  span: number;
   /** Whether the range ends with the last entry that was committed when it began. */
   isLast: boolean;
   /** Entries up to this index were trimmed before the search reached them. */
@@ -52,7 +54,7 @@ export class PushSearches {
   private readonly running: KeySearch[] = [];
   private readonly unfinished = new Map<string, Unfinished>();
 
-  /** @param rangeEntries the length of one range */
+  /** @param rangeEntries the length of the first range */
   constructor(
     private readonly log: Pick<ReadableLog, 'commitIndex' | 'floor' | 'lastOfKey'>,
     private readonly rangeEntries: number,
@@ -92,7 +94,16 @@ export class PushSearches {
       if (live.length === 0) continue;
       const wanted = new Map(live.map((each) => [nameOf(each.push.id), each]));
       const to = live.reduce((lowest, { after }) => Math.min(lowest, after), Infinity);
-      const search = { key: Buffer.from(key), wanted, from: to, to, below: 0, isLast: false, trimmedTo: 0 };
+      const search = {
+        key: Buffer.from(key),
+        wanted,
+        from: to,
+        to,
+        below: 0,
+        span: this.rangeEntries,
+        isLast: false,
+        trimmedTo: 0,
+      };
       this.nextRange(search);
       this.running.push(search);
     }
@@ -110,6 +121,7 @@ export class PushSearches {
       return 1;
     }
     search.below = found.index;
+    if (found.index > search.from) search.span = this.rangeEntries;
     const id = entryPushId(found);
     const push = id === null ? undefined : search.wanted.get(nameOf(id))?.push;
     if (push !== undefined) {
@@ -135,7 +147,8 @@ export class PushSearches {
   private nextRange(search: KeySearch): void {
     const { commitIndex, floor } = this.log;
     search.from = search.to;
-    search.to = Math.min(commitIndex, Math.max(search.from, floor.index) + this.rangeEntries);
+    search.to = Math.min(commitIndex, Math.max(search.from, floor.index) + search.span);
+    search.span = Math.min(2 * search.span, SEARCH_RANGE_GROWTH_MAX * this.rangeEntries);
     search.below = search.to + 1;
     search.isLast = search.to === commitIndex;
   }

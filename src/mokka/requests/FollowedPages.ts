@@ -1,9 +1,11 @@
 import { Deque } from '../../collections/Deque';
+import { RecentValues } from '../../collections/RecentValues';
 import type { Entry } from '../../entry/Entry';
 import {
   FOLLOW_PAGE_BYTES_MAX,
   FOLLOW_PAGE_ENTRIES_MAX,
   FOLLOW_SHARED_BYTES_MAX,
+  FOLLOW_SHARED_PAGES_MAX,
   FOLLOW_TURN_BYTES_MAX,
   FOLLOW_TURN_PAGES_MAX,
 } from '../../limits';
@@ -25,8 +27,10 @@ export interface FollowedLogs {
  */
 export class FollowedPages {
   /** The pages that were read last, by the number of their first log. */
-  private readonly shared = new Map<number, readonly Entry[]>();
-  private sharedBytes = 0;
+  private readonly shared = new RecentValues<number, readonly Entry[]>(
+    FOLLOW_SHARED_PAGES_MAX,
+    FOLLOW_SHARED_BYTES_MAX,
+  );
   private bytesLeft = FOLLOW_TURN_BYTES_MAX;
   private isRefillDue = false;
   private readonly waiting = new Deque<() => void>();
@@ -39,19 +43,16 @@ export class FollowedPages {
     return new Promise((resolve) => this.waiting.push(resolve));
   }
 
-  /**
-   * Returns the page from this log on; it is empty if there is no such log yet.
-   *
-   * @param isShared whether other readers may want it too
-   */
-  read(from: number, isShared: boolean): readonly Entry[] {
+  /** Returns the page from this log on; it is empty if there is no such log yet. */
+  read(from: number): readonly Entry[] {
     try {
       const known = this.shared.get(from);
       // A known page is returned only if its logs may still be read.
       const read = this.logs.readFrom(from, FOLLOW_PAGE_BYTES_MAX, known ? 1 : FOLLOW_PAGE_ENTRIES_MAX);
       if (read.length === 0) return read;
-      if (known === undefined && isShared) this.share(from, read);
-      this.spend(costOf(known ?? read));
+      const cost = costOf(known ?? read);
+      if (known === undefined) this.shared.add(from, read, cost);
+      this.spend(cost);
       return known ?? read;
     } finally {
       this.pass();
@@ -61,22 +62,6 @@ export class FollowedPages {
   /** Lets the next reader go on. */
   pass(): void {
     if (this.bytesLeft > 0) this.waiting.shift()?.();
-  }
-
-  /** Drops the shared pages. */
-  clear(): void {
-    this.shared.clear();
-    this.sharedBytes = 0;
-  }
-
-  private share(from: number, page: readonly Entry[]): void {
-    this.shared.set(from, page);
-    this.sharedBytes += costOf(page);
-    for (const [first, oldest] of this.shared) {
-      if (this.sharedBytes <= FOLLOW_SHARED_BYTES_MAX) return;
-      this.shared.delete(first);
-      this.sharedBytes -= costOf(oldest);
-    }
   }
 
   private spend(bytes: number): void {

@@ -66,9 +66,7 @@ export class LogFollowers {
         `${FOLLOWERS_MAX} readers follow the log of this node: end some of them`,
       );
     this.countNow++;
-    return () => {
-      if (--this.countNow === 0) this.pages.clear();
-    };
+    return () => this.countNow--;
   }
 
   /** The log with this number and all before it are committed. */
@@ -78,7 +76,6 @@ export class LogFollowers {
 
   /** No more logs come: the node has stopped, or histories differ. Each reader gets the reason when it reads. */
   readAgain(): void {
-    this.pages.clear();
     this.committedTo(Infinity);
   }
 
@@ -114,7 +111,7 @@ export class LogFollowers {
           this.pages.pass();
           return;
         }
-        const page = this.pages.read(next, this.countNow > 1);
+        const page = this.pages.read(next);
         next += page.length;
         if (page.length > 0) yield page;
         else await this.committed(next, follower);

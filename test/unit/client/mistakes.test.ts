@@ -1,4 +1,5 @@
 import { connect, type LogClient } from '../../../src/client';
+import { lineNameOf, pushNameOf } from '../../../src/http/requests/once';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
 import { entry, refuse, tell } from './FakeNode';
 
@@ -115,14 +116,22 @@ test('a redirect is followed, and the token does not reach another origin', asyn
   expect(other.asked.map(({ headers }) => headers.authorization)).toEqual([undefined]);
 });
 
-test('under Node.js the client does not call fetch, and sends an idempotency key as UTF-8', async () => {
+test('under Node.js the client does not call fetch', async () => {
   const node = await fake((_, answer) => tell(answer, 201, entry(1)));
   const fetched = jest.spyOn(globalThis, 'fetch');
-  await clientOf([node]).append('k', 'ü', { idempotencyKey: 'é' });
+  await clientOf([node]).append('k', 'ü');
   expect(fetched.mock.calls.length > 0).toBe(!('getBuiltinModule' in process));
-  expect(node.asked[0]).toMatchObject({
-    headers: { 'idempotency-key': '\xc3\xa9' },
-    body: '{"key":"k","value":"ü"}',
-  });
+  expect(node.asked[0]?.body).toBe('{"key":"k","value":"ü"}');
   fetched.mockRestore();
 });
+
+test.each(['a1', 'é🙂', '"é"'])(
+  'the idempotency key %s names the same push alone as in a line, by headers in ASCII',
+  async (idempotencyKey) => {
+    const node = await fake((_, answer) => tell(answer, 201, entry(1)));
+    await clientOf([node]).append('k', 'v', { idempotencyKey });
+    const headers = node.asked[0]?.headers ?? {};
+    expect(pushNameOf(headers)).toEqual(lineNameOf({ idempotencyKey, since: 'mark-1' }, {}));
+    expect(JSON.stringify(headers)).toMatch(/^[ -~]*$/);
+  },
+);

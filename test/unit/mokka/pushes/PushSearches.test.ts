@@ -103,3 +103,10 @@ test('searches take steps in turn, and no more than their limit run at once', ()
   expect([...new Set(log.keys)]).toEqual(keys.slice(0, -1));
   expect(Object.keys(finish())).toHaveLength(keys.length);
 });
+
+test('the search for a key without logs takes few steps, however long the log is', () => {
+  const { log, add, finish } = searched(100 * RANGE);
+  add(9999, 0, 'rare');
+  expect(finish()).toEqual({ 9999: `not up to ${100 * RANGE}` });
+  expect(log.keys).toHaveLength(7);
+});
