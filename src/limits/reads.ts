@@ -34,7 +34,7 @@ export const LIST_ENTRIES_DEFAULT = 10;
  * One page for a program that follows the log, bytes of entries and their number. A program that reads no further keeps no more
  * in memory, and there may be thousands of them.
  */
-export const FOLLOW_PAGE_BYTES_MAX = 16 * KiB;
+export const FOLLOW_PAGE_BYTES_MAX = 8 * KiB;
 export const FOLLOW_PAGE_ENTRIES_MAX = 512;
 
 /** Bytes and pages that all such programs together get in one turn of the event loop: a step of a few ms at most. */
