@@ -25,8 +25,8 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   ],
   STALE_NONCE: [
     409,
-    'This push is too old to know its outcome; it was not appended again',
-    'look for it in the log; do not try it again',
+    'The log cannot show whether this push was stored; it was not appended again',
+    'look for it in the log, a backup or an archive; do not try it again',
   ],
   CONDITION_FAILED: [
     412,
