@@ -1,22 +1,14 @@
-import { sinceIn, unreachable } from './answers';
-import {
-  NO_APPENDS,
-  outcomeOfMany,
-  outcomeOfOne,
-  requestForMany,
-  requestForOne,
-  type Outcome,
-} from './appendRequests';
+import { unreachable } from './answers';
+import { LinesRefused, type Outcome } from './appendRequests';
+import type { AppendSender } from './AppendSender';
 import { ConditionFailedError, Fault, RequestError, TrimmedError } from './clientErrors';
 import {
   CLIENT_BATCH_LENGTH_MAX,
   CLIENT_BATCH_LOGS_MAX,
   CLIENT_BATCH_LOGS_AFTER_REFUSAL,
-  CLIENT_FIND_LEADER_MS,
   CLIENT_GATHER_STEPS,
-  CLIENT_ROLE_ANSWER_MS,
 } from './clientLimits';
-import type { NodeRequests } from './NodeRequests';
+import type { Endpoints } from './Endpoints';
 import { finalError, pauseAfter, wait } from './Retries';
 import { WaitingAppends, type Append } from './WaitingAppends';
 
@@ -35,7 +27,7 @@ interface Try {
 /**
  * Sends the appends of one client, so that those that succeed are in the log in the order of their calls.
  *
- * One request is in flight at a time. It has the first appends that wait, and the node stores each only after all before it in
+ * One batch is in flight at a time. It has the first appends that wait, and the node stores each only after all before it in
  * that request. So whichever try stores an append, each earlier one is in the log already, or has failed for its caller. After
  * a failure the rest is sent again: with the failed append if it may be retried, else without it.
  *
@@ -54,11 +46,10 @@ export class AppendQueue {
   private faults = 0;
   private lastError: RequestError | null = null;
   private batchLogs = CLIENT_BATCH_LOGS_MAX;
-  private askedRolesAt = -Infinity;
 
   constructor(
-    private readonly requests: NodeRequests,
-    private readonly session: () => string | Promise<string>,
+    private readonly endpoints: Endpoints,
+    private readonly sender: AppendSender,
   ) {}
 
   /** How many appends have no result yet. */
@@ -84,11 +75,11 @@ export class AppendQueue {
 
   private async run(): Promise<void> {
     this.isRunning = true;
-    do {
-      await this.gather();
+    for (await this.gather(); this.waiting.count > 0; await this.gather()) {
       if (this.ending.signal.aborted) this.ending = new AbortController();
-      if (this.waiting.count > 0) await this.tryFirst(this.ending.signal);
-    } while (this.waiting.count > 0);
+      await this.tryFirst(this.ending.signal);
+    }
+    this.sender.pause();
     this.faults = 0;
     this.lastError = null;
     this.isRunning = false;
@@ -106,8 +97,9 @@ export class AppendQueue {
 
   /** Makes one request for the first appends, and handles its outcome. */
   private async tryFirst(signal: AbortSignal): Promise<void> {
-    const { endpoints } = this.requests;
-    const { current: node, recentSince } = endpoints;
+    const { endpoints } = this;
+    const node = endpoints.current;
+    const recentSince = this.sender.since();
     const appends = this.firstAppends(endpoints.roleOf(node) === null ? 1 : this.batchLogs);
     const renewed = appends.filter(({ keepsSince, isInDoubt }) => !keepsSince && !isInDoubt);
     for (const append of renewed) append.since = recentSince ?? undefined;
@@ -135,51 +127,20 @@ export class AppendQueue {
   }
 
   private async send({ node, appends, sendsThem }: Try, signal: AbortSignal): Promise<Outcome> {
-    const { requests } = this;
-    const one = appends.length === 1 ? appends[0] : undefined;
     try {
-      if (!sendsThem) {
-        sinceIn(await requests.askOnce(node, NO_APPENDS, signal));
-        return { stored: [], failure: null, mayHaveStoredMore: false };
-      }
-      const session = await this.session();
-      const request = one
-        ? await requestForOne(one, session, requests.endpoints.roleOf(node) !== null)
-        : requestForMany(appends, session);
-      const answer = await requests.askOnce(node, request, signal);
-      if (requests.endpoints.roleOf(node) === 'follower') this.findLeader(node);
-      return one ? outcomeOfOne(one, answer) : outcomeOfMany(appends, answer);
+      if (sendsThem) return await this.sender.send(node, appends, signal);
+      await this.sender.askForSince(node, signal);
+      return { stored: [], failure: null, mayHaveStoredMore: false };
     } catch (thrown) {
+      if (thrown instanceof LinesRefused) this.batchLogs = 1;
       if (thrown instanceof Fault)
         return { stored: [], failure: thrown, mayHaveStoredMore: thrown.mayBeDone };
       const failure =
         thrown instanceof RequestError
           ? thrown
           : new RequestError('INTERNAL', String(thrown), { cause: thrown });
-      if (one !== undefined || !sendsThem) return { stored: [], failure, mayHaveStoredMore: false };
-      // No single append is to blame. The node may run an earlier release by now, or a proxy may take no long request.
-      this.batchLogs = 1;
-      const mayBeDone = failure.code === 'INTERNAL';
-      return { stored: [], failure: new Fault(failure, mayBeDone), mayHaveStoredMore: mayBeDone };
+      return { stored: [], failure, mayHaveStoredMore: false };
     }
-  }
-
-  /** Asks the other endpoints for their roles, while appends go on. At the leader they take one step less. */
-  private findLeader(follower: string): void {
-    const { requests } = this;
-    const { endpoints } = requests;
-    if (performance.now() - this.askedRolesAt < CLIENT_FIND_LEADER_MS) return;
-    this.askedRolesAt = performance.now();
-    for (const node of endpoints.urls.filter((url) => url !== follower))
-      requests
-        .askOnce(node, NO_APPENDS, undefined, () => CLIENT_ROLE_ANSWER_MS)
-        .then(
-          ({ status }) => {
-            if (status === 200 && endpoints.roleOf(node) === 'leader') endpoints.prefer(node);
-          },
-          // A node that does not answer is not preferred.
-          () => undefined,
-        );
   }
 
   /** Ends the appends that have their result. Returns the fault if the others are to be tried again at another node. */

@@ -27,6 +27,11 @@ export class HttpRequest {
     return this.within(ms, this.transfer.head);
   }
 
+  /** See {@link Transfer.write}. */
+  write(text: string | null): void {
+    this.transfer?.write?.(text);
+  }
+
   /** The next piece of the answer; null after the last. */
   async read(ms: number): Promise<string | null> {
     this.signal?.throwIfAborted();

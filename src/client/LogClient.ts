@@ -1,6 +1,7 @@
 import { contentOf, sinceIn, type NodeAnswer } from './answers';
 import { AppendQueue } from './AppendQueue';
 import { NO_APPENDS } from './appendRequests';
+import { AppendSender } from './AppendSender';
 import {
   checkOptions,
   headerText,
@@ -76,17 +77,19 @@ export class LogClient {
     if (fetcher !== undefined && typeof fetcher !== 'function')
       throw wrongType('fetch is a function', fetcher);
     const byFetch = fetchTransport(fetcher ?? ((input, init) => fetch(input, init)));
-    const transport = (fetcher === undefined ? nodeTransport(byFetch) : null) ?? byFetch;
+    const byNode = fetcher === undefined ? nodeTransport(byFetch) : null;
     const bearer = token === undefined ? undefined : headerText('token', token);
-    this.requests = new NodeRequests(new Endpoints(options.endpoints), bearer, idle, transport);
+    this.requests = new NodeRequests(new Endpoints(options.endpoints), bearer, idle, byNode ?? byFetch);
     this.turns = new RequestSlots(underWay);
     this.appendsMax = underWay + CLIENT_WAITING_MAX;
     this.deadline = deadline;
     this.named = session !== undefined;
     let made: string | Promise<string> | undefined;
+    const sessionOf = (): string | Promise<string> =>
+      (made ??= session === undefined ? randomSession() : namedSession(session));
     this.appends = new AppendQueue(
-      this.requests,
-      () => (made ??= session === undefined ? randomSession() : namedSession(session)),
+      this.requests.endpoints,
+      new AppendSender(this.requests, sessionOf, byNode !== null),
     );
   }
 

@@ -15,6 +15,8 @@ export interface RequestContent {
   readonly method?: 'GET' | 'POST';
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
+  /** See {@link OutgoingRequest.staysOpen}. */
+  readonly staysOpen?: boolean;
   /**
    * Only for requests that change the log: the text of the error when an earlier try without an answer may have
    * succeeded, or may yet.
@@ -38,7 +40,8 @@ export class NodeRequests {
   constructor(
     readonly endpoints: Endpoints,
     token: string | undefined,
-    private readonly idle: number,
+    /** See {@link ConnectOptions.idle}. */
+    readonly idle: number,
     private readonly transport: Transport,
   ) {
     this.authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
@@ -78,14 +81,14 @@ export class NodeRequests {
     signal: AbortSignal | undefined,
     patience = (): number => this.idle,
   ): Promise<NodeAnswer> {
-    const exchange = new HttpRequest(this.transport, signal);
+    const { exchange, head } = await this.begin(node, question, signal, patience());
     try {
-      const head = await this.head(node, question, exchange, patience());
-      const text = await exchange.readAll(patience);
-      const since = head.header(SINCE);
-      // An answer to GET may come from a cache, and its since is as old as that answer.
-      if (question.method === 'POST') this.endpoints.reported(node, since, head.header('mokka-role'));
-      return { status: head.status, text, since, url: node };
+      return {
+        status: head.status,
+        text: await exchange.readAll(patience),
+        since: head.header(SINCE),
+        url: node,
+      };
     } catch (thrown) {
       throw faultOf(node, thrown);
     } finally {
@@ -100,11 +103,25 @@ export class NodeRequests {
     signal: AbortSignal | undefined,
   ): Promise<OpenAnswer> {
     const node = this.endpoints.current;
+    const { exchange, head } = await this.begin(node, question, signal, this.patience(retries));
+    const identity = IDENTITY.exec(head.header(SINCE) ?? '')?.[0] ?? null;
+    return { node, exchange, status: head.status, identity };
+  }
+
+  /** Sends a request, and resolves with the head of its answer. The caller must close the exchange. @throws Fault */
+  async begin(
+    node: string,
+    { path, method = 'GET', headers, body, staysOpen = false }: RequestContent,
+    signal: AbortSignal | undefined,
+    ms: number,
+  ): Promise<{ readonly exchange: HttpRequest; readonly head: AnswerHead }> {
     const exchange = new HttpRequest(this.transport, signal);
     try {
-      const head = await this.head(node, question, exchange, this.patience(retries));
-      const identity = IDENTITY.exec(head.header(SINCE) ?? '')?.[0] ?? null;
-      return { node, exchange, status: head.status, identity };
+      const request = { method, headers: { ...headers, ...this.authorization }, body, staysOpen };
+      const head = await exchange.open(node + path, request, ms);
+      // An answer to GET may come from a cache, and its since is as old as that answer.
+      if (method === 'POST') this.endpoints.reported(node, head.header(SINCE), head.header('mokka-role'));
+      return { exchange, head };
     } catch (thrown) {
       exchange.close();
       throw faultOf(node, thrown);
@@ -133,15 +150,6 @@ export class NodeRequests {
     if (!(thrown instanceof Fault)) throw thrown instanceof RequestError ? retries.last(thrown) : thrown;
     this.endpoints.failed(node);
     await retries.pause(thrown.error, thrown.mayBeDone ? doubt : undefined);
-  }
-
-  private head(
-    node: string,
-    { path, method = 'GET', headers, body }: RequestContent,
-    exchange: HttpRequest,
-    ms: number,
-  ): Promise<AnswerHead> {
-    return exchange.open(node + path, { method, headers: { ...headers, ...this.authorization }, body }, ms);
   }
 }
 

@@ -3,6 +3,8 @@ export interface OutgoingRequest {
   readonly method: 'GET' | 'POST';
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | undefined;
+  /** Whether more of the body follows, by {@link Transfer.write}. */
+  readonly staysOpen: boolean;
 }
 
 /** The head of an answer. */
@@ -17,6 +19,8 @@ export interface Transfer {
   readonly head: Promise<AnswerHead>;
   /** The next piece of the answer's body; null after the last. Call it after the head has come. */
   read(): Promise<string | null>;
+  /** Sends more of a body that stays open; null ends it. `fetch` cannot do this. */
+  write?(text: string | null): void;
   /** Closes the connection. Promises that wait need not settle. */
   abort(): void;
 }

@@ -30,7 +30,7 @@ export function contentOf<T extends object>(answer: NodeAnswer, isOne: (content:
 }
 
 /** Makes the error of an answer with an error status. */
-export function refusalOf(answer: NodeAnswer, content = parse(answer.text)): Error {
+export function refusalOf(answer: NodeAnswer, content = parse(answer.text)): RequestError | Fault {
   const { status } = answer;
   const error = toldError(content, 'detail');
   if (error !== null && status === TOO_SLOW) return new Fault(unreachable(answer.url, error.message), false);

@@ -28,6 +28,12 @@ export interface Outcome {
   readonly mayHaveStoredMore: boolean;
 }
 
+/**
+ * A request of lines was refused as a whole, so no single append is to blame. The node may run an earlier release by now, or a
+ * proxy may take no long request. The first append is then tried alone.
+ */
+export class LinesRefused extends Fault {}
+
 /** After a line with one of these codes, another try may succeed. They are those of the statuses 503 and 504. */
 const TRIED_AGAIN = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE', 'HISTORIES_DIFFER', 'UNKNOWN_OUTCOME'];
 
@@ -62,11 +68,21 @@ export async function requestForOne(
 }
 
 /**
- * The request for several logs. A node stores each only after all earlier ones. A node that cannot promise this refuses the
- * whole request, because of its header Mokka-Session.
+ * The request for lines. A node stores each only after all earlier ones. A node that cannot promise this refuses the whole
+ * request, because of its header Mokka-Session.
  */
-export function requestForMany(logs: readonly NamedLog[], session: string): RequestContent {
-  const shared = logs[0]?.since ?? '';
+export function requestForLines(body: string, session: string, since: string): RequestContent {
+  const headers = {
+    ...NDJSON,
+    prefer: 'ordered, return=minimal',
+    'mokka-session': session,
+    'mokka-since': since,
+  };
+  return { ...POST, headers, body };
+}
+
+/** @param shared the `since` of their request */
+export function linesOf(logs: readonly NamedLog[], shared: string): string {
   let body = '';
   for (const { key, value, idempotencyKey, nonce, since, ifLast, ifKeyLast } of logs) {
     body += `{"key":${JSON.stringify(key)},"value":${JSON.stringify(value)}`;
@@ -79,13 +95,7 @@ export function requestForMany(logs: readonly NamedLog[], session: string): Requ
     if (ifKeyLast !== undefined) body += `,"ifKeyLast":${ifKeyLast}`;
     body += '}\n';
   }
-  const headers = {
-    ...NDJSON,
-    prefer: 'ordered, return=minimal',
-    'mokka-session': session,
-    'mokka-since': shared,
-  };
-  return { ...POST, headers, body };
+  return body;
 }
 
 /** Reads the answer to {@link requestForOne}. @throws RequestError or Fault if the log was not stored */
@@ -93,9 +103,12 @@ export function outcomeOfOne(log: NamedLog, answer: NodeAnswer): Outcome {
   return { stored: [entryOf(log, contentOf(answer, isResult))], failure: null, mayHaveStoredMore: false };
 }
 
-/** Reads the answer to {@link requestForMany}. @throws RequestError or Fault if the request failed as a whole */
+/** Reads the answer to {@link requestForLines}. @throws Fault if the request failed as a whole */
 export function outcomeOfMany(logs: readonly NamedLog[], answer: NodeAnswer): Outcome {
-  if (answer.status >= 400) throw refusalOf(answer);
+  if (answer.status >= 400) {
+    const refusal = refusalOf(answer);
+    throw refusal instanceof Fault ? refusal : new LinesRefused(refusal, refusal.code === 'INTERNAL');
+  }
   const lines = answer.text.split('\n');
   const stored: LogEntry[] = [];
   for (const log of logs) {

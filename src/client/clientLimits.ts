@@ -55,9 +55,24 @@ export const CLIENT_BATCH_LOGS_AFTER_REFUSAL = 16;
  */
 export const CLIENT_GATHER_STEPS = 16;
 
-/** While appends go to a follower, the other endpoints are asked for their roles this often, ms, and have this time to answer. */
+/** While appends go to a follower, the other endpoints are asked for their roles this often, ms. */
 export const CLIENT_FIND_LEADER_MS = 2_000;
-export const CLIENT_ROLE_ANSWER_MS = 1_000;
+
+/** The time limit of a request that no call waits for, ms. It may keep a process from ending for that long. */
+export const CLIENT_PROBE_MS = 1_000;
+
+/** After this many batches without a pause, the next ones share a request. A short program sends no probe for that. */
+export const CLIENT_STREAM_AFTER_BATCHES = 8;
+
+/**
+ * Such a request takes no more batches after this time, ms, or this many characters. Each new one checks the token, and brings a
+ * fresh `since` and role. Proxies limit the length of a request.
+ */
+export const CLIENT_STREAM_MS_MAX = 400;
+export const CLIENT_STREAM_LENGTH_MAX = 256 * 1024;
+
+/** If a node does not answer an open request, it is probed again after this time, ms. */
+export const CLIENT_STREAM_PROBE_PAUSE_MS = 60_000;
 
 /** Characters of an answer that are received before the caller reads them. Then the node must wait. */
 export const CLIENT_READ_AHEAD_LENGTH = 64 * 1024;

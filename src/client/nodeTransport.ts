@@ -29,12 +29,17 @@ export function nodeTransport(redirected: Transport): Transport | null {
     const http = getBuiltinModule(url.startsWith('https:') ? 'node:https' : 'node:http') as HttpModule;
     let transfer: Transfer = new NodeTransfer(http, url, request);
     const head = transfer.head.then((first) => {
-      if (!REDIRECTS.includes(first.status)) return first;
+      if (request.staysOpen || !REDIRECTS.includes(first.status)) return first;
       transfer.abort();
       transfer = redirected(url, request);
       return transfer.head;
     });
-    return { head, read: () => transfer.read(), abort: () => transfer.abort() };
+    return {
+      head,
+      read: () => transfer.read(),
+      write: (text) => transfer.write?.(text),
+      abort: () => transfer.abort(),
+    };
   };
 }
 
@@ -47,7 +52,7 @@ class NodeTransfer implements Transfer {
   private end: 'whole' | Error | null = null;
   private wake: () => void = () => undefined;
 
-  constructor(http: HttpModule, url: string, { method, headers, body }: OutgoingRequest) {
+  constructor(http: HttpModule, url: string, { method, headers, body, staysOpen }: OutgoingRequest) {
     let agent = agents.get(http);
     if (agent === undefined) agents.set(http, (agent = new http.Agent({ keepAlive: true })));
     const outgoing = (this.outgoing = http.request(url, { method, headers, agent }));
@@ -63,7 +68,8 @@ class NodeTransfer implements Transfer {
       });
       outgoing.on('response', (answer) => resolve(this.begin(answer)));
     });
-    outgoing.end(body);
+    if (staysOpen) outgoing.write(body ?? '');
+    else outgoing.end(body);
   }
 
   async read(): Promise<string | null> {
@@ -74,6 +80,11 @@ class NodeTransfer implements Transfer {
     if (text !== '') return text;
     if (end === 'whole' || end === null) return null;
     throw end;
+  }
+
+  write(text: string | null): void {
+    if (text === null) this.outgoing.end();
+    else this.outgoing.write(text);
   }
 
   abort(): void {

@@ -1,0 +1,102 @@
+import { connect } from '../../../src/client';
+import {
+  CLIENT_STREAM_AFTER_BATCHES,
+  CLIENT_STREAM_LENGTH_MAX,
+  CLIENT_STREAM_MS_MAX,
+} from '../../../src/client/clientLimits';
+import { OpenedDoor } from '../http/FakeHttpNode';
+import { fake, stopFakes } from './clientFixture';
+import { entry } from './FakeNode';
+
+/** Appends that follow each other without a pause share a request. Before Node.js 20.16 the client cannot do that. */
+
+let opened: OpenedDoor;
+/** The number of pushes in each ordered request. */
+let streams: number[];
+let now: number;
+beforeEach(async () => {
+  opened = await OpenedDoor.open();
+  streams = [];
+  now = performance.now();
+  jest.spyOn(performance, 'now').mockImplementation(() => now);
+  const { logApi } = opened.node;
+  const sequence = () => {
+    const at = streams.push(0) - 1;
+    return {
+      push: (...push: Parameters<typeof logApi.push>) => (
+        (streams[at] = (streams[at] ?? 0) + 1),
+        logApi.push(...push)
+      ),
+    };
+  };
+  opened.node.orderedApi = { leads: true, sequence };
+});
+afterEach(async () => {
+  jest.restoreAllMocks();
+  stopFakes();
+  await opened.close();
+});
+
+const withStreams = 'getBuiltinModule' in process ? describe : describe.skip;
+
+/** Appends until one has gone in a stream, and continues without a pause. */
+async function inStream(more: (log: ReturnType<typeof connect>) => Promise<unknown>): Promise<void> {
+  const log = connect({ endpoints: opened.door.address, token: 'token-of-admin' });
+  while (streams.length === 0) await log.append('k', 'v');
+  await more(log);
+}
+
+withStreams('a stream of appends', () => {
+  test('takes one batch after the other, and ends when no append follows', async () => {
+    await inStream(async (log) => {
+      await Promise.all([log.append('k', 'a'), log.append('k', 'b')]);
+      expect(await log.append('k', 'c')).toEqual(opened.node.log.at(-1));
+      await new Promise(setImmediate);
+      await log.append('k', 'alone');
+    });
+    expect(streams).toEqual([4]);
+    expect(opened.node.log.length).toBeGreaterThan(CLIENT_STREAM_AFTER_BATCHES + 4);
+  });
+
+  test('is replaced by a new one when it is too old, or too long', async () => {
+    await inStream(async (log) => {
+      now += CLIENT_STREAM_MS_MAX;
+      await log.append('k', 'a');
+      await log.append('k', 'b'.repeat(CLIENT_STREAM_LENGTH_MAX));
+      await log.append('k', 'c');
+    });
+    expect(streams).toEqual([1, 2, 1]);
+  });
+
+  test('ends at a refusal, and the next append is stored', async () => {
+    await inStream(async (log) => {
+      const both = await Promise.allSettled([log.append('k', 'a', { ifLast: 0 })]);
+      expect(both).toMatchObject([{ reason: { code: 'CONDITION_FAILED' } }]);
+      await log.append('k', 'b');
+    });
+    expect([streams, opened.node.log.at(-1)?.log.value.value]).toEqual([[2], 'b']);
+  });
+
+  test('that an aborted append waits for is given up, and the next append is stored', async () => {
+    await inStream(async (log) => {
+      const stop = new AbortController();
+      opened.node.held = new Promise(() => undefined);
+      const held = log.append('k', 'a', { signal: stop.signal }).catch((reason: unknown) => reason);
+      while (streams[0] !== 2) await new Promise(setImmediate);
+      opened.node.held = null;
+      stop.abort('enough');
+      expect([await held, (await log.append('k', 'b')).log.value.value]).toEqual(['enough', 'b']);
+    });
+  });
+
+  test('is not used behind a proxy that holds requests back until their end', async () => {
+    const node = await fake((_, answer) =>
+      answer.writeHead(201, { 'mokka-role': 'leader' }).end(JSON.stringify(entry(1))),
+    );
+    const log = connect({ endpoints: node.url });
+    for (let at = 0; at < 5 * CLIENT_STREAM_AFTER_BATCHES; at++) await log.append('k', 'v');
+    expect(new Set(node.asked.map(({ headers }) => headers['content-type']))).toEqual(
+      new Set(['application/json']),
+    );
+  });
+});
