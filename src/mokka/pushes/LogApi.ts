@@ -18,7 +18,7 @@ import {
   type PushId,
 } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
-import type { OrderedPushes, PushApi, PushMarks, PushOptions } from '../../api';
+import type { PushApi, PushMarks, PushOptions } from '../../api';
 import type { AnswersMessage } from '../messages/LogMessage';
 import type { CommittedPush, Refusal } from '../messages/pushes';
 import { checkPush } from './checkPush';
@@ -67,7 +67,7 @@ interface CommittedFields extends Omit<CommittedPush, 'hash'> {
  * Pushes wait here until they are answered. Each flush sends those that came since the last one, up to a limit. Leader and
  * followers find most answers in the same way: they search the committed entries of their own log for the entry of the push.
  */
-export class LogApi implements PushApi, PushMarks, OrderedPushes, PushSource {
+export class LogApi implements PushApi, PushMarks, PushSource {
   private readonly limits: LogLimits;
   private readonly pending: PendingPushes;
   private readonly unsent: OutgoingPushes;
