@@ -253,3 +253,12 @@ describe('there is room for pushes', () => {
     expect(fill(log)).toBe(5);
   });
 });
+
+test('the entry of a remembered push is returned only once it is committed', () => {
+  const log = filled(3, 2);
+  const id = { session: SESSION, nonce: 3 };
+  const push = { id, payload: encodePayload(id, 'key', 'value') };
+  expect(log.rememberedEntry(push)).toBeNull();
+  log.commitTo(3);
+  expect(log.rememberedEntry(push)).toMatchObject({ index: 3 });
+});

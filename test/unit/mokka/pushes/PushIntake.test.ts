@@ -4,6 +4,7 @@ import { PushIntake } from '../../../../src/mokka/pushes/PushIntake';
 import type { Proposal } from '../../../../src/mokka/replication/Replication';
 import { encodePayload, payloadId } from '../../../../src/entry/Entry';
 import type { ForwardedPush, Refusal } from '../../../../src/mokka/messages/pushes';
+import { entryOf } from './follower';
 
 const SESSION = '00000000000000aa';
 
@@ -138,4 +139,21 @@ test('a push that asks for what is not known yet holds up its own node’s alone
   unknown.clear();
   step(10);
   expect(proposed.slice(3)).toEqual(['a2', 'a3']);
+});
+
+test.each([
+  ['is proposed if the first is appended', false, false, 2],
+  ['is dropped if the condition of the first has failed', true, false, 1],
+  ['is dropped if the first was appended in an earlier term', false, true, 1],
+])('the second push of a sequence %s', (_, fails, termEnds, count) => {
+  const failure = { lastLogNumber: 5, judgedAt: 5 };
+  const propose = jest.fn(({ id }: Proposal) => (fails ? failure : entryOf(id, 'v')));
+  const log = { hasRoom: true, canPropose: () => true, foresee: () => undefined, propose };
+  const intake = new PushIntake(log, { nextProposal: () => null }, { proposed: () => undefined }, LOG_LIMITS);
+  for (const position of [0, 1]) {
+    intake.take('a', pushOf(position), { sequence: 1, position, committed: 0 });
+    intake.step(0);
+    if (termEnds) intake.clear();
+  }
+  expect(propose).toHaveBeenCalledTimes(count);
 });

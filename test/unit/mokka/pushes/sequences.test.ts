@@ -1,6 +1,6 @@
 import type { PushApi } from '../../../../src/api';
 import { buildEntry, encodePayload, payloadId } from '../../../../src/entry/Entry';
-import { PUSH_RETRY_MS, SEQUENCES_MAX } from '../../../../src/limits';
+import { PUSH_BYTES_OWN, PUSH_RETRY_MS, SEQUENCES_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
 import type { Refusal } from '../../../../src/mokka/messages/pushes';
 import { SequencePositions } from '../../../../src/mokka/pushes/SequencePositions';
@@ -9,8 +9,8 @@ import { COMMITTED, follower, IDENTITY } from './follower';
 const SESSION = '00c0ffee00c0ffee';
 const SINCE = 3;
 
-function pusher(knowsOrder = true) {
-  const node = follower('leader', LOG_LIMITS, knowsOrder);
+function pusher(knowsOrder = true, limits = LOG_LIMITS) {
+  const node = follower('leader', limits, knowsOrder);
   let index = COMMITTED;
   return {
     ...node,
@@ -91,6 +91,49 @@ describe('the pushes of a sequence', () => {
     expect(await Promise.all(results)).toEqual([COMMITTED + 1, 'STORE_FULL', 'BUSY', 'BUSY']);
   });
 
+  test('after one that found no room are not sent, even when there is room again', async () => {
+    const { api, push, forwarded, store } = pusher(true, {
+      ...LOG_LIMITS,
+      PUSHES_WAITING_BYTES_MAX: 2 * PUSH_BYTES_OWN,
+    });
+    void push(api, 9);
+    const sequence = api.sequence();
+    expect(await push(sequence, 1)).toBe('BUSY');
+    store(9);
+    const later = push(sequence, 2);
+    expect(forwarded()).toEqual([9]);
+    expect(await later).toBe('BUSY');
+  });
+
+  test('that were sent after one without an answer stay in doubt when their repeat is refused', async () => {
+    const { api, push, pass, refuse } = pusher();
+    const sequence = api.sequence();
+    void push(sequence, 1, { deadline: 100 });
+    void push(sequence, 2);
+    pass(200);
+    const repeat = push(api, 2);
+    refuse(2, 'STORE_FULL');
+    expect(await repeat).toBe('UNKNOWN_OUTCOME');
+  });
+
+  test('wait for a repeat of an earlier push of the same sequence to be committed', () => {
+    const { api, push, forwarded, store } = pusher();
+    const sequence = api.sequence();
+    for (const nonce of [1, 1, 2]) void push(sequence, nonce);
+    expect(forwarded()).toEqual([1]);
+    store(1);
+    expect(forwarded()).toEqual([2]);
+  });
+
+  test('share no message with other pushes when all are sent again', () => {
+    const { api, push, sent } = pusher();
+    void push(api, 9);
+    void push(api.sequence(), 1);
+    sent.length = 0;
+    api.leaderChanged();
+    expect(sent.map(({ type }) => type)).toEqual(['forward', 'forwardInOrder']);
+  });
+
   test('after a malformed one are not sent', async () => {
     const { api, push, forwarded } = pusher();
     const sequence = api.sequence();
@@ -144,6 +187,13 @@ describe('a leader', () => {
     expect(orders.map((order) => positions.allows(order))).toEqual([true, false, true, false]);
     positions.clear();
     expect(positions.allows(at(1))).toBe(false);
+  });
+
+  test('forgets its older sequences too when its term ends', () => {
+    const positions = new SequencePositions();
+    for (let sequence = 0; sequence <= SEQUENCES_MAX; sequence++) positions.appended(at(0, sequence));
+    positions.clear();
+    expect(positions.allows(at(1, 0))).toBe(false);
   });
 
   test('forgets the oldest sequences past its limit', () => {

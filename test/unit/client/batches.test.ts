@@ -1,0 +1,104 @@
+import { connect } from '../../../src/client';
+
+const OK = '{"result":{"index":1,"hash":""}}\n';
+const failed = (code: string) => `${JSON.stringify({ error: { code, message: 'no' } })}\n`;
+const problem = (code: string) => JSON.stringify({ code, detail: 'no' });
+
+beforeEach(() => jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask', 'setImmediate'] }));
+afterEach(() => jest.useRealTimers());
+
+/** A client whose node gives these answers in turn, each after 10 ms, and then none. Each answer has a new since. */
+function setUp(...answers: (readonly [status: number, text: string])[]) {
+  const requests: { since: string | null; body: string }[] = [];
+  let marks = 0;
+  const respond = (status: number, text: string) =>
+    new Response(text, { status, headers: { 'mokka-since': `mark-${++marks}`, 'mokka-role': 'leader' } });
+  const fetch: typeof globalThis.fetch = async (_, init) => {
+    if (init?.body === '') return respond(200, '');
+    requests.push({ since: new Headers(init?.headers).get('mokka-since'), body: init?.body as string });
+    const answer = answers.shift();
+    if (answer === undefined) return new Promise(() => undefined);
+    await new Promise((resolve) => setTimeout(resolve, 10));
+    return respond(...answer);
+  };
+  const log = connect({ endpoints: 'http://node.test', fetch });
+  /** Resolves with the index, the code of the error, or the reason of the signal. */
+  const append = (options: object = {}) =>
+    log.append('k', 'v', options).then(
+      ({ index }) => index,
+      (error: unknown) => (error as { code?: string }).code ?? error,
+    );
+  return { log, append, requests };
+}
+
+async function ended<T>(...calls: Promise<T>[]): Promise<T[]> {
+  await jest.runAllTimersAsync();
+  return Promise.all(calls);
+}
+
+test('an append that may be stored is sent again with its first since, and a later one has a newer since', async () => {
+  const { append, requests } = setUp(
+    [504, problem('UNKNOWN_OUTCOME')],
+    [201, '{"index":1,"hash":""}'],
+    [200, OK + OK],
+  );
+  const first = [append(), append()];
+  while (requests.length === 0) await new Promise(setImmediate);
+  await ended(...first, append());
+  expect(requests.map(({ since }) => since)).toEqual(['mark-1', 'mark-1', 'mark-1']);
+  expect(requests[2]?.body).toMatch(/^.*"nonce":2}\n.*"nonce":3,"since":"mark-\d+"}\n$/);
+});
+
+test.each([
+  ['an answer that ends early', [200, OK], 1],
+  ['a line with INTERNAL', [200, failed('INTERNAL')], 'INTERNAL'],
+] as const)('an append that is refused after %s has an unknown outcome', async (_, answer, first) => {
+  const { append } = setUp(answer, [507, problem('STORE_FULL')]);
+  expect(await ended(append(), append())).toEqual([first, 'UNKNOWN_OUTCOME']);
+});
+
+test('appends that are refused after INTERNAL for their whole request have an unknown outcome', async () => {
+  const full = [507, problem('STORE_FULL')] as const;
+  const { append } = setUp([500, problem('INTERNAL')], full, full);
+  expect(await ended(append(), append())).toEqual(['UNKNOWN_OUTCOME', 'UNKNOWN_OUTCOME']);
+});
+
+test('a request goes on when one of its appends is aborted and another waits', async () => {
+  const { append, requests } = setUp([200, OK + OK]);
+  const stop = new AbortController();
+  const calls = [append({ signal: stop.signal }), append()];
+  while (requests.length === 0) await new Promise(setImmediate);
+  stop.abort('enough');
+  expect([await ended(...calls), requests.length]).toEqual([['enough', 1], 1]);
+});
+
+test('a signal of two appends aborts the second after the first has ended', async () => {
+  const { append } = setUp([200, OK]);
+  const stop = new AbortController();
+  const { signal } = stop;
+  const calls = [append({ signal }), append({ signal, deadline: 60_000 })];
+  const abortedAfter = calls[0]?.then(() => {
+    const now = performance.now();
+    stop.abort('enough');
+    return calls[1]?.then(() => performance.now() - now);
+  });
+  expect([await ended(...calls), await abortedAfter]).toEqual([[1, 'enough'], 0]);
+});
+
+test('appends without an answer end each at its own deadline', async () => {
+  const { append } = setUp();
+  const ends: number[] = [];
+  const start = performance.now();
+  for (const deadline of [100, 200])
+    void append({ deadline }).then(() => ends.push(performance.now() - start));
+  await jest.advanceTimersByTimeAsync(200);
+  expect(ends).toEqual([100, 200]);
+});
+
+test('appendMany counts its last log as uncertain when that fails with INTERNAL', async () => {
+  const { log } = setUp([200, OK + failed('INTERNAL')]);
+  const logs = ['a', 'b'].map((value) => ({ key: 'k', value }));
+  expect(await ended(log.appendMany(logs).catch((error: unknown) => error))).toMatchObject([
+    { code: 'INTERNAL', stored: 1, uncertain: 1 },
+  ]);
+});

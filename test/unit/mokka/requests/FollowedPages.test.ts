@@ -1,0 +1,22 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { FOLLOW_TURN_PAGES_MAX } from '../../../../src/limits';
+import { FollowedPages } from '../../../../src/mokka/requests/FollowedPages';
+import { buildLog, logs } from '../../storage/logFixture';
+
+const PAGE = buildLog(logs(1));
+
+test('a shared page is not returned once its logs may not be read', () => {
+  let readable = PAGE;
+  const pages = new FollowedPages({ readFrom: () => readable });
+  expect(pages.read(1)).toBe(PAGE);
+  readable = [];
+  expect(pages.read(1)).toEqual([]);
+});
+
+test('a new reader waits behind earlier ones, even if the turn has room', async () => {
+  const pages = new FollowedPages({ readFrom: () => PAGE });
+  for (let count = 0; count < FOLLOW_TURN_PAGES_MAX; count++) pages.read(1);
+  expect([pages.turn(), pages.turn()]).not.toContain(null);
+  await nextTurn();
+  expect(pages.turn()).not.toBeNull();
+});
