@@ -52,11 +52,6 @@ export class AppendQueue {
     private readonly sender: AppendSender,
   ) {}
 
-  /** How many appends have no result yet. */
-  get length(): number {
-    return this.waiting.count;
-  }
-
   add(append: Append): void {
     this.waiting.add(append);
     if (!this.isRunning) void this.run();

@@ -79,8 +79,10 @@ export class AppendSender {
     const knowsPrefer = requests.endpoints.roleOf(node) !== null;
     const [first] = logs;
     const since = first?.since ?? '';
-    if (knowsPrefer && this.takesStream(node))
-      this.stream ??= new AppendStream(requests, node, since, signal);
+    // Later appends take the stream's `since` for a fresh one, so it must not be a caller's.
+    const { recentSince } = requests.endpoints;
+    if (knowsPrefer && recentSince !== null && this.takesStream(node))
+      this.stream ??= new AppendStream(requests, node, recentSince, signal);
     if (this.stream !== null) return outcomeOfMany(logs, await this.stream.send(logs, session));
     if (first !== undefined && logs.length === 1)
       return outcomeOfOne(

@@ -64,6 +64,8 @@ export class LogClient {
   private readonly deadline: number;
   private readonly named: boolean;
   private lastPlace = 0;
+  /** Calls of `append` without a result. `appendMany` limits its own logs. */
+  private waitingAppends = 0;
 
   /** @throws RequestError BAD_ARGUMENT */
   constructor(options: ConnectArguments) {
@@ -104,8 +106,18 @@ export class LogClient {
     return new Promise((resolve, reject) => {
       checkOptions('append', options);
       options.signal?.throwIfAborted();
-      if (this.appends.length >= this.appendsMax) throw tooManyWait();
-      this.appends.add(this.appendOf(key, value, options, resolve, reject));
+      if (this.waitingAppends >= this.appendsMax) throw tooManyWait();
+      const stored = (entry: LogEntry): void => {
+        this.waitingAppends--;
+        resolve(entry);
+      };
+      const failed = (reason: unknown): void => {
+        this.waitingAppends--;
+        // The caller's own reason, whatever it is.
+        reject(reason as Error);
+      };
+      this.appends.add(this.appendOf(key, value, options, stored, failed));
+      this.waitingAppends++;
     });
   }
 

@@ -94,7 +94,7 @@ export class ManyAppends {
     // A later log can only be stored after the failed one.
     const uncertain = code === 'UNKNOWN_OUTCOME' ? inDoubt : code === 'INTERNAL' ? Math.max(1, inDoubt) : 0;
     const rest = uncertain === 0 ? 'no later one is' : `the next ${uncertain} may be`;
-    const message = `the first ${this.count} logs are stored, and ${rest}: ${String(fieldsOf(cause).message ?? cause)}`;
+    const message = `the first ${this.count} logs are stored, and ${rest}: ${describe(cause)}`;
     this.reject(
       new AppendManyError(code, message, { stored: this.count, uncertain, last: this.last }, cause),
     );
@@ -107,4 +107,10 @@ export class ManyAppends {
   private progress(): Promise<void> {
     return new Promise((resolve) => (this.wake = resolve));
   }
+}
+
+/** A source or a signal may give any value as its reason. */
+function describe(cause: unknown): string {
+  const text = fieldsOf(cause).message ?? cause;
+  return typeof text === 'string' ? text : 'see the cause of this error';
 }

@@ -37,8 +37,11 @@ export class WaitingAppends {
   private appends: Append[] = [];
   private timer: ReturnType<typeof setTimeout> | undefined;
   private timerAt = Infinity;
-  /** The number of appends that wait with each signal. */
-  private readonly signals = new Map<AbortSignal, number>();
+  /** The appends that wait with each signal, and its listener. */
+  private readonly signals = new Map<
+    AbortSignal,
+    { readonly appends: Set<Append>; readonly abort: () => void }
+  >();
 
   constructor(private readonly interruptions: Interruptions) {}
 
@@ -48,9 +51,13 @@ export class WaitingAppends {
     this.wakeAt(append.endsAt);
     const { signal } = append;
     if (signal === undefined) return;
-    const others = this.signals.get(signal) ?? 0;
-    if (others === 0) signal.addEventListener('abort', this.interrupt);
-    this.signals.set(signal, others + 1);
+    const known = this.signals.get(signal);
+    known?.appends.add(append);
+    if (known !== undefined) return;
+    const appends = new Set([append]);
+    const abort = (): void => appends.forEach((each) => this.interruptions.aborted(each));
+    signal.addEventListener('abort', abort);
+    this.signals.set(signal, { appends, abort });
   }
 
   /** All that wait, in order. */
@@ -66,25 +73,24 @@ export class WaitingAppends {
     if (--this.count === 0) {
       this.appends = [];
       this.stopTimer();
-    }
+    } else if (this.appends.length > 2 * this.count) this.list();
     const { signal } = append;
     if (signal === undefined) return true;
-    const others = (this.signals.get(signal) ?? 0) - 1;
-    if (others > 0) this.signals.set(signal, others);
-    else {
+    const known = this.signals.get(signal);
+    known?.appends.delete(append);
+    if (known?.appends.size === 0) {
       this.signals.delete(signal);
-      signal.removeEventListener('abort', this.interrupt);
+      signal.removeEventListener('abort', known.abort);
     }
     return true;
   }
 
-  private readonly interrupt = (): void => {
+  private readonly endLate = (): void => {
     this.stopTimer();
     const now = performance.now();
     let next = Infinity;
     for (const append of this.list())
       if (append.hasEnded) continue;
-      else if (append.signal?.aborted === true) this.interruptions.aborted(append);
       else if (append.endsAt <= now) this.interruptions.late(append);
       else next = Math.min(next, append.endsAt);
     if (this.count > 0) this.wakeAt(next);
@@ -95,7 +101,7 @@ export class WaitingAppends {
     clearTimeout(this.timer);
     this.timerAt = at;
     this.timer = setTimeout(
-      this.interrupt,
+      this.endLate,
       Math.min(Math.ceil(Math.max(0, at - performance.now())), TIMER_MS_MAX),
     );
   }

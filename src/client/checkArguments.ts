@@ -38,8 +38,13 @@ const OPTIONS = {
 export function checkOptions(call: keyof typeof OPTIONS, options: unknown): void {
   const { own, foreign }: { own: string[]; foreign: string[] } = OPTIONS[call];
   if (typeof options !== 'object' || options === null) {
-    // `map` passes a number to a function like `get`, where it cannot have a meaning.
-    if (own === REQUEST && options !== null) return;
+    // `map` passes a number to a function like `get`, where it cannot have a meaning. `cond && { … }` may be false or 0.
+    const isNone = options === false || (options === 0 && call === 'append');
+    if (
+      (own === REQUEST && options !== null) ||
+      (isNone && call !== 'connect' && call !== 'a log of appendMany')
+    )
+      return;
     throw wrongType(`${call} takes an object with { ${own.join(', ')} }`, options);
   }
   const fields = options as Record<string, unknown>;
@@ -62,6 +67,8 @@ export function checkOptions(call: keyof typeof OPTIONS, options: unknown): void
 
 /** Returns a deadline. One from an environment variable is a text. @throws RequestError BAD_ARGUMENT */
 export function msOf(deadline: unknown): number {
+  // `Number` of a variable that is not set has never ended a call.
+  if (Number.isNaN(deadline)) return Infinity;
   const ms = Number(deadline);
   if (Number.isNaN(ms)) throw wrongType('deadline is a number of ms', deadline);
   return ms;

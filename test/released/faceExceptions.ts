@@ -10,8 +10,9 @@ export const RENAMED: ReadonlyMap<string, string> = new Map([
 /** Listed as optional, and read as before (src/earlierTypes.ts). library.long.test.ts compiles such reads. */
 const MAY_BE_LEFT_OUT = ['NodeInfo.floor', 'TCPMokkaSettings.members'];
 
-/** They accept more: `endpoints` may be one text. */
+/** They accept as much or more: `endpoints` may be one text, and ErrorOptions is written out for targets before ES2022. */
 const ACCEPT_MORE = [
+  'library ./client new RequestError(code: RequestErrorCode, message: string, options?: ErrorOptions): RequestError',
   'library ./client new LogClient({ endpoints, token, session, deadline, idle, underWay, fetch: fetcher, }: ConnectOptions): LogClient',
   'library ./client value connect: (options: ConnectOptions) => LogClient',
 ];

@@ -55,6 +55,8 @@ test.each<[keyof LogClient, unknown[]]>([
   ['append', ['k', 'v', { traceId: 'a', limit: 3, ifKeylast: undefined }]],
   ['append', ['k', 'v', { ifLast: '3', iflast: 3 }]],
   ['append', ['k', new Date(0)]],
+  ['append', ['k', 'v', false]],
+  ['append', ['k', 'v', { deadline: NaN }]],
   ['entries', [{ from: '3', limit: 10n, label: 'mine' }]],
   ['get', ['3', 0]],
   ['latest', [17, { limit: 1 }]],

@@ -183,6 +183,24 @@ describe('append', () => {
 });
 
 describe('appendMany', () => {
+  test('does not count towards the limit of waiting appends', async () => {
+    const { log } = setUp();
+    const many = [1, 2, 3].map(() => log.appendMany(logsOf(values(2 * CLIENT_BATCH_LOGS_MAX))));
+    await new Promise(setImmediate);
+    expect(await ended(Promise.all([log.append('k', 'plain'), ...many]))).toHaveLength(4);
+  });
+
+  test('rejects if its source throws a value that is no text', async () => {
+    const source = {
+      [Symbol.iterator]: () => ({
+        next: () => {
+          throw Object.create(null);
+        },
+      }),
+    };
+    expect(await ended(setUp().log.appendMany(source))).toMatchObject({ code: 'BAD_ARGUMENT', stored: 0 });
+  });
+
   test('returns the count and the last entry; for no logs it sends nothing', async () => {
     const { cluster, log } = setUp();
     expect(await ended(log.appendMany([]))).toEqual({ count: 0, last: null });

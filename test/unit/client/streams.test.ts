@@ -68,6 +68,15 @@ withStreams('a stream of appends', () => {
     expect(streams).toEqual([1, 2, 1]);
   });
 
+  test('does not pass the since of a caller on to later appends', async () => {
+    await inStream(async (log) => {
+      now += CLIENT_STREAM_MS_MAX;
+      await log.append('k', 'a', { idempotencyKey: 'a', since: 'old' });
+      await log.append('k', 'b');
+    });
+    expect(opened.node.pushes.slice(-2).map(({ options }) => options.since === 'old')).toEqual([true, false]);
+  });
+
   test('ends at a refusal, and the next append is stored', async () => {
     await inStream(async (log) => {
       const both = await Promise.allSettled([log.append('k', 'a', { ifLast: 0 })]);
