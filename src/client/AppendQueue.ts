@@ -70,7 +70,9 @@ export class AppendQueue {
 
   private async run(): Promise<void> {
     this.isRunning = true;
-    for (await this.gather(); this.waiting.count > 0; await this.gather()) {
+    for (;;) {
+      await this.gather();
+      if (this.waiting.count === 0) break;
       if (this.ending.signal.aborted) this.ending = new AbortController();
       await this.tryFirst(this.ending.signal);
     }

@@ -111,10 +111,10 @@ export class LogClient {
         this.waitingAppends--;
         resolve(entry);
       };
+      const refuse: Append['reject'] = reject;
       const failed = (reason: unknown): void => {
         this.waitingAppends--;
-        // The caller's own reason, whatever it is.
-        reject(reason as Error);
+        refuse(reason);
       };
       this.appends.add(this.appendOf(key, value, options, stored, failed));
       this.waitingAppends++;

@@ -38,13 +38,7 @@ const OPTIONS = {
 export function checkOptions(call: keyof typeof OPTIONS, options: unknown): void {
   const { own, foreign }: { own: string[]; foreign: string[] } = OPTIONS[call];
   if (typeof options !== 'object' || options === null) {
-    // `map` passes a number to a function like `get`, where it cannot have a meaning. `cond && { … }` may be false or 0.
-    const isNone = options === false || (options === 0 && call === 'append');
-    if (
-      (own === REQUEST && options !== null) ||
-      (isNone && call !== 'connect' && call !== 'a log of appendMany')
-    )
-      return;
+    if (meansNone(call, options)) return;
     throw wrongType(`${call} takes an object with { ${own.join(', ')} }`, options);
   }
   const fields = options as Record<string, unknown>;
@@ -63,6 +57,12 @@ export function checkOptions(call: keyof typeof OPTIONS, options: unknown): void
   )
     throw wrongType('signal is the signal of an AbortController', signal);
   if (own.includes('deadline') && deadline !== undefined) msOf(deadline);
+}
+
+/** `cond && { … }` may be false or 0. `map` passes a number to a function like `get`, where it cannot have a meaning. */
+function meansNone(call: keyof typeof OPTIONS, options: unknown): boolean {
+  if (call === 'connect' || call === 'a log of appendMany' || options === null) return false;
+  return OPTIONS[call].own === REQUEST || options === false || (options === 0 && call === 'append');
 }
 
 /** Returns a deadline. One from an environment variable is a text. @throws RequestError BAD_ARGUMENT */
