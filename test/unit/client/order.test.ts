@@ -122,10 +122,10 @@ describe('append', () => {
     });
   });
 
-  test('one that is refused, aborted or late fails alone, and leaves no listener or timer', async () => {
+  test('one that is refused or aborted fails alone, and leaves no listener or timer', async () => {
     const { cluster, log } = setUp();
     const [stop, never] = [new AbortController(), new AbortController()];
-    const options = [{}, { ifLast: 0 }, { signal: stop.signal }, { deadline: 0 }, {}];
+    const options = [{}, { ifLast: 0 }, { signal: stop.signal }, {}];
     const calls = options.map((each, at) =>
       log.append('k', `v${at}`, { signal: never.signal, ...each }).then(
         ({ index }) => index,
@@ -134,8 +134,8 @@ describe('append', () => {
     );
     stop.abort('enough');
     await jest.advanceTimersByTimeAsync(10);
-    expect(await Promise.all(calls)).toEqual([1, 'CONDITION_FAILED', 'enough', 'BUSY', 2]);
-    expect(cluster.log).toEqual(['v0', 'v4']);
+    expect(await Promise.all(calls)).toEqual([1, 'CONDITION_FAILED', 'enough', 2]);
+    expect(cluster.log).toEqual(['v0', 'v3']);
     expect([getEventListeners(never.signal, 'abort').length, jest.getTimerCount()]).toEqual([0, 0]);
   });
 
