@@ -104,8 +104,8 @@ test('what is trimmed is told by its class, with the floor, also to a reader who
     for await (const { index } of reader) if (index === LIST_ENTRIES_MAX) return;
   })();
   const atOnce = expect(rest.catch((thrown: unknown) => thrown)).resolves;
-  for (const reading of [mokka.getDb().getEntry().get(1), mokka.entries(), mokka.follow().next()]) {
-    const thrown = await reading.catch((error: unknown) => error);
+  const readings = [mokka.getDb().getEntry().get(1), mokka.entries(), mokka.follow().next()];
+  for (const thrown of await Promise.all(readings.map((each) => each.catch((error: unknown) => error)))) {
     expect(thrown).toBeInstanceOf(TrimmedError);
     expect(thrown).toMatchObject({ floor: LIST_ENTRIES_MAX - 1 });
   }
