@@ -1,7 +1,7 @@
 import type { LogClient } from '../../../src/client';
 import { toError } from '../../../src/errors';
 
-/** What a reader needs of the client. */
+/** The part of the client that a reader uses. */
 export type Follows = Pick<LogClient, 'follow'>;
 
 interface Waiting {
@@ -9,7 +9,7 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
-/** Readers that follow a log to which one log at a time is appended. They tell when the last of them has it. */
+/** Live readers of logs that are appended one at a time. Reports when the last reader has each log. */
 export class LiveReaders {
   /** One for each reader: a signal warns of more than ten listeners. */
   readonly #stops: AbortController[] = [];

@@ -1,7 +1,7 @@
 import { OURS, type Row } from '../Run';
 import { median, rounded } from './percentiles';
 
-/** What one system reached with one number of adds in flight, in one round. */
+/** The result of one system in one round, at one number of adds in flight. */
 export interface RoundLevel {
   readonly system: string;
   readonly round: number;

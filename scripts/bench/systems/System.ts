@@ -11,7 +11,7 @@ export interface System {
   /** The names and versions of its server, and of its npm packages. */
   readonly server: string;
   readonly client: string;
-  /** What has happened to a log when it is acknowledged. */
+  /** The durability of an acknowledged log. */
   readonly acknowledges: string;
   /** Starts new servers without logs, and waits until they serve. */
   readonly start: (run: Run) => Promise<Servers>;

@@ -12,7 +12,7 @@ import { PEER_SIZE, type Servers } from './System';
 /** When a server syncs: before each answer, or by its default of every two minutes. */
 export type NatsSync = 'always' | 'default';
 
-/** A cluster without a leader does not answer at all, so a question at its start is repeated after so many ms. */
+/** A request at the start is repeated after this time, ms. A cluster without a leader does not answer. */
 const QUESTION_MS_MAX = 1000;
 
 /** The default of 1 MB has no room for the largest value of the bench and its header. */

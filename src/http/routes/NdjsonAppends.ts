@@ -18,7 +18,7 @@ import { lineNameOf } from '../requests/once';
 import type { Preferences } from '../requests/preferences';
 import { notJson, parseBody } from '../requests/requestBody';
 
-/** What holds for all lines of a request. */
+/** The settings that all lines of a request share. */
 export interface LinesRequest extends Preferences {
   readonly api: PushApi;
   /** See {@link lineNameOf}. */
