@@ -27,7 +27,7 @@ const browserGlobals = [
 const rooms = [
   'client',
   'limits',
-  'linux',
+  'system',
   'counts',
   'collections',
   'lines',

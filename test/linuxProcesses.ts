@@ -1,6 +1,6 @@
 /** What tests look up of processes: on Linux alone. */
 import { readdirSync } from 'node:fs';
-import { processFile } from '../src/linux/processes';
+import { processFile } from '../src/system/processes';
 
 const TICK_MS = 10;
 

@@ -11,7 +11,7 @@ import { shellStyle } from '../cli/shell/shellStyle';
 import { checkLeadingOptions, optionNames, parseOneShot, shapeOf } from '../cli/shell/shellWords';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { RequestError, toError } from '../errors';
-import { ownCommandLine } from '../linux/processes';
+import { ownCommandLine } from '../system/processes';
 import { PROGRAMS } from './programs';
 
 const { stdin, stdout, stderr, env } = process;

@@ -1,4 +1,4 @@
-import { environmentOf, ownCommandLine, parentOf, processFile } from '../../src/linux/processes';
+import { environmentOf, ownCommandLine, parentOf, processFile } from '../../src/system/processes';
 
 jest.mock('node:fs', () => {
   const files = jest.requireActual<typeof import('node:fs')>('node:fs');

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { processFile } from '../../../src/linux/processes';
+import { processFile } from '../../../src/system/processes';
 import { RESERVE_NAME } from '../../../src/storage/room/ReserveFile';
 import { rounded } from '../report/percentiles';
 

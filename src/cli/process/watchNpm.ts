@@ -1,4 +1,4 @@
-import { environmentOf, parentOf } from '../../linux/processes';
+import { environmentOf, parentOf } from '../../system/processes';
 
 /** How often the node checks whether npm still runs, ms. */
 const LOOK_MS = 500;

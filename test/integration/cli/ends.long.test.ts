@@ -11,7 +11,7 @@ import { linesWithoutRecords } from '../cluster/notices';
 import { until } from '../cluster/until';
 import { NODE } from '../../programs';
 import { StartedProgram } from '../../StartedProgram';
-import { environmentOf } from '../../../src/linux/processes';
+import { environmentOf } from '../../../src/system/processes';
 import { cpuMs } from '../../linuxProcesses';
 
 /** How a node and npm start end, on real processes. */
