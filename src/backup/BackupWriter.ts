@@ -12,7 +12,8 @@ import {
 import { dirname, resolve } from 'node:path';
 import { BackupError, invariant, toError } from '../errors';
 import { BACKUP_ROOM_BYTES_MIN } from '../limits';
-import { FILE_MODE, syncPath, writeWhole } from '../storage/directory/durableFile';
+import { FILE_MODE, writeWhole } from '../storage/directory/durableFile';
+import { syncDirectory } from '../system/files';
 import { entryHash, type Entry } from '../entry/Entry';
 import { encodeHead, lastIndexOf, type BackupHead } from './BackupHead';
 import { encodeEntries } from '../entry/entryFrames';
@@ -78,7 +79,7 @@ export class BackupWriter {
     refuseExisting(path);
     attempt(path, () => {
       renameSync(partial, path);
-      syncPath(dirname(path));
+      syncDirectory(dirname(path));
     });
     closeSync(file);
   }

@@ -16,7 +16,8 @@ import {
 import { dirname, join } from 'node:path';
 import { BackupError, StartError, toError } from '../errors';
 import { DirectoryLock } from '../storage/directory/DirectoryLock';
-import { FILE_MODE, makeDirectory, syncPath, writeWhole } from '../storage/directory/durableFile';
+import { FILE_MODE, makeDirectory, writeWhole } from '../storage/directory/durableFile';
+import { syncDirectory } from '../system/files';
 import { isStoreName } from '../storage/durable/isStoreName';
 import { MARKER_NAME } from '../storage/directory/MarkerFile';
 
@@ -93,7 +94,7 @@ export class RestoreSite {
       else {
         makeDirectory(dirname(directory));
         renameSync(built, directory);
-        syncPath(dirname(directory));
+        syncDirectory(dirname(directory));
       }
     } catch (cause) {
       const { code, message }: NodeJS.ErrnoException = toError(cause);
@@ -136,9 +137,9 @@ export class RestoreSite {
     const { directory, built } = this;
     const names = readdirSync(built).filter((name) => name !== MARKER_NAME);
     for (const name of names) renameSync(join(built, name), join(directory, name));
-    syncPath(directory);
+    syncDirectory(directory);
     renameSync(join(built, MARKER_NAME), join(directory, MARKER_NAME));
-    syncPath(directory);
+    syncDirectory(directory);
   }
 
   private leave(): void {

@@ -84,3 +84,6 @@ export const CLIENT_PROBE_MS_MAX = 3000;
 
 /** The number of steps in which that check waits: see answersAnything. */
 export const CLIENT_PROBE_LOOKS = 12;
+
+/** On Windows, how long each end of a named pipe waits for the other's secret, ms: as long as that check waits. */
+export const PIPE_SECRET_MS_MAX = CLIENT_PROBE_MS_MAX;

@@ -3,6 +3,7 @@
  * callers do without them.
  */
 import { existsSync, readFileSync } from 'node:fs';
+import { IS_WINDOWS } from './platform';
 
 /**
  * The content of a process's file, such as `status`, with one Latin-1 character for each byte; null when it cannot be
@@ -28,12 +29,23 @@ export function ownCommandLine(): Buffer | null {
  * descriptors.
  */
 export function parentOf(pid: number): number | null {
-  if (pid === process.pid) return process.ppid;
+  // Windows keeps the number of a parent that has ended.
+  if (pid === process.pid) return IS_WINDOWS && !isRunning(process.ppid) ? 0 : process.ppid;
   const stat = readOr(pid, 'stat', (code) => (code === 'ENOENT' || code === 'ESRCH' ? 'ended' : null));
   if (stat === null) return null;
   if (stat === 'ended') return existsSync('/proc/self') ? 0 : null;
   // The format is "pid (name) state ppid …", and the name may contain any character.
   return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1]);
+}
+
+/** Whether a process with this pid exists, including other users' processes. */
+export function isRunning(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM';
+  }
 }
 
 function readOr<T>(

@@ -22,7 +22,7 @@ import { isDemoCluster } from '../../config/members/demoCluster';
 import { foundersOf } from '../../config/members/foundersOf';
 import { updatedClusterFile } from '../../config/updatedClusterFile';
 import { BackupError, toError, type StartError } from '../../errors';
-import { syncPath } from '../../storage/directory/durableFile';
+import { syncDirectory } from '../../system/files';
 
 /** Mode of a new file. It has no secrets. */
 const SHARED_FILE_MODE = 0o644;
@@ -110,7 +110,7 @@ function replaceText(path: string, text: string, present: Stats | null): void {
     rmSync(temporary, { force: true });
     throw thrown;
   }
-  syncPath(dirname(path));
+  syncDirectory(dirname(path));
 }
 
 function keepAccess(file: number, { uid, gid, mode }: Stats): void {

@@ -1,7 +1,6 @@
-import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { z } from 'zod';
-import { ConditionFailedError, RequestError, toError, TrimmedError } from '../../errors';
+import { ConditionFailedError, RequestError, StartError, toError, TrimmedError } from '../../errors';
 import {
   CLIENT_ANSWER_MS_MAX,
   CLIENT_PROBE_LOOKS,
@@ -9,7 +8,7 @@ import {
   CLIENT_SILENT_MS,
 } from '../../limits';
 import { lockHolder } from '../../storage/directory/DirectoryLock';
-import { withSocketPath } from '../../storage/directory/socketPath';
+import { localSockets } from '../../system/localSockets';
 import { eachLine } from '../lines/eachLine';
 import { SOCKET_NAME } from '../socket/CommandSocket';
 
@@ -85,11 +84,7 @@ export class NodeClient {
   /** @throws NodeUnreachableError when no node listens there. */
   static async connect(directory: string): Promise<NodeClient> {
     try {
-      return await withSocketPath(directory, SOCKET_NAME, async (path) => {
-        const socket = connect(path);
-        await once(socket, 'connect');
-        return new NodeClient(socket, directory);
-      });
+      return new NodeClient(await localSockets.connect(directory, SOCKET_NAME), directory);
     } catch (cause) {
       throw new NodeUnreachableError(whyUnreachable(directory, toError(cause)), false, { cause });
     }
@@ -166,11 +161,8 @@ export class NodeClient {
       this.silence = this.watchSilence();
       return;
     }
-    const pid = lockHolder(this.directory);
     this.socket.destroy();
-    this.end(
-      `the process${pid === null ? '' : ` ${pid}`} of the node on ${this.directory} runs and does not answer; its disk may hang, or it is held (Ctrl-Z): see its log`,
-    );
+    this.end(whySilent(this.directory));
   }
 
   private end(reason = ENDED): void {
@@ -184,10 +176,18 @@ export class NodeClient {
 }
 
 /** Explains why a connection to a node's socket failed, with advice. */
-export function whyUnreachable(directory: string, { code, message }: NodeJS.ErrnoException): string {
+export function whyUnreachable(directory: string, error: NodeJS.ErrnoException): string {
+  const { code, message } = error;
+  if (error instanceof StartError) return message;
+  if (code === 'ETIMEDOUT') return whySilent(directory);
   return code === 'EACCES' || code === 'EPERM'
     ? `${directory} is another user's: give the command as the user whose node runs there`
     : `no node runs on ${directory} (${message}): start it, or name its directory by DATA_DIR and --node`;
+}
+
+function whySilent(directory: string): string {
+  const pid = lockHolder(directory);
+  return `the process${pid === null ? '' : ` ${pid}`} of the node on ${directory} runs and does not answer; its disk may hang, or it is held (Ctrl-Z): see its log`;
 }
 
 /**
@@ -196,28 +196,23 @@ export function whyUnreachable(directory: string, { code, message }: NodeJS.Errn
  * the node.
  */
 async function answersAnything(directory: string): Promise<boolean> {
+  let socket: Socket | undefined;
+  let looks: NodeJS.Timeout | undefined;
   try {
-    return await withSocketPath(directory, SOCKET_NAME, async (path) => {
-      const socket = connect(path, () => socket.write('info\n'));
-      socket.on('error', () => undefined);
-      let looks: NodeJS.Timeout | undefined;
-      try {
-        const spoke = ['data', 'end', 'error'].map(
-          (event) => new Promise((resolve) => socket.once(event, () => resolve(true))),
-        );
-        const silent = new Promise((resolve) => {
-          let left = CLIENT_PROBE_LOOKS;
-          looks = setInterval(() => {
-            if (--left === 0) resolve(false);
-          }, CLIENT_PROBE_MS_MAX / CLIENT_PROBE_LOOKS);
-        });
-        return (await Promise.race([...spoke, silent])) === true;
-      } finally {
-        clearInterval(looks);
-        socket.destroy();
-      }
+    socket = await localSockets.connect(directory, SOCKET_NAME);
+    socket.on('error', () => undefined).write('info\n');
+    return await new Promise((resolve) => {
+      for (const event of ['data', 'end', 'error']) socket?.once(event, () => resolve(true));
+      let left = CLIENT_PROBE_LOOKS;
+      looks = setInterval(() => {
+        if (--left === 0) resolve(false);
+      }, CLIENT_PROBE_MS_MAX / CLIENT_PROBE_LOOKS);
     });
-  } catch {
-    return true;
+  } catch (thrown) {
+    const { code }: NodeJS.ErrnoException = toError(thrown);
+    return code !== 'ETIMEDOUT';
+  } finally {
+    clearInterval(looks);
+    socket?.destroy();
   }
 }

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { eachLine } from '../lines/eachLine';
 import { escapeControls } from '../../escapeControls';
 import { LINE_BYTES_MAX, STOP_MS_MAX } from '../../limits';
+import { askToStop } from '../../system/signals';
 
 const PROGRAM = join(__dirname, '..', '..', 'cluster_node.js');
 
@@ -69,7 +70,7 @@ export class StartedNode {
   /** Stops the node cleanly. If that takes too long, kills it. */
   async stop(): Promise<void> {
     if (!this.running) return;
-    this.process.kill('SIGTERM');
+    askToStop(this.process);
     const timer = setTimeout(() => this.process.kill('SIGKILL'), KILL_MS);
     await this.ended;
     clearTimeout(timer);

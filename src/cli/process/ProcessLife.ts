@@ -1,6 +1,7 @@
 import { StartError, toError } from '../../errors';
 import { escapeControls } from '../../escapeControls';
 import { STOP_MS_MAX } from '../../limits';
+import { onStopSignal } from '../../system/signals';
 import { Stderr } from './Stderr';
 import { watchNpm } from './watchNpm';
 
@@ -26,8 +27,7 @@ export class ProcessLife {
   private report: (error: Error) => void = () => undefined;
 
   constructor(readonly stderr = new Stderr(process.stderr)) {
-    process.on('SIGTERM', () => this.onSignal());
-    process.on('SIGINT', () => this.onSignal());
+    onStopSignal(() => this.onSignal());
     // A service must survive the end of the terminal that started it. A prompt notices the end of its terminal by
     // itself.
     process.on('SIGHUP', () => undefined);

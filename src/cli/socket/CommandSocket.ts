@@ -12,7 +12,7 @@ import { listenPrivately, removeSocket } from './privateSocket';
 export const SOCKET_NAME = 'commands.sock';
 
 /**
- * Accepts commands from programs of this machine, on a Unix socket in the data directory. Each connection works like
+ * Accepts commands from programs of this machine, on a socket in the data directory. Each connection works like
  * a pipe at stdin: each line is answered with one line of JSON. `exit` ends the connection, not the node.
  */
 export class CommandSocket {
@@ -30,7 +30,6 @@ export class CommandSocket {
     private readonly context: CommandContext,
     private readonly unexpected: (error: Error) => void,
   ) {
-    server.on('connection', (socket) => void this.serve(socket));
     // When an accept fails, as without free file descriptors, that client gets no answer. Without this listener, the
     // node would end.
     server.on('error', () => undefined);
@@ -47,20 +46,21 @@ export class CommandSocket {
     context: CommandContext,
     unexpected: (error: Error) => void,
   ): Promise<CommandSocket> {
-    // Half-open: a client may end its input and then read the answers.
     const path = join(directory, SOCKET_NAME);
     if (CommandSocket.paths.has(path))
       throw new StartError('STORE_FAILED', `this process listens on ${path} already: stop that socket first`);
+    // Half-open: a client may end its input and then read the answers.
     const server = createServer({ allowHalfOpen: true });
     server.maxConnections = SOCKET_CLIENTS_MAX;
+    const socket = new CommandSocket(server, path, { load: new CommandLoad(), ...context }, unexpected);
     CommandSocket.paths.add(path);
     try {
-      await listenPrivately(server, directory, SOCKET_NAME);
+      await listenPrivately(server, directory, SOCKET_NAME, (client) => void socket.serve(client));
     } catch (thrown) {
       CommandSocket.paths.delete(path);
       throw thrown;
     }
-    return new CommandSocket(server, path, { load: new CommandLoad(), ...context }, unexpected);
+    return socket;
   }
 
   /** Takes no more lines. Resolves when all taken lines are answered, or after `deadline` ms. */
@@ -75,6 +75,11 @@ export class CommandSocket {
   }
 
   private async serve(socket: Socket): Promise<void> {
+    // A client that was being admitted when the stop began.
+    if (!this.listens) {
+      socket.destroy();
+      return;
+    }
     // A separate stream, because a prompt that takes no more input destroys it, and the socket is still needed for
     // the answers.
     const input = new PassThrough();

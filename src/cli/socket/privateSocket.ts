@@ -1,37 +1,38 @@
-import { once } from 'node:events';
 import { chmodSync, lstatSync, mkdirSync, renameSync, rmdirSync, unlinkSync, type Stats } from 'node:fs';
-import type { Server } from 'node:net';
+import type { Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import { StartError, toError } from '../../errors';
-import { withSocketPath } from '../../storage/directory/socketPath';
+import { isPrivate } from '../../system/files';
+import { localSockets } from '../../system/localSockets';
 
 /** Only the owner may enter the directory in which a socket is made, and connect to the socket. */
 const DIRECTORY_MODE = 0o700;
 const SOCKET_MODE = 0o600;
-const OTHERS = 0o077;
 
 /**
- * Makes a server listen on a Unix socket, in a directory that this process has locked. As soon as a socket is bound,
+ * Makes a server listen on a socket, in a directory that this process has locked. As soon as a socket is bound,
  * every user may connect whom the umask allows. So it is bound in a separate directory that only the owner may enter.
  * It is moved to its name after its mode has been set. The socket of a dead process is replaced. Anything else with
  * that name is kept.
  *
  * @throws StartError STORE_FAILED when something else has the name, or the system refuses.
  */
-export async function listenPrivately(server: Server, directory: string, name: string): Promise<void> {
+export async function listenPrivately(
+  server: Server,
+  directory: string,
+  name: string,
+  serve: (client: Socket) => void,
+): Promise<void> {
   const path = join(directory, name);
   const folderName = `${name}.new`;
   const folder = join(directory, folderName);
   try {
     const there = look(path);
-    if (there !== null && !there.isSocket()) throw inTheWay(path, there);
+    if (there !== null && !localSockets.isSocket(there)) throw inTheWay(path, there);
     clearLeftover(folder, name);
     mkdirSync(folder, { mode: DIRECTORY_MODE });
     try {
-      await withSocketPath(directory, join(folderName, name), async (short) => {
-        server.listen(short);
-        await once(server, 'listening');
-      });
+      await localSockets.listen(server, directory, join(folderName, name), serve);
       chmodSync(join(folder, name), SOCKET_MODE);
       renameSync(join(folder, name), path);
     } finally {
@@ -51,7 +52,8 @@ export async function listenPrivately(server: Server, directory: string, name: s
 
 /** Removes a socket, if there is one. Removes nothing else. */
 export function removeSocket(path: string): void {
-  if (look(path)?.isSocket() === true) unlinkSync(path);
+  const there = look(path);
+  if (there !== null && localSockets.isSocket(there)) unlinkSync(path);
 }
 
 /**
@@ -61,8 +63,7 @@ export function removeSocket(path: string): void {
 function clearLeftover(folder: string, name: string): void {
   const there = look(folder);
   if (there === null) return;
-  const own = there.uid === process.geteuid?.() && (there.mode & OTHERS) === 0;
-  if (!there.isDirectory() || !own) throw inTheWay(folder, there);
+  if (!there.isDirectory() || !isPrivate(there)) throw inTheWay(folder, there);
   removeSocket(join(folder, name));
   try {
     rmdirSync(folder);

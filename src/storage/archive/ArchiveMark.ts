@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { shellQuote } from '../../config/members/keyFile';
 import { DIRECTORY_MODE, FILE_MODE, isMissing, sizeOf } from '../directory/durableFile';
-import { syncAt } from './moveFile';
+import { syncDirectoryLater, syncFileLater } from '../../system/files';
 
 /** The file in a data directory that names the archive of the node's trimmed logs. */
 export const KNOWN_ARCHIVE_NAME = 'archive.json';
@@ -69,11 +69,11 @@ export class ArchiveMark {
     const found = (await readdir(directory)).find((name) => MARK_NAME.test(name));
     const mark = found ?? `mokka-archive-${randomBytes(4).toString('hex')}`;
     await writeFile(join(directory, mark), '', { flag: 'a', mode: FILE_MODE });
-    await syncAt(directory);
+    await syncDirectoryLater(directory);
     const path = join(home, KNOWN_ARCHIVE_NAME);
     await writeFile(`${path}.new`, `${JSON.stringify({ directory, mark })}\n`, { mode: FILE_MODE });
-    await syncAt(`${path}.new`);
+    await syncFileLater(`${path}.new`);
     await rename(`${path}.new`, path);
-    await syncAt(home);
+    await syncDirectoryLater(home);
   }
 }

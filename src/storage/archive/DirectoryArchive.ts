@@ -8,7 +8,8 @@ import type { SegmentArchive } from '../segments/ForgottenSegments';
 import { ARCHIVE_RETRY_MS, ARCHIVE_SLOW_MS } from '../StoreLimits';
 import { ArchiveMark, MissingMarkError } from './ArchiveMark';
 import { nodeFolder, PART_NAME } from './archiveNames';
-import { moveFile, syncAt, type Rename } from './moveFile';
+import { syncDirectoryLater } from '../../system/files';
+import { moveFile, type Rename } from './moveFile';
 
 export interface ArchiveOptions {
   /**
@@ -125,7 +126,7 @@ export class DirectoryArchive implements SegmentArchive {
 
   private async makeFolder(folder: string): Promise<void> {
     await mkdir(folder, { recursive: true, mode: DIRECTORY_MODE });
-    for (const at of [dirname(dirname(folder)), dirname(folder)]) await syncAt(at);
+    for (const at of [dirname(dirname(folder)), dirname(folder)]) await syncDirectoryLater(at);
     for (const name of await readdir(folder)) if (PART_NAME.test(name)) await unlink(join(folder, name));
   }
 }

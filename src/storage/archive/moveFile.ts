@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { copyFile, open, rename, unlink, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join, parse } from 'node:path';
 import { toError } from '../../errors';
+import { syncDirectoryLater, syncFileLater } from '../../system/files';
 import { sizeOf } from '../directory/durableFile';
 import { ARCHIVE_COMPARE_BYTES } from '../StoreLimits';
 import { partName } from './archiveNames';
@@ -21,23 +22,13 @@ export async function moveFile(from: string, folder: string, byName: Rename = re
   const isGone = (await sizeOf(from)) === null;
   const { to, isThere } = isGone ? { to: '', isThere: false } : await placeFor(from, folder);
   if (isGone || (!isThere && (await isRenamed(from, to, byName)))) {
-    await syncAt(folder);
+    await syncDirectoryLater(folder);
     return;
   }
-  if (isThere) await syncAt(to);
+  if (isThere) await syncFileLater(to);
   else await copy(from, to);
-  await syncAt(folder);
+  await syncDirectoryLater(folder);
   await unlink(from);
-}
-
-/** Writes a file's content, or a folder's names, to disk. */
-export async function syncAt(path: string): Promise<void> {
-  const handle = await open(path, 'r');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
 }
 
 /** Finds a free name for a file, or the name of an identical copy that is there already. */
@@ -66,7 +57,7 @@ async function copy(from: string, to: string): Promise<void> {
   const part = join(dirname(to), partName(basename(to), randomBytes(4).toString('hex')));
   try {
     await copyFile(from, part);
-    await syncAt(part);
+    await syncFileLater(part);
     await rename(part, to);
   } catch (error) {
     // The partial file may not exist.

@@ -2,7 +2,6 @@ import {
   fdatasync,
   fdatasyncSync,
   fstatSync,
-  fsync,
   ftruncateSync,
   openSync,
   readdirSync,
@@ -12,8 +11,9 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { toError } from '../../errors';
+import { syncDirectory, syncOpenDirectory } from '../../system/files';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
-import { FILE_MODE, isMissing, makeDirectory, readWhole, syncPath, writeWhole } from './durableFile';
+import { FILE_MODE, isMissing, makeDirectory, readWhole, writeWhole } from './durableFile';
 import { SpareDescriptors } from './SpareDescriptors';
 
 /** The files of a store in a directory of the file system. */
@@ -34,7 +34,7 @@ export class DirectoryDisk implements StoreDisk {
 
   makeFolder(folder: string): void {
     const path = join(this.place, folder);
-    makeDirectory(path, (parent) => this.spares.use(() => syncPath(parent)));
+    makeDirectory(path, (parent) => this.spares.use(() => syncDirectory(parent)));
   }
 
   open(name: string): StoreFile | null {
@@ -63,7 +63,7 @@ export class DirectoryDisk implements StoreDisk {
   }
 
   syncNames(folder: string): void {
-    this.spares.use(() => syncPath(join(this.place, folder)));
+    this.spares.use(() => syncDirectory(join(this.place, folder)));
   }
 
   afterTurn(work: () => void): void {
@@ -78,7 +78,7 @@ export class DirectoryDisk implements StoreDisk {
       setImmediate(done, toError(thrown));
       return;
     }
-    fsync(directory, (error) => {
+    syncOpenDirectory(directory, (error) => {
       this.spares.close(directory);
       done(error);
     });

@@ -1,12 +1,12 @@
 import { randomBytes, randomInt } from 'node:crypto';
-import { once } from 'node:events';
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
-import { connect, createServer, type Server } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { StartError, toError } from '../../errors';
 import { LOCK_RETRY_MS_MAX, LOCK_TRIES_MAX } from '../../limits';
-import { withSocketPath } from './socketPath';
+import { localSockets } from '../../system/localSockets';
+import { isRunning } from '../../system/processes';
 
 const LOCK_NAME = /^lock-(\d+)-[0-9a-f]{16}\.sock$/;
 
@@ -14,7 +14,7 @@ const LOCK_NAME = /^lock-(\d+)-[0-9a-f]{16}\.sock$/;
  * Prevents a second process from using a directory while this one lives. The kernel holds the lock, so kill -9 leaves
  * no lock behind. Node.js has no flock, so sockets are used.
  *
- * Each process listens on a Unix socket with a unique name in the directory, and then checks the other sockets there.
+ * Each process listens on a socket with a unique name in the directory, and then checks the other sockets there.
  * If a connection succeeds, that process lives. If it is refused, that process is dead, and its socket is removed.
  * Names are never reused, so the socket of a living process cannot be removed by mistake. If two processes start at
  * once, at least one sees the other and steps back. If both do, each tries again after a random pause.
@@ -65,15 +65,11 @@ export class DirectoryLock {
   private static async announce(directory: string): Promise<DirectoryLock> {
     const name = `lock-${process.pid}-${randomBytes(8).toString('hex')}.sock`;
     const path = join(directory, name);
-    const server = createServer((socket) => socket.destroy());
-    await withSocketPath(directory, `${name}.new`, async (short) => {
-      server.listen(short);
-      await once(server, 'listening');
-    });
+    const server = createServer().unref();
+    await localSockets.listen(server, directory, `${name}.new`, (client) => client.destroy());
     // When an accept fails, as without free file descriptors, the process that checks this lock gets no answer.
     // Without this listener, this process would end.
     server.on('error', () => undefined);
-    server.unref();
     renameSync(`${path}.new`, path);
     return new DirectoryLock(server, path);
   }
@@ -88,16 +84,6 @@ export function lockHolder(directory: string): string | null {
   return null;
 }
 
-/** Whether a process with this pid exists, including other users' processes. */
-function isRunning(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
-}
-
 /**
  * The pid of another living process that listens in the directory; null: there is none. Sockets of dead processes are
  * removed.
@@ -107,26 +93,24 @@ async function findHolder(directory: string, own: string): Promise<string | null
     const pid = LOCK_NAME.exec(name)?.[1];
     const path = join(directory, name);
     if (pid === undefined || path === own) continue;
-    if (await withSocketPath(directory, name, isListening)) return pid;
+    if (await isListening(directory, name)) return pid;
     rmSync(path, { force: true });
   }
   return null;
 }
 
 /**
- * Whether a process listens on a socket. Only the kernel's clear refusal means no. Any other error counts as yes,
- * which is the safe side.
+ * Whether a process listens on a socket. Only the kernel's clear refusal means no. Any other error of the system
+ * counts as yes, which is the safe side.
  */
-async function isListening(path: string): Promise<boolean> {
-  const socket = connect(path);
+async function isListening(directory: string, name: string): Promise<boolean> {
   try {
-    await once(socket, 'connect');
+    await localSockets.probe(directory, name);
     return true;
   } catch (thrown) {
+    if (thrown instanceof StartError) throw thrown;
     const { code }: NodeJS.ErrnoException = toError(thrown);
     return code !== 'ECONNREFUSED' && code !== 'ENOENT';
-  } finally {
-    socket.destroy();
   }
 }
 

@@ -1,7 +1,8 @@
-import { closeSync, fsyncSync, mkdirSync, openSync, readSync, statSync, writeSync } from 'node:fs';
+import { mkdirSync, readSync, statSync, writeSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { toError } from '../../errors';
+import { syncDirectory } from '../../system/files';
 
 /** Mode of the files in a data directory: only for their owner. */
 export const FILE_MODE = 0o600;
@@ -48,22 +49,12 @@ export function isMissing(error: unknown): boolean {
   return code === 'ENOENT';
 }
 
-/** Writes a file's content, or a directory's names, to disk. */
-export function syncPath(path: string): void {
-  const file = openSync(path, 'r');
-  try {
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
-}
-
 /**
  * Makes a directory and all missing ones above it, for their owner only. Returns the paths of the new ones, the
  * innermost last. Their names are on disk on return. They are made one by one, since mkdir's recursive option never
  * returns below /proc.
  */
-export function makeDirectory(path: string, sync = syncPath): readonly string[] {
+export function makeDirectory(path: string, sync = syncDirectory): readonly string[] {
   const missing: string[] = [];
   for (let at = path; !isThere(at); at = dirname(at)) missing.unshift(at);
   for (const directory of missing) {

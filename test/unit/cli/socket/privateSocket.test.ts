@@ -38,7 +38,7 @@ afterEach(() => {
 const open = (where = directory): Promise<void> => {
   const server = createServer();
   servers.push(server);
-  return listenPrivately(server, where, NAME);
+  return listenPrivately(server, where, NAME, () => undefined);
 };
 
 test('nobody else can reach the socket, not even when it was only just bound', async () => {

@@ -1,0 +1,51 @@
+import { closeSync, fsync, fsyncSync, openSync, type Stats } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { IS_WINDOWS } from './platform';
+
+/** Windows has no documented way to sync a directory. NTFS writes names to its own journal. */
+const SYNCS_DIRECTORIES = !IS_WINDOWS;
+
+/** Windows syncs only a file that is open for writing. */
+const FLAGS_TO_SYNC = IS_WINDOWS ? 'r+' : 'r';
+
+/** Windows has access lists. There the owner and the mode that Node.js reports for a file mean nothing. */
+export const HAS_FILE_MODES = !IS_WINDOWS;
+
+const GROUP_AND_OTHERS = 0o077;
+
+/** Whether a file belongs to this process's user, and is closed to all others. True where files have no modes. */
+export function isPrivate({ uid, mode }: Stats): boolean {
+  return !HAS_FILE_MODES || (uid === process.geteuid?.() && (mode & GROUP_AND_OTHERS) === 0);
+}
+
+/** Writes a directory's names to disk. */
+export function syncDirectory(path: string): void {
+  if (!SYNCS_DIRECTORIES) return;
+  const directory = openSync(path, 'r');
+  try {
+    fsyncSync(directory);
+  } finally {
+    closeSync(directory);
+  }
+}
+
+/** As {@link syncDirectory}, in the background, for a directory that is open. */
+export function syncOpenDirectory(descriptor: number, done: (error: Error | null) => void): void {
+  if (SYNCS_DIRECTORIES) fsync(descriptor, done);
+  else setImmediate(done, null);
+}
+
+/** As {@link syncDirectory}, in the background. */
+export async function syncDirectoryLater(path: string): Promise<void> {
+  if (SYNCS_DIRECTORIES) await syncFileLater(path);
+}
+
+/** Writes a file's content to disk, in the background. */
+export async function syncFileLater(path: string): Promise<void> {
+  const handle = await open(path, FLAGS_TO_SYNC);
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}

@@ -1,0 +1,21 @@
+import type { ChildProcess } from 'node:child_process';
+import { IS_WINDOWS } from './platform';
+
+/** Windows has no SIGTERM: there Node.js kills the process at once. This IPC message takes its place. */
+const STOP_MESSAGE = 'stop';
+
+/** Asks a child with an IPC channel for a clean stop. */
+export function askToStop(child: ChildProcess): void {
+  // The callback takes the error when the child has just ended.
+  if (IS_WINDOWS) child.send(STOP_MESSAGE, () => undefined);
+  else child.kill('SIGTERM');
+}
+
+/** Calls `listener` at SIGTERM, at Ctrl-C, and after {@link askToStop}. */
+export function onStopSignal(listener: () => void): void {
+  process.on('SIGTERM', listener).on('SIGINT', listener);
+  if (IS_WINDOWS)
+    process.on('message', (message) => {
+      if (message === STOP_MESSAGE) listener();
+    });
+}
