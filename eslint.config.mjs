@@ -208,7 +208,9 @@ export default tseslint.config(
     rules: { '@typescript-eslint/no-require-imports': 'off' },
     languageOptions: {
       globals: Object.fromEntries(
-        ['module', 'exports', 'require', 'process', 'console', '__dirname'].map((name) => [name, 'readonly']),
+        ['module', 'exports', 'require', 'process', 'console', '__dirname', '__filename', 'setInterval'].map(
+          (name) => [name, 'readonly'],
+        ),
       ),
     },
   },

@@ -3,34 +3,26 @@
  * (half a second of each start), its errors go to stderr, and each file is written whole, so that three nodes that
  * start at once may all compile while one of them already runs. Plain JavaScript: it is what compiles TypeScript.
  */
-const {
-  chmodSync,
-  existsSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  utimesSync,
-} = require('node:fs');
-const { join, resolve } = require('node:path');
+const { chmodSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync } = require('node:fs');
+const { dirname, join, resolve } = require('node:path');
+const { IS_INSTALLED, ROOT, manifestOf, requirePackages } = require('./packages');
 
-const ROOT = resolve(__dirname, '..', '..');
 const PROJECT = join(ROOT, 'tsconfig.build.json');
 /** tsc's own record of what it compiled. Its time is that at which the compiling began. */
 const RECORD = join(ROOT, 'dist', '.tsbuildinfo');
 /** The page that nodes serve: its files go as they are. */
 const PAGE = join(ROOT, 'src', 'http', 'page');
 const PAGE_FILE = /\.(?:html|css|js|svg)$/;
+/** The licence's text, which the package must contain. mokka ships it. */
+const LICENCE = join(ROOT, 'dist', 'AGPL-3.0.txt');
 /** What npx and a shell start as a program. */
 const PROGRAM = join(ROOT, 'dist', 'bin', 'mokkaCluster.js');
 
-/** The compiler's package.json; undefined where only the packages that a node runs with are installed. */
-const COMPILER = module.paths.map((folder) => join(folder, 'typescript', 'package.json')).find(existsSync);
-
 function isUpToDate() {
+  if (IS_INSTALLED) return true;
   const compiledMs = timeOf(RECORD);
-  const settings = [PROJECT, join(ROOT, 'tsconfig.json'), ...(COMPILER === undefined ? [] : [COMPILER])];
+  // The compiler is missing where only the packages that a node runs with are installed.
+  const settings = [PROJECT, join(ROOT, 'tsconfig.json'), manifestOf('typescript') ?? PROJECT];
   return [...settings, ...below(join(ROOT, 'src'))].every((path) => timeOf(path) < compiledMs);
 }
 
@@ -57,14 +49,15 @@ function compile() {
   const system = { ...ts.sys, writeFile: writeWhole };
   const host = ts.createSolutionBuilderHost(system, undefined, report, () => undefined);
   const status = ts.createSolutionBuilder(host, [PROJECT], {}).build();
-  if (status === ts.ExitStatus.Success) copyPage();
+  if (status === ts.ExitStatus.Success) copyFiles();
   // What did not compile is compiled, and told, the next time too.
   if (status !== ts.ExitStatus.Success) rmSync(RECORD, { force: true });
   else utimesSync(RECORD, begun, begun);
   return status;
 }
 
-function copyPage() {
+function copyFiles() {
+  writeWhole(LICENCE, readFileSync(join(dirname(manifestOf('mokka')), 'LICENSE'), 'utf8'));
   for (const name of readdirSync(PAGE).filter((file) => PAGE_FILE.test(file)))
     writeWhole(join(ROOT, 'dist', 'http', 'page', name), readFileSync(join(PAGE, name), 'utf8'));
 }
@@ -76,13 +69,9 @@ function writeWhole(path, text, writeByteOrderMark) {
   renameSync(next, path);
 }
 
+requirePackages(isUpToDate() ? [] : ['typescript']);
+// An installation has compiled too.
 if (!isUpToDate()) {
-  if (COMPILER === undefined) {
-    process.stderr.write(
-      `BAD_CONFIG: src is not compiled, and its compiler, a development package, is not installed: run  npm ci && npm prune --omit=dev  in ${ROOT}\n`,
-    );
-    process.exit(2);
-  }
   try {
     process.exitCode = compile() === 0 ? 0 : 1;
   } catch ({ message }) {
