@@ -1,63 +1,188 @@
-import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync, type SpawnSyncReturns } from 'node:child_process';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MOKKA_CLUSTER } from '../../programs';
+import { runToEnd, StartedProgram } from '../../StartedProgram';
+import { freeStartPort } from '../cluster/Cluster';
 import { REPOSITORY } from '../cluster/NodeProcess';
+import { until } from '../cluster/until';
 
-/** Starts on a machine that cannot run them: without packages, or with an old Node.js. */
-jest.setTimeout(120_000);
+/** Starts in a clone without packages, and with an old Node.js. */
 
-let bare: string;
-beforeAll(() => {
-  bare = mkdtempSync(join(tmpdir(), 'mokka-bare-'));
-  for (const name of ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'src', 'scripts'])
-    cpSync(join(REPOSITORY, name), join(bare, name), { recursive: true });
+const INSTALLING = 'installing the packages of package-lock.json, once: this can take a minute\n';
+const INSTALL_MS_MAX = 500_000;
+const NPM = execFileSync('sh', ['-c', 'command -v npm'], { encoding: 'utf8' }).trim();
+const FILES = ['.npmrc', 'package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json'];
+
+let home: string;
+let clone: string;
+let env: NodeJS.ProcessEnv;
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), 'mokka-bare-'));
+  clone = copyTo(join(home, 'a clone'));
+  mkdirSync(join(home, 'bin'));
+  const outside = (process.env['PATH'] ?? '').split(':').filter((folder) => !folder.startsWith(REPOSITORY));
+  env = { ...process.env, PATH: [join(home, 'bin'), ...outside].join(':') };
 });
-afterAll(() => rmSync(bare, { recursive: true }));
+afterEach(() => rmSync(home, { recursive: true }));
 
-function run(command: string, args: readonly string[], cwd: string): SpawnSyncReturns<string> {
-  return spawnSync(command, args, { cwd, encoding: 'utf8' });
+function copyTo(folder: string): string {
+  for (const name of [...FILES, 'src', 'scripts'])
+    cpSync(join(REPOSITORY, name), join(folder, name), { recursive: true });
+  return folder;
 }
 
-test.each(['start', 'node:0', 'cli', 'verify', 'gen-keys', 'simulate', 'prepare'])(
-  'npm run %s without npm ci says in one line to run it',
+/** Sets what the `npm` does that the scripts find. Its calls are counted. */
+function npmDoes(script: string): void {
+  writeFileSync(join(home, 'bin', 'npm'), `#!/bin/sh\necho "$1" >>'${home}/calls'\n${script}\n`, {
+    mode: 0o755,
+  });
+}
+
+function calls(): string[] {
+  return existsSync(join(home, 'calls')) ? readFileSync(join(home, 'calls'), 'utf8').trim().split('\n') : [];
+}
+
+function run(command: string, args: readonly string[], cwd: string): SpawnSyncReturns<string> {
+  return spawnSync(command, args, { cwd, env, encoding: 'utf8' });
+}
+
+/** Gives a clone the packages that a node runs with, a current dist, and this record of an installer. */
+function installForProduction(folder: string, record: string): void {
+  const { dependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
+    dependencies: object;
+  };
+  for (const name of Object.keys(dependencies)) {
+    mkdirSync(join(folder, 'node_modules', name, '..'), { recursive: true });
+    symlinkSync(join(REPOSITORY, 'node_modules', name), join(folder, 'node_modules', name));
+  }
+  writeFileSync(join(folder, 'node_modules', record), '');
+  cpSync(join(REPOSITORY, 'dist'), join(folder, 'dist'), { recursive: true });
+}
+
+const GEN_KEYS = ['run', '--silent', 'gen-keys', '--', '--nodes', '1'];
+
+test('three terminals at once, after an install that was killed, install once and commit a log', async () => {
+  npmDoes(`exec '${NPM}' "$@"`);
+  const killed = new StartedProgram([NPM, ...GEN_KEYS], { cwd: clone, env, detached: true });
+  await until(
+    INSTALL_MS_MAX,
+    'a package',
+    () => existsSync(join(clone, 'node_modules', 'axon', 'package.json')) || undefined,
+  );
+  process.kill(-Number(killed.child.pid), 'SIGKILL');
+  await killed.ended;
+
+  const variables = {
+    ...env,
+    NODE_ENV: 'production',
+    LOG_LEVEL: 'error',
+    START_PORT: String(await freeStartPort()),
+  };
+  const nodes = ['node:0', 'run_2', 'node:2'].map(
+    (script) =>
+      new StartedProgram([NPM, 'run', '--silent', script], { cwd: clone, env: variables, input: true }),
+  );
+  try {
+    for (const node of nodes) node.child.stdin?.write('info\n');
+    await until(
+      INSTALL_MS_MAX,
+      'the nodes',
+      () => nodes.every(({ lines, child }) => lines.length > 0 || child.exitCode !== null) || undefined,
+    );
+    expect(nodes.map(({ stderr }) => stderr)).toEqual([INSTALLING, INSTALLING, INSTALLING]);
+    const added = await runToEnd([process.execPath, ...MOKKA_CLUSTER, '--json', 'add_log', 'super', 'test'], {
+      cwd: clone,
+      env: variables,
+    });
+    expect(JSON.parse(added.stdout)).toMatchObject({ ok: true, result: { index: 1 } });
+  } finally {
+    for (const node of nodes) node.child.kill('SIGTERM');
+  }
+  // npm reports the node's own status, so the signal has reached the node.
+  for (const node of nodes) expect(await node.ended).toMatchObject({ status: 0 });
+  expect(run(NPM, ['test', '--silent', '--', '--version'], clone)).toMatchObject({ status: 0, stderr: '' });
+  expect(calls()).toEqual(['ci', 'ci']);
+  expect(readdirSync(join(clone, 'dist')).filter((name) => name.startsWith('.installing'))).toEqual([]);
+});
+
+test.each(['start', 'test', 'node:0', 'gen-keys', 'simulate'])(
+  'npm run %s whose install fails shows the cause, and starts nothing',
   (script) => {
-    const { status, stdout, stderr } = run('npm', ['run', '--silent', script], bare);
+    npmDoes('echo "npm error code ENOTFOUND" >&2; exit 1');
+    const { status, stdout, stderr } = run(NPM, ['run', '--silent', script], clone);
     expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
-    expect(stderr).toMatch(
-      /^BAD_CONFIG: packages are not installed \(.*typescript.*\): run {2}npm ci {2}in .*\n$/,
+    expect(stderr.replace(INSTALLING, '')).toMatch(
+      /^BAD_CONFIG: the packages cannot be installed: .*\nnpm error code ENOTFOUND\n$/,
     );
   },
 );
 
-test('with the packages of npm ci --omit=dev, dist is used; without it, one line says what to run', () => {
-  const clone = mkdtempSync(join(tmpdir(), 'mokka-production-'));
-  try {
-    cpSync(bare, clone, { recursive: true });
-    const lock = JSON.parse(readFileSync(join(REPOSITORY, 'package-lock.json'), 'utf8')) as {
-      packages: Record<string, { dev?: boolean; devOptional?: boolean }>;
-    };
-    for (const [path, { dev, devOptional }] of Object.entries(lock.packages))
-      if (path !== '' && dev !== true && devOptional !== true && existsSync(join(REPOSITORY, path)))
-        cpSync(join(REPOSITORY, path), join(clone, path), { recursive: true });
-    const genKeys = ['run', '--silent', 'gen-keys', '--', '--nodes', '1'];
-    const { status, stdout, stderr } = run('npm', genKeys, clone);
-    expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
-    expect(stderr).toMatch(/^BAD_CONFIG: .* run {2}npm ci && npm prune --omit=dev {2}in .*\n$/);
-    cpSync(join(REPOSITORY, 'dist'), join(clone, 'dist'), { recursive: true });
-    expect(run('npm', genKeys, clone)).toMatchObject({ status: 0, stderr: '' });
-  } finally {
-    rmSync(clone, { recursive: true });
-  }
+test('an npm that outlives its script keeps the lock for longer than a dead one', async () => {
+  // The first npm ends only after it has touched the lock 13 times. A second one fails if it meets the first.
+  const holder = `const times = new Set(); setInterval(() => times.add(fs.statSync('dist/.installing-1').mtimeMs).size > 13 && process.exit(), 50)`;
+  npmDoes(
+    `mkdir running || { echo met >&2; exit 1; }; [ -e first ] || { echo $PPID >first; node -e "${holder}"; }; rmdir running; echo alone >&2`,
+  );
+  const first = new StartedProgram([process.execPath, 'scripts/build'], { cwd: clone, env });
+  await until(INSTALL_MS_MAX, 'the first npm', () => existsSync(join(clone, 'first')) || undefined);
+  first.child.kill('SIGKILL');
+  const { stderr } = await runToEnd([process.execPath, 'scripts/build'], { cwd: clone, env });
+  expect(stderr).toMatch(/\nalone\n$/);
+});
+
+test.each(['.package-lock.json', '.modules.yaml', '.yarn-integrity'])(
+  'a compiled clone with the packages of a node and %s installs nothing',
+  (record) => {
+    npmDoes('exit 1');
+    installForProduction(clone, record);
+    expect(run(NPM, GEN_KEYS, clone)).toMatchObject({ status: 0, stderr: '' });
+    expect(calls()).toEqual([]);
+  },
+);
+
+test('a clone whose packages are all there, but not the record of their installation, installs again', () => {
+  npmDoes('touch node_modules/.package-lock.json');
+  installForProduction(clone, 'other');
+  expect(run(NPM, GEN_KEYS, clone)).toMatchObject({ status: 0, stderr: INSTALLING });
+});
+
+test('an installed package installs and compiles nothing', () => {
+  npmDoes('exit 1');
+  const installed = copyTo(join(home, 'node_modules', 'mokka-cluster'));
+  expect(run(NPM, GEN_KEYS, installed).stderr).toMatch(
+    /^BAD_CONFIG: packages are not installed .*in a clone\n$/,
+  );
+  installForProduction(installed, 'other');
+  writeFileSync(join(installed, 'src', 'newer.ts'), 'no TypeScript');
+  expect(run(NPM, GEN_KEYS, installed)).toMatchObject({ status: 0, stderr: '' });
+  expect(calls()).toEqual([]);
+});
+
+test('prepare, which is a step of an installation, starts no other', () => {
+  npmDoes('exit 1');
+  const { status, stderr } = run(NPM, ['run', '--silent', 'prepare'], clone);
+  expect([status, calls()]).toEqual([2, []]);
+  expect(stderr).toMatch(/^BAD_CONFIG: packages are not installed \(.*typescript\): run .*\n$/);
 });
 
 test.each([
   ['npm’s scripts in a clone', ['scripts/build']],
-  ['npm’s scripts from the source', ['scripts/build/checkInstallation.js']],
+  ['npm’s scripts from the source', ['scripts/build/install.js']],
   ['mokka-cluster', [...MOKKA_CLUSTER, 'node']],
 ])('an old Node.js is told in one line by %s', (_who, program) => {
-  const old = join(bare, 'old.js');
+  const old = join(home, 'old.js');
   writeFileSync(old, "Object.defineProperty(process, 'versions', { value: { node: '18.20.8' } });");
   const { status, stdout, stderr } = run(process.execPath, ['-r', old, ...program], REPOSITORY);
   expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
@@ -74,7 +199,8 @@ test('mokka-cluster needs the Node.js that package.json names', () => {
 
 test.each([
   ['scripts/build/index.js', 'ES5'],
-  ['scripts/build/checkInstallation.js', 'ES5'],
+  ['scripts/build/install.js', 'ES5'],
+  ['scripts/build/checkNode.js', 'ES5'],
   ['dist/bin/mokkaCluster.js', 'ES2015'],
   ['dist/bin/requireNode.js', 'ES2015'],
 ] as const)('what tells it is read by an old Node.js: no syntax in %s that came after %s', (name, age) => {

@@ -104,7 +104,13 @@ test('holds what a user needs and no more', () => {
   const names = execFileSync('tar', ['-tzf', packed], { encoding: 'utf8' }).trim().split('\n');
   const files = names.map((name) => name.replace(/^package\//, ''));
   const compiled = files.filter((name) => name.startsWith('dist/'));
-  expect(files.filter((name) => !compiled.includes(name)).sort()).toEqual([
+  // The AGPL requires the source, with all that builds it.
+  const source = ['src', 'scripts/build', 'scripts/exec.sh', 'tsconfig.json', 'tsconfig.build.json'];
+  const sources = execFileSync('find', [...source, '-type', 'f'], { cwd: REPOSITORY, encoding: 'utf8' })
+    .trim()
+    .split('\n');
+  expect(files).toEqual(expect.arrayContaining(sources));
+  expect(files.filter((name) => !compiled.includes(name) && !sources.includes(name)).sort()).toEqual([
     'CHANGELOG.md',
     'LICENSE',
     'README.md',
@@ -121,7 +127,16 @@ test('holds what a user needs and no more', () => {
   // What an earlier build left is in no package: `prepare` removes it first.
   expect(compiled.filter(isOfSource).length).toBeGreaterThan(200);
   const page = ['icon.svg', 'index.html', 'page.css'].map((name) => `dist/http/page/${name}`);
-  expect(compiled.filter((name) => !/\.(?:js|d\.ts)$/.test(name)).sort()).toEqual(page);
+  expect(compiled.filter((name) => !/\.(?:js|d\.ts)$/.test(name)).sort()).toEqual([
+    'dist/AGPL-3.0.txt',
+    ...page,
+  ]);
+});
+
+test('holds the text of the licence that mokka ships', () => {
+  const text = execFileSync('tar', ['-xzOf', packed, 'package/dist/AGPL-3.0.txt'], { encoding: 'utf8' });
+  expect(text).toContain('GNU AFFERO GENERAL PUBLIC LICENSE');
+  expect(text).toBe(readFileSync(join(REPOSITORY, 'node_modules', 'mokka', 'LICENSE'), 'utf8'));
 });
 
 test('every page that its pages link to is in it, and has the chapter', () => {
