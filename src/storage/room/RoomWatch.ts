@@ -1,7 +1,6 @@
-import { statfsSync } from 'node:fs';
-import { statfs } from 'node:fs/promises';
 import type { Room } from '../LogStore';
 import { RESERVE_AFTER_MS, RESERVE_STEP_MS, ROOM_LOOK_MS } from '../StoreLimits';
+import { diskSpace, diskSpaceNow } from './diskSpace';
 import { ReserveFile } from './ReserveFile';
 import { reserveOf, type DiskLook } from './StoreRoom';
 
@@ -44,8 +43,8 @@ export class RoomWatch {
   private async look(): Promise<void> {
     let next = ROOM_LOOK_MS;
     try {
-      const [disk, held] = [await statfs(this.directory), await this.reserve.size()];
-      const look = { freeBytes: disk.bavail * disk.bsize + held, sizeBytes: disk.blocks * disk.bsize };
+      const [disk, held] = [await diskSpace(this.directory), await this.reserve.size()];
+      const look = { freeBytes: disk.freeBytes + held, sizeBytes: disk.sizeBytes };
       if (this.stopped) return;
       const wanted = this.store.lookedAt(look);
       if (this.store.room !== 'some') await this.reserve.remove();
@@ -69,12 +68,11 @@ export class RoomWatch {
 
 /** Bytes that a node can still write to the disk of a directory. */
 export function freeBytes(directory: string): number {
-  const { bavail, bsize } = statfsSync(directory);
-  return bavail * bsize;
+  return diskSpaceNow(directory).freeBytes;
 }
 
 /** Removes the reserve if the disk has no space for a start. Call this before opening the store. */
 export function giveUpReserveIfFull(directory: string): void {
-  const { blocks, bsize } = statfsSync(directory);
-  if (freeBytes(directory) < reserveOf(blocks * bsize)) new ReserveFile(directory).removeNow();
+  const disk = diskSpaceNow(directory);
+  if (disk.freeBytes < reserveOf(disk.sizeBytes)) new ReserveFile(directory).removeNow();
 }
