@@ -1,7 +1,7 @@
-import { readdir, stat, statfs } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { diskSpace } from '../storage/room/diskSpace';
 import { lacksDescriptors } from '../systemErrors';
-import { isMissing } from '../storage/directory/durableFile';
 
 /** The disk space that a store uses, and the free space, bytes; null for a store without a directory. */
 export interface DiskUse {
@@ -13,30 +13,29 @@ export interface DiskUse {
 /** Reads the disk use of a store's directory; null: the store is in memory. */
 export async function diskUse(directory: string | null): Promise<DiskUse> {
   if (directory === null) return { storeBytes: null, freeBytes: null };
-  const counted = bytesIn(directory).catch((thrown: unknown) => {
-    if (lacksDescriptors(thrown)) return null;
-    throw thrown;
-  });
-  const [storeBytes, disk] = await Promise.all([counted, statfs(directory)]);
-  // Space that is reserved for root is not free for a node.
-  return { storeBytes, freeBytes: disk.bavail * disk.bsize };
+  const counted = bytesOf(directory, new Set()).catch(() => null);
+  const [storeBytes, { freeBytes }] = await Promise.all([counted, diskSpace(directory)]);
+  return { storeBytes, freeBytes };
 }
 
-/** The total length of all files in a directory. */
-async function bytesIn(directory: string): Promise<number> {
-  // withFileTypes is not used: before Node.js 20.12 its entries do not contain their directory.
-  const names = await readdir(directory, { recursive: true });
-  const lengths = await Promise.all(names.map((name) => fileBytes(join(directory, name))));
-  return lengths.reduce((sum, length) => sum + length, 0);
-}
-
-/** The length of a file; 0 for a directory, and for a file that was removed in the meantime. */
-async function fileBytes(path: string): Promise<number> {
+/**
+ * The length of a file, or of all files in a directory. What cannot be read counts as 0, such as root's `lost+found`,
+ * or a file that was removed in the meantime. `seen` has the directories so far, because links may form a circle.
+ *
+ * @throws Error only when there is no free file descriptor.
+ */
+async function bytesOf(path: string, seen: Set<string>): Promise<number> {
   try {
-    const found = await stat(path);
-    return found.isFile() ? found.size : 0;
-  } catch (error) {
-    if (isMissing(error)) return 0;
-    throw error;
+    const found = await stat(path, { bigint: true });
+    if (found.isFile()) return Number(found.size);
+    const id = `${found.dev}:${found.ino}`;
+    if (!found.isDirectory() || seen.has(id)) return 0;
+    seen.add(id);
+    const names = await readdir(path);
+    const lengths = await Promise.all(names.map((name) => bytesOf(join(path, name), seen)));
+    return lengths.reduce((sum, length) => sum + length, 0);
+  } catch (thrown) {
+    if (lacksDescriptors(thrown)) throw thrown;
+    return 0;
   }
 }

@@ -1,0 +1,35 @@
+import { chmodSync, mkdirSync, mkdtempSync, rmdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { diskUse } from '../../../src/metrics/diskUse';
+import { LIBRARY } from '../../programs';
+import { runToEnd } from '../../StartedProgram';
+
+/** Root may read everything, so it becomes nobody first. */
+const AS_PLAIN_USER = `
+const { diskUse } = require(${JSON.stringify(join(dirname(LIBRARY), 'metrics', 'diskUse.js'))});
+if (process.getuid() === 0) process.setuid(65534);
+diskUse('.').then(({ storeBytes }) => console.log(String(storeBytes)));`;
+
+let directory: string;
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'mokka-disk-use-'));
+  writeFileSync(join(directory, 'journal-0'), 'x'.repeat(1000));
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+test('a lost+found that the user may not read counts as empty', async () => {
+  chmodSync(directory, 0o755);
+  mkdirSync(join(directory, 'lost+found'), 0o000);
+  const ended = await runToEnd([process.execPath, '-e', AS_PLAIN_USER], { cwd: directory });
+  rmdirSync(join(directory, 'lost+found'));
+  expect(ended).toMatchObject({ stdout: '1000\n', stderr: '' });
+});
+
+test('links that lead nowhere, or in a circle, add nothing', async () => {
+  symlinkSync('gone', join(directory, 'dangling'));
+  symlinkSync('itself', join(directory, 'itself'));
+  symlinkSync('.', join(directory, 'here'));
+  expect((await diskUse(directory)).storeBytes).toBe(1000);
+});
