@@ -21,22 +21,32 @@ export interface NodeMetricsOptions {
 }
 
 /**
- * Error codes that are reported from the start, with the value 0. Prometheus needs a value before the first error to
- * compute a rate.
+ * For each error code, whether an add can end with it. These are reported from the start, with the value 0: Prometheus
+ * sees no increase in a counter that begins at 1. A new code does not compile until it is listed.
  */
-const ADD_ERRORS: readonly RequestErrorCode[] = [
-  'NO_LEADER',
-  'BUSY',
-  'NODE_UNREACHABLE',
-  'UNKNOWN_OUTCOME',
-  'TOO_LARGE',
-  'BAD_ARGUMENT',
-  'STALE_NONCE',
-  'NONCE_REUSED',
-  'CONDITION_FAILED',
-  'HISTORIES_DIFFER',
-  'INTERNAL',
-];
+const ENDS_ADDS: Readonly<Record<RequestErrorCode, boolean>> = {
+  NO_LEADER: true,
+  BUSY: true,
+  NODE_UNREACHABLE: true,
+  UNKNOWN_OUTCOME: true,
+  TOO_LARGE: true,
+  BAD_ARGUMENT: true,
+  STALE_NONCE: true,
+  NONCE_REUSED: true,
+  CONDITION_FAILED: true,
+  STORE_FULL: true,
+  TRIMMED: true,
+  HISTORIES_DIFFER: true,
+  INTERNAL: true,
+  BAD_COMMAND: false,
+  NOT_FOUND: false,
+  POSITION_FOREIGN: false,
+  CHANGE_REFUSED: false,
+  UNAUTHENTICATED: false,
+  FORBIDDEN: false,
+};
+
+const ADD_ERRORS = (Object.keys(ENDS_ADDS) as RequestErrorCode[]).filter((code) => ENDS_ADDS[code]);
 
 const MS_PER_S = 1000;
 

@@ -189,6 +189,8 @@ test('adds are told by their results, with 0 for errors that there were none of,
     'result=BUSY': 2,
     'result=INTERNAL': 1,
     'result=NO_LEADER': 0,
+    'result=STORE_FULL': 0,
+    'result=TRIMMED': 0,
     'result=UNKNOWN_OUTCOME': 0,
   });
   const durations = valuesOf(metrics, 'mokka_add_duration_seconds');
