@@ -11,9 +11,9 @@ interface Manifest {
 /** It is read once. Later the file may be that of an upgrade, or the process may have no free file descriptor. */
 let manifest: Manifest | undefined;
 
-/** The version of this package, as in package.json. */
+/** The version of this package, as in package.json; `unknown` in a bundle. */
 export function packageVersion(): string {
-  return readManifest().version;
+  return runningRelease() ?? 'unknown';
 }
 
 /**

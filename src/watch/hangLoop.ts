@@ -23,19 +23,19 @@ type Tell = (level: 40 | 50, event: string, msg: string) => void;
 
 /**
  * The code of the worker in watchedStore, as text, so that it needs no file and no TypeScript. The functions below
- * may only use each other, and modules from `load`, which is the worker's `require`.
+ * may only use their arguments, because a bundler may rename them. `load` is the worker's `require`.
  */
-export const HANG_LOOP = `${[openStderr, teller, watchCalls].join('\n')}\nwatchCalls(require);`;
+export const HANG_LOOP = `(${String(watchCalls)})(require, ${String(openStderr)}, ${String(teller)});`;
 
 /**
  * Runs even if the main thread waits for the disk for ever. Time is measured in timer ticks. So a process that was
  * stopped (Ctrl-Z) during a write is not mistaken for one whose write hangs.
  */
-function watchCalls(load: Load): void {
+function watchCalls(load: Load, open: typeof openStderr, tellerOf: typeof teller): void {
   const data = (load('node:worker_threads') as typeof workerThreads).workerData as HangLoopData;
   const { calls, directory, pid, lookMs, slowMs, hungMs } = data;
-  const write = openStderr(load);
-  const tell = teller(data, write);
+  const write = open(load);
+  const tell = tellerOf(data, write);
   let call = 0;
   let waitedMs = 0;
   let since = '';

@@ -1,14 +1,15 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { RequestError } from '../../errors';
+import { RequestError, toError } from '../../errors';
 import { lacksDescriptors } from '../../systemErrors';
 import { NOT_STORED } from '../answers/caching';
 import type { HttpExchange } from '../answers/HttpExchange';
 import type { Route } from '../contract/Route';
 import { noQuerySchema } from '../contract/schemas';
 
-const PAGE = join(__dirname, '..', 'page');
+/** null in a bundle that is an ES module, which has no `__dirname`. */
+const PAGE = typeof __dirname === 'string' ? join(__dirname, '..', 'page') : null;
 
 /** The files of the page, with their types. No other file of the folder is served. */
 const TYPES: Readonly<Record<string, string>> = {
@@ -74,7 +75,10 @@ export const pageFileRoute: Route = {
 async function serveFile({ outgoing }: HttpExchange, name: string): Promise<void> {
   const type = Object.hasOwn(TYPES, name) ? TYPES[name] : undefined;
   if (type === undefined) throw new RequestError('BAD_COMMAND', 'the page has no such file');
+  if (PAGE === null) throw noPage();
   const content = await readFile(join(PAGE, name)).catch((thrown: unknown) => {
+    const { code }: NodeJS.ErrnoException = toError(thrown);
+    if (code === 'ENOENT' || code === 'ENOTDIR') throw noPage();
     if (!lacksDescriptors(thrown)) throw thrown;
     throw new RequestError(
       'BUSY',
@@ -85,4 +89,11 @@ async function serveFile({ outgoing }: HttpExchange, name: string): Promise<void
   outgoing
     .writeHead(200, { ...HEADERS, 'content-type': type, 'content-length': content.length })
     .end(content);
+}
+
+function noPage(): RequestError {
+  return new RequestError(
+    'BAD_COMMAND',
+    'this program lacks the files of the page, as a bundle does: keep mokka-cluster out of the bundle, or open the page of another node',
+  );
 }
