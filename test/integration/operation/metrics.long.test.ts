@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../../src/config/httpConfig';
 import { JOURNAL_BYTES } from '../../../src/storage/StoreLimits';
+import { RULES } from '../../unit/metrics/alertRules';
 import { type Exposed, parseExposition } from '../../unit/metrics/exposition';
 import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
 import { until } from '../cluster/until';
@@ -69,6 +70,25 @@ test('Prometheus reads of each node who leads, what was added there and what its
         peer,
         peer === node ? undefined : 1,
       ]);
+  }
+});
+
+test('a leader reports every metric, label and label value that the shipped alerts use', async () => {
+  const leader = await cluster.leader();
+  const samples = [...(await scrape(leader.options.index)).values()].flatMap((metric) => metric.samples);
+  for (const { alert, expr, annotations } of RULES) {
+    const selectors = [...expr.matchAll(/(mokka_\w+)(?:\{(\w+)="(\w+)"\})?/g)];
+    // Prometheus adds job and instance.
+    const labels = ['job', 'instance'];
+    for (const [selector, name, label, text] of selectors) {
+      const found = samples.filter(
+        (each) => each.name === name && (label === undefined || each.labels[label] === text),
+      );
+      expect([alert, selector, found.length > 0]).toEqual([alert, selector, true]);
+      labels.push(...found.flatMap((each) => Object.keys(each.labels)));
+    }
+    const used = [...`${expr} ${annotations.summary}`.matchAll(/(?<=by \()[^)]+|(?<=\$labels\.)\w+/g)];
+    expect(labels).toEqual(expect.arrayContaining(used.flatMap(([names]) => names.split(', '))));
   }
 });
 

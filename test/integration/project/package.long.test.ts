@@ -118,6 +118,7 @@ test('holds what a user needs and no more', () => {
     'package.json',
     'scripts/deploy/Dockerfile',
     'scripts/deploy/Dockerfile.dockerignore',
+    'scripts/deploy/alerts.yaml',
     'scripts/deploy/compose.yaml',
     'scripts/deploy/mokka-cluster@.service',
     'scripts/deploy/nginx.conf',

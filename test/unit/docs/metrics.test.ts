@@ -1,17 +1,11 @@
-import { parse } from 'yaml';
 import { FOLLOWERS_MAX, PUSHES_WAITING_BYTES_MAX } from '../../../src/limits';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
 import { LoneNode } from '../mokka/LoneNode';
+import { RULES } from '../metrics/alertRules';
 import { type Exposed, parseExposition } from '../metrics/exposition';
 import { textOf } from './pages';
 
 const PAGE = textOf('docs/metrics.md');
-
-interface Rule {
-  readonly alert: string;
-  readonly expr: string;
-  readonly for: string;
-}
 
 let metrics: Map<string, Exposed>;
 
@@ -24,7 +18,7 @@ beforeAll(async () => {
 });
 
 test('the table has each metric with its type', () => {
-  const rows = [...PAGE.matchAll(/^\| `(\w+)(?:\{.*\})?` +\| (\w+)/gm)];
+  const rows = [...PAGE.matchAll(/^\| `(mokka_\w+)(?:\{.*\})?` +\| (\w+)/gm)];
   const listed = rows.map(([, name = '', type]) => [name, type]);
   expect(Object.fromEntries(listed)).toEqual(
     Object.fromEntries([...metrics].map(([name, { type }]) => [name, type])),
@@ -36,12 +30,15 @@ test('the numbers are those of the limits', () => {
   expect(PAGE).toContain(`follow the log of this node, at most ${FOLLOWERS_MAX} `);
 });
 
+test('the table of alerts has each shipped rule with its severity', () => {
+  const rows = [...PAGE.matchAll(/^\| `(Mokka\w+)` +\| (\w+)/gm)];
+  expect(rows.map(([, alert, severity]) => [alert, severity])).toEqual(
+    RULES.map(({ alert, labels }) => [alert, labels.severity]),
+  );
+});
+
 test('alerts are of metrics that there are', () => {
-  const [, block = ''] = /## Alerts[^]*?```yaml\n([^]*?)```/.exec(PAGE) ?? [];
-  const { groups } = parse(block) as { groups: readonly { readonly rules: readonly Rule[] }[] };
-  const rules = groups.flatMap((group) => group.rules);
-  expect(rules.map(({ alert }) => alert)).toEqual(expect.arrayContaining(['MokkaNoLeader', 'MokkaProblem']));
-  for (const { expr } of rules) {
+  for (const { expr } of RULES) {
     const named = expr.match(/mokka_\w+|\bup\b/g) ?? [];
     expect(named).not.toEqual([]);
     for (const name of named) expect([...metrics.keys(), 'up']).toContain(name.replace(/_bucket$/, ''));

@@ -1,0 +1,163 @@
+# Cases for `promtool test rules`. Most ask for all alerts that fire, so that an unwanted one fails too.
+rule_files: [../../../scripts/deploy/alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - name: a healthy cluster with a short election fires nothing
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x20 }
+      - { series: 'mokka_has_leader{job="mokka",instance="a"}', values: 1x8 0 1x10 }
+      - { series: 'mokka_problem{job="mokka",instance="a"}', values: 0x8 1 0x10 }
+      - { series: 'mokka_store_fill_ratio{job="mokka",instance="a"}', values: 0.1x20 }
+      - { series: 'mokka_peer_connected{job="mokka",instance="a",peer="1"}', values: 1x8 0 1x10 }
+      - { series: 'mokka_peer_connected{job="mokka",instance="a",peer="2"}', values: 1x20 }
+      - { series: 'mokka_adds_total{job="mokka",instance="a",result="STORE_FULL"}', values: 0x20 }
+    promql_expr_test:
+      - {
+          expr: &ever 'max by (alertname, severity) (max_over_time(ALERTS{alertstate="firing"}[1d]))',
+          eval_time: 20m,
+          exp_samples: [],
+        }
+
+  - name: all nodes down wake a person
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1 0x5 }
+      - { series: 'up{job="mokka",instance="b"}', values: 1 0x5 }
+      - { series: 'up{job="mokka",instance="c"}', values: 1 0x5 }
+      - { series: 'mokka_has_leader{job="mokka",instance="a"}', values: 1 stale }
+    promql_expr_test:
+      - expr: *ever
+        eval_time: 3m
+        exp_samples:
+          - &clusterDown { labels: '{alertname="MokkaClusterDown",severity="page"}', value: 1 }
+          - &nodeDown { labels: '{alertname="MokkaNodeDown",severity="ticket"}', value: 1 }
+
+  - name: a job whose targets have all gone wakes a person
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1 stale }
+      - { series: 'up{job="other",instance="z"}', values: 1x5 }
+    promql_expr_test:
+      - { expr: *ever, eval_time: 3m, exp_samples: [*clusterDown] }
+
+  - name: two of three nodes down wake a person
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x5 }
+      - { series: 'up{job="mokka",instance="b"}', values: 1 0x5 }
+      - { series: 'up{job="mokka",instance="c"}', values: 1 0x5 }
+      - { series: 'mokka_has_leader{job="mokka",instance="a"}', values: 1 0x5 }
+    promql_expr_test:
+      - expr: *ever
+        eval_time: 3m
+        exp_samples: [*nodeDown, { labels: '{alertname="MokkaNoLeader",severity="page"}', value: 1 }]
+
+  - name: a dead voter that is no target any more is named
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x10 }
+      - { series: 'up{job="mokka",instance="b"}', values: 1x10 }
+      - { series: 'up{job="mokka",instance="c"}', values: 1 stale }
+      - { series: 'mokka_peer_connected{job="mokka",instance="a",peer="1"}', values: 1x10 }
+      - { series: 'mokka_peer_connected{job="mokka",instance="a",peer="2"}', values: 1 0x10 }
+      - { series: 'mokka_peer_connected{job="mokka",instance="b",peer="0"}', values: 1x10 }
+      - { series: 'mokka_peer_connected{job="mokka",instance="b",peer="2"}', values: 1 0x10 }
+    alert_rule_test:
+      - alertname: MokkaMemberUnreachable
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { job: mokka, peer: '2', severity: ticket }
+            exp_annotations:
+              summary: No node reaches member 2. Start it, or replace it by mokka-cluster replace_member.
+
+  - name: one full store of three wakes nobody; two do, and so do all, also without adds
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x20 }
+      - { series: 'mokka_peer_connected{job="mokka",instance="a",peer="1"}', values: 1x20 }
+      - { series: 'mokka_peer_connected{job="mokka",instance="a",peer="2"}', values: 1x20 }
+      - { series: 'mokka_store_fill_ratio{job="mokka",instance="a"}', values: 1x20 }
+      - { series: 'mokka_store_fill_ratio{job="mokka",instance="b"}', values: 0.9x5 1x15 }
+      - { series: 'mokka_store_fill_ratio{job="mokka",instance="c"}', values: 0.9x10 1x10 }
+    promql_expr_test:
+      - { expr: *ever, eval_time: 5m, exp_samples: [] }
+      - expr: &now max by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - &storesFull { labels: '{alertname="MokkaStoresFull",severity="page"}', value: 1 }
+      - { expr: *now, eval_time: 20m, exp_samples: [*storesFull] }
+
+  - name: one full store wakes a person while another member is gone
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x5 }
+      - { series: 'mokka_peer_connected{job="mokka",instance="a",peer="1"}', values: 1x5 }
+      - { series: 'mokka_peer_connected{job="mokka",instance="a",peer="2"}', values: 0x5 }
+      - { series: 'mokka_store_fill_ratio{job="mokka",instance="a"}', values: 1x5 }
+      - { series: 'mokka_store_fill_ratio{job="mokka",instance="b"}', values: 0.5x5 }
+    promql_expr_test:
+      - { expr: *ever, eval_time: 3m, exp_samples: [*storesFull] }
+
+  - name: the full store of a single member wakes a person
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x10 }
+      - { series: 'mokka_term{job="mokka",instance="a"}', values: 1x10 }
+      - { series: 'mokka_store_fill_ratio{job="mokka",instance="a"}', values: 0.9x5 1x5 }
+    promql_expr_test:
+      - { expr: *ever, eval_time: 5m, exp_samples: [] }
+      - { expr: *ever, eval_time: 8m, exp_samples: [*storesFull] }
+
+  - name: the first add that fails with STORE_FULL wakes a person, and the alert ends by itself
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x15 }
+      - { series: 'mokka_adds_total{job="mokka",instance="a",result="STORE_FULL"}', values: 0 0 1x13 }
+    promql_expr_test:
+      - { expr: *now, eval_time: 4m, exp_samples: [*storesFull] }
+      - { expr: *now, eval_time: 15m, exp_samples: [] }
+
+  - name: a new node that writes its reserve, or fetches a large log, wakes nobody
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x420 }
+      - { series: 'mokka_disk_free_bytes{job="mokka",instance="a"}', values: 2067108864 2000000000x420 }
+      - series: 'mokka_disk_free_bytes{job="mokka",instance="b"}'
+        values: 50000000000-1000000000x30 20000000000x390
+    promql_expr_test:
+      - { expr: *ever, eval_time: 7h, exp_samples: [] }
+
+  - name: a disk that will be full in ten hours wakes a person
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x140 }
+      - { series: 'mokka_disk_free_bytes{job="mokka",instance="a"}', values: 60000000000-100000000x140 }
+    promql_expr_test:
+      - expr: *ever
+        eval_time: 140m
+        exp_samples: [{ labels: '{alertname="MokkaDiskFillsUp",severity="page"}', value: 1 }]
+
+  - name: little space, a problem, lag, a slow disk and a wrong clock each have their alert
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x20 }
+      - { series: 'mokka_disk_free_bytes{job="mokka",instance="a"}', values: 900000000x20 }
+      - { series: 'mokka_problem{job="mokka",instance="a"}', values: 1x20 }
+      - { series: 'mokka_peer_behind_entries{job="mokka",instance="a",peer="1"}', values: 20000x20 }
+      - { series: 'mokka_peer_clock_offset_seconds{job="mokka",instance="a",peer="1"}', values: -3x20 }
+      - series: 'mokka_journal_sync_duration_seconds_bucket{job="mokka",instance="a",le="0.128"}'
+        values: 0+90x20
+      - series: 'mokka_journal_sync_duration_seconds_bucket{job="mokka",instance="a",le="0.256"}'
+        values: 0+100x20
+      - series: 'mokka_journal_sync_duration_seconds_bucket{job="mokka",instance="a",le="+Inf"}'
+        values: 0+100x20
+    promql_expr_test:
+      - expr: *ever
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="MokkaDiskFull",severity="page"}', value: 1 }
+          - { labels: '{alertname="MokkaProblem",severity="ticket"}', value: 1 }
+          - { labels: '{alertname="MokkaMemberBehind",severity="ticket"}', value: 1 }
+          - { labels: '{alertname="MokkaSlowDisk",severity="ticket"}', value: 1 }
+          - { labels: '{alertname="MokkaClocksDiffer",severity="ticket"}', value: 1 }
