@@ -19,7 +19,10 @@ export interface Environment {
   readonly httpPort: number | 'off' | undefined;
 }
 
-/** A whole number as people write it: no sign, no spaces, no leading zeros, no other base. */
+/**
+ * A whole number as people write it: no sign, no leading zeros, no other base. Spaces around numbers and fixed words
+ * are removed first, because `set INDEX=0 && …` on Windows gives "0 ". Those around a path may be part of it.
+ */
 const WHOLE_NUMBER = /^(0|[1-9]\d*)$/;
 
 const PORT_OR_OFF = /^([1-9]\d{0,4}|off)$/;
@@ -28,25 +31,34 @@ const INDEX_ALLOWED = "must be this node's number, 0 for the first member: INDEX
 
 const environmentSchema = z
   .object({
-    INDEX: z.string(`is not set: it ${INDEX_ALLOWED}`).regex(WHOLE_NUMBER, {
-      error: (issue) => `${INDEX_ALLOWED} (it is ${quote(String(issue.input))})`,
-    }),
+    INDEX: z
+      .string(`is not set: it ${INDEX_ALLOWED}`)
+      .trim()
+      .regex(WHOLE_NUMBER, {
+        error: (issue) => `${INDEX_ALLOWED} (it is ${quote(String(issue.input))})`,
+      }),
     START_PORT: z
       .string()
+      .trim()
       .regex(WHOLE_NUMBER, {
         error: (issue) => `must be the port of node 0, a whole number (it is ${quote(String(issue.input))})`,
       })
       .optional(),
     DATA_DIR: directoryOrFile('directory').default('data'),
     LOG_LEVEL: z
-      .enum(LOG_LEVELS, {
-        error: (issue) => `must be one of ${LOG_LEVELS.join(', ')} (it is ${quote(String(issue.input))})`,
-      })
+      .string()
+      .trim()
+      .pipe(
+        z.enum(LOG_LEVELS, {
+          error: (issue) => `must be one of ${LOG_LEVELS.join(', ')} (it is ${quote(String(issue.input))})`,
+        }),
+      )
       .optional(),
     CLUSTER_CONFIG: directoryOrFile('cluster.json').optional(),
     NODE_KEY_FILE: directoryOrFile('key file').optional(),
     HTTP_PORT: z
       .string()
+      .trim()
       .regex(PORT_OR_OFF, {
         error: (issue) =>
           `must be a port from 1 to ${PORT_MAX}, or off (it is ${quote(String(issue.input))})`,

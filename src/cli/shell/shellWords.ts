@@ -113,9 +113,9 @@ export function shapeOf(given: readonly string[]): { words: readonly string[]; j
   return { words: given.slice(place), json: options.includes('--json') };
 }
 
-/** Parses the number of a node of this machine. @throws RequestError BAD_ARGUMENT */
+/** Parses the number of a node of this machine, with any spaces around it. @throws RequestError BAD_ARGUMENT */
 export function nodeNumber(text: string): number {
-  if (/^(0|[1-9]\d*)$/.test(text) && Number(text) <= MEMBER_NUMBER_MAX) return Number(text);
+  if (/^(0|[1-9]\d*)$/.test(text.trim()) && Number(text) <= MEMBER_NUMBER_MAX) return Number(text);
   throw new RequestError('BAD_ARGUMENT', '--node (or INDEX) is a number of a node: 0, 1, …');
 }
 

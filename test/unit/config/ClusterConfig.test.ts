@@ -96,8 +96,8 @@ describe('the environment', () => {
     '9',
     '3',
     '1.5',
-    ' 1',
-    '1 ',
+    ' ',
+    '1 1',
     '-0',
     '-1',
     '+1',
@@ -114,20 +114,17 @@ describe('the environment', () => {
     expect(refusalOf({})).toContain('npm run node:0');
   });
 
-  test.each(['', '0', '65534', '65535', '65536', 'abc', '2000 ', '-1', '02000', '2e3', '1.5'])(
+  test.each(['', '0', '65534', '65535', '65536', 'abc', '20 00', '-1', '02000', '2e3', '1.5'])(
     'START_PORT=%j is refused',
     (START_PORT) =>
       expect(refusalOf({ INDEX: '0', START_PORT })).toMatch(/^environment: START_PORT must be /),
   );
 
-  test.each(['', 'INFO', 'verbose', '30', 'info '])(
-    'LOG_LEVEL=%j is refused, naming the levels',
-    (LOG_LEVEL) => {
-      expect(refusalOf({ INDEX: '0', LOG_LEVEL })).toContain(
-        'LOG_LEVEL must be one of trace, debug, info, warn, error, fatal',
-      );
-    },
-  );
+  test.each(['', 'INFO', 'verbose', '30', ' '])('LOG_LEVEL=%j is refused, naming the levels', (LOG_LEVEL) => {
+    expect(refusalOf({ INDEX: '0', LOG_LEVEL })).toContain(
+      'LOG_LEVEL must be one of trace, debug, info, warn, error, fatal',
+    );
+  });
 
   test.each(['DATA_DIR', 'CLUSTER_CONFIG', 'NODE_KEY_FILE'])('%s set but empty is refused', (name) => {
     expect(refusalOf({ INDEX: '0', [name]: '' })).toContain(`${name} is set but empty`);
