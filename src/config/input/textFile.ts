@@ -1,7 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import { type Stats, readFileSync, statSync } from 'node:fs';
-import { type StartError, toError } from '../../errors';
+import type { StartError } from '../../errors';
 import { CONFIG_FILE_BYTES_MAX } from '../../limits';
+import { describeSyntaxFault, lineAt } from './jsonFault';
 
 /** Makes the error for a file. The reason continues the file's name: "does not exist". */
 export type Refuse = (reason: string) => StartError;
@@ -49,7 +50,7 @@ function lineOfFirstFault(bytes: Buffer): number {
 }
 
 /**
- * JSON.parse with better errors. They name the line, if it is known, and never quote the text, which may contain a
+ * JSON.parse with better errors. They name the line, and never quote the text, which may contain a
  * secret. An object with the same name twice is refused: JSON.parse would silently drop one of the two.
  */
 export function parseJson(text: string, refuse: Refuse): unknown {
@@ -57,12 +58,8 @@ export function parseJson(text: string, refuse: Refuse): unknown {
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
-  } catch (thrown) {
-    const slip = findSlip(text);
-    if (slip !== null) throw refuse(`is not valid JSON: see line ${lineAt(text, slip.at)}, ${slip.what}`);
-    const position = /at position (\d+)/.exec(toError(thrown).message)?.[1];
-    if (position === undefined) throw refuse('is not valid JSON');
-    throw refuse(`is not valid JSON: see line ${lineAt(text, Number(position))}`);
+  } catch {
+    throw refuse(`is not valid JSON: ${describeSyntaxFault(text)}`);
   }
   const repeated = findRepeatedName(text);
   if (repeated === null) return parsed;
@@ -70,32 +67,6 @@ export function parseJson(text: string, refuse: Refuse): unknown {
   throw refuse(
     `has ${JSON.stringify(name)} twice in one object: see line ${lineAt(text, at)}, and remove one of them`,
   );
-}
-
-/**
- * Matches common mistakes: things that other languages and some editors allow in JSON. It also matches strings, to
- * skip them.
- */
-const SLIP = /"(?:[^"\\]|\\.)*"|(?<comment>\/[/*]|#)|(?<comma>,)\s*[}\]]|(?<quote>['“”„])/g;
-
-const SLIPS = {
-  comment: 'JSON has no comments',
-  comma: 'where a comma stands before the closing bracket',
-  quote: 'only " can stand around names and texts',
-} as const;
-
-/** The first common mistake in a text that is not valid JSON, and its position. */
-function findSlip(text: string): { readonly at: number; readonly what: string } | null {
-  for (const { index: at, groups = {} } of text.matchAll(SLIP)) {
-    if (groups['comment'] !== undefined) return { at, what: SLIPS.comment };
-    if (groups['comma'] !== undefined) return { at, what: SLIPS.comma };
-    if (groups['quote'] !== undefined) return { at, what: SLIPS.quote };
-  }
-  return null;
-}
-
-function lineAt(text: string, position: number): number {
-  return text.slice(0, position).split('\n').length;
 }
 
 function attempt<T>(read: () => T, refuse: Refuse): T {

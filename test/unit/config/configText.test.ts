@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { readClusterFile } from '../../../src/config/clusterFile';
 import { demoMembers } from '../../../src/config/members/demoCluster';
 import { findRepeatedName } from '../../../src/config/input/textFile';
+import { describeSyntaxFault } from '../../../src/config/input/jsonFault';
 import { StartError } from '../../../src/errors';
 
 /** What an editor or a hand makes of a cluster.json. */
@@ -58,7 +59,15 @@ test.each([
     'is not valid JSON: see line 2, where a comma stands before the closing bracket',
   ],
   ['other quotes', '{“a”: 1}', 'is not valid JSON: see line 1, only " can stand around names and texts'],
-  ['another slip', '{"a": 1', 'is not valid JSON: see line 1'],
+  ['a missing bracket', '{\n"a": 1\n\n', 'is not valid JSON: see line 2, where the text ends too early'],
+  ['a missing value', '{\n"a":', 'is not valid JSON: see line 2, where the text ends too early'],
+  ['a word without quotes', '{\n"a": 1,\n"b": True\n}', 'is not valid JSON: see line 3'],
+  ['an address without quotes', '{\n"a": tcp://a:1\n}', 'is not valid JSON: see line 2'],
+  ['a missing quote before an address', '{\n"a: "tcp://a:1"\n}', 'is not valid JSON: see line 2'],
+  ['a fault before a comment', '{\n"a": x,\n// mine\n}', 'is not valid JSON: see line 2'],
+  ['a fault after CRs', '{\r"a": 1,\r\n"b": x\r}', 'is not valid JSON: see line 3'],
+  ['a no-break space', '{\n"a":\u00a01}', 'is not valid JSON: see line 2'],
+  ['a text that quotes a position', '[\n\nx JSON at position 99', 'is not valid JSON: see line 3'],
 ])('%s is refused by its cause', (_what, text, reason) => {
   expect(refusalOf(text)).toBe(`cluster file ${JSON.stringify(path)}: ${reason}`);
 });
@@ -86,5 +95,24 @@ test('no JSON that an object makes has a name twice, and one that is given anoth
       const text = `[{${pairs.join(',')}},{${pairs.join(',')},${JSON.stringify(name)} : ${value}}]`;
       expect(findRepeatedName(text)?.name).toBe(name);
     }),
+  );
+});
+
+test('a stray character at the beginning or end of any line of any JSON is refused with that line', () => {
+  fc.assert(
+    fc.property(
+      fc.jsonValue(),
+      fc.nat(),
+      fc.boolean(),
+      fc.constantFrom('x', ';', '=', '\\', '<'),
+      (value, place, first, stray) => {
+        const lines = JSON.stringify(value, null, 2).split('\n');
+        const wrong = place % lines.length;
+        const text = lines
+          .map((line, at) => (at !== wrong ? line : first ? stray + line : line + stray))
+          .join('\n');
+        expect(describeSyntaxFault(text)).toBe(`see line ${wrong + 1}`);
+      },
+    ),
   );
 });
