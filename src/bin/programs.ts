@@ -1,6 +1,8 @@
+import type { ProgramName } from '../cli/commands/programNames';
+
 /** A separate program: `mokka-cluster NAME …`. All other words are commands for a running node. */
 export interface Program {
-  readonly name: string;
+  readonly name: ProgramName;
   readonly usage: string;
   readonly summary: string;
   /** Whether the program runs nodes. Nodes go on even if nobody reads their output. */

@@ -34,6 +34,7 @@ export class LineReader {
   private partial: Buffer = Buffer.alloc(0);
   private partialBytes = 0;
   private ended = false;
+  private fed = false;
   /**
    * Bytes of an unfinished line that are kept. That is one more than the limit, because the last byte may be the CR
    * of a line of exactly the limit.
@@ -59,6 +60,11 @@ export class LineReader {
     return Math.min(this.partialBytes, this.keptMax);
   }
 
+  /** Whether any line so far ended with LF. */
+  get sawLineFeed(): boolean {
+    return this.fed;
+  }
+
   /** Marks the end of the input: the rest is the last line. */
   end(): void {
     this.ended = true;
@@ -74,6 +80,7 @@ export class LineReader {
       return this.ended && this.partialBytes > 0 ? this.takePartial() : null;
     }
     this.offset = feed + 1;
+    this.fed = true;
     if (this.partialBytes === 0) return this.decode(this.chunk, start, feed);
     this.keep(start, feed);
     return this.takePartial();

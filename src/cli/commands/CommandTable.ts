@@ -13,6 +13,8 @@ import { renderEntry, renderHelp, renderInfo, type HelpResult, type Style } from
 import { renderList, renderStatus, type LogList } from '../render/renderTables';
 import { parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
 import { nearestName } from './nearestName';
+import { JoinedCommands, separatorAdvice } from './joinedCommands';
+import { isProgram, shellAdvice } from './programNames';
 import { trim } from './trimCommand';
 import { wholeNumber } from './wholeNumber';
 
@@ -65,6 +67,8 @@ export interface Command<Arguments = unknown, Result = unknown> {
   render(result: Result, style: Style): string;
   /** An additional notice for people, shown after the result. */
   note?(result: Result): string | null;
+  /** A notice that the line was probably meant otherwise. A terminal shows it, and the JSON answer has it as `warning`. */
+  warning?(result: Result): string | null;
   /** For a command that a terminal continues by showing new logs: the index of the first one. */
   follow?(result: Result): number;
 }
@@ -82,6 +86,7 @@ const addLog: Command<AddWords, LogEntry> = {
   json: entryJson,
   render: renderEntry,
   note: ({ log }) => (isQuoted(log.value.value) ? 'the quotes are part of the value' : null),
+  warning: ({ log }) => JOINED.warningFor(log.value.value),
 };
 
 const addLogIf: Command<AddWords, LogEntry> = {
@@ -114,6 +119,7 @@ const addBase64: Command<AddWords, LogEntry> = {
   summary: 'as add_log, add_log_if, or with key before INDEX add_log_if_key, key and value in base64',
   internal: true,
   parse: parseExactAdd,
+  warning: () => null,
 };
 
 const getLog: Command<number, LogEntry> = {
@@ -219,6 +225,11 @@ export function helpOf(word: string, commands: readonly Command[] = COMMANDS): H
     return {
       commands: one.map(({ name, usage, summary, details = '' }) => ({ name, usage, summary, details })),
     };
+  if (isProgram(word))
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      `${word} is a program: run npx mokka-cluster ${word} --help at a shell`,
+    );
   const shown = shownCommands(commands);
   const errors = parseErrorHelp(
     word,
@@ -247,6 +258,9 @@ export const COMMANDS: readonly Command[] = [
 
 /** Commands for programs. Every input accepts them, and no list shows them. */
 const FOR_PROGRAMS: readonly Command[] = [addBase64, ...exactKeyCommands];
+
+/** Recognises commands in the rest of a line. */
+export const JOINED = new JoinedCommands([...COMMANDS, ...FOR_PROGRAMS].map(({ name }) => name));
 
 /** The longest part of an unknown command that the answer repeats, in characters. */
 const NAME_SHOWN_MAX = 64;
@@ -278,10 +292,23 @@ export function splitLine(line: string): SplitLine | null {
 export function findCommand(name: string, commands: readonly Command[] = COMMANDS): Command {
   for (const command of commands) if (isNamed(command, name)) return command;
   for (const command of FOR_PROGRAMS) if (isNamed(command, name)) return command;
-  throw unknownCommand(
-    name,
-    shownCommands(commands).map((each) => each.name),
-  );
+  const names = shownCommands(commands).map((each) => each.name);
+  throw unknownCommand(name, names, shellAdvice(name, names));
+}
+
+/**
+ * Parses the text after a command's name.
+ *
+ * @throws RequestError BAD_ARGUMENT. It names a semicolon or CR in the text as the likely cause.
+ */
+export function parseArguments(command: Command, text: string): unknown {
+  try {
+    return command.parse(text);
+  } catch (thrown) {
+    const advice = separatorAdvice(text);
+    if (advice === null || !(thrown instanceof RequestError)) throw thrown;
+    throw new RequestError(thrown.code, `${thrown.message}; ${advice}`);
+  }
 }
 
 /** Whether a node has a command of this name. */
@@ -293,15 +320,20 @@ function isNamed({ name, synonyms }: Command, word: string): boolean {
   return name === word || synonyms?.includes(word) === true;
 }
 
-/** The error for an unknown command, with a guess from these names. */
-export function unknownCommand(name: string, names: readonly string[]): RequestError {
+/** The error for an unknown command, with its `cause` if that is known, or else a guess from these names. */
+export function unknownCommand(
+  name: string,
+  names: readonly string[],
+  cause: string | null = null,
+): RequestError {
   if (name.includes('\0'))
     return new RequestError(
       'BAD_COMMAND',
       'the line has NUL characters, as text in UTF-16 has: send it in UTF-8',
     );
   const nearest = name.length <= NAME_SHOWN_MAX ? nearestName(name, names) : null;
-  const advice = nearest === null ? `use one of ${names.join(', ')}` : `did you mean ${nearest}?`;
+  const guess = nearest === null ? `use one of ${names.join(', ')}` : `did you mean ${nearest}?`;
+  const advice = cause ?? separatorAdvice(name) ?? guess;
   const shown = escapeControls(JSON.stringify(shownName(name)));
   return new RequestError('BAD_COMMAND', `there is no command ${shown}: ${advice}`);
 }

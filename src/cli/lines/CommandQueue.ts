@@ -5,6 +5,7 @@ import { CommandLoad } from '../answers/CommandLoad';
 import { heldBytes } from '../answers/heldBytes';
 import {
   findCommand,
+  parseArguments,
   shownName,
   splitLine,
   type Command,
@@ -123,7 +124,7 @@ export class CommandQueue {
     let given: unknown;
     try {
       command = findCommand(name, this.context.commands);
-      given = command.parse(text);
+      given = parseArguments(command, text);
     } catch (thrown) {
       this.refuse(name, command, this.requestError(thrown));
       return;

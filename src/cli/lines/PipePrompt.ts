@@ -4,8 +4,10 @@ import { AnswerWriter } from '../answers/AnswerWriter';
 import { CommandLoad } from '../answers/CommandLoad';
 import type { PromptTurns } from '../answers/PromptTurns';
 import { CommandQueue } from './CommandQueue';
-import type { CommandContext } from '../commands/CommandTable';
-import { LineReader } from '../../lines/LineReader';
+import { JOINED, type CommandContext } from '../commands/CommandTable';
+import { ONLY_CR } from '../commands/joinedCommands';
+import { RequestError } from '../../errors';
+import { LineReader, RefusedLine, type InputLine } from '../../lines/LineReader';
 import type { Prompt, PromptEnd } from './Prompt';
 
 /** The environment of a pipe's prompt. */
@@ -131,7 +133,7 @@ export class PipePrompt implements Prompt {
       }
       const line = this.reader.next();
       if (line === null) return false;
-      this.queue.offer(line);
+      this.queue.offer(this.reader.sawLineFeed ? line : onlyLine(line));
     }
     return false;
   }
@@ -143,4 +145,15 @@ export class PipePrompt implements Prompt {
     if (this.queue.exited) this.resolveEnded('exit');
     else this.resolveEnded(this.state === 'output-closed' ? 'output-closed' : 'input-ended');
   }
+}
+
+/**
+ * Checks an input that has no LF at all. If commands follow its CRs, these are its line ends, and it is refused: an add
+ * would store all later commands as its value, for ever. Any other CR is part of a value.
+ */
+function onlyLine(line: InputLine): InputLine {
+  const text = typeof line === 'string' ? line : line.head;
+  if (!JOINED.followCr(text)) return line;
+  const first = text.trimStart().split('\r', 1).join();
+  return new RefusedLine(first, new RequestError('BAD_ARGUMENT', `${ONLY_CR}; nothing was done`));
 }

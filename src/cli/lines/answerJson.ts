@@ -13,8 +13,10 @@ export function answerJson(answer: CommandAnswer): TextPieces {
   const { name, command, result } = answer;
   const json = command.json?.(result) ?? JSON.stringify(result);
   const head = headOf(name);
-  if (typeof json === 'string' && json.length <= ANSWER_PIECE_LENGTH) return `${head}${json}}\n`;
-  return longAnswer(head, typeof json === 'string' ? piecesOf(json) : json);
+  const warning = command.warning?.(result) ?? null;
+  const end = warning === null ? '}\n' : `,"warning":${JSON.stringify(warning)}}\n`;
+  if (typeof json === 'string' && json.length <= ANSWER_PIECE_LENGTH) return `${head}${json}${end}`;
+  return longAnswer(head, typeof json === 'string' ? piecesOf(json) : json, end);
 }
 
 /** Caches the beginning of the last answer. Most lines have the same command as the one before. */
@@ -26,8 +28,8 @@ function headOf(name: string): string {
   return last.head;
 }
 
-function* longAnswer(head: string, json: Iterable<string>): Generator<string> {
+function* longAnswer(head: string, json: Iterable<string>, end: string): Generator<string> {
   yield head;
   yield* json;
-  yield '}\n';
+  yield end;
 }

@@ -3,7 +3,14 @@ import { RequestError, toError } from '../../errors';
 import { escapeControls } from '../../escapeControls';
 import type { NodeInfo } from '../../api';
 import { encodePayload, type LogEntry } from '../../entry/Entry';
-import { findCommand, helpOf, isCommand, splitLine, type Command } from '../commands/CommandTable';
+import {
+  findCommand,
+  helpOf,
+  isCommand,
+  parseArguments,
+  splitLine,
+  type Command,
+} from '../commands/CommandTable';
 import { statusOfCode } from '../commands/errorHelp';
 import { followLogs } from '../commands/logLists';
 import { NodeClient, NodeUnreachableError, type ClientAnswer } from '../client/NodeClient';
@@ -135,7 +142,7 @@ function askedOf(words: readonly string[]): Asked {
     );
   if (line.includes('\n'))
     throw new RequestError('BAD_ARGUMENT', 'only add_log takes words of several lines');
-  command.parse(split.text);
+  parseArguments(command, split.text);
   return { command, line };
 }
 

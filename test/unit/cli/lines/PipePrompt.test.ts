@@ -1,5 +1,6 @@
 import { PassThrough, Writable } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
+import { PROGRAMS } from '../../../../src/bin/programs';
 import { CommandLoad } from '../../../../src/cli/answers/CommandLoad';
 import { PipePrompt } from '../../../../src/cli/lines/PipePrompt';
 import {
@@ -17,6 +18,7 @@ interface JsonAnswer {
   ok: boolean;
   result?: { index?: number; log?: { key: string; value: { value: string } } };
   error?: { code: string; message: string };
+  warning?: string;
 }
 
 /** A prompt over a fake node, and what it wrote. */
@@ -346,5 +348,70 @@ describe('PipePrompt', () => {
     await settle();
     await hanging.prompt.stop(1);
     expect(hanging.text).toBe('');
+  });
+});
+
+describe('a line that was meant otherwise', () => {
+  async function answered(input: string): Promise<Pipe> {
+    const pipe = new Pipe();
+    pipe.input.end(input);
+    await pipe.prompt.ended;
+    return pipe;
+  }
+
+  test.each([
+    ['adds', 'add_log a 1\radd_log b 2\r'],
+    ['no last line end', 'add_log a 1\rinfo'],
+    ['a byte-order mark and empty lines', '\uFEFF\radd_log a 1\r\r  get_log 1\r'],
+    ['a read first', 'info\radd_log a 1\r'],
+    ['more bytes than a line may have', 'add_log a 1\r'.repeat(LINE_BYTES_MAX / 8)],
+  ])('a file with only CR as line ends, and %s, is refused by its cause', async (_what, input) => {
+    const { answers, node } = await answered(input);
+    expect(answers.map(({ error }) => error)).toEqual([
+      {
+        code: 'BAD_ARGUMENT',
+        message: expect.stringMatching(/^CR alone ends no line.*nothing was done$/) as string,
+      },
+    ]);
+    expect(node.entries).toEqual([]);
+  });
+
+  test.each([
+    ['a\rb', '', undefined],
+    ['a\rinformation', '', undefined],
+    ['color: red; listed: 1;', '\n', undefined],
+    ['1\radd_log b 2', '\n', 'CR alone ends no line'],
+    ['1; add_log b 2', '\n', 'a semicolon separates nothing'],
+    ['1;info', '', 'a semicolon separates nothing'],
+  ])('the value %j before %j is stored unchanged, with the warning %j', async (value, end, warning) => {
+    const [answer] = (await answered(`add_log key ${value}${end}`)).answers;
+    expect(answer?.result?.log?.value.value).toBe(value);
+    expect(answer?.warning).toEqual(warning === undefined ? undefined : expect.stringContaining(warning));
+  });
+
+  test('a value of several pieces has its warning, and the same value in base64 has none', async () => {
+    const value = `${'x'.repeat(2 * ANSWER_PIECE_LENGTH)}; info`;
+    const { answers } = await answered(`add_log k ${value}\nadd_base64 aw== ${btoa(value)}\n`);
+    expect(answers.map(({ ok, warning }) => [ok, warning !== undefined])).toEqual([
+      [true, true],
+      [true, false],
+    ]);
+  });
+
+  test.each([
+    ['info; status', 'BAD_COMMAND', 'a semicolon separates nothing'],
+    ['add_log;key;value', 'BAD_COMMAND', 'a semicolon separates nothing'],
+    ['get_log 1; get_log 2', 'BAD_ARGUMENT', 'a semicolon separates nothing'],
+    ['add_log key;value', 'BAD_ARGUMENT', 'a semicolon separates nothing'],
+    ['info\rstatus', 'BAD_COMMAND', 'CR alone ends no line'],
+    ['get_log 1\rget_log 2', 'BAD_ARGUMENT', 'CR alone ends no line'],
+    ...PROGRAMS.map(({ name, usage }) => [usage, 'BAD_COMMAND', `run npx mokka-cluster ${name} at a shell`]),
+    ['add-member', 'BAD_COMMAND', 'run npx mokka-cluster add_member at a shell'],
+    ['help members', 'BAD_ARGUMENT', 'run npx mokka-cluster members --help at a shell'],
+    ['npx mokka-cluster members', 'BAD_COMMAND', 'type this line at a shell'],
+    ['stat', 'BAD_COMMAND', 'did you mean status?'],
+  ])('%j fails with %s and says: %s', async (line, code, advice) => {
+    const [answer] = (await answered(`${line}\n`)).answers;
+    expect(answer?.error).toEqual({ code, message: expect.stringContaining(advice) as string });
   });
 });

@@ -196,6 +196,10 @@ describe('TerminalPrompt', () => {
     expect(await terminal.type('add_log k {"a": "b"}\r')).not.toContain('the quotes are part');
   });
 
+  test('a command after a semicolon is stored as part of the value, and that is told', async () => {
+    expect(await terminal.type('add_log a 1; info\r')).toMatch(/value +1; info\n[^]*stored as one value/);
+  });
+
   test('Ctrl-C ends the wait for an add, and not the node', async () => {
     terminal.node.hold();
     await terminal.type('add_log a 1\r');
