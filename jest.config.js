@@ -3,7 +3,9 @@
 // Files named so run in `npm run test:long` alone. It sets TESTS to `long` for these, then to `full` for the others, whose
 // numbers of cases then are the larger ones (test/runs.ts).
 const LONG = '*.long';
-const tests = process.env.TESTS === 'long' ? LONG : `!(${LONG})`;
+// This one runs in `npm run test:wine`, by itself: Wine needs both cores.
+const WINE = '*.wine';
+const tests = { long: LONG, wine: WINE }[process.env.TESTS] ?? `!(${LONG}|${WINE})`;
 
 // Through jest's sandbox each look at a global takes many times as long, which inner loops notice: the simulator and the
 // stores take a quarter less with these. Tests put others in the place of Date and of timers, so those are not among them.

@@ -1,11 +1,12 @@
 /**
  * What a user of Windows does, with real processes. Run it in the root of a clone: `npx ts-node test/windows/smoke.ts`.
- * wine.long.test.ts runs it under Wine. It imports nothing of the project, so that it needs no compiler there.
+ * smoke.wine.test.ts runs it under Wine. It imports nothing of the project, so that it needs no compiler there.
  */
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { request } from 'node:http';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -15,6 +16,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 const WAIT_MS_MAX = 120_000;
 const PROGRAM = resolve('dist', 'bin', 'mokkaCluster.js');
 const START_PORT = Number(process.env['START_PORT'] ?? 23_000);
+const HTTP_PORT = START_PORT + 100;
 
 // A space, as in many a user's name.
 const home = mkdtempSync(join(tmpdir(), 'mokka smoke '));
@@ -78,9 +80,20 @@ async function run(command: string | string[], variables: Variables = {}): Promi
   return program.lines.join('\n');
 }
 
-function untilReady(node: number, variables: Variables = {}): Promise<void> {
-  const health = ['health', '--node', String(node)];
-  return until(`node ${node}`, async () => (await new Program(health, variables).status) === 0);
+/** The status of an answer; 0 without one. Not by fetch, whose TCP keep-alive Wine 8 refuses. */
+function httpStatus(port: number, path: string, headers = {}, body?: string): Promise<number> {
+  const method = body === undefined ? 'GET' : 'POST';
+  return new Promise((done) => {
+    request({ host: '127.0.0.1', port, path, method, headers, agent: false }, (answer) =>
+      done(answer.resume().statusCode ?? 0),
+    )
+      .on('error', () => done(0))
+      .end(body);
+  });
+}
+
+function untilReady(node: number): Promise<void> {
+  return until(`node ${node}`, async () => (await httpStatus(HTTP_PORT + node, '/readyz')) === 200);
 }
 
 function socketsOf(node: number): string[] {
@@ -107,6 +120,7 @@ async function threeTerminals(): Promise<void> {
   await step('shell commands', async () => {
     await run('npm run --silent cli -- add_log color dark blue');
     assert.match(await run(['--node', '2', 'get', 'color']), /dark blue/);
+    assert.equal(await run(['health', '--live']), 'ok');
     assert.match(await run(['status']), /leader/);
     assert.match(await run(['members']), new RegExp(`:${START_PORT + 2}`));
   });
@@ -114,11 +128,10 @@ async function threeTerminals(): Promise<void> {
   await step('HTTP', async () => {
     const authorization = `Bearer ${readFileSync(join(data, 'token'), 'utf8').trim()}`;
     const headers = { authorization, 'content-type': 'application/json' };
-    const url = `http://127.0.0.1:${START_PORT + 101}`;
     const body = JSON.stringify({ key: 'by', value: 'http' });
-    assert.equal((await fetch(`${url}/v1/log`, { method: 'POST', headers, body })).status, 201);
+    assert.equal(await httpStatus(HTTP_PORT + 1, '/v1/log', headers, body), 201);
     for (const path of ['/', '/v1/log/3', '/metrics'])
-      assert.equal((await fetch(url + path, { headers })).status, 200, path);
+      assert.equal(await httpStatus(HTTP_PORT + 1, path, headers), 200, path);
   });
 
   await step('the pipe answers nobody without the secret', async () => {
@@ -179,7 +192,7 @@ async function ownCluster(): Promise<void> {
     assert.match(await run('npm run --silent gen-keys'), /publicKey/);
     await run(['gen-keys', '--out', folder, '--nodes', '1', '--start-port', String(START_PORT + 3)]);
     mkdirSync(archive);
-    const settings = { http: { port: START_PORT + 4 }, archive };
+    const settings = { http: { port: HTTP_PORT }, archive };
     writeFileSync(file, JSON.stringify({ ...(JSON.parse(readFileSync(file, 'utf8')) as object), settings }));
     for (const name of ['one', 'two']) await run(['token', 'create', '--scope', 'read', '--name', name], own);
     assert.match(await run(['token', 'list'], own), /one[^]*two/);
@@ -188,7 +201,7 @@ async function ownCluster(): Promise<void> {
 
   await step('a trim moves full segments to the archive', async () => {
     const node = new Program(['node'], own);
-    await untilReady(0, own);
+    await untilReady(0);
     assert.equal((await node.ask('get_log 1')).result.log.value.value, 'test');
     for (let count = 0; count < 40; count++) await node.ask(`add_log large ${'x'.repeat(1_000_000)}`);
     await node.ask('trim 44');
@@ -211,7 +224,7 @@ async function main(): Promise<void> {
 main().catch((error: unknown) => {
   console.log(error);
   for (const { child, stderr } of started.filter(({ child }) => child.exitCode === null)) {
-    console.log(child.spawnargs.join(' '), stderr.slice(-2000));
+    console.log(child.spawnargs.join(' '), stderr.slice(-1000));
     child.kill();
   }
   process.exit(1);
