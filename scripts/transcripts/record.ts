@@ -60,7 +60,12 @@ async function threeTerminals(workspace: Workspace, startPort: number): Promise<
   const [first, second] = nodes;
   await first?.ask('add_log super test', ENTRY);
   await second?.ask('get_log 1', ENTRY);
-  const shown = ['terminal-1', first?.transcript() ?? ''] as const;
+  await second?.ask('info', /peer 2 .*/);
+  const shown = [
+    ['terminal-1', first?.transcript() ?? ''],
+    ['first-add', fromFirstCommand(first)],
+    ['first-read', fromFirstCommand(second)],
+  ] as const;
   const commands = await shell(workspace, 'cli', [
     'npm run cli --silent -- add_log color dark blue',
     'npm run cli --silent -- --node 1 list 1',
@@ -71,7 +76,13 @@ async function threeTerminals(workspace: Workspace, startPort: number): Promise<
   const restore = await shell(workspace, 'restore', [
     'CLUSTER_CONFIG=cluster/cluster.json DATA_DIR=restored INDEX=0 npm run restore --silent -- log.backup',
   ]);
-  return new Map([shown, commands, backup, keys, restore]);
+  return new Map([...shown, commands, backup, keys, restore]);
+}
+
+/** A node's transcript without the lines of its start. */
+function fromFirstCommand(terminal: Terminal | undefined): string {
+  const text = terminal?.transcript() ?? '';
+  return text.slice(text.search(/^enter command > \w/m));
 }
 
 /** `npm start`: its leader is killed, a log is added while it is away, and it is started again. */

@@ -223,7 +223,7 @@ async function main(): Promise<void> {
 
 main().catch((error: unknown) => {
   console.log(error);
-  for (const { child, stderr } of started.filter(({ child }) => child.exitCode === null)) {
+  for (const { child, stderr } of started.filter(({ child }) => child.exitCode !== 0)) {
     console.log(child.spawnargs.join(' '), stderr.slice(-1000));
     child.kill();
   }

@@ -1,4 +1,4 @@
-import { relative, resolve } from 'node:path';
+import { isAbsolute, relative, resolve, sep } from 'node:path';
 import type { NodeConfig } from '../../config/ClusterConfig';
 import { foundersOf } from '../../config/members/foundersOf';
 import { listByNumber, memberNumbers } from '../../config/members/memberNumbers';
@@ -33,7 +33,9 @@ export async function openStore(config: NodeConfig, conversion?: ConversionListe
 function openArchive({ archive, dataDirectory, index }: NodeConfig): DirectoryArchive | null {
   if (archive === null) return null;
   // A user may remove the data directory so that the node rejoins. That must not remove the archive.
-  if (!/^\.\.(\/|$)/.test(relative(resolve(dataDirectory), archive)))
+  // The way to another drive of Windows is absolute.
+  const way = relative(resolve(dataDirectory), archive);
+  if (way.split(sep)[0] !== '..' && !isAbsolute(way))
     throw unusable(archive, 'it is in the data directory of this node');
   return DirectoryArchive.open(archive, index, { home: dataDirectory });
 }

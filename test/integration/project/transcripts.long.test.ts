@@ -27,6 +27,9 @@ const SOMETIMES = 'no leader';
 /** Three nodes that start may take longer than an add waits, and then it is answered that. */
 const LATE = /^\{"command":"add_log","ok":false,"error":\{"code":"(?:NO_LEADER|UNKNOWN_OUTCOME)"/;
 
+/** The last lines of `info` on a busy machine, such as those about a slow disk. */
+const PROBLEM = /(?<=^peer 2 .*)\n[^]*/m;
+
 interface Shape {
   readonly lines: readonly string[];
   readonly notes: readonly string[];
@@ -34,6 +37,7 @@ interface Shape {
 
 function shapeOf(transcript: string): Shape {
   const lines = withoutNotices(transcript)
+    .replace(PROBLEM, '')
     .split('\n')
     .filter((line) => line !== SOMETIMES)
     .map((line) => VARYING.reduce((masked, [varying, name]) => masked.replace(varying, name), line));
