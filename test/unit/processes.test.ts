@@ -1,4 +1,5 @@
 import { environmentOf, ownCommandLine, parentOf, processFile } from '../../src/system/processes';
+import { withLinuxFile } from '../portability/linuxOnly';
 
 jest.mock('node:fs', () => {
   const files = jest.requireActual<typeof import('node:fs')>('node:fs');
@@ -10,8 +11,9 @@ jest.mock('node:fs', () => {
 });
 
 const NOBODY = 2 ** 22 + 1;
+const withProc = withLinuxFile('/proc/self', 'reading the data of processes');
 
-test('what Linux tells of a process: its parent, its environment, its own command line', () => {
+withProc('what Linux tells of a process: its parent, its environment, its own command line', () => {
   expect(parentOf(process.pid)).toBe(process.ppid);
   expect(parentOf(process.ppid)).toBeGreaterThanOrEqual(0);
   expect(environmentOf(process.pid)?.some((variable) => variable.startsWith('PATH='))).toBe(true);

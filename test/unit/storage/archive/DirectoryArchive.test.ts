@@ -17,6 +17,7 @@ import { join } from 'node:path';
 import { StartError } from '../../../../src/errors';
 import { DirectoryArchive, type ArchiveOptions } from '../../../../src/storage/archive/DirectoryArchive';
 import type { Rename } from '../../../../src/storage/archive/moveFile';
+import { unless } from '../../../integration/cluster/disturbances';
 import { until } from '../../../integration/cluster/until';
 
 const IDENTITY = '5a'.repeat(16);
@@ -75,11 +76,11 @@ test.each([
   expect((statSync(join(folder, NAME)).mode & 0o777).toString(8)).toBe('600');
 });
 
-const other = ['/dev/shm', tmpdir()].find(
-  (place) => existsSync(place) && statSync(place).dev !== statSync(tmpdir()).dev,
-);
-(other === undefined ? test.skip : test)('truly on another file system', async () => {
-  const place = mkdtempSync(join(other ?? '', 'archive-'));
+const OTHER = '/dev/shm';
+const hasOther = existsSync(OTHER) && statSync(OTHER).dev !== statSync(tmpdir()).dev;
+const withOther = unless(hasOther ? null : `an archive on another file system, since ${OTHER} is none`);
+withOther('truly on another file system', async () => {
+  const place = mkdtempSync(join(OTHER, 'archive-'));
   try {
     await expect(rename(file, join(place, NAME))).rejects.toThrow('EXDEV');
     const to = DirectoryArchive.open(place, 2);
