@@ -6,6 +6,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -37,7 +38,8 @@ let api: FakeMemberApi;
 let socket: CommandSocket;
 
 beforeEach(async () => {
-  data = mkdtempSync(join(tmpdir(), 'mokka-members-'));
+  // `members --write` names the real path of its file, and TMPDIR may be behind a link.
+  data = realpathSync(mkdtempSync(join(tmpdir(), 'mokka-members-')));
   environment = { DATA_DIR: data, INDEX: '1' };
   api = new FakeMemberApi();
   socket = await openNode(1, true);
