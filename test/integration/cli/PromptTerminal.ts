@@ -14,6 +14,9 @@ const WITHIN_MS = 120_000;
 /** What `npm start` tells of the leader: on a busy machine there may be an election at any time. */
 const LEADER_NOTICE = /^(?:node \d leads, term \d+|no leader)$\n?/gm;
 
+/** The command line of its program. The name of the process is its main thread's on later versions of Node.js. */
+const START = /^(\S*\/)?node .*mokkaCluster\.js start/;
+
 /** `npm start` in a terminal of a number of columns. */
 export class PromptTerminal {
   readonly #directory = mkdtempSync(join(tmpdir(), 'mokka-prompt-'));
@@ -62,11 +65,10 @@ export class PromptTerminal {
 
   /** The process that `npm start` runs. */
   get pid(): number {
-    const found = execFileSync('pgrep', ['-f', 'mokkaCluster.js start'], { encoding: 'utf8' }).trim();
-    const pane = this.#tmux('display-message', '-p', '#{pane_pid}').trim();
-    const pid = found.split('\n').find((each) => sessionOf(each) === sessionOf(pane) && isNode(each));
-    if (pid === undefined) throw new Error('npm start does not run');
-    return Number(pid);
+    const pane = Number(this.#tmux('display-message', '-p', '#{pane_pid}'));
+    const found = processesBelow(pane).findLast(({ command }) => START.test(command));
+    if (found === undefined) throw new Error('npm start does not run');
+    return found.pid;
   }
 
   close(): void {
@@ -93,11 +95,25 @@ export class PromptTerminal {
   }
 }
 
-const ps = (pid: string, field: string): string =>
-  execFileSync('ps', ['-o', `${field}=`, '-p', pid], { encoding: 'utf8' }).trim();
-const sessionOf = (pid: string): string => ps(pid, 'sid');
-/** By how it was started: the name of the process is its main thread's on later versions of Node.js. */
-const isNode = (pid: string): boolean => /^(\S*\/)?node /.test(ps(pid, 'args'));
+interface Process {
+  readonly pid: number;
+  readonly parent: number;
+  readonly command: string;
+}
+
+/** The children of a process, each followed by all below it. The ps of Linux and that of macOS have these columns. */
+function processesBelow(top: number): Process[] {
+  const columns = ['-o', 'pid=', '-o', 'ppid=', '-o', 'args='];
+  const rows = execFileSync('ps', ['-A', '-ww', ...columns], { encoding: 'utf8', maxBuffer: Infinity });
+  const all = [...rows.matchAll(/^ *(\d+) +(\d+) +(.*)$/gm)].map(([, pid, parent, command = '']) => ({
+    pid: Number(pid),
+    parent: Number(parent),
+    command,
+  }));
+  const below = (pid: number): Process[] =>
+    all.filter(({ parent }) => parent === pid).flatMap((child) => [child, ...below(child.pid)]);
+  return below(top);
+}
 
 /** A test that needs a terminal. */
 export const inTerminal = unless(

@@ -20,18 +20,23 @@ export interface Outcome {
   readonly stderr: string;
 }
 
-/** Runs {@link CHILD} to its end. `fileBlocksMax`: the longest file that it may write, in blocks of 512 bytes. */
+/** Runs {@link CHILD} to its end. `fileBytesMax`: the longest file that it may write, rounded down to whole KiB. */
 export async function runStore(
   task: 'open' | 'read' | 'fill' | 'calls',
   directories: readonly string[],
-  { file = '', fileBlocksMax = 0 } = {},
+  { file = '', fileBytesMax = 0 } = {},
 ): Promise<Outcome> {
   const args = [...BY_TS_NODE, CHILD, task, file, ...directories];
   const program = [process.execPath, ...args];
-  const limited = ['sh', '-c', `ulimit -f ${fileBlocksMax} && exec "$0" "$@"`, ...program];
-  const started = new StartedProgram(fileBlocksMax === 0 ? program : limited);
+  const started = new StartedProgram(fileBytesMax === 0 ? program : withFileLimit(fileBytesMax, program));
   const { status, signal, stderr } = await started.ended;
   return { lines: started.lines.map((text) => line.parse(JSON.parse(text))), status, signal, stderr };
+}
+
+/** Shells differ in the unit of `ulimit -f`. That of bash is 1024 bytes in every version, outside its POSIX mode. */
+function withFileLimit(bytes: number, program: readonly string[]): string[] {
+  const limit = `set +o posix && ulimit -f ${Math.floor(bytes / 1024)}`;
+  return ['bash', '-c', `${limit} && exec "$0" "$@"`, ...program];
 }
 
 /** Starts a child that appends until it is killed, and says after each call how far it is. */

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -28,10 +28,15 @@ afterEach(async () => {
   rmSync(directory, { recursive: true });
 });
 
+// Node.js makes the keys: the openssl of macOS has no ed25519, and writes curves in a form that TLS does not take.
+const newKey = (): KeyObject => generateKeyPairSync('ec', { namedCurve: 'prime256v1' }).privateKey;
+const pemOf = (key: KeyObject, lock: { cipher?: string; passphrase?: string } = {}): Buffer =>
+  Buffer.from(key.export({ type: 'pkcs8', format: 'pem', ...lock }));
+
 function renew(name: string, days: number): void {
-  const kind = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', String(days)];
-  const out = ['-keyout', files.key, '-out', files.cert];
-  execFileSync('openssl', ['req', '-x509', ...kind, '-subj', `/CN=${name}`, ...out], { stdio: 'ignore' });
+  writeFileSync(files.key, pemOf(newKey()));
+  const kind = ['-new', '-x509', '-sha256', '-days', String(days), '-subj', `/CN=${name}`];
+  execFileSync('openssl', ['req', ...kind, '-key', files.key, '-out', files.cert], { stdio: 'pipe' });
 }
 
 async function open(): Promise<void> {
@@ -82,17 +87,15 @@ test('files that cannot be used are refused with what to do', async () => {
       (error: unknown) => String(error),
     );
   };
-  const openssl = (...args: string[]): Buffer => execFileSync('openssl', args, { input: key });
-  const locked = openssl('pkey', '-aes128', '-passout', 'pass:secret');
+  const locked = pemOf(createPrivateKey(key), { cipher: 'aes-128-cbc', passphrase: 'secret' });
   expect(await refusal({ cert: new X509Certificate(cert).raw })).toMatch(
     /first file has no certificate in PEM/,
   );
   expect(await refusal({ cert: key, key: cert })).toMatch(/first file has no certificate in PEM/);
   expect(await refusal({ key: cert })).toMatch(/second file has no key in PEM/);
   expect(await refusal({ key: locked })).toMatch(/the key has a passphrase: write it without one/);
-  const curve = ['-algorithm', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1'];
-  for (const other of [curve, ['-algorithm', 'ed25519']])
-    expect(await refusal({ key: openssl('genpkey', ...other) })).toMatch(/the key is not that of this/);
+  for (const other of [newKey(), generateKeyPairSync('ed25519').privateKey])
+    expect(await refusal({ key: pemOf(other) })).toMatch(/the key is not that of this/);
   expect(await refusal({})).toBe('it was opened');
 });
 

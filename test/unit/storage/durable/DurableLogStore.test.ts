@@ -219,10 +219,9 @@ describe('a write that fails', () => {
     store.setMembership('voter');
     store.append(buildLog(logs(500)), 400);
     store.close();
-    const fileBlocksMax = Math.floor(bytes / SECTOR_BYTES);
     let least = 500;
     for (let round = 0; round < runs(3, 1); round += 1) {
-      const outcome = await runStore('fill', [directory], { fileBlocksMax });
+      const outcome = await runStore('fill', [directory], { fileBytesMax: bytes });
       expect(outcome).toMatchObject({
         lines: [{ code: 'STORE_FAILED', cause: expect.stringContaining('EFBIG') as unknown }],
         status: 0,
