@@ -10,6 +10,7 @@ import { encodeHello, helloOf, type Hello } from '../../../src/transport/hello';
 import { Listener } from '../../../src/transport/Listener';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import type { TCPMokka } from '../../../src/TCPMokka';
+import { inBatches } from '../../portability/inBatches';
 import { makeMembers, startMember, until, untilLinked, type TestLog, type TestMember } from './members';
 
 jest.mock('../../../src/mokka/ReplicatedMokka', () => jest.requireActual<object>('./FakeReplicatedMokka'));
@@ -216,8 +217,9 @@ test('silence is ended: before TLS, within it, before the hello, within a frame'
 
 test('200 idle connections at once hold a bounded number of places and keep no member out', async () => {
   const before = listener().endings.timeout;
-  const idle = Array.from({ length: 200 }, rawSocket);
-  await until('the oldest are closed', () => listener().endings.timeout - before >= 200 - HANDSHAKES_MAX);
+  const idle = await inBatches(200, rawSocket, (count) =>
+    until('the oldest are closed', () => listener().endings.timeout - before >= count - HANDSHAKES_MAX),
+  );
   expect(listener().connectionCount).toBeLessThanOrEqual(HANDSHAKES_MAX + members.length);
   const third = startMember(members[2] ?? fail(), members);
   await untilLinked(victim, peer, third);

@@ -1,5 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import { HTTP_PIPELINED_MAX, HTTP_REQUESTS_MAX } from '../../../src/httpLimits';
+import { inBatches } from '../../portability/inBatches';
 import { OpenedDoor } from './FakeHttpNode';
 
 let opened: OpenedDoor;
@@ -32,9 +33,18 @@ async function pushed(times: number): Promise<void> {
   while (opened.node.pushes.length < times) await new Promise(setImmediate);
 }
 
+/** Gives the answers to come, once the node holds a push in each place. */
+function takeAllPlaces(): Promise<Promise<Response>[]> {
+  const before = opened.node.pushes.length;
+  return inBatches(
+    HTTP_REQUESTS_MAX,
+    () => opened.post(BODY),
+    (count) => pushed(before + count),
+  );
+}
+
 test('probes are answered while programs have all their places, and one more program is not', async () => {
-  const pushes = Array.from({ length: HTTP_REQUESTS_MAX }, () => opened.post(BODY));
-  await pushed(HTTP_REQUESTS_MAX);
+  const pushes = await takeAllPlaces();
   const more = await opened.post(BODY);
   expect([more.status, ((await more.json()) as { code: string }).code]).toEqual([503, 'BUSY']);
   for (const path of ['/livez', '/readyz', '/v1/info']) expect((await opened.fetch(path)).status).toBe(200);
@@ -59,8 +69,7 @@ test('clients that go give back the places of all that they have asked for, behi
   expect((await opened.post('no JSON')).status).toBe(503);
   for (const socket of sockets) socket.destroy();
   while ((await opened.post('no JSON')).status === 503);
-  const more = Array.from({ length: HTTP_REQUESTS_MAX }, () => opened.post(BODY));
-  await pushed(2 * HTTP_REQUESTS_MAX);
+  const more = await takeAllPlaces();
   release();
   for (const answer of await Promise.all(more)) expect(answer.status).toBe(201);
 });
@@ -84,8 +93,11 @@ test.each(['wait=50', 'follow=ndjson'])(
     const readers = HTTP_REQUESTS_MAX + 1;
     opened.node.leavePlaces(readers);
     const head = `GET /v1/log?${asked} HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer token-of-admin\r\n\r\n`;
-    const sockets = Array.from({ length: readers }, () => send(head));
-    await opened.followed(readers);
+    const sockets = await inBatches(
+      readers,
+      () => send(head),
+      (count) => opened.followed(count),
+    );
     expect((await opened.fetch(`/v1/log?${asked}`)).status).toBe(503);
     expect((await opened.fetch('/v1/log?wait=0')).status).toBe(200);
     release();
