@@ -204,7 +204,7 @@ async function ownCluster(): Promise<void> {
     await untilReady(0);
     assert.equal((await node.ask('get_log 1')).result.log.value.value, 'test');
     for (let count = 0; count < 40; count++) await node.ask(`add_log large ${'x'.repeat(1_000_000)}`);
-    await node.ask('trim 44');
+    await node.ask('trim 44 --yes');
     const archived = (): string[] => readdirSync(archive, { recursive: true, encoding: 'utf8' });
     await until('the archive', () => archived().some((name) => name.endsWith('.seg')));
     node.child.stdin.write('exit\r\n');
