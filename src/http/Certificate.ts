@@ -80,6 +80,13 @@ export class Certificate {
     return `The certificate of HTTP, ${escapeControls(this.files.cert)}, ${when}: renew it there, and the node serves the new one by itself.`;
   }
 
+  /** Says that the files have changed and cannot be used; null while they can. */
+  get filesProblem(): string | null {
+    const { failure } = this.watched;
+    if (failure === null) return null;
+    return `This node still serves the certificate that it read last, and would not start again: ${failure.message}. Correct the files, and the node reads them by itself.`;
+  }
+
   /** Gives the server each new certificate, until {@link close}. */
   watch(server: Server): void {
     this.timer = setInterval(() => void this.look(server), TOKENS_LOOK_MS).unref();

@@ -84,13 +84,24 @@ export async function openHttp(
   const access = { host, port, tls: certificate, tokens, origins: new Origins(host, origins), unexpected };
   const door = new HttpDoor(allRoutes(metrics !== undefined), parts, access);
   const endOffer = await takePort(door, settings, portLeft);
+  const endWarnings = warnOf(node, [() => tokens.problem, () => certificate?.filesProblem ?? null]);
   return {
     address: addressOf({ ...settings, port: door.port }),
     token,
     certificate,
     stop: (deadline = STOP_ANSWERS_MS_MAX) => {
+      endWarnings();
       endOffer();
       return door.stop(deadline);
     },
+  };
+}
+
+/** Shows these warnings in the node's `info`, until the returned function is called. */
+function warnOf(node: HttpNode, warnings: readonly (() => string | null)[]): () => void {
+  let isOpen = true;
+  for (const warning of warnings) node.addWarning?.(() => (isOpen ? warning() : null));
+  return () => {
+    isOpen = false;
   };
 }

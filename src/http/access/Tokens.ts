@@ -46,6 +46,13 @@ export class Tokens {
     if (this.timer !== null) clearInterval(this.timer);
   }
 
+  /** Says that the file cannot be read, and what that means; null while it can. */
+  get problem(): string | null {
+    const { failure } = this.file;
+    if (failure === null) return null;
+    return `This node still accepts the tokens that it read last, removed ones too, and would not start again: ${failure.message}. Correct the file, and the node reads it by itself.`;
+  }
+
   /** Changes whenever the tokens change. */
   get edition(): number {
     return this.editions;

@@ -5,8 +5,14 @@ import { toError } from '../../errors';
 export class WatchedFiles {
   private readVersion: string | null = null;
   private failedVersion: string | null = null;
+  private lastError: Error | null = null;
 
   constructor(private readonly paths: readonly string[]) {}
+
+  /** Why the last look could not read them; null if it could. */
+  get failure(): Error | null {
+    return this.lastError;
+  }
 
   /** Reads them for the first time. `read` learns whether any of them exists. */
   async open<T>(read: (exists: boolean) => T): Promise<T> {
@@ -27,8 +33,10 @@ export class WatchedFiles {
       read(version !== '');
       this.readVersion = version;
       this.failedVersion = null;
+      this.lastError = null;
     } catch (thrown) {
-      if (version !== this.failedVersion) report(toError(thrown));
+      this.lastError = toError(thrown);
+      if (version !== this.failedVersion) report(this.lastError);
       this.readVersion = null;
       this.failedVersion = version;
     }

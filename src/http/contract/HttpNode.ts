@@ -4,6 +4,8 @@ import type { ServedNode } from '../../api';
 export interface HttpNode extends ServedNode {
   /** The same node as its servers use it, if it behaves differently for its own program. */
   readonly served?: ServedNode;
+  /** Takes a warning for `problem` in `info`: that of a token file or a certificate which cannot be read. */
+  addWarning?(warning: () => string | null): void;
 }
 
 /** The node's figures for Prometheus. */

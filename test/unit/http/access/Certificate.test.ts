@@ -116,3 +116,17 @@ test('one that soon expires is a problem, until it is renewed', async () => {
   }
   expect(door.certificate?.problem).toBeNull();
 });
+
+test('files that change and cannot be used are a warning for info, until they can', async () => {
+  renew('first', 365);
+  const warnings: (() => string | null)[] = [];
+  const node = Object.assign(new FakeHttpNode(), {
+    addWarning: (warning: () => string | null) => void warnings.push(warning),
+  });
+  door = await openHttp(node, { port: 0, tls: files });
+  const shown = (): string => warnings.map((warning) => warning() ?? '').join('');
+  writeFileSync(files.key, 'no key');
+  await until(WITHIN_MS, 'the warning', () => shown().includes('still serves the certificate') || undefined);
+  renew('second', 365);
+  await until(WITHIN_MS, 'no warning', () => shown() === '' || undefined);
+});
