@@ -9,6 +9,7 @@ import { parseJson, readTextFile, type Refuse } from '../input/textFile';
 export const KEY_FILE_MODE = 0o600;
 
 const GROUP_AND_OTHERS = 0o077;
+const GROUP_READS = 0o040;
 
 const keyFileSchema = z.strictObject({ secretKey: z.string() });
 
@@ -43,13 +44,26 @@ export function readKeyFile(path: string): NodeKeys {
 }
 
 /**
+ * The group may read a file of root, as with PostgreSQL's keys. Only root can have chosen that group, and a Kubernetes
+ * Secret reaches a user other than root in no other way.
+ *
  * @throws the error that `refuse` makes, when other users may read or write the file. Windows has no such modes:
  * there it never throws.
  */
-export function requireOwnersAlone(path: string, { mode }: Stats, refuse: Refuse): void {
-  if (process.platform === 'win32' || (mode & GROUP_AND_OTHERS) === 0) return;
+export function requireOwnersAlone(
+  path: string,
+  { mode, uid }: Pick<Stats, 'mode' | 'uid'>,
+  refuse: Refuse,
+): void {
+  const forbidden = uid === 0 ? GROUP_AND_OTHERS & ~GROUP_READS : GROUP_AND_OTHERS;
+  if (process.platform === 'win32' || (mode & forbidden) === 0) return;
   const octal = (mode & 0o777).toString(8).padStart(4, '0');
-  throw refuse(`is open to other users (mode ${octal}): run  chmod 600 ${shellQuote(path)}`);
+  // With mode 0600 this user could not read a file of root.
+  const advice =
+    uid === 0 && process.getuid?.() !== 0
+      ? `give it the node's group and mode 0640 or 0440; in Kubernetes, set fsGroup and the Secret's defaultMode`
+      : `run  chmod 600 ${shellQuote(path)}`;
+  throw refuse(`is open to other users (mode ${octal}): ${advice}`);
 }
 
 function secretOf(content: unknown, refuse: Refuse): string {

@@ -427,7 +427,7 @@ describe('the key file', () => {
     expect(readConfig(env).keys.publicKey).toBe(keysAt(1).publicKey);
   });
 
-  test.each([0o644, 0o640, 0o604, 0o620, 0o602, 0o610, 0o777])(
+  test.each([0o644, 0o660, 0o604, 0o620, 0o602, 0o610, 0o777])(
     'of mode %o is refused with the command that mends it',
     (mode) => {
       const env = environmentWithKey(keysAt(1).secretKey, mode);

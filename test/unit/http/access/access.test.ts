@@ -88,7 +88,7 @@ describe('a file of tokens', () => {
     expect([sharedToken(path), readFileSync(path, 'utf8')]).toEqual([token, `${token}\n`]);
     expect(Buffer.from(token, 'base64url')).toHaveLength(32);
     expect(statSync(path).mode & 0o777).toBe(0o600);
-    chmodSync(path, 0o640);
+    chmodSync(path, 0o644);
     expect(() => sharedToken(path)).toThrow(/chmod 600/);
     rmSync(directory, { recursive: true });
   });
