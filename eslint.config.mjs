@@ -72,6 +72,7 @@ const rooms = [
   'mokka/requests',
   'mokka',
   'metrics',
+  'cli/files',
   'cli/answers',
   'cli/render',
   'cli/commands',

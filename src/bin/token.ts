@@ -2,8 +2,10 @@
  * `mokka-cluster token create|list|remove`: manages the tokens for a cluster's HTTP, in the cluster's file of tokens.
  * For wrong usage it prints one line on stderr and ends with status 2.
  */
-import { existsSync } from 'node:fs';
-import { basename, dirname, resolve } from 'node:path';
+import { statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { changeText } from '../cli/files/changeText';
+import { writing } from '../cli/files/Replacement';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { endWithError } from '../cli/shell/programFailure';
 import { readConfig } from '../config/ClusterConfig';
@@ -11,6 +13,7 @@ import { readClusterFile } from '../config/clusterFile';
 import { quote } from '../config/input/faults';
 import { TOKENS_FILE_NAME } from '../config/httpConfig';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
+import { KEY_FILE_MODE } from '../config/members/keyFile';
 import { RequestError } from '../errors';
 import { escapeControls } from '../escapeControls';
 import { SCOPES, type Scope } from '../http/access/scopes';
@@ -22,9 +25,7 @@ import {
   type StoredToken,
 } from '../http/access/tokenFile';
 import { TOKENS_MAX } from '../httpLimits';
-import { DirectoryDisk } from '../storage/directory/DirectoryDisk';
 import { makeDirectory } from '../storage/directory/durableFile';
-import { replaceFile } from '../storage/directory/replaceFile';
 
 const USAGE = `npx mokka-cluster token create --scope SCOPE[,SCOPE…] [--name NAME]
        npx mokka-cluster token list
@@ -43,7 +44,7 @@ const OPTIONS = {
   help: { type: 'boolean', short: 'h' },
 } as const;
 
-export function run(args: readonly string[]): void {
+export async function run(args: readonly string[]): Promise<void> {
   try {
     const { values, positionals } = parseOptions({ args, options: OPTIONS, allowPositionals: true });
     const [action, ...words] = positionals;
@@ -53,44 +54,65 @@ export function run(args: readonly string[]): void {
     }
     const path = values.file === undefined ? fileOfCluster(process.env) : resolve(values.file);
     if (action === 'create' && words.length === 0)
-      console.log(createToken(path, scopesOf(values.scope), values.name));
+      console.log(await createToken(path, scopesOf(values.scope), values.name));
     else if (action === 'list' && words.length === 0)
       for (const token of stored(path)) console.log(row(token));
-    else if (action === 'remove' && words.length === 1) removeToken(path, words[0] ?? '');
+    else if (action === 'remove' && words.length === 1) await removeToken(path, words[0] ?? '');
     else throw badArgument(`token takes create, list or remove NAME: token --help tells the rest`);
   } catch (thrown) {
     endWithError(thrown);
   }
 }
 
-function createToken(path: string, scopes: readonly Scope[], name: string | undefined): string {
-  const tokens = stored(path);
-  if (name !== undefined && tokens.some((token) => token.name === name))
-    throw badArgument(`there is a token ${quote(name)} already: choose another --name, or remove it`);
-  if (tokens.length >= TOKENS_MAX)
-    throw badArgument(`there are ${TOKENS_MAX} tokens already: remove some that nobody uses`);
+async function createToken(
+  path: string,
+  scopes: readonly Scope[],
+  name: string | undefined,
+): Promise<string> {
   const token = drawToken();
   const sha256 = hashToken(token).toString('hex');
-  makeDirectory(dirname(path));
-  writeTokens(path, [...tokens, { sha256, scopes, ...(name === undefined ? {} : { name }) }]);
+  await changeTokens(path, (tokens) => {
+    if (name !== undefined && tokens.some((other) => other.name === name))
+      throw badArgument(`there is a token ${quote(name)} already: choose another --name, or remove it`);
+    if (tokens.length >= TOKENS_MAX)
+      throw badArgument(`there are ${TOKENS_MAX} tokens already: remove some that nobody uses`);
+    return [...tokens, { sha256, scopes, ...(name === undefined ? {} : { name }) }];
+  });
   return token;
 }
 
 /** Removes a token by its name, or by the beginning of its sha256. */
-function removeToken(path: string, name: string): void {
-  const tokens = stored(path);
-  const left = tokens.filter((token) => nameOf(token) !== name);
-  if (left.length === tokens.length)
-    throw badArgument(`there is no token ${quote(name)}: token list has all`);
-  writeTokens(path, left);
+function removeToken(path: string, name: string): Promise<void> {
+  return changeTokens(path, (tokens) => {
+    const left = tokens.filter((token) => nameOf(token) !== name);
+    if (left.length === tokens.length)
+      throw badArgument(`there is no token ${quote(name)}: token list has all`);
+    return left;
+  });
 }
 
-function writeTokens(path: string, tokens: readonly StoredToken[]): void {
-  replaceFile(new DirectoryDisk(dirname(path)), basename(path), formatTokenFile(tokens));
+async function changeTokens(
+  path: string,
+  change: (tokens: readonly StoredToken[]) => readonly StoredToken[],
+): Promise<void> {
+  const next = (): string => formatTokenFile(change(stored(path)));
+  // A change that is refused makes no directory, and waits for no lock.
+  next();
+  writing(path, () => makeDirectory(dirname(path)));
+  await changeText(path, KEY_FILE_MODE, next);
 }
 
 function stored(path: string): readonly StoredToken[] {
-  return existsSync(path) ? readTokenFile(path) : [];
+  return isAbsent(path) ? [] : readTokenFile(path);
+}
+
+/** A file in a directory that this user may not enter is not absent: reading it reports the cause. */
+function isAbsent(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) === undefined;
+  } catch {
+    return false;
+  }
 }
 
 function row(token: StoredToken): string {

@@ -37,3 +37,15 @@ export const ELECTION_TIMEOUT_MS_MAX = 60_000;
  * leader (Raft, 5.6).
  */
 export const ELECTION_TIMEOUT_HEARTBEATS_MIN = 3;
+
+/**
+ * How long a process may hold the lock of the token file before another one takes it, ms. A change takes one sync. A
+ * holder that was only slow loses nothing, so this can be as short as a person likes to wait after a killed one.
+ */
+export const FILE_LOCK_HELD_MS = 2000;
+
+/** The longest pause between two looks at that lock, ms: about as long as a change takes. */
+export const FILE_LOCK_LOOK_MS = 40;
+
+/** How long a command waits for that lock in all, ms. It is enough to fill a file with tokens, all made at once. */
+export const FILE_LOCK_WAIT_MS_MAX = 60_000;

@@ -1,19 +1,6 @@
-import {
-  closeSync,
-  fchmodSync,
-  fchownSync,
-  fsyncSync,
-  lstatSync,
-  openSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-  type Stats,
-} from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { lstatSync, statSync } from 'node:fs';
 import type { ClusterMembers } from '../../api';
+import { replaceText, writing } from '../../cli/files/Replacement';
 import { parseClusterFile } from '../../config/clusterFile';
 import { badConfig, type Fault } from '../../config/input/faults';
 import { readTextFile } from '../../config/input/textFile';
@@ -21,8 +8,7 @@ import { requireWorkingDirectory } from '../../config/input/workingDirectory';
 import { isDemoCluster } from '../../config/members/demoCluster';
 import { foundersOf } from '../../config/members/foundersOf';
 import { updatedClusterFile } from '../../config/updatedClusterFile';
-import { BackupError, toError, type StartError } from '../../errors';
-import { syncDirectory } from '../../system/files';
+import type { StartError } from '../../errors';
 
 /** Mode of a new file. It has no secrets. */
 const SHARED_FILE_MODE = 0o644;
@@ -38,8 +24,8 @@ const SHARED_FILE_MODE = 0o644;
  */
 export function writeClusterFile(path: string, members: ClusterMembers, inUse: string | undefined): string {
   requireWorkingDirectory(path);
-  const present = attempt(path, () => statSync(path, { throwIfNoEntry: false }) ?? null);
-  if (present === null && attempt(path, () => lstatSync(path, { throwIfNoEntry: false })) !== undefined)
+  const present = writing(path, () => statSync(path, { throwIfNoEntry: false }) ?? null);
+  if (present === null && writing(path, () => lstatSync(path, { throwIfNoEntry: false })) !== undefined)
     throw refused(path, 'is a link to a file that is missing: bring that back, or remove the link');
   const written = present === null ? '' : textOf(path);
   const text = updatedClusterFile(
@@ -48,10 +34,7 @@ export function writeClusterFile(path: string, members: ClusterMembers, inUse: s
   );
   // A file that no node can read would also be refused as the one whose settings are kept.
   parseClusterFile(text, `${sourceOf(path)} was not written, because no node could read it`);
-  // A link stays, and its target is replaced.
-  const target = present === null ? resolve(path) : realpathSync(path);
-  attempt(path, () => replaceText(target, text, present));
-  return target;
+  return replaceText(path, text, SHARED_FILE_MODE);
 }
 
 /** The text of the cluster.json in use; null: the demo cluster runs without one. */
@@ -91,40 +74,4 @@ function refused(path: string, message: Fault['message']): StartError {
 
 function sourceOf(path: string): string {
   return `cluster file ${JSON.stringify(path)}`;
-}
-
-/** Replaces the file at once. It keeps its mode and owner, so that each node can still read it. */
-function replaceText(path: string, text: string, present: Stats | null): void {
-  const temporary = `${path}.${process.pid}.new`;
-  const file = openSync(temporary, 'wx', SHARED_FILE_MODE);
-  try {
-    try {
-      writeFileSync(file, text);
-      if (present !== null) keepAccess(file, present);
-      fsyncSync(file);
-    } finally {
-      closeSync(file);
-    }
-    renameSync(temporary, path);
-  } catch (thrown) {
-    rmSync(temporary, { force: true });
-    throw thrown;
-  }
-  syncDirectory(dirname(path));
-}
-
-function keepAccess(file: number, { uid, gid, mode }: Stats): void {
-  fchownSync(file, uid, gid);
-  fchmodSync(file, mode & 0o777);
-}
-
-function attempt<T>(path: string, work: () => T): T {
-  try {
-    return work();
-  } catch (thrown) {
-    const { message } = toError(thrown);
-    throw new BackupError('FILE_FAILED', `${JSON.stringify(path)} was not written: ${message}`, {
-      cause: thrown,
-    });
-  }
 }

@@ -1,6 +1,7 @@
-import { appendFileSync, chmodSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, existsSync, readFileSync } from 'node:fs';
 import { toError } from '../../errors';
 import { HISTORY_LINES_MAX, HISTORY_LINE_LENGTH_MAX } from '../../limits';
+import { replaceText } from '../files/Replacement';
 
 /** Only the owner may read the file, since its lines contain stored values. */
 const MODE = 0o600;
@@ -23,11 +24,8 @@ export class PromptHistory {
     this.attempt(() => {
       const all = readLines(this.file);
       lines = all.slice(-HISTORY_LINES_MAX);
-      if (all.length > HISTORY_LINES_MAX) {
-        const next = `${this.file}.next`;
-        writeFileSync(next, lines.map((line) => `${line}\n`).join(''), { mode: MODE });
-        renameSync(next, this.file);
-      }
+      if (all.length > HISTORY_LINES_MAX)
+        replaceText(this.file, lines.map((line) => `${line}\n`).join(''), MODE);
     });
     return lines.reverse();
   }

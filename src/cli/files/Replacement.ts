@@ -1,0 +1,160 @@
+import { randomBytes } from 'node:crypto';
+import {
+  closeSync,
+  fchmodSync,
+  fchownSync,
+  fstatSync,
+  fsyncSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readlinkSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+  type Stats,
+} from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { BackupError, toError } from '../../errors';
+import { isMissing } from '../../storage/directory/durableFile';
+import { syncDirectory } from '../../system/files';
+
+/** What the name of a draft adds to the name of its file. */
+const DRAFT_ENDING = /^\.[0-9a-f]{16}\.new$/;
+
+const PERMISSIONS = 0o777;
+
+/**
+ * The next content of a file that people and nodes share: tokens, cluster.json, the prompt's history. It is written to
+ * a draft beside the file, which then takes the file's name. So readers see the old or the new content, never a part,
+ * also after a crash.
+ *
+ * The file keeps its owner, group and mode, so that a node can still read what root has changed. A link stays, and its
+ * target is replaced. A new file that root makes belongs to the owner of its directory.
+ */
+export class Replacement {
+  /** The path of the draft. No other Replacement ever has it. */
+  readonly draft: string;
+  private file: number | null;
+
+  /**
+   * Makes an empty draft. Call {@link discard} in the end, whatever happens.
+   *
+   * @param target a result of {@link targetOf}
+   * @param mode that of a file which does not exist yet
+   */
+  constructor(
+    private readonly target: string,
+    mode: number,
+  ) {
+    this.draft = `${target}.${randomBytes(8).toString('hex')}.new`;
+    this.file = openSync(this.draft, 'wx', mode);
+  }
+
+  /** Puts the text in the file's place, and on disk. Returns false, and changes nothing, if the draft was removed. */
+  commit(text: string): boolean {
+    const { file, target } = this;
+    if (file === null) return false;
+    const present = statSync(target, { throwIfNoEntry: false });
+    if (present === undefined) giveToOwnerOf(dirname(target), file);
+    else keepAccess(file, present);
+    writeFileSync(file, text);
+    fsyncSync(file);
+    this.close();
+    try {
+      renameSync(this.draft, target);
+    } catch (thrown) {
+      if (isMissing(thrown)) return false;
+      throw thrown;
+    }
+    syncDirectory(dirname(target));
+    return true;
+  }
+
+  /** Removes the draft, unless it has become the file. */
+  discard(): void {
+    this.close();
+    rmSync(this.draft, { force: true });
+  }
+
+  private close(): void {
+    const { file } = this;
+    this.file = null;
+    if (file !== null) closeSync(file);
+  }
+}
+
+/**
+ * Replaces a file, or makes it with this mode: see {@link Replacement}.
+ *
+ * @returns the absolute path of the written file
+ * @throws BackupError FILE_FAILED
+ */
+export function replaceText(path: string, text: string, mode: number): string {
+  return writing(path, () => {
+    const target = targetOf(path);
+    const replacement = new Replacement(target, mode);
+    try {
+      if (!replacement.commit(text)) throw new Error('another process changed it meanwhile: try again');
+    } finally {
+      replacement.discard();
+    }
+    return target;
+  });
+}
+
+/** The absolute path of the file that a path leads to, through all links. The file may be missing. */
+export function targetOf(path: string): string {
+  // A circle of links ends here, with ELOOP.
+  if (statSync(path, { throwIfNoEntry: false }) !== undefined) return realpathSync(path);
+  if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() !== true) return resolve(path);
+  return targetOf(resolve(realpathSync(dirname(path)), readlinkSync(path)));
+}
+
+/** The paths of all drafts of a file, also those that killed processes have left. */
+export function draftsOf(target: string): string[] {
+  const [directory, name] = [dirname(target), basename(target)];
+  return readdirSync(directory)
+    .filter((other) => other.startsWith(name) && DRAFT_ENDING.test(other.slice(name.length)))
+    .map((other) => join(directory, other));
+}
+
+/** Runs a step of writing a file. @throws BackupError FILE_FAILED for any of its errors */
+export function writing<T>(path: string, step: () => T): T {
+  try {
+    return step();
+  } catch (thrown) {
+    const { message } = toError(thrown);
+    throw new BackupError('FILE_FAILED', `${JSON.stringify(path)} was not written: ${message}`, {
+      cause: thrown,
+    });
+  }
+}
+
+/** Changes only what differs. On Windows, and on file systems without owners, nothing does. */
+function keepAccess(file: number, { uid, gid, mode }: Stats): void {
+  const made = fstatSync(file);
+  try {
+    if (made.uid !== uid || made.gid !== gid) fchownSync(file, uid, gid);
+  } catch (thrown) {
+    // After `chown USER FILE` the group is one that the user may not give. With the rights of all others, it does not matter.
+    const groupMatters = ((mode >> 3) & 0o7) !== (mode & 0o7);
+    if (made.uid !== uid || groupMatters)
+      throw new Error(`this user cannot keep its owner ${uid} and group ${gid}: run the command as root`, {
+        cause: thrown,
+      });
+  }
+  if ((made.mode & PERMISSIONS) !== (mode & PERMISSIONS)) fchmodSync(file, mode & PERMISSIONS);
+}
+
+function giveToOwnerOf(directory: string, file: number): void {
+  const { uid, gid } = statSync(directory);
+  if (uid === 0 || fstatSync(file).uid !== 0) return;
+  try {
+    fchownSync(file, uid, gid);
+  } catch {
+    // Root in a container may lack the right. The file then stays its own.
+  }
+}

@@ -1,0 +1,54 @@
+import { rmSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import { FILE_LOCK_HELD_MS, FILE_LOCK_LOOK_MS, FILE_LOCK_WAIT_MS_MAX } from '../../limits';
+import { draftsOf, Replacement, targetOf, writing } from './Replacement';
+
+/**
+ * Changes a file that other processes may change at the same time, and loses none of the changes. `next` reads the
+ * file and returns its new text. It may be called more than once.
+ *
+ * The lock is the draft of the {@link Replacement}: a process reads the file only after it has made its draft and seen
+ * no other. A draft that stays for FILE_LOCK_HELD_MS is removed, since its process may have been killed. If that process
+ * was only slow, it has no draft left to rename, and begins again. So no clock and no process id has to be trusted.
+ *
+ * @param mode that of a file which does not exist yet
+ * @throws the errors of `next`; BackupError FILE_FAILED
+ */
+export async function changeText(path: string, mode: number, next: () => string): Promise<void> {
+  const target = writing(path, () => targetOf(path));
+  const began = performance.now();
+  const firstSeen = new Map<string, number>();
+  let heldMs = FILE_LOCK_HELD_MS;
+  while (performance.now() - began < FILE_LOCK_WAIT_MS_MAX) {
+    if (writing(path, () => isFree(target, firstSeen, heldMs))) {
+      const replacement = writing(path, () => new Replacement(target, mode));
+      try {
+        if (writing(path, () => draftsOf(target)).every((draft) => draft === replacement.draft)) {
+          const text = next();
+          if (writing(path, () => replacement.commit(text))) return;
+          // On a slow disk, two processes would otherwise take the lock from each other for ever.
+          heldMs *= 2;
+        }
+      } finally {
+        writing(path, () => replacement.discard());
+      }
+    }
+    // By chance, so that two processes that have met do not meet again.
+    await pause(Math.random() * FILE_LOCK_LOOK_MS);
+  }
+  writing(path, () => {
+    throw new Error(`other processes have been changing it for ${FILE_LOCK_WAIT_MS_MAX / 1000} s: try again`);
+  });
+}
+
+/** Whether the file has no draft. Removes those that this process has seen for `heldMs`. */
+function isFree(target: string, firstSeen: Map<string, number>, heldMs: number): boolean {
+  const drafts = draftsOf(target);
+  const now = performance.now();
+  for (const draft of drafts) {
+    const since = firstSeen.get(draft) ?? now;
+    firstSeen.set(draft, since);
+    if (now - since >= heldMs) rmSync(draft, { force: true });
+  }
+  return drafts.length === 0;
+}

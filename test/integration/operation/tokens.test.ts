@@ -1,0 +1,219 @@
+import {
+  chmodSync,
+  chownSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { changeText } from '../../../src/cli/files/changeText';
+import { PromptHistory } from '../../../src/cli/terminal/PromptHistory';
+import { hashToken, readTokenFile } from '../../../src/http/access/tokenFile';
+import { HISTORY_LINES_MAX } from '../../../src/limits';
+import { MOKKA_CLUSTER, NODE } from '../../programs';
+import { runToEnd, StartedProgram, type Ending } from '../../StartedProgram';
+import { freeStartPort } from '../cluster/Cluster';
+import { unless } from '../cluster/disturbances';
+import { NodeProcess, REPOSITORY } from '../cluster/NodeProcess';
+import { until } from '../cluster/until';
+import { writeCluster } from '../../../src/config/writeCluster';
+import { generateKeyPair } from '../../../src/config/members/keyPair';
+
+/** The token file, and the routine that replaces it and other files, with real processes. */
+
+const WITHIN_MS = 60_000;
+const USER = 10_001;
+const asRoot = unless(process.getuid?.() === 0 ? null : 'only root can give a file to another user');
+
+let directory: string;
+let file: string;
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'mokka-tokens-'));
+  file = join(directory, 'tokens.json');
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+const token = (...args: string[]): Promise<Ending> =>
+  runToEnd([process.execPath, ...MOKKA_CLUSTER, 'token', ...args, '--file', file]);
+const create = (name: string): Promise<Ending> => token('create', '--scope', 'read', '--name', name);
+const names = (): unknown[] => readTokenFile(file).map(({ name }) => name);
+
+function accessOf(path: string): number[] {
+  const { uid, gid, mode } = statSync(path);
+  return [uid, gid, mode & 0o777];
+}
+
+/** Runs a script with `changeText` and `file` in a process of its own. */
+function script(text: string): StartedProgram {
+  const module = JSON.stringify(join(REPOSITORY, 'dist/cli/files/changeText.js'));
+  const head = `const fs = require('node:fs'), { changeText } = require(${module}), file = ${JSON.stringify(file)};`;
+  return new StartedProgram([process.execPath, '-e', `${head} ${text}`], { input: true });
+}
+
+/** A process that has the lock and has read the file. It adds a space to it when its input ends. */
+async function holder(): Promise<StartedProgram> {
+  const program = script(`changeText(file, 0o600, () => {
+    const text = fs.readFileSync(file, 'utf8');
+    fs.writeSync(1, 'holds\\n');
+    fs.readFileSync(0);
+    return text + ' ';
+  })`);
+  await until(
+    WITHIN_MS,
+    'the lock is held',
+    () => program.lines[0],
+    () => program.printed,
+  );
+  return program;
+}
+
+describe('the lock of the token file', () => {
+  test('token create, six times at once: each printed token is in the file', async () => {
+    const endings = await Promise.all(['a', 'b', 'c', 'd', 'e', 'f'].map(create));
+    const printed = endings.map(({ stdout }) => hashToken(stdout.trim()).toString('hex'));
+    expect(
+      readTokenFile(file)
+        .map(({ sha256 }) => sha256)
+        .sort(),
+    ).toEqual(printed.sort());
+    expect(readdirSync(directory)).toEqual(['tokens.json']);
+  });
+
+  test('four processes that count in one file lose no step', async () => {
+    writeFileSync(file, '0');
+    const count = `(async () => { for (let step = 0; step < 25; step++)
+      await changeText(file, 0o600, () => String(Number(fs.readFileSync(file, 'utf8')) + 1)); })()`;
+    await Promise.all([0, 1, 2, 3].map(() => script(count).ended));
+    expect(readFileSync(file, 'utf8')).toBe('100');
+  });
+
+  test('after kill -9 of the holder, waiting commands go on, and nothing is left', async () => {
+    writeFileSync(file, '{"tokens":[]}', { mode: 0o600 });
+    const killed = await holder();
+    killed.child.kill('SIGKILL');
+    await killed.ended;
+    expect(readdirSync(directory)).toHaveLength(2);
+    expect(await Promise.all(['a', 'b'].map(create))).toMatchObject([{ status: 0 }, { status: 0 }]);
+    expect(names().sort()).toEqual(['a', 'b']);
+    expect(readdirSync(directory)).toEqual(['tokens.json']);
+  });
+
+  test('a slow holder that loses the lock begins again, and brings no removed token back', async () => {
+    await create('removed');
+    const slow = await holder();
+    const removal = await token('remove', 'removed');
+    slow.child.stdin?.end();
+    expect([removal, await slow.ended]).toMatchObject([
+      { status: 0 },
+      { status: 0, stdout: 'holds\nholds\n' },
+    ]);
+    expect(names()).toEqual([]);
+    expect(readFileSync(file, 'utf8')).toMatch(/ $/);
+  });
+
+  test('a change that throws leaves the file, and no lock', async () => {
+    writeFileSync(file, 'old');
+    const refuse = (): string => {
+      throw new Error('refused');
+    };
+    await expect(changeText(file, 0o600, refuse)).rejects.toThrow(/^refused$/);
+    expect([readdirSync(directory), readFileSync(file, 'utf8')]).toEqual([['tokens.json'], 'old']);
+  });
+});
+
+describe('a replaced file', () => {
+  asRoot.each([
+    [USER, USER, 0o600],
+    [0, USER, 0o440],
+  ])('token remove by root keeps owner %i, group %i and the mode', async (uid, gid, mode) => {
+    await create('a');
+    chownSync(file, uid, gid);
+    chmodSync(file, mode);
+    expect(await token('remove', 'a')).toMatchObject({ status: 0, stderr: '' });
+    expect([names(), accessOf(file)]).toEqual([[], [uid, gid, mode]]);
+  });
+
+  asRoot('the first token create by root gives the file to the owner of its directory', async () => {
+    chownSync(directory, USER, USER);
+    await create('a');
+    expect(accessOf(file)).toEqual([USER, USER, 0o600]);
+  });
+
+  asRoot.each([
+    ['its own, with a group that has no rights, is written', USER, 0o600, 'new'],
+    ['its own, with a foreign group that reads, stays', USER, 0o640, 'old'],
+    ['one of root stays', 0, 0o644, 'old'],
+  ])('changed by a plain user: %s', async (_, uid, mode, text) => {
+    writeFileSync(file, 'old');
+    chownSync(file, uid, 0);
+    chmodSync(file, mode);
+    chownSync(directory, USER, USER);
+    const { stdout } = await script(`process.setgroups([]); process.setgid(${USER}); process.setuid(${USER});
+      changeText(file, 0o600, () => 'new').catch((error) => console.log(error.code, error.message))`).ended;
+    expect([readdirSync(directory), readFileSync(file, 'utf8')]).toEqual([['tokens.json'], text]);
+    expect(stdout).toMatch(text === 'new' ? /^$/ : /^FILE_FAILED .* run the command as root/);
+  });
+
+  test('token create through a link writes its target, missing or not, and keeps the link and the mode', async () => {
+    const target = join(directory, 'elsewhere', 'real.json');
+    mkdirSync(dirname(target));
+    symlinkSync(join('elsewhere', 'real.json'), file);
+    await create('a');
+    chmodSync(target, 0o400);
+    await create('b');
+    expect([lstatSync(file).isSymbolicLink(), names(), accessOf(target)[2]]).toEqual([
+      true,
+      ['a', 'b'],
+      0o400,
+    ]);
+  });
+
+  test('a history behind a link is cut at its target', () => {
+    const link = join(directory, 'history');
+    writeFileSync(file, 'line\n'.repeat(HISTORY_LINES_MAX + 1));
+    symlinkSync(file, link);
+    new PromptHistory(link, () => undefined).load();
+    expect(readFileSync(file, 'utf8')).toBe('line\n'.repeat(HISTORY_LINES_MAX));
+  });
+
+  test('token list of a file that cannot be examined fails, instead of listing nothing', async () => {
+    symlinkSync(file, file);
+    expect(await token('list')).toMatchObject({
+      status: 2,
+      stderr: expect.stringContaining('ELOOP') as string,
+    });
+  });
+});
+
+test('a token file that a running node cannot read is a problem in info, until it is corrected', async () => {
+  const port = await freeStartPort();
+  writeCluster(directory, [{ host: '127.0.0.1', port, keys: generateKeyPair() }]);
+  const env = { CLUSTER_CONFIG: join(directory, 'cluster.json'), HTTP_PORT: String(port + 1) };
+  const node = new NodeProcess({ index: 0, dataDirectory: directory, env, program: NODE });
+  const problemIs = (wanted: RegExp): Promise<true> =>
+    until(
+      WITHIN_MS,
+      `problem is ${wanted}`,
+      async () => wanted.test(String((await node.info()).problem)) || undefined,
+    );
+  try {
+    await problemIs(/^null$/);
+    writeFileSync(`${file}.next`, '{"tokens":[]}');
+    chmodSync(`${file}.next`, 0o644);
+    renameSync(`${file}.next`, file);
+    await problemIs(/still accepts the tokens .*tokens\.json" is open to other users/);
+    chmodSync(file, 0o600);
+    await problemIs(/^null$/);
+  } finally {
+    await node.kill();
+  }
+});
