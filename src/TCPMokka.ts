@@ -1,4 +1,5 @@
 import type { NodeModel } from 'mokka/dist/consensus/models/NodeModel';
+import { readListenAddress, type ListenAddress } from './config/members/listenAddress';
 import { unknownIdentity } from './entry/RestoredEnd';
 import { StartError } from './errors';
 import { leaveUncaught } from './mokka/NodeEvents';
@@ -19,10 +20,27 @@ interface LinkSettings {
    * links who it is.
    */
   readonly secretKey: string;
+  /**
+   * `HOST[:PORT]`, where this node listens if not at `address`: behind NAT, or in a container. HOST may be 0.0.0.0 or
+   * [::]. PORT is that of `address` by default.
+   */
+  readonly listenAddress?: string | undefined;
 }
 
 /** The settings of a node that uses TCP. */
 export type TCPMokkaSettings = ReplicatedMokkaSettings & LinkSettings;
+
+/** @throws StartError BAD_CONFIG */
+function listenAddressOf(
+  settings: TCPMokkaSettings | (JoiningSettings & LinkSettings),
+): ListenAddress | null {
+  const { address, members = [], listenAddress } = settings;
+  if (listenAddress === undefined) return null;
+  return readListenAddress(listenAddress, [address, ...members], {
+    source: 'settings',
+    path: 'listenAddress',
+  });
+}
 
 /**
  * The tutorial's TCPMokka. It sends and receives Mokka's packets over axon's req and rep sockets. Each connection is
@@ -39,6 +57,7 @@ export class TCPMokka extends ReplicatedMokka {
    */
   private readonly cameBy = new Map<string, Link | null>();
   private listener: Listener | null = null;
+  private readonly listenAt: ListenAddress | null;
   private endWarmUp: () => void = () => undefined;
   private readonly identity: LinkIdentity & Pick<NodeCertificate, 'tlsOptions'>;
   private readonly refusals = new RefusalLog((message) => this.logger.error(message));
@@ -54,7 +73,9 @@ export class TCPMokka extends ReplicatedMokka {
         'BAD_KEY',
         `the secretKey is not that of this node's address, ${settings.address}`,
       );
+    const listenAt = listenAddressOf(settings);
     super(settings);
+    this.listenAt = listenAt;
     this.identity = {
       tlsOptions,
       secureContext,
@@ -83,7 +104,8 @@ export class TCPMokka extends ReplicatedMokka {
     this.listener.on('stranger', (isForeign: boolean) => this.election.strangers.called(isForeign));
     this.listener.on('unbound', (error: StartError) => this.emitFatal(error));
     this.listener.on('bound', (absent: string[]) => this.logAbsent(absent));
-    this.listener.bind(this.address);
+    if (this.listenAt === null) this.listener.bind(this.address);
+    else this.listener.bindInstead(this.address, this.listenAt);
     for (const node of this.nodes.values()) this.link(node);
   }
 

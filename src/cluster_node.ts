@@ -19,6 +19,7 @@ const initMokka = async (): Promise<void> => {
   const { logger } = node;
   const mokka = new TCPMokka({
     address,
+    listenAddress: config.listenAddress,
     members,
     changed,
     heartbeat,

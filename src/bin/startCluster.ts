@@ -16,7 +16,9 @@ import { parseNodeMessage } from '../cli/cluster/supervision';
 import { takeNoArguments } from '../cli/shell/scriptUsage';
 import { readConfig } from '../config/ClusterConfig';
 import { DEMO_KEYS_NOTICE } from '../config/members/demoCluster';
+import { readListenVariable } from '../config/members/listenAddress';
 import { memberNumbers } from '../config/members/memberNumbers';
+import { badConfig } from '../config/input/faults';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { escapeControls } from '../escapeControls';
 import { DirectoryLock } from '../storage/directory/DirectoryLock';
@@ -72,8 +74,14 @@ async function refuseUsedData(): Promise<void> {
 async function refuseTakenPorts(): Promise<void> {
   const config = readConfig({ ...process.env, INDEX: '0' });
   const numbers = memberNumbers(config);
-  for (const [place, { host, port }] of config.members.entries())
-    if ((numbers[place] ?? NODES) < NODES) await requireFreePort(host, port);
+  const { listenAddress, members } = config;
+  const listen = listenAddress === undefined ? null : readListenVariable(listenAddress, members);
+  if (listen !== null && listen.port !== null)
+    throw badConfig('environment', [
+      { path: 'LISTEN_ADDRESS', message: 'must have no port here, since three nodes cannot share one' },
+    ]);
+  for (const [place, { host, port }] of members.entries())
+    if ((numbers[place] ?? NODES) < NODES) await requireFreePort(listen?.host ?? host, port, listen !== null);
 }
 
 /** The three nodes, and their prompt if this process has a terminal. */

@@ -10,6 +10,7 @@ import { demoHttp, fileHttp } from './httpConfig';
 import type { HttpSettings } from './HttpSettings';
 import { keyFileName, readKeyFile } from './members/keyFile';
 import { shareAKey, type NodeKeys } from './members/keyPair';
+import { readListenVariable } from './members/listenAddress';
 import { memberNumbers } from './members/memberNumbers';
 import { type Member, PORT_MAX } from './members/Member';
 import { requireWorkingDirectory } from './input/workingDirectory';
@@ -20,6 +21,8 @@ export interface NodeConfig {
   readonly index: number;
   /** This node's address, as in `members`. */
   readonly address: string;
+  /** `HOST[:PORT]`, where the node listens for members. Left out: at `address`. */
+  readonly listenAddress?: string;
   /** The whole cluster, this node included, in the same order on every node. */
   readonly members: readonly Member[];
   /** null or left out: the members founded the cluster, and a member’s number is its place in `members`. */
@@ -52,19 +55,21 @@ export const DEFAULT_START_PORT = 2000;
 
 /**
  * Reads the configuration from a process environment: INDEX, and START_PORT or CLUSTER_CONFIG with NODE_KEY_FILE,
- * DATA_DIR, LOG_LEVEL, HTTP_PORT.
+ * DATA_DIR, LOG_LEVEL, HTTP_PORT, LISTEN_ADDRESS.
  *
  * @throws StartError BAD_CONFIG or BAD_KEY, with one line that says what is wrong, where, and what is allowed.
  */
 export function readConfig(env: NodeJS.ProcessEnv): NodeConfig {
   const environment = readEnvironment(env);
   requireWorkingDirectory(environment.dataDirectory);
-  const { index, clusterFile } = environment;
+  const { index, clusterFile, listenAddress } = environment;
   const cluster =
     clusterFile === undefined ? demoCluster(environment) : fileCluster(environment, clusterFile);
+  if (listenAddress !== undefined) readListenVariable(listenAddress, cluster.members);
   return {
     index,
     address: memberAt(cluster, index).address,
+    ...(listenAddress === undefined ? {} : { listenAddress }),
     ...cluster,
     dataDirectory: join(environment.dataDirectory, `node-${index}`),
     logLevel: environment.logLevel,

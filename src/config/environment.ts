@@ -15,6 +15,8 @@ export interface Environment {
   readonly logLevel: LogLevel | undefined;
   readonly clusterFile: string | undefined;
   readonly keyFile: string | undefined;
+  /** Not checked yet: what is allowed depends on the members. */
+  readonly listenAddress: string | undefined;
   /** undefined: not set. */
   readonly httpPort: number | 'off' | undefined;
 }
@@ -56,6 +58,7 @@ const environmentSchema = z
       .optional(),
     CLUSTER_CONFIG: directoryOrFile('cluster.json').optional(),
     NODE_KEY_FILE: directoryOrFile('key file').optional(),
+    LISTEN_ADDRESS: z.string().optional(),
     HTTP_PORT: z
       .string()
       .trim()
@@ -91,6 +94,7 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
     logLevel: data.LOG_LEVEL,
     clusterFile: data.CLUSTER_CONFIG,
     keyFile: data.NODE_KEY_FILE,
+    listenAddress: data.LISTEN_ADDRESS,
     httpPort:
       data.HTTP_PORT === undefined || data.HTTP_PORT === 'off' ? data.HTTP_PORT : Number(data.HTTP_PORT),
   };

@@ -1,9 +1,11 @@
 import type { Server, Socket } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
 import { RepSocket } from './axonSockets';
+import type { ListenAddress } from '../config/members/listenAddress';
+import { formatAddress } from '../config/members/Member';
 import { type StartError, toError } from '../errors';
 import { ANSWER_PACKETS_MAX, HANDSHAKES_MAX, PACKET_BYTES_MAX } from '../limits';
-import { cannotListen, notBound } from '../systemErrors';
+import { cannotListen, notBound, type ListenAdvice } from '../systemErrors';
 import { claimPort } from '../offeredPorts';
 import { decodeRequest, encodeAnswer } from './frames';
 import { identityMismatch, type Hello } from './hello';
@@ -71,11 +73,14 @@ export class Listener extends RepSocket implements ConnectionOwner {
   override bind(port: number, host: string): this;
   override bind(address: string | number): this {
     const { host, port } = hostAndPort(String(address));
-    this.lookUp(host).then(
-      (hosts) => this.bindAll(String(address), port, hosts),
-      (thrown: unknown) => this.emit('unbound', doesNotResolve(String(address), host, toError(thrown))),
-    );
+    this.listen(host, port, adviceFor(String(address), false));
     return this;
+  }
+
+  /** Listens as {@link bind} does, but not at the address that the members dial. That only gives the default port. */
+  bindInstead(dialled: string, { host, port }: ListenAddress): void {
+    const ownPort = port ?? hostAndPort(dialled).port;
+    this.listen(host, ownPort, adviceFor(formatAddress(host, ownPort), true));
   }
 
   /** The port on which it listens; null when it does not. */
@@ -182,7 +187,14 @@ export class Listener extends RepSocket implements ConnectionOwner {
       this.emit('refused', peer, reason);
   }
 
-  private bindAll(address: string, port: number, hosts: readonly string[]): void {
+  private listen(host: string, port: number, advice: ListenAdvice): void {
+    this.lookUp(host).then(
+      (hosts) => this.bindAll(advice, port, hosts),
+      (thrown: unknown) => this.emit('unbound', doesNotResolve(advice, host, toError(thrown))),
+    );
+  }
+
+  private bindAll(advice: ListenAdvice, port: number, hosts: readonly string[]): void {
     if (this.closing === true) return;
     const absent: string[] = [];
     let undecided = hosts.length;
@@ -196,9 +208,8 @@ export class Listener extends RepSocket implements ConnectionOwner {
       this.servers.push(server);
       server.once('listening', decided);
       const notListening = (error: NodeJS.ErrnoException): void => {
-        if (!isNotOfThisMachine(error)) this.emit('unbound', notBoundAt(address, error));
-        else if (absent.push(host) === hosts.length)
-          this.emit('unbound', cannotListen(`on ${address}`, isElsewhere(hosts), error));
+        if (!isNotOfThisMachine(error)) this.emit('unbound', notBound(advice, error));
+        else if (absent.push(host) === hosts.length) this.emit('unbound', isElsewhere(advice, hosts, error));
         decided();
       };
       server.on('error', (error: NodeJS.ErrnoException) => {
@@ -217,20 +228,38 @@ export class Listener extends RepSocket implements ConnectionOwner {
 
 const PACKET_FRAMING_BYTES = 5;
 
-/** The error of a node that cannot listen on an address, with advice. */
-export function notBoundAt(address: string, error: Error): StartError {
+/**
+ * The advice for a node that cannot listen on an address.
+ *
+ * @param isListenAddress whether LISTEN_ADDRESS has chosen it
+ */
+export function adviceFor(address: string, isListenAddress: boolean): ListenAdvice {
   const where = `on ${address}`;
-  const taken = 'or choose other ports with START_PORT, or in cluster.json if you use one';
-  return notBound({ where, taken, setting: 'the address in the configuration' }, error);
+  if (isListenAddress)
+    return { where, taken: 'or choose another port in LISTEN_ADDRESS', setting: 'LISTEN_ADDRESS' };
+  return {
+    where,
+    taken: 'or choose other ports with START_PORT, or in cluster.json if you use one',
+    setting:
+      'the address in the configuration; if members reach this node through NAT or a published port, set LISTEN_ADDRESS=0.0.0.0',
+  };
 }
 
-function doesNotResolve(address: string, host: string, error: NodeJS.ErrnoException): StartError {
-  const why = `the name ${host} does not resolve (${error.code ?? error.message}); check it in the configuration, and /etc/hosts or DNS`;
-  return cannotListen(`on ${address}`, why, error);
+function doesNotResolve(
+  { where, setting }: ListenAdvice,
+  host: string,
+  error: NodeJS.ErrnoException,
+): StartError {
+  const why = `the name ${host} does not resolve (${error.code ?? error.message}); check /etc/hosts or DNS, and ${setting}`;
+  return cannotListen(where, why, error);
 }
 
-function isElsewhere(hosts: readonly string[]): string {
-  return `this machine has no address ${hosts.join(' and no ')}; check the address in the configuration`;
+function isElsewhere({ where, setting }: ListenAdvice, hosts: readonly string[], error: Error): StartError {
+  return cannotListen(
+    where,
+    `this machine has no address ${hosts.join(' and no ')}; check ${setting}`,
+    error,
+  );
 }
 
 /** Whether the address belongs to another machine, or its family is not supported here. */

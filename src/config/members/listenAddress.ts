@@ -1,0 +1,58 @@
+import { isIPv6 } from 'node:net';
+import { badConfig, quote } from '../input/faults';
+import { isDemoKey } from './demoCluster';
+import { isLoopback, keyOf, parseHost, PORT_MAX } from './Member';
+
+/** Where a node listens for members, if not at the address that they dial. */
+export interface ListenAddress {
+  /** As the host of a Member; or 0.0.0.0 or :: for all addresses of the machine. */
+  readonly host: string;
+  /** null: the port that the members dial. */
+  readonly port: number | null;
+}
+
+const HOST_AND_PORT = /^(?<host>\[[^\]]*\]|[^:]+)(?::(?<port>[1-9]\d{0,4}))?$/;
+
+const ALLOWED =
+  'must be HOST or HOST:PORT, like 0.0.0.0 or [::]:2000: HOST a name, an IPv4 address or an IPv6 address in brackets, ' +
+  `PORT 1 to ${PORT_MAX}`;
+
+/** Everybody knows the secret of a demo key and can pose as that member. */
+const DEMO_KEY_REFUSED =
+  'must be 127.0.0.1, [::1] or localhost while a member has a demo key, whose secret is public: unset it, or make ' +
+  'keys with npx mokka-cluster gen-keys';
+
+/**
+ * Reads `HOST[:PORT]`. Spaces around it are ignored.
+ *
+ * @param members the addresses of the members, with their keys
+ * @param setting where the text is from, for the message
+ * @throws StartError BAD_CONFIG for any other text, and when other machines would reach a cluster with a demo key.
+ */
+export function readListenAddress(
+  text: string,
+  members: readonly string[],
+  setting: { readonly source: string; readonly path: string },
+): ListenAddress {
+  const refused = (message: string): Error =>
+    badConfig(setting.source, [{ path: setting.path, message: `${message} (it is ${quote(text)})` }]);
+  const parts = HOST_AND_PORT.exec(text.trim())?.groups;
+  const host = parts?.host === undefined ? null : (unspecified(parts.host) ?? parseHost(parts.host));
+  const port = parts?.port === undefined ? null : Number(parts.port);
+  if (host === null || (port ?? 0) > PORT_MAX) throw refused(ALLOWED);
+  if (!isLoopback(host) && members.some((address) => isDemoKey(keyOf({ address }))))
+    throw refused(DEMO_KEY_REFUSED);
+  return { host, port };
+}
+
+/** {@link readListenAddress} for the variable LISTEN_ADDRESS. */
+export function readListenVariable(text: string, members: readonly { address: string }[]): ListenAddress {
+  const addresses = members.map(({ address }) => address);
+  return readListenAddress(text, addresses, { source: 'environment', path: 'LISTEN_ADDRESS' });
+}
+
+/** 0.0.0.0 or ::, if the host means all addresses of a machine; else null. */
+function unspecified(host: string): string | null {
+  if (host === '0.0.0.0') return host;
+  return /^\[[0:]+\]$/.test(host) && isIPv6(host.slice(1, -1)) ? '::' : null;
+}
