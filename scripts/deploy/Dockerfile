@@ -11,7 +11,9 @@ RUN npm ci --ignore-scripts && npm run build && npm prune --omit=dev --ignore-sc
 
 FROM node:22-bookworm-slim
 ENV NODE_ENV=production DATA_DIR=/var/lib/mokka-cluster
-# Its number is the same everywhere, so that files can be given to it from outside.
+# The kernel drops a SIGKILL that process 1 sends to itself, and a node whose disk hangs ends in that way. So tini is process 1.
+RUN apt-get update && apt-get install --yes --no-install-recommends tini && rm -rf /var/lib/apt/lists/*
+# The user's number is the same everywhere, so that files can be given to it from outside.
 RUN groupadd --gid 10001 mokka-cluster \
   && useradd --uid 10001 --gid 10001 --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin mokka-cluster \
   && install -d -o mokka-cluster -g mokka-cluster -m 0700 /var/lib/mokka-cluster \
@@ -23,5 +25,5 @@ USER 10001:10001
 WORKDIR /var/lib/mokka-cluster
 VOLUME /var/lib/mokka-cluster
 STOPSIGNAL SIGTERM
-ENTRYPOINT ["mokka-cluster"]
+ENTRYPOINT ["tini", "--", "mokka-cluster"]
 CMD ["node"]

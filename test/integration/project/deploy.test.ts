@@ -1,17 +1,18 @@
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { parse } from 'yaml';
 import { PROGRAMS } from '../../../src/bin/programs';
 import { COMMANDS } from '../../../src/cli/commands/CommandTable';
 import { readEnvironment } from '../../../src/config/environment';
 import { keyFileName } from '../../../src/config/members/keyFile';
-import { STOP_MS_MAX } from '../../../src/limits';
+import { HUNG_WRITE_MS_MAX, STOP_MS_MAX } from '../../../src/limits';
 import { unless } from '../cluster/disturbances';
 import { REPOSITORY } from '../cluster/NodeProcess';
+import { CONTAINER, POD, POD_HOSTS, resources, STATEFUL_SET } from './manifest';
 
-/** What the files for systemd and Docker say of the code, held against the code. */
+/** What the files for systemd, Docker and Kubernetes say of the code, held against the code. */
 
 const file = (name: string): string => readFileSync(join(REPOSITORY, 'scripts/deploy', name), 'utf8');
 
@@ -93,9 +94,9 @@ describe('the systemd unit', () => {
 
 interface Service {
   readonly environment: Readonly<Record<string, string>>;
-  readonly secrets: readonly (string | { readonly source: string; readonly target: string })[];
-  readonly configs: readonly { readonly source: string; readonly target: string }[];
-  readonly volumes: readonly string[];
+  readonly restart: string;
+  readonly secrets: readonly string[];
+  readonly volumes: readonly [string, ...{ readonly source: string; readonly target: string }[]];
   readonly ports: readonly string[];
   readonly healthcheck: { readonly test: readonly string[] };
 }
@@ -103,14 +104,12 @@ interface Service {
 interface Compose {
   readonly services: Readonly<Record<string, Service>>;
   readonly secrets: Readonly<Record<string, { readonly file: string }>>;
-  readonly configs: Readonly<Record<string, unknown>>;
   readonly volumes: Readonly<Record<string, unknown>>;
 }
 
 /** What a service of a compose file may say, of what this one does. */
 const SERVICE_OPTIONS = [
   'cap_drop',
-  'configs',
   'environment',
   'healthcheck',
   'image',
@@ -137,22 +136,32 @@ describe('the compose file', () => {
         INDEX: String(index),
         NODE_KEY_FILE: `/run/secrets/${key}`,
       });
-      expect(service.secrets[0]).toBe(key);
+      expect(service.secrets).toEqual([key]);
       expect(compose.secrets[key]?.file).toBe(`./cluster/${key}`);
-      expect(service.volumes).toEqual([`${name}:/var/lib/mokka-cluster`]);
+      expect(service.volumes[0]).toBe(`${name}:/var/lib/mokka-cluster`);
       expect(service.ports).toEqual([`127.0.0.1:${2100 + index}:2100`]);
     }
+  });
+
+  test.each(services)(
+    '%s mounts the folder of cluster.json and tokens, so it sees replaced files',
+    (_, service) => {
+      const [, ...folders] = service.volumes;
+      const target = posix.dirname(service.environment['CLUSTER_CONFIG'] ?? '');
+      expect(folders).toMatchObject([{ source: './cluster/shared', target, read_only: true }]);
+      expect(PAGE).toContain('CLUSTER_CONFIG=cluster/shared/cluster.json npx mokka-cluster token create');
+    },
+  );
+
+  test.each(services)('%s starts again after a reboot', (_, service) => {
+    expect(service.restart).toBe('unless-stopped');
   });
 
   test.each(services)('%s names only what there is', (_, service) => {
     expect(Object.keys(service).sort()).toEqual(SERVICE_OPTIONS);
     for (const name of Object.keys(service.environment)) expect(variablesOfNode()).toContain(name);
-    const secrets = service.secrets.map((secret) => (typeof secret === 'string' ? secret : secret.source));
-    expect(Object.keys(compose.secrets)).toEqual(expect.arrayContaining(secrets));
-    expect(Object.keys(compose.volumes)).toContain(service.volumes[0]?.split(':')[0]);
-    expect(service.configs).toEqual([
-      { source: Object.keys(compose.configs).join(), target: service.environment['CLUSTER_CONFIG'] },
-    ]);
+    expect(Object.keys(compose.secrets)).toEqual(expect.arrayContaining([...service.secrets]));
+    expect(Object.keys(compose.volumes)).toContain(service.volumes[0].split(':')[0]);
     const [kind, ...command] = service.healthcheck.test;
     expect(kind).toBe('CMD');
     expect(calledIn(command.join(' '))).toEqual(['health']);
@@ -182,9 +191,13 @@ describe('the Dockerfile', () => {
     expect(all('FROM')).toHaveLength(2);
     expect(all('USER')).toEqual(['10001:10001']);
     expect(PAGE).toContain('sudo chown 10001 ');
-    expect(all('ENTRYPOINT')).toEqual(['["mokka-cluster"]']);
     expect(all('CMD')).toEqual(['["node"]']);
     expect(all('ENV').join()).toContain('DATA_DIR=/var/lib/mokka-cluster');
+  });
+
+  test('installs an init and runs the node below it, so that a node can kill itself', () => {
+    expect(all('RUN').join()).toMatch(/apt-get install [^&]* tini /);
+    expect(all('ENTRYPOINT')).toEqual(['["tini", "--", "mokka-cluster"]']);
   });
 
   test('has the command where package.json says that it is', () => {
@@ -197,6 +210,42 @@ describe('the Dockerfile', () => {
     );
     expect(PAGE).toContain(`mokka-cluster-${manifest.version}.tgz`);
   });
+});
+
+describe('the Kubernetes manifest', () => {
+  const { serviceName, podManagementPolicy, template } = STATEFUL_SET.spec;
+
+  test('starts its pods together, under the names of the page, which they have before they are ready', () => {
+    expect(podManagementPolicy).toBe('Parallel');
+    expect(PAGE).toContain(`--hosts ${POD_HOSTS.join()}\n`);
+    const headless = resources('Service').find(({ metadata }) => metadata.name === serviceName);
+    expect(headless?.spec).toMatchObject({ clusterIP: 'None', publishNotReadyAddresses: true });
+  });
+
+  test('selects its own pods, and lets one go at a time', () => {
+    const { labels } = template.metadata;
+    for (const { spec } of resources('Service')) expect(spec.selector).toEqual(labels);
+    expect(resources('PodDisruptionBudget')).toMatchObject([
+      { spec: { maxUnavailable: 1, selector: { matchLabels: labels } } },
+    ]);
+  });
+
+  test('sets variables that there are, and keeps the init of the image', () => {
+    for (const { name } of CONTAINER.env) expect(variablesOfNode()).toContain(name);
+    expect(CONTAINER.command).toBeUndefined();
+  });
+
+  test('waits for a clean stop, and for a node that waits for its disk', () => {
+    const { periodSeconds, failureThreshold } = CONTAINER.livenessProbe;
+    expect(POD.terminationGracePeriodSeconds * 1000).toBeGreaterThan(STOP_MS_MAX);
+    expect(periodSeconds * (failureThreshold - 1) * 1000).toBeGreaterThan(HUNG_WRITE_MS_MAX);
+  });
+});
+
+test('docker run on the page sets variables that there are, LISTEN_ADDRESS among them', () => {
+  const names = [...PAGE.matchAll(/--env (\w+)=/g)].map(([, name]) => name);
+  expect(names).toContain('LISTEN_ADDRESS');
+  for (const name of names) expect(variablesOfNode()).toContain(name);
 });
 
 test('all of them, and the page, call programs and commands that there are', () => {

@@ -120,6 +120,7 @@ test('holds what a user needs and no more', () => {
     'scripts/deploy/Dockerfile.dockerignore',
     'scripts/deploy/alerts.yaml',
     'scripts/deploy/compose.yaml',
+    'scripts/deploy/kubernetes.yaml',
     'scripts/deploy/mokka-cluster@.service',
     'scripts/deploy/nginx.conf',
   ]);
