@@ -159,6 +159,16 @@ export default tseslint.config(
     },
   },
   {
+    files: ['src/**/*.ts'],
+    ignores: ['src/system/*.ts'],
+    rules: {
+      'no-restricted-properties': [
+        'error',
+        { object: 'process', property: 'platform', message: 'src/system has what differs between systems.' },
+      ],
+    },
+  },
+  {
     files: ['src/mokka/{log,replication,pushes,election}/*.ts'],
     rules: {
       'no-restricted-globals': ['error', ...impureGlobals],

@@ -12,10 +12,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { toError } from './errors';
 import { PORT_LEFT_MS_MAX } from './limits';
+import { isPrivate } from './system/files';
 
 /** A process that can enter the folder can claim ports. So only the owner may enter. */
 const FOLDER_MODE = 0o700;
-const OTHERS = 0o077;
 
 /**
  * Offers a port until another process claims it, or until the returned function is called. `leave` must stop listening on the
@@ -90,11 +90,13 @@ function removeOffersOfTheDead(folder: string): void {
 /** The folder, which is made if it is missing. Null if it cannot be made, or if other users can enter it. */
 function sharedFolder(): string | null {
   const user = process.geteuid?.();
-  const folder = join(tmpdir(), `mokka-cluster-${user ?? ''}`);
+  // Windows has no Unix sockets, and no numbers for users.
+  if (user === undefined) return null;
+  const folder = join(tmpdir(), `mokka-cluster-${user}`);
   try {
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     const there = lstatSync(folder);
-    return there.isDirectory() && there.uid === user && (there.mode & OTHERS) === 0 ? folder : null;
+    return there.isDirectory() && isPrivate(there) ? folder : null;
   } catch {
     return null;
   }

@@ -8,7 +8,7 @@ import { whyNpmTookOptions } from '../cli/shell/npmOptions';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { DEFAULT_START_PORT } from '../config/ClusterConfig';
 import { quote } from '../config/input/faults';
-import { shellQuote } from '../config/members/keyFile';
+import { shellQuote, withVariables } from '../system/shell';
 import { generateKeyPair } from '../config/members/keyPair';
 import { parseHost, PORT_MAX } from '../config/members/Member';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
@@ -18,6 +18,8 @@ import { StartError } from '../errors';
 import { escapeControls } from '../escapeControls';
 import { MEMBERS_MAX } from '../limits';
 import { endWithError } from '../cli/shell/programFailure';
+
+const START_NODE = 'npx mokka-cluster node';
 
 const USAGE = `npx mokka-cluster gen-keys [--nodes N] [--out DIR [--hosts A,B,C] [--start-port P]]
        npx mokka-cluster gen-keys --join FILE --address tcp://HOST:PORT
@@ -102,13 +104,10 @@ function writeFiles(out: string, hosts: readonly string[], startPort: number): v
     `\nEach machine needs ${CLUSTER_FILE_NAME} and, beside it, its own node's .key file (mode 0600, to be ` +
       'seen by nobody else). Start:',
   );
-  const clusterFile = JSON.stringify(join(directory, CLUSTER_FILE_NAME));
   // The default DATA_DIR may contain the data of the demo cluster.
-  const dataDirectory = JSON.stringify(join(directory, 'data'));
+  const paths = { CLUSTER_CONFIG: join(directory, CLUSTER_FILE_NAME), DATA_DIR: join(directory, 'data') };
   for (const index of members.keys())
-    console.log(
-      `  CLUSTER_CONFIG=${clusterFile} DATA_DIR=${dataDirectory} INDEX=${index} npx mokka-cluster node`,
-    );
+    console.log(`  ${withVariables(START_NODE, { ...paths, INDEX: index }, JSON.stringify)}`);
 }
 
 /** Makes the key of a new member, and prints what to do with it, in order. */
@@ -117,8 +116,12 @@ function joinCluster(file: string, address: string): void {
   requireWorkingDirectory(file);
   const clusterFile = resolve(file);
   const member = makeNewMember(clusterFile, address);
-  const quoted = shellQuote(clusterFile);
-  const dataDirectory = shellQuote(join(dirname(clusterFile), 'data'));
+  const variables = {
+    CLUSTER_CONFIG: clusterFile,
+    NODE_KEY_FILE: member.keyFile,
+    DATA_DIR: join(dirname(clusterFile), 'data'),
+    INDEX: 'N',
+  };
   const { replaces } = member;
   const lines = [
     `wrote ${member.keyFile}`,
@@ -127,11 +130,11 @@ function joinCluster(file: string, address: string): void {
       ? 'On a machine of the cluster, with the DATA_DIR and INDEX of its node (replace_member N in place of add_member replaces node N):'
       : `Stop node ${replaces}, which has this address. Then on a machine of the cluster, with the DATA_DIR and INDEX of its node:`,
     `  npx mokka-cluster ${replaces === null ? 'add_member' : `replace_member ${replaces}`} ${member.address}`,
-    `  npx mokka-cluster members --write ${quoted}`,
+    `  npx mokka-cluster members --write ${shellQuote(clusterFile)}`,
     '',
     'Copy both files to the new machine (the key with mode 0600, to be seen by nobody else). Start the node there. N is ' +
       'its number, which the first command shows:',
-    `  CLUSTER_CONFIG=${quoted} NODE_KEY_FILE=${shellQuote(member.keyFile)} DATA_DIR=${dataDirectory} INDEX=N npx mokka-cluster node`,
+    `  ${withVariables(START_NODE, variables)}`,
   ];
   for (const line of lines) console.log(escapeControls(line));
 }

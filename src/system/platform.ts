@@ -1,2 +1,5 @@
-/** Only files of this folder may ask. Linux and macOS differ in features, which are tried where they are used. */
+/** Only the files of this folder ask which system this is. */
+
 export const IS_WINDOWS = process.platform === 'win32';
+
+export const IS_MACOS = process.platform === 'darwin';

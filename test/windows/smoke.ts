@@ -190,7 +190,16 @@ async function ownCluster(): Promise<void> {
 
   await step('keys, tokens and a restore', async () => {
     assert.match(await run('npm run --silent gen-keys'), /publicKey/);
-    await run(['gen-keys', '--out', folder, '--nodes', '1', '--start-port', String(START_PORT + 3)]);
+    const advice = await run([
+      'gen-keys',
+      '--out',
+      folder,
+      '--nodes',
+      '1',
+      '--start-port',
+      String(START_PORT + 3),
+    ]);
+    assert.ok(advice.includes(`set "CLUSTER_CONFIG=${file}" &&`), advice);
     mkdirSync(archive);
     const settings = { http: { port: HTTP_PORT }, archive };
     writeFileSync(file, JSON.stringify({ ...(JSON.parse(readFileSync(file, 'utf8')) as object), settings }));

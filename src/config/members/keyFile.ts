@@ -4,6 +4,8 @@ import { StartError } from '../../errors';
 import { escapeControls } from '../../escapeControls';
 import { keyPairFromSecret, type NodeKeys } from './keyPair';
 import { parseJson, readTextFile, type Refuse } from '../input/textFile';
+import { HAS_FILE_MODES } from '../../system/files';
+import { shellQuote } from '../../system/shell';
 
 /** Only the owner may read and write. */
 export const KEY_FILE_MODE = 0o600;
@@ -56,7 +58,7 @@ export function requireOwnersAlone(
   refuse: Refuse,
 ): void {
   const forbidden = uid === 0 ? GROUP_AND_OTHERS & ~GROUP_READS : GROUP_AND_OTHERS;
-  if (process.platform === 'win32' || (mode & forbidden) === 0) return;
+  if (!HAS_FILE_MODES || (mode & forbidden) === 0) return;
   const octal = (mode & 0o777).toString(8).padStart(4, '0');
   // With mode 0600 this user could not read a file of root.
   const advice =
@@ -70,9 +72,4 @@ function secretOf(content: unknown, refuse: Refuse): string {
   const parsed = keyFileSchema.safeParse(content);
   if (!parsed.success) throw refuse('must hold {"secretKey": "…"} and no other field');
   return parsed.data.secretKey;
-}
-
-/** Quotes a path so that a shell reads it as one word. */
-export function shellQuote(path: string): string {
-  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`;
 }

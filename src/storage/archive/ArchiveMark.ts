@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { shellQuote } from '../../config/members/keyFile';
+import { shellQuote } from '../../system/shell';
 import { DIRECTORY_MODE, FILE_MODE, isMissing, sizeOf } from '../directory/durableFile';
 import { syncDirectoryLater, syncFileLater } from '../../system/files';
 

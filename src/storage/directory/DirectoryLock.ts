@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { StartError, toError } from '../../errors';
 import { LOCK_RETRY_MS_MAX, LOCK_TRIES_MAX } from '../../limits';
-import { localSockets } from '../../system/localSockets';
+import { localSockets, mayBeOverloaded } from '../../system/localSockets';
 import { isRunning } from '../../system/processes';
 
 const LOCK_NAME = /^lock-(\d+)-[0-9a-f]{16}\.sock$/;
@@ -93,7 +93,7 @@ async function findHolder(directory: string, own: string): Promise<string | null
     const pid = LOCK_NAME.exec(name)?.[1];
     const path = join(directory, name);
     if (pid === undefined || path === own) continue;
-    if (await isListening(directory, name)) return pid;
+    if ((await isListening(directory, name)) || mayBeOverloaded(path, Number(pid))) return pid;
     rmSync(path, { force: true });
   }
   return null;

@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { shellQuote } from '../../../src/config/members/keyFile';
+import { shellQuote } from '../../../src/system/shell';
 import { childOf } from '../../linuxProcesses';
 import { runToEnd, StartedProgram, type Ending } from '../../StartedProgram';
 import { REPOSITORY } from '../cluster/NodeProcess';

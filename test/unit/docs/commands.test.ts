@@ -31,7 +31,7 @@ const optionSources: Readonly<Record<string, readonly string[]>> = {
 
 /** Each `npm run NAME`, `npm start`, `npm test` in the text, with the options behind it. */
 function npmCommands(text: string): { name: string; options: string[] }[] {
-  return [...text.matchAll(/npm (?:run (?:--silent )?([a-z:0-9-]+)|(start|test)\b)([^\n`#;|]*)/g)].map(
+  return [...text.matchAll(/npm (?:run (?:--silent )?([a-z:0-9_-]+)|(start|test)\b)([^\n`#;|]*)/g)].map(
     ([, run, short, rest = '']) => ({
       name: run ?? short ?? '',
       options: [...(/ -- (.*)$/.exec(rest)?.[1] ?? '').matchAll(/--([a-z-]+)/g)].map(
