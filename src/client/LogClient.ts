@@ -353,7 +353,9 @@ function isHistory(content: object): content is LogHistory {
 
 /** The path of a key. @throws RequestError BAD_ARGUMENT for a key that a path cannot hold. */
 function pathOf(key: unknown): string {
-  if (typeof key === 'number' || typeof key === 'bigint') return pathOf(String(key));
+  // A Buffer, unlike another Uint8Array, has its text as its string.
+  const isBuffer = key instanceof Uint8Array && key.toString !== Uint8Array.prototype.toString;
+  if (typeof key === 'number' || typeof key === 'bigint' || isBuffer) return pathOf(String(key));
   if (typeof key !== 'string') return pathOf(textOf('key', key));
   if (key === '' || key === '.' || key === '..' || /\p{Surrogate}/u.test(key))
     throw badArgument('a key that is asked for is a text of its own, and not . or ..');

@@ -62,7 +62,7 @@ export function checkOptions(call: keyof typeof OPTIONS, options: unknown): void
 /** `cond && { … }` may be false or 0. `map` passes a number to a function like `get`, where it cannot have a meaning. */
 function meansNone(call: keyof typeof OPTIONS, options: unknown): boolean {
   if (call === 'connect' || call === 'a log of appendMany' || options === null) return false;
-  return OPTIONS[call].own === REQUEST || options === false || (options === 0 && call === 'append');
+  return OPTIONS[call].own === REQUEST || options === false || options === 0;
 }
 
 /** Returns a deadline. One from an environment variable is a text. @throws RequestError BAD_ARGUMENT */

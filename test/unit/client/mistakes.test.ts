@@ -42,6 +42,7 @@ test.each<[keyof LogClient, unknown[], string]>([
   ['entries', [{ from: '3&limit=1' }], 'from is a whole number'],
   ['latest', ['k', { before: 3 }], 'before is no option of latest'],
   ['latest', [undefined], 'not undefined'],
+  ['latest', [new Uint8Array(1)], 'not an object'],
   ['get', ['../info'], 'index is a whole number'],
   ['trim', ['3'], "not the string '3'"],
 ])('%s with %j is refused, and nothing is sent', async (call, args, words) => {
@@ -60,6 +61,8 @@ test.each<[keyof LogClient, unknown[]]>([
   ['entries', [{ from: '3', limit: 10n, label: 'mine' }]],
   ['get', ['3', 0]],
   ['latest', [17, { limit: 1 }]],
+  ['latest', [Buffer.from('k')]],
+  ['history', ['k', 0]],
 ])('%s with harmless arguments of earlier programs works: case %#', async (call, args) => {
   const { node, log } = await untyped();
   await log[call](...args);
