@@ -4,8 +4,7 @@ var NEEDED_MAJOR = Number(/\d+/.exec(require('../../package.json').engines.node)
 var version = process.versions.node;
 
 if (Number(version.split('.')[0]) < NEEDED_MAJOR) {
-  console.error(
-    'BAD_CONFIG: this is Node.js ' + version + ', and ' + NEEDED_MAJOR + ' or newer is needed: install that',
-  );
+  var needed = NEEDED_MAJOR + ' or newer is needed: install that';
+  console.error('BAD_CONFIG: this is Node.js ' + version + ', and ' + needed);
   process.exit(2);
 }
