@@ -1,4 +1,4 @@
-import {
+import fs, {
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -335,6 +335,21 @@ test('refuses the empty directory of a node that runs', async () => {
   await expect(restore()).rejects.toMatchObject({ code: 'DATA_LOCKED' });
   node.release();
   expect(readdirSync(directory)).toEqual([]);
+});
+
+test('into a long path without any temporary directory names TMPDIR, and no other restore', async () => {
+  directory = join(data, 'd'.repeat(120));
+  const mkdtemp = jest.spyOn(fs, 'mkdtempSync').mockImplementation(() => {
+    throw Object.assign(new Error('no such directory'), { code: 'ENOENT' });
+  });
+  try {
+    await expect(restore()).rejects.toMatchObject({
+      code: 'STORE_FAILED',
+      message: expect.stringContaining('set TMPDIR') as unknown,
+    });
+  } finally {
+    mkdtemp.mockRestore();
+  }
 });
 
 function makeEmpty(path: string): string {

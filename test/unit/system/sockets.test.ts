@@ -1,7 +1,7 @@
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { PIPE_SECRET_MS_MAX } from '../../../src/limits';
 import { NamedPipes } from '../../../src/system/NamedPipes';
@@ -63,6 +63,19 @@ describe('a named pipe', () => {
     expect(served).toBe(0);
   });
 
+  test('has its secrets in a file that is closed to other users', () => {
+    expect(statSync(join(directory, NAME)).mode & 0o077).toBe(0);
+  });
+
+  test('is known by its file, also when a crash has emptied it, and other files are not taken for it', () => {
+    const path = join(directory, NAME);
+    expect(pipes.isSocket(statSync(path))).toBe(true);
+    writeFileSync(path, '');
+    expect(pipes.isSocket(statSync(path))).toBe(true);
+    writeFileSync(path, 'notes');
+    expect(pipes.isSocket(statSync(path))).toBe(false);
+  });
+
   test('closes on a client that stays silent', async () => {
     jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate'] });
     const answer = text(connect(pipePath()));
@@ -111,6 +124,16 @@ describe('a Unix socket with a long path', () => {
     socket.write('info\n');
     expect(await text(socket)).toBe('info\n');
     expect(readdirSync(directory, { recursive: true })).toHaveLength(2);
+  });
+
+  test.each([
+    ['is relative', () => relative(process.cwd(), long)],
+    ['is long only in bytes', () => mkdtempSync(join(directory, 'é'.repeat(45)))],
+  ])('is made in its directory when the path %s', async (_how, pathOf) => {
+    temporary = directory;
+    const path = pathOf();
+    await unixSockets.listen(server, path, NAME, echo);
+    expect(readdirSync(path)).toEqual([NAME]);
   });
 
   test('names TMPDIR when no link to it is short enough', async () => {

@@ -3,7 +3,9 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NodeClient, NodeUnreachableError, whyUnreachable } from '../../../../src/cli/client/NodeClient';
-import { CLIENT_PROBE_MS_MAX, LINE_BYTES_MAX } from '../../../../src/limits';
+import { StartError } from '../../../../src/errors';
+import { localSockets } from '../../../../src/system/localSockets';
+import { CLIENT_PROBE_MS_MAX, CLIENT_SILENT_MS, LINE_BYTES_MAX } from '../../../../src/limits';
 import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
 
 let directory: string;
@@ -17,6 +19,8 @@ beforeEach((done) => {
   server.listen(join(directory, SOCKET_NAME), done);
 });
 afterEach((done) => {
+  jest.useRealTimers();
+  jest.restoreAllMocks();
   server.close(done);
   rmSync(directory, { recursive: true });
 });
@@ -76,4 +80,32 @@ test('a node of another user is not said to be stopped', () => {
   expect(whyUnreachable('data/node-0', new Error('connect ENOENT'))).toMatch(
     /^no node runs on data\/node-0 /,
   );
+});
+
+test('a connection that fails for want of TMPDIR says so, and not that no node runs', () => {
+  expect(whyUnreachable(directory, new StartError('STORE_FAILED', 'set TMPDIR'))).toBe('set TMPDIR');
+});
+
+describe('a node that admits no client in time, as a held one on Windows,', () => {
+  function holdNode(): void {
+    answer = () => undefined;
+    const silent = Object.assign(new Error('the pipe is silent'), { code: 'ETIMEDOUT' });
+    jest.spyOn(localSockets, 'connect').mockRejectedValue(silent);
+  }
+
+  test('is said to run and not to answer', async () => {
+    holdNode();
+    await expect(NodeClient.connect(directory)).rejects.toThrow('runs and does not answer');
+  });
+
+  test('fails a waiting command at the first probe', async () => {
+    const client = await NodeClient.connect(directory);
+    holdNode();
+    jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate'] });
+    const failed = jest.fn();
+    client.request('info').catch(failed);
+    await jest.advanceTimersByTimeAsync(CLIENT_SILENT_MS);
+    client.close();
+    expect(String(failed.mock.calls)).toContain('runs and does not answer');
+  });
 });

@@ -1,7 +1,9 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CommandSocket, SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
+import { localSockets } from '../../../../src/system/localSockets';
 import { FakeNode } from '../FakeNode';
 
 let directory: string;
@@ -20,4 +22,14 @@ test('a second socket in a directory is refused while the first one is open, and
   await first.stop();
   expect(existsSync(join(directory, SOCKET_NAME))).toBe(true);
   await second.stop();
+});
+
+test('a client that is admitted after the stop is closed', async () => {
+  const listen = jest.spyOn(localSockets, 'listen');
+  await (await open()).stop();
+  const admit = listen.mock.calls[0]?.[3];
+  listen.mockRestore();
+  const client = new Socket();
+  admit?.(client);
+  expect(client.destroyed).toBe(true);
 });

@@ -1,4 +1,5 @@
 import { readConfig } from '../../../../src/config/ClusterConfig';
+import { generateKeyPair } from '../../../../src/config/members/keyPair';
 import { readListenVariable } from '../../../../src/config/members/listenAddress';
 import { TCPMokka, type TCPMokkaSettings } from '../../../../src/TCPMokka';
 
@@ -49,4 +50,10 @@ test('demo keys with a loopback address are accepted, and HTTP stays where it wa
     ...plain,
     listenAddress: '[::1]:7',
   });
+});
+
+test('0.0.0.0 is refused when only one of the members has a demo key', () => {
+  const own = { address: `tcp://127.0.0.1:7/${generateKeyPair().publicKey}` };
+  expect(readListenVariable('0.0.0.0', [own])).toEqual({ host: '0.0.0.0', port: null });
+  expect(() => readListenVariable('0.0.0.0', [own, readConfig({ INDEX: '0' })])).toThrow('demo key');
 });

@@ -1,6 +1,11 @@
 import { once } from 'node:events';
-import { readdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { StartError } from '../../../../src/errors';
+import { DirectoryLock } from '../../../../src/storage/directory/DirectoryLock';
+import { localSockets } from '../../../../src/system/localSockets';
+import { IS_MACOS } from '../../../../src/system/platform';
+import { unless } from '../../../integration/cluster/disturbances';
 import { buildLog, logs } from '../logFixture';
 import { OWNER } from '../owner';
 import { holdStore, runStore } from '../storeProcess';
@@ -79,3 +84,37 @@ describe('the lock', () => {
 function sockets(directory: string): string[] {
   return readdirSync(directory).filter((name) => name.includes('.sock'));
 }
+
+describe('a lock with the pid of a running process, whose probe fails', () => {
+  afterEach(() => jest.restoreAllMocks());
+
+  function failingWith(error: Error): string {
+    const directory = newDirectory();
+    mkdirSync(directory);
+    writeFileSync(join(directory, `lock-${process.pid}-${'0'.repeat(16)}.sock`), '');
+    jest.spyOn(localSockets, 'probe').mockRejectedValue(error);
+    return directory;
+  }
+
+  test.each([
+    ['with a full backlog, holds', Object.assign(new Error('full'), { code: 'EAGAIN' }), 'DATA_LOCKED'],
+    [
+      'for want of TMPDIR, stays and tells that',
+      new StartError('STORE_FAILED', 'set TMPDIR'),
+      'STORE_FAILED',
+    ],
+  ])('%s', async (_how, error, code) => {
+    const directory = failingWith(error);
+    await expect(DirectoryLock.check(directory)).rejects.toMatchObject({ code });
+    expect(sockets(directory)).toHaveLength(1);
+  });
+
+  unless(IS_MACOS ? 'a refusal says less on macOS' : null)(
+    'with a refusal, is removed: the pid was used again',
+    async () => {
+      const directory = failingWith(Object.assign(new Error('refused'), { code: 'ECONNREFUSED' }));
+      await DirectoryLock.check(directory);
+      expect(sockets(directory)).toEqual([]);
+    },
+  );
+});

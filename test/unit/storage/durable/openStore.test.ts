@@ -10,7 +10,7 @@ function configOf(archive: string, dataDirectory: string): NodeConfig {
 
 test('the archive is made before the store is, and is none of its directory', async () => {
   const directory = newDirectory();
-  for (const archive of [directory, join(directory, 'log', 'old')]) {
+  for (const archive of [directory, join(directory, 'log', 'old'), join(directory, '..archive')]) {
     const error = await refusal(openStore(configOf(archive, directory)));
     expect(error).toMatchObject({ code: 'BAD_CONFIG', exitStatus: 2 });
     expect(error.message).toContain('it is in the data directory of this node');
