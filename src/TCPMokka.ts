@@ -105,7 +105,10 @@ export class TCPMokka extends ReplicatedMokka {
     this.listener.on('unbound', (error: StartError) => this.emitFatal(error));
     this.listener.on('bound', (absent: string[]) => this.logAbsent(absent));
     if (this.listenAt === null) this.listener.bind(this.address);
-    else this.listener.bindInstead(this.address, this.listenAt);
+    else {
+      const instead = this.listener.bindInstead(this.address, this.listenAt);
+      this.logger.info(`listens on ${instead}: connections to the address above must be forwarded there`);
+    }
     for (const node of this.nodes.values()) this.link(node);
   }
 

@@ -1,6 +1,14 @@
 /** Installs the packages of a clone, so that `npm start` or `npm test` can be the first command in it. */
 const { spawnSync } = require('node:child_process');
-const { existsSync, rmSync } = require('node:fs');
+const {
+  accessSync,
+  constants,
+  existsSync,
+  lstatSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} = require('node:fs');
 const { basename, dirname, join, resolve } = require('node:path');
 const { dependencies } = require('../../package.json');
 const { withInstallLock } = require('./installLock');
@@ -13,14 +21,17 @@ const IS_INSTALLED = basename(dirname(ROOT)) === 'node_modules';
 /** npm writes this file last. So an installation without it was interrupted. */
 const NPM_RECORD = 'node_modules/.package-lock.json';
 
-/** The same from pnpm, yarn and bun, whose installations are kept. */
+/** The same from pnpm, yarn and bun. */
 const OTHER_RECORDS = [
   ...['.modules.yaml', '.yarn-integrity', '.yarn-state.yml'].map((name) => `node_modules/${name}`),
   ...['bun.lock', 'bun.lockb'],
 ];
 
-/** The options override those of the npm that runs this script, and NODE_ENV. */
-const INSTALL = 'npm ci --include=dev --include=optional --global=false --dry-run=false --loglevel=error';
+/** These override the options of the npm that runs this script, and NODE_ENV. */
+const OPTIONS = '--include=dev --include=optional --global=false --dry-run=false --loglevel=error';
+
+/** npm's statuses are below this. From here on, a shell reports a signal. */
+const SIGNAL_STATUS = 128;
 
 /** The lines of npm's output that a failure shows. npm names the cause first. */
 const OUTPUT_LINES_MAX = 12;
@@ -28,22 +39,36 @@ const OUTPUT_LINES_MAX = 12;
 /** Returns when the packages of a node and these others are installed. Ends the process if they cannot be. */
 function requirePackages(others) {
   const needed = [...Object.keys(dependencies), ...others];
-  // `prepare` is a step of an installation.
-  const isPreparing = process.env.npm_lifecycle_event === 'prepare';
+  // `prepare` is a step of an installation, except when npx runs it in a clone.
+  const isPreparing = process.env.npm_lifecycle_event === 'prepare' && process.env.npm_command !== 'exec';
   // npm installs nothing that would compile the package there, and has no other place for it.
   if (isPreparing && process.env.npm_config_global === 'true')
     fail(
       'npm cannot install this from git with --global: run  npm pack  in a clone, then  npm install --global  with the file that it makes',
     );
-  const isComplete = () => needed.every(isThere) && !wasInterrupted();
-  if (IS_INSTALLED || isPreparing || !existsSync(join(ROOT, 'package-lock.json'))) refuseMissing(needed);
+  const isComplete = () => needed.every(isThere) && (has(NPM_RECORD) || !has('node_modules'));
+  if (IS_INSTALLED || isPreparing || !mayInstall()) refuseMissing(needed);
   else if (!isComplete()) install(isComplete);
+}
+
+/** Whether the clone can be written, and its packages are neither shared through a link nor another installer's. */
+function mayInstall() {
+  const isLink = lstatSync(join(ROOT, 'node_modules'), { throwIfNoEntry: false })?.isSymbolicLink() === true;
+  if (isLink || !has('package-lock.json') || OTHER_RECORDS.some(has)) return false;
+  try {
+    accessSync(ROOT, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function refuseMissing(needed) {
   const missing = needed.filter((name) => !isThere(name));
   if (missing.length === 0) return;
-  const advice = IS_INSTALLED ? 'run this script in a clone' : `run  npm install --include=dev  in ${ROOT}`;
+  const advice = IS_INSTALLED
+    ? 'run this script in a clone'
+    : `install them in ${ROOT}, for example with  npm install --include=dev`;
   fail(`packages are not installed (${missing.join(', ')}): ${advice}`);
 }
 
@@ -53,12 +78,7 @@ function install(isComplete) {
   try {
     withInstallLock(join(ROOT, 'dist'), (env) => {
       // The previous holder of the lock may have done the work.
-      if (isComplete()) return;
-      rmSync(join(ROOT, NPM_RECORD), { force: true });
-      // No stdin: it may hold commands for the node.
-      const stdio = ['ignore', 'ignore', 'pipe'];
-      const { stderr, error } = spawnSync(INSTALL, { cwd: ROOT, env, stdio, shell: true, encoding: 'utf8' });
-      output = error?.message ?? stderr;
+      if (!isComplete()) output = runNpm(env);
     });
   } catch ({ message }) {
     output = message;
@@ -69,9 +89,32 @@ function install(isComplete) {
   fail(`the packages cannot be installed: remove the cause below, or run  npm ci  in ${ROOT}\n${cause}`);
 }
 
-function wasInterrupted() {
-  const isFile = (name) => existsSync(join(ROOT, name));
-  return isFile('node_modules') && ![NPM_RECORD, ...OTHER_RECORDS].some(isFile);
+/**
+ * Returns npm's errors. `npm ci` removes all packages first. So a finished installation, such as one without the
+ * development packages, is only added to: nodes may run from it, and the registry may be out of reach.
+ */
+function runNpm(env) {
+  const path = join(ROOT, NPM_RECORD);
+  const record = has(NPM_RECORD) ? readFileSync(path) : null;
+  rmSync(path, { force: true });
+  const command = `npm ${record === null ? 'ci' : 'install --no-save'} ${OPTIONS}`;
+  // No stdin: it may hold commands for the node.
+  const stdio = ['ignore', 'ignore', 'pipe'];
+  const { status, stderr, error } = spawnSync(command, {
+    cwd: ROOT,
+    env,
+    stdio,
+    shell: true,
+    encoding: 'utf8',
+  });
+  // An npm that fails by itself has undone its changes.
+  const wasKilled = status === null || status >= SIGNAL_STATUS;
+  if (record !== null && !wasKilled && !has(NPM_RECORD)) writeFileSync(path, record);
+  return error?.message ?? stderr;
+}
+
+function has(name) {
+  return existsSync(join(ROOT, name));
 }
 
 /** The path of a package's package.json; undefined if it is not installed. */

@@ -62,7 +62,11 @@ export class RestoreSite {
     refuseData(directory, building);
     refuseForeign(building);
     const made = inside ? [] : makeDirectory(building);
-    const lock = await acquire(inside ? directory : building);
+    const lock = await acquire(inside ? directory : building).catch((error: unknown) => {
+      // With DATA_LOCKED, the folder is that of the other restore.
+      if (!(error instanceof StartError && error.code === 'DATA_LOCKED')) removeWhileEmpty(made);
+      throw error;
+    });
     const site = new RestoreSite(directory, inside, building, lock, made);
     try {
       // Checked again: both may have changed before the lock was taken.
@@ -149,8 +153,13 @@ export class RestoreSite {
     // be refused, and removes the folder.
     if (!removeEmpty(this.building)) return;
     // The directories above it are only empty if nothing was restored.
-    for (const directory of above.reverse()) if (!removeEmpty(directory)) return;
+    removeWhileEmpty(above);
   }
+}
+
+/** Removes nested directories from the innermost, which is the last, up to the first one that is not empty. */
+function removeWhileEmpty(directories: readonly string[]): void {
+  for (const directory of directories.toReversed()) if (!removeEmpty(directory)) return;
 }
 
 /** Removes a directory. Returns false when it is missing or not empty. */

@@ -107,7 +107,12 @@ function writeFiles(out: string, hosts: readonly string[], startPort: number): v
   // The default DATA_DIR may contain the data of the demo cluster.
   const paths = { CLUSTER_CONFIG: join(directory, CLUSTER_FILE_NAME), DATA_DIR: join(directory, 'data') };
   for (const index of members.keys())
-    console.log(`  ${withVariables(START_NODE, { ...paths, INDEX: index }, JSON.stringify)}`);
+    console.log(`  ${withVariables(START_NODE, { ...paths, INDEX: index }, inQuotes)}`);
+}
+
+/** In double quotes, unless a shell would change the path there. */
+function inQuotes(path: string): string {
+  return /[$`!]/.test(path) ? shellQuote(path) : JSON.stringify(path);
 }
 
 /** Makes the key of a new member, and prints what to do with it, in order. */

@@ -77,10 +77,15 @@ export class Listener extends RepSocket implements ConnectionOwner {
     return this;
   }
 
-  /** Listens as {@link bind} does, but not at the address that the members dial. That only gives the default port. */
-  bindInstead(dialled: string, { host, port }: ListenAddress): void {
+  /**
+   * Listens as {@link bind} does, but not at the address that the members dial. That only gives the default port.
+   * Returns the address that it listens on.
+   */
+  bindInstead(dialled: string, { host, port }: ListenAddress): string {
     const ownPort = port ?? hostAndPort(dialled).port;
-    this.listen(host, ownPort, adviceFor(formatAddress(host, ownPort), true));
+    const address = formatAddress(host, ownPort);
+    this.listen(host, ownPort, adviceFor(address, true));
+    return address;
   }
 
   /** The port on which it listens; null when it does not. */

@@ -68,8 +68,11 @@ class Program {
 }
 
 async function until(what: string, isThere: () => boolean | Promise<boolean>): Promise<void> {
-  for (const end = Date.now() + WAIT_MS_MAX; !(await isThere()); await pause(100))
+  const end = Date.now() + WAIT_MS_MAX;
+  while (!(await isThere())) {
     assert.ok(Date.now() < end, `waited in vain for ${what}`);
+    await pause(100);
+  }
 }
 
 /** Runs a program that must succeed, and returns its output. */

@@ -86,7 +86,7 @@ const addLog: Command<AddWords, LogEntry> = {
   json: entryJson,
   render: renderEntry,
   note: ({ log }) => (isQuoted(log.value.value) ? 'the quotes are part of the value' : null),
-  warning: ({ log }) => JOINED.warningFor(log.value.value),
+  warning: ({ log }) => JOINED.warningFor(log.key, log.value.value),
 };
 
 const addLogIf: Command<AddWords, LogEntry> = {

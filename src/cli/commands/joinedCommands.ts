@@ -20,11 +20,14 @@ export class JoinedCommands {
     return this.afterCr.test(text);
   }
 
-  /** A warning for a stored value that seems to contain further commands; null for any other value. */
-  warningFor(value: string): string | null {
+  /** A warning for a stored log that seems to contain further commands, or the end of one; null for any other log. */
+  warningFor(key: string, value: string): string | null {
     const stored = 'the rest of the line was stored as one value, and no command in it was run';
     if (this.followCr(value)) return `${stored}; ${ONLY_CR}`;
-    return this.afterSemicolon.test(value) ? `${stored}; ${SEMICOLON}` : null;
+    if (this.afterSemicolon.test(value)) return `${stored}; ${SEMICOLON}`;
+    if (this.afterSemicolon.test(key))
+      return `the command after the semicolon is part of the key; ${SEMICOLON}`;
+    return value.endsWith(';') ? 'the semicolon is part of the value: a command ends with its line' : null;
   }
 }
 

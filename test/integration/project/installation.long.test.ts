@@ -174,7 +174,7 @@ test('prepare, which is a step of an installation, starts no other', () => {
   npmDoes('exit 1');
   const { status, stderr } = run(NPM, ['run', '--silent', 'prepare'], clone);
   expect([status, calls()]).toEqual([2, []]);
-  expect(stderr).toMatch(/^BAD_CONFIG: packages are not installed \(.*typescript\): run .*\n$/);
+  expect(stderr).toMatch(/^BAD_CONFIG: packages are not installed \(.*typescript\): install .*\n$/);
 });
 
 test.each([

@@ -7,6 +7,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -73,7 +74,30 @@ describe('the installation of a missing package', () => {
 
   test('that breaks off does not pass for complete by the record of an earlier one', () => {
     write(RECORD, '');
-    write('bin/npm', `#!/bin/sh\n${UNPACK}; exit 1`);
+    write('bin/npm', `#!/bin/sh\n${UNPACK}; kill -9 $$`);
     expect([sh(INSTALL).status, existsSync(join(clone, PACKAGE))]).toEqual([2, true]);
+  });
+
+  test('into a finished one removes nothing, also when it has failed before', () => {
+    write(RECORD, 'finished');
+    write('bin/npm', '#!/bin/sh\necho "npm $1 $2" >&2; exit 1');
+    for (let time = 1; time <= 2; time++) expect(sh(INSTALL).stderr).toMatch(/\nnpm install --no-save\n$/);
+    expect(readFileSync(join(clone, RECORD), 'utf8')).toBe('finished');
+  });
+
+  test.each([
+    ['is a link', () => symlinkSync('bin', join(clone, 'node_modules'))],
+    ['is that of pnpm', () => write('node_modules/.modules.yaml', '')],
+  ])('is left to the user when node_modules %s', (_how, prepare) => {
+    write('bin/npm', `#!/bin/sh\n${UNPACK} ${RECORD}`);
+    prepare();
+    const { status, stderr } = sh(INSTALL);
+    expect([status, existsSync(join(clone, PACKAGE))]).toEqual([2, false]);
+    expect(stderr).toMatch(/^BAD_CONFIG: packages are not installed \(needed\): install them in /);
+  });
+
+  test('happens when npx prepares the clone', () => {
+    write('bin/npm', `#!/bin/sh\n${UNPACK} ${RECORD}`);
+    expect(sh(`npm_lifecycle_event=prepare npm_command=exec ${INSTALL}`).status).toBe(0);
   });
 });

@@ -337,7 +337,7 @@ test('refuses the empty directory of a node that runs', async () => {
   expect(readdirSync(directory)).toEqual([]);
 });
 
-test('into a long path without any temporary directory names TMPDIR, and no other restore', async () => {
+test('into a long path without any temporary directory names TMPDIR, and leaves nothing', async () => {
   directory = join(data, 'd'.repeat(120));
   const mkdtemp = jest.spyOn(fs, 'mkdtempSync').mockImplementation(() => {
     throw Object.assign(new Error('no such directory'), { code: 'ENOENT' });
@@ -347,6 +347,7 @@ test('into a long path without any temporary directory names TMPDIR, and no othe
       code: 'STORE_FAILED',
       message: expect.stringContaining('set TMPDIR') as unknown,
     });
+    expect(fs.existsSync(`${directory}.restoring`)).toBe(false);
   } finally {
     mkdtemp.mockRestore();
   }

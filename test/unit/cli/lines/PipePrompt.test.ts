@@ -379,7 +379,8 @@ describe('a line that was meant otherwise', () => {
   test.each([
     ['a\rb', '', undefined],
     ['a\rinformation', '', undefined],
-    ['color: red; listed: 1;', '\n', undefined],
+    ['color: red; listed: 1', '\n', undefined],
+    ['1;', '\n', 'the semicolon is part of the value'],
     ['1\radd_log b 2', '\n', 'CR alone ends no line'],
     ['1; add_log b 2', '\n', 'a semicolon separates nothing'],
     ['1;info', '', 'a semicolon separates nothing'],
@@ -387,6 +388,11 @@ describe('a line that was meant otherwise', () => {
     const [answer] = (await answered(`add_log key ${value}${end}`)).answers;
     expect(answer?.result?.log?.value.value).toBe(value);
     expect(answer?.warning).toEqual(warning === undefined ? undefined : expect.stringContaining(warning));
+  });
+
+  test('a key with a command after a semicolon is stored, with a warning', async () => {
+    const [answer] = (await answered('add_log a;add_log b 2\n')).answers;
+    expect([answer?.ok, answer?.warning]).toEqual([true, expect.stringContaining('part of the key')]);
   });
 
   test('a value of several pieces has its warning, and the same value in base64 has none', async () => {
