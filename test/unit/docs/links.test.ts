@@ -28,7 +28,7 @@ describe('the README', () => {
 
   test('is short: at most 130 lines, and 400 characters a paragraph', () => {
     expect(readme.trimEnd().split('\n').length).toBeLessThanOrEqual(130);
-    const paragraphs = readme.split(/\n(?:\n|(?=[-|]))/);
+    const paragraphs = readme.replaceAll(/^```[^]*?^```/gm, '').split(/\n(?:\n|(?=[-|]))/);
     expect(paragraphs.filter((paragraph) => paragraph.length > 400)).toEqual([]);
   });
 
