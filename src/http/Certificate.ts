@@ -84,7 +84,7 @@ export class Certificate {
   get filesProblem(): string | null {
     const { failure } = this.watched;
     if (failure === null) return null;
-    return `This node still serves the certificate that it read last, and would not start again: ${failure.message}. Correct the files, and the node reads them by itself.`;
+    return `This node still serves the certificate that it read last: ${failure.message}. Remove the cause before a restart. The node then reads the files by itself.`;
   }
 
   /** Gives the server each new certificate, until {@link close}. */

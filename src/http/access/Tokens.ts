@@ -50,7 +50,7 @@ export class Tokens {
   get problem(): string | null {
     const { failure } = this.file;
     if (failure === null) return null;
-    return `This node still accepts the tokens that it read last, removed ones too, and would not start again: ${failure.message}. Correct the file, and the node reads it by itself.`;
+    return `This node still accepts the tokens that it read last, removed ones too: ${failure.message}. Remove the cause before a restart. The node then reads the file by itself.`;
   }
 
   /** Changes whenever the tokens change. */

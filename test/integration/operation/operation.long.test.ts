@@ -143,10 +143,10 @@ unless(whyNoLimits)(
       node.lastWords.includes('cannot be read (EMFILE)') ? true : undefined,
     );
     limitOpenFiles(node, 1024);
-    expect((await node.info()).problem).toBeNull();
     await until(SERVES_WITHIN_MS, 'the removed token is refused', async () =>
       (await statusOf('/v1/log')) === 401 ? true : undefined,
     );
+    expect((await node.info()).problem).toBeNull();
     expect([await statusOf('/v1/log', 'token-of-read'), await statusOf('/')]).toEqual([200, 200]);
   },
 );
