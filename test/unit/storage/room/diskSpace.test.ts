@@ -7,6 +7,7 @@ import { diskUse } from '../../../../src/metrics/diskUse';
 import { diskSpaceNow } from '../../../../src/storage/room/diskSpace';
 import { freeBytes, RoomWatch } from '../../../../src/storage/room/RoomWatch';
 import type { DiskLook } from '../../../../src/storage/room/StoreRoom';
+import { withLinuxFile } from '../../../portability/linuxOnly';
 
 const MiB = 1024 * 1024;
 const [EXT4, NFS, FUSE, FAKEOWNER] = [0xef53, 0x6969, 0x65735546, 0x6a656a63];
@@ -62,11 +63,8 @@ test.each([
   expect(stat.mock.calls.length).toBeLessThanOrEqual(1);
 });
 
-(process.platform === 'linux' ? test : test.skip)(
-  'the real stat corrects a wrong bsize (Linux only: other systems have another stat)',
-  () => {
-    const { bsize } = fs.statfsSync(directory);
-    pretend({ type: EXT4, bsize: 256 * MiB });
-    expect(diskSpaceNow(directory).freeBytes).toBeLessThanOrEqual(10 * bsize);
-  },
-);
+withLinuxFile('/proc/self', 'the stat of Linux')('the real stat corrects a wrong bsize', () => {
+  const { bsize } = fs.statfsSync(directory);
+  pretend({ type: EXT4, bsize: 256 * MiB });
+  expect(diskSpaceNow(directory).freeBytes).toBeLessThanOrEqual(10 * bsize);
+});
