@@ -69,9 +69,10 @@ function writeWhole(path, text, writeByteOrderMark) {
   renameSync(next, path);
 }
 
-requirePackages(isUpToDate() ? [] : ['typescript']);
-// An installation has compiled too.
-if (!isUpToDate()) {
+const wasUpToDate = isUpToDate();
+requirePackages(wasUpToDate ? [] : ['typescript']);
+// An installation may have compiled in the meantime.
+if (!wasUpToDate && !isUpToDate()) {
   try {
     process.exitCode = compile() === 0 ? 0 : 1;
   } catch ({ message }) {
