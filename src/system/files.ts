@@ -11,7 +11,8 @@ const FLAGS_TO_SYNC = IS_WINDOWS ? 'r+' : 'r';
 /** Windows has access lists. There the owner and the mode that Node.js reports for a file mean nothing. */
 export const HAS_FILE_MODES = !IS_WINDOWS;
 
-const GROUP_AND_OTHERS = 0o077;
+/** The bits of a mode that give access to users other than the owner. */
+export const GROUP_AND_OTHERS = 0o077;
 
 /** Whether a file belongs to this process's user, and is closed to all others. True where files have no modes. */
 export function isPrivate({ uid, mode }: Stats): boolean {

@@ -4,13 +4,12 @@ import { StartError } from '../../errors';
 import { escapeControls } from '../../escapeControls';
 import { keyPairFromSecret, type NodeKeys } from './keyPair';
 import { parseJson, readTextFile, type Refuse } from '../input/textFile';
-import { HAS_FILE_MODES } from '../../system/files';
+import { GROUP_AND_OTHERS, HAS_FILE_MODES } from '../../system/files';
 import { shellQuote } from '../../system/shell';
 
 /** Only the owner may read and write. */
 export const KEY_FILE_MODE = 0o600;
 
-const GROUP_AND_OTHERS = 0o077;
 const GROUP_READS = 0o040;
 
 const keyFileSchema = z.strictObject({ secretKey: z.string() });
