@@ -57,7 +57,7 @@ export const SLOW_DISK_LOG_MS = 60_000;
 /** The largest `bsize` of a disk that is taken for its block size, bytes. ext4, XFS and Btrfs have no larger blocks. */
 export const BLOCK_BYTES_TRUSTED_MAX = 64 * KiB;
 
-/** The block size of a shared folder that does not tell its own, bytes. It is that of APFS and NTFS. */
+/** The block size of a shared folder that does not report its own, bytes. It is that of APFS and NTFS. */
 export const BLOCK_BYTES_ASSUMED = 4 * KiB;
 
 /** How long a node waits, once, for the program `stat` to print a block size, ms. It usually takes a few. */

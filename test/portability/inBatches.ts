@@ -1,7 +1,7 @@
 /** On macOS at most 128 connections wait for a server to accept them, and more are reset. */
 const BATCH = 100;
 
-/** Opens many connections, in batches. `accepted` resolves when the server has accepted so many in all. */
+/** Opens many connections, in batches. `accepted` resolves when the server has accepted the given total. */
 export async function inBatches<T>(
   count: number,
   open: () => T,

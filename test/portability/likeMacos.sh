@@ -6,7 +6,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-# What every Mac has, then what tests use if it was installed. A test that starts another program does not find it.
+# The programs of every Mac, then two optional ones. A test that starts another program does not find it.
 PROGRAMS='awk basename bash cat chmod chown cmp cp curl cut date dd df diff dirname du echo env false find git grep gzip
   head id kill ln ls mkdir mkfifo mktemp mv openssl pgrep printf ps readlink rm rmdir sed seq sh sleep sort stty tail tar
   tee test touch tr true uname wc xargs

@@ -21,7 +21,7 @@ import { BackupError, toError } from '../../errors';
 import { isMissing } from '../../storage/directory/durableFile';
 import { syncDirectory } from '../../system/files';
 
-/** What the name of a draft adds to the name of its file. */
+/** A draft has the name of its file, followed by this ending. */
 const DRAFT_ENDING = /^\.[0-9a-f]{16}\.new$/;
 
 const PERMISSIONS = 0o777;

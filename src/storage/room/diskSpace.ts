@@ -6,7 +6,7 @@ import { BLOCK_BYTES_ASSUMED, BLOCK_BYTES_TRUSTED_MAX, BLOCK_QUESTION_MS_MAX } f
 
 /** The space of a file system, bytes. */
 export interface DiskSpace {
-  /** What a node can still write. Space that is reserved for root does not count. */
+  /** The bytes that a node can still write. Space that is reserved for root does not count. */
   readonly freeBytes: number;
   readonly sizeBytes: number;
 }

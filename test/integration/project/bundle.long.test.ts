@@ -36,7 +36,7 @@ const { HANG_LOOP } = require(${JSON.stringify(join(dirname(LIBRARY), 'watch', '
 const workerData = { calls: Int32Array.of(1), directory: 'data', pid: process.pid, lookMs: 1, slowMs: 2, hungMs: 5 };
 new (require('node:worker_threads').Worker)(HANG_LOOP, { eval: true, workerData });`;
 
-/** What every bundle of CommonJS packages needs as an ES module. */
+/** An ES module needs this code to run bundled CommonJS packages. */
 const WITH_REQUIRE = `--banner:js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);`;
 
 const ESBUILD = join(dirname(require.resolve('esbuild/package.json')), '..', '.bin', 'esbuild');

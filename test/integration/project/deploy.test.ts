@@ -12,7 +12,7 @@ import { unless } from '../cluster/disturbances';
 import { REPOSITORY } from '../cluster/NodeProcess';
 import { CONTAINER, POD, POD_HOSTS, resources, STATEFUL_SET } from './manifest';
 
-/** What the files for systemd, Docker and Kubernetes say of the code, held against the code. */
+/** Checks that the files for systemd, Docker and Kubernetes agree with the code. */
 
 const file = (name: string): string => readFileSync(join(REPOSITORY, 'scripts/deploy', name), 'utf8');
 

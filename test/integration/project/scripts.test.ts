@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { REPOSITORY } from '../cluster/NodeProcess';
 
-/** What npm's scripts do before their program runs, in a tiny clone with a stand-in for npm. */
+/** Tests the steps of an npm script before its program runs, in a tiny clone with a fake npm. */
 
 const RECORD = 'node_modules/.package-lock.json';
 const PACKAGE = 'node_modules/needed/package.json';

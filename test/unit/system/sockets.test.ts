@@ -17,7 +17,7 @@ let server: Server;
 let pipes: NamedPipes;
 let served: number;
 beforeEach(() => {
-  // Not in TMPDIR, which may be too long for the Unix sockets that stand in for pipes here.
+  // These tests use Unix sockets as pipes, and TMPDIR may be too long for a socket's path.
   directory = mkdtempSync('/tmp/sockets-');
   pipes = new NamedPipes(join(directory, 'pipe-'));
   server = createServer();
