@@ -4,13 +4,16 @@ import { ProtocolError } from '../../src/errors';
 import { FRAME_BYTES_MAX } from '../../src/limits';
 import { decodeRequest, encodeAnswer, encodeFrame } from '../../src/transport/frames';
 import { FrameParser } from '../../src/transport/FrameParser';
-import { encodeHello, type Hello } from '../../src/transport/hello';
+import { encodeHello, isHello, type Hello } from '../../src/transport/hello';
 import { signingKeyOf } from '../../src/transport/tls/NodeCertificate';
 
 /** What the impostor answers to a node's packets: packets of its own. */
 export type Answering = (from: string, packets: readonly Buffer[]) => Buffer[];
 
-/** Listens at the address of the member whose key was stolen, and answers the nodes that connect to it. */
+/**
+ * Listens at the address of the member whose key was stolen, and answers the nodes that connect to it. A node sends a
+ * second hello when it has learned its cluster's identity. That hello gets no answer.
+ */
 export class ImpostorListener {
   /** Frames answered. */
   answered = 0;
@@ -63,7 +66,7 @@ export class ImpostorListener {
         const key = tls.getPeerX509Certificate()?.publicKey;
         from = this.memberOf(key === undefined ? '' : (signingKeyOf(key) ?? ''));
         tls.write(encodeFrame([encodeHello(this.hello)]));
-      } else this.answer(tls, from, args);
+      } else if (!isHello(args)) this.answer(tls, from, args);
     });
     tls.on('data', (chunk: Buffer) => {
       if (!tls.destroyed) parser.push(chunk);

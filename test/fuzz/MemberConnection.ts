@@ -3,7 +3,7 @@ import { connect, type SecureContext, type TLSSocket } from 'node:tls';
 import { FRAME_BYTES_MAX } from '../../src/limits';
 import { decodeAnswer, encodeFrame } from '../../src/transport/frames';
 import { FrameParser } from '../../src/transport/FrameParser';
-import { encodeHello, type Hello } from '../../src/transport/hello';
+import { encodeHello, isHello, type Hello } from '../../src/transport/hello';
 
 /** Longer than anything that a node does at once, ms; a node that leaves a whole frame without answer or end hangs. */
 const REACTS_WITHIN_MS = 10_000;
@@ -26,9 +26,12 @@ export class MemberConnection {
     private greeted = false,
   ) {
     this.parser = new FrameParser(FRAME_BYTES_MAX, (args) => {
-      if (this.greeted) for (const packet of decodeAnswer(args).packets) onPacket(packet);
-      if (this.greeted) this.answered++;
-      this.greeted = true;
+      // A second hello comes when the node has learned its cluster's identity.
+      if (isHello(args)) this.greeted = true;
+      else {
+        for (const packet of decodeAnswer(args).packets) onPacket(packet);
+        this.answered++;
+      }
     });
     socket.setNoDelay(true);
     socket.on('error', () => undefined);

@@ -151,3 +151,22 @@ test('a node that learns its identity after a higher level keeps its links', asy
     await other.disconnect();
   }
 });
+
+test("the fuzzer's peers ignore the second hello of a node that learns its identity", async () => {
+  const requests: string[] = [];
+  const { publicKey, address, connectLater } = await startWithPeer(PROTOCOL_VERSION, (packets) => {
+    requests.push(...packets.map(String));
+    return [];
+  });
+  await until('the node is linked', () => node.linkState(publicKey).connected);
+  await connectLater(PROTOCOL_VERSION);
+  node['store'].setMembership('voter');
+  node['store'].setIdentity('1d'.repeat(16));
+  node['identityLearned']();
+
+  const reaction = await later?.send(encodeRequest(Buffer.from('to the node'), '1'), 1);
+  expect(reaction).toEqual({ answered: 1, closed: false });
+  node.write(address, Buffer.from('from the node'));
+  await until('the request has come', () => requests.length > 0);
+  expect(requests).toEqual(['from the node']);
+});
