@@ -1,13 +1,16 @@
-import { RETAIN_PARTS_A_LOOK } from '../limits';
+import { CLOCK_APART_MS, RETAIN_PARTS_A_LOOK } from '../limits';
 import type { LogPart, LogStore } from '../storage/LogStore';
 import type { Clock } from './replication/Clock';
 import type { ReadableLog } from './log/LocalLog';
 
+/** Two leaders date entries by their own clocks up to this far apart: each may be CLOCK_APART_MS from the median. */
+const DATES_APART_MS = 2 * CLOCK_APART_MS;
+
 /**
  * The age of the parts of a log. An entry has the date of its leader's clock, which may have been wrong. But entries are in
- * the order in which they were made. So a date counts only if it is not in the future, and not earlier than the last date
- * that counts. If the last entry of a part has no such date, the part is as old as the next part that has one. Only the first and
- * the last entry of each part are read.
+ * the order in which they were made. So a date counts only if it is not in the future, and at most DATES_APART_MS before
+ * the latest date that counts. An earlier date then counts as that latest one. If the last entry of a part has no such date,
+ * the part is as old as the next part that has one. Only the first and the last entry of each part are read.
  */
 export class LogAge {
   /** Dates of the first and last entries of parts, by their indexes. */
@@ -36,9 +39,9 @@ export class LogAge {
       if (begun <= now) counting = Math.max(counting, begun);
       first = last + 1;
       const date = this.dateOf(last);
-      if (date > now || date < counting) continue;
-      if (date >= time) break;
-      counting = date;
+      if (date > now || date < counting - DATES_APART_MS) continue;
+      counting = Math.max(counting, date);
+      if (counting >= time) break;
       madeBefore = last;
     }
     return madeBefore;

@@ -37,6 +37,11 @@ test('a leader whose clock is hours behind, and that knows one other clock, date
   expect((await runSchedule(schedule)).failure).toBeNull();
 });
 
+test('logs that follow those of a leader whose clock was seconds ahead are trimmed by age', async () => {
+  const schedule = { seed: 2_198_676_908, size: null, plant: null, only: null, words: false };
+  expect((await runSchedule(schedule)).failure).toBeNull();
+});
+
 test.each([
   ['keeps the only disk that knows of a third voter', 9_742_417],
   ['restarts a wiped founder whose first file lists only removed members', 431_403_139],

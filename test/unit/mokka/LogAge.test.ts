@@ -59,6 +59,30 @@ test.each([
   expect(madeBefore({ now: 10, time: 3, size: 2 }, days)).toBe(old);
 });
 
+const MINUTE = 1 / (24 * 60);
+
+test.each([
+  { minutesBack: 19, time: 3, old: 3 },
+  { minutesBack: 21, time: 3, old: 1 },
+  { minutesBack: 19, time: 2 - MINUTE, old: 0 },
+])(
+  'after a leader whose clock was $minutesBack minutes ahead, $old of 3 parts are older than day $time',
+  ({ minutesBack, time, old }) => {
+    const behind = 2 - minutesBack * MINUTE;
+    expect(madeBefore({ now: 10, time }, [2, behind, behind])).toBe(old);
+  },
+);
+
+test('a part dated minutes before the floor is not older than the floor', () => {
+  const days = [2 - 5 * MINUTE];
+  expect(madeBefore({ now: 10, time: 2 - MINUTE, floorDay: 2 }, days)).toBe(0);
+  expect(madeBefore({ now: 10, time: 2 + MINUTE, floorDay: 2 }, days)).toBe(1);
+});
+
+test('dates that step back by minutes again and again count only near the latest one', () => {
+  expect(madeBefore({ now: 10, time: 3 }, [2, 2 - 15 * MINUTE, 2 - 30 * MINUTE])).toBe(2);
+});
+
 test('a long run of wrong dates is passed in some looks', () => {
   const wrong = new Array<number>(3 * RETAIN_PARTS_A_LOOK).fill(400);
   expect(madeBefore({ now: 10, time: 3 }, [1, ...wrong, 2, 4])).toBe(wrong.length + 2);
