@@ -47,6 +47,7 @@ test.each([
   ['restarts a wiped founder whose first file lists only removed members', 431_403_139],
   ['heals a majority without the replaced one of seven voters', 725_226_294],
   ['keeps the only disk from which a former leader can learn that its removal was undone', 3_494_488_639],
+  ['checks a new leader whose store has failed unnoticed', 3_100_001_385],
 ])('a schedule %s', async (_what, seed) => {
   const schedule = { seed, size: null, plant: null, only: null, words: false };
   expect((await runSchedule(schedule)).failure).toBeNull();

@@ -424,7 +424,7 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
   }
 
   stepped(process: SimulatedProcess): void {
-    this.checks.check(process);
+    process.disk.inspect(() => this.checks.check(process));
     this.transitions.stepped(process);
     if (this.settings.plant?.keepsUnsynced?.(process.disk) !== true) process.disk.sync();
     const machine = this.machine(process.node);

@@ -52,6 +52,7 @@ export class SimulatedDisk implements LogStore {
   /** The bytes of its logs; null: not counted since the last write. */
   private logBytes: number | null = null;
   isExhausted = false;
+  private isInspected = false;
   private store = new MemoryLogStore();
   private base: StoreSnapshot | null = null;
   private journal: DiskWrite[] = [];
@@ -172,7 +173,21 @@ export class SimulatedDisk implements LogStore {
   }
 
   entryAt(index: number): Entry | null {
-    return this.told.entryAt(index);
+    const readsModel = this.isInspected && this.durable?.hasFailed === true;
+    return (readsModel ? this.store : this.told).entryAt(index);
+  }
+
+  /**
+   * Runs a check that reads entries through the node. A store refuses reads after a failed sync, and its node notices that
+   * only at its next call. The check then gets the entries of the model.
+   */
+  inspect(check: () => void): void {
+    this.isInspected = true;
+    try {
+      check();
+    } finally {
+      this.isInspected = false;
+    }
   }
 
   read(from: number, maxBytes: number, maxCount: number): Entry[] {
