@@ -42,8 +42,8 @@ export class RetentionChecks {
       this.fail(floor.index, `${entry.logNumber - floor.logNumber} logs are left of ${logs}`);
     const made = this.entries.get(nameOf(floor));
     if (days !== undefined && made !== undefined) this.checkAge(floor.index, made, days * DAY_MS);
-    // The files of another node end elsewhere. A store that has failed does not list its files.
-    if (bytes === undefined || !mokka.leads || disk.durable?.hasFailed === true) return;
+    // The files of another node end elsewhere.
+    if (bytes === undefined || !mokka.leads) return;
     const parts = disk.trimmable();
     const last = parts.findIndex((part) => part.last === floor.index);
     const left = parts.slice(last).reduce((sum, part) => sum + part.bytes, 0);
