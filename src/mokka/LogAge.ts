@@ -4,11 +4,11 @@ import type { Clock } from './replication/Clock';
 import type { ReadableLog } from './log/LocalLog';
 
 /** Two leaders date entries by their own clocks up to this far apart: each may be CLOCK_APART_MS from the median. */
-const DATES_APART_MS = 2 * CLOCK_APART_MS;
+const LEADERS_APART_MS = 2 * CLOCK_APART_MS;
 
 /**
  * The age of the parts of a log. An entry has the date of its leader's clock, which may have been wrong. But entries are in
- * the order in which they were made. So a date counts only if it is not in the future, and at most DATES_APART_MS before
+ * the order in which they were made. So a date counts only if it is not in the future, and at most LEADERS_APART_MS before
  * the latest date that counts. An earlier date then counts as that latest one. If the last entry of a part has no such date,
  * the part is as old as the next part that has one. Only the first and the last entry of each part are read.
  */
@@ -39,7 +39,7 @@ export class LogAge {
       if (begun <= now) counting = Math.max(counting, begun);
       first = last + 1;
       const date = this.dateOf(last);
-      if (date > now || date < counting - DATES_APART_MS) continue;
+      if (date > now || date < counting - LEADERS_APART_MS) continue;
       counting = Math.max(counting, date);
       if (counting >= time) break;
       madeBefore = last;

@@ -37,16 +37,12 @@ test('a leader whose clock is hours behind, and that knows one other clock, date
   expect((await runSchedule(schedule)).failure).toBeNull();
 });
 
-test('logs that follow those of a leader whose clock was seconds ahead are trimmed by age', async () => {
-  const schedule = { seed: 2_198_676_908, size: null, plant: null, only: null, words: false };
-  expect((await runSchedule(schedule)).failure).toBeNull();
-});
-
 test.each([
   ['keeps the only disk that knows of a third voter', 9_742_417],
   ['restarts a wiped founder whose first file lists only removed members', 431_403_139],
   ['heals a majority without the replaced one of seven voters', 725_226_294],
   ['keeps the only disk from which a former leader can learn that its removal was undone', 3_494_488_639],
+  ['trims by age after a leader whose clock was seconds ahead', 2_198_676_908],
   ['checks a new leader whose store has failed unnoticed', 3_100_001_385],
 ])('a schedule %s', async (_what, seed) => {
   const schedule = { seed, size: null, plant: null, only: null, words: false };
