@@ -39,6 +39,7 @@ export const RECENT_ENTRIES_MAX = 1500;
 
 /**
  * Entries whose (session, nonce) is remembered. This bounds memory and the time of a start (Raft dissertation, 6.3).
+ * It is the same in every release: a node relies on its leader to refuse a push with an older `since`.
  */
 export const REMEMBERED_PUSHES_MAX = 131_072;
 

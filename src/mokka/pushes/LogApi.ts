@@ -461,7 +461,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     const receipt = log.localLog.rememberedEntry(push);
     if (receipt !== null) this.answerWith(push, receipt, clock.now());
     else if (push.isForeign) this.reject(push, foreignSince());
-    else this.reject(push, push.attempts > 0 || !push.named ? forgottenPush() : staleSince());
+    else if (!push.named || (push.attempts > 0 && push.mayStore)) this.reject(push, forgottenPush());
+    else this.reject(push, staleSince());
   }
 
   /**

@@ -47,6 +47,10 @@ export class OutgoingPushes {
    */
   sent(push: PendingPush, now: number, commitIndex: number): void {
     if (!push.named) push.since ??= commitIndex;
+    // A leader appends a push at most REMEMBERED_PUSHES_MAX + 1 entries after its `since`. If all of those are committed
+    // already, this try never is.
+    if (push.since === null || commitIndex <= push.since + this.limits.REMEMBERED_PUSHES_MAX)
+      push.sentInTime();
     this.unsent.delete(push);
     push.attempts++;
     push.sentAt = now;

@@ -65,6 +65,7 @@ export class PendingPush implements Proposal {
   ended = false;
   isCommitted = false;
   private encoded: Buffer | null = null;
+  private wasSentInTime = false;
 
   constructor(
     content: PushContent,
@@ -97,6 +98,21 @@ export class PendingPush implements Proposal {
     return sequence === null ? null : { sequence: sequence.id, position, committed: sequence.committed };
   }
 
+  /** A try is sent whose `since` is recent enough for a leader to store it. */
+  sentInTime(): void {
+    this.wasSentInTime = true;
+    const { sequence, position } = this;
+    if (sequence !== null) sequence.lastSentInTime = Math.max(sequence.lastSentInTime, position);
+  }
+
+  /**
+   * Whether a try may store this push, or a later one of its sequence. A leader that finds a too old push in its log goes on
+   * with the sequence.
+   */
+  get mayStore(): boolean {
+    return this.wasSentInTime || (this.sequence?.lastSentInTime ?? -1) > this.position;
+  }
+
   /** Encoded when the push is first sent, since a program may push thousands in one step. */
   get payload(): Buffer {
     return (this.encoded ??= encodePayload(this.id, this.key, this.value, this.bytes));
@@ -118,6 +134,8 @@ export class PushSequence {
   committed = 0;
   /** Whether a push has failed. No later one is accepted then. */
   hasFailed = false;
+  /** The highest position of a push that was {@link PendingPush.sentInTime}; -1 if there is none. */
+  lastSentInTime = -1;
   /** The pushes from position `committed` on. */
   private readonly pushes = new Deque<PendingPush>();
 

@@ -197,10 +197,21 @@ test('long after its since, a stored append returns its index, and one that was 
   await expect(log.append('late', 'another', { idempotencyKey: 'first', since })).rejects.toMatchObject({
     code: 'NONCE_REUSED',
   });
-  await log.trim(first.index);
-  await expect(log.append('late', 'stored', { idempotencyKey: 'first', since })).rejects.toMatchObject({
-    code: 'STALE_NONCE',
-  });
+});
+
+test('after a trim past its since, a late append gets STALE_NONCE from a node that had to send it twice', async () => {
+  const log = client();
+  const leader = await cluster.leader();
+  const follower = client([(leader.options.index + 1) % 3]);
+  const options = { idempotencyKey: 'resent', since: await follower.since() };
+  // The follower forwards the append to this leader, and then to the next one.
+  leader.signalGroup('SIGSTOP');
+  const first = await follower
+    .append('resent', 'stored', options)
+    .finally(() => leader.signalGroup('SIGCONT'));
+  await log.appendMany(Array.from({ length: REMEMBERED_PUSHES_MAX + 100 }, () => ({ key: 'k', value: '' })));
+  await follower.trim(first.index);
+  await expect(follower.append('resent', 'stored', options)).rejects.toMatchObject({ code: 'STALE_NONCE' });
 });
 
 test('1,000 live readers of one node each get every log', async () => {

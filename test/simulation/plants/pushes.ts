@@ -22,6 +22,20 @@ export const searchIgnoresTrim: Plant = {
   },
 };
 
+export const storedPushIsStale: Plant = {
+  name: 'stored-push-is-stale',
+  story: 'A push gets STALE_NONCE when its last try is too old, although its first try was stored.',
+  scenario: 'resent-after-trim',
+  onStart(mokka) {
+    const unsent = mokka.logApi['unsent'];
+    const sent = unsent.sent.bind(unsent);
+    unsent.sent = (push, now, commitIndex) => {
+      push.sentInTime = () => undefined;
+      sent(push, now, commitIndex);
+    };
+  },
+};
+
 export const leaderIgnoresOrder: Plant = {
   name: 'leader-ignores-order',
   story: 'A leader appends a push of a sequence although an earlier one was lost on its way.',

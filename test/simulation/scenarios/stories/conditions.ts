@@ -1,5 +1,4 @@
-import { RequestError } from '../../../../src/errors';
-import type { AttemptOutcome } from '../../simulator/checks/History';
+import { codeOf, type AttemptOutcome } from '../../simulator/checks/History';
 import { Overthrow } from './overthrow';
 import type { Scenario } from '../Scenario';
 
@@ -56,13 +55,30 @@ export function retryWithSince(it: Scenario): boolean {
 
 /** The same, but the log of the first try is trimmed meanwhile. */
 export function retryAfterTrim(it: Scenario): boolean {
-  const retry = lateRetry(it, (leader) => it.trim(leader, 3));
-  return (
-    retry !== null &&
-    'error' in retry &&
-    retry.error instanceof RequestError &&
-    retry.error.code === 'STALE_NONCE'
-  );
+  return codeOf(lateRetry(it, (leader) => it.trim(leader, 3))) === 'STALE_NONCE';
+}
+
+/**
+ * A push is committed, trimmed and forgotten while its node is cut off. The node sends it again, and cannot know its outcome.
+ * The caller repeats it at the same node, which knows that this call stores nothing.
+ */
+export function resentAfterTrim(it: Scenario): boolean {
+  const leader = it.leader();
+  const [pusher = 0] = it.followers();
+  it.push(leader);
+  it.expectEqualLogs();
+  it.intercept((from, to) => (from === leader && to === pusher ? [] : null));
+  const record = it.beginRetriedPush([pusher, pusher], { session: '00000000000000aa', nonce: 1 }, 8000);
+  it.wait(100);
+  it.cut([pusher]);
+  it.intercept(() => null);
+  it.pushMany(leader, PUSHES_BETWEEN);
+  it.trim(leader, 3);
+  it.wait(1000);
+  it.heal();
+  it.until('it has ended', () => !record.attempts.includes(null), 20_000);
+  it.expectEqualLogs();
+  return record.attempts.map(codeOf).join() === 'UNKNOWN_OUTCOME,STALE_NONCE';
 }
 
 /** Returns the outcome of the retry; null if the first try was not committed. */

@@ -268,13 +268,14 @@ function pushFault(push: PushRecord, at: number | undefined, logs: readonly LogE
   return null;
 }
 
+/** STALE_NONCE leaves open what other attempts have stored, and denies that this one has stored anything. */
 function isDenial(attempt: AttemptOutcome): boolean {
   const code = codeOf(attempt);
-  return code !== null && DENIALS.includes(code);
+  return code !== null && (DENIALS.includes(code) || code === 'STALE_NONCE');
 }
 
 /** The code of the error that an attempt ended with. */
-function codeOf(attempt: AttemptOutcome): string | null {
+export function codeOf(attempt: AttemptOutcome): string | null {
   if (attempt === null || 'entry' in attempt) return null;
   return attempt.error instanceof RequestError ? attempt.error.code : null;
 }

@@ -29,18 +29,26 @@ export function follower(
   sent: LogMessage[];
   pass: (ms: number) => void;
   commit: (entry: Entry) => void;
+  /** The node hears that the cluster has committed up to an index. Its own log stays as it is. */
+  hearOfCommit: (index: number) => void;
+  /** The node's log is trimmed up to an index. */
+  trim: (index: number) => void;
   counts: AddCounts;
 } {
   const sent: LogMessage[] = [];
   const entries: Entry[] = [];
   let now = 0;
   let forwards = false;
+  let floor = GENESIS;
+  let clusterCommitIndex = COMMITTED;
   const log: PushLog = {
     leads: false,
     takesPushes: false,
     agreedLeader: leader,
     agreesWithLeader: leader !== null,
-    clusterCommitIndex: COMMITTED,
+    get clusterCommitIndex() {
+      return clusterCommitIndex;
+    },
     canPropose: () => true,
     foresee: () => undefined,
     localLog: {
@@ -48,7 +56,9 @@ export function follower(
       get commitIndex() {
         return COMMITTED + entries.length;
       },
-      floor: GENESIS,
+      get floor() {
+        return floor;
+      },
       entryAt: (index) => entries[index - COMMITTED - 1] ?? null,
       lastOfKey: (key, below) => entries.findLast((entry) => entry.index < below && hasKey(entry, key)) ?? 1,
       rememberedEntry: () => null,
@@ -102,7 +112,13 @@ export function follower(
     api.findCommitted();
     afterStep();
   };
-  return { api, sent, pass, commit, counts };
+  const hearOfCommit = (index: number): void => {
+    clusterCommitIndex = index;
+  };
+  const trim = (index: number): void => {
+    floor = { ...GENESIS, index };
+  };
+  return { api, sent, pass, commit, hearOfCommit, trim, counts };
 }
 
 /** An entry as a leader makes it of a push. */

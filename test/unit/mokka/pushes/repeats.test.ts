@@ -1,7 +1,9 @@
+import type { PushApi } from '../../../../src/api';
 import { PUSH_RETRY_MS, UNANSWERED_PUSHES_MAX } from '../../../../src/limits';
+import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
 import type { Refusal } from '../../../../src/mokka/messages/pushes';
 import { UnansweredPushes } from '../../../../src/mokka/pushes/UnansweredPushes';
-import { COMMITTED, follower, SESSION } from './follower';
+import { COMMITTED, follower, IDENTITY, SESSION } from './follower';
 
 const ID = { session: '00c0ffee00c0ffee', nonce: 1 };
 
@@ -91,6 +93,93 @@ test('the repeat of an unanswered push without a session is not sent again when 
   expect(sent).toHaveLength(2);
   pass(200);
   expect(await repeat).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+});
+
+describe('in a trimmed log, a push that is refused as too old', () => {
+  /** The oldest `since` that a leader accepts. */
+  const OLDEST = COMMITTED - 4;
+  const TOO_OLD = OLDEST - 1;
+
+  function trimmed() {
+    const node = follower('leader', { ...LOG_LIMITS, REMEMBERED_PUSHES_MAX: 4 });
+    node.trim(COMMITTED);
+    return {
+      ...node,
+      /** Resolves with the code of the error. */
+      push: (since: number, nonce = ID.nonce, api: PushApi = node.api) =>
+        api
+          .push('key', { value: 'value', nonce }, { session: ID.session, since: `${IDENTITY}-${since}` })
+          .catch((error: unknown) => (error as { code: string }).code),
+      refuse: (since: number, nonce = ID.nonce) => {
+        const refused = [{ ...ID, nonce, refused: 'STALE_NONCE', since, lastLogNumber: null }] as const;
+        node.api.answered({ type: 'answers', term: 1, commitIndex: COMMITTED, committed: [], refused });
+      },
+    };
+  }
+
+  test.each([
+    ['STALE_NONCE', 'was too old before both', TOO_OLD],
+    ['UNKNOWN_OUTCOME', 'became too old between them', OLDEST],
+  ])('gets %s after two tries if it %s', async (code, _when, since) => {
+    const { push, refuse, pass, hearOfCommit } = trimmed();
+    const pushed = push(since);
+    hearOfCommit(COMMITTED + 1);
+    pass(PUSH_RETRY_MS);
+    refuse(since);
+    expect(await pushed).toBe(code);
+  });
+
+  test('gets STALE_NONCE if its only try was sent in time', async () => {
+    const { push, refuse } = trimmed();
+    const pushed = push(OLDEST);
+    refuse(OLDEST);
+    expect(await pushed).toBe('STALE_NONCE');
+  });
+
+  test('gets STALE_NONCE if only an earlier call, with two tries, was sent in time', async () => {
+    const { push, refuse, pass, hearOfCommit } = trimmed();
+    const first = push(OLDEST);
+    pass(PUSH_RETRY_MS);
+    refuse(OLDEST);
+    hearOfCommit(COMMITTED + 1);
+    const repeat = push(OLDEST);
+    refuse(OLDEST);
+    expect([await first, await repeat]).toEqual(['UNKNOWN_OUTCOME', 'STALE_NONCE']);
+  });
+
+  test.each([
+    ['sent in time', ['UNKNOWN_OUTCOME', 'UNKNOWN_OUTCOME'], COMMITTED],
+    ['too old as well', ['STALE_NONCE', 'BUSY'], TOO_OLD],
+  ])(
+    'after two tries, with a later push of its sequence that was %s, gives both %j',
+    async (_what, codes, since) => {
+      const { api, push, refuse, pass } = trimmed();
+      const sequence = api.sequence();
+      const results = [push(TOO_OLD, 1, sequence), push(since, 2, sequence)];
+      pass(PUSH_RETRY_MS);
+      refuse(TOO_OLD);
+      expect(await Promise.all(results)).toEqual(codes);
+    },
+  );
+
+  test('gets STALE_NONCE if only an earlier push of its sequence was sent in time', async () => {
+    const { api, push, refuse, pass } = trimmed();
+    const sequence = api.sequence();
+    const [, old] = [COMMITTED, TOO_OLD].map((since, at) => push(since, at + 1, sequence));
+    pass(PUSH_RETRY_MS);
+    refuse(TOO_OLD, 2);
+    expect(await old).toBe('STALE_NONCE');
+  });
+
+  test('gets UNKNOWN_OUTCOME if a later push of its sequence was sent in time, and an earlier one is sent again', async () => {
+    const { api, push, refuse, pass, hearOfCommit } = trimmed();
+    const sequence = api.sequence();
+    const [, old] = [COMMITTED + 1, TOO_OLD, OLDEST].map((since, at) => push(since, at + 1, sequence));
+    hearOfCommit(COMMITTED + 1);
+    pass(PUSH_RETRY_MS);
+    refuse(TOO_OLD, 2);
+    expect(await old).toBe('UNKNOWN_OUTCOME');
+  });
 });
 
 test('an unanswered push is not taken for one of another session with the same nonce', () => {
