@@ -8,14 +8,20 @@ import { buildLog, logs } from '../storage/logFixture';
 const DAY = 86_400_000;
 const [entry] = buildLog(logs(1));
 
+interface Look {
+  readonly now: number;
+  readonly time: number;
+  readonly floorDay?: number;
+  readonly size?: number;
+  /** Called with the day of each entry that is read. */
+  readonly onRead?: (day: number) => void;
+}
+
 /** Entries made on these days, in parts of `size`; the floor is the one before, of `floorDay`. Returns how many are old. */
-function madeBefore(
-  { now, time, floorDay, size = 1 }: { now: number; time: number; floorDay?: number; size?: number },
-  days: readonly number[],
-): number {
+function madeBefore({ now, time, floorDay, size = 1, onRead }: Look, days: readonly number[]): number {
   const at = (day: number): Entry => {
     if (entry === undefined) throw new Error('no entry');
-    return { ...entry, createdAt: day * DAY };
+    return { ...entry, createdAt: Math.round(day * DAY) };
   };
   const parts: LogPart[] = days
     .map((_, index) => ({ last: index + 2, bytes: 1 }))
@@ -29,7 +35,11 @@ function madeBefore(
   };
   const log = {
     floor: { index: 1, term: 1, logNumber: 1, bytes: Buffer.alloc(32) },
-    entryAt: (index: number) => at(days[index - 2] ?? Infinity),
+    entryAt: (index: number) => {
+      const day = days[index - 2] ?? Infinity;
+      onRead?.(day);
+      return at(day);
+    },
   };
   const age = new LogAge(log, store, { now: () => now * DAY });
   let found = 0;
@@ -63,6 +73,7 @@ const MINUTE = 1 / (24 * 60);
 
 test.each([
   { minutesBack: 19, time: 3, old: 3 },
+  { minutesBack: 20, time: 3, old: 3 },
   { minutesBack: 21, time: 3, old: 1 },
   { minutesBack: 19, time: 2 - MINUTE, old: 0 },
 ])(
@@ -81,6 +92,21 @@ test('a part dated minutes before the floor is not older than the floor', () => 
 
 test('dates that step back by minutes again and again count only near the latest one', () => {
   expect(madeBefore({ now: 10, time: 3 }, [2, 2 - 15 * MINUTE, 2 - 30 * MINUTE])).toBe(2);
+});
+
+test('a part dated 25 minutes before the end of the previous part does not count', () => {
+  const days = [2, 2 + 15 * MINUTE, 2 - 10 * MINUTE, 2 - 10 * MINUTE];
+  expect(madeBefore({ now: 10, time: 3, size: 2 }, days)).toBe(2);
+});
+
+test('a part dated a minute in the future is as old as the next one', () => {
+  expect(madeBefore({ now: 10, time: 3 }, [1, 10 + MINUTE, 2])).toBe(3);
+});
+
+test('no entry is read after the first part that is too young', () => {
+  const read: number[] = [];
+  madeBefore({ now: 10, time: 3, onRead: (day) => read.push(day) }, [1, 4, 5, 6]);
+  expect(read).toEqual([1, 4]);
 });
 
 test('a long run of wrong dates is passed in some looks', () => {
