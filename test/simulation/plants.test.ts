@@ -59,6 +59,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'retains-fewer-logs': 116,
   'retains-fewer-bytes': 35,
   'retains-more': 16,
+  'earlier-date-is-ignored': 2_198_676_908,
 };
 
 /** Whether a schedule, or the scenario of a plant, fails with this seed. */

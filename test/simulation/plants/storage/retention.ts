@@ -1,4 +1,6 @@
+import type { LogAge } from '../../../../src/mokka/LogAge';
 import type { Retention } from '../../../../src/mokka/Retention';
+import type { LogPart } from '../../../../src/storage/LogStore';
 import { plantField, plantInLeaders } from '../inside';
 import type { Plant } from '../../simulator/Plant';
 import type { SimulatedMokka } from '../../simulator/SimulatedMokka';
@@ -75,6 +77,39 @@ export const retainsMore: Plant = {
     });
   },
 };
+
+export const earlierDateIsIgnored: Plant = {
+  name: 'earlier-date-is-ignored',
+  story: 'After a leader whose clock was seconds ahead, right dates do not count, and their logs stay.',
+  onStore,
+  onStart(mokka) {
+    plantInRetention(mokka, (retention) => {
+      const age = retention['age'];
+      const madeBefore = age.madeBefore.bind(age);
+      age.madeBefore = (time, parts) => {
+        const oldTo = madeBefore(time, parts);
+        const oldParts = parts.filter(({ last }) => last <= oldTo);
+        return lastInOrder(age, oldParts);
+      };
+    });
+  },
+};
+
+/** The end of the last part whose date is not before any earlier date; 0 if there is none. */
+function lastInOrder(age: LogAge, parts: readonly LogPart[]): number {
+  const now = age['clock'].now();
+  const counted = (date: number): number => (date > now ? 0 : date);
+  let latest = counted(age['floorDate']);
+  let first = age['log'].floor.index + 1;
+  let found = 0;
+  for (const { last } of parts) {
+    const date = counted(age['dateOf'](last));
+    latest = Math.max(latest, counted(age['dateOf'](first)), date);
+    if (date === latest) found = last;
+    first = last + 1;
+  }
+  return found;
+}
 
 export const jumpIsTrusted: Plant = {
   name: 'jump-is-trusted',
