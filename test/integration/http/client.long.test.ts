@@ -197,6 +197,10 @@ test('long after its since, a stored append returns its index, and one that was 
   await expect(log.append('late', 'another', { idempotencyKey: 'first', since })).rejects.toMatchObject({
     code: 'NONCE_REUSED',
   });
+  await log.trim(first.index);
+  await expect(log.append('late', 'stored', { idempotencyKey: 'first', since })).rejects.toMatchObject({
+    code: 'STALE_NONCE',
+  });
 });
 
 test('after a trim past its since, a late append gets STALE_NONCE from a node that had to send it twice', async () => {
