@@ -1,4 +1,4 @@
-import { codeOf, type AttemptOutcome } from '../../simulator/checks/History';
+import { codeOf, type AttemptOutcome, type PushRecord } from '../../simulator/checks/History';
 import { Overthrow } from './overthrow';
 import type { Scenario } from '../Scenario';
 
@@ -65,11 +65,7 @@ export function retryAfterTrim(it: Scenario): boolean {
 export function resentAfterTrim(it: Scenario): boolean {
   const leader = it.leader();
   const [pusher = 0] = it.followers();
-  it.push(leader);
-  it.expectEqualLogs();
-  it.intercept((from, to) => (from === leader && to === pusher ? [] : null));
-  const record = it.beginRetriedPush([pusher, pusher], { session: '00000000000000aa', nonce: 1 }, 8000);
-  it.wait(100);
+  const record = beginUnansweredPush(it, leader, [pusher, pusher]);
   it.cut([pusher]);
   it.intercept(() => null);
   it.pushMany(leader, PUSHES_BETWEEN);
@@ -85,11 +81,7 @@ export function resentAfterTrim(it: Scenario): boolean {
 function lateRetry(it: Scenario, meanwhile: (leader: number) => void): AttemptOutcome {
   const leader = it.leader();
   const [lonely = 0, other = 0] = it.followers();
-  it.push(leader);
-  it.expectEqualLogs();
-  it.intercept((from, to) => (from === leader && to === lonely ? [] : null));
-  const record = it.beginRetriedPush([lonely, other], { session: '00000000000000aa', nonce: 1 }, 8000);
-  it.wait(100);
+  const record = beginUnansweredPush(it, leader, [lonely, other]);
   const isCommitted = it.logs.includes(record.value);
   it.crash(lonely);
   it.intercept(() => null);
@@ -100,6 +92,16 @@ function lateRetry(it: Scenario, meanwhile: (leader: number) => void): AttemptOu
   it.until('it was tried again', () => (record.attempts[1] ?? null) !== null, 12_000);
   it.expectEqualLogs();
   return isCommitted ? (record.attempts[1] ?? null) : null;
+}
+
+/** Begins the log's second push at the first of these nodes, which gets nothing from the leader. It is retried at the others. */
+function beginUnansweredPush(it: Scenario, leader: number, nodes: readonly number[]): PushRecord {
+  it.push(leader);
+  it.expectEqualLogs();
+  it.intercept((from, to) => (from === leader && to === nodes[0] ? [] : null));
+  const record = it.beginRetriedPush(nodes, { session: '00000000000000aa', nonce: 1 }, 8000);
+  it.wait(100);
+  return record;
 }
 
 /** More pushes than a node reads back, one a tick, from its start until it leads. */
