@@ -7,7 +7,7 @@ import { lowestVersionAt } from './mokka/level/features';
 import { warmUpVoting } from './mokka/warmUp';
 import type { LinkState } from './mokka/status/NodeView';
 import { ReplicatedMokka, type JoiningSettings, type ReplicatedMokkaSettings } from './mokka/ReplicatedMokka';
-import { descriptorWarning } from './systemErrors';
+import { descriptorWarning } from './system/systemErrors';
 import { helloOf } from './transport/hello';
 import { Link, type LinkIdentity } from './transport/Link';
 import { Listener } from './transport/Listener';

@@ -47,6 +47,6 @@ export { DurableLogStore as LmdbLogStore } from './storage/durable/DurableLogSto
 export { MemoryLogStore } from './storage/MemoryLogStore';
 export { openStore } from './storage/durable/openStore';
 export type { Conversion, ConversionListener, ConversionProgress } from './storage/earlier/convertEarlier';
-export { watchedStore, type WatchedStoreOptions } from './watch/watchedStore';
+export { watchedStore, type WatchedStoreOptions } from './storage/watch/watchedStore';
 export { TCPMokka } from './TCPMokka';
 export type { DbFace, NodeInfo, TCPMokkaSettings } from './earlierTypes';

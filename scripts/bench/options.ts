@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { whyNpmTookOptions } from '../../src/cli/shell/npmOptions';
 import { quote } from '../../src/config/input/faults';
-import { escapeControls } from '../../src/escapeControls';
+import { escapeControls } from '../../src/text/escapeControls';
 import { StartError } from '../../src/errors';
 import { KEY_BYTES_MAX, MEMBERS_MAX, VALUE_BYTES_MAX } from '../../src/limits';
 

@@ -5,7 +5,7 @@
  */
 import { join, resolve } from 'node:path';
 import { z } from 'zod';
-import { takeBackup, type OnProgress, type TakenBackup } from '../backup/takeBackup';
+import { takeBackup, type OnProgress, type TakenBackup } from '../storage/backup/takeBackup';
 import { backupSourceOf } from '../cli/client/backupSource';
 import { logsInWords } from '../cli/shell/logsInWords';
 import { runFileScript, tell, type FileResult, type OptionValues } from '../cli/shell/fileScript';

@@ -15,7 +15,7 @@ import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { makeNewMember } from '../config/newMember';
 import { CLUSTER_FILE_NAME, type MemberWithKeys, writeCluster } from '../config/writeCluster';
 import { StartError } from '../errors';
-import { escapeControls } from '../escapeControls';
+import { escapeControls } from '../text/escapeControls';
 import { MEMBERS_MAX } from '../limits';
 import { endWithError } from '../cli/shell/programFailure';
 

@@ -1,6 +1,6 @@
 /** Runs the program, or the command for a running node, that follows `mokka-cluster`. */
 import { PROGRAMS } from './programs';
-import { packageVersion } from '../packageVersion';
+import { packageVersion } from '../system/packageVersion';
 import { watchOutput } from '../cli/process/watchOutput';
 
 const [name, ...args] = process.argv.slice(2);

@@ -3,8 +3,8 @@
  * It reads the same environment as that node (INDEX, DATA_DIR, CLUSTER_CONFIG, …). It ends with status 0, or with the
  * status of the error.
  */
-import { restoreBackup, type RestoredMembers } from '../backup/restoreBackup';
-import type { OnProgress } from '../backup/takeBackup';
+import { restoreBackup, type RestoredMembers } from '../storage/backup/restoreBackup';
+import type { OnProgress } from '../storage/backup/takeBackup';
 import { logsInWords } from '../cli/shell/logsInWords';
 import { runFileScript, tell, type FileResult, type OptionValues } from '../cli/shell/fileScript';
 import { readConfig, type NodeConfig } from '../config/ClusterConfig';

@@ -20,7 +20,7 @@ import { readListenVariable } from '../config/members/listenAddress';
 import { memberNumbers } from '../config/members/memberNumbers';
 import { badConfig } from '../config/input/faults';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
-import { escapeControls } from '../escapeControls';
+import { escapeControls } from '../text/escapeControls';
 import { DirectoryLock } from '../storage/directory/DirectoryLock';
 import { asStoreFailed } from '../storage/unusable';
 import { requireFreePort } from '../transport/requireFreePort';

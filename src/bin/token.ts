@@ -15,7 +15,7 @@ import { TOKENS_FILE_NAME } from '../config/httpConfig';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { KEY_FILE_MODE } from '../config/members/keyFile';
 import { RequestError } from '../errors';
-import { escapeControls } from '../escapeControls';
+import { escapeControls } from '../text/escapeControls';
 import { SCOPES, type Scope } from '../http/access/scopes';
 import {
   drawToken,
@@ -24,7 +24,7 @@ import {
   readTokenFile,
   type StoredToken,
 } from '../http/access/tokenFile';
-import { TOKENS_MAX } from '../httpLimits';
+import { TOKENS_MAX } from '../limits/http';
 import { makeDirectory } from '../storage/directory/durableFile';
 
 const USAGE = `npx mokka-cluster token create --scope SCOPE[,SCOPE…] [--name NAME]

@@ -4,7 +4,7 @@
  * `mokka-cluster verify BACKUP` checks a backup, with the exit statuses of `restore`.
  */
 import { statSync } from 'node:fs';
-import { verifyBackup } from '../backup/verifyBackup';
+import { verifyBackup } from '../storage/backup/verifyBackup';
 import { grouped, ProgressLine } from '../cli/process/ProgressLine';
 import { watchOutput } from '../cli/process/watchOutput';
 import { logsInWords } from '../cli/shell/logsInWords';

@@ -1,7 +1,7 @@
 import { dirname, join, resolve } from 'node:path';
 import type { ChangedCluster, Retain } from '../api';
 import { StartError } from '../errors';
-import { escapeControls } from '../escapeControls';
+import { escapeControls } from '../text/escapeControls';
 import { DEFAULT_SETTINGS, readClusterFile } from './clusterFile';
 import { demoKeys, demoMembers, isDemoKey } from './members/demoCluster';
 import { type Environment, type LogLevel, readEnvironment } from './environment';

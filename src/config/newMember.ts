@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import { StartError, toError } from '../errors';
-import { escapeControls } from '../escapeControls';
+import { escapeControls } from '../text/escapeControls';
 import { ADDRESS_ALLOWED, readClusterFile } from './clusterFile';
 import { quote } from './input/faults';
 import { isDemoKey } from './members/demoCluster';

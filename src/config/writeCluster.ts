@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { StartError, toError } from '../errors';
-import { escapeControls } from '../escapeControls';
+import { escapeControls } from '../text/escapeControls';
 import { formatKeyFile, KEY_FILE_MODE, keyFileName } from './members/keyFile';
 import type { NodeKeys } from './members/keyPair';
 import { formatAddress } from './members/Member';

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import type { Server } from 'node:https';
 import { createSecureContext } from 'node:tls';
 import { StartError, toError } from '../errors';
-import { escapeControls } from '../escapeControls';
-import { CERTIFICATE_SOON_MS, TOKENS_LOOK_MS } from '../httpLimits';
+import { escapeControls } from '../text/escapeControls';
+import { CERTIFICATE_SOON_MS, TOKENS_LOOK_MS } from '../limits/http';
 import { WatchedFiles } from './access/WatchedFiles';
 
 /** Paths of two PEM files: a certificate with the chain to its issuer, and its key. */

@@ -1,7 +1,7 @@
 import type { Server } from 'node:http';
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { HTTP_HALF_CLOSED_LOOK_MS, HTTP_PIPELINED_MAX } from '../httpLimits';
+import { HTTP_HALF_CLOSED_LOOK_MS, HTTP_PIPELINED_MAX } from '../limits/http';
 import type { HttpExchange } from './answers/HttpExchange';
 
 /** How a connection is used. */

@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { RequestError, toError } from '../errors';
-import { notBound } from '../systemErrors';
+import { notBound } from '../system/systemErrors';
 import {
   HTTP_BACKLOG,
   HTTP_CONNECTIONS_MAX,
@@ -11,7 +11,7 @@ import {
   HTTP_LOOK_MS,
   HTTP_REQUESTS_MAX,
   HTTPS_HANDSHAKES_MAX,
-} from '../httpLimits';
+} from '../limits/http';
 import { Authority } from './access/Authority';
 import type { Allowed, Origins } from './access/Origins';
 import type { Tokens } from './access/Tokens';

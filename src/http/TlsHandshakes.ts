@@ -1,6 +1,6 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
-import { endsOf } from '../endsOf';
+import { endsOf } from '../system/endsOf';
 
 /** The connections in their TLS handshake, up to a maximum. One more closes the oldest. */
 export class TlsHandshakes {

@@ -1,6 +1,6 @@
 import { STATUS_CODES, type Server } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { HTTP_HEAD_BYTES_MAX, HTTP_HEAD_MS } from '../httpLimits';
+import { HTTP_HEAD_BYTES_MAX, HTTP_HEAD_MS } from '../limits/http';
 import { problemAnswer, StatusError } from './answers/problemAnswer';
 import type { Connections } from './Connections';
 

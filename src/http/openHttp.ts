@@ -6,7 +6,7 @@ import type { HttpMetrics, HttpNode } from './contract/HttpNode';
 import { isLoopback } from '../config/members/Member';
 import type { HttpSettings } from '../config/HttpSettings';
 import { StartError } from '../errors';
-import { HTTP_UNREAD_BYTES_MAX } from '../httpLimits';
+import { HTTP_UNREAD_BYTES_MAX } from '../limits/http';
 import { STOP_ANSWERS_MS_MAX } from '../limits';
 
 /** Options of the HTTP server that are not settings. */

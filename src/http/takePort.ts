@@ -1,7 +1,7 @@
 import type { HttpSettings } from '../config/HttpSettings';
 import { StartError } from '../errors';
 import { STOP_ANSWERS_MS_MAX } from '../limits';
-import { claimPort, offerPort } from '../offeredPorts';
+import { claimPort, offerPort } from '../system/offeredPorts';
 import type { HttpDoor } from './HttpDoor';
 
 /**

@@ -1,6 +1,6 @@
 import type { IncomingMessage, Server, ServerOptions, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
-import { HTTP_HEAD_MS } from '../httpLimits';
+import { HTTP_HEAD_MS } from '../limits/http';
 import { TLS_VERSION_MIN, type Certificate } from './Certificate';
 
 /** A server over TLS that always uses the current certificate. */

@@ -1,8 +1,8 @@
 import type { RequestErrorCode } from '../errors';
 import type { MemberStatus } from '../api';
-import type { AddCounts } from '../counts/AddCounts';
+import type { AddCounts } from '../mokka/pushes/AddCounts';
 import type { NodeVitals } from '../mokka/status/NodeVitals';
-import { packageVersion } from '../packageVersion';
+import { packageVersion } from '../system/packageVersion';
 import { diskUse, type DiskUse } from './diskUse';
 import { EventLoopDelay } from './EventLoopDelay';
 import { type Labelled, LookMetrics } from './LookMetrics';

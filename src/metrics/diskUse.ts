@@ -1,7 +1,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { diskSpace } from '../storage/room/diskSpace';
-import { lacksDescriptors } from '../systemErrors';
+import { lacksDescriptors } from '../system/systemErrors';
 
 /** The disk space that a store uses, and the free space, bytes; null for a store without a directory. */
 export interface DiskUse {

@@ -1,4 +1,4 @@
-import { DURATION_BOUNDS_MS, type DurationCounts } from '../counts/DurationCounts';
+import { DURATION_BOUNDS_MS, type DurationCounts } from '../collections/DurationCounts';
 import type { Sample } from './ReadMetric';
 
 const MS_PER_S = 1000;

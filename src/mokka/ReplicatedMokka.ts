@@ -6,7 +6,7 @@ import { KEY_STEPS_A_TURN } from '../limits';
 import { limitsFor, type LogLimits } from './log/LogLimits';
 import type { LogEntry } from '../entry/Entry';
 import { IDENTITY_BYTES } from '../entry/LogPoint';
-import { AddCounts } from '../counts/AddCounts';
+import { AddCounts } from './pushes/AddCounts';
 import { AnsweredLogs } from './pushes/AnsweredLogs';
 import type {
   ClusterName,
@@ -54,7 +54,7 @@ import { StoppingLeader } from './handover/StoppingLeader';
 import { Successor } from './handover/Successor';
 import { TrimRequests } from './requests/TrimRequests';
 import type { LogStore } from '../storage/LogStore';
-import { ArchiveLog } from '../watch/ArchiveLog';
+import { ArchiveLog } from '../storage/watch/ArchiveLog';
 import { SafeElection, type ElectionSettings } from './SafeElection';
 
 export interface ReplicatedMokkaSettings extends ElectionSettings {

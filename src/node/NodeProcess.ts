@@ -14,7 +14,7 @@ import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
 import { openStore } from '../storage/durable/openStore';
 import type { LogStore } from '../storage/LogStore';
 import { limitNameLookups } from '../transport/nameLookup';
-import { watchedStore } from '../watch/watchedStore';
+import { watchedStore } from '../storage/watch/watchedStore';
 import { openDoors } from './openDoors';
 import { tuneForLoad } from './tuneForLoad';
 

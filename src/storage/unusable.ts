@@ -1,5 +1,5 @@
 import { BackupError, InvariantError, StartError, toError } from '../errors';
-import { lacksDescriptors } from '../systemErrors';
+import { lacksDescriptors } from '../system/systemErrors';
 
 /** Advice for errors of the system, which follows the system's message. */
 const ADVICE: Readonly<Record<string, string>> = {

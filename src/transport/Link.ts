@@ -2,10 +2,18 @@ import type { Socket } from 'node:net';
 import type { SecureContext, TLSSocket } from 'node:tls';
 import { ReqSocket } from './axonSockets';
 import { ProtocolError } from '../errors';
-import { ANSWER_MS_MAX, CONNECT_MS_MAX, KEEP_ALIVE_MS, LINK_BYTES_UNANSWERED_MAX } from '../limits';
-import { LINK_REQUESTS_UNANSWERED_MAX, NAME_LOOKUP_PAUSE_MS, PACKET_BYTES_MAX } from '../limits';
-import { RETRY_MS_MAX, RETRY_MS_MIN } from '../limits';
-import { lacksDescriptors } from '../systemErrors';
+import {
+  ANSWER_MS_MAX,
+  CONNECT_MS_MAX,
+  KEEP_ALIVE_MS,
+  LINK_BYTES_UNANSWERED_MAX,
+  LINK_REQUESTS_UNANSWERED_MAX,
+  NAME_LOOKUP_PAUSE_MS,
+  PACKET_BYTES_MAX,
+  RETRY_MS_MAX,
+  RETRY_MS_MIN,
+} from '../limits';
+import { lacksDescriptors } from '../system/systemErrors';
 import { decodeAnswer, encodeKeepAlive, encodeRequest } from './frames';
 import { connectTls } from './tls/handshake';
 import type { Hello } from './hello';

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { formatAddress } from '../config/members/Member';
-import { claimPort } from '../offeredPorts';
-import { notBound } from '../systemErrors';
+import { claimPort } from '../system/offeredPorts';
+import { notBound } from '../system/systemErrors';
 import { adviceFor } from './Listener';
 
 /**

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { HEAD_BYTES, encodeHead, type BackupHead } from '../../src/backup/BackupHead';
-import { BackupReader } from '../../src/backup/BackupReader';
-import { takeBackup } from '../../src/backup/takeBackup';
+import { HEAD_BYTES, encodeHead, type BackupHead } from '../../src/storage/backup/BackupHead';
+import { BackupReader } from '../../src/storage/backup/BackupReader';
+import { takeBackup } from '../../src/storage/backup/takeBackup';
 import {
   buildEntry,
   buildFirstEntry,

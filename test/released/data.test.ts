@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BackupReader } from '../../src/backup/BackupReader';
-import { restoreBackup } from '../../src/backup/restoreBackup';
+import { BackupReader } from '../../src/storage/backup/BackupReader';
+import { restoreBackup } from '../../src/storage/backup/restoreBackup';
 import { entryHashHex, entryIdentity, toLogEntry, EntryKind, type LogEntry } from '../../src/entry/Entry';
 import { LocalLog } from '../../src/mokka/log/LocalLog';
 import { LOG_LIMITS } from '../../src/mokka/log/LogLimits';

@@ -1,5 +1,5 @@
 import type { MemberStatus } from '../../src/api';
-import { packageVersion } from '../../src/packageVersion';
+import { packageVersion } from '../../src/system/packageVersion';
 import { Cluster, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
 import { until } from '../integration/cluster/until';
 import { TODAY, unpackRelease } from './Release';

@@ -3,7 +3,7 @@ import type { ClusterMembers } from '../../api';
 import { tell } from '../../cli/shell/fileScript';
 import { shellStyle } from '../../cli/shell/shellStyle';
 import { RequestError } from '../../errors';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { OPTIONS_HELP, runMemberProgram, type MemberProgram } from './memberProgram';
 import { writeClusterFile } from './writeClusterFile';
 

@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream';
 import { ANSWER_PIECE_LENGTH } from '../../limits';
-import { JoinedTexts } from '../../lines/JoinedTexts';
+import { JoinedTexts } from '../../text/JoinedTexts';
 import type { TextPieces } from './pieces';
 import type { PromptTurns } from './PromptTurns';
 

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { RequestError, TrimmedError } from '../../errors';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { FOLLOW_RETRY_MS } from '../../limits';
 import type { NodeInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { RequestError } from '../../errors';
-import type { BackupSource } from '../../backup/takeBackup';
+import type { BackupSource } from '../../storage/backup/takeBackup';
 import { decodeEntries } from '../../entry/entryFrames';
 import { decodePoint } from '../../entry/LogPoint';
 import { Receipts } from '../../entry/Receipts';

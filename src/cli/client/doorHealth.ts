@@ -3,10 +3,10 @@ import { z } from 'zod';
 import { NodeUnreachableError } from './NodeClient';
 import type { HttpSettings } from '../../config/HttpSettings';
 import { toError } from '../../errors';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { livenessSchema, problemSchema, readinessSchema } from '../../http/contract/schemas';
 import type { Check } from '../../http/routes/probeRoutes';
-import { HEALTH_LENGTH_MAX, HEALTH_MS_MAX } from '../../httpLimits';
+import { HEALTH_LENGTH_MAX, HEALTH_MS_MAX } from '../../limits/http';
 
 /** The result of a health check. */
 export interface Health {

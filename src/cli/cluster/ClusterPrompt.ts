@@ -1,5 +1,5 @@
 import { join, resolve } from 'node:path';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import type { NodeInfo } from '../../api';
 import { makeDirectory } from '../../storage/directory/durableFile';
 import { asStoreFailed } from '../../storage/unusable';

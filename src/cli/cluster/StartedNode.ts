@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { eachLine } from '../lines/eachLine';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { LINE_BYTES_MAX, STOP_MS_MAX } from '../../limits';
 import { askToStop } from '../../system/signals';
 

@@ -1,5 +1,5 @@
 import { RequestError } from '../../errors';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { LIST_ENTRIES_DEFAULT, LIST_ENTRIES_MAX } from '../../limits';
 import type { ClusterNode, MemberStatus, NodeInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';

@@ -13,7 +13,7 @@ import {
   type Effect,
   type SplitLine,
 } from '../commands/CommandTable';
-import type { InputLine } from '../../lines/LineReader';
+import type { InputLine } from '../../text/LineReader';
 import { Deque } from '../../collections/Deque';
 import { LinesBefore, type OrderedLine } from './lineOrder';
 

@@ -7,7 +7,7 @@ import { CommandQueue } from './CommandQueue';
 import { JOINED, type CommandContext } from '../commands/CommandTable';
 import { ONLY_CR } from '../commands/joinedCommands';
 import { RequestError } from '../../errors';
-import { LineReader, RefusedLine, type InputLine } from '../../lines/LineReader';
+import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
 import type { Prompt, PromptEnd } from './Prompt';
 
 /** The environment of a pipe's prompt. */

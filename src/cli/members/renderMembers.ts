@@ -1,5 +1,5 @@
 import type { ClusterMember, ClusterMembers } from '../../api';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { hostAndPort, wrap, type Style } from '../render/render';
 import { describeBehind, renderRows } from '../render/renderTables';
 

@@ -1,5 +1,5 @@
 import { StartError, toError } from '../../errors';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { STOP_MS_MAX } from '../../limits';
 import { onStopSignal } from '../../system/signals';
 import { Stderr } from './Stderr';

@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { createLogger, nameFromLevel, WARN, type LogLevelString } from 'bunyan';
 import type Logger from 'bunyan';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { LOG_BYTES_WAITING_MAX } from '../../limits';
 import { localTime, wrap } from '../render/render';
 import type { Stderr } from './Stderr';

@@ -1,6 +1,6 @@
 import type { NodeInfo, PeerInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { columnsOf, splitCharacters } from './columns';
 
 /** The properties of a terminal. */

@@ -1,4 +1,4 @@
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import type { MemberStatus } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { fitColumns, hostAndPort, levelWords, localTime, paint, wrap, type Style } from './render';

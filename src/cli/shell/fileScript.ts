@@ -1,8 +1,8 @@
-import type { BackupHead } from '../../backup/BackupHead';
-import type { OnProgress } from '../../backup/takeBackup';
+import type { BackupHead } from '../../storage/backup/BackupHead';
+import type { OnProgress } from '../../storage/backup/takeBackup';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
 import { RequestError } from '../../errors';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { ProgressLine } from '../process/ProgressLine';
 import { whyNpmTookOptions } from './npmOptions';
 import { parseOptions } from './parseOptions';

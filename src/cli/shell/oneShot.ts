@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { RequestError, toError } from '../../errors';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import type { NodeInfo } from '../../api';
 import { encodePayload, type LogEntry } from '../../entry/Entry';
 import {

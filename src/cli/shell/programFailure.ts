@@ -1,4 +1,4 @@
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { BackupError, InvariantError, RequestError, StartError, toError } from '../../errors';
 import { NodeUnreachableError } from '../client/NodeClient';
 import { statusOfCode } from '../commands/errorHelp';

@@ -1,4 +1,4 @@
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 
 /** The output of `--help` for a node. */
 export const NODE_USAGE = `npx mokka-cluster node, or in a clone npm run node:0, node:1, node:2: one node, with a prompt at a terminal, where

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { StartError } from '../../errors';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { CONFIG_FAULTS_SHOWN_MAX } from '../../limits';
 
 const QUOTED_LENGTH_MAX = 64;

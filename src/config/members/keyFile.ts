@@ -1,7 +1,7 @@
 import type { Stats } from 'node:fs';
 import { z } from 'zod';
 import { StartError } from '../../errors';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { keyPairFromSecret, type NodeKeys } from './keyPair';
 import { parseJson, readTextFile, type Refuse } from '../input/textFile';
 import { GROUP_AND_OTHERS, HAS_FILE_MODES } from '../../system/files';

@@ -1,7 +1,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { AUTHORIZATION_KEPT_LENGTH_MAX } from '../../httpLimits';
+import { AUTHORIZATION_KEPT_LENGTH_MAX } from '../../limits/http';
 import { StatusError } from '../answers/problemAnswer';
 import { allows, type Scope } from './scopes';
 import type { Tokens } from './Tokens';

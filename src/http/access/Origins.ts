@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isLoopback, parseHost } from '../../config/members/Member';
 import { StatusError } from '../answers/problemAnswer';
-import { CORS_MAX_AGE_S } from '../../httpLimits';
+import { CORS_MAX_AGE_S } from '../../limits/http';
 
 const SHOWN_HEADERS = 'ETag, Location, Mokka-Role, Mokka-Since, Preference-Applied, Retry-After';
 

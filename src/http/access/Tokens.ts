@@ -1,5 +1,5 @@
 import { timingSafeEqual } from 'node:crypto';
-import { TOKENS_LOOK_MS } from '../../httpLimits';
+import { TOKENS_LOOK_MS } from '../../limits/http';
 import { SCOPES, type Scope } from './scopes';
 import { hashToken, readTokenFile } from './tokenFile';
 import { WatchedFiles } from './WatchedFiles';

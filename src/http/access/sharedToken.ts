@@ -2,7 +2,7 @@ import { linkSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs
 import { requireOwnersAlone } from '../../config/members/keyFile';
 import type { Refuse } from '../../config/input/textFile';
 import { StartError, toError } from '../../errors';
-import { escapeControls } from '../../escapeControls';
+import { escapeControls } from '../../text/escapeControls';
 import { drawToken } from './tokenFile';
 
 /** A token: 256 bits in base64url. */

@@ -3,8 +3,8 @@ import { z } from 'zod';
 import { requireOwnersAlone } from '../../config/members/keyFile';
 import { parseJson, readTextFile, type Refuse } from '../../config/input/textFile';
 import { StartError } from '../../errors';
-import { escapeControls } from '../../escapeControls';
-import { TOKENS_MAX } from '../../httpLimits';
+import { escapeControls } from '../../text/escapeControls';
+import { TOKENS_MAX } from '../../limits/http';
 import { SCOPES, type Scope } from './scopes';
 
 /** A token as a file stores it. The file has only a hash, so its readers cannot use the token. */

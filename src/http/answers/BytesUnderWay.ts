@@ -1,5 +1,5 @@
 import { RequestError } from '../../errors';
-import { HTTP_BYTES_MAX, HTTP_BYTES_OWN, HTTP_ROOM_MS_MAX } from '../../httpLimits';
+import { HTTP_BYTES_MAX, HTTP_BYTES_OWN, HTTP_ROOM_MS_MAX } from '../../limits/http';
 
 /** Releases reserved room. A second call does nothing. */
 export type Release = () => void;

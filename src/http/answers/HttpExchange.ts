@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { PushMarks } from '../../api';
-import { HTTP_BYTES_OWN } from '../../httpLimits';
+import { HTTP_BYTES_OWN } from '../../limits/http';
 import { endTogether } from './endTogether';
 import type { HttpAnswer } from './problemAnswer';
 import type { Release } from './BytesUnderWay';

@@ -1,5 +1,5 @@
 import { entryHashHex, entryPushId, logParts, toLogEntry, type Entry } from '../../entry/Entry';
-import { HTTP_BYTES_OWN, LOG_TEXT_LENGTH_MAX } from '../../httpLimits';
+import { HTTP_BYTES_OWN, LOG_TEXT_LENGTH_MAX } from '../../limits/http';
 
 const ASCII_CONTROLS_END = 0x20;
 

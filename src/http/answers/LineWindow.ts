@@ -1,4 +1,4 @@
-import { HTTP_BYTES_OWN, NDJSON_WINDOW_BYTES_MAX, NDJSON_WINDOW_STEP_BYTES } from '../../httpLimits';
+import { HTTP_BYTES_OWN, NDJSON_WINDOW_BYTES_MAX, NDJSON_WINDOW_STEP_BYTES } from '../../limits/http';
 import type { BytesUnderWay, Release } from './BytesUnderWay';
 
 /**

@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http';
-import { HTTP_UNREAD_STEP_BYTES } from '../../httpLimits';
+import { HTTP_UNREAD_STEP_BYTES } from '../../limits/http';
 import type { BytesUnderWay, Release } from './BytesUnderWay';
 
 /**

@@ -1,4 +1,4 @@
-import { HTTP_BYTES_OWN } from '../../httpLimits';
+import { HTTP_BYTES_OWN } from '../../limits/http';
 import type { HttpExchange } from './HttpExchange';
 import type { BytesUnderWay } from './BytesUnderWay';
 import type { HttpAnswer } from './problemAnswer';

@@ -1,5 +1,5 @@
 import { errorNumbers, RequestError, toError, type RequestErrorCode } from '../../errors';
-import { RETRY_AFTER_S } from '../../httpLimits';
+import { RETRY_AFTER_S } from '../../limits/http';
 import type { JsonText } from './JsonText';
 
 /** For each code: its status, what happened, and what to do. */

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { KEY_BYTES_MAX, LIST_ENTRIES_MAX, VALUE_BYTES_MAX } from '../../limits';
-import { HTTP_PAGE_DEFAULT, HTTP_WAIT_S_MAX } from '../../httpLimits';
+import { HTTP_PAGE_DEFAULT, HTTP_WAIT_S_MAX } from '../../limits/http';
 
 /**
  * The schemas of requests and answers. Requests are checked with them, and the OpenAPI document contains all of them.

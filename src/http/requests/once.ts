@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { SESSION } from '../../entry/Entry';
 import { RequestError } from '../../errors';
 import type { PushOptions } from '../../api';
-import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../httpLimits';
+import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../limits/http';
 import { isWholeNumber } from '../contract/schemas';
 
 /** Identifies the push of a request, and holds its conditions. */

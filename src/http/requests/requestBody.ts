@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { z } from 'zod';
 import { RequestError, toError } from '../../errors';
-import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN } from '../../httpLimits';
+import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN } from '../../limits/http';
 import type { BytesUnderWay, Release } from '../answers/BytesUnderWay';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { JSON_TYPE } from '../answers/mediaTypes';

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { RecentValues } from '../../collections/RecentValues';
 import type { Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
-import { FOLLOW_COMMENT_MS, FOLLOW_LOOKS_WITHOUT_LEADER_MAX, FOLLOW_POSITION_MS } from '../../httpLimits';
+import { FOLLOW_COMMENT_MS, FOLLOW_LOOKS_WITHOUT_LEADER_MAX, FOLLOW_POSITION_MS } from '../../limits/http';
 import { FOLLOW_SHARED_BYTES_MAX, FOLLOW_SHARED_PAGES_MAX } from '../../limits';
 import type { Release } from '../answers/BytesUnderWay';
 import { STREAMED } from '../answers/caching';

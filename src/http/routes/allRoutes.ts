@@ -1,4 +1,4 @@
-import { packageVersion } from '../../packageVersion';
+import { packageVersion } from '../../system/packageVersion';
 import { jsonAnswer } from '../answers/jsonAnswer';
 import { JSON_TYPE } from '../answers/mediaTypes';
 import type { HttpAnswer } from '../answers/problemAnswer';

@@ -1,5 +1,5 @@
 import { RequestError } from '../../errors';
-import { HTTP_PAGE_DEFAULT } from '../../httpLimits';
+import { HTTP_PAGE_DEFAULT } from '../../limits/http';
 import { answerWithRoom } from '../answers/answerWithRoom';
 import { NOT_STORED } from '../answers/caching';
 import { JSON_TYPE } from '../answers/mediaTypes';

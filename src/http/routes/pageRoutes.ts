@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { RequestError, toError } from '../../errors';
-import { lacksDescriptors } from '../../systemErrors';
+import { lacksDescriptors } from '../../system/systemErrors';
 import { NOT_STORED } from '../answers/caching';
 import type { HttpExchange } from '../answers/HttpExchange';
 import type { Route } from '../contract/Route';

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { MemberStatus, NodeInfo } from '../../api';
-import { PROBE_MS_MAX, READY_BEHIND_ENTRIES } from '../../httpLimits';
+import { PROBE_MS_MAX, READY_BEHIND_ENTRIES } from '../../limits/http';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { jsonAnswer } from '../answers/jsonAnswer';
 import { JSON_TYPE } from '../answers/mediaTypes';

@@ -1,6 +1,6 @@
 import { entryHashHex, type Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
-import { HTTP_IDLE_MS, HTTP_PAGE_DEFAULT } from '../../httpLimits';
+import { HTTP_IDLE_MS, HTTP_PAGE_DEFAULT } from '../../limits/http';
 import { answerWithRoom } from '../answers/answerWithRoom';
 import { NOT_STORED, revalidated } from '../answers/caching';
 import type { HttpExchange } from '../answers/HttpExchange';

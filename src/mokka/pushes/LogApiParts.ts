@@ -1,5 +1,5 @@
 import type { LogLimits } from '../log/LogLimits';
-import type { AddCounts } from '../../counts/AddCounts';
+import type { AddCounts } from './AddCounts';
 import type { RequestError } from '../../errors';
 import type { Clock } from '../replication/Clock';
 import type { ReadableLog } from '../log/LocalLog';

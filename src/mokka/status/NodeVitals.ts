@@ -1,6 +1,6 @@
 import type { MemberStatus, NodeInfo } from '../../api';
-import type { AddCounts } from '../../counts/AddCounts';
-import type { DurationCounts } from '../../counts/DurationCounts';
+import type { AddCounts } from '../pushes/AddCounts';
+import type { DurationCounts } from '../../collections/DurationCounts';
 
 /** A node's present view. Fields that only the leader knows are null on a follower. */
 export interface NodeSight {

@@ -1,6 +1,6 @@
 import { closeSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';
-import { lacksDescriptors } from '../../systemErrors';
+import { lacksDescriptors } from '../../system/systemErrors';
 
 /**
  * File descriptors that are set aside for a store. Connections can use up all the others, and a store that cannot open a file

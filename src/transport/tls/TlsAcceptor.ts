@@ -1,5 +1,5 @@
 import { createServer, type SecureContextOptions, type Server, type TLSSocket } from 'node:tls';
-import { endsOf } from '../../endsOf';
+import { endsOf } from '../../system/endsOf';
 import { HANDSHAKE_MS_MAX } from '../../limits';
 import type { Handshake, HandshakeEnd } from './handshake';
 

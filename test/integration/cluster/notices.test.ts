@@ -1,6 +1,6 @@
 import { formatRecord } from '../../../src/cli/process/logging';
 import { wrap } from '../../../src/cli/render/render';
-import { SlowDiskLog } from '../../../src/watch/SlowDiskLog';
+import { SlowDiskLog } from '../../../src/storage/watch/SlowDiskLog';
 import { linesWithoutRecords, withoutNotices } from './notices';
 
 let notice = '';

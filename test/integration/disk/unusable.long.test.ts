@@ -13,11 +13,11 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { takeBackup } from '../../../src/backup/takeBackup';
+import { takeBackup } from '../../../src/storage/backup/takeBackup';
 import { clusterFingerprint } from '../../../src/config/members/clusterFingerprint';
 import { demoKeys } from '../../../src/config/members/demoCluster';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
-import { sourceOf } from '../../unit/backup/backupFixture';
+import { sourceOf } from '../../unit/storage/backup/backupFixture';
 import { buildLog, logs } from '../../unit/storage/logFixture';
 import { fillUp, mountSmall, unless, unmount, whyNoMount } from '../cluster/disturbances';
 import { freeStartPort } from '../cluster/Cluster';

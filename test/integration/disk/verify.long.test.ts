@@ -13,11 +13,11 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { takeBackup } from '../../../src/backup/takeBackup';
+import { takeBackup } from '../../../src/storage/backup/takeBackup';
 import { entryHash } from '../../../src/entry/Entry';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
 import { REPOSITORY } from '../cluster/NodeProcess';
-import { sourceOf } from '../../unit/backup/backupFixture';
+import { sourceOf } from '../../unit/storage/backup/backupFixture';
 import { buildLog, empty, logs } from '../../unit/storage/logFixture';
 import { SteppedDisk } from '../../unit/storage/durable/SteppedDisk';
 import { openOn } from '../../unit/storage/openOn';

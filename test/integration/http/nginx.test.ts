@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { request, type ClientRequest, type IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { FOLLOW_COMMENT_MS, HTTP_WAIT_S_MAX } from '../../../src/httpLimits';
+import { FOLLOW_COMMENT_MS, HTTP_WAIT_S_MAX } from '../../../src/limits/http';
 import { OpenedDoor } from '../../unit/http/FakeHttpNode';
 import { unless } from '../cluster/disturbances';
 import { REPOSITORY } from '../cluster/NodeProcess';

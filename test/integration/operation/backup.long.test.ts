@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { BackupReader } from '../../../src/backup/BackupReader';
+import { BackupReader } from '../../../src/storage/backup/BackupReader';
 import { CLUSTER_FILE_NAME } from '../../../src/config/writeCluster';
 import { buildMember } from '../../../src/config/members/Member';
 import { entryPushId, toLogEntry, type LogEntry, type PushId } from '../../../src/entry/Entry';

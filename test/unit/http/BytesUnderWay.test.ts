@@ -1,4 +1,4 @@
-import { HTTP_BYTES_OWN, HTTP_ROOM_MS_MAX } from '../../../src/httpLimits';
+import { HTTP_BYTES_OWN, HTTP_ROOM_MS_MAX } from '../../../src/limits/http';
 import { BytesUnderWay, type Release } from '../../../src/http/answers/BytesUnderWay';
 
 const MAX = 10 * HTTP_BYTES_OWN;

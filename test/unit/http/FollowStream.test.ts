@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
-import { FOLLOW_COMMENT_MS, HTTP_BYTES_OWN } from '../../../src/httpLimits';
+import { FOLLOW_COMMENT_MS, HTTP_BYTES_OWN } from '../../../src/limits/http';
 import { BytesUnderWay } from '../../../src/http/answers/BytesUnderWay';
 import { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { FollowStream, NDJSON, SSE } from '../../../src/http/routes/FollowStream';

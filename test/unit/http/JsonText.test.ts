@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { buildEntry, encodePayload, toLogEntry, type Entry } from '../../../src/entry/Entry';
 import { JsonText } from '../../../src/http/answers/JsonText';
-import { LOG_TEXT_LENGTH_MAX } from '../../../src/httpLimits';
+import { LOG_TEXT_LENGTH_MAX } from '../../../src/limits/http';
 
 function entryOf(key: string, value: string): Entry {
   const payload = encodePayload({ session: '00000000000000aa', nonce: 2 ** 53 - 1 }, key, value);

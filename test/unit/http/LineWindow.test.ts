@@ -1,6 +1,6 @@
 import { BytesUnderWay } from '../../../src/http/answers/BytesUnderWay';
 import { LineWindow } from '../../../src/http/answers/LineWindow';
-import { NDJSON_WINDOW_STEP_BYTES as STEP } from '../../../src/httpLimits';
+import { NDJSON_WINDOW_STEP_BYTES as STEP } from '../../../src/limits/http';
 
 test('a window keeps its reserved room until the lines that need it are answered', () => {
   const shared = new BytesUnderWay(STEP);

@@ -14,7 +14,7 @@ import {
   HTTP_UNREAD_STEP_BYTES,
   NDJSON_LINE_BYTES_OWN,
   NDJSON_WINDOW_BYTES_MAX,
-} from '../../../src/httpLimits';
+} from '../../../src/limits/http';
 import { BytesUnderWay } from '../../../src/http/answers/BytesUnderWay';
 import { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { NdjsonAppends } from '../../../src/http/routes/NdjsonAppends';

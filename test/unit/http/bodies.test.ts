@@ -1,7 +1,7 @@
 import { request } from 'node:http';
 import { entryHashHex, type LogEntry } from '../../../src/entry/Entry';
 import { RequestError } from '../../../src/errors';
-import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN } from '../../../src/httpLimits';
+import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN } from '../../../src/limits/http';
 import { OpenedDoor } from './FakeHttpNode';
 
 let opened: OpenedDoor;

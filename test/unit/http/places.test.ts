@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { HTTP_PIPELINED_MAX, HTTP_REQUESTS_MAX } from '../../../src/httpLimits';
+import { HTTP_PIPELINED_MAX, HTTP_REQUESTS_MAX } from '../../../src/limits/http';
 import { inBatches } from '../../portability/inBatches';
 import { OpenedDoor } from './FakeHttpNode';
 

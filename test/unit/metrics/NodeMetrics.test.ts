@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { AddCounts } from '../../../src/counts/AddCounts';
-import { DURATION_BOUNDS_MS, DurationCounts } from '../../../src/counts/DurationCounts';
+import { AddCounts } from '../../../src/mokka/pushes/AddCounts';
+import { DURATION_BOUNDS_MS, DurationCounts } from '../../../src/collections/DurationCounts';
 import { RequestError } from '../../../src/errors';
 import type { MemberStatus } from '../../../src/api';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';

@@ -1,4 +1,4 @@
-import { packageVersion } from '../../../src/packageVersion';
+import { packageVersion } from '../../../src/system/packageVersion';
 import { PacketType } from '../../../src/mokka/messages/ElectionPacket';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 import { buildLog, logs } from '../storage/logFixture';

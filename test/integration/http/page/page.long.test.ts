@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../../../src/config/httpConfig';
-import { packageVersion } from '../../../../src/packageVersion';
+import { packageVersion } from '../../../../src/system/packageVersion';
 import { MOKKA_CLUSTER } from '../../../programs';
 import { runToEnd } from '../../../StartedProgram';
 import { Cluster, SERVES_WITHIN_MS } from '../../cluster/Cluster';

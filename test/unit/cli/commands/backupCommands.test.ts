@@ -10,7 +10,7 @@ import { RequestError, TrimmedError } from '../../../../src/errors';
 import type { CommittedLog } from '../../../../src/api';
 import type { Entry } from '../../../../src/entry/Entry';
 import { GENESIS, type LogPoint } from '../../../../src/entry/LogPoint';
-import { CLUSTER_ID, headOf, IDENTITY, pointOf } from '../../backup/backupFixture';
+import { CLUSTER_ID, headOf, IDENTITY, pointOf } from '../../storage/backup/backupFixture';
 import { buildLog, empty, logs } from '../../storage/logFixture';
 import { FakeNode } from '../FakeNode';
 

@@ -10,7 +10,7 @@ import {
 } from '../../../../src/cli/render/render';
 import { COMMANDS } from '../../../../src/cli/commands/CommandTable';
 import { RequestError } from '../../../../src/errors';
-import { escapeControls } from '../../../../src/escapeControls';
+import { escapeControls } from '../../../../src/text/escapeControls';
 import type { NodeInfo } from '../../../../src/api';
 
 const WIDE: Style = { columns: 120, color: false };

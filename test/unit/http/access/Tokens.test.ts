@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:
 import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { TOKENS_MAX } from '../../../../src/httpLimits';
+import { TOKENS_MAX } from '../../../../src/limits/http';
 import { Authority } from '../../../../src/http/access/Authority';
 import type { Scope } from '../../../../src/http/access/scopes';
 import { drawToken, formatTokenFile, hashToken, readTokenFile } from '../../../../src/http/access/tokenFile';

@@ -1,4 +1,4 @@
-import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../../../src/httpLimits';
+import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../../../src/limits/http';
 import { lineNameOf, pushNameOf, type PushName } from '../../../../src/http/requests/once';
 
 const SESSION = '00000000000000aa';

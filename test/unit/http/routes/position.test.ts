@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Entry } from '../../../../src/entry/Entry';
-import { FOLLOW_POSITION_MS } from '../../../../src/httpLimits';
+import { FOLLOW_POSITION_MS } from '../../../../src/limits/http';
 import { RequestError } from '../../../../src/errors';
 import { OpenedDoor } from '../FakeHttpNode';
 

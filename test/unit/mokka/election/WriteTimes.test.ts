@@ -1,5 +1,5 @@
 import { SLOW_WRITE_MS_MAX, WRITE_TIME_REMEMBERED_MS, WRITE_TIMES_REMEMBERED } from '../../../../src/limits';
-import { SlowDiskLog } from '../../../../src/watch/SlowDiskLog';
+import { SlowDiskLog } from '../../../../src/storage/watch/SlowDiskLog';
 import { WriteTimes } from '../../../../src/mokka/election/WriteTimes';
 
 const QUICK_MS = 100;

@@ -1,4 +1,4 @@
-import { AddCounts } from '../../../../src/counts/AddCounts';
+import { AddCounts } from '../../../../src/mokka/pushes/AddCounts';
 import { buildEntry, encodePayload, hasKey, type Entry, type PushId } from '../../../../src/entry/Entry';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { FORWARDS_IN_FLIGHT_MAX, PUSH_BYTES_OWN } from '../../../../src/limits';

@@ -1,4 +1,4 @@
-import { AddCounts } from '../../../../src/counts/AddCounts';
+import { AddCounts } from '../../../../src/mokka/pushes/AddCounts';
 import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { PUSH_RETRY_MS } from '../../../../src/limits';

@@ -1,5 +1,5 @@
 import { CHANGING_MEMBERS } from '../../../../src/mokka/level/features';
-import { packageVersion } from '../../../../src/packageVersion';
+import { packageVersion } from '../../../../src/system/packageVersion';
 import { buildLog, empty, logs } from '../../storage/logFixture';
 import { LoneNode } from '../LoneNode';
 

@@ -1,0 +1,163 @@
+/**
+ * Every limit of the HTTP server, with its unit and its reason. The limits of one push, page or follower are in
+ * `src/limits/`.
+ */
+
+import { KiB, MiB } from './bytes';
+
+/**
+ * Requests of one kind in progress at once. One more is refused (BUSY). A prompt may have the same number of commands in flight.
+ * The kinds are changes, reads, and requests that need no token. So readers cannot keep appends out, programs cannot keep probes
+ * from an answer, and strangers cannot keep programs out. Streams and long polls count as FOLLOWERS_MAX says.
+ */
+export const HTTP_REQUESTS_MAX = 256;
+
+/**
+ * Unanswered requests of one connection; their answers must be sent in order. One more closes the connection. Otherwise
+ * one client that reads nothing could take all places.
+ */
+export const HTTP_PIPELINED_MAX = 32;
+
+/** One body of JSON, or one line of NDJSON, bytes: the largest log, with room for the characters that JSON escapes. */
+export const HTTP_BODY_BYTES_MAX = 2 * MiB;
+
+/**
+ * Bytes of one NDJSON request's lines that may be unanswered at once. No more lines are read until some are answered. That is
+ * about as many short lines as a node may have in flight, so a distant leader does not slow them down.
+ */
+export const NDJSON_WINDOW_BYTES_MAX = 4 * MiB;
+
+/** A request reserves room for its unanswered lines in steps of this size, bytes. */
+export const NDJSON_WINDOW_STEP_BYTES = 128 * KiB;
+
+/** Bytes that a line counts as in addition to its own: the node's notes on it, and its answer. */
+export const NDJSON_LINE_BYTES_OWN = 384;
+
+/**
+ * Bytes of request bodies that all connections together may hold. Answers and followed logs may hold as many again. A request
+ * that finds no room waits, and fails with BUSY after HTTP_ROOM_MS_MAX. NDJSON requests and followers wait for as long as it takes.
+ */
+export const HTTP_BYTES_MAX = 12 * MiB;
+
+/**
+ * Bytes of answers to NDJSON lines that clients have not read yet, over all requests together. Some clients, such as
+ * Python's urllib, send a whole request before they read: 100,000 lines of 200 bytes have 40 MB of answers.
+ */
+export const HTTP_UNREAD_BYTES_MAX = 64 * MiB;
+
+/** A request reserves room for its unread answers in steps of this size, bytes. */
+export const HTTP_UNREAD_STEP_BYTES = MiB;
+
+/**
+ * Bytes that each request may hold in addition to the shared ones. So small requests run at full speed, whatever others
+ * hold.
+ */
+export const HTTP_BYTES_OWN = 64 * KiB;
+
+/** How long a request waits for room for its bytes, ms: less than clients wait for an answer. */
+export const HTTP_ROOM_MS_MAX = 10_000;
+
+/** Logs on one page if the request names no limit. */
+export const HTTP_PAGE_DEFAULT = 100;
+
+/** The longest long poll, s. Proxies give up on an answer after a minute. */
+export const HTTP_WAIT_S_MAX = 50;
+
+/**
+ * How often a follower without new logs is sent a comment or an empty line, ms. It shows that the connection works.
+ * Proxies close a silent connection much later than this.
+ */
+export const FOLLOW_COMMENT_MS = 10_000;
+
+/**
+ * Each time, the node also checks whether it knows a leader. After this number of checks in a row without one, it ends
+ * the stream. An election takes a fraction of the time between two checks, and another node may have newer logs.
+ */
+export const FOLLOW_LOOKS_WITHOUT_LEADER_MAX = 2;
+
+/**
+ * The head of an answer to a follower waits until a leader confirms the follower's position, but at most this long, ms.
+ */
+export const FOLLOW_POSITION_MS = 1000;
+
+/** A connection on which nothing is sent or received for this time, ms, is closed, since it occupies a place. */
+export const HTTP_IDLE_MS = 60_000;
+
+/**
+ * A client that closes its half of the connection while it waits or follows may be gone. The node tests that by sending
+ * something. This is the pause before the first test, ms; each next pause is twice as long. A client that is gone gives
+ * up its place by the second test. A client that still reads gets little extra data.
+ */
+export const HTTP_HALF_CLOSED_LOOK_MS = 500;
+
+/** How long the head of a request may take, ms, counted from its first byte or from connecting. */
+export const HTTP_HEAD_MS = 10_000;
+
+/** How often connections are checked for that, ms. */
+export const HTTP_LOOK_MS = 2000;
+
+/** Size of a request's head, bytes: many times what a token, an Idempotency-Key and a browser's headers take. */
+export const HTTP_HEAD_BYTES_MAX = 16 * KiB;
+
+/** The longest entry whose JSON is made as text, bytes. The JSON of a longer one is made as bytes, when it is sent. */
+export const LOG_TEXT_LENGTH_MAX = 4096;
+
+/**
+ * Connections at once, without those of streams and long polls. One more closes the connection that has been idle for longest. A thousand idle ones take about
+ * 20 MB, and over TLS three times as much.
+ */
+export const HTTP_CONNECTIONS_MAX = 1100;
+
+/** Connections that the system keeps until the node accepts them. The readers of a node that has died all come at once. */
+export const HTTP_BACKLOG = 4096;
+
+/**
+ * Connections in their TLS handshake, which need no token. One more closes the oldest. When a node has died, a thousand of its
+ * readers may come at once.
+ */
+export const HTTPS_HANDSHAKES_MAX = 1100;
+
+/** How long a client should wait before it tries a refused request again, s. */
+export const RETRY_AFTER_S = 1;
+
+/** A node that lacks this number of its cluster's entries, or more, is not ready. Fewer take a fraction of a second. */
+export const READY_BEHIND_ENTRIES = 10_000;
+
+/** How long a probe waits for the node, ms. A supervisor should wait longer. */
+export const PROBE_MS_MAX = 1500;
+
+/** Length of an Idempotency-Key, bytes: many times that of a UUID. */
+export const IDEMPOTENCY_KEY_LENGTH_MAX = 255;
+
+/**
+ * An Authorization header up to this length, characters, is remembered for the connection's next request. The tokens of
+ * this package fit, and many others.
+ */
+export const AUTHORIZATION_KEPT_LENGTH_MAX = 256;
+
+/**
+ * How often the files of tokens and certificates are checked for changes, ms. To a person, a new or removed token takes
+ * effect at once.
+ */
+export const TOKENS_LOOK_MS = 1000;
+
+/**
+ * A certificate that expires within this time, ms, is reported. Programs that renew certificates 30 days before their
+ * end have failed by then.
+ */
+export const CERTIFICATE_SOON_MS = 14 * 24 * 60 * 60 * 1000;
+
+/** Tokens in one file. The token of a request is compared with all of them. */
+export const TOKENS_MAX = 256;
+
+/** How long a browser may remember the methods and headers that other origins may use, s. */
+export const CORS_MAX_AGE_S = 600;
+
+/**
+ * How long `mokka-cluster health` waits for its node, ms: longer than the node's own check, and less than supervisors
+ * allow.
+ */
+export const HEALTH_MS_MAX = 3000;
+
+/** The longest answer that it reads, characters. An answer has some hundred characters, and a problem in words. */
+export const HEALTH_LENGTH_MAX = 64 * KiB;

@@ -1,0 +1,17 @@
+/**
+ * Every limit of the product, with its unit and its reason, by topic. Those of the HTTP server are in
+ * `src/httpLimits.ts`.
+ *
+ * Code that runs for each entry imports the topic's file. A re-export compiles to a getter, which V8 does not optimise.
+ */
+export * from './config';
+export * from './log';
+export * from './replication';
+export * from './pushes';
+export * from './reads';
+export * from './trims';
+export * from './election';
+export * from './connections';
+export * from './disk';
+export * from './prompt';
+export * from './process';

@@ -1,0 +1,231 @@
+import { BackupError } from '../../errors';
+import { RELEASE_BYTES, releaseIn, writtenLater } from '../laterVersion';
+import { RECEIPTS_MAX } from '../StoreLimits';
+import {
+  decodePoint,
+  encodePoint,
+  GENESIS,
+  HASH_BYTES,
+  IDENTITY_BYTES,
+  NUMBER_BYTES,
+  POINT_BYTES,
+  type LogPoint,
+} from '../../entry/LogPoint';
+import { LENGTH_BYTES } from '../../entry/entryFrames';
+import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
+import { MalformedEntryError } from '../../entry/MalformedEntryError';
+
+/**
+ * The beginning of a backup file. Layout of the file:
+ *
+ * | bytes | field |
+ * | --- | --- |
+ * | 8 | `MOKKABAK` |
+ * | 2 | version of this format |
+ * | 8 | in version 3: the release that can read it, as in a stamp of laterVersion.ts |
+ * | 6 | number of entries |
+ * | 6 | number of logs among them |
+ * | 32 | fingerprint of the cluster that was backed up |
+ * | 32 | head hash: the hash of the last entry, which covers all entries before it |
+ * | 50 | from version 2 on: the floor, after which the entries begin ({@link encodePoint}) |
+ * | 16 | from version 2 on: the identity of the cluster that was backed up; zeros: its node did not know it |
+ * | 4 | in version 3: length of the next field |
+ * | … | in version 3: receipts of trimmed entries, up to the floor ({@link Receipts}) |
+ * | … | each entry after the floor: its length (4 bytes), then its bytes as in the store |
+ * | 32 | sha256 over all bytes before |
+ *
+ * A file of version 1 begins with the log's first entry, which contains the identity. Version 3 is only written when
+ * there are receipts. So release 0.2.0 can restore all other backups.
+ *
+ * A file of a later version begins with the same three fields as version 3. It ends with the same checksum, which
+ * distinguishes it from a damaged file.
+ */
+export interface BackupHead {
+  /** At least 1. */
+  readonly entries: number;
+  readonly logs: number;
+  /** The cluster's fingerprint, in hex. */
+  readonly clusterId: string;
+  /** The hash of the last entry, in hex. */
+  readonly headHash: string;
+  /** The last trimmed entry, after which the backup begins; {@link GENESIS} when nothing is trimmed. */
+  readonly floor: LogPoint;
+  /** The cluster's identity, in hex; null: the file's head does not contain it. */
+  readonly identity: string | null;
+  /** Receipts of trimmed entries, up to the floor. Left out when there are none. */
+  readonly receipts?: Receipts;
+}
+
+/** The latest version of the format above. Files of later versions are refused. */
+export const BACKUP_FORMAT = 3;
+
+/** The version without receipts. */
+const FORMAT_WITHOUT_RECEIPTS = 2;
+
+/** The first release that reads version 3. */
+const RELEASE_OF_RECEIPTS = '0.3.0';
+
+/** The version whose heads end after the head hash. */
+const FORMAT_OF_WHOLE_LOGS = 1;
+
+/** Length of the sha256 at the end, bytes. */
+export const CHECKSUM_BYTES = 32;
+
+const MAGIC = Buffer.from('MOKKABAK');
+const FORMAT_AT = MAGIC.length;
+const ENTRIES_AT = FORMAT_AT + 2;
+const LOGS_AT = ENTRIES_AT + NUMBER_BYTES;
+const CLUSTER_AT = LOGS_AT + NUMBER_BYTES;
+const CLUSTER_BYTES = 32;
+const HASH_AT = CLUSTER_AT + CLUSTER_BYTES;
+const FLOOR_AT = HASH_AT + HASH_BYTES;
+const IDENTITY_AT = FLOOR_AT + POINT_BYTES;
+const NO_IDENTITY = '0'.repeat(2 * IDENTITY_BYTES);
+
+/** Length of an encoded head, bytes. */
+export const HEAD_BYTES = IDENTITY_AT + IDENTITY_BYTES;
+
+/**
+ * The largest accepted size of the receipts: as many as a store keeps, and half a MiB for their header and for a
+ * higher number in the future.
+ */
+const RECEIPTS_BYTES_MAX = RECEIPTS_MAX * RECEIPT_BYTES + 512 * 1024;
+
+/** A file that is read from its beginning to its end. */
+interface HeadSource {
+  readonly path: string;
+  /** Returns the next bytes. There are fewer than `length` only at the file's end. */
+  takeUpTo(length: number): Buffer;
+  /** Reads the rest of the file. Returns whether the checksum at its end is correct. */
+  endsWithChecksum(): boolean;
+}
+
+/** Raft's index of the last entry. */
+export function lastIndexOf({ floor, entries }: Pick<BackupHead, 'floor' | 'entries'>): number {
+  return floor.index + entries;
+}
+
+/** Index of the last log. */
+export function lastLogOf({ floor, logs }: Pick<BackupHead, 'floor' | 'logs'>): number {
+  return floor.logNumber + logs;
+}
+
+export function encodeHead(head: BackupHead): Buffer {
+  const { receipts } = head;
+  const plain = encodePlainHead(head);
+  if (receipts === undefined) return plain;
+  plain.writeUInt16BE(BACKUP_FORMAT, FORMAT_AT);
+  const release = Buffer.alloc(RELEASE_BYTES);
+  release.write(RELEASE_OF_RECEIPTS, 'latin1');
+  const length = Buffer.alloc(LENGTH_BYTES);
+  length.writeUInt32BE(receipts.bytes.length);
+  return Buffer.concat([
+    plain.subarray(0, ENTRIES_AT),
+    release,
+    plain.subarray(ENTRIES_AT),
+    length,
+    receipts.bytes,
+  ]);
+}
+
+function encodePlainHead({ entries, logs, clusterId, headHash, floor, identity }: BackupHead): Buffer {
+  const bytes = Buffer.alloc(HEAD_BYTES);
+  MAGIC.copy(bytes);
+  bytes.writeUInt16BE(FORMAT_WITHOUT_RECEIPTS, FORMAT_AT);
+  bytes.writeUIntBE(entries, ENTRIES_AT, NUMBER_BYTES);
+  bytes.writeUIntBE(logs, LOGS_AT, NUMBER_BYTES);
+  bytes.write(clusterId, CLUSTER_AT, CLUSTER_BYTES, 'hex');
+  bytes.write(headHash, HASH_AT, HASH_BYTES, 'hex');
+  encodePoint(floor).copy(bytes, FLOOR_AT);
+  bytes.write(identity ?? NO_IDENTITY, IDENTITY_AT, IDENTITY_BYTES, 'hex');
+  return bytes;
+}
+
+/**
+ * Reads the head at the beginning of a file.
+ *
+ * @throws BackupError BACKUP_FOREIGN when the file is no backup, or of a later version; BACKUP_DAMAGED when it is
+ * cut, or its head is impossible.
+ */
+export function decodeHead(file: HeadSource): BackupHead {
+  const { path } = file;
+  const format = readFormat(file);
+  if (format === BACKUP_FORMAT) file.takeUpTo(RELEASE_BYTES);
+  const at = (field: number): number => field - ENTRIES_AT;
+  const bytes = takeWhole(file, at(FLOOR_AT));
+  const entries = bytes.readUIntBE(at(ENTRIES_AT), NUMBER_BYTES);
+  const logs = bytes.readUIntBE(at(LOGS_AT), NUMBER_BYTES);
+  if (entries === 0 || logs > entries)
+    throw damagedBackup(path, `is damaged: it says that of ${entries} entries ${logs} are logs`);
+  const head = {
+    entries,
+    logs,
+    clusterId: bytes.toString('hex', at(CLUSTER_AT), at(HASH_AT)),
+    headHash: bytes.toString('hex', at(HASH_AT), at(FLOOR_AT)),
+  };
+  if (format === FORMAT_OF_WHOLE_LOGS) return { ...head, floor: GENESIS, identity: null };
+  const beginning = decodeBeginning(file);
+  if (format !== BACKUP_FORMAT) return { ...head, ...beginning };
+  return { ...head, ...beginning, receipts: decodeReceipts(file, beginning.floor) };
+}
+
+/** Reads the version of a backup, and refuses files that this release cannot read. */
+function readFormat(file: HeadSource): number {
+  const { path } = file;
+  const bytes = file.takeUpTo(ENTRIES_AT);
+  const magic = bytes.subarray(0, MAGIC.length);
+  if (!magic.equals(MAGIC.subarray(0, magic.length)))
+    throw new BackupError(
+      'BACKUP_FOREIGN',
+      `${path} is no backup: name a file that mokka-cluster backup wrote`,
+    );
+  if (bytes.length < ENTRIES_AT) throw damagedBackup(path, `is cut: it has ${bytes.length} bytes`);
+  const format = bytes.readUInt16BE(FORMAT_AT);
+  if (format >= FORMAT_OF_WHOLE_LOGS && format <= BACKUP_FORMAT) return format;
+  const release = releaseIn(file.takeUpTo(RELEASE_BYTES));
+  if (!file.endsWithChecksum()) throw damagedBackup(path, 'is damaged: its checksum is wrong');
+  throw new BackupError('BACKUP_FOREIGN', `${path} ${writtenLater(release)}`);
+}
+
+/** Returns the next bytes. @throws BackupError BACKUP_DAMAGED when the file ends before. */
+function takeWhole(file: HeadSource, length: number): Buffer {
+  const bytes = file.takeUpTo(length);
+  if (bytes.length === length) return bytes;
+  throw damagedBackup(file.path, 'is cut: it ends within its head');
+}
+
+function decodeReceipts(file: HeadSource, floor: LogPoint): Receipts {
+  const length = takeWhole(file, LENGTH_BYTES).readUInt32BE();
+  if (length > RECEIPTS_BYTES_MAX)
+    throw damagedBackup(file.path, `is damaged: it says to have receipts of ${length} bytes`);
+  const bytes = takeWhole(file, length);
+  try {
+    const receipts = Receipts.decode(bytes);
+    if (receipts.last === floor.index && receipts.lastHash.equals(floor.bytes)) return receipts;
+    throw new MalformedEntryError('they do not end with its floor');
+  } catch (error) {
+    if (!(error instanceof MalformedEntryError)) throw error;
+    throw damagedBackup(file.path, `is damaged in its receipts: ${error.message}`, error);
+  }
+}
+
+function decodeBeginning(file: HeadSource): Pick<BackupHead, 'floor' | 'identity'> {
+  const { path } = file;
+  const bytes = takeWhole(file, HEAD_BYTES - FLOOR_AT);
+  const identity = bytes.toString('hex', IDENTITY_AT - FLOOR_AT);
+  try {
+    return { floor: decodePoint(bytes), identity: identity === NO_IDENTITY ? null : identity };
+  } catch (error) {
+    if (!(error instanceof MalformedEntryError)) throw error;
+    throw damagedBackup(path, `is damaged: it says to begin behind ${error.message}`, error);
+  }
+}
+
+/** BACKUP_DAMAGED. `reason` continues the file's name. */
+export function damagedBackup(path: string, reason: string, cause?: unknown): BackupError {
+  return new BackupError(
+    'BACKUP_DAMAGED',
+    `${path} ${reason}; nothing was restored: take another copy or an older backup`,
+    { cause },
+  );
+}

@@ -1,0 +1,257 @@
+import {
+  accessSync,
+  constants,
+  fsyncSync,
+  closeSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { BackupError, StartError, toError } from '../../errors';
+import { DirectoryLock } from '../directory/DirectoryLock';
+import { FILE_MODE, makeDirectory, writeWhole } from '../directory/durableFile';
+import { syncDirectory } from '../../system/files';
+import { isStoreName } from '../durable/isStoreName';
+import { MARKER_NAME } from '../directory/MarkerFile';
+
+/** Names in the folder in which a restore builds: a mark that shows that a restore made the folder, and the data. */
+const MARK_NAME = 'restore.mark';
+const MARK = 'A restore builds a data directory here, and removes this folder: keep nothing in it.\n';
+const BUILT_NAME = 'data';
+
+/** Found on a new disk to which nothing was written. */
+const OF_NEW_DISK = 'lost+found';
+
+/** Sockets that an ended process may have left of its lock. */
+const LOCK = /^lock-.*\.sock(\.new)?$/;
+
+/**
+ * The place where a restore builds a node's data directory. A restore that fails or is killed leaves nothing that a
+ * node would use. If the target directory is missing, the restore builds next to it, in DIRECTORY.restoring, and
+ * renames that in one step. If the target exists and is empty, it may be a mount point, so the restore builds in
+ * DIRECTORY/restoring.
+ *
+ * It removes only what a restore has made. While it is open, no other restore and no node can use the directory. The
+ * caller must close it.
+ */
+export class RestoreSite {
+  private constructor(
+    private readonly directory: string,
+    private readonly inside: boolean,
+    private readonly building: string,
+    private readonly lock: DirectoryLock,
+    /** Directories that were made for building, the innermost last. */
+    private readonly made: readonly string[],
+  ) {}
+
+  /**
+   * Begins a restore, and removes what a killed restore has left.
+   *
+   * @throws BackupError TARGET_EXISTS; StartError DATA_LOCKED; the system's errors.
+   */
+  static async open(directory: string): Promise<RestoreSite> {
+    const inside = lstatSync(directory, { throwIfNoEntry: false }) !== undefined;
+    const building = inside ? join(directory, 'restoring') : `${directory}.restoring`;
+    refuseData(directory, building);
+    refuseForeign(building);
+    const made = inside ? [] : makeDirectory(building);
+    const lock = await acquire(inside ? directory : building).catch((error: unknown) => {
+      // With DATA_LOCKED, the folder is that of the other restore.
+      if (!(error instanceof StartError && error.code === 'DATA_LOCKED')) removeWhileEmpty(made);
+      throw error;
+    });
+    const site = new RestoreSite(directory, inside, building, lock, made);
+    try {
+      // Checked again: both may have changed before the lock was taken.
+      refuseData(directory, building);
+      refuseForeign(building);
+    } catch (error) {
+      site.leave();
+      throw error;
+    }
+    try {
+      site.begin();
+      return site;
+    } catch (error) {
+      site.close();
+      throw error;
+    }
+  }
+
+  /** An empty directory to build in. */
+  get built(): string {
+    return join(this.building, BUILT_NAME);
+  }
+
+  /** Makes the built data the content of the target directory. @throws BackupError TARGET_EXISTS, FILE_FAILED */
+  finish(): void {
+    const { directory, built, inside } = this;
+    try {
+      if (inside) this.moveFiles();
+      else {
+        makeDirectory(dirname(directory));
+        renameSync(built, directory);
+        syncDirectory(dirname(directory));
+      }
+    } catch (cause) {
+      const { code, message }: NodeJS.ErrnoException = toError(cause);
+      // A node has used the directory in the meantime.
+      if (code === 'ENOTEMPTY' || code === 'EEXIST' || code === 'ENOTDIR') throw targetExists(directory);
+      throw new BackupError('FILE_FAILED', `cannot make ${directory}: ${message}`, { cause });
+    }
+  }
+
+  /** Removes the restore's own files, but not those that {@link finish} has moved, and releases the lock. */
+  close(): void {
+    this.removeUnfinished();
+    rmSync(join(this.building, MARK_NAME), { force: true });
+    this.leave();
+  }
+
+  private begin(): void {
+    mkdirSync(this.building, { recursive: true });
+    const mark = openSync(join(this.building, MARK_NAME), 'w', FILE_MODE);
+    try {
+      writeWhole(mark, Buffer.from(MARK), null);
+      fsyncSync(mark);
+    } finally {
+      closeSync(mark);
+    }
+    this.removeUnfinished();
+    makeDirectory(this.built);
+  }
+
+  private removeUnfinished(): void {
+    rmSync(this.built, { recursive: true, force: true });
+    if (!this.inside || isThere(join(this.directory, MARKER_NAME))) return;
+    // A killed restore may have moved these files here. It moves the marker last, and no node uses a directory
+    // without it.
+    for (const name of readdirSync(this.directory).filter(isStoreName))
+      rmSync(join(this.directory, name), { recursive: true });
+  }
+
+  private moveFiles(): void {
+    const { directory, built } = this;
+    const names = readdirSync(built).filter((name) => name !== MARKER_NAME);
+    for (const name of names) renameSync(join(built, name), join(directory, name));
+    syncDirectory(directory);
+    renameSync(join(built, MARKER_NAME), join(directory, MARKER_NAME));
+    syncDirectory(directory);
+  }
+
+  private leave(): void {
+    this.lock.release();
+    const above = this.made.filter((directory) => directory !== this.building);
+    // The folder is not empty, or missing: another restore is trying to lock it, or has removed it. That restore will
+    // be refused, and removes the folder.
+    if (!removeEmpty(this.building)) return;
+    // The directories above it are only empty if nothing was restored.
+    removeWhileEmpty(above);
+  }
+}
+
+/** Removes nested directories from the innermost, which is the last, up to the first one that is not empty. */
+function removeWhileEmpty(directories: readonly string[]): void {
+  for (const directory of directories.toReversed()) if (!removeEmpty(directory)) return;
+}
+
+/** Removes a directory. Returns false when it is missing or not empty. */
+function removeEmpty(directory: string): boolean {
+  try {
+    rmdirSync(directory);
+    return true;
+  } catch (error) {
+    if (['ENOENT', 'ENOTEMPTY', 'ENOTDIR'].includes(codeOf(error))) return false;
+    throw error;
+  }
+}
+
+/** @throws StartError DATA_LOCKED, also when the other restore has just ended and removed its folder. */
+async function acquire(directory: string): Promise<DirectoryLock> {
+  try {
+    return await DirectoryLock.acquire(directory);
+  } catch (error) {
+    // The system also reports EACCES for a socket in a removed folder.
+    const isGone =
+      ['ENOENT', 'EACCES'].includes(codeOf(error)) && (!isThere(directory) || isWritable(directory));
+    if (error instanceof StartError || !isGone) throw error;
+    throw new StartError(
+      'DATA_LOCKED',
+      `another restore works in ${directory}: look at what it makes before you try again`,
+      { cause: error },
+    );
+  }
+}
+
+/**
+ * @throws BackupError TARGET_EXISTS unless the directory is missing or empty. Files of a killed restore do not count.
+ */
+function refuseData(directory: string, building: string): void {
+  if (lstatSync(directory, { throwIfNoEntry: false }) === undefined) return;
+  if (!isDirectory(directory)) throw targetExists(directory);
+  const wasBegun = isThere(join(building, MARK_NAME)) && !isThere(join(directory, MARKER_NAME));
+  const isFree = (name: string): boolean =>
+    name === OF_NEW_DISK ||
+    LOCK.test(name) ||
+    (wasBegun && isStoreName(name)) ||
+    join(directory, name) === building;
+  if (!readdirSync(directory).every(isFree)) throw targetExists(directory);
+}
+
+/** @throws BackupError TARGET_EXISTS when something that no restore made has the name of the folder for building. */
+function refuseForeign(building: string): void {
+  const stats = lstatSync(building, { throwIfNoEntry: false });
+  if (stats === undefined) return;
+  if (stats.isDirectory()) {
+    const names = readdirSync(building).filter((name) => !LOCK.test(name));
+    if (names.length === 0) return;
+    if (isMarked(building) && names.every((name) => name === MARK_NAME || name === BUILT_NAME)) return;
+  }
+  throw new BackupError(
+    'TARGET_EXISTS',
+    `${building}, where a restore builds, holds what no restore has made: move it elsewhere, then restore again`,
+  );
+}
+
+/** Whether a folder has a restore's mark. A crash may have cut the mark short. */
+function isMarked(building: string): boolean {
+  const mark = join(building, MARK_NAME);
+  return isThere(mark) && lstatSync(mark).isFile() && MARK.startsWith(readFileSync(mark, 'utf8'));
+}
+
+function codeOf(error: unknown): string {
+  const { code }: NodeJS.ErrnoException = toError(error);
+  return code ?? '';
+}
+
+function isThere(path: string): boolean {
+  return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
+}
+
+function isDirectory(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+}
+
+function isWritable(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK | constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function targetExists(directory: string): BackupError {
+  return new BackupError(
+    'TARGET_EXISTS',
+    `${directory} is not empty, and a restore overwrites nothing: name another DATA_DIR or, if nothing needs ` +
+      'what it holds, stop its node, remove the directory, and restore again',
+  );
+}

@@ -1,0 +1,124 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { resolve } from 'node:path';
+import { keyOf } from '../../config/members/Member';
+import { BackupError } from '../../errors';
+import { RESTORE_STEP_BYTES } from '../../limits';
+import { restoredEnd } from '../../entry/RestoredEnd';
+import { DurableLogStore } from '../durable/DurableLogStore';
+import type { StoreOwner } from '../directory/MarkerFile';
+import { REGISTER_LEVEL, type MemberRegister, type RegisteredMember } from '../MemberRegister';
+import { asStoreFailed } from '../unusable';
+import { lastIndexOf, type BackupHead } from './BackupHead';
+import { BackupReader } from './BackupReader';
+import { RestoreSite } from './RestoreSite';
+import type { OnProgress } from './takeBackup';
+
+/** The members as a cluster.json lists them that was written after a change. All become voters. */
+export interface RestoredMembers {
+  readonly version: number;
+  readonly members: readonly Pick<RegisteredMember, 'number' | 'address'>[];
+}
+
+/** The options of a restore. */
+export interface RestoreOptions {
+  /** The backup. */
+  readonly file: string;
+  /** The data directory of the node that will use the data. It must be missing or empty. */
+  readonly directory: string;
+  /** That node, and its cluster. */
+  readonly owner: StoreOwner;
+  /** Whether the node may belong to the same cluster as the backup. */
+  readonly sameCluster: boolean;
+  /** The members of the restored cluster. Left out or null: those that founded it. */
+  readonly members?: RestoredMembers | null;
+  /** Called after each step with the number of restored entries, and of all entries. */
+  readonly onProgress?: OnProgress;
+}
+
+/**
+ * Makes a node's data directory from a backup. The node is a voter, and its log, from the backup's floor on, is
+ * entirely committed. The node gets the directory only when everything is checked and on disk ({@link RestoreSite}).
+ * So a failed restore leaves nothing that a node would use.
+ *
+ * The node does not remember its earlier votes. So use this only if no member of the cluster has run since the
+ * backup, or if nobody will use their data any more.
+ *
+ * @throws BackupError; StartError DATA_LOCKED (another restore or a node uses the directory), STORE_FAILED.
+ */
+export async function restoreBackup(options: RestoreOptions): Promise<BackupHead> {
+  const directory = resolve(options.directory);
+  const reader = BackupReader.open(options.file);
+  try {
+    if (reader.head.clusterId === options.owner.clusterId && !options.sameCluster)
+      throw sameCluster(options.file);
+    await build(directory, options, reader);
+  } catch (error) {
+    throw asStoreFailed(error, `cannot restore to ${directory}`);
+  } finally {
+    reader.close();
+  }
+  return reader.head;
+}
+
+async function build(directory: string, options: RestoreOptions, reader: BackupReader): Promise<void> {
+  const site = await RestoreSite.open(directory);
+  try {
+    await fill(site.built, options, reader);
+    site.finish();
+  } finally {
+    site.close();
+  }
+}
+
+async function fill(
+  directory: string,
+  { owner, onProgress, members = null }: RestoreOptions,
+  reader: BackupReader,
+): Promise<void> {
+  const store = await DurableLogStore.open({ directory, ...owner });
+  try {
+    store.setMembership('voter');
+    const { head } = reader;
+    const { floor, entries, receipts } = head;
+    store.setRestored(restoredEnd(lastIndexOf(head), head.headHash));
+    let restored = 0;
+    for (const page of reader.pages(RESTORE_STEP_BYTES)) {
+      if (restored === 0 && floor.index > 0) store.beginAt(floor, page, receipts ?? null);
+      else store.append(page, floor.index + restored + page.length);
+      restored += page.length;
+      onProgress?.(restored, entries);
+      // Lets the store finish its work on other threads, whose callbacks need a turn of the event loop.
+      await nextTurn();
+    }
+    store.append([], lastIndexOf(head));
+    // The node knows no vote of its own in this term. It votes only in later ones, and candidates always begin a
+    // later one.
+    store.saveHardState({ term: store.last?.term ?? 0, votedFor: null });
+    if (members !== null) {
+      store.setLevel(REGISTER_LEVEL);
+      store.setMemberRegister(registerOf(members, store.hardState.term));
+    }
+  } finally {
+    store.close();
+  }
+}
+
+/** The register that the restored cluster begins with. Its first leader writes it again in a later term. */
+function registerOf({ version, members }: RestoredMembers, term: number): MemberRegister {
+  return {
+    term,
+    version,
+    members: members.map(({ number, address }) => ({ number, address, role: 'voter' })),
+    nextNumber: Math.max(...members.map(({ number }) => number)) + 1,
+    electors: members.map(keyOf),
+  };
+}
+
+function sameCluster(file: string): BackupError {
+  return new BackupError(
+    'SAME_CLUSTER',
+    `${file} was taken of this very cluster. A single member that lost its data needs no restore: start it, and it gets ` +
+      'the log from the others. Only where all members lose what they hold, stop all, remove the data of all, and ' +
+      'restore all with --same-cluster',
+  );
+}

@@ -1,0 +1,29 @@
+import { SLOW_DISK_LOG_MS } from '../../limits';
+
+/** A write that took too long for the configured timeouts. Times are in ms. */
+export interface SlowDisk {
+  /** The data directory. */
+  readonly place: string;
+  readonly writeMs: number;
+  readonly heartbeat: number;
+  readonly electionTimeout: number;
+}
+
+/** Logs writes that take longer than an election timeout, at most once in SLOW_DISK_LOG_MS. */
+export class SlowDiskLog {
+  private loggedAt = -Infinity;
+
+  constructor(private readonly warn: (fields: object, message: string) => void) {}
+
+  wrote(disk: SlowDisk, now: number): void {
+    const { place, heartbeat, electionTimeout } = disk;
+    const writeMs = Math.round(disk.writeMs);
+    if (writeMs < electionTimeout || now - this.loggedAt < SLOW_DISK_LOG_MS) return;
+    this.loggedAt = now;
+    this.warn(
+      { event: 'slow_disk', directory: place, writeMs, heartbeat, electionTimeout },
+      `a write to ${place} took ${writeMs} ms, with electionTimeout ${electionTimeout} ms and heartbeat ${heartbeat} ms: ` +
+        'each add waits for such writes; give the node a faster disk, or, where that cannot be, raise both settings',
+    );
+  }
+}

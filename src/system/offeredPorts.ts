@@ -1,0 +1,103 @@
+/**
+ * Default ports, which no user chose. The demo cluster serves HTTP on such ports, and a user may give the same ports to
+ * another cluster. Then the choice of the user counts. A process that listens on a default port offers the port, on a Unix
+ * socket in a folder of this user. A process that finds its own port taken claims the port there. A port that a user chose is
+ * never offered.
+ */
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { lstatSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { toError } from '../errors';
+import { PORT_LEFT_MS_MAX } from '../limits';
+import { isPrivate } from './files';
+
+/** A process that can enter the folder can claim ports. So only the owner may enter. */
+const FOLDER_MODE = 0o700;
+
+/**
+ * Offers a port until another process claims it, or until the returned function is called. `leave` must stop listening on the
+ * port before it resolves. Nothing is offered where the folder cannot be made.
+ */
+export async function offerPort(port: number, leave: () => Promise<void>): Promise<() => void> {
+  const folder = sharedFolder();
+  if (folder === null) return () => undefined;
+  removeOffersOfTheDead(folder);
+  const path = join(folder, `${port}-${process.pid}-${randomBytes(4).toString('hex')}.sock`);
+  let leaving: Promise<void> | null = null;
+  const server = createServer((socket) => {
+    socket.on('error', () => undefined).resume();
+    // If it fails, the port stays taken, and the other process reports that.
+    leaving ??= leave()
+      .catch(() => undefined)
+      .finally(end);
+    void leaving.then(() => socket.end());
+  });
+  const end = (): void => {
+    rmSync(path, { force: true });
+    server.close();
+  };
+  try {
+    server.listen(path).unref();
+    await once(server, 'listening');
+    // An accept that fails (no file descriptors left) must not end this process.
+    server.on('error', () => undefined);
+  } catch {
+    end();
+  }
+  return end;
+}
+
+/** Claims a port from all processes that offer it. Returns whether an offer has ended: then another try to listen may succeed. */
+export async function claimPort(port: number): Promise<boolean> {
+  const folder = sharedFolder();
+  if (folder === null) return false;
+  const offers = readdirSync(folder).filter((name) => name.startsWith(`${port}-`));
+  const ended = await Promise.all(offers.map((name) => endOffer(join(folder, name))));
+  return ended.includes(true);
+}
+
+/** Claims one offer. Returns true when its process has left the port or is dead, false when it does not answer in time. */
+async function endOffer(path: string): Promise<boolean> {
+  const socket = connect(path);
+  try {
+    socket.resume();
+    await once(socket, 'end', { signal: AbortSignal.timeout(PORT_LEFT_MS_MAX) });
+    return true;
+  } catch (thrown) {
+    const { code }: NodeJS.ErrnoException = toError(thrown);
+    if (code === 'ECONNREFUSED') rmSync(path, { force: true });
+    return code !== 'ABORT_ERR';
+  } finally {
+    socket.destroy();
+  }
+}
+
+/** A process that is killed by SIGKILL leaves its sockets. */
+function removeOffersOfTheDead(folder: string): void {
+  for (const name of readdirSync(folder)) {
+    const [, pid] = name.split('-');
+    try {
+      process.kill(Number(pid), 0);
+    } catch {
+      rmSync(join(folder, name), { force: true });
+    }
+  }
+}
+
+/** The folder, which is made if it is missing. Null if it cannot be made, or if other users can enter it. */
+function sharedFolder(): string | null {
+  const user = process.geteuid?.();
+  // Windows has no Unix sockets, and no numbers for users.
+  if (user === undefined) return null;
+  const folder = join(tmpdir(), `mokka-cluster-${user}`);
+  try {
+    mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+    const there = lstatSync(folder);
+    return there.isDirectory() && isPrivate(there) ? folder : null;
+  } catch {
+    return null;
+  }
+}

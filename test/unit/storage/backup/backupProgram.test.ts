@@ -1,0 +1,66 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { CommittedLog } from '../../../../src/api';
+import { backupCommands } from '../../../../src/cli/commands/backupCommands';
+import { COMMANDS } from '../../../../src/cli/commands/CommandTable';
+import { CommandSocket } from '../../../../src/cli/socket/CommandSocket';
+import type { Entry } from '../../../../src/entry/Entry';
+import { MOKKA_CLUSTER } from '../../../programs';
+import { runToEnd } from '../../../StartedProgram';
+import { CALM_INFO } from '../../calmInfo';
+import { FakeNode } from '../../cli/FakeNode';
+import { buildLog, empty, logs } from '../logFixture';
+import { CLUSTER_ID, IDENTITY, pointOf } from './backupFixture';
+
+/** `mokka-cluster backup` at a node that has the logs 3 to 5, and no leader. */
+
+const entries = buildLog([empty(1), ...logs(5)]);
+const floor = pointOf(entries, 3);
+
+function logOf(held: readonly Entry[]): CommittedLog {
+  const last = held.at(-1);
+  return {
+    head: () => Promise.resolve(last === undefined ? null : { floor, last, identity: IDENTITY }),
+    receipts: () => Promise.resolve(null),
+    read: (from) => Promise.resolve(held.slice(from - 1)),
+  };
+}
+
+async function backup(option: string, committedIndex: number): Promise<{ result: unknown; stderr: string }> {
+  const data = mkdtempSync(join(tmpdir(), 'mokka-backup-'));
+  const directory = join(data, 'node-0');
+  mkdirSync(directory);
+  const node = new FakeNode();
+  const db = node.getDb();
+  const getInfo = () => Promise.resolve({ ...CALM_INFO, index: 5, committedIndex });
+  node.getDb = () => ({ ...db, getState: () => ({ ...db.getState(), getInfo }) });
+  const log = { ...logOf(entries.slice(0, committedIndex + 1)), whole: logOf(entries) };
+  const commands = [...COMMANDS, ...backupCommands(log, CLUSTER_ID)];
+  const socket = await CommandSocket.open(directory, { node, commands }, (error) => {
+    throw error;
+  });
+  try {
+    const { stdout, stderr } = await runToEnd(
+      [process.execPath, ...MOKKA_CLUSTER, 'backup', option, '--json', join(data, 'out')],
+      { env: { DATA_DIR: data } },
+    );
+    return { ...(JSON.parse(stdout) as { result: unknown }), stderr };
+  } finally {
+    await socket.stop();
+    rmSync(data, { recursive: true });
+  }
+}
+
+test.each([
+  ['--all', 3, { lastIndex: 5, uncertain: 2, leftOut: 0 }, /^$/],
+  ['--unconfirmed', 3, { lastIndex: 3, uncertain: 0, leftOut: 2 }, /leaves out 2 of the node's logs/],
+  ['--unconfirmed', 5, { lastIndex: 5, uncertain: 0, leftOut: 0 }, /^$/],
+])(
+  'backup %s of a trimmed log that is committed up to log %i reports %j',
+  async (option, committed, fields, warning) => {
+    const { result, stderr } = await backup(option, committed);
+    expect(result).toMatchObject(fields);
+    expect(stderr).toMatch(warning);
+  },
+);
