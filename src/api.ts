@@ -1,7 +1,14 @@
 import type { Receipts } from './entry/Receipts';
 import type { Entry, LogEntry } from './entry/Entry';
 import type { LogPoint } from './entry/LogPoint';
-import type { Membership } from './storage/LogStore';
+
+/**
+ * Whether a node counts in its cluster (docs/architecture.md, Words):
+ * - `none`: it has never voted and has no data, or it lost its disk. It cannot know which.
+ * - `rejoining`: it lost its disk and is catching up. It neither votes nor counts towards a commit.
+ * - `voter`: a full member.
+ */
+export type Membership = 'none' | 'rejoining' | 'voter';
 
 /**
  * The program of a member, by its own last report, even if the member has been down since. The fields

@@ -1,11 +1,14 @@
 /** The library: everything that a program needs to run a node in its own process. */
+import type * as api from './api';
+import type * as tcp from './TCPMokka';
+
 export { openCommandSocket, type CommandSocketOptions } from './cli/socket/openCommandSocket';
 export type { CommandSocket } from './cli/socket/CommandSocket';
 export { type NodeConfig, readConfig } from './config/ClusterConfig';
-export { clusterFingerprint as clusterFingerprint } from './config/members/clusterFingerprint';
-export { readKeyFile as readKeyFile } from './config/members/keyFile';
-export { generateKeyPair, keyPairFromSecret, type NodeKeys as NodeKeys } from './config/members/keyPair';
-export type { Member as Member } from './config/members/Member';
+export { clusterFingerprint } from './config/members/clusterFingerprint';
+export { readKeyFile } from './config/members/keyFile';
+export { generateKeyPair, keyPairFromSecret, type NodeKeys } from './config/members/keyPair';
+export type { Member } from './config/members/Member';
 export {
   ConditionFailedError,
   InvariantError,
@@ -31,8 +34,6 @@ export type {
   TrimApi,
   Trimmed,
 } from './api';
-/** Its name in 0.1.0. */
-export type { PushApi as LogApiFace } from './api';
 export { type MeasuredNode, NodeMetrics, type NodeMetricsOptions } from './metrics/NodeMetrics';
 export { openHttp, type HttpOptions, type OpenHttp } from './http/openHttp';
 export type { HttpMetrics, HttpNode } from './http/contract/HttpNode';
@@ -42,11 +43,33 @@ export { tuneForLoad } from './node/tuneForLoad';
 export type { LogEntry } from './entry/Entry';
 export type { LogStore } from './storage/LogStore';
 export { DurableLogStore } from './storage/durable/DurableLogStore';
-/** Its name in 0.1.0. */
-export { DurableLogStore as LmdbLogStore } from './storage/durable/DurableLogStore';
 export { MemoryLogStore } from './storage/MemoryLogStore';
 export { openStore } from './storage/durable/openStore';
 export type { Conversion, ConversionListener, ConversionProgress } from './storage/earlier/convertEarlier';
 export { watchedStore, type WatchedStoreOptions } from './storage/watch/watchedStore';
 export { TCPMokka } from './TCPMokka';
-export type { DbFace, NodeInfo, TCPMokkaSettings } from './earlierTypes';
+
+// For earlier releases: the names of 0.1.0, and types that must also fit its programs. The node itself uses the exact types.
+
+export type { PushApi as LogApiFace } from './api';
+export { DurableLogStore as LmdbLogStore } from './storage/durable/DurableLogStore';
+
+/**
+ * The same fields, which an object may leave out. Unlike with `Partial`, a read of one is not `undefined` to the compiler, so programs
+ * that read them still compile. TypeScript infers such fields from a mapped type; there is no syntax for them.
+ */
+type MayLeaveOut<Fields> = Partial<Boxed<Fields>> extends Boxed<infer Inferred> ? Inferred : never;
+type Boxed<Fields> = { [Name in keyof Fields]: [Fields[Name]] };
+
+/** The result of `info`. A node always returns `floor`. An object of your own may leave it out, as in 0.1.0. */
+export type NodeInfo = Omit<api.NodeInfo, 'floor'> & MayLeaveOut<Pick<api.NodeInfo, 'floor'>>;
+
+/** The settings of a node that uses TCP. Give `members`. Programs of 0.1.0 give `index` instead. */
+export type TCPMokkaSettings = Omit<tcp.TCPMokkaSettings, 'members'> &
+  MayLeaveOut<Pick<tcp.TCPMokkaSettings, 'members'> & { readonly index: number }>;
+
+/** `Db` as 0.1.0 had it. Programs may have implemented it themselves. */
+export interface DbFace {
+  getEntry(): Pick<ReturnType<api.Db['getEntry']>, 'get'>;
+  getState(): { getInfo(): Promise<NodeInfo>; getStatus(): Promise<readonly api.MemberStatus[]> };
+}

@@ -1,6 +1,6 @@
 /**
  * Every limit of the HTTP server, with its unit and its reason. The limits of one push, page or follower are in
- * `src/limits/`.
+ * the other files of this folder.
  */
 
 import { KiB, MiB } from './bytes';

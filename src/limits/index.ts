@@ -1,6 +1,5 @@
 /**
- * Every limit of the product, with its unit and its reason, by topic. Those of the HTTP server are in
- * `src/httpLimits.ts`.
+ * Every limit of the product, with its unit and its reason, by topic. The HTTP server imports its own from `./http`.
  *
  * Code that runs for each entry imports the topic's file. A re-export compiles to a getter, which V8 does not optimise.
  */

@@ -1,3 +1,4 @@
+import type { Membership } from '../api';
 import type { ClusterOfFile } from '../config/members/foundersOf';
 import type { Entry } from '../entry/Entry';
 import type { LogPoint } from '../entry/LogPoint';
@@ -13,14 +14,6 @@ export interface HardState {
   /** The public key of the node that this node voted for, or accepted as leader, in that term. */
   readonly votedFor: string | null;
 }
-
-/**
- * A node's place in its cluster (docs/architecture.md, Words):
- * - `none`: it has never voted and has no data, or it lost its disk. It cannot tell which.
- * - `rejoining`: it lost its disk and is catching up. It neither votes nor counts towards a commit.
- * - `voter`: a full member.
- */
-export type Membership = 'none' | 'rejoining' | 'voter';
 
 /**
  * Which entries a store has room for:

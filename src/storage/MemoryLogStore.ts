@@ -4,7 +4,8 @@ import { entryHash, entryHashHex, EntryKind, hasKey, parseEntry, type Entry } fr
 import { GENESIS, IDENTITY_BYTES, type LogPoint } from '../entry/LogPoint';
 import { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
-import type { HardState, LogPart, LogStore, Membership, Room, StoredReceipts, Told } from './LogStore';
+import type { Membership } from '../api';
+import type { HardState, LogPart, LogStore, Room, StoredReceipts, Told } from './LogStore';
 import type { MemberRegister } from './MemberRegister';
 import {
   checkAppend,

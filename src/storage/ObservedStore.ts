@@ -3,7 +3,8 @@ import type { Entry } from '../entry/Entry';
 import type { LogPoint } from '../entry/LogPoint';
 import type { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
-import type { HardState, LogPart, LogStore, Membership, Room, StoredReceipts, Told } from './LogStore';
+import type { Membership } from '../api';
+import type { HardState, LogPart, LogStore, Room, StoredReceipts, Told } from './LogStore';
 import type { MemberRegister } from './MemberRegister';
 
 /** The kind of a write. `close` writes everything that is left. */

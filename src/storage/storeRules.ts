@@ -1,7 +1,8 @@
 import { invariant } from '../errors';
 import { EntryKind, entryHash, followsHash, type Entry } from '../entry/Entry';
 import { GENESIS, type LogPoint } from '../entry/LogPoint';
-import type { HardState, LogStore, Membership } from './LogStore';
+import type { Membership } from '../api';
+import type { HardState, LogStore } from './LogStore';
 import { compareRegisters, NO_REGISTER, REGISTER_LEVEL, type MemberRegister } from './MemberRegister';
 
 /**

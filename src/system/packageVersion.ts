@@ -30,6 +30,6 @@ export function runningRelease(): string | null {
 }
 
 function readManifest(): Manifest {
-  manifest ??= JSON.parse(readFileSync(join(__dirname, '..', 'package.json'), 'utf8')) as Manifest;
+  manifest ??= JSON.parse(readFileSync(join(__dirname, '..', '..', 'package.json'), 'utf8')) as Manifest;
   return manifest;
 }

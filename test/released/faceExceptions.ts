@@ -7,7 +7,7 @@ export const RENAMED: ReadonlyMap<string, string> = new Map([
   ['LmdbLogStoreOptions', 'DurableLogStoreOptions'],
 ]);
 
-/** Listed as optional, and read as before (src/earlierTypes.ts). library.long.test.ts compiles such reads. */
+/** Listed as optional, and read as before (src/index.ts). library.long.test.ts compiles such reads. */
 const MAY_BE_LEFT_OUT = ['NodeInfo.floor', 'TCPMokkaSettings.members'];
 
 /** They accept as much or more: `endpoints` may be one text, and ErrorOptions is written out for targets before ES2022. */

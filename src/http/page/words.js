@@ -1,6 +1,6 @@
 /** The texts of the page. This file needs no browser. */
 
-/** Characters that are invisible, or that turn or hide the text around them, as in src/escapeControls.ts. */
+/** Characters that are invisible, or that turn or hide the text around them, as in src/text/escapeControls.ts. */
 const UNSEEN = /(?![\ufe0e\ufe0f])[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;
 const UNSEEN_ON_LINES =
   /(?![\ufe0e\ufe0f\n\t])[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;

@@ -1,7 +1,8 @@
 import type { Entry } from '../../../src/entry/Entry';
 import type { LogPoint } from '../../../src/entry/LogPoint';
 import type { Receipts } from '../../../src/entry/Receipts';
-import type { HardState, LogStore, Membership } from '../../../src/storage/LogStore';
+import type { Membership } from '../../../src/api';
+import type { HardState, LogStore } from '../../../src/storage/LogStore';
 import type { MemberRegister } from '../../../src/storage/MemberRegister';
 
 /** One write, as it stands in the journal. */

@@ -1,5 +1,5 @@
 import type { NodeKeys } from '../../../src/config/members/keyPair';
-import type { Membership } from '../../../src/storage/LogStore';
+import type { Membership } from '../../../src/api';
 import type { StoreSnapshot } from '../../../src/storage/MemoryLogStore';
 import { PROTOCOL_VERSION } from '../../../src/transport/hello';
 import type { Random } from './world/Random';

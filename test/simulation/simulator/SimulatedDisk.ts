@@ -2,11 +2,11 @@ import type { ClusterOfFile } from '../../../src/config/members/foundersOf';
 import { StartError } from '../../../src/errors';
 import type { Entry } from '../../../src/entry/Entry';
 import type { LogPoint } from '../../../src/entry/LogPoint';
+import type { Membership } from '../../../src/api';
 import type {
   HardState,
   LogPart,
   LogStore,
-  Membership,
   Room,
   StoredReceipts,
   Told,

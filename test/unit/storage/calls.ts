@@ -1,5 +1,6 @@
 import { parseEntry, type Entry } from '../../../src/entry/Entry';
-import type { HardState, LogStore, Membership } from '../../../src/storage/LogStore';
+import type { Membership } from '../../../src/api';
+import type { HardState, LogStore } from '../../../src/storage/LogStore';
 
 /** One call to a store, as data, so that it can be made in another process. */
 export type Call =

@@ -1,10 +1,10 @@
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type * as PackageVersion from '../../../src/system/packageVersion';
 import { runningRelease } from '../../../src/system/packageVersion';
 
-const ROOT = join(__dirname, '..', '..');
+const ROOT = join(__dirname, '..', '..', '..');
 
 test('the running release is that of package.json', () => {
   const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string };
@@ -14,9 +14,9 @@ test('the running release is that of package.json', () => {
 test('code that a bundler copied into another program does not take the version of that program', async () => {
   const program = mkdtempSync(join(tmpdir(), 'mokka-bundled-'));
   try {
-    const copy = join(program, 'src', 'packageVersion.ts');
-    mkdirSync(join(program, 'src'));
-    copyFileSync(join(ROOT, 'src', 'packageVersion.ts'), copy);
+    const copy = join(program, 'src', 'system', 'packageVersion.ts');
+    mkdirSync(dirname(copy), { recursive: true });
+    copyFileSync(join(ROOT, 'src', 'system', 'packageVersion.ts'), copy);
     const { runningRelease: bundled } = (await import(copy)) as typeof PackageVersion;
     expect(bundled()).toBeNull();
     writeFileSync(join(program, 'package.json'), '{"name":"shop","version":"7.0.0"}');
