@@ -3,8 +3,8 @@ import { readListenAddress, type ListenAddress } from './config/members/listenAd
 import { unknownIdentity } from './entry/RestoredEnd';
 import { StartError } from './errors';
 import { leaveUncaught } from './mokka/NodeEvents';
-import { lowestVersionAt } from './mokka/level/features';
-import { warmUpVoting } from './mokka/warmUp';
+import { lowestVersionAt } from './mokka/members/ClusterLevel';
+import { warmUpVoting } from './mokka/MokkaNode';
 import type { LinkState } from './mokka/status/NodeView';
 import { ReplicatedMokka, type JoiningSettings, type ReplicatedMokkaSettings } from './mokka/ReplicatedMokka';
 import { descriptorWarning } from './system/systemErrors';

@@ -1,7 +1,7 @@
 import type { RequestErrorCode } from '../errors';
 import type { MemberStatus } from '../api';
 import type { AddCounts } from '../mokka/pushes/AddCounts';
-import type { NodeVitals } from '../mokka/status/NodeVitals';
+import type { NodeVitals } from '../mokka/status/NodeView';
 import { packageVersion } from '../system/packageVersion';
 import { diskUse, type DiskUse } from './diskUse';
 import { EventLoopDelay } from './EventLoopDelay';

@@ -1,4 +1,6 @@
-import type { FlushRequests } from './pushes/LogApiParts';
+import { PUSH_CHECK_MS } from '../limits';
+import type { FlushRequests } from './pushes/LogApi';
+import type { Clock } from './context';
 
 /** Flushes once for all requests in a turn of the event loop. */
 export class FlushTurn implements FlushRequests {
@@ -16,4 +18,37 @@ export class FlushTurn implements FlushRequests {
     this.isScheduled = false;
     this.flush();
   };
+}
+
+/** A part of the node in which requests wait. */
+interface WaitingRequests {
+  readonly idle: boolean;
+  tick(now: number): void;
+}
+
+/**
+ * Ticks for requests that a program makes before `connect`, so that their deadlines are met. The node's own ticks begin at
+ * `connect`. These ticks keep the process alive only while a request waits.
+ */
+export class EarlyTicks {
+  private timer: NodeJS.Timeout | null = null;
+
+  constructor(
+    private readonly parts: readonly WaitingRequests[],
+    private readonly clock: Clock,
+  ) {}
+
+  /** A request waits. */
+  want(): void {
+    this.timer ??= setInterval(() => {
+      const now = this.clock.now();
+      for (const part of this.parts) part.tick(now);
+      if (this.parts.every(({ idle }) => idle)) this.end();
+    }, PUSH_CHECK_MS);
+  }
+
+  end(): void {
+    if (this.timer !== null) clearInterval(this.timer);
+    this.timer = null;
+  }
 }

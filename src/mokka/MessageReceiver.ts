@@ -1,10 +1,14 @@
 import type { Election } from './election/Election';
-import type { LogMessage, ReplicationMessage } from './messages/LogMessage';
+import type { LogMessage, ReplicationMessage, QuestionMessage } from './messages/LogMessage';
 import type { LogApi } from './pushes/LogApi';
-import type { PushIntake } from './pushes/PushIntake';
-import type { Clock } from './replication/Clock';
+import type { PushIntake } from './pushes/LeaderPushes';
+import type { Clock, Outbox } from './context';
 import type { ReplicatedLog } from './replication/ReplicatedLog';
-import type { PeerQuestions } from './requests/PeerQuestions';
+import type { CommitConfirmation, ConfirmedReads } from './requests/ConfirmedReads';
+import type { LagQuestions } from './status/LagRequests';
+import type { NodeView } from './status/NodeView';
+import type { MemberRequests } from './changes/MemberRequests';
+import type { TrimRequests } from './requests/TrimRequests';
 
 /** Gives each message of the log to the part that handles it. */
 export class MessageReceiver {
@@ -56,5 +60,49 @@ export class MessageReceiver {
     if (message.term !== log.term) return;
     if (message.type === 'appended') election.heardFollower(from, message.incarnation);
     else if (from === log.leader) election.heardLeader();
+  }
+}
+
+export interface PeerQuestionsParts {
+  readonly log: ReplicatedLog;
+  readonly reads: ConfirmedReads;
+  readonly trims: TrimRequests;
+  readonly memberRequests: MemberRequests;
+  readonly lagQuestions: LagQuestions;
+  readonly view: NodeView;
+  readonly confirmation: CommitConfirmation;
+  readonly outbox: Outbox;
+}
+
+/** Questions of followers to their leader, other than replication. A leader answers them here; a follower gets its answers here. */
+export class PeerQuestions {
+  constructor(private readonly parts: PeerQuestionsParts) {}
+
+  receive(from: string, message: QuestionMessage): void {
+    const { log, reads, trims, memberRequests, lagQuestions, view, confirmation, outbox } = this.parts;
+    switch (message.type) {
+      case 'confirm':
+        confirmation.confirmCommitIndex((commitIndex) =>
+          outbox.send(from, { type: 'confirmed', id: message.id, commitIndex }),
+        );
+        break;
+      case 'confirmed':
+        if (from === log.leader) reads.answered(message.id, message.commitIndex);
+        break;
+      case 'askLags':
+        if (log.leads) outbox.send(from, { type: 'lags', id: message.id, lags: view.lags });
+        break;
+      case 'lags':
+        lagQuestions.answered(from, message.id, message.lags);
+        break;
+      case 'trim':
+      case 'trimRefused':
+        trims.receive(from, message);
+        break;
+      case 'changeMembers':
+      case 'membersChanged':
+        memberRequests.receive(from, message);
+        break;
+    }
   }
 }

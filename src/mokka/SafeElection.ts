@@ -15,9 +15,7 @@ import { Election } from './election/Election';
 import type { ElectionLogger, ElectionTiming } from './election/ElectionNode';
 import { MemberReports } from './election/MemberReports';
 import { WriteTimes } from './election/WriteTimes';
-import { Members } from './members/Members';
-import { quorumOf } from './members/quorum';
-import { SavedRegisters } from './members/SavedRegisters';
+import { Members, quorumOf, SavedRegisters } from './members/Members';
 import type { MemberRegister } from '../storage/MemberRegister';
 import {
   decodeElectionPacket,

@@ -75,7 +75,7 @@ export interface LogStore {
   /** Set if the log was restored from a backup, until the node knows its cluster's identity. */
   readonly restored?: RestoredEnd | null;
   /**
-   * The cluster's level: a number that shows which features it has used (src/mokka/level/features.ts). 0 at first. If left
+   * The cluster's level: a number that shows which features it has used (src/mokka/members/ClusterLevel.ts). 0 at first. If left
    * out, the node learns it from the other members after each start.
    */
   readonly level?: number;

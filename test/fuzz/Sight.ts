@@ -1,6 +1,6 @@
 import { ProtocolError } from '../../src/errors';
 import { decodeElectionPacket, isElectionPacket } from '../../src/mokka/messages/ElectionPacket';
-import { decodeLogMessage } from '../../src/mokka/messages/versions/encoding';
+import { decodeLogMessage } from '../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../src/transport/hello';
 
 /** Packets that are kept as models of what members really send. */

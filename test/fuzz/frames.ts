@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { ProtocolError } from '../../src/errors';
 import { ANSWER_PACKETS_MAX, FRAME_BYTES_MAX } from '../../src/limits';
 import { decodeElectionPacket, isElectionPacket, PacketType } from '../../src/mokka/messages/ElectionPacket';
-import { decodeLogMessage } from '../../src/mokka/messages/versions/encoding';
+import { decodeLogMessage } from '../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../src/transport/hello';
 import { decodeRequest, encodeFrame, encodeRequest } from '../../src/transport/frames';
 import { FrameParser } from '../../src/transport/FrameParser';

@@ -1,8 +1,7 @@
 import { PacketType } from '../../src/mokka/messages/ElectionPacket';
-import type { LogMessage } from '../../src/mokka/messages/LogMessage';
-import { encodeLogMessage } from '../../src/mokka/messages/versions/encoding';
+import type { LogMessage, ForwardedPush, Refusal } from '../../src/mokka/messages/LogMessage';
+import { encodeLogMessage } from '../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../src/transport/hello';
-import type { ForwardedPush, Refusal } from '../../src/mokka/messages/pushes';
 import { buildEntry, encodePayload, ENTRY_NUMBER_MAX, EntryKind, type Entry } from '../../src/entry/Entry';
 import { HASH_BYTES, IDENTITY_BYTES } from '../../src/entry/LogPoint';
 import { encodeTrim } from '../../src/entry/trim';

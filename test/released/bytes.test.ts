@@ -22,7 +22,7 @@ import { decodePoint, encodePoint, GENESIS_HASH, POINT_BYTES, type LogPoint } fr
 import { decodeEntries } from '../../src/entry/entryFrames';
 import { Receipts } from '../../src/entry/Receipts';
 import { encodeTrim } from '../../src/entry/trim';
-import { formatSince, parseSince } from '../../src/mokka/pushes/since';
+import { formatSince, parseSince } from '../../src/mokka/pushes/checkPush';
 import { DirectoryDisk } from '../../src/storage/directory/DirectoryDisk';
 import { MarkerFile } from '../../src/storage/directory/MarkerFile';
 import { DurableLogStore } from '../../src/storage/durable/DurableLogStore';

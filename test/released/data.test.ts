@@ -5,7 +5,7 @@ import { BackupReader } from '../../src/storage/backup/BackupReader';
 import { restoreBackup } from '../../src/storage/backup/restoreBackup';
 import { entryHashHex, entryIdentity, toLogEntry, EntryKind, type LogEntry } from '../../src/entry/Entry';
 import { LocalLog } from '../../src/mokka/log/LocalLog';
-import { LOG_LIMITS } from '../../src/mokka/log/LogLimits';
+import { LOG_LIMITS } from '../../src/mokka/context';
 import { DurableLogStore } from '../../src/storage/durable/DurableLogStore';
 import { verifyStore } from '../../src/storage/durable/verifyStore';
 import { lastIndex } from '../../src/storage/storeRules';

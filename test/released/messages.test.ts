@@ -2,8 +2,7 @@ import { buildEntry, encodePayload } from '../../src/entry/Entry';
 import { GENESIS_HASH } from '../../src/entry/LogPoint';
 import { Receipts } from '../../src/entry/Receipts';
 import type { LogMessage } from '../../src/mokka/messages/LogMessage';
-import { decodeLogMessage, encodeLogMessage } from '../../src/mokka/messages/versions/encoding';
-import type { Messages } from '../../src/mokka/messages/versions/forms';
+import { decodeLogMessage, encodeLogMessage, type Messages } from '../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../src/transport/hello';
 import { moduleIn, unpackRelease } from './Release';
 

@@ -1,10 +1,7 @@
 // Preloaded into a node of today's release (test/released/level.long.test.ts). SIGUSR2 asks the node for the feature, as a user's command will. The results go to the file that USE_RESULTS names.
 const { appendFileSync } = require('node:fs');
-const { join } = require('node:path');
 
-const folder = join(__dirname, '..', '..', 'dist', 'mokka', 'level');
-const { CHANGING_MEMBERS } = require(join(folder, 'features.js'));
-const { ClusterLevel } = require(join(folder, 'ClusterLevel.js'));
+const { CHANGING_MEMBERS, ClusterLevel } = require('../../dist/mokka/members/ClusterLevel');
 const { follow } = ClusterLevel.prototype;
 const levels = new Set();
 ClusterLevel.prototype.follow = function followOfNode() {

@@ -1,5 +1,13 @@
 import { randomBytes } from 'node:crypto';
-import type { ClusterMembers, MemberApi, MemberChange } from '../../api';
+import type {
+  ClusterMembers,
+  MemberApi,
+  MemberChange,
+  ClusterName,
+  Db,
+  ClusterMember,
+  MemberStatus,
+} from '../../api';
 import { RequestError } from '../../errors';
 import {
   LAGS_DEADLINE_MS,
@@ -7,14 +15,13 @@ import {
   MEMBER_CHANGES_WAITING_MAX,
   READ_CONFIRM_RETRY_MS,
 } from '../../limits';
-import type { LogLimits } from '../log/LogLimits';
-import type { MemberChanges } from '../members/MemberChanges';
-import type { Members } from '../members/Members';
+import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
+import type { LogLimits, Outbox, Clock } from '../context';
+import type { Members, SavedRegisters } from '../members/Members';
 import type { ChangeMembersMessage, MembersChangedMessage } from '../messages/LogMessage';
-import type { Outbox } from '../messages/Outbox';
-import type { Gate } from '../pushes/LogApiParts';
-import type { Clock } from '../replication/Clock';
+import type { Gate } from '../pushes/LogApi';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
+import { MemberChanges, LeaderOfMembers, type LeaderOfMembersParts } from './MemberChanges';
 
 interface WaitingRequest {
   readonly id: number;
@@ -197,4 +204,92 @@ function notAnswered(): RequestError {
     'UNKNOWN_OUTCOME',
     'the leader has not answered in time; the members may be changed yet: ask again, which does no harm',
   );
+}
+
+export interface ChangingMembersParts
+  extends LeaderOfMembersParts, Omit<MemberRequestsParts, 'changes' | 'describe'> {
+  readonly saved: SavedRegisters;
+  readonly getDb: () => Db;
+  readonly clusterName: () => ClusterName;
+}
+
+/** How people see and change the members: the requests of this node's users, and the changes while this node leads. */
+export class ChangingMembers {
+  readonly requests: MemberRequests;
+  private readonly changes: MemberChanges;
+
+  constructor(private readonly parts: ChangingMembersParts) {
+    const { members, saved } = parts;
+    const changes = (this.changes = new MemberChanges(members, saved, new LeaderOfMembers(parts)));
+    this.requests = new MemberRequests({ ...parts, changes, describe: () => this.describe() });
+  }
+
+  /** Called every few ms. */
+  tick(now: number): void {
+    this.changes.tick();
+    this.requests.tick(now);
+  }
+
+  private async describe(): Promise<ClusterMembers> {
+    const { getDb, members, joined, clusterName } = this.parts;
+    const statuses = await getDb().getState().getStatus();
+    return clusterMembers(
+      joined.withAddresses(members.register ?? members.founders),
+      statuses,
+      clusterName(),
+    );
+  }
+}
+
+/** Instead of what a change waits for, while no member leads. The node has been cut off or removed, or an election is under way. */
+const UNLED = 'this node knows no leader: the list may be old; info says why';
+
+/** The result of `members`: the register, with what is known of each member now. */
+export function clusterMembers(
+  { version, members }: Pick<MemberRegister, 'version' | 'members'>,
+  statuses: readonly MemberStatus[],
+  founders: ClusterName,
+): ClusterMembers {
+  const shown = members
+    .map((member) =>
+      memberOf(
+        member,
+        statuses.find(({ node }) => node === member.number),
+        members.some(({ number }) => number === member.replaces),
+      ),
+    )
+    .sort((a, b) => a.node - b.node);
+  const isLed = shown.some(({ leads }) => leads);
+  return { members: shown, version, waitsFor: isLed ? waitsFor(shown) : UNLED, founders };
+}
+
+function memberOf(
+  { number, address, role, replaces }: RegisteredMember,
+  status: MemberStatus | undefined,
+  /** Whether the member that it replaces is still there. */
+  isReplacing: boolean,
+): ClusterMember {
+  return {
+    node: number,
+    address,
+    role,
+    replaces: isReplacing ? (replaces ?? null) : null,
+    leads: status?.role === 'leader',
+    reachable: status?.reachable === true,
+    behind: status?.behind ?? null,
+    version: status?.version ?? null,
+  };
+}
+
+function waitsFor(members: readonly ClusterMember[]): string | null {
+  const sentences = members.flatMap(({ node, role, reachable, behind, leads }) => {
+    if (role === 'voter') return [];
+    if (role === 'leaving')
+      return [leads ? `node ${node} hands over first` : `node ${node} is about to leave`];
+    if (!reachable) return [`node ${node} has not connected yet: start it with a current cluster.json`];
+    // A link to the learner does not show that entries reach its disk.
+    const state = behind === null || behind === 0 ? 'does not vote yet' : `lacks ${behind} entries`;
+    return [`node ${node} ${state}: if that lasts, run info on node ${node}`];
+  });
+  return sentences.length === 0 ? null : sentences.join('; ');
 }

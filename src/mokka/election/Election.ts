@@ -1,16 +1,15 @@
 import { ProtocolError } from '../../errors';
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { compareRegisters } from '../../storage/MemberRegister';
-import { counts } from '../members/quorum';
+import { counts } from '../members/Members';
 import { PacketType, versionOf, type ElectionPacket, type PacketOf } from '../messages/ElectionPacket';
 import { Ballot } from './Ballot';
 import type { ElectionNode, ElectionParts } from './ElectionNode';
 import { ElectionTimer } from './ElectionTimer';
-import { Joining } from './Joining';
+import { Joining, Strangers } from './Joining';
 import { Leadership } from './Leadership';
 import { MemberUpdates } from './MemberUpdates';
 import { PreVote } from './PreVote';
-import { Strangers } from './Strangers';
 
 /**
  * Raft's rules of election (docs/consensus.md, Election): ticks and packets in; packets, writes and changes of the node's

@@ -1,7 +1,6 @@
 import type { LogStore } from '../../storage/LogStore';
-import type { Clock } from '../replication/Clock';
-import type { Members } from '../members/Members';
-import type { SavedRegisters } from '../members/SavedRegisters';
+import type { Clock } from '../context';
+import type { Members, SavedRegisters } from '../members/Members';
 import type { ElectionPacket, PacketData } from '../messages/ElectionPacket';
 import type { WriteTimes } from './WriteTimes';
 

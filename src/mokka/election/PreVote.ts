@@ -1,7 +1,6 @@
 import { PacketType, versionOf, type PacketOf } from '../messages/ElectionPacket';
 import { compareRegisters } from '../../storage/MemberRegister';
-import type { Members } from '../members/Members';
-import { counts } from '../members/quorum';
+import { type Members, counts } from '../members/Members';
 import type { Ballot, LogEnd } from './Ballot';
 import type { ElectionNode, ElectionParts } from './ElectionNode';
 import type { ElectionTimer } from './ElectionTimer';

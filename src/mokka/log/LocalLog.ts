@@ -1,6 +1,5 @@
 import { invariant } from '../../errors';
 import { FLUSH_BYTES_MAX, RECEIPTS_SENT_MAX, REMEMBER_STEP_BYTES } from '../../limits/log';
-import type { LogLimits } from './LogLimits';
 import {
   buildEntry,
   buildFirstEntry,
@@ -18,10 +17,11 @@ import { restoredIdentity } from '../../entry/RestoredEnd';
 import { encodeTrim } from '../../entry/trim';
 import type { LogStore, Room, Told } from '../../storage/LogStore';
 import { chainFault } from '../../storage/storeRules';
+import { Deque } from '../../collections/Deque';
+import type { LogLimits } from '../context';
 import { PendingTrims } from './PendingTrims';
 import { RecentEntries } from './RecentEntries';
 import { RememberedPushes } from './RememberedPushes';
-import { UncommittedBytes } from './UncommittedBytes';
 import { WatchedKeys } from './WatchedKeys';
 
 /** A push on its way into the log. */
@@ -538,4 +538,34 @@ function follow(entries: readonly Entry[], after: LogPoint | null): boolean {
     previous = entry;
   }
   return true;
+}
+
+/** Counts the bytes of the entries that a leader has made and that are not committed yet. */
+export class UncommittedBytes {
+  /** The size of each such entry, in order. */
+  private readonly sizes = new Deque<number>();
+  /** The index of the first such entry. */
+  private first = 1;
+  private sum = 0;
+
+  get bytes(): number {
+    return this.sum;
+  }
+
+  /** Adds the leader's next entry. */
+  add(index: number, bytes: number): void {
+    if (this.sizes.length === 0) this.first = index;
+    this.sizes.push(bytes);
+    this.sum += bytes;
+  }
+
+  /** Entries up to this index are committed. */
+  commitTo(index: number): void {
+    for (; this.sizes.length > 0 && this.first <= index; this.first++) this.sum -= this.sizes.shift() ?? 0;
+  }
+
+  /** The leader that made the entries no longer leads. */
+  clear(): void {
+    this.commitTo(Infinity);
+  }
 }

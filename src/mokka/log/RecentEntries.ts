@@ -1,6 +1,6 @@
 import { invariant } from '../../errors';
 import { RECENT_BYTES_MAX } from '../../limits/log';
-import type { LogLimits } from './LogLimits';
+import type { LogLimits } from '../context';
 import type { Entry, EntryMemory } from '../../entry/Entry';
 import { Deque } from '../../collections/Deque';
 

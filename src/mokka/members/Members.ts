@@ -7,8 +7,8 @@ import {
   type MemberRegister,
   type RegisteredMember,
   type RegisterVersion,
+  compareRegisters,
 } from '../../storage/MemberRegister';
-import { quorumOf, type Voters } from './quorum';
 
 export interface MembersParts {
   readonly store: LogStore;
@@ -150,4 +150,118 @@ export class Members implements Voters {
 /** Whether a member votes and counts. */
 export function votes({ role }: Pick<RegisteredMember, 'role'>): boolean {
   return role !== 'learner';
+}
+
+/** The members that count towards a majority. Votes, commits, heartbeats, registers and levels are all counted by this one definition. */
+
+/** The voters by a register of members. */
+export interface Voters {
+  isVoter(publicKey: string): boolean;
+  /** How many voters are a majority. */
+  readonly quorum: number;
+}
+
+/** A report of one process of a member. */
+export interface Report {
+  /** Whether its disk has all that the member ever acknowledged. False from the loss of a disk until the readmission. */
+  readonly voter: boolean;
+}
+
+/** How many of `size` members are a majority (Raft, 5.1). */
+export function quorumOf(size: number): number {
+  return Math.floor(size / 2) + 1;
+}
+
+/**
+ * Whether a member's report counts: the member must be a voter by the register, and by its own disk. A member that lost its disk
+ * has forgotten its term. So it follows a leader that it has helped to replace.
+ */
+export function counts(voters: Voters, member: string, { voter }: Report): boolean {
+  return voter && voters.isVoter(member);
+}
+
+/**
+ * Whether a condition holds for a majority of the voters.
+ *
+ * @param reports of a leader's followers, by public key
+ */
+export function hasQuorum<R extends Report>(
+  voters: Voters,
+  reports: ReadonlyMap<string, R>,
+  holds: (report: R, member: string) => boolean,
+  holdsForLeader = true,
+): boolean {
+  let count = holdsForLeader ? 1 : 0;
+  // This runs for each push, so it makes no list.
+  for (const [member, report] of reports)
+    if (holds(report, member) && counts(voters, member, report)) count++;
+  return count >= voters.quorum;
+}
+
+/**
+ * Returns the highest value that a majority of the voters has reached; 0 if too few count.
+ *
+ * @param reports of a leader's followers, by public key
+ */
+export function quorumValue<R extends Report>(
+  voters: Voters,
+  reports: ReadonlyMap<string, R>,
+  valueOf: (report: R) => number,
+  leaderValue: number,
+): number {
+  const values = [leaderValue];
+  for (const [member, report] of reports) if (counts(voters, member, report)) values.push(valueOf(report));
+  return values.sort((a, b) => b - a)[voters.quorum - 1] ?? 0;
+}
+
+interface RegisterReport extends Report {
+  readonly incarnation: string;
+  readonly version: RegisterVersion;
+}
+
+/**
+ * On a leader: which register each member has on its disk, as it reported in this term. A report holds for one process of the
+ * member, because the next one may have lost its disk.
+ */
+export class SavedRegisters {
+  private readonly reports = new Map<string, RegisterReport>();
+
+  constructor(private readonly members: Members) {}
+
+  /** A process of a member answered a heartbeat of this term. */
+  heard(member: string, report: RegisterReport): void {
+    this.reports.set(member, report);
+  }
+
+  /** Reports of earlier terms do not count. */
+  clear(): void {
+    this.reports.clear();
+  }
+
+  /** Whether a majority of the voters has the present register on disk, and is in this term. */
+  get isSaved(): boolean {
+    return this.isSavedWithout(null);
+  }
+
+  /**
+   * Whether a member that lost its disk may count again: it has the present register on disk, and so has a majority without
+   * it. Otherwise its vote could help an earlier register to a majority.
+   */
+  mayReadmit(member: string, incarnation: string): boolean {
+    if (this.members.register === null) return true;
+    const report = this.reports.get(member);
+    return report?.incarnation === incarnation && this.isPresent(report) && this.isSavedWithout(member);
+  }
+
+  private isSavedWithout(left: string | null): boolean {
+    return hasQuorum(
+      this.members,
+      this.reports,
+      (report, member) => member !== left && this.isPresent(report),
+    );
+  }
+
+  private isPresent({ version }: RegisterReport): boolean {
+    return compareRegisters(version, this.members.version) === 0;
+  }
 }

@@ -3,8 +3,7 @@ import { ProtocolError } from '../../errors';
 import { ELECTION_PACKET_BYTES_MAX } from '../../limits';
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { memberRegister, NO_REGISTER, type RegisterVersion } from '../../storage/MemberRegister';
-import { describeIssues } from './describeIssues';
-import { incarnation } from './incarnation';
+import { describeIssues, incarnation } from './fields';
 
 /**
  * Packets of the election: Mokka's own three, and those that this project's election rules add. All are Mokka's JSON

@@ -1,5 +1,5 @@
 import { OWN_LOG_MS_MAX } from '../../limits';
-import type { Clock } from '../replication/Clock';
+import type { Clock } from '../context';
 import type { ReadableLog } from '../log/LocalLog';
 
 interface Waiting {

@@ -6,7 +6,6 @@ import {
   SEARCH_RANGES_A_WINDOW,
   WATCHED_KEYS_MAX,
 } from '../../limits/pushes';
-import type { LogLimits } from '../log/LogLimits';
 import {
   encodePayload,
   entryHasPayload,
@@ -19,12 +18,22 @@ import {
 } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
 import type { PushApi, PushMarks, PushOptions } from '../../api';
-import type { AnswersMessage } from '../messages/LogMessage';
-import type { CommittedPush, Refusal } from '../messages/pushes';
-import { checkPush } from './checkPush';
-import type { LogApiParts } from './LogApiParts';
-import { PendingPush, PushSequence, type PushAnswers } from './PendingPush';
-import { PendingPushes } from './PendingPushes';
+import type { LogLimits, Clock, Outbox } from '../context';
+import type { ReadableLog } from '../log/LocalLog';
+import type { ReplicatedLog } from '../replication/ReplicatedLog';
+import type { AnswersMessage, CommittedPush, Refusal } from '../messages/LogMessage';
+import type { AddCounts } from './AddCounts';
+import type { AnsweredLogs } from './AnsweredLogs';
+import { checkPush, formatSince, parseSince, type Since } from './checkPush';
+import {
+  PendingPush,
+  PushSequence,
+  type PushAnswers,
+  PendingPushes,
+  PushDeadlines,
+  OutgoingPushes,
+  UnansweredPushes,
+} from './PendingPushes';
 import {
   clusterUnknown,
   conditionFailed,
@@ -43,12 +52,56 @@ import {
   stoppedBefore,
   tooManyWait,
 } from './pushErrors';
-import { PushDeadlines } from './PushDeadlines';
-import type { PushSource } from './PushIntake';
+import type { PushSource } from './LeaderPushes';
 import { PushSearches } from './PushSearches';
-import { formatSince, parseSince, type Since } from './since';
-import { OutgoingPushes } from './OutgoingPushes';
-import { UnansweredPushes } from './UnansweredPushes';
+
+/** Says whether a node takes requests. */
+export interface Gate {
+  /** Whether the node has not been connected yet. */
+  readonly isNotYetOpen: boolean;
+  /** Why the node takes no requests now; null if it takes them. */
+  refusal(): RequestError | null;
+}
+
+/** Lets the parts of a node request a flush. */
+export interface FlushRequests {
+  /** Requests a flush soon. All requests in one turn of the event loop cause a single flush. */
+  want(): void;
+}
+
+/** The part of the replicated log that LogApi uses. */
+export type PushLog = Pick<
+  ReplicatedLog,
+  | 'leads'
+  | 'agreedLeader'
+  | 'agreesWithLeader'
+  | 'takesPushes'
+  | 'clusterCommitIndex'
+  | 'canPropose'
+  | 'foresee'
+> & {
+  readonly localLog: Pick<
+    ReadableLog,
+    'commitIndex' | 'entryAt' | 'floor' | 'identity' | 'lastOfKey' | 'rememberedEntry'
+  >;
+};
+
+/** The parts of a node that LogApi works with. */
+export interface LogApiParts {
+  readonly limits: LogLimits;
+  readonly log: PushLog;
+  readonly gate: Gate;
+  /** Is called with the number of each log that a push is answered with. */
+  readonly answered: Pick<AnsweredLogs, 'answered'>;
+  readonly counts: AddCounts;
+  readonly outbox: Outbox;
+  /** Whether a peer supports the message `forwardInOrder`. */
+  readonly knowsOrder: (peer: string) => boolean;
+  readonly flushes: FlushRequests;
+  readonly clock: Clock;
+  /** For the nonces of pushes whose caller gave none. */
+  readonly wallClock: Clock;
+}
 
 /** The part of a committed entry that an answer has. The pusher knows the rest. */
 interface CommittedFields extends Omit<CommittedPush, 'hash'> {

@@ -1,6 +1,208 @@
-import type { PushId } from '../../entry/Entry';
+import { Deque } from '../../collections/Deque';
+import { encodePayload, type LogEntry, type PushId } from '../../entry/Entry';
 import { SortedList } from '../../collections/SortedList';
-import type { PendingPush } from './PendingPush';
+import {
+  FORWARD_BYTES_MAX,
+  PUSH_CHECK_MS,
+  PUSH_DEADLINE_MS,
+  UNANSWERED_PUSHES_MAX,
+} from '../../limits/pushes';
+import { UNCOMMITTED_BYTES_MAX } from '../../limits/log';
+import type { PushOrder, ForwardInOrderMessage, ForwardMessage, ForwardedPush } from '../messages/LogMessage';
+import type { Proposal } from '../replication/Leader';
+import type { LogLimits } from '../context';
+
+/** Settles the promise of one call of `push`. */
+export interface PushAnswers {
+  readonly resolve: (entry: LogEntry) => void;
+  readonly reject: (error: Error) => void;
+  /** The sequence that the call belongs to, if any, and the call's position there. */
+  readonly sequence: PushSequence | null;
+  readonly position: number;
+}
+
+/** The arguments of a push, after they were checked. */
+export interface PushContent {
+  readonly id: PushId;
+  readonly key: string;
+  readonly value: string;
+  /** Length of the payload, bytes. */
+  readonly bytes: number;
+  /** Whether the caller gave both session and nonce. Then the push may be a retry of an earlier call. */
+  readonly named: boolean;
+  /** Whether the caller's `since` is of another cluster. Then the push is searched for, and never sent. */
+  readonly isForeign: boolean;
+  /** See ForwardedPush. */
+  readonly ifLast: number | null;
+  /** See ForwardedPush. */
+  readonly ifKeyLast: number | null;
+  /** See PushOptions, ms; null if the caller gave none. */
+  readonly deadline: number | null;
+  /** Monotonic ms. */
+  readonly acceptedAt: number;
+}
+
+/**
+ * A push of this node's users that is not answered yet. On the leader it is also a proposal to the log.
+ *
+ * It is a single object with all fields, since a program may push hundreds of thousands at once.
+ */
+export class PendingPush implements Proposal {
+  readonly id: PushId;
+  readonly key: string;
+  readonly value: string;
+  readonly bytes: number;
+  readonly named: boolean;
+  readonly isForeign: boolean;
+  readonly ifLast: number | null;
+  readonly ifKeyLast: number | null;
+  readonly deadline: number | null;
+  readonly acceptedAt: number;
+  readonly answers: PushAnswers[];
+  /** Those of its first call. */
+  readonly sequence: PushSequence | null;
+  readonly position: number;
+  /** How often the push was sent without a definite answer. */
+  attempts = 0;
+  /** Monotonic ms of the last try. */
+  sentAt = 0;
+  /** Whether an answer to the last try may still come. */
+  underWay = false;
+  /** Why it is not sent now: an earlier push of its sequence must go first, or the log is searched for it. */
+  heldFor: 'sequence' | 'search' | null = null;
+  /** Whether its callers have their answer. */
+  ended = false;
+  isCommitted = false;
+  private encoded: Buffer | null = null;
+  private wasSentInTime = false;
+
+  constructor(
+    content: PushContent,
+    /** The push's number on this node: 1, 2, 3, … Pushes are sent in this order. */
+    readonly place: number,
+    /** When its deadline is checked, monotonic ms. It must not change while the push is in a list. */
+    public dueAt: number,
+    /** See ForwardedPush. If the push is not `named`, this is null until the first try. */
+    public since: number | null,
+    answer: PushAnswers,
+  ) {
+    this.id = content.id;
+    this.key = content.key;
+    this.value = content.value;
+    this.bytes = content.bytes;
+    this.named = content.named;
+    this.isForeign = content.isForeign;
+    this.ifLast = content.ifLast;
+    this.ifKeyLast = content.ifKeyLast;
+    this.deadline = content.deadline;
+    this.acceptedAt = content.acceptedAt;
+    this.answers = [answer];
+    this.sequence = answer.sequence;
+    this.position = answer.position;
+  }
+
+  /** Its place in its sequence; null if it has none. */
+  get order(): PushOrder | null {
+    const { sequence, position } = this;
+    return sequence === null ? null : { sequence: sequence.id, position, committed: sequence.committed };
+  }
+
+  /** A try is sent whose `since` is recent enough for a leader to store it. */
+  sentInTime(): void {
+    this.wasSentInTime = true;
+    const { sequence, position } = this;
+    if (sequence !== null) sequence.lastSentInTime = Math.max(sequence.lastSentInTime, position);
+  }
+
+  /**
+   * Whether a try may store this push, or a later one of its sequence. A leader that finds a too old push in its log goes on
+   * with the sequence.
+   */
+  get mayStore(): boolean {
+    return this.wasSentInTime || (this.sequence?.lastSentInTime ?? -1) > this.position;
+  }
+
+  /** Encoded when the push is first sent, since a program may push thousands in one step. */
+  get payload(): Buffer {
+    return (this.encoded ??= encodePayload(this.id, this.key, this.value, this.bytes));
+  }
+}
+
+/**
+ * Pushes of one caller that are stored in their order. A push is appended only if all earlier ones are in the log before
+ * it. So the first failure ends the sequence.
+ *
+ * The leader keeps this rule for pushes that are under way together: see SequencePositions. This class says which pushes
+ * may be sent to it.
+ *
+ * A repeat of a push that still waits on this node joins that push, which belongs to another sequence, or to none. The
+ * leader cannot know its place in this one. So the pushes after it wait until it is committed.
+ */
+export class PushSequence {
+  /** The number of pushes from the first one on that are committed. Only this class sets it, and the next field. */
+  committed = 0;
+  /** Whether a push has failed. No later one is accepted then. */
+  hasFailed = false;
+  /** The highest position of a push that was {@link PendingPush.sentInTime}; -1 if there is none. */
+  lastSentInTime = -1;
+  /** The pushes from position `committed` on. */
+  private readonly pushes = new Deque<PendingPush>();
+
+  /** @param id differs from that of every other sequence in the cluster */
+  constructor(readonly id: number) {}
+
+  /** The position of the next push: 0, 1, 2, … */
+  get end(): number {
+    return this.committed + this.pushes.length;
+  }
+
+  /** Adds a push at the {@link end}. */
+  add(push: PendingPush): void {
+    this.pushes.push(push);
+  }
+
+  /** The push at a position, if it belongs to this sequence and waits. */
+  at(position: number): PendingPush | undefined {
+    const push = this.pushes.at(position - this.committed);
+    return push?.sequence === this && push.position === position && !push.ended ? push : undefined;
+  }
+
+  /** The pushes of this sequence that wait after a position. */
+  after(position: number): PendingPush[] {
+    const later: PendingPush[] = [];
+    for (let at = position + 1; at < this.end; at++) {
+      const push = this.at(at);
+      if (push !== undefined) later.push(push);
+    }
+    return later;
+  }
+
+  /**
+   * Whether the push at a position may be sent now.
+   *
+   * @param leaderKeepsOrder false for a leader of release 0.3.0 or earlier, which gets one push at a time
+   */
+  maySend(position: number, leaderKeepsOrder: boolean): boolean {
+    return position === this.committed || (leaderKeepsOrder && this.at(position - 1)?.underWay === true);
+  }
+
+  /** One of the pushes is committed. Returns the first push that is not. */
+  advance(): PendingPush | undefined {
+    while (this.pushes.at(0)?.isCommitted === true) {
+      this.pushes.shift();
+      this.committed++;
+    }
+    return this.at(this.committed);
+  }
+
+  /** The push at a position has failed. Returns the later ones, which must fail too. */
+  fail(position: number): PendingPush[] {
+    const later = this.after(position);
+    this.hasFailed = true;
+    while (this.end > position) this.pushes.pop();
+    return later;
+  }
+}
 
 /** The pushes of this node that are not answered yet, by id. */
 export class PendingPushes {
@@ -45,4 +247,253 @@ export class PendingPushes {
 
 function byNonce(): SortedList<PendingPush> {
   return new SortedList(({ id }) => id.nonce);
+}
+
+/**
+ * The pushes of this node's users on their way to the leader. Until it ends, each push waits to be sent, is held back, or
+ * is under way: sent, and not answered yet. On the leader, a push counts as sent when it is proposed to the log. Pushes are
+ * sent in the order in which they were made, even if they are sent again.
+ */
+export class OutgoingPushes {
+  private readonly unsent = new SortedList<PendingPush>(placeOf);
+  private readonly unanswered = new SortedList<PendingPush>(placeOf);
+  private bytesUnderWay = 0;
+
+  constructor(private readonly limits: LogLimits) {}
+
+  /** The number of pushes that wait to be sent. */
+  get length(): number {
+    return this.unsent.length;
+  }
+
+  /** On the leader: whether a push waits to be proposed, and the limits of pushes under way allow it. */
+  get hasProposable(): boolean {
+    return (
+      this.unsent.length > 0 &&
+      this.unanswered.length < this.limits.FORWARDS_IN_FLIGHT_MAX &&
+      this.bytesUnderWay < UNCOMMITTED_BYTES_MAX
+    );
+  }
+
+  /** On the leader: the next push for its log, if there is one. */
+  nextProposal(): PendingPush | undefined {
+    return this.hasProposable ? this.next(true) : undefined;
+  }
+
+  add(push: PendingPush): void {
+    this.unsent.add(push);
+  }
+
+  /**
+   * Marks a push as sent to the leader. Before its first try a push is in no log, however long it has waited. So it
+   * gets its `since` only now: `commitIndex`, the cluster's commitIndex as far as this node knows.
+   */
+  sent(push: PendingPush, now: number, commitIndex: number): void {
+    if (!push.named) push.since ??= commitIndex;
+    // A leader appends a push at most REMEMBERED_PUSHES_MAX + 1 entries after its `since`. If all of those are committed
+    // already, this try never is.
+    if (push.since === null || commitIndex <= push.since + this.limits.REMEMBERED_PUSHES_MAX)
+      push.sentInTime();
+    this.unsent.delete(push);
+    push.attempts++;
+    push.sentAt = now;
+    push.underWay = true;
+    this.unanswered.add(push);
+    this.bytesUnderWay += push.bytes;
+    this.release(push.sequence?.at(push.position + 1), 'sequence');
+  }
+
+  /** A push is not sent until it is released. A try that is under way counts as lost. */
+  hold(push: PendingPush, reason: 'sequence' | 'search'): void {
+    this.end(push);
+    push.heldFor = reason;
+  }
+
+  /** If a push is held back for this reason, it waits to be sent again. */
+  release(push: PendingPush | undefined, reason: 'sequence' | 'search'): void {
+    if (push?.heldFor !== reason) return;
+    push.heldFor = null;
+    this.unsent.add(push);
+  }
+
+  /** If a push is under way, it is to be sent again. */
+  sendAgain(push: PendingPush): void {
+    if (!push.underWay) return;
+    this.endTry(push);
+    this.unsent.add(push);
+  }
+
+  /** All pushes under way are to be sent again. */
+  sendAllAgain(): void {
+    for (const push of this.underWay) this.sendAgain(push);
+  }
+
+  /** A push was answered or rejected. */
+  end(push: PendingPush): void {
+    if (push.underWay) this.endTry(push);
+    else if (push.heldFor === null) this.unsent.delete(push);
+  }
+
+  /** Returns the pushes under way, in a new array. */
+  get underWay(): PendingPush[] {
+    return this.unanswered.list();
+  }
+
+  /** Whether {@link nextForwarded} has something to send. */
+  get hasForwardable(): boolean {
+    return (
+      this.unsent.length > 0 &&
+      this.bytesUnderWay < this.limits.FORWARD_BYTES_IN_FLIGHT_MAX &&
+      this.unanswered.length < this.limits.FORWARDS_IN_FLIGHT_MAX
+    );
+  }
+
+  /**
+   * Returns the next message to the leader, and marks its pushes as sent. Returns null if none waits or the limits of pushes
+   * under way are reached.
+   */
+  nextForwarded(
+    now: number,
+    commitIndex: number,
+    leaderKeepsOrder: boolean,
+  ): ForwardMessage | ForwardInOrderMessage | null {
+    const head = this.hasForwardable ? this.next(leaderKeepsOrder) : undefined;
+    if (head === undefined) return null;
+    const first = leaderKeepsOrder ? head.order : null;
+    const pushes: ForwardedPush[] = [];
+    let bytes = 0;
+    const room = this.limits.FORWARDS_IN_FLIGHT_MAX - this.unanswered.length;
+    const countMax = Math.min(this.limits.FORWARD_PUSHES_MAX, room);
+    while (pushes.length < countMax) {
+      const push = this.next(leaderKeepsOrder);
+      if (push === undefined || (leaderKeepsOrder && push.sequence !== head.sequence)) break;
+      if (first !== null && push.position !== first.position + pushes.length) break;
+      bytes += push.bytes;
+      if (bytes > FORWARD_BYTES_MAX && pushes.length > 0) break;
+      this.sent(push, now, commitIndex);
+      pushes.push({
+        since: push.since,
+        ifLast: push.ifLast,
+        ifKeyLast: push.ifKeyLast,
+        payload: push.payload,
+      });
+    }
+    return first === null ? { type: 'forward', pushes } : { type: 'forwardInOrder', first, pushes };
+  }
+
+  /** The first push that may be sent now. Those before it are held back. */
+  private next(leaderKeepsOrder: boolean): PendingPush | undefined {
+    for (;;) {
+      const push = this.unsent.first;
+      if (push?.sequence?.maySend(push.position, leaderKeepsOrder) !== false) return push;
+      this.hold(push, 'sequence');
+    }
+  }
+
+  /** The push was answered, or its last try counts as lost. */
+  private endTry(push: PendingPush): void {
+    push.underWay = false;
+    this.unanswered.delete(push);
+    this.bytesUnderWay -= push.bytes;
+  }
+}
+
+function placeOf({ place }: PendingPush): number {
+  return place;
+}
+
+/**
+ * The time between two checks counts as this at most, ms. While a program blocks the event loop, no push can proceed.
+ */
+const LOOK_MS_MAX = PUSH_DEADLINE_MS / 2;
+
+/**
+ * Decides when to give up a push.
+ *
+ * A deadline given by the caller counts from the push on, whatever happens; 0 allows one try. Without a deadline, a
+ * push ends when it has waited for PUSH_DEADLINE_MS and no push of this node was answered for as long. Example: a
+ * program pushes 200,000 logs at once, and the disks take 30 s for them. Each push waits for its turn, and all are
+ * stored.
+ */
+export class PushDeadlines {
+  /** Pushes with a deadline that their caller gave. */
+  private readonly given = new SortedList<PendingPush>(dueAt);
+  private readonly others = new SortedList<PendingPush>(dueAt);
+  /** How long no push was answered while some waited, ms. */
+  private quietMs = 0;
+  private lookedAt = 0;
+
+  /** @param tryMs how long the answer to one try may take */
+  constructor(private readonly tryMs: number) {}
+
+  /** When the deadline of a push that is made now is checked, monotonic ms. */
+  static dueAt(now: number, deadline: number | null): number {
+    return now + Math.max(PUSH_CHECK_MS, deadline ?? PUSH_DEADLINE_MS);
+  }
+
+  add(push: PendingPush): void {
+    if (push.deadline !== null) {
+      if (push.dueAt < Infinity) this.given.add(push);
+      return;
+    }
+    if (this.others.length === 0) {
+      this.quietMs = 0;
+      this.lookedAt = push.acceptedAt;
+    }
+    this.others.add(push);
+  }
+
+  delete(push: PendingPush): void {
+    if (push.deadline === null) this.others.delete(push);
+    else if (push.dueAt < Infinity) this.given.delete(push);
+  }
+
+  /** Call this every few ms. `progress`: whether a push was answered since the last call. */
+  look(now: number, progress: boolean): void {
+    this.quietMs = progress ? 0 : this.quietMs + Math.min(now - this.lookedAt, LOOK_MS_MAX);
+    this.lookedAt = now;
+  }
+
+  /** Returns the next push whose deadline has passed. */
+  next(now: number): PendingPush | undefined {
+    for (;;) {
+      const { first } = this.given;
+      if (first === undefined || first.dueAt > now) break;
+      const tryEndsAt = first.deadline === 0 && first.underWay ? first.sentAt + this.tryMs : 0;
+      if (tryEndsAt <= now) return first;
+      this.given.delete(first);
+      first.dueAt = tryEndsAt;
+      this.given.add(first);
+    }
+    if (this.quietMs < PUSH_DEADLINE_MS) return undefined;
+    const { first } = this.others;
+    return first === undefined || first.dueAt > now ? undefined : first;
+  }
+}
+
+function dueAt(push: PendingPush): number {
+  return push.dueAt;
+}
+
+/**
+ * The ids of this node's pushes that ended while one of their tries had no answer. That try, or its answer, may still arrive. An
+ * answer names its push and not the try. So if a caller repeats such a push, a refusal may be that of the other try.
+ */
+export class UnansweredPushes {
+  private newer = new Set<string>();
+  private older = new Set<string>();
+
+  add(id: PushId): void {
+    if (this.newer.size >= UNANSWERED_PUSHES_MAX) [this.older, this.newer] = [this.newer, new Set()];
+    this.newer.add(nameOf(id));
+  }
+
+  has(id: PushId): boolean {
+    const name = nameOf(id);
+    return this.newer.has(name) || this.older.has(name);
+  }
+}
+
+function nameOf({ session, nonce }: PushId): string {
+  return `${session} ${nonce}`;
 }

@@ -2,7 +2,7 @@ import { entryPushId, type Entry, type PushId } from '../../entry/Entry';
 import { PUSH_SEARCHES_MAX, SEARCH_RANGE_GROWTH_MAX, UNFINISHED_SEARCHES_MAX } from '../../limits/pushes';
 import { KEY_STEP_BYTES } from '../../limits/reads';
 import type { ReadableLog } from '../log/LocalLog';
-import type { PendingPush } from './PendingPush';
+import type { PendingPush } from './PendingPushes';
 
 /** Receives the result of each search. */
 export interface SearchResults {

@@ -5,7 +5,7 @@ import {
   PROCESS_MET_MS_MIN,
 } from '../../limits';
 import type { Room } from '../../storage/LogStore';
-import type { LogLimits } from '../log/LogLimits';
+import type { LogLimits } from '../context';
 
 /**
  * A leader's knowledge of one follower. The follower claims that it is a voter, and which entries it has. These claims

@@ -3,14 +3,12 @@ import { COMMIT_INDEX_SAVE_MS } from '../../limits';
 import type { Entry } from '../../entry/Entry';
 import type { Told } from '../../storage/LogStore';
 import type { ReplicationMessage } from '../messages/LogMessage';
-import type { Clock } from './Clock';
-import type { Divergence } from './Divergence';
-import { Following, type FollowingOptions } from './Following';
+import type { Clock, LogLimits } from '../context';
+import { type Divergence, Following, type FollowingOptions } from './Follower';
 import { LocalLog } from '../log/LocalLog';
-import type { LogLimits } from '../log/LogLimits';
-import { Replication, type Proposal, type ProposalResult, type ReplicationMembers } from './Replication';
+import { Replication, type Proposal, type ProposalResult, type ReplicationMembers } from './Leader';
 
-export type { Proposal } from './Replication';
+export type { Proposal } from './Leader';
 
 export interface ReplicatedLogOptions extends FollowingOptions {
   readonly limits: LogLimits;

@@ -1,10 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { RequestError, TrimmedError } from '../../errors';
 import { READ_CONFIRM_RETRY_MS, READS_WAITING_MAX } from '../../limits';
-import type { LogLimits } from '../log/LogLimits';
+import type { LogLimits, Outbox, Clock } from '../context';
 import type { Entry } from '../../entry/Entry';
-import type { Outbox } from '../messages/Outbox';
-import type { Clock } from '../replication/Clock';
 import type { ReadableLog } from '../log/LocalLog';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 

@@ -10,17 +10,15 @@ import { EntryKind, toLogEntry, type Entry, type LogEntry } from '../../entry/En
 import type { LogPoint } from '../../entry/LogPoint';
 import type { CommittedLog, Db, LogPage, PageOptions, StoredLogs, StoredPage } from '../../api';
 import { checkIndex, checkLimit, checkObject, noNumber } from './checkRead';
-import type { FollowedLogs } from './FollowedPages';
-import { LogFollowers } from './LogFollowers';
+import { type FollowedLogs, LogFollowers } from './Subscriptions';
 import { KeyReads, type SearchedLogs } from './KeyReads';
 import type { ConfirmedReads } from './ConfirmedReads';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { AnsweredLogs } from '../pushes/AnsweredLogs';
-import type { FlushRequests } from '../pushes/LogApiParts';
+import type { FlushRequests } from '../pushes/LogApi';
 import type { RequestGate } from './RequestGate';
-import type { LagQuestions, Lags } from '../status/LagQuestions';
-import type { NodeView } from '../status/NodeView';
-import type { NodeSight } from '../status/NodeVitals';
+import type { LagQuestions, Lags } from '../status/LagRequests';
+import type { NodeView, NodeSight } from '../status/NodeView';
 
 export interface NodeReadsParts {
   readonly gate: RequestGate;

@@ -1,12 +1,10 @@
 import { RequestError } from '../../errors';
 import { READ_CONFIRM_RETRY_MS, TRIMS_WAITING_MAX } from '../../limits';
 import type { TrimApi, Trimmed } from '../../api';
-import type { Clock } from '../replication/Clock';
-import type { LogLimits } from '../log/LogLimits';
+import type { Clock, LogLimits, Outbox } from '../context';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { TrimMessage, TrimRefusedMessage } from '../messages/LogMessage';
-import type { Outbox } from '../messages/Outbox';
-import type { FlushRequests, Gate } from '../pushes/LogApiParts';
+import type { FlushRequests, Gate } from '../pushes/LogApi';
 
 interface WaitingTrim {
   readonly logNumber: number;

@@ -1,11 +1,15 @@
+import type { MemberStatus, NodeInfo, MemberProgram, PeerInfo } from '../../api';
+import type { DurationCounts } from '../../collections/DurationCounts';
 import { entryHash, EntryKind, type Entry } from '../../entry/Entry';
 import { HASH_BYTES } from '../../entry/LogPoint';
 import type { LogStore } from '../../storage/LogStore';
-import type { MemberProgram, MemberStatus, NodeInfo, PeerInfo } from '../../api';
 import { CATCH_UP_SHOWN_ENTRIES } from '../../limits';
-import type { Clock } from '../replication/Clock';
-import type { Strangers } from '../election/Strangers';
+import type { AddCounts } from '../pushes/AddCounts';
+import type { Clock } from '../context';
+import type { Strangers } from '../election/Joining';
 import type { Members } from '../members/Members';
+import type { ReplicatedLog } from '../replication/ReplicatedLog';
+import type { AnsweredLogs } from '../pushes/AnsweredLogs';
 import {
   describeClocks,
   describeProblem,
@@ -15,10 +19,30 @@ import {
   type DivergedHistory,
   type Standing,
 } from './problem';
-import type { Lags } from './LagQuestions';
+import type { Lags } from './LagRequests';
 import type { MemberClocks } from './MemberClocks';
-import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import type { AnsweredLogs } from '../pushes/AnsweredLogs';
+
+/** A node's present view. Fields that only the leader knows are null on a follower. */
+export interface NodeSight {
+  readonly info: NodeInfo;
+  /** All members, in the order of their numbers. */
+  readonly members: readonly MemberStatus[];
+}
+
+/** Values for monitoring. They are there at once, whatever the other members do. */
+export interface NodeVitals extends NodeSight {
+  /** The part of its allowed room that the store uses, 0 to 1. */
+  readonly storeFill: number;
+  /** How often the node had a new leader. The same leader in another term counts again. */
+  readonly leaderChanges: number;
+  readonly adds: AddCounts;
+  /** Appends to the store, each until it was on disk. */
+  readonly writes: DurationCounts;
+  /** Callers of push that wait for their answers. */
+  readonly pendingAdds: number;
+  /** Readers that follow the log. */
+  readonly followers: number;
+}
 
 /** Whether a peer is linked, and if not, why not. */
 export interface LinkState {

@@ -1,6 +1,6 @@
 import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
 import type { AppendMessage, LogMessage } from '../../../src/mokka/messages/LogMessage';
-import { encodeLogMessage } from '../../../src/mokka/messages/versions/encoding';
+import { encodeLogMessage } from '../../../src/mokka/messages/codec';
 import { buildEntry, encodePayload, ENTRY_NUMBER_MAX, entryHash, type Entry } from '../../../src/entry/Entry';
 import { HASH_BYTES } from '../../../src/entry/LogPoint';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';

@@ -1,6 +1,6 @@
 import type { ClusterName } from '../../../src/api';
 import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
-import { Strangers } from '../../../src/mokka/election/Strangers';
+import { Strangers } from '../../../src/mokka/election/Joining';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 import { Mokka } from 'mokka';
 

@@ -1,5 +1,5 @@
 import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
-import { CHANGING_MEMBERS } from '../../../src/mokka/level/features';
+import { CHANGING_MEMBERS } from '../../../src/mokka/members/ClusterLevel';
 import { ANSWER_PACKETS_MAX } from '../../../src/limits';
 import type { TCPMokka } from '../../../src/TCPMokka';
 import { encodeRequest } from '../../../src/transport/frames';
@@ -10,7 +10,7 @@ import { MemberConnection } from '../../fuzz/MemberConnection';
 import { makeMembers, startMember, until, untilLinked, type TestLog } from './members';
 
 jest.mock('../../../src/mokka/ReplicatedMokka', () => jest.requireActual<object>('./FakeReplicatedMokka'));
-jest.mock('../../../src/mokka/warmUp', () => ({ warmUpVoting: () => () => undefined }));
+jest.mock('../../../src/mokka/MokkaNode', () => ({ warmUpVoting: () => () => undefined }));
 
 let node: TCPMokka;
 let earlier: ImpostorListener | null = null;

@@ -1,4 +1,4 @@
-import { isFailedCondition } from '../../../src/mokka/replication/Replication';
+import { isFailedCondition } from '../../../src/mokka/replication/Leader';
 import type { Plant } from '../simulator/Plant';
 import { localLogOf, plantInLeaders } from './inside';
 

@@ -1,7 +1,7 @@
-import type { LeaderContact } from '../../../src/mokka/election/LeaderContact';
+import type { LeaderContact } from '../../../src/mokka/election/Leadership';
 import type { LocalLog } from '../../../src/mokka/log/LocalLog';
 import type { ReplicationMessage } from '../../../src/mokka/messages/LogMessage';
-import type { Replication } from '../../../src/mokka/replication/Replication';
+import type { Replication } from '../../../src/mokka/replication/Leader';
 import type { LogStore } from '../../../src/storage/LogStore';
 import { plantIn, UnfitPlantError } from '../simulator/Plant';
 import type { SimulatedDisk } from '../simulator/SimulatedDisk';

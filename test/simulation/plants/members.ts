@@ -1,6 +1,6 @@
-import { quorumValue } from '../../../src/mokka/members/quorum';
+import { quorumValue } from '../../../src/mokka/members/Members';
 import type { Progress } from '../../../src/mokka/replication/Progress';
-import type { Replication } from '../../../src/mokka/replication/Replication';
+import type { Replication } from '../../../src/mokka/replication/Leader';
 import type { Plant } from '../simulator/Plant';
 import { localLogOf, plantInContacts, plantInLeaders } from './inside';
 

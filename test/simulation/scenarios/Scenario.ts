@@ -4,7 +4,7 @@ import { Clients, type PushPlan } from '../simulator/clients/Clients';
 import { DENIALS, History, type PushRecord } from '../simulator/checks/History';
 import { describePacket } from '../simulator/checks/describePacket';
 import { inSimulatedWorld } from '../simulator/world/inSimulatedWorld';
-import type { LogLimits } from '../../../src/mokka/log/LogLimits';
+import type { LogLimits } from '../../../src/mokka/context';
 import { inMacrotask } from '../simulator/world/microtasks';
 import type { Plant } from '../simulator/Plant';
 import { hashOf } from '../simulator/checks/SafetyChecks';

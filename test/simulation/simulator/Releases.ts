@@ -1,4 +1,4 @@
-import { CHANGING_MEMBERS } from '../../../src/mokka/level/features';
+import { CHANGING_MEMBERS } from '../../../src/mokka/members/ClusterLevel';
 import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../../src/transport/hello';
 import type { Machine } from './Machine';
 import type { SimulatedMokka } from './SimulatedMokka';

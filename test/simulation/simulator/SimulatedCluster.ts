@@ -1,10 +1,10 @@
 import type { Retain } from '../../../src/api';
 import { StartError } from '../../../src/errors';
 import { MEMBERS_MAX, RETRY_MS_MAX } from '../../../src/limits';
-import type { LogLimits } from '../../../src/mokka/log/LogLimits';
+import type { LogLimits } from '../../../src/mokka/context';
 import { keyPairFromSecret, type NodeKeys } from '../../../src/config/members/keyPair';
 import nacl from 'tweetnacl';
-import { lowestVersionAt } from '../../../src/mokka/level/features';
+import { lowestVersionAt } from '../../../src/mokka/members/ClusterLevel';
 import { PROTOCOL_VERSION } from '../../../src/transport/hello';
 import { Releases } from './Releases';
 import { Transitions } from './Transitions';

@@ -1,4 +1,4 @@
-import type { LogLimits } from '../../../src/mokka/log/LogLimits';
+import type { LogLimits } from '../../../src/mokka/context';
 import { CLOCK_JUMP_REST_MS } from '../../../src/limits';
 import NodeStates from 'mokka/dist/consensus/constants/NodeStates';
 import type { LinkState } from '../../../src/mokka/status/NodeView';

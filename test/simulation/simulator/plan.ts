@@ -1,6 +1,6 @@
 import { REMEMBERED_PUSHES_MAX, UNCOMMITTED_BYTES_MAX } from '../../../src/limits';
 import type { Retain } from '../../../src/api';
-import type { LogLimits } from '../../../src/mokka/log/LogLimits';
+import type { LogLimits } from '../../../src/mokka/context';
 import type { StoreLimits } from '../../../src/storage/StoreLimits';
 import type { Fault } from './faults/Fault';
 import { makeFault, type FaultName } from './faults/faults';

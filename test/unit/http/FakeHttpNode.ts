@@ -29,7 +29,7 @@ import { formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import type { HttpNode } from '../../../src/http/contract/HttpNode';
 import { openHttp, type HttpOptions, type OpenHttp } from '../../../src/http/openHttp';
 import { FOLLOWERS_MAX } from '../../../src/limits';
-import { LogFollowers, type PageFollowOptions } from '../../../src/mokka/requests/LogFollowers';
+import { LogFollowers, type PageFollowOptions } from '../../../src/mokka/requests/Subscriptions';
 import { CALM_INFO } from '../calmInfo';
 
 /** A log in memory that answers as a node does, and fails as a test says. */

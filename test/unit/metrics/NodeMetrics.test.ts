@@ -6,7 +6,7 @@ import { DURATION_BOUNDS_MS, DurationCounts } from '../../../src/collections/Dur
 import { RequestError } from '../../../src/errors';
 import type { MemberStatus } from '../../../src/api';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
-import type { NodeVitals } from '../../../src/mokka/status/NodeVitals';
+import type { NodeVitals } from '../../../src/mokka/status/NodeView';
 import { LoneNode } from '../mokka/LoneNode';
 import { type Exposed, parseExposition } from './exposition';
 

@@ -1,7 +1,7 @@
 import { RETAIN_PARTS_A_LOOK } from '../../../src/limits';
 import type { Entry } from '../../../src/entry/Entry';
 import { Receipts } from '../../../src/entry/Receipts';
-import { LogAge } from '../../../src/mokka/LogAge';
+import { LogAge } from '../../../src/mokka/Retention';
 import type { LogPart, LogStore } from '../../../src/storage/LogStore';
 import { buildLog, logs } from '../storage/logFixture';
 

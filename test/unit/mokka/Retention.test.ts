@@ -5,7 +5,7 @@ import {
   RETAIN_PARTS_A_LOOK,
 } from '../../../src/limits';
 import type { Retain } from '../../../src/api';
-import { LOG_LIMITS } from '../../../src/mokka/log/LogLimits';
+import { LOG_LIMITS } from '../../../src/mokka/context';
 import { Retention } from '../../../src/mokka/Retention';
 import type { LogPart } from '../../../src/storage/LogStore';
 import { LogBus } from './replication/LogBus';

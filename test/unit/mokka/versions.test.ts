@@ -1,4 +1,4 @@
-import { encodeLogMessage } from '../../../src/mokka/messages/versions/encoding';
+import { encodeLogMessage } from '../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../../src/transport/hello';
 import { LoneNode } from './LoneNode';
 

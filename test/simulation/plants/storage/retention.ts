@@ -1,5 +1,4 @@
-import type { LogAge } from '../../../../src/mokka/LogAge';
-import type { Retention } from '../../../../src/mokka/Retention';
+import type { LogAge, Retention } from '../../../../src/mokka/Retention';
 import type { LogPart } from '../../../../src/storage/LogStore';
 import { plantField, plantInLeaders } from '../inside';
 import type { Plant } from '../../simulator/Plant';

@@ -1,4 +1,4 @@
-import { decodeLogMessage } from '../../../../src/mokka/messages/versions/encoding';
+import { decodeLogMessage } from '../../../../src/mokka/messages/codec';
 import { PacketType, versionOf, type ElectionPacket } from '../../../../src/mokka/messages/ElectionPacket';
 import { compareRegisters, type MemberRegister } from '../../../../src/storage/MemberRegister';
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';

@@ -1,4 +1,4 @@
-import { decodeLogMessage } from '../../../../src/mokka/messages/versions/encoding';
+import { decodeLogMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
 import { EntryKind, payloadId, type PushId } from '../../../../src/entry/Entry';
 import { isElectionPacket, PacketType } from '../../../../src/mokka/messages/ElectionPacket';

@@ -1,7 +1,6 @@
 import { keyOf } from '../../../../src/config/members/Member';
 import { MEMBERS_MAX } from '../../../../src/limits';
-import { votes } from '../../../../src/mokka/members/Members';
-import { quorumOf } from '../../../../src/mokka/members/quorum';
+import { votes, quorumOf } from '../../../../src/mokka/members/Members';
 import {
   compareRegisters,
   NO_REGISTER,

@@ -1,4 +1,4 @@
-import { LeaderOfMembers, type LeaderOfMembersParts } from '../../../../src/mokka/changes/LeaderOfMembers';
+import { LeaderOfMembers, type LeaderOfMembersParts } from '../../../../src/mokka/changes/MemberChanges';
 import type { ChangeRefusal } from '../../../../src/mokka/messages/LogMessage';
 
 const VOTERS = ['a', 'b', 'c'];

@@ -1,7 +1,7 @@
 import type { ClusterMembers, MemberChange } from '../../../../src/api';
 import { LAGS_DEADLINE_MS, READ_CONFIRM_RETRY_MS } from '../../../../src/limits';
 import { MemberRequests, type MemberRequestsParts } from '../../../../src/mokka/changes/MemberRequests';
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 
 const REMOVE: MemberChange = { type: 'remove', node: 2 };

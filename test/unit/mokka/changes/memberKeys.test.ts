@@ -1,4 +1,4 @@
-import { changedOf, joinedMembers, memberKeys } from '../../../../src/mokka/changes/memberKeys';
+import { changedOf, joinedMembers, memberKeys } from '../../../../src/mokka/changes/JoinedMembers';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { generateKeyPair } from '../../../../src/config/members/keyPair';
 import { SimulatedMokka } from '../../../simulation/simulator/SimulatedMokka';

@@ -1,4 +1,4 @@
-import { Forming } from '../../../../src/mokka/election/Forming';
+import { Forming } from '../../../../src/mokka/election/Joining';
 
 const peers = ['b', 'c'];
 const empty = (term: number) => ({ term, lastPosition: 0 });

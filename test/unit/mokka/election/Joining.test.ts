@@ -7,8 +7,7 @@ import {
 } from '../../../../src/limits';
 import { Ballot } from '../../../../src/mokka/election/Ballot';
 import { ElectionTimer } from '../../../../src/mokka/election/ElectionTimer';
-import { Joining } from '../../../../src/mokka/election/Joining';
-import { Strangers } from '../../../../src/mokka/election/Strangers';
+import { Joining, Strangers } from '../../../../src/mokka/election/Joining';
 import { PacketType } from '../../../../src/mokka/messages/ElectionPacket';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { HEAD, HEARTBEAT, INCARNATION, NOW, OF_SENDER, partsOf, StandInNode, TIMEOUT } from './electionParts';

@@ -1,4 +1,4 @@
-import { LeaderContact } from '../../../../src/mokka/election/LeaderContact';
+import { LeaderContact } from '../../../../src/mokka/election/Leadership';
 import { votersOf } from '../replication/votersOf';
 
 const [first, second] = ['process 1', 'process 2'];

@@ -1,5 +1,5 @@
 import { STRANGER_CALL_MS } from '../../../../src/limits';
-import { Strangers } from '../../../../src/mokka/election/Strangers';
+import { Strangers } from '../../../../src/mokka/election/Joining';
 
 test.each([
   ['this', false],

@@ -1,6 +1,5 @@
 import type { ElectionNode, ElectionParts, Role } from '../../../../src/mokka/election/ElectionNode';
-import { Members } from '../../../../src/mokka/members/Members';
-import { SavedRegisters } from '../../../../src/mokka/members/SavedRegisters';
+import { Members, SavedRegisters } from '../../../../src/mokka/members/Members';
 import { WriteTimes } from '../../../../src/mokka/election/WriteTimes';
 import type { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 

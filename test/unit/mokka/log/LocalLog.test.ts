@@ -4,7 +4,7 @@ import { buildEntry, encodePayload, EntryKind, type Entry } from '../../../../sr
 import type { LogPoint } from '../../../../src/entry/LogPoint';
 import { encodeTrim } from '../../../../src/entry/trim';
 import { LocalLog } from '../../../../src/mokka/log/LocalLog';
-import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/log/LogLimits';
+import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { buildLog, logs } from '../../storage/logFixture';
 import { SESSION, votingStore } from '../replication/LogBus';

@@ -1,4 +1,4 @@
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { RecentEntries } from '../../../../src/mokka/log/RecentEntries';
 import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
 import { decodeEntries, encodeEntries } from '../../../../src/entry/entryFrames';

@@ -1,5 +1,4 @@
-import type { Members } from '../../../../src/mokka/members/Members';
-import { SavedRegisters } from '../../../../src/mokka/members/SavedRegisters';
+import { type Members, SavedRegisters } from '../../../../src/mokka/members/Members';
 
 const PRESENT = { term: 2, version: 5 };
 const REPORT = { incarnation: 'second', voter: true, version: PRESENT };

@@ -1,8 +1,7 @@
 import { FORWARD_PUSHES_MAX } from '../../../../src/limits';
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
-import { LeaderAnswers } from '../../../../src/mokka/pushes/LeaderAnswers';
-import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
-import { committedPush } from '../../../../src/mokka/messages/pushes';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
+import { LeaderAnswers } from '../../../../src/mokka/pushes/LeaderPushes';
+import { type LogMessage, committedPush } from '../../../../src/mokka/messages/LogMessage';
 import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
 
 const ID = { session: '00000000000000aa', nonce: 7 };

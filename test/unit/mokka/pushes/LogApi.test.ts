@@ -1,4 +1,4 @@
-import type { Refusal } from '../../../../src/mokka/messages/pushes';
+import type { Refusal, ForwardMessage, LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import {
   FORWARD_BYTES_IN_FLIGHT_MAX,
   FORWARD_BYTES_MAX,
@@ -9,9 +9,8 @@ import {
   PUSHES_WAITING_BYTES_MAX,
   VALUE_BYTES_MAX,
 } from '../../../../src/limits';
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { LogApi } from '../../../../src/mokka/pushes/LogApi';
-import type { ForwardMessage, LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { buildEntry, entryHashHex, payloadId } from '../../../../src/entry/Entry';
 import { COMMITTED, entryOf, FEW, FEW_MAX, follower, IDENTITY, SESSION } from './follower';
 

@@ -1,8 +1,7 @@
 import { payloadId } from '../../../../src/entry/Entry';
 import { FORWARD_BYTES_MAX } from '../../../../src/limits';
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
-import type { PendingPush } from '../../../../src/mokka/pushes/PendingPush';
-import { OutgoingPushes } from '../../../../src/mokka/pushes/OutgoingPushes';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
+import { type PendingPush, OutgoingPushes } from '../../../../src/mokka/pushes/PendingPushes';
 import { makePush } from './makePush';
 
 const BYTES = 100;

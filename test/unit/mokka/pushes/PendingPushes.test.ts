@@ -1,6 +1,5 @@
 import fc from 'fast-check';
-import type { PendingPush } from '../../../../src/mokka/pushes/PendingPush';
-import { PendingPushes } from '../../../../src/mokka/pushes/PendingPushes';
+import { type PendingPush, PendingPushes } from '../../../../src/mokka/pushes/PendingPushes';
 import type { PushId } from '../../../../src/entry/Entry';
 import { makePush } from './makePush';
 

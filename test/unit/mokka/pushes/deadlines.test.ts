@@ -1,5 +1,5 @@
 import { PUSH_DEADLINE_MS, PUSH_RETRY_MS } from '../../../../src/limits';
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { entryOf, follower, SESSION } from './follower';
 
 describe('how long a push is tried', () => {

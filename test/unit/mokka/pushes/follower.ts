@@ -2,10 +2,9 @@ import { AddCounts } from '../../../../src/mokka/pushes/AddCounts';
 import { buildEntry, encodePayload, hasKey, type Entry, type PushId } from '../../../../src/entry/Entry';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { FORWARDS_IN_FLIGHT_MAX, PUSH_BYTES_OWN } from '../../../../src/limits';
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
-import { LogApi } from '../../../../src/mokka/pushes/LogApi';
-import type { PushLog } from '../../../../src/mokka/pushes/LogApiParts';
+import { LogApi, type PushLog } from '../../../../src/mokka/pushes/LogApi';
 
 export const SESSION = '00000000000000aa';
 export const IDENTITY = 'ab'.repeat(16);

@@ -2,11 +2,10 @@ import { AddCounts } from '../../../../src/mokka/pushes/AddCounts';
 import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { PUSH_RETRY_MS } from '../../../../src/limits';
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
-import type { Proposal, ProposalResult } from '../../../../src/mokka/replication/Replication';
-import { LeaderAnswers } from '../../../../src/mokka/pushes/LeaderAnswers';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
+import type { Proposal, ProposalResult } from '../../../../src/mokka/replication/Leader';
+import { LeaderAnswers, PushIntake } from '../../../../src/mokka/pushes/LeaderPushes';
 import { LogApi } from '../../../../src/mokka/pushes/LogApi';
-import { PushIntake } from '../../../../src/mokka/pushes/PushIntake';
 
 const SESSION = '00000000000000aa';
 const CALLERS = { session: '00000000000000bb' };

@@ -1,5 +1,4 @@
-import { PendingPush, type PushContent } from '../../../../src/mokka/pushes/PendingPush';
-import { PushDeadlines } from '../../../../src/mokka/pushes/PushDeadlines';
+import { PendingPush, type PushContent, PushDeadlines } from '../../../../src/mokka/pushes/PendingPushes';
 
 const CONTENT: PushContent = {
   id: { session: '00000000000000aa', nonce: 1 },

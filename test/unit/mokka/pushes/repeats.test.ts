@@ -1,8 +1,8 @@
 import type { PushApi } from '../../../../src/api';
 import { PUSH_RETRY_MS, UNANSWERED_PUSHES_MAX } from '../../../../src/limits';
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
-import type { Refusal } from '../../../../src/mokka/messages/pushes';
-import { UnansweredPushes } from '../../../../src/mokka/pushes/UnansweredPushes';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
+import type { Refusal } from '../../../../src/mokka/messages/LogMessage';
+import { UnansweredPushes } from '../../../../src/mokka/pushes/PendingPushes';
 import { COMMITTED, follower, IDENTITY, SESSION } from './follower';
 
 const ID = { session: '00c0ffee00c0ffee', nonce: 1 };

@@ -1,9 +1,9 @@
 import type { PushApi } from '../../../../src/api';
 import { buildEntry, encodePayload, payloadId } from '../../../../src/entry/Entry';
 import { PUSH_BYTES_OWN, PUSH_RETRY_MS, SEQUENCES_MAX } from '../../../../src/limits';
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
-import type { Refusal } from '../../../../src/mokka/messages/pushes';
-import { SequencePositions } from '../../../../src/mokka/pushes/SequencePositions';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
+import type { Refusal } from '../../../../src/mokka/messages/LogMessage';
+import { SequencePositions } from '../../../../src/mokka/pushes/LeaderPushes';
 import { COMMITTED, follower, IDENTITY } from './follower';
 
 const SESSION = '00c0ffee00c0ffee';

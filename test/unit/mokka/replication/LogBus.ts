@@ -1,8 +1,8 @@
-import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/log/LogLimits';
+import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
 import type { LogMessage, ReplicationMessage } from '../../../../src/mokka/messages/LogMessage';
-import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/versions/encoding';
+import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
-import { isFailedCondition, type FailedCondition } from '../../../../src/mokka/replication/Replication';
+import { isFailedCondition, type FailedCondition } from '../../../../src/mokka/replication/Leader';
 import { ReplicatedLog } from '../../../../src/mokka/replication/ReplicatedLog';
 import { encodePayload, entryHash } from '../../../../src/entry/Entry';
 import { GENESIS_HASH, type PushedEntry } from '../../../../src/entry/LogPoint';

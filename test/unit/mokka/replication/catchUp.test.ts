@@ -1,4 +1,4 @@
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { LogBus, run } from './LogBus';
 
 const APPEND = 2;

@@ -1,5 +1,5 @@
 import { StartError } from '../../../../src/errors';
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { LocalLog } from '../../../../src/mokka/log/LocalLog';
 import { entryHash, type Entry } from '../../../../src/entry/Entry';
 import type { Told } from '../../../../src/storage/LogStore';

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { ProtocolError } from '../../../../src/errors';
 import { DIVERGENCE_PROBE_MS, PROCESS_MET_MS_MIN } from '../../../../src/limits';
 import type { AppendedMessage, AppendMessage, LogMessage } from '../../../../src/mokka/messages/LogMessage';
-import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/versions/encoding';
+import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
 import { buildEntry, encodePayload, entryHash, type Entry } from '../../../../src/entry/Entry';
 import { GENESIS_HASH } from '../../../../src/entry/LogPoint';

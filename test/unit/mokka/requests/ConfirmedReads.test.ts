@@ -1,6 +1,6 @@
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { READ_CONFIRM_RETRY_MS } from '../../../../src/limits';
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { ConfirmedReads } from '../../../../src/mokka/requests/ConfirmedReads';
 
 const COMMITTED = 1;

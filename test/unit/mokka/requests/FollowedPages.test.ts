@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { FOLLOW_TURN_PAGES_MAX } from '../../../../src/limits';
-import { FollowedPages } from '../../../../src/mokka/requests/FollowedPages';
+import { FollowedPages } from '../../../../src/mokka/requests/Subscriptions';
 import { buildLog, logs } from '../../storage/logFixture';
 
 const PAGE = buildLog(logs(1));

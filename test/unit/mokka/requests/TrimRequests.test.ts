@@ -1,6 +1,6 @@
 import { RequestError } from '../../../../src/errors';
 import { READ_CONFIRM_RETRY_MS, TRIMS_WAITING_MAX } from '../../../../src/limits';
-import { LOG_LIMITS } from '../../../../src/mokka/log/LogLimits';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { TrimRequests } from '../../../../src/mokka/requests/TrimRequests';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { LogBus } from '../replication/LogBus';

@@ -1,6 +1,5 @@
 import { CLOCK_JUMP_REST_MS } from '../../../../src/limits';
-import { ClockJumps } from '../../../../src/mokka/status/ClockJumps';
-import { MemberClocks } from '../../../../src/mokka/status/MemberClocks';
+import { ClockJumps, MemberClocks } from '../../../../src/mokka/status/MemberClocks';
 
 const BEGIN_MS = Date.parse('2030-01-01T00:00:00Z');
 const DAY_MS = 86_400_000;

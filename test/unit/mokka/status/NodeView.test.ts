@@ -1,4 +1,4 @@
-import { CHANGING_MEMBERS } from '../../../../src/mokka/level/features';
+import { CHANGING_MEMBERS } from '../../../../src/mokka/members/ClusterLevel';
 import { packageVersion } from '../../../../src/system/packageVersion';
 import { buildLog, empty, logs } from '../../storage/logFixture';
 import { LoneNode } from '../LoneNode';

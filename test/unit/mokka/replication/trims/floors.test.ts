@@ -1,6 +1,6 @@
 import type { Entry } from '../../../../../src/entry/Entry';
 import type { LogPoint } from '../../../../../src/entry/LogPoint';
-import { LOG_LIMITS } from '../../../../../src/mokka/log/LogLimits';
+import { LOG_LIMITS } from '../../../../../src/mokka/context';
 import { ReplicatedLog } from '../../../../../src/mokka/replication/ReplicatedLog';
 import type { LogMessage } from '../../../../../src/mokka/messages/LogMessage';
 import type { MemoryLogStore } from '../../../../../src/storage/MemoryLogStore';

@@ -1,0 +1,236 @@
+import type { MemberChange } from '../../api';
+import { MEMBER_CHANGES_WAITING_MAX } from '../../limits';
+import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
+import type { ChangeRefusal } from '../messages/LogMessage';
+import type { Members, SavedRegisters } from '../members/Members';
+import type { Election } from '../election/Election';
+import type { ElectionTiming } from '../election/ElectionNode';
+import type { MemberReports } from '../election/MemberReports';
+import { type ClusterLevel, type LevelRefusal, CHANGING_MEMBERS } from '../members/ClusterLevel';
+import type { Clock } from '../context';
+import type { LinkState } from '../status/NodeView';
+import type { ReplicatedLog } from '../replication/ReplicatedLog';
+import { askedChange, nextChange, type MembersView } from './changeRules';
+import type { JoinedMembers } from './JoinedMembers';
+
+/** The members after a change. */
+export type NextMembers = Readonly<Pick<MemberRegister, 'nextNumber'>> & {
+  readonly members: readonly RegisteredMember[];
+};
+
+/** The leader, as changes of its members need it. */
+export interface ChangingLeader extends MembersView {
+  /** The term in which this node leads; null while it does not lead. */
+  readonly term: number | null;
+  /** Whether it has committed an entry of its term, and a majority of the voters has all that is committed. */
+  readonly isCommitShared: boolean;
+  /**
+   * Prepares the cluster for its first change. Calls `done` with the reason if that is refused. Otherwise a register of the
+   * present members exists when `done` is called.
+   */
+  begin(done: (refusal: ChangeRefusal | null) => void): void;
+  /** The register with the new addresses of members that people have moved. */
+  withAddresses(register: MemberRegister): MemberRegister;
+  /** Saves other members, and sends them to all. */
+  change(members: NextMembers): void;
+  /** Lets another voter lead, because this one is to leave. */
+  handOver(): void;
+}
+
+interface Asked {
+  readonly change: MemberChange;
+  /** Called with null when a majority has saved the change, with a refusal, or with 'no leader' when nobody knows. */
+  readonly done: (outcome: ChangeRefusal | 'no leader' | null) => void;
+}
+
+/**
+ * Changes the members on the leader. What people ask for is saved in the register first, so a later leader goes on with it.
+ * Then each step follows when the one before is safe (docs/consensus.md, Members):
+ * - A majority of the voters has the present register on disk, and is in the leader's term.
+ * - The leader has committed an entry of its term, and a majority of the present voters has all that is committed.
+ */
+export class MemberChanges {
+  private term: number | null = null;
+  private waiting: Asked[] = [];
+  /** Changes in the register that a majority has not saved yet. */
+  private saving: Asked[] = [];
+  private isBeginning = false;
+
+  constructor(
+    private readonly members: Members,
+    private readonly saved: Pick<SavedRegisters, 'isSaved'>,
+    private readonly leader: ChangingLeader,
+  ) {}
+
+  /** Takes a request. Returns false if too many wait: whoever gets no answer asks again. */
+  ask(change: MemberChange, done: Asked['done']): boolean {
+    this.follow();
+    if (this.waiting.length >= MEMBER_CHANGES_WAITING_MAX) return false;
+    this.waiting.push({ change, done });
+    this.tick();
+    return true;
+  }
+
+  /** Called every few ms. */
+  tick(): void {
+    this.follow();
+    if (this.term === null) this.endAll('no leader');
+    else if (this.members.register === null) this.beginIfAsked();
+    else if (this.mayChange) this.step(this.leader.withAddresses(this.members.register));
+  }
+
+  private follow(): void {
+    const { term } = this.leader;
+    if (term === this.term) return;
+    this.term = term;
+    this.isBeginning = false;
+    this.endAll('no leader');
+  }
+
+  private get mayChange(): boolean {
+    return this.members.version.term === this.term && this.saved.isSaved && this.leader.isCommitShared;
+  }
+
+  private step(register: MemberRegister): void {
+    const { leader } = this;
+    for (const { done } of this.saving.splice(0)) done(null);
+    const asked = this.waiting.shift();
+    if (asked !== undefined) {
+      const wish = askedChange(register, asked.change, leader);
+      if (wish === null || 'code' in wish) asked.done(wish);
+      else {
+        this.saving.push(asked);
+        leader.change(wish);
+      }
+      return;
+    }
+    const next = nextChange(register, leader);
+    if (next?.do === 'save') leader.change({ members: next.members, nextNumber: register.nextNumber });
+    else if (next?.do === 'hand over') leader.handOver();
+  }
+
+  /** A change that is refused anyway, or is none, does not end the time in which earlier releases can run. */
+  private beginIfAsked(): void {
+    const { founders } = this.members;
+    this.waiting = this.waiting.filter(({ change, done }) => {
+      const wish = askedChange({ ...founders, term: 0, electors: [] }, change, this.leader);
+      const isAnswered = wish === null || 'code' in wish;
+      if (isAnswered) done(wish);
+      return !isAnswered;
+    });
+    if (this.waiting.length === 0 || this.isBeginning) return;
+    this.isBeginning = true;
+    this.leader.begin((refusal) => {
+      this.isBeginning = false;
+      if (refusal !== null) this.endAll(refusal);
+    });
+  }
+
+  private endAll(outcome: ChangeRefusal | 'no leader'): void {
+    const ended = [...this.waiting.splice(0), ...this.saving.splice(0)];
+    for (const { done } of ended) done(outcome);
+  }
+}
+
+/** A member is silent when a leader has not heard it for this many election timeouts. */
+const SILENT_TIMEOUTS = 5;
+
+export interface LeaderOfMembersParts {
+  readonly self: string;
+  readonly log: ReplicatedLog;
+  readonly election: Election;
+  readonly level: ClusterLevel;
+  readonly members: Members;
+  readonly clock: Clock;
+  readonly timing: ElectionTiming;
+  readonly handOver: () => void;
+  readonly links: { linkState(publicKey: string): LinkState };
+  readonly joined: JoinedMembers;
+  readonly reports: MemberReports;
+}
+
+/** This node, as {@link ChangingLeader}. */
+export class LeaderOfMembers implements ChangingLeader {
+  constructor(private readonly parts: LeaderOfMembersParts) {}
+
+  get self(): string {
+    return this.parts.self;
+  }
+
+  get term(): number | null {
+    const { log } = this.parts;
+    return log.takesPushes ? log.term : null;
+  }
+
+  get isCommitShared(): boolean {
+    return this.parts.log.isCommitShared;
+  }
+
+  hears(publicKey: string): boolean {
+    const { election, clock, timing, links } = this.parts;
+    // A process that ends loses its link at once.
+    return (
+      links.linkState(publicKey).connected &&
+      clock.now() - election.followerHeardAt(publicKey) < SILENT_TIMEOUTS * timing.electionTimeout
+    );
+  }
+
+  behind(publicKey: string): number | null {
+    return this.parts.log.behindOf(publicKey);
+  }
+
+  begin(done: (refusal: ChangeRefusal | null) => void): void {
+    const { level, election } = this.parts;
+    const unfit = this.unfitStores();
+    if (unfit !== null) {
+      done(unfit);
+      return;
+    }
+    level.use(CHANGING_MEMBERS, (refusal) => {
+      if (refusal === null) election.memberUpdates.takeIntoTerm();
+      done(refusal === null || refusal.reason === 'no leader' ? null : this.outdated(refusal));
+    });
+  }
+
+  withAddresses(register: MemberRegister): MemberRegister {
+    return this.parts.joined.withAddresses(register);
+  }
+
+  change(members: Parameters<ChangingLeader['change']>[0]): void {
+    this.parts.election.memberUpdates.change(members);
+  }
+
+  handOver(): void {
+    this.parts.handOver();
+  }
+
+  /** Refuses the first change while a member runs whose store could not save it. */
+  private unfitStores(): ChangeRefusal | null {
+    const { self, members, reports, links, joined } = this.parts;
+    const unfit = members.voters.filter((member) =>
+      member === self
+        ? !members.canChange
+        : reports.savesNoMembers(member) && links.linkState(member).connected,
+    );
+    if (unfit.length === 0) return null;
+    const names = unfit
+      .map((member) => `node ${joined.numberOf(member)}`)
+      .sort()
+      .join(' and ');
+    return {
+      code: 'CHANGE_REFUSED',
+      message: `${names} cannot save other members: a program’s own LogStore needs memberRegister and setMemberRegister (docs/library.md)`,
+    };
+  }
+
+  private outdated({ members }: Extract<LevelRefusal, { reason: 'outdated' }>): ChangeRefusal {
+    const { joined, reports } = this.parts;
+    const names = members
+      .map(
+        (member) =>
+          `node ${joined.numberOf(member)} runs ${reports.programOf(member)?.version ?? 'an earlier release'}`,
+      )
+      .join(', and ');
+    return { code: 'CHANGE_REFUSED', message: `${names}: upgrade it first` };
+  }
+}

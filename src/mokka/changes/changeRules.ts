@@ -1,0 +1,282 @@
+import { LEARNER_BEHIND_MAX, MEMBERS_MAX } from '../../limits';
+import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
+import { keyOf, isLoopback, parseAddress, placeOf } from '../../config/members/Member';
+import type { MemberChange } from '../../api';
+import { isDemoKey } from '../../config/members/demoCluster';
+import { shareAKey } from '../../config/members/keyPair';
+import { votes, quorumOf } from '../members/Members';
+import type { ChangeRefusal } from '../messages/LogMessage';
+
+/** The members as their leader sees them. */
+export interface MembersView {
+  readonly self: string;
+  /** Whether a member has answered lately. */
+  hears(publicKey: string): boolean;
+  /** How many entries a member lacks. null: it may not vote, because it is new or has lost its disk. */
+  behind(publicKey: string): number | null;
+}
+
+/** What the leader does next with its members. */
+export type NextChange =
+  | { readonly do: 'save'; readonly members: readonly RegisteredMember[] }
+  /** The leader itself is to leave, so another member must lead. */
+  | { readonly do: 'hand over' };
+
+/**
+ * The next step towards what people have asked for; null if there is nothing to do yet. Each step adds or removes one voter at
+ * most. So a majority before the step and one after it share a member.
+ */
+export function nextChange({ members }: MemberRegister, view: MembersView): NextChange | null {
+  for (const member of members) {
+    const step = member.role === 'learner' ? promote(member, members, view) : leave(member, members, view);
+    if (step !== null) return step;
+  }
+  return null;
+}
+
+/**
+ * The names of the voters that do not answer, if too few others answer for a majority of these members; null if a majority
+ * answers.
+ */
+export function missingVoters(
+  members: readonly RegisteredMember[],
+  view: MembersView,
+): readonly RegisteredMember[] | null {
+  const voters = members.filter(votes);
+  const silent = voters.filter((member) => !answers(member, view));
+  return voters.length - silent.length >= quorumOf(voters.length) && voters.length > 0 ? null : silent;
+}
+
+/** A learner that has caught up becomes a voter. The member that it replaces then leaves. */
+function promote(
+  learner: RegisteredMember,
+  members: readonly RegisteredMember[],
+  view: MembersView,
+): NextChange | null {
+  const old = members.find(({ number }) => number === learner.replaces);
+  const isFull = members.filter(votes).length >= MEMBERS_MAX;
+  if (old !== undefined && votes(old) && (isFull || !answers(old, view)))
+    return leave({ ...old, role: 'leaving' }, members, view);
+  const behind = view.behind(keyOf(learner));
+  if (isFull || behind === null || behind > LEARNER_BEHIND_MAX) return null;
+  const { replaces, ...rest } = learner;
+  return saveIfReachable(
+    members.map((member) => {
+      if (member === learner) return { ...rest, role: 'voter' };
+      return member.number === replaces ? { ...member, role: 'leaving' } : member;
+    }),
+    view,
+  );
+}
+
+function leave(
+  leaving: RegisteredMember,
+  members: readonly RegisteredMember[],
+  view: MembersView,
+): NextChange | null {
+  if (leaving.role !== 'leaving') return null;
+  const others = members.filter(({ number }) => number !== leaving.number);
+  if (keyOf(leaving) !== view.self) return saveIfReachable(others, view);
+  return others.some(votes) ? { do: 'hand over' } : null;
+}
+
+function saveIfReachable(members: readonly RegisteredMember[], view: MembersView): NextChange | null {
+  return missingVoters(members, view) === null ? { do: 'save', members } : null;
+}
+
+function answers(member: RegisteredMember, view: MembersView): boolean {
+  const publicKey = keyOf(member);
+  // A voter that has lost its disk answers, but helps no majority.
+  return publicKey === view.self || (view.hears(publicKey) && view.behind(publicKey) !== null);
+}
+
+type Wish = Pick<MemberRegister, 'members' | 'nextNumber'>;
+
+/**
+ * Writes into the members what a person asks for. {@link nextChange} then does it step by step. Returns null if it is done or
+ * under way already, so each request can be repeated.
+ */
+export function askedChange(
+  register: MemberRegister,
+  change: MemberChange,
+  view: MembersView,
+): Wish | ChangeRefusal | null {
+  if (change.type === 'remove') return removal(register, change.node, view);
+  const { members, nextNumber } = register;
+  const key = keyOf(change);
+  const known = members.find((member) => keyOf(member) === key);
+  const kept = known === undefined ? null : keptBeside(register, known, change);
+  if (kept !== null)
+    return refused(
+      `node ${known?.number} is a member already, and does not replace node ${kept}: remove node ${kept} if it is to leave`,
+    );
+  if (known !== undefined)
+    return known.address === change.address ? null : move(register, known, change, view);
+  const fault = keyFault(register, change) ?? addressFault(register, change) ?? learnerFault(register);
+  if (fault !== null) return refused(fault);
+  const learner: RegisteredMember = { number: nextNumber, address: change.address, role: 'learner' };
+  if (change.type === 'add') {
+    if (votersAtLast(register) >= MEMBERS_MAX)
+      return refused(`there are ${MEMBERS_MAX} voters, which is the most: replace or remove one`);
+    return { members: [...members, learner], nextNumber: nextNumber + 1 };
+  }
+  const old = members.find(({ number }) => number === change.node);
+  if (old === undefined) return noSuchMember(register, change.node);
+  const other = members.find(({ replaces }) => replaces === change.node);
+  if (other !== undefined)
+    return refused(
+      `node ${other.number} is about to replace node ${change.node}: to end that, remove node ${other.number}`,
+    );
+  if (old.role === 'leaving' && votersAtLast(register) >= MEMBERS_MAX)
+    return refused(
+      `node ${old.number} is leaving, and there will be ${MEMBERS_MAX} voters without it, which is the most: replace another one`,
+    );
+  if (placeOf(old) === placeOf(change) && old.role !== 'learner') return swap(register, old, learner, view);
+  // A member that does not vote yet is replaced at once.
+  if (old.role === 'learner')
+    return {
+      members: [...members.filter((each) => each !== old), { ...old, ...learner }],
+      nextNumber: nextNumber + 1,
+    };
+  return { members: [...members, { ...learner, replaces: change.node }], nextNumber: nextNumber + 1 };
+}
+
+/**
+ * The number of the member that a replacement names, if a member that is there already does not replace it. Repeating a request
+ * must not seem to do what was never done.
+ */
+function keptBeside(
+  { members }: MemberRegister,
+  known: RegisteredMember,
+  change: Exclude<MemberChange, { type: 'remove' }>,
+): number | null {
+  if (change.type !== 'replace' || known.replaces === change.node) return null;
+  const old = members.find(({ number }) => number === change.node);
+  return old === undefined || old === known || old.role === 'leaving' ? null : old.number;
+}
+
+/** How many voters there are once all is done that people have asked for. */
+function votersAtLast({ members }: MemberRegister): number {
+  const stays = (wanted: number | undefined): boolean =>
+    members.some(({ number, role }) => number === wanted && role === 'voter');
+  return members.filter(({ role, replaces }) => role === 'voter' || (role === 'learner' && !stays(replaces)))
+    .length;
+}
+
+function removal(register: MemberRegister, number: number, view: MembersView): Wish | ChangeRefusal | null {
+  const { members, nextNumber } = register;
+  const member = members.find((each) => each.number === number);
+  if (member === undefined) return number < nextNumber ? null : noSuchMember(register, number);
+  const others = members.filter((each) => each !== member);
+  if (member.role === 'learner') return { members: others, nextNumber };
+  if (member.role === 'leaving') return null;
+  if (!others.some(({ role }) => role === 'voter'))
+    return refused(`node ${number} is the only voter that stays: add another member first`);
+  const silent = missingVoters(others, view);
+  if (silent !== null) return refused(`without node ${number} ${noMajority(silent)}`);
+  return {
+    members: members.map((each) => (each === member ? { ...each, role: 'leaving' } : each)),
+    nextNumber,
+  };
+}
+
+/**
+ * A new key takes the place of a lost or stolen one on the same machine. Both cannot listen there, so the old member leaves
+ * before the new one has caught up. This is one step, because the new one does not vote yet.
+ */
+function swap(
+  { members, nextNumber }: MemberRegister,
+  old: RegisteredMember,
+  learner: RegisteredMember,
+  view: MembersView,
+): Wish | ChangeRefusal {
+  const others = members.filter((member) => member !== old);
+  if (isRunning(old, view))
+    return refused(
+      `node ${old.number} still runs at ${placeOf(old)}: stop it first, or give the new one another port`,
+    );
+  const silent = missingVoters(others, view);
+  if (silent !== null) return refused(`without node ${old.number} ${noMajority(silent)}`);
+  return { members: [...others, learner], nextNumber: nextNumber + 1 };
+}
+
+function isRunning(member: RegisteredMember, view: MembersView): boolean {
+  return keyOf(member) === view.self || view.hears(keyOf(member));
+}
+
+/**
+ * A member that is known by its key has another address now. While it answers at the earlier one, the new one is a mistake, and
+ * nobody would reach the member there. Only a cluster's single voter moves while it runs, because nobody else can make the change.
+ */
+function move(
+  register: MemberRegister,
+  known: RegisteredMember,
+  change: Exclude<MemberChange, { type: 'remove' }>,
+  view: MembersView,
+): Wish | ChangeRefusal {
+  const { members, nextNumber } = register;
+  const voters = members.filter(votes);
+  const isSingle = voters.length === 1 && votes(known);
+  if (isRunning(known, view) && !(isSingle && change.type === 'replace'))
+    return refused(
+      `this is the key of node ${known.number}, which runs at ${placeOf(known)}: to move it, ${wayToMove(known, voters.length)}; a new member needs a key of its own`,
+    );
+  const fault = addressFault(
+    { members: members.filter((each) => each !== known) },
+    { type: 'add', address: change.address },
+  );
+  if (fault !== null) return refused(fault);
+  return {
+    members: members.map((each) => (each === known ? { ...each, address: change.address } : each)),
+    nextNumber,
+  };
+}
+
+/** What to do first to move a member that runs. Without one of two voters there is no leader to make the change. */
+function wayToMove(member: RegisteredMember, voters: number): string {
+  if (!votes(member) || voters > 2) return 'stop it first';
+  return voters === 2 ? 'remove it, then add it again' : `replace node ${member.number} by this address`;
+}
+
+/** Two members cannot listen at one address: see {@link swap}. */
+function addressFault(
+  { members }: Pick<MemberRegister, 'members'>,
+  change: Extract<MemberChange, { address: string }>,
+): string | null {
+  const replaced = change.type === 'replace' ? change.node : null;
+  const other = members.find((member) => placeOf(member) === placeOf(change) && member.number !== replaced);
+  if (other === undefined) return null;
+  const { number } = other;
+  return `node ${number} has this address, ${placeOf(change)}, with another key: remove node ${number} first, or choose another address`;
+}
+
+/** No two members may share a part of their keys, and other machines must not reach a cluster with a demo key. */
+function keyFault({ members }: MemberRegister, change: { readonly address: string }): string | null {
+  const twin = members.find((member) => shareAKey(keyOf(member), keyOf(change)));
+  if (twin !== undefined)
+    return `node ${twin.number} has another key, which shares a part with this one, so one of the two is mistyped. If it is that of node ${twin.number}, remove node ${twin.number}, then add this one; otherwise copy this key again`;
+  const isLocal = isLoopback(parseAddress(placeOf(change))?.host ?? '');
+  if (isLocal || !members.some((member) => isDemoKey(keyOf(member)))) return null;
+  return 'the cluster has a demo key, whose secret is public, so all its members must be on this machine';
+}
+
+function learnerFault({ members }: MemberRegister): string | null {
+  const learners = members.filter(({ role }) => role === 'learner');
+  if (learners.length < MEMBERS_MAX) return null;
+  return `${learners.length} new members are catching up: wait for them, or remove one`;
+}
+
+function noSuchMember({ members }: MemberRegister, number: number): ChangeRefusal {
+  const numbers = members.map((member) => member.number).join(', ');
+  return { code: 'NOT_FOUND', message: `there is no node ${number}: the members are ${numbers}` };
+}
+
+function noMajority(silent: readonly RegisteredMember[]): string {
+  const names = silent.map(({ number }) => `node ${number}`).join(' and ');
+  const [are, them] = silent.length === 1 ? ['is', 'it'] : ['are', 'them'];
+  return `no majority would answer: ${names} ${are} silent, or cannot vote yet. Start ${them}, or replace ${them} first`;
+}
+
+function refused(message: string): ChangeRefusal {
+  return { code: 'CHANGE_REFUSED', message };
+}

@@ -1,0 +1,77 @@
+import {
+  ANSWER_HEARTBEATS,
+  ANSWER_MS_MAX,
+  ANSWER_STEP_ENTRIES,
+  APPENDS_IN_FLIGHT_MAX,
+  APPEND_ENTRIES_MAX,
+  APPEND_RESEND_MS,
+  CLOCK_JUMP_REST_MS,
+  FLUSH_ENTRIES_MAX,
+  FORWARDS_IN_FLIGHT_MAX,
+  FORWARDS_WAITING_MAX,
+  FORWARD_BYTES_IN_FLIGHT_MAX,
+  FORWARD_PUSHES_MAX,
+  BUSY_TICK_ENTRIES,
+  LATE_BYTES_MAX,
+  LATE_ENTRIES_MAX,
+  PUSHES_WAITING_BYTES_MAX,
+  PUSH_RETRY_MS,
+  READ_DEADLINE_MS,
+  RECENT_ENTRIES_MAX,
+  REMEMBERED_PUSHES_MAX,
+  REMEMBER_STEP_ENTRIES,
+  UNCOMMITTED_BYTES_MAX,
+  UNCOMMITTED_ENTRIES_MAX,
+} from '../limits';
+import type { LogMessage } from './messages/LogMessage';
+/** A clock, ms: `performance` where time must not go back, `Date` for times that people read. */
+export interface Clock {
+  now(): number;
+}
+
+/** Sends messages to other members. */
+export interface Outbox {
+  /** Sends a message to a peer. The message may be lost. Returns at once and does not throw. */
+  send(peer: string, message: LogMessage): void;
+}
+
+/**
+ * The limits of the log and its pushes that can be set at the start of a node. A simulation makes them small, so that
+ * it reaches them within seconds.
+ */
+export const LOG_LIMITS = {
+  ANSWER_STEP_ENTRIES,
+  APPENDS_IN_FLIGHT_MAX,
+  APPEND_ENTRIES_MAX,
+  APPEND_RESEND_MS,
+  CLOCK_JUMP_REST_MS,
+  FLUSH_ENTRIES_MAX,
+  FORWARDS_IN_FLIGHT_MAX,
+  FORWARDS_WAITING_MAX,
+  FORWARD_BYTES_IN_FLIGHT_MAX,
+  FORWARD_PUSHES_MAX,
+  BUSY_TICK_ENTRIES,
+  LATE_BYTES_MAX,
+  LATE_ENTRIES_MAX,
+  PUSHES_WAITING_BYTES_MAX,
+  PUSH_RETRY_MS,
+  READ_DEADLINE_MS,
+  RECENT_ENTRIES_MAX,
+  REMEMBERED_PUSHES_MAX,
+  REMEMBER_STEP_ENTRIES,
+  UNCOMMITTED_BYTES_MAX,
+  UNCOMMITTED_ENTRIES_MAX,
+};
+
+export type LogLimits = Readonly<typeof LOG_LIMITS>;
+
+/** The limits of a cluster with this heartbeat, ms. Members that are far apart have a long one, and wait longer for an answer. */
+export function limitsFor(heartbeat: number, given: Partial<LogLimits>): LogLimits {
+  const answerMs = Math.min(ANSWER_HEARTBEATS * heartbeat, ANSWER_MS_MAX);
+  return {
+    ...LOG_LIMITS,
+    APPEND_RESEND_MS: Math.max(APPEND_RESEND_MS, answerMs),
+    PUSH_RETRY_MS: Math.max(PUSH_RETRY_MS, answerMs),
+    ...given,
+  };
+}

@@ -1,0 +1,156 @@
+import { REGISTER_LEVEL } from '../../storage/MemberRegister';
+import { PROTOCOL_VERSION_LOWEST } from '../../transport/hello';
+import { StartError } from '../../errors';
+import type { LogStore } from '../../storage/LogStore';
+import { PacketType, type ElectionPacket } from '../messages/ElectionPacket';
+import { hasQuorum, type Report, type Voters } from './Members';
+
+/** A feature that nodes of an earlier release do not know, and must not meet. */
+export interface Feature {
+  readonly name: string;
+  /** The cluster's level that the first use of the feature needs: 1, 2, 3, … */
+  readonly level: number;
+  /** The protocol version that a node must support for it. No earlier release supports that version. */
+  readonly protocolVersion: number;
+}
+
+/** Members that change while the cluster runs. */
+export const CHANGING_MEMBERS: Feature = {
+  name: 'changing members',
+  level: REGISTER_LEVEL,
+  protocolVersion: 8,
+};
+
+/**
+ * All features that need a level, the lowest level first. Until one is used, the cluster stays at level 0, and release 0.2.0
+ * can run in it.
+ *
+ * An upgrade alone changes nothing that an earlier release could not read. So every node can go back. That ends with the
+ * first use of a feature that is listed here: {@link ClusterLevel} then raises the cluster's level for good.
+ */
+export const FEATURES: readonly Feature[] = [CHANGING_MEMBERS];
+
+/** The highest level that this release knows. */
+export function highestLevel(): number {
+  return FEATURES.at(-1)?.level ?? 0;
+}
+
+/** The lowest protocol version that a node in a cluster of this level supports. */
+export function lowestVersionAt(level: number): number {
+  const used = FEATURES.findLast((feature) => feature.level <= level);
+  return used?.protocolVersion ?? PROTOCOL_VERSION_LOWEST;
+}
+
+/** Why a feature cannot be used now. */
+export type LevelRefusal =
+  /** These members run a release that does not know the feature. */
+  | { readonly reason: 'outdated'; readonly members: readonly string[] }
+  /** This node does not lead, or no longer does, or reaches no quorum. */
+  | { readonly reason: 'no leader' };
+
+export interface ClusterLevelParts {
+  readonly store: LogStore;
+  readonly members: Voters & { readonly peers: readonly string[] };
+  /** The protocol version of the link to a member; null while there is none. */
+  readonly protocolVersionOf: (peer: string) => number | null;
+  /** The term in which this node leads; null while it does not lead. */
+  readonly leaderTerm: () => number | null;
+  /** The level of this node has risen. Links that speak an earlier protocol must be closed. */
+  readonly onRaised: () => void;
+}
+
+interface Use {
+  readonly level: number;
+  readonly done: (refusal: LevelRefusal | null) => void;
+}
+
+/**
+ * The cluster's level says which features it has used. Every node saves it, and reports it in each packet of the election.
+ * A node that receives a higher level saves it before it handles the packet.
+ *
+ * The first use of a feature raises the level. The leader saves the level, and the followers learn it from its heartbeats.
+ * The feature is used once a quorum has the level on disk. So every later leader knows it: one of the votes for that leader
+ * came from this quorum, and a vote reports the level.
+ */
+export class ClusterLevel {
+  /** The term in which this node leads; null while it does not lead. */
+  private term: number | null = null;
+  /** The level that each follower has saved, as it reported in this term. */
+  private readonly reported = new Map<string, Report & { readonly level: number }>();
+  private uses: Use[] = [];
+
+  /** @throws StartError DATA_FOREIGN when the cluster has used a feature that this release does not know */
+  constructor(private readonly parts: ClusterLevelParts) {
+    const { level = 0, place } = parts.store;
+    if (level > highestLevel())
+      throw new StartError(
+        'DATA_FOREIGN',
+        `the cluster of ${place} uses features of a later release than this one (level ${level}, and this release knows ` +
+          `${highestLevel()}): run the release that the other nodes run`,
+      );
+  }
+
+  get level(): number {
+    return this.parts.store.level ?? 0;
+  }
+
+  /** A packet of a member came. Call this before the election handles the packet. */
+  heard({ publicKey, type, term, data }: ElectionPacket): void {
+    const { level = 0, votes } = data;
+    if (level > this.level && level <= highestLevel()) this.raise(level);
+    this.follow();
+    // An answer of a later term does not count. Its sender may have voted for another leader before it knew the level.
+    if (type === PacketType.HEARD && term === this.term)
+      this.reported.set(publicKey, { level, voter: votes });
+    this.settle();
+  }
+
+  /**
+   * Calls `done(null)` as soon as a quorum is known to have saved the feature's level. From then on the feature may be used.
+   * Calls `done` with the reason if the feature cannot be used. If that is known at once, the level does not rise.
+   */
+  use({ level, protocolVersion }: Feature, done: Use['done']): void {
+    const { members, protocolVersionOf, leaderTerm } = this.parts;
+    this.follow();
+    const outdated = members.peers.filter((peer) => (protocolVersionOf(peer) ?? Infinity) < protocolVersion);
+    const reachesQuorum = hasQuorum(members, this.reported, (_, peer) => protocolVersionOf(peer) !== null);
+    if (outdated.length > 0) done({ reason: 'outdated', members: outdated });
+    else if (leaderTerm() === null || !reachesQuorum) done({ reason: 'no leader' });
+    else {
+      if (level > this.level) this.raise(level);
+      this.uses.push({ level, done });
+      this.settle();
+    }
+  }
+
+  /** Call this when the term or the leader has changed. Uses that wait for a quorum fail if this node no longer leads. */
+  follow(): void {
+    const term = this.parts.leaderTerm();
+    if (term === this.term) return;
+    this.term = term;
+    this.reported.clear();
+    const failed = this.uses;
+    this.uses = [];
+    for (const { done } of failed) done({ reason: 'no leader' });
+  }
+
+  private raise(level: number): void {
+    const { store, onRaised } = this.parts;
+    // A member that has no place in the cluster yet cannot save a level. It learns the level again once it has a place.
+    if (store.membership === 'none') return;
+    store.setLevel?.(level);
+    onRaised();
+  }
+
+  /** Ends the uses whose level a quorum has. */
+  private settle(): void {
+    if (this.uses.length === 0) return;
+    const ready = this.uses.filter(({ level }) => this.hasQuorum(level));
+    this.uses = this.uses.filter((use) => !ready.includes(use));
+    for (const { done } of ready) done(null);
+  }
+
+  private hasQuorum(wanted: number): boolean {
+    return hasQuorum(this.parts.members, this.reported, ({ level }) => level >= wanted);
+  }
+}

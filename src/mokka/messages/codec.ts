@@ -1,0 +1,210 @@
+import { Packr, Unpackr } from 'msgpackr';
+import type { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../transport/hello';
+import { invariant, ProtocolError } from '../../errors';
+import type { LogMessage } from './LogMessage';
+import type { MessageForm } from './fields';
+import {
+  answersV7,
+  forwardV7,
+  askLagsV7,
+  confirmV7,
+  confirmedV7,
+  lagsV7,
+  trimV7,
+  trimRefusedV7,
+  appendV7,
+  appendedV7,
+  commitV7,
+  readmitV7,
+} from './v7';
+import { forwardInOrderV9, readersV9 } from './v9';
+import { changeMembersV8, lagsV8, membersChangedV8, askReceiptsV8, neededV8, receiptsV8 } from './v8';
+
+/** Every message by its type. */
+export type Messages = { readonly [Message in LogMessage as Message['type']]: Message };
+
+/** The form of every message. */
+type AllForms = { readonly [Type in keyof Messages]: MessageForm<Messages[Type]> };
+
+/** The forms that a protocol version speaks. */
+export type Forms = Partial<AllForms>;
+
+/** Release 0.2.0 speaks this version. The forms of a released version never change (docs/developing.md). */
+const VERSION_7 = {
+  append: appendV7,
+  appended: appendedV7,
+  readmit: readmitV7,
+  commit: commitV7,
+  forward: forwardV7,
+  answers: answersV7,
+  confirm: confirmV7,
+  confirmed: confirmedV7,
+  askLags: askLagsV7,
+  lags: lagsV7,
+  trim: trimV7,
+  trimRefused: trimRefusedV7,
+} satisfies Forms;
+
+/** Release 0.3.0 speaks this version. */
+const VERSION_8 = {
+  ...VERSION_7,
+  askReceipts: askReceiptsV8,
+  receipts: receiptsV8,
+  needed: neededV8,
+  lags: lagsV8,
+  changeMembers: changeMembersV8,
+  membersChanged: membersChangedV8,
+} satisfies Forms;
+
+const VERSION_9 = { ...VERSION_8, forwardInOrder: forwardInOrderV9, readers: readersV9 } satisfies Forms;
+
+type Lowest = typeof PROTOCOL_VERSION_LOWEST;
+type Latest = typeof PROTOCOL_VERSION;
+
+/** The forms of each protocol version. The latest has one of every message: the compiler reports a missing one. */
+export const FORMS: Readonly<Record<Lowest | 8, Forms> & Record<Latest, AllForms>> = {
+  7: VERSION_7,
+  8: VERSION_8,
+  9: VERSION_9,
+};
+
+/** Makes the message of an array that starts with the tag of its form. */
+type FromWire = (wire: unknown) => LogMessage;
+
+interface Version {
+  readonly forms: Forms;
+  readonly byTag: ReadonlyMap<unknown, FromWire>;
+}
+
+const versions: ReadonlyMap<number, Version> = new Map(
+  Object.entries(FORMS).map(([version, forms]: [string, Forms]) => [
+    Number(version),
+    { forms, byTag: new Map(Object.values(forms).map(({ tag, fromWire }) => [tag, fromWire])) },
+  ]),
+);
+
+const packer = new Packr({ useRecords: false });
+const unpacker = new Unpackr({ useRecords: false, mapsAsObjects: false });
+
+/** Whether a protocol version has this message. */
+export function knowsMessage(version: number, type: keyof Messages): boolean {
+  return versionOf(version).forms[type] !== undefined;
+}
+
+/**
+ * Encodes a message for a link that speaks this protocol version. The version must know the message: senders check that
+ * first.
+ */
+export function encodeLogMessage(message: LogMessage, version: number): Buffer {
+  return packer.pack(toWire(message.type, message, version));
+}
+
+function toWire<Type extends keyof Messages>(
+  type: Type,
+  message: Messages[Type],
+  version: number,
+): readonly unknown[] {
+  const form = versionOf(version).forms[type];
+  invariant(form !== undefined, () => `protocol version ${version} has no message ${type}`);
+  return form.toWire(message);
+}
+
+/**
+ * Reads a message that came on a link that speaks this protocol version.
+ *
+ * @throws ProtocolError when the bytes are no message of this version within the limits.
+ */
+export function decodeLogMessage(bytes: Buffer, version: number): LogMessage {
+  const { byTag } = versionOf(version);
+  checkMsgpackShape(bytes);
+  let unpacked: unknown;
+  try {
+    unpacked = unpacker.unpack(bytes);
+  } catch (cause) {
+    throw new ProtocolError('a log message is no msgpack', { cause });
+  }
+  const fromWire = Array.isArray(unpacked) ? byTag.get(unpacked[0]) : undefined;
+  if (fromWire === undefined) throw new ProtocolError('a log message of no known type');
+  return fromWire(unpacked);
+}
+
+function versionOf(version: number): Version {
+  const known = versions.get(version);
+  invariant(known !== undefined, () => `no protocol version ${version}`);
+  return known;
+}
+
+/** Levels of arrays: a message, a list in it, and the items of that list. */
+const DEPTH_MAX = 3;
+
+/** Number of bytes after the tag, for values of a fixed size: numbers as they are packed here, nil and booleans. */
+const SCALAR_BYTES: ReadonlyMap<number, number> = new Map([
+  [0xc0, 0],
+  [0xc2, 0],
+  [0xc3, 0],
+  [0xcb, 8],
+  [0xcc, 1],
+  [0xcd, 2],
+  [0xce, 4],
+]);
+
+/** For binary data: number of bytes after the tag that hold its length. */
+const BINARY_LENGTH_BYTES: ReadonlyMap<number, number> = new Map([
+  [0xc4, 1],
+  [0xc5, 2],
+  [0xc6, 4],
+]);
+
+const POSITIVE_FIXINT_MAX = 0x7f;
+const FIXARRAY = 0x90;
+const FIXSTR = 0xa0;
+const FIXSTR_MAX = 0xbf;
+const ARRAY_16 = 0xdc;
+
+/**
+ * Checks that the bytes are exactly one msgpack value, that it has only the few kinds of values that messages use, and
+ * that no length in it goes beyond the end.
+ *
+ * Call this before msgpackr. From other input msgpackr also makes maps, sets, regular expressions and functions. If
+ * there are surplus bytes, the text of its error contains everything it has read.
+ *
+ * @throws ProtocolError
+ */
+export function checkMsgpackShape(bytes: Buffer): void {
+  if (endOfValue(bytes, 0, 1) !== bytes.length)
+    throw new ProtocolError('a log message has bytes after its end');
+}
+
+function endOfValue(bytes: Buffer, at: number, depth: number): number {
+  const tag = bytes[at] ?? cutShort();
+  const next = at + 1;
+  if (tag <= POSITIVE_FIXINT_MAX) return next;
+  if (tag >= FIXSTR && tag <= FIXSTR_MAX) return endWithin(bytes, next + tag - FIXSTR);
+  if (tag >= FIXARRAY && tag < FIXSTR) return endOfArray(bytes, next, tag - FIXARRAY, depth);
+  if (tag === ARRAY_16) {
+    const start = endWithin(bytes, next + 2);
+    return endOfArray(bytes, start, bytes.readUInt16BE(next), depth);
+  }
+  const scalarBytes = SCALAR_BYTES.get(tag);
+  if (scalarBytes !== undefined) return endWithin(bytes, next + scalarBytes);
+  const lengthBytes = BINARY_LENGTH_BYTES.get(tag);
+  if (lengthBytes === undefined)
+    throw new ProtocolError(`a log message has a value of the kind 0x${tag.toString(16)}`);
+  const start = endWithin(bytes, next + lengthBytes);
+  return endWithin(bytes, start + bytes.readUIntBE(next, lengthBytes));
+}
+
+function endOfArray(bytes: Buffer, start: number, count: number, depth: number): number {
+  if (depth > DEPTH_MAX) throw new ProtocolError('a log message has lists within its lists');
+  let at = start;
+  for (let read = 0; read < count; read++) at = endOfValue(bytes, at, depth + 1);
+  return at;
+}
+
+function endWithin(bytes: Buffer, end: number): number {
+  return end <= bytes.length ? end : cutShort();
+}
+
+function cutShort(): never {
+  throw new ProtocolError('a log message is cut short');
+}

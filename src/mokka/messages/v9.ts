@@ -1,0 +1,32 @@
+import { z } from 'zod';
+import { bytes, number, messageForm, entryNumber } from './fields';
+import type { ForwardInOrderMessage, ReadersMessage } from './LogMessage';
+import { decodePushes, encodePushes } from './v7';
+
+const FORWARD_IN_ORDER = 18;
+
+export const forwardInOrderV9 = messageForm({
+  tag: FORWARD_IN_ORDER,
+  schema: z.tuple([z.literal(FORWARD_IN_ORDER), number, number, number, bytes]),
+  toWire: ({ first, pushes }: ForwardInOrderMessage) => [
+    FORWARD_IN_ORDER,
+    first.sequence,
+    first.position,
+    first.committed,
+    encodePushes(pushes),
+  ],
+  fromWire: (wire) => ({
+    type: 'forwardInOrder',
+    first: { sequence: wire[1], position: wire[2], committed: wire[3] },
+    pushes: decodePushes(wire[4]),
+  }),
+});
+
+const READERS = 19;
+
+export const readersV9 = messageForm({
+  tag: READERS,
+  schema: z.tuple([z.literal(READERS), entryNumber]),
+  toWire: (message: ReadersMessage) => [READERS, message.term],
+  fromWire: (wire) => ({ type: 'readers', term: wire[1] }),
+});

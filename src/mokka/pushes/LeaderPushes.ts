@@ -1,0 +1,328 @@
+import { FORWARD_BYTES_WAITING_MAX, SEQUENCES_MAX } from '../../limits/pushes';
+import { payloadId, type PushId } from '../../entry/Entry';
+import { Deque } from '../../collections/Deque';
+import type { LogLimits, Outbox } from '../context';
+import type { ReplicatedLog } from '../replication/ReplicatedLog';
+import { isFailedCondition, type Proposal, type ProposalResult } from '../replication/Leader';
+import {
+  type ForwardedPush,
+  type PushOrder,
+  committedPush,
+  type CommittedAnswer,
+  type PushAnswer,
+  type RefusedAnswer,
+  type AnswersMessage,
+} from '../messages/LogMessage';
+import type { ReadableLog } from '../log/LocalLog';
+
+/** A push that waits for the leader's log. */
+interface WaitingPush extends Proposal {
+  /** null: it belongs to no sequence. */
+  readonly order: PushOrder | null;
+}
+
+/** Pushes that wait for the leader's log, either of its own users or of one peer. */
+export interface PushSource {
+  /**
+   * Removes and returns the next push for the log. Returns null if none can be proposed now: none waits, or the last log
+   * of its key is not known yet.
+   *
+   * @param now monotonic ms
+   */
+  nextProposal(now: number): WaitingPush | null;
+}
+
+/**
+ * The pushes that wait for the leader's log, of its own users and of other nodes. They are proposed in steps, as many
+ * as the log has room for, and one from each node in turn. So a burst at one node delays neither heartbeats nor the
+ * pushes of other nodes.
+ */
+export class PushIntake {
+  private readonly forwarded = new Map<string, ForwardedQueue>();
+  /** The node's own pushes first, then those of each peer. `pusher` is the peer, and null for this node. */
+  private readonly sources: { readonly pusher: string | null; readonly pushes: PushSource }[];
+  private readonly positions = new SequencePositions();
+  private turn = 0;
+
+  constructor(
+    private readonly log: Pick<ReplicatedLog, 'hasRoom' | 'canPropose' | 'foresee' | 'propose'>,
+    own: PushSource,
+    private readonly answers: Pick<LeaderAnswers, 'proposed'>,
+    private readonly limits: LogLimits,
+  ) {
+    this.sources = [{ pusher: null, pushes: own }];
+  }
+
+  /** Whether pushes of other nodes wait. */
+  get holdsForwarded(): boolean {
+    for (const { pushes } of this.forwarded.values()) if (pushes.length > 0) return true;
+    return false;
+  }
+
+  /**
+   * Takes a push of a peer. The next flush calls {@link step}, which proposes it. If too many wait already, the push is
+   * dropped, and the peer sends it again.
+   *
+   * @throws MalformedEntryError when the payload is malformed.
+   */
+  take(
+    peer: string,
+    { since, ifLast, ifKeyLast, payload }: ForwardedPush,
+    order: PushOrder | null = null,
+  ): void {
+    const id = payloadId(payload);
+    let queue = this.forwarded.get(peer);
+    if (queue === undefined) {
+      queue = new ForwardedQueue(this.log, this.limits);
+      this.forwarded.set(peer, queue);
+      this.sources.push({ pusher: peer, pushes: queue });
+    }
+    queue.add({ id, since, ifLast, ifKeyLast, payload, order });
+  }
+
+  /** Proposes as many pushes as the log has room for. Each flush calls this. */
+  step(now: number): void {
+    const { sources, log } = this;
+    for (let empty = 0; empty < sources.length && log.hasRoom; this.turn++) {
+      const source = sources[this.turn % sources.length];
+      const push = source?.pushes.nextProposal(now) ?? null;
+      if (source === undefined || push === null) empty++;
+      else {
+        empty = 0;
+        this.propose(push, source.pusher);
+      }
+    }
+  }
+
+  /** Drops the pushes of other nodes: this node no longer leads, or leads in another term. */
+  clear(): void {
+    for (const queue of this.forwarded.values()) queue.clear();
+    this.positions.clear();
+  }
+
+  private propose(push: WaitingPush, pusher: string | null): void {
+    const { order } = push;
+    if (order !== null && !this.positions.allows(order)) return;
+    const result = this.log.propose(push, pusher);
+    if (order !== null && typeof result !== 'string' && !isFailedCondition(result))
+      this.positions.appended(order);
+    this.answers.proposed(pusher, push, result);
+  }
+}
+
+/** The pushes that one peer forwarded, in their order. */
+class ForwardedQueue implements PushSource {
+  pushes = new Deque<WaitingPush>();
+  private bytes = 0;
+
+  constructor(
+    private readonly log: Pick<ReplicatedLog, 'canPropose' | 'foresee'>,
+    private readonly limits: LogLimits,
+  ) {}
+
+  add(push: WaitingPush): void {
+    const bytes = this.bytes + push.payload.length;
+    if (this.pushes.length >= this.limits.FORWARDS_WAITING_MAX || bytes > FORWARD_BYTES_WAITING_MAX) return;
+    this.bytes = bytes;
+    this.pushes.push(push);
+    this.log.foresee(push);
+  }
+
+  nextProposal(): WaitingPush | null {
+    const push = this.pushes.at(0);
+    if (push === undefined || !this.log.canPropose(push)) return null;
+    this.pushes.shift();
+    this.bytes -= push.payload.length;
+    return push;
+  }
+
+  clear(): void {
+    this.pushes = new Deque();
+    this.bytes = 0;
+  }
+}
+
+/**
+ * On a leader, for one term: how many pushes of each PushSequence are in its log. A leader's log only grows in its term. So
+ * a push whose predecessors are counted here is appended after them. Any other push is dropped, and its node sends it again.
+ *
+ * A sequence that was not used for long is forgotten. It goes on when its node knows the earlier pushes to be committed.
+ */
+export class SequencePositions {
+  private newer = new Map<number, number>();
+  private older = new Map<number, number>();
+
+  /** Whether all earlier pushes of its sequence are in the log. */
+  allows({ sequence, position, committed }: PushOrder): boolean {
+    return position <= committed || position <= this.countOf(sequence);
+  }
+
+  /** A push that {@link allows} accepted is in the log. */
+  appended({ sequence, position }: PushOrder): void {
+    if (position < this.countOf(sequence)) return;
+    if (this.newer.size >= SEQUENCES_MAX) [this.older, this.newer] = [this.newer, new Map<number, number>()];
+    this.newer.set(sequence, position + 1);
+  }
+
+  /** This node no longer leads, or leads in another term. */
+  clear(): void {
+    this.newer.clear();
+    this.older.clear();
+  }
+
+  private countOf(sequence: number): number {
+    return this.newer.get(sequence) ?? this.older.get(sequence) ?? 0;
+  }
+}
+
+/** Says whether this node leads. */
+export interface LeadershipProof {
+  /**
+   * Calls `done(true)` once a quorum has confirmed, after this call, that this node leads. Calls `done(false)` if it
+   * does not lead, or ceases to lead before that.
+   */
+  confirmLeadership(done: (leads: boolean) => void): void;
+}
+
+/** The node whose user made a push: a peer, or null for this node. */
+type Pusher = string | null;
+
+/**
+ * A push whose answer waits until an entry is committed. That is the push's own entry. If the push's condition failed, it is
+ * the last entry at the time of the check (see FailedCondition).
+ */
+interface Uncommitted {
+  /** The index of that entry. */
+  readonly index: number;
+  readonly pusher: Pusher;
+  readonly id: PushId;
+  /** The answer to send if the push's condition failed; null if the entry is the push's own. */
+  readonly refusal: FinalRefusal | null;
+}
+
+/** The answer to a push whose condition failed. */
+interface FinalRefusal {
+  readonly answer: RefusedAnswer;
+  /** See FailedCondition. */
+  readonly needsQuorum: boolean;
+}
+
+/**
+ * The leader's answers to pushes, of its own users and of other nodes. Most pushes need none, because their node finds the
+ * committed entry in its own log. The leader answers in three cases:
+ * - It refuses the push.
+ * - The entry was committed before the push came. The node may have searched past it.
+ * - The entry is committed before it was sent to the follower. The follower lags, and would find the entry late.
+ */
+export class LeaderAnswers {
+  /** In the order of their indexes. */
+  private readonly uncommitted = new Deque<Uncommitted>();
+  private readonly answers = new Map<Pusher, PushAnswer[]>();
+
+  constructor(
+    private readonly log: Pick<ReplicatedLog, 'term' | 'wasSent'> & {
+      readonly localLog: Pick<ReadableLog, 'commitIndex' | 'entryAt'>;
+    },
+    private readonly outbox: Outbox,
+    private readonly limits: LogLimits,
+    private readonly leadership: LeadershipProof,
+    private readonly ownPushes: { answered(message: AnswersMessage): void },
+  ) {}
+
+  /** A push was proposed to the log, with this result. */
+  proposed(pusher: Pusher, { id, since }: Proposal, result: ProposalResult): void {
+    if (typeof result === 'string')
+      this.answer(pusher, { ...id, refused: result, since, lastLogNumber: null });
+    else if (isFailedCondition(result)) {
+      const { lastLogNumber, isForgotten, judgedAt, needsQuorum = false } = result;
+      const refused = isForgotten === true ? 'TRIMMED' : 'CONDITION_FAILED';
+      const refusal = { answer: { ...id, refused, since, lastLogNumber }, needsQuorum } as const;
+      if (judgedAt <= this.log.localLog.commitIndex) this.refuse(pusher, refusal);
+      else this.answerLater({ index: judgedAt, pusher, id, refusal });
+    } else if (result.index <= this.log.localLog.commitIndex)
+      // The push is a retry.
+      this.answer(pusher, { ...id, committed: committedPush(result) });
+    // The leader's own LogApi always finds the entry in the log.
+    else if (pusher !== null) this.answerLater({ index: result.index, pusher, id, refusal: null });
+  }
+
+  /** commitIndex rose. */
+  committed(): void {
+    const { localLog } = this.log;
+    for (;;) {
+      const first = this.uncommitted.at(0);
+      if (first === undefined || first.index > localLog.commitIndex) return;
+      this.uncommitted.shift();
+      const { index, pusher, id, refusal } = first;
+      if (refusal !== null) {
+        this.refuse(pusher, refusal);
+        continue;
+      }
+      const entry = pusher === null || this.log.wasSent(pusher, index) ? null : localLog.entryAt(index);
+      if (entry !== null) this.answer(pusher, { ...id, committed: committedPush(entry) });
+    }
+  }
+
+  /** Whether {@link send} has something to do. */
+  get hasAnswers(): boolean {
+    return this.answers.size > 0;
+  }
+
+  /** Sends the answers that were collected since the last call. */
+  send(): void {
+    if (this.answers.size === 0) return;
+    const { term, localLog } = this.log;
+    const { commitIndex } = localLog;
+    for (const [pusher, answers] of this.answers)
+      for (let at = 0; at < answers.length; at += this.limits.FORWARD_PUSHES_MAX) {
+        const { committed, refused } = byOutcome(answers.slice(at, at + this.limits.FORWARD_PUSHES_MAX));
+        const message = { type: 'answers', term, commitIndex, committed, refused } as const;
+        if (pusher === null) this.ownPushes.answered(message);
+        else this.outbox.send(pusher, message);
+      }
+    this.answers.clear();
+  }
+
+  /** Drops the answers: this node no longer leads, or leads in another term. */
+  clear(): void {
+    this.answers.clear();
+    while (this.uncommitted.shift() !== undefined);
+  }
+
+  private answerLater(push: Uncommitted): void {
+    // If the push is a retry, its entry may be older than others in the list.
+    let place = this.uncommitted.length;
+    while ((this.uncommitted.at(place - 1)?.index ?? 0) > push.index) place--;
+    this.uncommitted.insert(place, push);
+  }
+
+  /**
+   * Answers a push whose condition failed, once the entry at `judgedAt` is committed. With `needsQuorum` it answers
+   * only if a quorum confirms that this node still leads. Otherwise the next leader checks the condition.
+   */
+  private refuse(pusher: Pusher, { answer, needsQuorum }: FinalRefusal): void {
+    if (!needsQuorum) this.answer(pusher, answer);
+    else
+      this.leadership.confirmLeadership((leads) => {
+        if (leads) this.answer(pusher, answer);
+      });
+  }
+
+  private answer(pusher: Pusher, answer: PushAnswer): void {
+    const answers = this.answers.get(pusher);
+    if (answers === undefined) this.answers.set(pusher, [answer]);
+    else answers.push(answer);
+  }
+}
+
+function byOutcome(answers: readonly PushAnswer[]): {
+  readonly committed: readonly CommittedAnswer[];
+  readonly refused: readonly RefusedAnswer[];
+} {
+  const committed: CommittedAnswer[] = [];
+  const refused: RefusedAnswer[] = [];
+  for (const answer of answers)
+    if ('refused' in answer) refused.push(answer);
+    else committed.push(answer);
+  return { committed, refused };
+}

@@ -1,0 +1,563 @@
+import { invariant, ProtocolError } from '../../errors';
+import { APPEND_BYTES_MAX, CATCH_UP_FACTOR, FLUSH_BYTES_MAX, READERS_REPORT_VALID_MS } from '../../limits';
+import { entryHash, type Entry, type PushId } from '../../entry/Entry';
+import type { PushedEntry } from '../../entry/LogPoint';
+import type { AppendedMessage, Refusal } from '../messages/LogMessage';
+import type { Outbox, Clock } from '../context';
+import type { LocalLog } from '../log/LocalLog';
+import { counts, hasQuorum, quorumValue, type Voters } from '../members/Members';
+import { Progress } from './Progress';
+
+/** The members of the cluster, as its leader counts them. */
+export interface ReplicationMembers extends Voters {
+  /** Public keys of the other members, whether they vote or not. */
+  readonly peers: readonly string[];
+}
+
+/** A push that is to become an entry. */
+export interface Proposal {
+  readonly id: PushId;
+  /** See ForwardedPush. */
+  readonly since: number | null;
+  /** See ForwardedPush. */
+  readonly ifLast: number | null;
+  /** See ForwardedPush. */
+  readonly ifKeyLast: number | null;
+  readonly payload: Buffer;
+}
+
+/**
+ * The last log, of all or of the push's key, is not the one that the push requires. This result is final, and may be
+ * answered, once the entry at `judgedAt` is committed. With `needsQuorum`, a quorum must also have confirmed after that
+ * commit that the leader still leads.
+ */
+export interface FailedCondition {
+  /**
+   * The number of the last log, of all or of the push's key, depending on the condition. 0 if there is none; the
+   * floor's log number if that log is trimmed.
+   */
+  readonly lastLogNumber: number;
+  /** The key has no log after the floor, and it is not known which was its last one before. */
+  readonly isForgotten?: true;
+  /**
+   * The last entry when the condition was checked. Until it is committed, the next leader may have another entry at
+   * this index.
+   */
+  readonly judgedAt: number;
+  /**
+   * A leader that was replaced without knowing it lacks the entries that the next one committed. The required log may
+   * be among them.
+   */
+  readonly needsQuorum?: true;
+}
+
+/** The result of a proposal: the push's entry, which may be trimmed already, or the reason why it has none. */
+export type ProposalResult = PushedEntry | Refusal | FailedCondition;
+
+export function isFailedCondition(result: PushedEntry | FailedCondition): result is FailedCondition {
+  return 'judgedAt' in result;
+}
+
+/**
+ * The leader's half of Raft's log replication, for one term (Raft, 5.3 and 5.4.2). It is a plain state machine.
+ *
+ * Proposals are staged. {@link flush} first sends the staged entries to the followers, and then writes them to the
+ * leader's disk. So all disks work at the same time. The leader counts itself only for entries that are on its disk.
+ *
+ * The next quorum. A commit needs a quorum, not every follower. So the leader sends a few entries at once only to as
+ * many followers as make a quorum with it: first to those whose users wait for an entry, then to those with the highest
+ * matchIndex. The others get these entries with the next tick, many in one append. Example: five nodes, and a user at B
+ * waits. B and the follower with the highest matchIndex get each entry at once, the other two a few ms later. If a
+ * follower does not answer, its matchIndex falls behind, and another follower replaces it.
+ *
+ * Waiting users. A follower finds the entry of its user's push in its own log, once it knows that the entry is committed.
+ * So the leader sends commitIndex at once to a follower whose user waits, in a `commit` message. Other followers learn it
+ * with their next append. A follower that reports live readers waits for every entry: it gets entries and commitIndex at once.
+ *
+ * The floor. Trimmed entries are never sent again. A follower that lacks some of them gets the floor and the entries
+ * after it. Its log then begins at that floor.
+ *
+ * Room. Followers report in their answers which entries their disks have room for. If a quorum answers but no quorum
+ * has room for logs of users, pushes are refused, and nothing of them is stored. Elections, reads and trims continue. A
+ * follower that reports room `none` gets no entries until it has some room again, or until the leader's floor lets it
+ * drop its entries. There are two exceptions:
+ * - It gets the leader's floor, so that it can trim as much as the others.
+ * - If no quorum has any room, it gets the entries up to the last one that the leader made without a push. Otherwise no
+ *   trim could be committed, and no room freed. Nor could the first entry of a term be committed, which reads need. The
+ *   message `needed` allows the follower to store these entries.
+ *
+ * Readmission. A follower that lost its disk is no voter until two things are true. It has the leader's log up to a
+ * fence, an empty entry that the leader appended after it learned of the loss. And a majority without that follower has
+ * committed the fence. Then every quorum that counted the follower before the loss shares another node with that
+ * majority. And no candidate that the follower voted for before can still win, since its log lacks the fence.
+ */
+export class Replication {
+  private readonly progress = new Map<string, Progress>();
+  /**
+   * Only entries from this index on are committed by counting copies, since they are from this leader's term (Raft,
+   * 5.4.2).
+   */
+  private readonly firstIndex: number;
+  /**
+   * Index up to which entries may be sent. Only {@link flush} raises it, and gives these entries to the store in the
+   * same step. So followers never have entries that the leader's store was not given.
+   */
+  private sendableTo: number;
+  /**
+   * The last entry that the leader made without a push: an empty one or a trim. It must be committed even if there is
+   * no room.
+   */
+  private indexWithoutPush: number;
+  /** The log's last index at the last tick, and the number of entries that were made between the last two ticks. */
+  private lastTickIndex: number;
+  private madeInLastTick = 0;
+  /** The date of the logs that are proposed for the next flush. The clocks are read once for all of them. */
+  private proposedAt: number | null = null;
+
+  constructor(
+    readonly term: number,
+    private readonly members: ReplicationMembers,
+    private readonly log: LocalLog,
+    private readonly outbox: Outbox,
+    private readonly wallClock: Clock,
+    private readonly onCommit: () => void,
+    /** Whether a process of a member that lost its disk may count again. */
+    private readonly mayReadmit: (peer: string, incarnation: string) => boolean,
+  ) {
+    this.membersChanged();
+    this.sendableTo = this.lastTickIndex = log.lastIndex;
+    this.firstIndex = this.indexWithoutPush = this.log.stage(term, wallClock.now(), null).index;
+  }
+
+  /** The cluster has other members. From now on commits are counted by them. */
+  membersChanged(): void {
+    const { members, log, progress } = this;
+    const { peers } = members;
+    for (const peer of progress.keys()) if (!peers.includes(peer)) progress.delete(peer);
+    for (const peer of peers)
+      if (!progress.has(peer)) progress.set(peer, new Progress(peer, log.lastIndex, log.limits));
+  }
+
+  /** Whether a majority of the present voters has everything that is committed. */
+  get isCommitShared(): boolean {
+    return this.quorumIndex() >= this.log.commitIndex;
+  }
+
+  /** How many entries a follower lacks. null: it has not caught up since it was new, or lost its disk. */
+  behindOf(peer: string): number | null {
+    const progress = this.progress.get(peer);
+    return progress?.voter === true ? this.log.lastIndex - progress.matchIndex : null;
+  }
+
+  /** Whether the leader has committed an entry of its term. Only then does it know all committed entries (Raft, 8). */
+  get knowsCommitted(): boolean {
+    return this.log.commitIndex >= this.firstIndex;
+  }
+
+  /** Index up to which a follower's log is known to match. */
+  matchIndexOf(peer: string): number | null {
+    return this.progress.get(peer)?.matchIndex ?? null;
+  }
+
+  /** Whether an entry was sent to a voter. If so, messages that are sent to the voter now arrive after that entry. */
+  wasSent(peer: string, index: number): boolean {
+    const progress = this.progress.get(peer);
+    return progress !== undefined && this.isActiveVoter(progress) && progress.nextIndex > index;
+  }
+
+  /** Whether a follower must be sent more entries now. Entries from disk are sent one append in a step. */
+  get owesEntries(): boolean {
+    for (const progress of this.progress.values())
+      if (this.owesTo(progress) && !this.canWait(progress)) return true;
+    return false;
+  }
+
+  /** The followers whose committed entries differ from this log, and the first such index. */
+  get diverged(): { peer: string; index: number }[] {
+    return [...this.progress].flatMap(([peer, { divergedAt }]) =>
+      divergedAt === null ? [] : [{ peer, index: divergedAt }],
+    );
+  }
+
+  /** Whether too few voters agree with the committed entries of this leader to ever be a quorum. */
+  get isBlocked(): boolean {
+    let agreeing = 1;
+    // This runs for each push, so it makes no list.
+    for (const { divergedAt, peer } of this.progress.values())
+      if (divergedAt === null && this.members.isVoter(peer)) agreeing++;
+    return agreeing < this.members.quorum;
+  }
+
+  /** The voters that answer and have the whole log. If some of them have room, only those. */
+  get upToDateVoters(): string[] {
+    const voters = [...this.progress].filter(
+      ([, progress]) => this.isActiveVoter(progress) && progress.matchIndex === this.log.lastIndex,
+    );
+    const roomy = voters.filter(([, { room }]) => room === 'some');
+    return (roomy.length > 0 ? roomy : voters).map(([peer]) => peer);
+  }
+
+  /**
+   * Whether too few disks have room for more logs of users:
+   * - `quorum`: a quorum answers, but no quorum has room.
+   * - `leader`: the leader's disk has no room. As far as is known a quorum of others has room, so one of them should
+   *   lead.
+   * - null: there is room, or too few members answer to know.
+   */
+  get fullness(): 'leader' | 'quorum' | null {
+    const isFull = this.log.room !== 'some';
+    const { members, progress } = this;
+    const hasRoom = hasQuorum(
+      members,
+      progress,
+      (each) => isReplicating(each) && each.room === 'some',
+      !isFull,
+    );
+    if (!hasRoom && hasQuorum(members, progress, isReplicating)) return 'quorum';
+    return isFull ? 'leader' : null;
+  }
+
+  /** The followers whose disks have no room for more logs. */
+  get fullFollowers(): string[] {
+    return [...this.progress].filter(([, { room }]) => room !== 'some').map(([peer]) => peer);
+  }
+
+  /**
+   * Takes a push: makes an entry of it, finds the entry that it already has, or refuses it. If the push already has an
+   * entry, its condition is not checked again, so the retry of a success succeeds too. If the condition is on the
+   * push's key, the key's last log must be known: see {@link LocalLog.watchKey}.
+   *
+   * @param pusher the follower whose user made the push; null: a user of the leader.
+   */
+  propose(push: Proposal, pusher: string | null): ProposalResult {
+    const { log } = this;
+    if (push.ifKeyLast !== null) log.watchedKeys.judged(push.payload);
+    const found = log.pushes.find(push.id);
+    const refused = found === undefined ? this.refusalOf(push) : null;
+    if (refused !== null) return refused;
+    const entry =
+      found === undefined
+        ? log.stage(this.term, (this.proposedAt ??= this.wallClock.now()), push)
+        : log.answerTo(push.payload, found);
+    if (entry === null) return 'NONCE_REUSED';
+    if (pusher !== null && entry.index > log.commitIndex)
+      this.progress.get(pusher)?.usersWaitFor(entry.index);
+    return entry;
+  }
+
+  /** Returns why a push that is not in the log must not become an entry; null if it may. */
+  private refusalOf({ id, since, ifLast, ifKeyLast, payload }: Proposal): Refusal | FailedCondition | null {
+    const { log } = this;
+    // While older pushes are still read back from the store, the answer is NO_LEADER: the pusher tries again, and by
+    // then they may be known.
+    if (!log.pushes.wouldKnow(id, since)) return log.remembersAll ? 'STALE_NONCE' : 'NO_LEADER';
+    if (ifLast !== null && ifLast !== log.lastLogNumber)
+      return this.failedCondition(ifLast, log.lastLogNumber);
+    const failed = ifKeyLast === null ? null : this.failedByKey(ifKeyLast, payload);
+    if (failed !== null) return failed;
+    const { fullness } = this;
+    if (fullness === null) return null;
+    return fullness === 'leader' ? 'NO_LEADER' : 'STORE_FULL';
+  }
+
+  /**
+   * Checks the condition that a log is the last one of the push's key. Returns null if it is, or was before it was
+   * trimmed.
+   */
+  private failedByKey(wanted: number, payload: Buffer): FailedCondition | null {
+    const { log } = this;
+    const last = log.watchedKeys.lastOf(payload);
+    invariant(last !== null, () => 'a push is judged by a key whose last log is not known');
+    if (last === wanted) return null;
+    // A push that names the floor requires that its key has no log after the floor. The floor may be from a trim that
+    // another node has carried out, and this one has not.
+    if ((last === 'forgotten' || last < wanted) && log.isFloor(wanted)) return null;
+    return last === 'forgotten'
+      ? this.forgottenCondition(log.floor.logNumber)
+      : this.failedCondition(wanted, last);
+  }
+
+  /**
+   * Proposes to trim the log up to a committed index. Returns null if no trim is made, see {@link LocalLog.stageTrim}.
+   */
+  proposeTrim(floorIndex: number): Entry | null {
+    const trim = this.log.stageTrim(this.term, this.wallClock.now(), floorIndex);
+    this.indexWithoutPush = trim?.index ?? this.indexWithoutPush;
+    return trim;
+  }
+
+  /**
+   * Sends staged entries, at most FLUSH_BYTES_MAX together, and then writes them to this node's disk. A follower that
+   * the next quorum does not need may get them only with the next {@link tick}.
+   */
+  flush(now: number): void {
+    this.proposedAt = null;
+    this.sendableTo = this.log.stagedWithin(FLUSH_BYTES_MAX);
+    for (const [peer, progress] of this.progress)
+      if (!this.canWait(progress)) this.sendEntries(peer, progress, now);
+    this.log.save(this.sendableTo);
+    this.saved();
+  }
+
+  /** More of this node's own entries are on disk, so the leader itself may complete a quorum. */
+  saved(): void {
+    this.advanceCommit();
+    this.sendCommits();
+  }
+
+  /** A follower answered a heartbeat of this term. */
+  heard(peer: string, incarnation: string, now: number): void {
+    const progress = this.progress.get(peer);
+    if (progress === undefined) return;
+    progress.metIncarnation(incarnation, now);
+    if (progress.state !== 'waiting' || now < progress.probeAt) return;
+    progress.beginProbe();
+    this.probe(peer, progress, now);
+  }
+
+  /** The link to a follower is lost, and with it all messages under way. */
+  lost(peer: string): void {
+    this.progress.get(peer)?.lost();
+  }
+
+  /** A follower reported that readers follow its log. */
+  hasReaders(peer: string, now: number): void {
+    const progress = this.progress.get(peer);
+    if (progress !== undefined) progress.readersAt = now;
+  }
+
+  /** Sends a follower receipts of trimmed entries, from an index on. */
+  sendReceipts(peer: string, from: number): void {
+    this.outbox.send(peer, { type: 'receipts', term: this.term, receipts: this.log.receiptsFrom(from) });
+  }
+
+  /**
+   * A follower answered an append. The answer is void if it is from another process than the last known one.
+   *
+   * @throws ProtocolError when the follower claims something impossible.
+   */
+  appended(peer: string, message: AppendedMessage, now: number): void {
+    const progress = this.progress.get(peer);
+    if (progress === undefined || progress.state === 'waiting') return;
+    if (message.epoch !== progress.epoch || message.incarnation !== progress.incarnation) return;
+    if (message.matchIndex > this.log.writtenIndex) {
+      progress.becomeWaiting();
+      throw new ProtocolError(`a match at ${message.matchIndex}, beyond ${this.log.writtenIndex}`);
+    }
+    progress.claimed(message.voter);
+    progress.hasRoomFor(message.room, now);
+    if (message.divergedAt !== null) {
+      if (message.divergedAt === 0 || message.divergedAt > this.log.writtenIndex)
+        throw new ProtocolError(`a difference at ${message.divergedAt}, of ${this.log.writtenIndex} entries`);
+      progress.diverged(message.divergedAt, now);
+      return;
+    }
+    if (!message.success) {
+      progress.becomeProbing(message.matchIndex);
+      this.probe(peer, progress, now);
+      return;
+    }
+    progress.matched(message.matchIndex, message.commitIndex, now);
+    this.advanceCommit();
+    if (!progress.voter) this.readmit(peer, progress);
+    if (!this.canWait(progress)) this.sendEntries(peer, progress, now);
+    this.sendCommits();
+  }
+
+  /**
+   * Called every few ms: sends entries that waited, sends commitIndex if no append has brought it, gives up on lost
+   * appends, and repeats readmissions.
+   */
+  tick(now: number): void {
+    const { APPEND_RESEND_MS } = this.log.limits;
+    this.madeInLastTick = this.log.lastIndex - this.lastTickIndex;
+    this.lastTickIndex = this.log.lastIndex;
+    for (const [peer, progress] of this.progress) {
+      if (progress.busy && now - progress.answeredAt > APPEND_RESEND_MS) progress.becomeWaiting();
+      progress.endPause(now);
+      if (now - (progress.readersAt ?? now) > READERS_REPORT_VALID_MS) progress.readersAt = null;
+      const caughtUpTo = progress.nextIndex + CATCH_UP_FACTOR * this.madeInLastTick;
+      do this.sendEntries(peer, progress, now);
+      while (progress.nextIndex < caughtUpTo && this.owesTo(progress));
+      const mayKnow = Math.min(this.log.commitIndex, progress.matchIndex);
+      const lacksCommitIndex = progress.sentCommitIndex < mayKnow;
+      // The follower's answer shows whether it has room again. It also makes the leader repeat a readmission that was
+      // lost, or came too early.
+      const isLacking = !progress.voter || progress.room !== 'some';
+      const isAsked = isLacking && now - progress.answeredAt > APPEND_RESEND_MS;
+      if (progress.state !== 'replicating' || progress.busy || !(lacksCommitIndex || isAsked)) continue;
+      const { floor } = this.log;
+      if (progress.room === 'none' && floor.index > 0) progress.goBackTo(floor.index);
+      this.sendAppend(peer, progress, [], now);
+    }
+    this.sendCommits();
+  }
+
+  /**
+   * If the last log is later than the required one, that stays true. If it is earlier, the next leader may have
+   * appended the required log, so a quorum must confirm that this node still leads. No entry is appended to find out,
+   * because refusals would then fill the disks.
+   */
+  private failedCondition(wanted: number, lastLogNumber: number): FailedCondition {
+    const judgedAt = this.log.lastIndex;
+    return lastLogNumber < wanted
+      ? { lastLogNumber, judgedAt, needsQuorum: true }
+      : { lastLogNumber, judgedAt };
+  }
+
+  /** The key has no log after the floor. But the next leader may have appended one. */
+  private forgottenCondition(lastLogNumber: number): FailedCondition {
+    return { lastLogNumber, isForgotten: true, judgedAt: this.log.lastIndex, needsQuorum: true };
+  }
+
+  private stageEmpty(): number {
+    this.indexWithoutPush = this.log.stage(this.term, this.wallClock.now(), null).index;
+    return this.indexWithoutPush;
+  }
+
+  private owesTo(progress: Progress): boolean {
+    return progress.canSend && progress.nextIndex <= this.sendableToFollower(progress);
+  }
+
+  /** Returns the index up to which entries may be sent to a follower now. */
+  private sendableToFollower(progress: Progress): number {
+    // A follower that does not reach the floor gets the entries after it even without room: they allow it to trim its
+    // log.
+    if (progress.room !== 'none' || progress.matchIndex < this.log.floor.index) return this.sendableTo;
+    // The follower may refuse the entries, so only one append is sent at a time.
+    return progress.busy || progress.isPaused ? 0 : Math.min(this.sendableTo, this.neededTo(progress));
+  }
+
+  /** Returns the index up to which a follower must store entries although its disk has no room; 0 if there are none. */
+  private neededTo({ matchIndex }: Progress): number {
+    const { floor, commitIndex } = this.log;
+    if (commitIndex < this.indexWithoutPush && !this.hasQuorumWithRoom) return this.indexWithoutPush;
+    // A log cannot trim its last entry, so the follower needs one more.
+    return floor.index > 0 && matchIndex === floor.index ? floor.index + 1 : 0;
+  }
+
+  /** Whether there is a quorum without the voters that report room `none`. The leader always counts. */
+  private get hasQuorumWithRoom(): boolean {
+    return hasQuorum(this.members, this.progress, (each) => isReplicating(each) && each.room !== 'none');
+  }
+
+  /**
+   * Whether a follower's next entries can wait for the next tick: the next quorum does not need this follower, and they are
+   * few, or the leader would have to read them from disk while it is busy.
+   */
+  private canWait(progress: Progress): boolean {
+    const { nextIndex } = progress;
+    if (this.isInNextQuorum(progress)) return false;
+    if (!this.log.isRecent(nextIndex)) return this.isBusy;
+    if (progress.readersAt !== null) return false;
+    if (this.sendableTo - nextIndex >= this.log.limits.LATE_ENTRIES_MAX) return false;
+    return this.log.areRecent(nextIndex, this.sendableTo, this.log.limits.LATE_BYTES_MAX);
+  }
+
+  private isInNextQuorum(progress: Progress): boolean {
+    const voters = [...this.progress.values()].filter((each) => this.isActiveVoter(each));
+    const needed = this.members.quorum - 1;
+    if (!voters.includes(progress)) return voters.length < needed;
+    return voters.sort(byNextQuorum).indexOf(progress) < needed;
+  }
+
+  /** Whether a follower counts, and takes entries now. */
+  private isActiveVoter(progress: Progress): boolean {
+    return isReplicating(progress) && counts(this.members, progress.peer, progress);
+  }
+
+  /** Whether many entries are made, in this tick or the last one. */
+  private get isBusy(): boolean {
+    const made = Math.max(this.madeInLastTick, this.log.lastIndex - this.lastTickIndex);
+    return made >= this.log.limits.BUSY_TICK_ENTRIES;
+  }
+
+  /** Sends an append to find out where the logs match. It has the next entries, if any may be sent. */
+  private probe(peer: string, progress: Progress, now: number): void {
+    this.sendEntries(peer, progress, now);
+    if (!progress.busy) this.sendAppend(peer, progress, [], now);
+  }
+
+  private sendEntries(peer: string, progress: Progress, now: number): void {
+    progress.sendAbove(this.log.floor.index);
+    while (this.owesTo(progress)) {
+      const last = this.sendableToFollower(progress);
+      const count = Math.min(this.log.limits.APPEND_ENTRIES_MAX, last - progress.nextIndex + 1);
+      const index = progress.room === 'none' ? this.neededTo(progress) : 0;
+      if (index >= progress.nextIndex) this.outbox.send(peer, { type: 'needed', term: this.term, index });
+      const fromDisk = !this.log.isRecent(progress.nextIndex);
+      const entries = this.log.read(progress.nextIndex, APPEND_BYTES_MAX, count);
+      this.sendAppend(peer, progress, entries, now);
+      // The next append is sent in another step, because a long read would delay heartbeats and commits.
+      if (fromDisk) return;
+    }
+  }
+
+  private sendAppend(peer: string, progress: Progress, entries: readonly Entry[], now: number): void {
+    const { floor } = this.log;
+    progress.sendAbove(floor.index);
+    const previousIndex = progress.nextIndex - 1;
+    const previous = this.log.pointAt(previousIndex);
+    invariant(previous !== null, () => `no entry at ${previousIndex}`);
+    let bytes = 0;
+    for (const entry of entries) bytes += entry.bytes.length;
+    progress.sent(previousIndex + entries.length, bytes, this.log.commitIndex, now);
+    this.outbox.send(peer, {
+      type: 'append',
+      term: this.term,
+      epoch: progress.epoch,
+      previousIndex,
+      previousTerm: previous.term,
+      previousHash: entryHash(previous),
+      floorLogNumber: previous === floor && previousIndex > 0 ? floor.logNumber : null,
+      commitIndex: this.log.commitIndex,
+      entries,
+    });
+  }
+
+  /** Sends commitIndex to the followers whose users wait for a committed entry, if no append has brought it. */
+  private sendCommits(): void {
+    for (const [peer, progress] of this.progress) {
+      const wanted = progress.readersAt === null ? progress.waitedForIndex : Infinity;
+      const commitIndex = Math.min(this.log.commitIndex, wanted);
+      const sent = Math.max(progress.sentCommitIndex, progress.noticedCommitIndex);
+      if (commitIndex <= sent || !this.wasSent(peer, commitIndex)) continue;
+      progress.noticedCommitIndex = commitIndex;
+      this.outbox.send(peer, { type: 'commit', term: this.term, commitIndex });
+    }
+  }
+
+  /** Index up to which a majority of the voters has the log on disk. */
+  private quorumIndex(): number {
+    return quorumValue(this.members, this.progress, ({ matchIndex }) => matchIndex, this.log.savedIndex);
+  }
+
+  private advanceCommit(): void {
+    const reached = this.quorumIndex();
+    if (reached >= this.firstIndex && this.log.commitTo(reached)) this.onCommit();
+  }
+
+  private readmit(peer: string, progress: Progress): void {
+    const { incarnation, matchIndex } = progress;
+    const index = progress.fenceAt(() => this.stageEmpty());
+    if (incarnation === null || this.log.commitIndex < index || matchIndex < index) return;
+    if (!this.mayReadmit(peer, incarnation)) return;
+    const { identity } = this.log;
+    // If only a trim has the identity, it is known once the older entries are read back.
+    if (identity === null) return;
+    this.outbox.send(peer, { type: 'readmit', term: this.term, incarnation, index, identity });
+  }
+}
+
+/** Followers whose users wait come first, because they find the entries in their own logs. Those with readers get them anyway. */
+function byNextQuorum(a: Progress, b: Progress): number {
+  return (
+    Number(b.isWaitedFor) - Number(a.isWaitedFor) ||
+    b.matchIndex - a.matchIndex ||
+    Number(b.readersAt !== null) - Number(a.readersAt !== null)
+  );
+}
+
+function isReplicating({ state }: Progress): boolean {
+  return state === 'replicating';
+}

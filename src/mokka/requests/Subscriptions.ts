@@ -1,0 +1,248 @@
+import { setMaxListeners } from 'node:events';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { RequestError } from '../../errors';
+import {
+  FOLLOWERS_MAX,
+  FOLLOW_PAGE_BYTES_MAX,
+  FOLLOW_PAGE_ENTRIES_MAX,
+  FOLLOW_SHARED_BYTES_MAX,
+  FOLLOW_SHARED_PAGES_MAX,
+  FOLLOW_TURN_BYTES_MAX,
+  FOLLOW_TURN_PAGES_MAX,
+} from '../../limits';
+import type { FollowOptions } from '../../api';
+import { DecodedEntries } from '../../entry/DecodedEntries';
+import type { Entry, LogEntry } from '../../entry/Entry';
+import { Deque } from '../../collections/Deque';
+import { RecentValues } from '../../collections/RecentValues';
+import { badArgument } from '../pushes/checkPush';
+import { checkIndex, checkObject } from './checkRead';
+
+/** How pages are followed. */
+export interface PageFollowOptions extends FollowOptions {
+  /** The caller has a place among those who follow; without it, one is taken while the generator runs. */
+  readonly hasPlace?: boolean;
+}
+
+/** One reader that follows. */
+interface Follower {
+  /** It was ended by `return`. */
+  ended: boolean;
+  /** While it waits: the number of the log that it waits for. */
+  waitsFor: number;
+  wake: () => void;
+}
+
+const AWAKE = (): void => undefined;
+
+/**
+ * Readers that follow the log: they read it from some log on, and then each log as it comes. A reader takes one page at a
+ * time, when it asks for the next log. So a reader that stops costs one page, and the log waits for nobody.
+ */
+export class LogFollowers {
+  private readonly decoded = new DecodedEntries();
+  private readonly waiting = new Set<Follower>();
+  private countNow = 0;
+  private lastTurn = Promise.resolve();
+  private readonly pages: FollowedPages;
+
+  constructor(logs: FollowedLogs) {
+    this.pages = new FollowedPages(logs);
+  }
+
+  /** How many there are. */
+  get count(): number {
+    return this.countNow;
+  }
+
+  /** See {@link LogReader.follow}. */
+  follow(options: FollowOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
+    const follower: Follower = { ended: false, waitsFor: 0, wake: AWAKE };
+    return endsWhileItWaits(this.logsOf(options, follower), follower);
+  }
+
+  /** See {@link StoredLogs.follow}. */
+  followPages(options: PageFollowOptions = {}): AsyncGenerator<readonly Entry[], void, undefined> {
+    const follower: Follower = { ended: false, waitsFor: 0, wake: AWAKE };
+    return endsWhileItWaits(this.pagesOf(options, follower), follower);
+  }
+
+  /** See {@link StoredLogs.takePlace}. */
+  takePlace(): () => void {
+    if (this.countNow >= FOLLOWERS_MAX)
+      throw new RequestError(
+        'BUSY',
+        `${FOLLOWERS_MAX} readers follow the log of this node: end some of them`,
+      );
+    this.countNow++;
+    return () => this.countNow--;
+  }
+
+  /** The log with this number and all before it are committed. */
+  committedTo(logNumber: number): void {
+    for (const follower of this.waiting) if (follower.waitsFor <= logNumber) follower.wake();
+  }
+
+  /** No more logs come: the node has stopped, or histories differ. Each reader gets the reason when it reads. */
+  readAgain(): void {
+    this.committedTo(Infinity);
+  }
+
+  private async *logsOf(
+    options: FollowOptions,
+    follower: Follower,
+  ): AsyncGenerator<LogEntry, void, undefined> {
+    for await (const page of this.pagesOf(options, follower))
+      for (const entry of page) {
+        yield this.decoded.logOf(entry);
+        if (hasEnded(options, follower)) return;
+      }
+  }
+
+  private async *pagesOf(
+    options: PageFollowOptions,
+    follower: Follower,
+  ): AsyncGenerator<readonly Entry[], void, undefined> {
+    checkObject(options);
+    const { from = 1, signal, hasPlace = false } = options;
+    checkIndex('from', from);
+    checkSignal(signal);
+    const leave = hasPlace ? null : this.takePlace();
+    const wake = (): void => follower.wake();
+    if (signal !== undefined) setMaxListeners(0, signal);
+    signal?.addEventListener('abort', wake);
+    try {
+      let next = from;
+      for (;;) {
+        const turn = this.pages.turn();
+        if (turn !== null) await turn;
+        if (hasEnded(options, follower)) {
+          this.pages.pass();
+          return;
+        }
+        const page = this.pages.read(next);
+        next += page.length;
+        if (page.length > 0) yield page;
+        else await this.committed(next, follower);
+      }
+    } finally {
+      signal?.removeEventListener('abort', wake);
+      leave?.();
+    }
+  }
+
+  /** Resolves when the log with this number is committed, or the follower is woken for another reason. */
+  private committed(logNumber: number, follower: Follower): Promise<void> {
+    return new Promise((resolve) => {
+      follower.waitsFor = logNumber;
+      follower.wake = () => {
+        this.waiting.delete(follower);
+        follower.wake = AWAKE;
+        resolve();
+      };
+      this.waiting.add(follower);
+    });
+  }
+
+  /** Resolves in a turn of the event loop in which no other request reads a page. */
+  turn(): Promise<void> {
+    this.lastTurn = this.lastTurn.then(() => nextTurn());
+    return this.lastTurn;
+  }
+}
+
+/** A generator by itself would end only when it no longer waits. */
+function endsWhileItWaits<T>(
+  generator: AsyncGenerator<T, void, undefined>,
+  follower: Follower,
+): AsyncGenerator<T, void, undefined> {
+  const end = generator.return.bind(generator);
+  generator.return = (value) => {
+    follower.ended = true;
+    follower.wake();
+    return end(value);
+  };
+  return generator;
+}
+
+function hasEnded({ signal }: FollowOptions, { ended }: Follower): boolean {
+  return ended || signal?.aborted === true;
+}
+
+function checkSignal(signal: unknown): void {
+  if (signal !== undefined && !(signal instanceof AbortSignal))
+    throw badArgument('signal is the signal of an AbortController', signal);
+}
+
+/** The committed logs of a node, as far as reads may return them. */
+export interface FollowedLogs {
+  /**
+   * Returns the logs from this number on: as many as the limits allow, but at least one if this node knows one.
+   *
+   * @throws RequestError NODE_UNREACHABLE, HISTORIES_DIFFER
+   */
+  readFrom(logNumber: number, maxBytes: number, maxCount: number): Entry[];
+}
+
+/**
+ * Reads pages for the readers that follow the log. Readers at the same position get the same array, so that HTTP encodes it
+ * once for all. In a turn of the event loop only some pages are returned, so that adds and heartbeats go on. Other readers wait,
+ * in the order in which they came.
+ */
+export class FollowedPages {
+  /** The pages that were read last, by the number of their first log. */
+  private readonly shared = new RecentValues<number, readonly Entry[]>(
+    FOLLOW_SHARED_PAGES_MAX,
+    FOLLOW_SHARED_BYTES_MAX,
+  );
+  private bytesLeft = FOLLOW_TURN_BYTES_MAX;
+  private isRefillDue = false;
+  private readonly waiting = new Deque<() => void>();
+
+  constructor(private readonly logs: FollowedLogs) {}
+
+  /** Null if the caller may read now; else resolves when it may. Then it must call {@link read} or {@link pass}. */
+  turn(): Promise<void> | null {
+    if (this.waiting.length === 0 && this.bytesLeft > 0) return null;
+    return new Promise((resolve) => this.waiting.push(resolve));
+  }
+
+  /** Returns the page from this log on; it is empty if there is no such log yet. */
+  read(from: number): readonly Entry[] {
+    try {
+      const known = this.shared.get(from);
+      // A known page is returned only if its logs may still be read.
+      const read = this.logs.readFrom(from, FOLLOW_PAGE_BYTES_MAX, known ? 1 : FOLLOW_PAGE_ENTRIES_MAX);
+      if (read.length === 0) return read;
+      const cost = costOf(known ?? read);
+      if (known === undefined) this.shared.add(from, read, cost);
+      this.spend(cost);
+      return known ?? read;
+    } finally {
+      this.pass();
+    }
+  }
+
+  /** Lets the next reader go on. */
+  pass(): void {
+    if (this.bytesLeft > 0) this.waiting.shift()?.();
+  }
+
+  private spend(bytes: number): void {
+    this.bytesLeft -= bytes;
+    if (this.isRefillDue) return;
+    this.isRefillDue = true;
+    setImmediate(() => {
+      this.isRefillDue = false;
+      this.bytesLeft = FOLLOW_TURN_BYTES_MAX;
+      this.pass();
+    });
+  }
+}
+
+/** The bytes that a page counts as. To send even a short one takes time. */
+function costOf(page: readonly Entry[]): number {
+  let bytes = 0;
+  for (const entry of page) bytes += entry.bytes.length;
+  return Math.max(bytes, FOLLOW_TURN_BYTES_MAX / FOLLOW_TURN_PAGES_MAX);
+}

@@ -1,0 +1,13 @@
+import { ANSWER_HEARTBEATS, ANSWER_MS_MAX, APPEND_RESEND_MS, PUSH_RETRY_MS } from '../../../src/limits';
+import { limitsFor } from '../../../src/mokka/context';
+
+test.each([
+  [50, APPEND_RESEND_MS, PUSH_RETRY_MS],
+  [500, ANSWER_HEARTBEATS * 500, ANSWER_HEARTBEATS * 500],
+  [5000, ANSWER_MS_MAX, ANSWER_MS_MAX],
+])(
+  'with a heartbeat of %i ms an append is sent again after %i ms, and a push after %i ms',
+  (heartbeat, append, push) => {
+    expect(limitsFor(heartbeat, {})).toMatchObject({ APPEND_RESEND_MS: append, PUSH_RETRY_MS: push });
+  },
+);
