@@ -1,3 +1,5 @@
+import { readdirSync } from 'node:fs';
+import { posix, sep } from 'node:path';
 import eslint from '@eslint/js';
 import importX, { createNodeResolver } from 'eslint-plugin-import-x';
 import tseslint from 'typescript-eslint';
@@ -20,84 +22,49 @@ const browserGlobals = [
   ...['crypto', 'setTimeout', 'clearTimeout'],
 ];
 
-/**
- * The rooms of src, each of which may import only from those before it and from the files at the top that all use. The
- * programs in `bin` may import all.
- */
-const rooms = [
-  'client',
-  'limits',
-  'system',
-  'counts',
-  'collections',
-  'lines',
-  'entry',
-  'config/input',
-  'config/members',
-  'config',
-  'http/answers',
-  'http/access',
-  'http/contract',
-  'http/requests',
-  'http/routes',
-  'http',
-  'storage',
-  'storage/directory',
-  'storage/room',
-  'storage/keys',
-  'storage/segments',
-  'storage/archive',
-  'storage/journal',
-  'storage/receipts',
-  'storage/earlier',
-  'storage/durable',
-  'watch',
-  'backup',
-  'transport/tls',
-  'transport',
-  'mokka/messages',
-  'mokka/messages/replication',
-  'mokka/messages/pushes',
-  'mokka/messages/questions',
-  'mokka/messages/versions',
-  'mokka/members',
-  'mokka/log',
-  'mokka/replication',
-  'mokka/level',
-  'mokka/pushes',
-  'mokka/election',
-  'mokka/status',
-  'mokka/changes',
-  'mokka/handover',
-  'mokka/requests',
-  'mokka',
+/** The folders and single files of src, the lowest first. Each may import only from those before it. */
+const layers = [
+  ...['client', 'errors.ts', 'limits', 'text', 'system', 'collections', 'entry', 'api.ts'],
+  ...within('config', ['input', 'members', '']),
+  ...within('http', ['page', 'answers', 'access', 'contract', 'requests', 'routes', '']),
+  ...within('storage', ['', 'directory', 'room', 'keys', 'segments', 'archive', 'journal', 'receipts']),
+  ...within('storage', ['earlier', 'durable', 'watch', 'backup']),
+  ...within('transport', ['tls', '']),
+  ...within('mokka', ['messages', 'context.ts', 'members', 'log', 'replication', 'pushes', 'election']),
+  ...within('mokka', ['status', 'requests', 'changes', '']),
   'metrics',
-  'cli/files',
-  'cli/answers',
-  'cli/render',
-  'cli/commands',
-  'cli/lines',
-  'cli/members',
-  'cli/terminal',
-  'cli/socket',
-  'cli/client',
-  'cli/shell',
-  'cli/cluster',
-  'cli',
-  'node',
+  ...within('cli', ['process', 'files', 'answers', 'render', 'commands', 'lines', 'members', 'terminal']),
+  ...within('cli', ['socket', 'client', 'shell', 'cluster', '']),
+  ...['TCPMokka.ts', 'node', 'cluster_node.ts', 'index.ts'],
+  ...within('bin', ['members', '']),
 ];
 
-/** The files of a room, without those of the rooms in it. */
-const filesOf = (room) => `./src/${room}/*`;
+/** Layers in a folder. The empty name means the folder's own files. */
+function within(folder, names) {
+  return names.map((name) => posix.join(folder, name));
+}
 
-const upward = rooms.map((room, at) => ({
-  target: filesOf(room),
-  from: [
-    ...[...rooms.slice(at + 1), 'bin'].map(filesOf),
-    './src/{TCPMokka,cluster_node,earlierTypes,index}.ts',
-  ],
-  message: 'nothing imports upward: see the rooms in eslint.config.mjs',
-}));
+/** The layer of a file of src: the file itself, if it is listed, or else its folder. */
+function layerOf(file) {
+  const layer = [file, posix.dirname(file)].find((name) => layers.includes(name));
+  if (layer === undefined) throw new Error(`src/${file} is in no layer: add its folder to eslint.config.mjs`);
+  return layers.indexOf(layer);
+}
+
+const sources = readdirSync(new URL('src', import.meta.url), { recursive: true })
+  .filter((file) => file.endsWith('.ts'))
+  .map((file) => file.replaceAll(sep, '/'))
+  .map((file) => ({ path: `./src/${file}`, layer: layerOf(file) }));
+
+const filesWhere = (holds) => sources.filter(({ layer }) => holds(layer)).map(({ path }) => path);
+
+const upward = layers
+  .map((_, at) => ({
+    target: filesWhere((layer) => layer === at),
+    from: filesWhere((layer) => layer > at),
+    message: 'nothing imports upward: see the layers in eslint.config.mjs',
+  }))
+  .filter(({ target, from }) => target.length > 0 && from.length > 0);
 
 /** A program's client holds nothing of a node, and runs in a browser too. */
 const clientAlone = {
@@ -124,7 +91,7 @@ export default tseslint.config(
     rules: {
       'max-lines-per-function': ['error', { max: 70, skipBlankLines: true, skipComments: true }],
       'max-lines': ['error', { max: 700, skipBlankLines: true, skipComments: true }],
-      complexity: ['error', 20],
+      complexity: ['error', { max: 20, variant: 'modified' }],
       'no-restricted-imports': [
         'error',
         { name: 'readline', message: "Use 'node:readline': npm has a package of that name." },
@@ -219,9 +186,17 @@ export default tseslint.config(
     rules: { '@typescript-eslint/no-require-imports': 'off' },
     languageOptions: {
       globals: Object.fromEntries(
-        ['module', 'exports', 'require', 'process', 'console', '__dirname', '__filename', 'setInterval'].map(
-          (name) => [name, 'readonly'],
-        ),
+        [
+          'module',
+          'exports',
+          'require',
+          'process',
+          'console',
+          '__dirname',
+          '__filename',
+          'setInterval',
+          'URL',
+        ].map((name) => [name, 'readonly']),
       ),
     },
   },
