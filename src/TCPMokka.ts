@@ -206,18 +206,18 @@ export class TCPMokka extends ReplicatedMokka {
   }
 
   private join(node: NodeModel): void {
-    if (this.isNamedByPeers) this.greetAnew();
+    if (this.isNamedByPeers) this.reconnectAll();
     if (this.listener !== null) this.link(node);
   }
 
   private leave(node: NodeModel): void {
-    if (this.isNamedByPeers) this.greetAnew();
+    if (this.isNamedByPeers) this.reconnectAll();
     void this.sockets.get(node.address)?.close();
     this.sockets.delete(node.address);
   }
 
   /** The cluster's name has changed. So all connections are made again, with the new one. */
-  private greetAnew(): void {
+  private reconnectAll(): void {
     this.listener?.dropConnections('the cluster has changed');
     for (const link of this.sockets.values()) link.reconnect('the cluster has changed');
   }

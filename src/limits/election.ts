@@ -18,7 +18,7 @@ export const HANDOVER_MS_MAX = 1000;
  * A leader whose disk is full asks another node to lead after this time, ms, and then again at this interval. The
  * first pause lets the others report whether their disks are full too.
  */
-export const FULL_LEADER_ASK_MS = 2000;
+export const FULL_LEADER_HANDOVER_MS = 2000;
 
 /** Changes of members that wait for the leader on one node. People make them one by one. */
 export const MEMBER_CHANGES_WAITING_MAX = 16;

@@ -16,8 +16,8 @@ export const CLOCK_JUMP_REST_MS = 3_600_000;
  * How often a leader checks whether its log has more than the settings retain, ms, and how many files of its store it
  * looks at each time.
  */
-export const RETAIN_LOOK_MS = 60_000;
-export const RETAIN_PARTS_A_LOOK = 64;
+export const RETAIN_POLL_MS = 60_000;
+export const RETAIN_PARTS_A_POLL = 64;
 
 /** Trims that may wait for a node's leader. A person or a supervisor asks for one now and then. */
 export const TRIMS_WAITING_MAX = 16;
@@ -26,10 +26,10 @@ export const TRIMS_WAITING_MAX = 16;
  * How often a leader trims by `settings.retain` while disks are full, ms. Each check is a walk over file names in
  * memory.
  */
-export const RETAIN_FULL_LOOK_MS = 1000;
+export const RETAIN_FULL_POLL_MS = 1000;
 
 /**
  * The same while the leader's store takes almost all that the settings allow, ms: often enough that it does not fill
  * up at 100 MiB a second.
  */
-export const RETAIN_EXCESS_LOOK_MS = 100;
+export const RETAIN_EXCESS_POLL_MS = 100;

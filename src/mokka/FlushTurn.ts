@@ -8,7 +8,7 @@ export class FlushTurn implements FlushRequests {
 
   constructor(private readonly flush: () => void) {}
 
-  want(): void {
+  schedule(): void {
     if (this.isScheduled) return;
     this.isScheduled = true;
     setImmediate(this.run);
@@ -39,7 +39,7 @@ export class EarlyTicks {
   ) {}
 
   /** A request waits. */
-  want(): void {
+  schedule(): void {
     this.timer ??= setInterval(() => {
       const now = this.clock.now();
       for (const part of this.parts) part.tick(now);

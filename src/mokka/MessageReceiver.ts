@@ -5,7 +5,7 @@ import type { PushIntake } from './pushes/LeaderPushes';
 import type { Clock, Outbox } from './context';
 import type { ReplicatedLog } from './replication/ReplicatedLog';
 import type { CommitConfirmation, ConfirmedReads } from './requests/ConfirmedReads';
-import type { LagQuestions } from './status/LagRequests';
+import type { LagRequests } from './status/LagRequests';
 import type { NodeView } from './status/NodeView';
 import type { MemberRequests } from './changes/MemberRequests';
 import type { TrimRequests } from './requests/TrimRequests';
@@ -68,7 +68,7 @@ export interface PeerQuestionsParts {
   readonly reads: ConfirmedReads;
   readonly trims: TrimRequests;
   readonly memberRequests: MemberRequests;
-  readonly lagQuestions: LagQuestions;
+  readonly lagRequests: LagRequests;
   readonly view: NodeView;
   readonly confirmation: CommitConfirmation;
   readonly outbox: Outbox;
@@ -79,7 +79,7 @@ export class PeerQuestions {
   constructor(private readonly parts: PeerQuestionsParts) {}
 
   receive(from: string, message: QuestionMessage): void {
-    const { log, reads, trims, memberRequests, lagQuestions, view, confirmation, outbox } = this.parts;
+    const { log, reads, trims, memberRequests, lagRequests, view, confirmation, outbox } = this.parts;
     switch (message.type) {
       case 'confirm':
         confirmation.confirmCommitIndex((commitIndex) =>
@@ -93,7 +93,7 @@ export class PeerQuestions {
         if (log.leads) outbox.send(from, { type: 'lags', id: message.id, lags: view.lags });
         break;
       case 'lags':
-        lagQuestions.answered(from, message.id, message.lags);
+        lagRequests.answered(from, message.id, message.lags);
         break;
       case 'trim':
       case 'trimRefused':

@@ -26,9 +26,9 @@ export interface NodeEvents {
  * Calls listeners. An error that a listener throws is an error of its program, not of this node. So it is thrown again as
  * an uncaught error, and the node continues its work.
  */
-export function leaveUncaught(tell: () => void): void {
+export function leaveUncaught(emit: () => void): void {
   try {
-    tell();
+    emit();
   } catch (thrown) {
     process.nextTick(() => {
       throw thrown;

@@ -40,7 +40,7 @@ import { ReplicatedLog } from './replication/ReplicatedLog';
 import { NodeReads } from './requests/NodeReads';
 import { RequestGate } from './requests/RequestGate';
 import { Retention } from './Retention';
-import { LagQuestions } from './status/LagRequests';
+import { LagRequests } from './status/LagRequests';
 import { servedNode } from './servedNode';
 import { TrimRequests } from './requests/TrimRequests';
 import type { LogStore } from '../storage/LogStore';
@@ -104,7 +104,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly view: NodeView;
   private readonly clocks: MemberClocks;
   private readonly clockJumps: ClockJumps;
-  private readonly lagQuestions: LagQuestions;
+  private readonly lagRequests: LagRequests;
   private readonly nodeReads: NodeReads;
   private readonly trims: TrimRequests;
   private readonly receiver: MessageReceiver;
@@ -150,7 +150,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const [clock, wallClock] = [performance, Date];
     const clocks = (this.clocks = new MemberClocks(this.publicKey, clock, wallClock));
     this.clockJumps = new ClockJumps(clocks, clock, wallClock, limits.CLOCK_JUMP_REST_MS);
-    this.lagQuestions = new LagQuestions(outbox, clock);
+    this.lagRequests = new LagRequests(outbox, clock);
     this.replicatedLog = this.newLog(limits);
     // Not to be confused with `this.log`, which writes log records for people.
     const log = this.replicatedLog;
@@ -168,9 +168,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.reads = new ConfirmedReads(log, localLog, this.confirmation, outbox, clock, limits);
     this.earlyTicks = new EarlyTicks([this.logApi, this.reads], clock);
     this.view = this.newView();
-    const { reads, view, lagQuestions, timing, writeTimes } = this;
+    const { reads, view, lagRequests, timing, writeTimes } = this;
     const onDamage = (error: Error): void => this.failed(error);
-    this.nodeReads = new NodeReads({ gate, log, reads, answered, view, lagQuestions, flushes, onDamage });
+    this.nodeReads = new NodeReads({ gate, log, reads, answered, view, lagRequests, flushes, onDamage });
     const successor = new Successor({ log, links: this, election: leadership, timing, writeTimes, clock });
     const stoppingLeader = new StoppingLeader(log, this.logApi, leadership, successor, view, this.log);
     const fullLeader = new FullLeader(log, stoppingLeader);
@@ -185,7 +185,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       log,
       reads,
       trims,
-      lagQuestions,
+      lagRequests,
       view,
       confirmation: this.confirmation,
       outbox,
@@ -194,7 +194,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const { retain } = settings;
     const retention = retain && new Retention(retain, log, store, clocks, this.clockJumps, limits);
     const archiveLog = new ArchiveLog(store, this.log);
-    const requests = [this.logApi, reads, answered, lagQuestions, trims];
+    const requests = [this.logApi, reads, answered, lagRequests, trims];
     this.timed = [
       log,
       ...requests,
@@ -234,7 +234,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   }
 
   follow(options?: FollowOptions): AsyncGenerator<LogEntry, void, undefined> {
-    return this.nodeReads.followers.follow(options);
+    return this.nodeReads.subscriptions.follow(options);
   }
 
   entries(options?: PageOptions): Promise<LogPage> {
@@ -269,13 +269,13 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   vitals(): NodeVitals {
     const { leaderChanges, adds, writes, logApi, nodeReads } = this;
     return {
-      ...nodeReads.seen(),
+      ...nodeReads.status(),
       storeFill: this.store.fill,
       leaderChanges,
       adds,
       writes,
       pendingAdds: logApi.waitingCount,
-      followers: nodeReads.followers.count,
+      followers: nodeReads.subscriptions.count,
     };
   }
 
@@ -308,14 +308,14 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     if (this.isStopped) this.handover.end();
     else await this.handover.begin();
     const ends = !this.isStopped;
-    this.nodeReads.keepSight();
+    this.nodeReads.saveLastStatus();
     this.earlyTicks.end();
     this.gate.close();
     await super.disconnect();
-    const { logApi, reads, answered, trims, lagQuestions } = this;
-    for (const part of [logApi, reads, answered, trims, lagQuestions, this.changingMembers.requests])
+    const { logApi, reads, answered, trims, lagRequests } = this;
+    for (const part of [logApi, reads, answered, trims, lagRequests, this.changingMembers.requests])
       part.close();
-    this.nodeReads.followers.readAgain();
+    this.nodeReads.subscriptions.readAgain();
     if (ends) this.replicatedLog.saveAll();
   }
 
@@ -341,8 +341,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   protected override onTick(now: number): void {
     super.onTick(now);
     for (const part of this.timed) part.tick(now);
-    if (this.nodeReads.followers.count > 0) this.replicatedLog.reportReaders(now);
-    if (this.replicatedLog.sharedIndex !== null) this.nodeReads.followers.readAgain();
+    if (this.nodeReads.subscriptions.count > 0) this.replicatedLog.reportReaders(now);
+    if (this.replicatedLog.sharedIndex !== null) this.nodeReads.subscriptions.readAgain();
     // In a step of its own: a heartbeat of this one would leave only after the write.
     if (this.replicatedLog.isCommitIndexDue(now))
       setImmediate(() => this.step(() => this.replicatedLog.saveCommitIndex(now)));
@@ -518,9 +518,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   protected override afterStep(): void {
     this.handover.step();
-    if (this.hasWork) this.flushes.want();
-    if (this.gate.isOpen && this.logApi.isSearching) this.keySearches.want();
-    this.tellCommit();
+    if (this.hasWork) this.flushes.schedule();
+    if (this.gate.isOpen && this.logApi.isSearching) this.keySearches.schedule();
+    this.emitCommit();
   }
 
   /**
@@ -532,15 +532,15 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     // Before `connect`, EarlyTicks end the requests of the node's program.
     if (!gate.isOpen) return false;
     if (replicatedLog.needsFlush || leaderAnswers.hasAnswers || logApi.hasWork) return true;
-    return replicatedLog.hasRoom && (logApi.hasUnsent || intake.holdsForwarded);
+    return replicatedLog.hasCapacity && (logApi.hasUnsent || intake.holdsForwarded);
   }
 
   /** Emits 'commit'. Called after a step, so that a listener finds nothing half done. */
-  private tellCommit(): void {
+  private emitCommit(): void {
     const { committedLogNumber } = this.replicatedLog.localLog;
     if (committedLogNumber === this.emittedLogNumber) return;
     this.emittedLogNumber = committedLogNumber;
-    this.nodeReads.followers.committedTo(committedLogNumber);
+    this.nodeReads.subscriptions.committedTo(committedLogNumber);
     leaveUncaught(() => this.emit('commit', committedLogNumber));
   }
 
@@ -550,7 +550,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
    */
   private readonly flush = (): void => {
     if (this.gate.isNotYetOpen) {
-      this.earlyTicks.want();
+      this.earlyTicks.schedule();
       return;
     }
     const { replicatedLog, leaderAnswers, logApi } = this;
@@ -559,7 +559,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     logApi.findCommitted();
     this.intake.step(performance.now());
     logApi.forward();
-    if (replicatedLog.searchesKeys) this.keySearches.want();
+    if (replicatedLog.searchesKeys) this.keySearches.schedule();
     if (replicatedLog.needsFlush) replicatedLog.flush(performance.now());
     leaderAnswers.send();
   };

@@ -1,8 +1,8 @@
 import {
-  RETAIN_EXCESS_LOOK_MS,
-  RETAIN_FULL_LOOK_MS,
-  RETAIN_LOOK_MS,
-  RETAIN_PARTS_A_LOOK,
+  RETAIN_EXCESS_POLL_MS,
+  RETAIN_FULL_POLL_MS,
+  RETAIN_POLL_MS,
+  RETAIN_PARTS_A_POLL,
   CLOCK_APART_MS,
 } from '../limits';
 import type { Retain } from '../api';
@@ -25,7 +25,7 @@ const DAY_MS = 86_400_000;
  * the median of its members' clocks. After a jump of that time no log is too old for a while.
  */
 export class Retention {
-  private lookedAt = -Infinity;
+  private polledAt = -Infinity;
   private readonly age: LogAge;
 
   constructor(
@@ -43,8 +43,8 @@ export class Retention {
   tick(now: number): void {
     const oldBefore = this.oldBefore();
     const isFull = this.log.fullness !== null;
-    if (now - this.lookedAt < this.pauseMs(isFull)) return;
-    this.lookedAt = now;
+    if (now - this.polledAt < this.pauseMs(isFull)) return;
+    this.polledAt = now;
     const { readIndex, takesPushes, localLog } = this.log;
     if (readIndex === null || !takesPushes) return;
     const floorIndex = this.due(isFull, oldBefore);
@@ -53,8 +53,8 @@ export class Retention {
   }
 
   private pauseMs(isFull: boolean): number {
-    if (this.excess > 0) return RETAIN_EXCESS_LOOK_MS;
-    return isFull ? RETAIN_FULL_LOOK_MS : RETAIN_LOOK_MS;
+    if (this.excess > 0) return RETAIN_EXCESS_POLL_MS;
+    return isFull ? RETAIN_FULL_POLL_MS : RETAIN_POLL_MS;
   }
 
   /** The index up to which nothing is retained, the last of a file; 0 where that is none. */
@@ -69,7 +69,7 @@ export class Retention {
     }
     const oldTo = oldBefore === null ? 0 : this.age.madeBefore(oldBefore, parts);
     let due = 0;
-    for (const part of parts.slice(0, RETAIN_PARTS_A_LOOK)) {
+    for (const part of parts.slice(0, RETAIN_PARTS_A_POLL)) {
       const isRemembered = !isFull && localLog.commitIndex - part.last < this.limits.REMEMBERED_PUSHES_MAX;
       if (tooMany <= 0 && (isRemembered || (part.last > oldTo && !this.isEnoughAfter(part.last)))) break;
       due = part.last;
@@ -129,7 +129,7 @@ export class LogAge {
     let first = floorIndex + 1;
     for (const { last } of parts) {
       // The next look begins there.
-      if (!this.dates.has(last) && ++reads > RETAIN_PARTS_A_LOOK) break;
+      if (!this.dates.has(last) && ++reads > RETAIN_PARTS_A_POLL) break;
       const begun = this.dateOf(first);
       if (begun <= now) counting = Math.max(counting, begun);
       first = last + 1;

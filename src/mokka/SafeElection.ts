@@ -81,7 +81,7 @@ export abstract class SafeElection extends Mokka {
   private readonly slowDiskLog = new SlowDiskLog((fields, message) => this.log.warn(fields, message));
   private timer: NodeJS.Timeout | null = null;
   private stopped = false;
-  private willTellState = false;
+  private isStateEventDue = false;
   /** Whether work of a step is running: work within it is of the same step. */
   private inStep = false;
 
@@ -188,11 +188,11 @@ export abstract class SafeElection extends Mokka {
   override emit(event: string | symbol, ...values: unknown[]): boolean {
     if (event !== 'state') return super.emit(event, ...values);
     this.stateChanged();
-    if (this.willTellState) return true;
-    this.willTellState = true;
+    if (this.isStateEventDue) return true;
+    this.isStateEventDue = true;
     // An error of a listener is uncaught there, and does not interrupt the node's work.
     queueMicrotask(() => {
-      this.willTellState = false;
+      this.isStateEventDue = false;
       super.emit(event);
     });
     return true;
@@ -376,7 +376,7 @@ export abstract class SafeElection extends Mokka {
     if (!this.nodes.has(from)) return;
     const now = performance.now();
     if (!this.electorate.listensTo(from)) {
-      this.election.memberUpdates.teach(packet);
+      this.election.memberUpdates.sendIfOutdated(packet);
       return;
     }
     this.packetFrom(from, packet.timestamp);

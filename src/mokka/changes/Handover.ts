@@ -1,4 +1,4 @@
-import { HANDOVER_MS_MAX, FULL_LEADER_ASK_MS } from '../../limits';
+import { HANDOVER_MS_MAX, FULL_LEADER_HANDOVER_MS } from '../../limits';
 import type { ElectionTiming, ElectionLogger } from '../election/ElectionNode';
 import type { Clock } from '../context';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
@@ -150,10 +150,10 @@ export class FullLeader {
       this.askAt = null;
       return;
     }
-    this.askAt ??= now + FULL_LEADER_ASK_MS;
+    this.askAt ??= now + FULL_LEADER_HANDOVER_MS;
     const successor = now < this.askAt ? null : this.view.successor();
     if (successor === null) return;
-    this.askAt = now + FULL_LEADER_ASK_MS;
+    this.askAt = now + FULL_LEADER_HANDOVER_MS;
     this.view.ask(successor);
   }
 }

@@ -252,8 +252,8 @@ export function joinedMembers(
     );
   const numberOf = (publicKey: string): number => {
     if (publicKey === self) return index;
-    const place = [...peers.keys()].indexOf(publicKey);
-    return place >= index ? place + 1 : place;
+    const position = [...peers.keys()].indexOf(publicKey);
+    return position >= index ? position + 1 : position;
   };
   return {
     get keys() {

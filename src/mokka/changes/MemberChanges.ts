@@ -10,7 +10,7 @@ import { type ClusterLevel, type LevelRefusal, CHANGING_MEMBERS } from '../membe
 import type { Clock } from '../context';
 import type { LinkState } from '../status/NodeView';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import { askedChange, nextChange, type MembersView } from './changeRules';
+import { planChange, nextChange, type MembersView } from './changeRules';
 import type { JoinedMembers } from './JoinedMembers';
 
 /** The members after a change. */
@@ -37,7 +37,7 @@ export interface ChangingLeader extends MembersView {
   handOver(): void;
 }
 
-interface Asked {
+interface PendingChange {
   readonly change: MemberChange;
   /** Called with null when a majority has saved the change, with a refusal, or with 'no leader' when nobody knows. */
   readonly done: (outcome: ChangeRefusal | 'no leader' | null) => void;
@@ -51,9 +51,9 @@ interface Asked {
  */
 export class MemberChanges {
   private term: number | null = null;
-  private waiting: Asked[] = [];
+  private waiting: PendingChange[] = [];
   /** Changes in the register that a majority has not saved yet. */
-  private saving: Asked[] = [];
+  private saving: PendingChange[] = [];
   private isBeginning = false;
 
   constructor(
@@ -63,7 +63,7 @@ export class MemberChanges {
   ) {}
 
   /** Takes a request. Returns false if too many wait: whoever gets no answer asks again. */
-  ask(change: MemberChange, done: Asked['done']): boolean {
+  request(change: MemberChange, done: PendingChange['done']): boolean {
     this.follow();
     if (this.waiting.length >= MEMBER_CHANGES_WAITING_MAX) return false;
     this.waiting.push({ change, done });
@@ -75,7 +75,7 @@ export class MemberChanges {
   tick(): void {
     this.follow();
     if (this.term === null) this.endAll('no leader');
-    else if (this.members.register === null) this.beginIfAsked();
+    else if (this.members.register === null) this.beginIfRequested();
     else if (this.mayChange) this.step(this.leader.withAddresses(this.members.register));
   }
 
@@ -94,13 +94,13 @@ export class MemberChanges {
   private step(register: MemberRegister): void {
     const { leader } = this;
     for (const { done } of this.saving.splice(0)) done(null);
-    const asked = this.waiting.shift();
-    if (asked !== undefined) {
-      const wish = askedChange(register, asked.change, leader);
-      if (wish === null || 'code' in wish) asked.done(wish);
+    const pending = this.waiting.shift();
+    if (pending !== undefined) {
+      const plan = planChange(register, pending.change, leader);
+      if (plan === null || 'code' in plan) pending.done(plan);
       else {
-        this.saving.push(asked);
-        leader.change(wish);
+        this.saving.push(pending);
+        leader.change(plan);
       }
       return;
     }
@@ -110,12 +110,12 @@ export class MemberChanges {
   }
 
   /** A change that is refused anyway, or is none, does not end the time in which earlier releases can run. */
-  private beginIfAsked(): void {
+  private beginIfRequested(): void {
     const { founders } = this.members;
     this.waiting = this.waiting.filter(({ change, done }) => {
-      const wish = askedChange({ ...founders, term: 0, electors: [] }, change, this.leader);
-      const isAnswered = wish === null || 'code' in wish;
-      if (isAnswered) done(wish);
+      const plan = planChange({ ...founders, term: 0, electors: [] }, change, this.leader);
+      const isAnswered = plan === null || 'code' in plan;
+      if (isAnswered) done(plan);
       return !isAnswered;
     });
     if (this.waiting.length === 0 || this.isBeginning) return;
@@ -187,7 +187,7 @@ export class LeaderOfMembers implements ChangingLeader {
       return;
     }
     level.use(CHANGING_MEMBERS, (refusal) => {
-      if (refusal === null) election.memberUpdates.takeIntoTerm();
+      if (refusal === null) election.memberUpdates.rewriteInTerm();
       done(refusal === null || refusal.reason === 'no leader' ? null : this.outdated(refusal));
     });
   }

@@ -31,7 +31,7 @@ interface WaitingRequest {
   readonly resolve: (members: Promise<ClusterMembers>) => void;
   readonly reject: (error: RequestError) => void;
   /** When the leader was last asked; -Infinity: never. */
-  askedAt: number;
+  sentAt: number;
   /** The version of the register that has the change; null: the leader has not answered yet. */
   savedAs: number | null;
 }
@@ -87,7 +87,7 @@ export class MemberRequests implements MemberApi {
       const deadlineAt = this.parts.clock.now() + deadlineMs;
       const id = ++this.lastId;
       // The next tick asks. A write that fails then ends the node, and not this call alone.
-      this.waiting.push({ id, change, deadlineAt, resolve, reject, askedAt: -Infinity, savedAs: null });
+      this.waiting.push({ id, change, deadlineAt, resolve, reject, sentAt: -Infinity, savedAs: null });
     });
   }
 
@@ -127,7 +127,7 @@ export class MemberRequests implements MemberApi {
     }
     answers.set(name, null);
     for (const oldest of answers.keys()) if (answers.size > MEMBER_ANSWERS_MAX) answers.delete(oldest);
-    const isTaken = parts.changes.ask(change, (outcome) => {
+    const isTaken = parts.changes.request(change, (outcome) => {
       // The node asks the next leader, which may be this one again.
       if (outcome === 'no leader') {
         answers.delete(name);
@@ -147,9 +147,9 @@ export class MemberRequests implements MemberApi {
     for (const { savedAs, resolve } of this.take((each) => each.savedAs !== null && each.savedAs <= version))
       if (savedAs !== null) resolve(this.parts.describe());
     for (const waiting of this.take(({ deadlineAt }) => now >= deadlineAt))
-      this.end(waiting, waiting.askedAt === -Infinity ? neverAsked() : notAnswered());
+      this.end(waiting, waiting.sentAt === -Infinity ? neverSent() : notAnswered());
     for (const each of this.waiting)
-      if (each.savedAs === null && now - each.askedAt >= READ_CONFIRM_RETRY_MS) this.ask(each, now);
+      if (each.savedAs === null && now - each.sentAt >= READ_CONFIRM_RETRY_MS) this.send(each, now);
   }
 
   /** Ends all: the node stops. */
@@ -162,23 +162,23 @@ export class MemberRequests implements MemberApi {
     else reject(error);
   }
 
-  private ask(waiting: WaitingRequest, now: number): void {
+  private send(waiting: WaitingRequest, now: number): void {
     const { log, members, outbox, speaksLatest } = this.parts;
     const { id, change } = waiting;
     if (log.leads) {
-      waiting.askedAt = now;
+      waiting.sentAt = now;
       if (change === null) waiting.savedAs = members.version.version;
       else this.decide(null, id, change, (answer) => this.answered(answer));
     } else if (log.leader !== null && speaksLatest(log.leader)) {
-      waiting.askedAt = now;
+      waiting.sentAt = now;
       outbox.send(log.leader, { type: 'changeMembers', id, change });
     }
   }
 
   private answered({ id, version, refusal }: MembersChangedMessage): void {
     if (refusal === null) {
-      const asked = this.waiting.find((each) => each.id === id);
-      if (asked !== undefined) asked.savedAs ??= version;
+      const request = this.waiting.find((each) => each.id === id);
+      if (request !== undefined) request.savedAs ??= version;
       return;
     }
     for (const { reject } of this.take((each) => each.id === id))
@@ -192,7 +192,7 @@ export class MemberRequests implements MemberApi {
   }
 }
 
-function neverAsked(): RequestError {
+function neverSent(): RequestError {
   return new RequestError(
     'NO_LEADER',
     'no leader was there to change the members; nothing was changed: info says what is missing',

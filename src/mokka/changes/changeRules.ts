@@ -90,17 +90,17 @@ function answers(member: RegisteredMember, view: MembersView): boolean {
   return publicKey === view.self || (view.hears(publicKey) && view.behind(publicKey) !== null);
 }
 
-type Wish = Pick<MemberRegister, 'members' | 'nextNumber'>;
+type ChangePlan = Pick<MemberRegister, 'members' | 'nextNumber'>;
 
 /**
  * Writes into the members what a person asks for. {@link nextChange} then does it step by step. Returns null if it is done or
  * under way already, so each request can be repeated.
  */
-export function askedChange(
+export function planChange(
   register: MemberRegister,
   change: MemberChange,
   view: MembersView,
-): Wish | ChangeRefusal | null {
+): ChangePlan | ChangeRefusal | null {
   if (change.type === 'remove') return removal(register, change.node, view);
   const { members, nextNumber } = register;
   const key = keyOf(change);
@@ -116,7 +116,7 @@ export function askedChange(
   if (fault !== null) return refused(fault);
   const learner: RegisteredMember = { number: nextNumber, address: change.address, role: 'learner' };
   if (change.type === 'add') {
-    if (votersAtLast(register) >= MEMBERS_MAX)
+    if (finalVoterCount(register) >= MEMBERS_MAX)
       return refused(`there are ${MEMBERS_MAX} voters, which is the most: replace or remove one`);
     return { members: [...members, learner], nextNumber: nextNumber + 1 };
   }
@@ -127,7 +127,7 @@ export function askedChange(
     return refused(
       `node ${other.number} is about to replace node ${change.node}: to end that, remove node ${other.number}`,
     );
-  if (old.role === 'leaving' && votersAtLast(register) >= MEMBERS_MAX)
+  if (old.role === 'leaving' && finalVoterCount(register) >= MEMBERS_MAX)
     return refused(
       `node ${old.number} is leaving, and there will be ${MEMBERS_MAX} voters without it, which is the most: replace another one`,
     );
@@ -156,14 +156,18 @@ function keptBeside(
 }
 
 /** How many voters there are once all is done that people have asked for. */
-function votersAtLast({ members }: MemberRegister): number {
+function finalVoterCount({ members }: MemberRegister): number {
   const stays = (wanted: number | undefined): boolean =>
     members.some(({ number, role }) => number === wanted && role === 'voter');
   return members.filter(({ role, replaces }) => role === 'voter' || (role === 'learner' && !stays(replaces)))
     .length;
 }
 
-function removal(register: MemberRegister, number: number, view: MembersView): Wish | ChangeRefusal | null {
+function removal(
+  register: MemberRegister,
+  number: number,
+  view: MembersView,
+): ChangePlan | ChangeRefusal | null {
   const { members, nextNumber } = register;
   const member = members.find((each) => each.number === number);
   if (member === undefined) return number < nextNumber ? null : noSuchMember(register, number);
@@ -189,7 +193,7 @@ function swap(
   old: RegisteredMember,
   learner: RegisteredMember,
   view: MembersView,
-): Wish | ChangeRefusal {
+): ChangePlan | ChangeRefusal {
   const others = members.filter((member) => member !== old);
   if (isRunning(old, view))
     return refused(
@@ -213,7 +217,7 @@ function move(
   known: RegisteredMember,
   change: Exclude<MemberChange, { type: 'remove' }>,
   view: MembersView,
-): Wish | ChangeRefusal {
+): ChangePlan | ChangeRefusal {
   const { members, nextNumber } = register;
   const voters = members.filter(votes);
   const isSingle = voters.length === 1 && votes(known);
@@ -252,9 +256,9 @@ function addressFault(
 
 /** No two members may share a part of their keys, and other machines must not reach a cluster with a demo key. */
 function keyFault({ members }: MemberRegister, change: { readonly address: string }): string | null {
-  const twin = members.find((member) => shareAKey(keyOf(member), keyOf(change)));
-  if (twin !== undefined)
-    return `node ${twin.number} has another key, which shares a part with this one, so one of the two is mistyped. If it is that of node ${twin.number}, remove node ${twin.number}, then add this one; otherwise copy this key again`;
+  const similar = members.find((member) => shareAKey(keyOf(member), keyOf(change)));
+  if (similar !== undefined)
+    return `node ${similar.number} has another key, which shares a part with this one, so one of the two is mistyped. If it is that of node ${similar.number}, remove node ${similar.number}, then add this one; otherwise copy this key again`;
   const isLocal = isLoopback(parseAddress(placeOf(change))?.host ?? '');
   if (isLocal || !members.some((member) => isDemoKey(keyOf(member)))) return null;
   return 'the cluster has a demo key, whose secret is public, so all its members must be on this machine';

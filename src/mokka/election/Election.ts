@@ -43,11 +43,11 @@ export class Election {
 
   /** Called every few ms. */
   tick(now: number): void {
-    const heldUpMs = this.timer.tick(now);
+    const stalledMs = this.timer.tick(now);
     if (this.leadership !== null) {
-      this.leadership.contact.heldUp(heldUpMs, now);
+      this.leadership.contact.stalled(stalledMs, now);
       this.leadership.tick(now);
-    } else if (!this.joining.hasPlace) this.joining.tick(now);
+    } else if (!this.joining.hasJoined) this.joining.tick(now);
     else if (this.node.role === 'follower' && this.timer.hasExpired(this.node.leader, now))
       this.beginPreVote();
   }
@@ -185,7 +185,7 @@ export class Election {
 
   /** A higher term ends this node's role in its own term (Raft, 5.1). A node without a place has no term to keep. */
   private enterTerm(term: number): void {
-    if (this.joining.hasPlace) this.node.becomeFollower(Math.min(term, this.ballot.reachableTerm));
+    if (this.joining.hasJoined) this.node.becomeFollower(Math.min(term, this.ballot.reachableTerm));
   }
 
   // Following.
@@ -193,7 +193,7 @@ export class Election {
   /** Whether a heartbeat may be of a leader of this term or a later one; else it is answered, and that is all. */
   private mayFollow(packet: PacketOf<typeof PacketType.HEARTBEAT>): boolean {
     // A node without a place learns of the leader's log from the answers to its hellos.
-    if (!this.joining.hasPlace) return false;
+    if (!this.joining.hasJoined) return false;
     const { publicKey: from, term, proof } = packet;
     // The proof is checked by the electors in the leader's register, which this node must have first.
     const hasElectors = versionOf(packet.data).term === this.parts.members.version.term;
@@ -263,7 +263,7 @@ export class Election {
     if (this.node.leader !== null) this.node.becomeFollower(this.node.term);
     this.resetElectionTimer();
     if (!this.mayVote) {
-      this.joining.askForLeader();
+      this.joining.findLeader();
       return;
     }
     this.preVote.begin(this.now);

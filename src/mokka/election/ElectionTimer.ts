@@ -77,16 +77,16 @@ export class ElectionTimer {
    * program or other processes used the CPU. Messages that arrived meanwhile wait in the kernel.
    */
   tick(now: number): number {
-    const heldUpMs = Math.max(0, now - this.tickedAt - this.wroteMs - this.timing.heartbeat);
+    const stalledMs = Math.max(0, now - this.tickedAt - this.wroteMs - this.timing.heartbeat);
     this.tickedAt = now;
     this.wroteMs = 0;
-    this.leaderHeardAt = Math.min(now, this.leaderHeardAt + heldUpMs);
+    this.leaderHeardAt = Math.min(now, this.leaderHeardAt + stalledMs);
     // At most as long as a leader that is heard now would have it wait: one may have been heard since.
     this.electionDeadline = Math.max(
       this.electionDeadline,
-      Math.min(this.electionDeadline + heldUpMs, now + 2 * this.timing.electionTimeout),
+      Math.min(this.electionDeadline + stalledMs, now + 2 * this.timing.electionTimeout),
     );
-    return heldUpMs;
+    return stalledMs;
   }
 
   /** Whether it is time to begin an election. */

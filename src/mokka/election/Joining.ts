@@ -38,18 +38,18 @@ export class Joining {
       : 0;
   }
 
-  get hasPlace(): boolean {
+  get hasJoined(): boolean {
     return this.store.membership !== 'none';
   }
 
   /** Whether this node still listens for an existing cluster, before it may form one. */
   get isListening(): boolean {
-    return !this.hasPlace && !this.isFormed && this.listensFor > 0;
+    return !this.hasJoined && !this.isFormed && this.listensFor > 0;
   }
 
   /** Members that a forming cluster still waits for; empty when this node has its place. */
   get missingMembers(): string[] {
-    const forms = !this.hasPlace && !this.isFormed;
+    const forms = !this.hasJoined && !this.isFormed;
     return forms ? this.forming.missing(this.node.peers) : [];
   }
 
@@ -57,7 +57,7 @@ export class Joining {
   tick(now: number): void {
     if (now - this.saidHelloAt < this.parts.timing.heartbeat) return;
     this.saidHelloAt = now;
-    this.askAll();
+    this.sendRound();
     this.listensFor--;
   }
 
@@ -67,7 +67,7 @@ export class Joining {
   }
 
   /** Asks who leads. A member that waits for readmission can do no more. No decision depends on the answers. */
-  askForLeader(): void {
+  findLeader(): void {
     this.sendHellos({ round: 0, termAtLeast: 0 });
   }
 
@@ -84,32 +84,32 @@ export class Joining {
   /** Another member has answered. Answers to an earlier process of this node do not count. */
   count(packet: PacketOf<typeof PacketType.HELLO_ANSWER>): void {
     const { publicKey, term, data } = packet;
-    if (this.hasPlace || data.incarnation !== this.parts.incarnation) return;
+    if (this.hasJoined || data.incarnation !== this.parts.incarnation) return;
     if (data.lastPosition === 0 && term >= TERMS_AHEAD_MAX)
       throw new ProtocolError(`it claims the term ${term} and to have no log`);
-    this.forming.meet(publicKey, data.round, { term, lastPosition: data.lastPosition });
+    this.forming.count(publicKey, data.round, { term, lastPosition: data.lastPosition });
     this.decide();
   }
 
   /** Whether a cluster may exist that no answer to a hello shows. */
   private get holdsBack(): boolean {
-    return this.isListening || (!this.hasPlace && this.strangers.areCalling);
+    return this.isListening || (!this.hasJoined && this.strangers.areCalling);
   }
 
-  private askAll(): void {
-    this.sendHellos(this.forming.question);
+  private sendRound(): void {
+    this.sendHellos(this.forming.hello);
     this.decide();
   }
 
-  private sendHellos(question: Forming['question']): void {
+  private sendHellos(hello: Forming['hello']): void {
     for (const peer of this.node.peers)
-      this.node.send(peer, PacketType.HELLO, { incarnation: this.parts.incarnation, ...question });
+      this.node.send(peer, PacketType.HELLO, { incarnation: this.parts.incarnation, ...hello });
   }
 
   private decide(): void {
     const decision = this.forming.decide(this.node.peers);
     if (decision.join !== 'rejoin' && this.isFormed) return;
-    if (decision.join === 'ask') this.askAll();
+    if (decision.join === 'next round') this.sendRound();
     else if (decision.join === 'rejoin') {
       this.parts.logger.info({ event: 'rejoining' }, 'the cluster has a log: rejoining it');
       this.store.setMembership('rejoining');
@@ -127,7 +127,7 @@ export class Joining {
 }
 
 /** Another member's answer to a hello. */
-export interface MetMember {
+export interface HelloAnswer {
   readonly term: number;
   readonly lastPosition: number;
 }
@@ -135,8 +135,8 @@ export interface MetMember {
 /** The next action of a member without a marker. */
 export type Decision =
   | { readonly join: 'wait' }
-  /** All are to be asked once more, with another {@link Forming.question}. */
-  | { readonly join: 'ask' }
+  /** All are to be asked once more, with another {@link Forming.hello}. */
+  | { readonly join: 'next round' }
   | { readonly join: 'rejoin' }
   /** It must not vote in a term up to `termFloor`. */
   | { readonly join: 'form'; readonly termFloor: number };
@@ -167,42 +167,42 @@ export type Decision =
  *   before it had the entry.
  */
 export class Forming {
-  private first: ReadonlyMap<string, MetMember> | null = null;
-  private met = new Map<string, MetMember>();
+  private first: ReadonlyMap<string, HelloAnswer> | null = null;
+  private answers = new Map<string, HelloAnswer>();
 
   /**
    * The question in a hello: the round, which the answer repeats, and the lowest term that the answer may have (0: any). That
    * term does not bind a member that holds entries, or that has no place itself.
    */
-  get question(): { readonly round: number; readonly termAtLeast: number } {
+  get hello(): { readonly round: number; readonly termAtLeast: number } {
     if (this.first === null) return { round: 1, termAtLeast: 0 };
     const term = highestTerm(this.first);
     // In term 0 nobody leads.
     return { round: 2, termAtLeast: term === 0 ? 0 : term + 1 };
   }
 
-  meet(publicKey: string, round: number, member: MetMember): void {
-    if (member.lastPosition > 0 || round === this.question.round) this.met.set(publicKey, member);
+  count(publicKey: string, round: number, member: HelloAnswer): void {
+    if (member.lastPosition > 0 || round === this.hello.round) this.answers.set(publicKey, member);
   }
 
   /** Members that have not answered the question yet. */
   missing(peers: Iterable<string>): string[] {
-    return [...peers].filter((peer) => !this.met.has(peer));
+    return [...peers].filter((peer) => !this.answers.has(peer));
   }
 
   decide(peers: Iterable<string>): Decision {
-    if ([...this.met.values()].some((member) => member.lastPosition > 0)) return { join: 'rejoin' };
+    if ([...this.answers.values()].some((member) => member.lastPosition > 0)) return { join: 'rejoin' };
     if (this.missing(peers).length > 0) return { join: 'wait' };
     if (this.first === null) {
-      this.first = this.met;
-      this.met = new Map();
-      return { join: 'ask' };
+      this.first = this.answers;
+      this.answers = new Map();
+      return { join: 'next round' };
     }
-    return { join: 'form', termFloor: Math.max(highestTerm(this.first), highestTerm(this.met)) };
+    return { join: 'form', termFloor: Math.max(highestTerm(this.first), highestTerm(this.answers)) };
   }
 }
 
-function highestTerm(members: ReadonlyMap<string, MetMember>): number {
+function highestTerm(members: ReadonlyMap<string, HelloAnswer>): number {
   return Math.max(0, ...[...members.values()].map(({ term }) => term));
 }
 

@@ -112,7 +112,7 @@ export class LeaderContact {
   }
 
   /** This leader did not get to run for this time. It does not count as silence of the followers. */
-  heldUp(ms: number, now: number): void {
+  stalled(ms: number, now: number): void {
     this.since = Math.min(now, this.since + ms);
     for (const peer of this.peers.values()) peer.heardAt = Math.min(now, peer.heardAt + ms);
   }

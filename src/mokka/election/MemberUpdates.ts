@@ -31,14 +31,14 @@ export class MemberUpdates {
   }
 
   /** Sends a node this register, if a packet shows that it has an older one. */
-  teach({ publicKey, data }: ElectionPacket): void {
+  sendIfOutdated({ publicKey, data }: ElectionPacket): void {
     if (compareRegisters(versionOf(data), this.members.version) < 0) this.sendTo(publicKey);
   }
 
   /** A member sent a packet. */
   heard(packet: ElectionPacket): void {
     const { publicKey, term, data } = packet;
-    this.teach(packet);
+    this.sendIfOutdated(packet);
     if (packet.type === PacketType.HEARD && term === this.node.term) {
       const { incarnation, voter } = packet.data;
       this.saved.heard(publicKey, { incarnation, voter, version: versionOf(data) });
@@ -46,7 +46,7 @@ export class MemberUpdates {
     if (compareRegisters(versionOf(data), this.members.version) <= 0) return;
     if (!this.members.canChange) this.lacksRegister = true;
     // An earlier leader began the first change of members, and this leader has not heard of it.
-    else if (this.node.role === 'leader' && term <= this.node.term) this.takeIntoTerm();
+    else if (this.node.role === 'leader' && term <= this.node.term) this.rewriteInTerm();
   }
 
   /** A member sent a newer register. */
@@ -67,7 +67,7 @@ export class MemberUpdates {
   /** This node leads a new term. */
   lead(): void {
     this.saved.clear();
-    if (this.members.register !== null) this.takeIntoTerm();
+    if (this.members.register !== null) this.rewriteInTerm();
   }
 
   /** On a leader: saves other members, and sends them to all. */
@@ -81,7 +81,7 @@ export class MemberUpdates {
   }
 
   /** Writes the register, or the first one, in this leader's term. */
-  takeIntoTerm(): void {
+  rewriteInTerm(): void {
     const { register, voters, founders } = this.members;
     const { term } = this.node;
     if (register?.term === term) return;

@@ -15,7 +15,7 @@ export class PreVote {
   private readonly members: Members;
   private readonly heartbeat: number;
   private round: number;
-  private underWay: { begunAt: number; readonly agreed: Set<string> } | null = null;
+  private current: { begunAt: number; readonly agreed: Set<string> } | null = null;
 
   constructor(
     { node, members, timing, firstPreVoteRound }: ElectionParts,
@@ -31,19 +31,19 @@ export class PreVote {
   /** Asks all members. */
   begin(now: number): void {
     const { node } = this;
-    this.underWay = { begunAt: now, agreed: new Set([node.publicKey]) };
+    this.current = { begunAt: now, agreed: new Set([node.publicKey]) };
     const round = ++this.round;
     for (const peer of node.peers) node.send(peer, PacketType.PRE_VOTE, { round });
   }
 
   /** Answers to the last question no longer count. */
   end(): void {
-    this.underWay = null;
+    this.current = null;
   }
 
   /** This node wrote to its disk for this time. */
   wrote(ms: number): void {
-    if (this.underWay !== null) this.underWay.begunAt += ms;
+    if (this.current !== null) this.current.begunAt += ms;
   }
 
   /** Another member asks. */
@@ -59,9 +59,9 @@ export class PreVote {
     const isUpToDate = this.ballot.isUpToDate(data);
     const agrees = isOpen && isUpToDate && !this.goesBefore(from, data, now);
     if (agrees) {
-      this.underWay = null;
+      this.current = null;
       this.timer.deferTo(from, now);
-    } else if (isOpen && !isUpToDate && this.underWay === null) {
+    } else if (isOpen && !isUpToDate && this.current === null) {
       // It cannot win against this node's log, but this node can.
       this.timer.expire(now);
     }
@@ -71,17 +71,17 @@ export class PreVote {
   /** Another member has answered. */
   count({ publicKey, data }: PacketOf<typeof PacketType.PRE_VOTED>): void {
     if (!counts(this.members, publicKey, { voter: data.votes })) return;
-    if (data.agrees && data.round === this.round) this.underWay?.agreed.add(publicKey);
+    if (data.agrees && data.round === this.round) this.current?.agreed.add(publicKey);
   }
 
   /** Whether a quorum, this node included, agrees. */
   get isWon(): boolean {
-    return this.underWay !== null && this.underWay.agreed.size >= this.members.quorum;
+    return this.current !== null && this.current.agreed.size >= this.members.quorum;
   }
 
   /** Of two that ask at the same time with equal logs, the one with the lower key goes first: else both split the votes. */
   private goesBefore(other: string, otherLog: LogEnd, now: number): boolean {
-    if (this.underWay === null || now - this.underWay.begunAt > this.heartbeat) return false;
+    if (this.current === null || now - this.current.begunAt > this.heartbeat) return false;
     return this.ballot.compareLog(otherLog) === 0 && this.node.publicKey < other;
   }
 }

@@ -143,7 +143,7 @@ export class LocalLog {
    * Whether the limits of staged and uncommitted entries allow another push. If not, pushes wait for the next flush or for
    * commits. This does not depend on the disk's {@link room}.
    */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return (
       this.staged.length < this.limits.FLUSH_ENTRIES_MAX &&
       this.stagedBytes < FLUSH_BYTES_MAX &&
@@ -225,7 +225,7 @@ export class LocalLog {
       if (this.pushes.isComplete) return;
       const index = this.pushes.firstIndex - 1;
       if (index <= this.floor.index) {
-        this.rememberForgotten(index);
+        this.rememberTrimmed(index);
         return;
       }
       const entry = this.entryAt(index);
@@ -345,7 +345,7 @@ export class LocalLog {
     if (this.staged.length === 0) return;
     this.staged = [];
     this.stagedBytes = 0;
-    this.forget(this.writtenIndex + 1);
+    this.truncateFrom(this.writtenIndex + 1);
   }
 
   /**
@@ -365,7 +365,7 @@ export class LocalLog {
     if (first === undefined) return true;
     if (!follow(entries, this.pointAt(first.index - 1)) || !this.trims.fit(entries, this)) return false;
     if (first.index <= this.lastIndex) {
-      this.forget(first.index);
+      this.truncateFrom(first.index);
       this.savedIndex = Math.min(this.savedIndex, first.index - 1);
       this.replacements++;
     }
@@ -391,7 +391,7 @@ export class LocalLog {
     );
     const begun = { floor, pointAt: (index: number) => (index === floor.index ? floor : null) };
     if (!follow(entries, floor) || !this.trims.fit(entries, begun)) return false;
-    this.forget(this.floor.index + 1);
+    this.truncateFrom(this.floor.index + 1);
     this.pushes.restart(floor.index + 1, receipts?.first ?? floor.index + 1);
     const kept = this.keep(entries);
     this.store.beginAt(floor, kept, receipts);
@@ -407,7 +407,7 @@ export class LocalLog {
    * The cluster has trimmed all entries up to an index. {@link trim} will do the same here, if the entry at that index
    * is committed here and is not the last one.
    */
-  forgetTo(index: number): void {
+  scheduleTrimTo(index: number): void {
     const { identity } = this;
     if (identity === null || index <= Math.max(this.floor.index, this.trims.highest)) return;
     if (index > this.commitIndex || index >= this.writtenIndex) return;
@@ -435,7 +435,7 @@ export class LocalLog {
     if (floor.index <= this.floor.index) return;
     if (this.store.commitIndex < floor.index) this.store.append([], this.commitIndex);
     this.store.trimTo(floor);
-    this.recent.forgetTo(floor.index);
+    this.recent.trimTo(floor.index);
     // Without receipts, the pushes of trimmed entries are forgotten. The pushes of the other entries are read back in
     // steps.
     if (this.store.receipts === undefined) this.pushes.restart(this.lastIndex + 1, this.firstRemembered);
@@ -481,7 +481,7 @@ export class LocalLog {
   }
 
   /** Like {@link rememberOlder}, for trimmed entries from this index down. */
-  private rememberForgotten(last: number): void {
+  private rememberTrimmed(last: number): void {
     const { store, limits } = this;
     const from = Math.max(this.firstRemembered, last + 1 - limits.REMEMBER_STEP_ENTRIES);
     const receipts = store.receipts?.read(from, last + 1 - from);
@@ -520,10 +520,10 @@ export class LocalLog {
     return this.recent.addReceived(entries);
   }
 
-  private forget(from: number): void {
-    this.recent.cut(from);
-    this.pushes.cut(from);
-    this.trims.cut(from);
+  private truncateFrom(from: number): void {
+    this.recent.truncateFrom(from);
+    this.pushes.truncateFrom(from);
+    this.trims.truncateFrom(from);
   }
 }
 

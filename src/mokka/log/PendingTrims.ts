@@ -45,7 +45,7 @@ export class PendingTrims {
   }
 
   /** The log's entries from an index on were removed. */
-  cut(from: number): void {
+  truncateFrom(from: number): void {
     this.list = this.list.filter(({ index }) => index < from);
   }
 

@@ -85,13 +85,13 @@ export class RecentEntries implements EntryMemory {
   }
 
   /** Forgets the entries from an index on. */
-  cut(from: number): void {
+  truncateFrom(from: number): void {
     while (this.entries.length > 0 && this.first + this.entries.length > from)
       this.bytes -= this.entries.pop()?.bytes.length ?? 0;
   }
 
   /** Forgets the entries up to an index. */
-  forgetTo(index: number): void {
+  trimTo(index: number): void {
     for (; this.entries.length > 0 && this.first <= index; this.first++)
       this.bytes -= this.entries.shift()?.bytes.length ?? 0;
   }

@@ -68,7 +68,7 @@ export class RememberedPushes {
   private readonly ringNonces: Float64Array;
   /** The number of indexes in a generation. */
   private readonly span: number;
-  private readonly places: number;
+  private readonly buckets: number;
   /** Each generation is at its number modulo the length of this list. */
   private readonly generations: Generation[];
   private sessionsMet = 0;
@@ -81,10 +81,10 @@ export class RememberedPushes {
   constructor(private readonly window: number) {
     this.ringNonces = new Float64Array(window);
     this.span = Math.ceil(window / GENERATIONS);
-    this.places = 2 ** Math.ceil(Math.log2(2 * this.span));
+    this.buckets = 2 ** Math.ceil(Math.log2(2 * this.span));
     this.generations = Array.from({ length: GENERATIONS + 1 }, () => ({
       number: NONE,
-      table: new Int32Array(this.places),
+      table: new Int32Array(this.buckets),
       next: 0,
     }));
   }
@@ -130,7 +130,7 @@ export class RememberedPushes {
   }
 
   /** Forgets the pushes from an index on. */
-  cut(from: number): void {
+  truncateFrom(from: number): void {
     while (this.next > from && this.next > this.first) this.forget(--this.next);
     if (this.next > from) this.moveTo(from);
     for (const generation of this.generations) if (generation.next > from) generation.number = NONE;
@@ -145,7 +145,7 @@ export class RememberedPushes {
     if (session === undefined || id.nonce > session.highest || id.nonce < session.lowest) return undefined;
     for (let number = this.numberAt(this.next - 1); number >= this.numberAt(this.first); number--) {
       const table = this.filledTable(number);
-      const held = table[this.placeOf(table, session, id.nonce)] ?? FREE;
+      const held = table[this.bucketOf(table, session, id.nonce)] ?? FREE;
       if (held !== FREE) return this.indexAt(held - 1);
     }
     return undefined;
@@ -220,7 +220,7 @@ export class RememberedPushes {
     for (let index = Math.max(this.first, generation.next); index < end; index++) {
       const slot = index % this.window;
       const session = this.ringSessions[slot];
-      if (session !== undefined) table[this.placeOf(table, session, this.ringNonces[slot] ?? 0)] = slot + 1;
+      if (session !== undefined) table[this.bucketOf(table, session, this.ringNonces[slot] ?? 0)] = slot + 1;
     }
     generation.next = end;
     return table;
@@ -242,15 +242,15 @@ export class RememberedPushes {
   }
 
   /** Returns the place in a table that leads to a push, or the free place where it belongs. */
-  private placeOf(table: Int32Array, session: Session, nonce: number): number {
+  private bucketOf(table: Int32Array, session: Session, nonce: number): number {
     let hash = Math.imul((nonce | 0) ^ session.salt, SPREAD) ^ Math.floor(nonce / TWO_TO_32);
     hash = Math.imul(hash ^ (hash >>> 15), SPREAD);
-    let place = (hash ^ (hash >>> 16)) & (this.places - 1);
+    let bucket = (hash ^ (hash >>> 16)) & (this.buckets - 1);
     for (;;) {
-      const held = table[place] ?? FREE;
-      if (held === FREE) return place;
-      if (this.ringNonces[held - 1] === nonce && this.ringSessions[held - 1] === session) return place;
-      place = (place + 1) & (this.places - 1);
+      const held = table[bucket] ?? FREE;
+      if (held === FREE) return bucket;
+      if (this.ringNonces[held - 1] === nonce && this.ringSessions[held - 1] === session) return bucket;
+      bucket = (bucket + 1) & (this.buckets - 1);
     }
   }
 

@@ -15,7 +15,7 @@ interface WatchedKey {
    */
   last: number | null;
   /** The watch may be dropped to make room for others. */
-  spent: boolean;
+  isEvictable: boolean;
 }
 
 /**
@@ -40,12 +40,12 @@ export class WatchedKeys {
 
   /**
    * Returns the number of the last log of a push's key, 0 if there is none, or null if it is not known yet. If the log
-   * is trimmed, and the key has no log after the floor, returns `forgotten`.
+   * is trimmed, and the key has no log after the floor, returns `trimmed`.
    */
-  lastOf(payload: Buffer): number | 'forgotten' | null {
+  lastOf(payload: Buffer): number | 'trimmed' | null {
     const last = this.watched.get(nameOf(payloadKey(payload)))?.last ?? null;
     const { logNumber: floor } = this.store.floor;
-    return last !== null && floor > 0 && last <= floor ? 'forgotten' : last;
+    return last !== null && floor > 0 && last <= floor ? 'trimmed' : last;
   }
 
   /**
@@ -60,17 +60,17 @@ export class WatchedKeys {
     const name = nameOf(key);
     const known = this.watched.get(name);
     if (known !== undefined) {
-      known.spent = false;
+      known.isEvictable = false;
       return known.last !== null;
     }
-    if (!this.makeRoom(isNext)) return false;
+    if (!this.evict(isNext)) return false;
     // This is a copy, because the payload may be a piece of a larger buffer.
     const watch = {
       name,
       key: Buffer.from(key),
       below: (this.store.last?.index ?? 0) + 1,
       last: null,
-      spent: false,
+      isEvictable: false,
     };
     this.watched.set(name, watch);
     if (isNext) this.searches.insert(0, watch);
@@ -80,9 +80,9 @@ export class WatchedKeys {
   }
 
   /** A push's condition was checked, so the watch of its key may be dropped. */
-  judged(payload: Buffer): void {
+  checked(payload: Buffer): void {
     const watch = this.watched.get(nameOf(payloadKey(payload)));
-    if (watch !== undefined) watch.spent = true;
+    if (watch !== undefined) watch.isEvictable = true;
   }
 
   /** An entry was appended. */
@@ -115,12 +115,12 @@ export class WatchedKeys {
     this.searches = new Deque();
   }
 
-  private makeRoom(isNext: boolean): boolean {
+  private evict(isNext: boolean): boolean {
     if (this.watched.size < WATCHED_KEYS_MAX) return true;
     // A watch is dropped too if no push has asked for it between two of these loops, because its push may have ended.
     for (const watch of this.watched.values())
-      if (watch.spent) this.watched.delete(watch.name);
-      else watch.spent = true;
+      if (watch.isEvictable) this.watched.delete(watch.name);
+      else watch.isEvictable = true;
     if (this.watched.size < WATCHED_KEYS_MAX) return true;
     const [oldest] = this.watched.keys();
     if (!isNext || oldest === undefined) return false;

@@ -2,7 +2,7 @@ import { Packr, Unpackr } from 'msgpackr';
 import type { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../transport/hello';
 import { invariant, ProtocolError } from '../../errors';
 import type { LogMessage } from './LogMessage';
-import type { MessageForm } from './fields';
+import type { MessageCodec } from './fields';
 import {
   answersV7,
   forwardV7,
@@ -24,10 +24,10 @@ import { changeMembersV8, lagsV8, membersChangedV8, askReceiptsV8, neededV8, rec
 export type Messages = { readonly [Message in LogMessage as Message['type']]: Message };
 
 /** The form of every message. */
-type AllForms = { readonly [Type in keyof Messages]: MessageForm<Messages[Type]> };
+type AllCodecs = { readonly [Type in keyof Messages]: MessageCodec<Messages[Type]> };
 
 /** The forms that a protocol version speaks. */
-export type Forms = Partial<AllForms>;
+export type Codecs = Partial<AllCodecs>;
 
 /** Release 0.2.0 speaks this version. The forms of a released version never change (docs/developing.md). */
 const VERSION_7 = {
@@ -43,7 +43,7 @@ const VERSION_7 = {
   lags: lagsV7,
   trim: trimV7,
   trimRefused: trimRefusedV7,
-} satisfies Forms;
+} satisfies Codecs;
 
 /** Release 0.3.0 speaks this version. */
 const VERSION_8 = {
@@ -54,15 +54,15 @@ const VERSION_8 = {
   lags: lagsV8,
   changeMembers: changeMembersV8,
   membersChanged: membersChangedV8,
-} satisfies Forms;
+} satisfies Codecs;
 
-const VERSION_9 = { ...VERSION_8, forwardInOrder: forwardInOrderV9, readers: readersV9 } satisfies Forms;
+const VERSION_9 = { ...VERSION_8, forwardInOrder: forwardInOrderV9, readers: readersV9 } satisfies Codecs;
 
 type Lowest = typeof PROTOCOL_VERSION_LOWEST;
 type Latest = typeof PROTOCOL_VERSION;
 
 /** The forms of each protocol version. The latest has one of every message: the compiler reports a missing one. */
-export const FORMS: Readonly<Record<Lowest | 8, Forms> & Record<Latest, AllForms>> = {
+export const CODECS: Readonly<Record<Lowest | 8, Codecs> & Record<Latest, AllCodecs>> = {
   7: VERSION_7,
   8: VERSION_8,
   9: VERSION_9,
@@ -72,14 +72,14 @@ export const FORMS: Readonly<Record<Lowest | 8, Forms> & Record<Latest, AllForms
 type FromWire = (wire: unknown) => LogMessage;
 
 interface Version {
-  readonly forms: Forms;
+  readonly codecs: Codecs;
   readonly byTag: ReadonlyMap<unknown, FromWire>;
 }
 
 const versions: ReadonlyMap<number, Version> = new Map(
-  Object.entries(FORMS).map(([version, forms]: [string, Forms]) => [
+  Object.entries(CODECS).map(([version, codecs]: [string, Codecs]) => [
     Number(version),
-    { forms, byTag: new Map(Object.values(forms).map(({ tag, fromWire }) => [tag, fromWire])) },
+    { codecs, byTag: new Map(Object.values(codecs).map(({ tag, fromWire }) => [tag, fromWire])) },
   ]),
 );
 
@@ -88,7 +88,7 @@ const unpacker = new Unpackr({ useRecords: false, mapsAsObjects: false });
 
 /** Whether a protocol version has this message. */
 export function knowsMessage(version: number, type: keyof Messages): boolean {
-  return versionOf(version).forms[type] !== undefined;
+  return versionOf(version).codecs[type] !== undefined;
 }
 
 /**
@@ -104,9 +104,9 @@ function toWire<Type extends keyof Messages>(
   message: Messages[Type],
   version: number,
 ): readonly unknown[] {
-  const form = versionOf(version).forms[type];
-  invariant(form !== undefined, () => `protocol version ${version} has no message ${type}`);
-  return form.toWire(message);
+  const codec = versionOf(version).codecs[type];
+  invariant(codec !== undefined, () => `protocol version ${version} has no message ${type}`);
+  return codec.toWire(message);
 }
 
 /**

@@ -26,7 +26,7 @@ export const bytesOf = (length: number): z.ZodType<Buffer> =>
 export const incarnation = z.string().regex(/^[0-9a-f]{16}$/);
 
 /** The form of one message on the wire: a msgpack array that starts with the message's tag. */
-export interface MessageForm<Message extends LogMessage> {
+export interface MessageCodec<Message extends LogMessage> {
   /** No two messages of a protocol version have the same. */
   readonly tag: number;
   readonly toWire: (message: Message) => readonly unknown[];
@@ -46,9 +46,9 @@ interface Definition<Message extends LogMessage, Wire extends readonly [number, 
   readonly fromWire: (wire: Wire) => NoInfer<Message>;
 }
 
-export function messageForm<Message extends LogMessage, Wire extends readonly [number, ...unknown[]]>(
+export function messageCodec<Message extends LogMessage, Wire extends readonly [number, ...unknown[]]>(
   definition: Definition<Message, Wire>,
-): MessageForm<Message> {
+): MessageCodec<Message> {
   const { tag, schema, toWire, fromWire } = definition;
   // Compiled at the first use, so that a start does not wait for it.
   let compiled: typeof schema | undefined;

@@ -11,7 +11,7 @@ import { HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES } from '../../entry/LogPoint';
 import { decodeEntries, encodeEntries } from '../../entry/entryFrames';
 import { ProtocolError } from '../../errors';
 import { APPEND_ENTRIES_MAX, FORWARD_PUSHES_MAX, MEMBERS_MAX } from '../../limits';
-import { bytes, bytesOf, entryNumber, number, messageForm, incarnation } from './fields';
+import { bytes, bytesOf, entryNumber, number, messageCodec, incarnation } from './fields';
 import {
   type AppendMessage,
   type AppendedMessage,
@@ -34,7 +34,7 @@ import {
 
 const APPEND = 1;
 
-export const appendV7 = messageForm({
+export const appendV7 = messageCodec({
   tag: APPEND,
   schema: z.tuple([
     z.literal(APPEND),
@@ -104,7 +104,7 @@ function contiguous(
 
 const APPENDED = 2;
 
-export const appendedV7 = messageForm({
+export const appendedV7 = messageCodec({
   tag: APPENDED,
   schema: z.tuple([
     z.literal(APPENDED),
@@ -146,7 +146,7 @@ export const appendedV7 = messageForm({
 
 const READMIT = 3;
 
-export const readmitV7 = messageForm({
+export const readmitV7 = messageCodec({
   tag: READMIT,
   schema: z.tuple([z.literal(READMIT), entryNumber, incarnation, entryNumber, bytesOf(IDENTITY_BYTES)]),
   toWire: (message: ReadmitMessage) => [
@@ -171,7 +171,7 @@ function identityBytes(identity: string): Buffer {
 
 const COMMIT = 8;
 
-export const commitV7 = messageForm({
+export const commitV7 = messageCodec({
   tag: COMMIT,
   schema: z.tuple([z.literal(COMMIT), entryNumber, entryNumber]),
   toWire: (message: CommitMessage) => [COMMIT, message.term, message.commitIndex],
@@ -180,7 +180,7 @@ export const commitV7 = messageForm({
 
 const FORWARD = 4;
 
-export const forwardV7 = messageForm({
+export const forwardV7 = messageCodec({
   tag: FORWARD,
   schema: z.tuple([z.literal(FORWARD), bytes]),
   toWire: (message: ForwardMessage) => [FORWARD, encodePushes(message.pushes)],
@@ -244,7 +244,7 @@ function readNumberOrNone(bytes: Buffer, at: number): number | null {
 
 const ANSWERS = 5;
 
-export const answersV7 = messageForm({
+export const answersV7 = messageCodec({
   tag: ANSWERS,
   schema: z.tuple([
     z.literal(ANSWERS),
@@ -364,7 +364,7 @@ function isRefusedWire(value: unknown): value is RefusedWire {
 
 const CONFIRM = 6;
 
-export const confirmV7 = messageForm({
+export const confirmV7 = messageCodec({
   tag: CONFIRM,
   schema: z.tuple([z.literal(CONFIRM), number]),
   toWire: (message: ConfirmMessage) => [CONFIRM, message.id],
@@ -373,7 +373,7 @@ export const confirmV7 = messageForm({
 
 const CONFIRMED = 7;
 
-export const confirmedV7 = messageForm({
+export const confirmedV7 = messageCodec({
   tag: CONFIRMED,
   schema: z.tuple([z.literal(CONFIRMED), number, entryNumber.nullable()]),
   toWire: (message: ConfirmedMessage) => [CONFIRMED, message.id, message.commitIndex],
@@ -382,7 +382,7 @@ export const confirmedV7 = messageForm({
 
 const ASK_LAGS = 9;
 
-export const askLagsV7 = messageForm({
+export const askLagsV7 = messageCodec({
   tag: ASK_LAGS,
   schema: z.tuple([z.literal(ASK_LAGS), number]),
   toWire: (message: AskLagsMessage) => [ASK_LAGS, message.id],
@@ -391,7 +391,7 @@ export const askLagsV7 = messageForm({
 
 const LAGS = 10;
 
-export const lagsV7 = messageForm({
+export const lagsV7 = messageCodec({
   tag: LAGS,
   schema: z.tuple([z.literal(LAGS), number, z.array(entryNumber).max(MEMBERS_MAX)]),
   toWire: (message: LagsMessage) => [LAGS, message.id, [...message.lags]],
@@ -400,7 +400,7 @@ export const lagsV7 = messageForm({
 
 const TRIM = 11;
 
-export const trimV7 = messageForm({
+export const trimV7 = messageCodec({
   tag: TRIM,
   schema: z.tuple([z.literal(TRIM), number.min(1)]),
   toWire: (message: TrimMessage) => [TRIM, message.logNumber],
@@ -409,7 +409,7 @@ export const trimV7 = messageForm({
 
 const TRIM_REFUSED = 12;
 
-export const trimRefusedV7 = messageForm({
+export const trimRefusedV7 = messageCodec({
   tag: TRIM_REFUSED,
   schema: z.tuple([z.literal(TRIM_REFUSED), number]),
   toWire: (message: TrimRefusedMessage) => [TRIM_REFUSED, message.logNumber],

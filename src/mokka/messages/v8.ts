@@ -3,7 +3,7 @@ import { Receipts } from '../../entry/Receipts';
 import { MEMBERS_LISTED_MAX } from '../../limits';
 import type { MemberChange } from '../../api';
 import { memberAddress } from '../../storage/MemberRegister';
-import { entryNumber, messageForm, bytes, number } from './fields';
+import { entryNumber, messageCodec, bytes, number } from './fields';
 import type {
   AskReceiptsMessage,
   ReceiptsMessage,
@@ -16,7 +16,7 @@ import type {
 
 const ASK_RECEIPTS = 13;
 
-export const askReceiptsV8 = messageForm({
+export const askReceiptsV8 = messageCodec({
   tag: ASK_RECEIPTS,
   schema: z.tuple([z.literal(ASK_RECEIPTS), entryNumber, entryNumber.min(1)]),
   toWire: (message: AskReceiptsMessage) => [ASK_RECEIPTS, message.term, message.from],
@@ -25,7 +25,7 @@ export const askReceiptsV8 = messageForm({
 
 const RECEIPTS = 14;
 
-export const receiptsV8 = messageForm({
+export const receiptsV8 = messageCodec({
   tag: RECEIPTS,
   schema: z.tuple([z.literal(RECEIPTS), entryNumber, bytes.nullable()]),
   toWire: (message: ReceiptsMessage) => [RECEIPTS, message.term, message.receipts?.bytes ?? null],
@@ -38,7 +38,7 @@ export const receiptsV8 = messageForm({
 
 const NEEDED = 15;
 
-export const neededV8 = messageForm({
+export const neededV8 = messageCodec({
   tag: NEEDED,
   schema: z.tuple([z.literal(NEEDED), entryNumber, entryNumber]),
   toWire: (message: NeededMessage) => [NEEDED, message.term, message.index],
@@ -48,7 +48,7 @@ export const neededV8 = messageForm({
 const LAGS = 10;
 
 /** As in version 7, but also for members that do not vote yet. */
-export const lagsV8 = messageForm({
+export const lagsV8 = messageCodec({
   tag: LAGS,
   schema: z.tuple([z.literal(LAGS), number, z.array(entryNumber).max(MEMBERS_LISTED_MAX)]),
   toWire: (message: LagsMessage) => [LAGS, message.id, [...message.lags]],
@@ -60,7 +60,7 @@ const CHANGE_MEMBERS = 16;
 /** Number and address (UTF-8); null where a change has none. Both are null in a question that changes nothing. */
 type ChangeWire = readonly [number | null, Buffer | null];
 
-export const changeMembersV8 = messageForm({
+export const changeMembersV8 = messageCodec({
   tag: CHANGE_MEMBERS,
   schema: z.tuple([z.literal(CHANGE_MEMBERS), number, number.nullable(), bytes.nullable()]),
   toWire: (message: ChangeMembersMessage) => [CHANGE_MEMBERS, message.id, ...changeToWire(message.change)],
@@ -91,7 +91,7 @@ const MEMBERS_CHANGED = 17;
 type RefusalWire = [ChangeRefusal['code'], Buffer];
 const refusalWire: z.ZodType<RefusalWire> = z.tuple([z.enum(['CHANGE_REFUSED', 'NOT_FOUND']), bytes]);
 
-export const membersChangedV8 = messageForm({
+export const membersChangedV8 = messageCodec({
   tag: MEMBERS_CHANGED,
   schema: z.tuple([z.literal(MEMBERS_CHANGED), number, number, refusalWire.nullable()]),
   toWire: ({ id, version, refusal }: MembersChangedMessage) => [

@@ -1,11 +1,11 @@
 import { z } from 'zod';
-import { bytes, number, messageForm, entryNumber } from './fields';
+import { bytes, number, messageCodec, entryNumber } from './fields';
 import type { ForwardInOrderMessage, ReadersMessage } from './LogMessage';
 import { decodePushes, encodePushes } from './v7';
 
 const FORWARD_IN_ORDER = 18;
 
-export const forwardInOrderV9 = messageForm({
+export const forwardInOrderV9 = messageCodec({
   tag: FORWARD_IN_ORDER,
   schema: z.tuple([z.literal(FORWARD_IN_ORDER), number, number, number, bytes]),
   toWire: ({ first, pushes }: ForwardInOrderMessage) => [
@@ -24,7 +24,7 @@ export const forwardInOrderV9 = messageForm({
 
 const READERS = 19;
 
-export const readersV9 = messageForm({
+export const readersV9 = messageCodec({
   tag: READERS,
   schema: z.tuple([z.literal(READERS), entryNumber]),
   toWire: (message: ReadersMessage) => [READERS, message.term],

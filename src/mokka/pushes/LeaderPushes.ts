@@ -45,7 +45,7 @@ export class PushIntake {
   private turn = 0;
 
   constructor(
-    private readonly log: Pick<ReplicatedLog, 'hasRoom' | 'canPropose' | 'foresee' | 'propose'>,
+    private readonly log: Pick<ReplicatedLog, 'hasCapacity' | 'canPropose' | 'prefetchKey' | 'propose'>,
     own: PushSource,
     private readonly answers: Pick<LeaderAnswers, 'proposed'>,
     private readonly limits: LogLimits,
@@ -83,7 +83,7 @@ export class PushIntake {
   /** Proposes as many pushes as the log has room for. Each flush calls this. */
   step(now: number): void {
     const { sources, log } = this;
-    for (let empty = 0; empty < sources.length && log.hasRoom; this.turn++) {
+    for (let empty = 0; empty < sources.length && log.hasCapacity; this.turn++) {
       const source = sources[this.turn % sources.length];
       const push = source?.pushes.nextProposal(now) ?? null;
       if (source === undefined || push === null) empty++;
@@ -116,7 +116,7 @@ class ForwardedQueue implements PushSource {
   private bytes = 0;
 
   constructor(
-    private readonly log: Pick<ReplicatedLog, 'canPropose' | 'foresee'>,
+    private readonly log: Pick<ReplicatedLog, 'canPropose' | 'prefetchKey'>,
     private readonly limits: LogLimits,
   ) {}
 
@@ -125,7 +125,7 @@ class ForwardedQueue implements PushSource {
     if (this.pushes.length >= this.limits.FORWARDS_WAITING_MAX || bytes > FORWARD_BYTES_WAITING_MAX) return;
     this.bytes = bytes;
     this.pushes.push(push);
-    this.log.foresee(push);
+    this.log.prefetchKey(push);
   }
 
   nextProposal(): WaitingPush | null {
@@ -234,11 +234,11 @@ export class LeaderAnswers {
     if (typeof result === 'string')
       this.answer(pusher, { ...id, refused: result, since, lastLogNumber: null });
     else if (isFailedCondition(result)) {
-      const { lastLogNumber, isForgotten, judgedAt, needsQuorum = false } = result;
-      const refused = isForgotten === true ? 'TRIMMED' : 'CONDITION_FAILED';
+      const { lastLogNumber, isTrimmed, checkedAtIndex, needsQuorum = false } = result;
+      const refused = isTrimmed === true ? 'TRIMMED' : 'CONDITION_FAILED';
       const refusal = { answer: { ...id, refused, since, lastLogNumber }, needsQuorum } as const;
-      if (judgedAt <= this.log.localLog.commitIndex) this.refuse(pusher, refusal);
-      else this.answerLater({ index: judgedAt, pusher, id, refusal });
+      if (checkedAtIndex <= this.log.localLog.commitIndex) this.refuse(pusher, refusal);
+      else this.answerLater({ index: checkedAtIndex, pusher, id, refusal });
     } else if (result.index <= this.log.localLog.commitIndex)
       // The push is a retry.
       this.answer(pusher, { ...id, committed: committedPush(result) });
@@ -291,13 +291,13 @@ export class LeaderAnswers {
 
   private answerLater(push: Uncommitted): void {
     // If the push is a retry, its entry may be older than others in the list.
-    let place = this.uncommitted.length;
-    while ((this.uncommitted.at(place - 1)?.index ?? 0) > push.index) place--;
-    this.uncommitted.insert(place, push);
+    let slot = this.uncommitted.length;
+    while ((this.uncommitted.at(slot - 1)?.index ?? 0) > push.index) slot--;
+    this.uncommitted.insert(slot, push);
   }
 
   /**
-   * Answers a push whose condition failed, once the entry at `judgedAt` is committed. With `needsQuorum` it answers
+   * Answers a push whose condition failed, once the entry at `checkedAtIndex` is committed. With `needsQuorum` it answers
    * only if a quorum confirms that this node still leads. Otherwise the next leader checks the condition.
    */
   private refuse(pusher: Pusher, { answer, needsQuorum }: FinalRefusal): void {

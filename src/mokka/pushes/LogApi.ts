@@ -40,11 +40,11 @@ import {
   earlierFailed,
   foreignSince,
   forgottenPush,
-  keyForgotten,
+  keyTrimmed,
   neverAnswered,
   neverConnected,
   neverSent,
-  perhapsUnderWay,
+  conditionInDoubt,
   refusalError,
   storeFull,
   staleSince,
@@ -66,7 +66,7 @@ export interface Gate {
 /** Lets the parts of a node request a flush. */
 export interface FlushRequests {
   /** Requests a flush soon. All requests in one turn of the event loop cause a single flush. */
-  want(): void;
+  schedule(): void;
 }
 
 /** The part of the replicated log that LogApi uses. */
@@ -78,7 +78,7 @@ export type PushLog = Pick<
   | 'takesPushes'
   | 'clusterCommitIndex'
   | 'canPropose'
-  | 'foresee'
+  | 'prefetchKey'
 > & {
   readonly localLog: Pick<
     ReadableLog,
@@ -131,7 +131,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   private waitingCallers = 0;
   /** Estimated memory of the pushes that wait, bytes. */
   private waitingBytes = 0;
-  private lastPlace = 0;
+  private lastSerial = 0;
   private lastNonce = 0;
   private lastSequence: number;
   /** When {@link tick} next looks at the pushes, monotonic ms. */
@@ -298,11 +298,11 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   tick(now: number): void {
     if (now < this.checkAt) return;
     if (this.wasAnswered) this.answeredAt = now;
-    this.deadlines.look(now, this.wasAnswered);
+    this.deadlines.poll(now, this.wasAnswered);
     this.wasAnswered = false;
     const allEnded = this.endDue(now);
     // All of them in one step. Otherwise later pushes could be sent before some of these.
-    for (const push of this.unsent.underWay) if (this.isOverdue(push, now)) this.unsent.sendAgain(push);
+    for (const push of this.unsent.inFlight) if (this.isOverdue(push, now)) this.unsent.sendAgain(push);
     if (allEnded) this.checkAt = now + PUSH_CHECK_MS;
   }
 
@@ -374,7 +374,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     const [last, keyLast] = [ifLast ?? null, ifKeyLast ?? null];
     const push = new PendingPush(
       { id, key, value, bytes, named, isForeign, ifLast: last, ifKeyLast: keyLast, deadline, acceptedAt },
-      ++this.lastPlace,
+      ++this.lastSerial,
       PushDeadlines.dueAt(acceptedAt, deadline),
       named ? (from?.index ?? null) : null,
       answer,
@@ -404,18 +404,18 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.unsent.add(push);
     push.sequence?.add(push);
     if (push.isForeign) this.beginSearch(push);
-    else this.foresee(push);
-    this.parts.flushes.want();
+    else this.prefetchKey(push);
+    this.parts.flushes.schedule();
   }
 
   /**
    * Starts the search for the last log of the push's key, if the push has a condition on it. Meanwhile earlier pushes
    * are sent. If there are too many of them, it is too early for the search.
    */
-  private foresee({ id, key, ifKeyLast }: PendingPush): void {
+  private prefetchKey({ id, key, ifKeyLast }: PendingPush): void {
     if (ifKeyLast === null || this.unsent.length > WATCHED_KEYS_MAX) return;
     // Only the key matters here. The value may be long, and is encoded when the push is sent.
-    this.parts.log.foresee({ ifKeyLast, payload: encodePayload(id, key, '') });
+    this.parts.log.prefetchKey({ ifKeyLast, payload: encodePayload(id, key, '') });
   }
 
   private isForeign({ identity }: Since): boolean {
@@ -519,22 +519,22 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /**
-   * Rejects a push because the last log, of all or of its key, is not the required one. `isForgotten`: the key has no
+   * Rejects a push because the last log, of all or of its key, is not the required one. `isTrimmed`: the key has no
    * log after the floor, and earlier ones are trimmed.
    */
-  private rejectByCondition(push: PendingPush, lastLogNumber: number, isForgotten: boolean): void {
+  private rejectByCondition(push: PendingPush, lastLogNumber: number, isTrimmed: boolean): void {
     const { ifLast, ifKeyLast } = push;
     const wanted = ifLast ?? ifKeyLast;
     if (push.ended || wanted === null) return;
     // Another try may still be appended, once the log has grown to the required number. If the refusal names that very number,
     // it is the answer to an earlier call with another condition.
     const mayBeStored = lastLogNumber <= wanted && this.hasOtherTry(push);
-    if (isForgotten) {
-      this.reject(push, keyForgotten(lastLogNumber, mayBeStored));
+    if (isTrimmed) {
+      this.reject(push, keyTrimmed(lastLogNumber, mayBeStored));
       return;
     }
     const failed = { wanted, lastLogNumber, ofKey: ifKeyLast !== null };
-    this.reject(push, (mayBeStored ? perhapsUnderWay : conditionFailed)(failed));
+    this.reject(push, (mayBeStored ? conditionInDoubt : conditionFailed)(failed));
   }
 
   /** Whether a try other than the refused one may be under way, of this call or an earlier one. Links never repeat a packet. */
@@ -576,7 +576,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   private answer(push: PendingPush, committed: CommittedFields, now: number): void {
-    if (push.underWay) this.lastAnsweredSentAt = Math.max(this.lastAnsweredSentAt, push.sentAt);
+    if (push.inFlight) this.lastAnsweredSentAt = Math.max(this.lastAnsweredSentAt, push.sentAt);
     this.wasAnswered = true;
     this.end(push);
     push.isCommitted = true;

@@ -67,7 +67,7 @@ export class PendingPush implements Proposal {
   /** Monotonic ms of the last try. */
   sentAt = 0;
   /** Whether an answer to the last try may still come. */
-  underWay = false;
+  inFlight = false;
   /** Why it is not sent now: an earlier push of its sequence must go first, or the log is searched for it. */
   heldFor: 'sequence' | 'search' | null = null;
   /** Whether its callers have their answer. */
@@ -79,7 +79,7 @@ export class PendingPush implements Proposal {
   constructor(
     content: PushContent,
     /** The push's number on this node: 1, 2, 3, … Pushes are sent in this order. */
-    readonly place: number,
+    readonly serial: number,
     /** When its deadline is checked, monotonic ms. It must not change while the push is in a list. */
     public dueAt: number,
     /** See ForwardedPush. If the push is not `named`, this is null until the first try. */
@@ -183,7 +183,7 @@ export class PushSequence {
    * @param leaderKeepsOrder false for a leader of release 0.3.0 or earlier, which gets one push at a time
    */
   maySend(position: number, leaderKeepsOrder: boolean): boolean {
-    return position === this.committed || (leaderKeepsOrder && this.at(position - 1)?.underWay === true);
+    return position === this.committed || (leaderKeepsOrder && this.at(position - 1)?.inFlight === true);
   }
 
   /** One of the pushes is committed. Returns the first push that is not. */
@@ -255,9 +255,9 @@ function byNonce(): SortedList<PendingPush> {
  * sent in the order in which they were made, even if they are sent again.
  */
 export class OutgoingPushes {
-  private readonly unsent = new SortedList<PendingPush>(placeOf);
-  private readonly unanswered = new SortedList<PendingPush>(placeOf);
-  private bytesUnderWay = 0;
+  private readonly unsent = new SortedList<PendingPush>(serialOf);
+  private readonly unanswered = new SortedList<PendingPush>(serialOf);
+  private bytesInFlight = 0;
 
   constructor(private readonly limits: LogLimits) {}
 
@@ -271,7 +271,7 @@ export class OutgoingPushes {
     return (
       this.unsent.length > 0 &&
       this.unanswered.length < this.limits.FORWARDS_IN_FLIGHT_MAX &&
-      this.bytesUnderWay < UNCOMMITTED_BYTES_MAX
+      this.bytesInFlight < UNCOMMITTED_BYTES_MAX
     );
   }
 
@@ -297,9 +297,9 @@ export class OutgoingPushes {
     this.unsent.delete(push);
     push.attempts++;
     push.sentAt = now;
-    push.underWay = true;
+    push.inFlight = true;
     this.unanswered.add(push);
-    this.bytesUnderWay += push.bytes;
+    this.bytesInFlight += push.bytes;
     this.release(push.sequence?.at(push.position + 1), 'sequence');
   }
 
@@ -318,24 +318,24 @@ export class OutgoingPushes {
 
   /** If a push is under way, it is to be sent again. */
   sendAgain(push: PendingPush): void {
-    if (!push.underWay) return;
+    if (!push.inFlight) return;
     this.endTry(push);
     this.unsent.add(push);
   }
 
   /** All pushes under way are to be sent again. */
   sendAllAgain(): void {
-    for (const push of this.underWay) this.sendAgain(push);
+    for (const push of this.inFlight) this.sendAgain(push);
   }
 
   /** A push was answered or rejected. */
   end(push: PendingPush): void {
-    if (push.underWay) this.endTry(push);
+    if (push.inFlight) this.endTry(push);
     else if (push.heldFor === null) this.unsent.delete(push);
   }
 
   /** Returns the pushes under way, in a new array. */
-  get underWay(): PendingPush[] {
+  get inFlight(): PendingPush[] {
     return this.unanswered.list();
   }
 
@@ -343,7 +343,7 @@ export class OutgoingPushes {
   get hasForwardable(): boolean {
     return (
       this.unsent.length > 0 &&
-      this.bytesUnderWay < this.limits.FORWARD_BYTES_IN_FLIGHT_MAX &&
+      this.bytesInFlight < this.limits.FORWARD_BYTES_IN_FLIGHT_MAX &&
       this.unanswered.length < this.limits.FORWARDS_IN_FLIGHT_MAX
     );
   }
@@ -362,8 +362,8 @@ export class OutgoingPushes {
     const first = leaderKeepsOrder ? head.order : null;
     const pushes: ForwardedPush[] = [];
     let bytes = 0;
-    const room = this.limits.FORWARDS_IN_FLIGHT_MAX - this.unanswered.length;
-    const countMax = Math.min(this.limits.FORWARD_PUSHES_MAX, room);
+    const capacity = this.limits.FORWARDS_IN_FLIGHT_MAX - this.unanswered.length;
+    const countMax = Math.min(this.limits.FORWARD_PUSHES_MAX, capacity);
     while (pushes.length < countMax) {
       const push = this.next(leaderKeepsOrder);
       if (push === undefined || (leaderKeepsOrder && push.sequence !== head.sequence)) break;
@@ -392,20 +392,20 @@ export class OutgoingPushes {
 
   /** The push was answered, or its last try counts as lost. */
   private endTry(push: PendingPush): void {
-    push.underWay = false;
+    push.inFlight = false;
     this.unanswered.delete(push);
-    this.bytesUnderWay -= push.bytes;
+    this.bytesInFlight -= push.bytes;
   }
 }
 
-function placeOf({ place }: PendingPush): number {
-  return place;
+function serialOf({ serial }: PendingPush): number {
+  return serial;
 }
 
 /**
  * The time between two checks counts as this at most, ms. While a program blocks the event loop, no push can proceed.
  */
-const LOOK_MS_MAX = PUSH_DEADLINE_MS / 2;
+const POLL_MS_MAX = PUSH_DEADLINE_MS / 2;
 
 /**
  * Decides when to give up a push.
@@ -421,7 +421,7 @@ export class PushDeadlines {
   private readonly others = new SortedList<PendingPush>(dueAt);
   /** How long no push was answered while some waited, ms. */
   private quietMs = 0;
-  private lookedAt = 0;
+  private polledAt = 0;
 
   /** @param tryMs how long the answer to one try may take */
   constructor(private readonly tryMs: number) {}
@@ -438,7 +438,7 @@ export class PushDeadlines {
     }
     if (this.others.length === 0) {
       this.quietMs = 0;
-      this.lookedAt = push.acceptedAt;
+      this.polledAt = push.acceptedAt;
     }
     this.others.add(push);
   }
@@ -449,9 +449,9 @@ export class PushDeadlines {
   }
 
   /** Call this every few ms. `progress`: whether a push was answered since the last call. */
-  look(now: number, progress: boolean): void {
-    this.quietMs = progress ? 0 : this.quietMs + Math.min(now - this.lookedAt, LOOK_MS_MAX);
-    this.lookedAt = now;
+  poll(now: number, progress: boolean): void {
+    this.quietMs = progress ? 0 : this.quietMs + Math.min(now - this.polledAt, POLL_MS_MAX);
+    this.polledAt = now;
   }
 
   /** Returns the next push whose deadline has passed. */
@@ -459,7 +459,7 @@ export class PushDeadlines {
     for (;;) {
       const { first } = this.given;
       if (first === undefined || first.dueAt > now) break;
-      const tryEndsAt = first.deadline === 0 && first.underWay ? first.sentAt + this.tryMs : 0;
+      const tryEndsAt = first.deadline === 0 && first.inFlight ? first.sentAt + this.tryMs : 0;
       if (tryEndsAt <= now) return first;
       this.given.delete(first);
       first.dueAt = tryEndsAt;

@@ -121,7 +121,7 @@ export function conditionFailed({ wanted, lastLogNumber, ofKey }: Unfulfilled): 
 }
 
 /** Like {@link conditionFailed}, but an earlier try of the push may still be on its way to a former leader. */
-export function perhapsUnderWay({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
+export function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
   return new RequestError(
     'UNKNOWN_OUTCOME',
     `the last log${ofKey ? ' of this key' : ''} was ${lastLogNumber} when a try was refused, but another try may still be stored after log ${wanted}: look with get_log before you try again`,
@@ -132,7 +132,7 @@ export function perhapsUnderWay({ wanted, lastLogNumber, ofKey }: Unfulfilled): 
  * The key has no log after the floor, and it is not known which was its last one before. `mayBeStored`: an earlier try
  * may still be on its way to a former leader.
  */
-export function keyForgotten(floor: number, mayBeStored: boolean): RequestError {
+export function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
   const what = `the log was trimmed: from ${floor + 1} on there is no log of this key, and what its last one was is not known`;
   return mayBeStored
     ? new RequestError(

@@ -8,7 +8,7 @@ import type { AppendMessage, LeaderMessage, ReadmitMessage } from '../messages/L
 import type { Outbox } from '../context';
 import type { LocalLog } from '../log/LocalLog';
 
-export interface FollowingOptions {
+export interface FollowerOptions {
   readonly store: LogStore;
   /** The name of this process of the node. */
   readonly incarnation: string;
@@ -21,9 +21,9 @@ export interface FollowingOptions {
 
 /**
  * The follower's half of Raft's log replication (Raft, 5.3). It matches its log with the leader's, stores the entries
- * that the leader sends, and acknowledges them once they are on disk. {@link Replication} is the leader's half.
+ * that the leader sends, and acknowledges them once they are on disk. {@link Leader} is the leader's half.
  */
-export class Following {
+export class Follower {
   /** The leader of this node's term; null while it is not known, and while this node leads. */
   leader: string | null = null;
   private term = 0;
@@ -38,7 +38,7 @@ export class Following {
   /** Set while this node knows entries to be committed that its leader does not have. */
   private divergence: Divergence | null = null;
   /** The room on this node's disk that was last reported to the leader. */
-  private toldRoom: Room | null = null;
+  private reportedRoom: Room | null = null;
   /** When this node last reported its readers to the present leader, monotonic ms. */
   private reportedReadersAt = -Infinity;
   /** Whether an answer to the leader waits for the disk. {@link saved} then sends it. */
@@ -51,7 +51,7 @@ export class Following {
 
   constructor(
     private readonly log: LocalLog,
-    private readonly options: FollowingOptions,
+    private readonly options: FollowerOptions,
   ) {}
 
   /**
@@ -108,7 +108,7 @@ export class Following {
         this.readmitted(from, message);
         break;
       case 'receipts':
-        this.receiptsCame(from, message.receipts);
+        this.receiveReceipts(from, message.receipts);
         break;
       case 'needed':
         this.neededIndex = message.index;
@@ -131,7 +131,7 @@ export class Following {
    */
   reportRoom(): void {
     const { agreedLeader } = this;
-    if (agreedLeader !== null && this.toldRoom !== null && this.toldRoom !== this.log.room)
+    if (agreedLeader !== null && this.reportedRoom !== null && this.reportedRoom !== this.log.room)
       this.answer(agreedLeader, true, this.heldIndex);
   }
 
@@ -165,7 +165,7 @@ export class Following {
     this.verifiedIndex = Math.max(this.verifiedIndex, acceptedTo);
     if (this.agreedLeader !== null) this.divergence = null;
     this.learnCommitIndex(message.commitIndex);
-    if (floor === null) this.forgetAsLeader(message);
+    if (floor === null) this.trimAsLeader(message);
     // The store that users run has them on disk now. With one that reports it later, `saved` answers.
     if (acceptedTo <= this.log.savedIndex) this.answer(from, true, acceptedTo);
     else this.owesAnswer = true;
@@ -186,8 +186,8 @@ export class Following {
    * Trims this log as the leader did, if there is no room. In that case the trim itself may be among the entries that
    * were not stored.
    */
-  private forgetAsLeader({ previousIndex, floorLogNumber }: AppendMessage): void {
-    if (floorLogNumber !== null && this.log.room === 'none') this.log.forgetTo(previousIndex);
+  private trimAsLeader({ previousIndex, floorLogNumber }: AppendMessage): void {
+    if (floorLogNumber !== null && this.log.room === 'none') this.log.scheduleTrimTo(previousIndex);
   }
 
   /** Index up to which this log is known to equal the leader's and is on disk. */
@@ -220,13 +220,13 @@ export class Following {
     if (this.log.pointAt(previousIndex)?.term !== previousTerm)
       throw new ProtocolError(`the entry ${previousIndex} is not of term ${previousTerm}`);
     const missing = this.missingFrom(entries);
-    if (missing.length > 0) this.takePlace();
+    if (missing.length > 0) this.markRejoining();
     if (!this.log.replaceFrom(missing, commitIndex))
       throw new ProtocolError(`the hashes of entries from ${String(missing[0]?.index)} on do not follow`);
   }
 
   private beginAt(floor: LogPoint, entries: readonly Entry[]): void {
-    this.takePlace();
+    this.markRejoining();
     if (!this.log.beginAt(floor, entries, this.fetched.upTo(floor)))
       throw new ProtocolError(`the hashes of entries from ${floor.index + 1} on do not follow`);
     this.options.onCommit();
@@ -245,7 +245,7 @@ export class Following {
     return true;
   }
 
-  private receiptsCame(leader: string, receipts: Receipts | null): void {
+  private receiveReceipts(leader: string, receipts: Receipts | null): void {
     const { wantedFloor } = this;
     if (wantedFloor === null) return;
     this.fetched.add(receipts);
@@ -256,7 +256,7 @@ export class Following {
   }
 
   /** A node that stores a leader's entries has a place in the cluster. */
-  private takePlace(): void {
+  private markRejoining(): void {
     const { store } = this.options;
     if (store.membership === 'none') store.setMembership('rejoining');
   }
@@ -356,7 +356,7 @@ export class Following {
       voter: this.options.store.membership === 'voter',
       room,
     });
-    this.toldRoom = room;
+    this.reportedRoom = room;
   }
 }
 

@@ -28,7 +28,7 @@ export interface Proposal {
 
 /**
  * The last log, of all or of the push's key, is not the one that the push requires. This result is final, and may be
- * answered, once the entry at `judgedAt` is committed. With `needsQuorum`, a quorum must also have confirmed after that
+ * answered, once the entry at `checkedAtIndex` is committed. With `needsQuorum`, a quorum must also have confirmed after that
  * commit that the leader still leads.
  */
 export interface FailedCondition {
@@ -38,12 +38,12 @@ export interface FailedCondition {
    */
   readonly lastLogNumber: number;
   /** The key has no log after the floor, and it is not known which was its last one before. */
-  readonly isForgotten?: true;
+  readonly isTrimmed?: true;
   /**
    * The last entry when the condition was checked. Until it is committed, the next leader may have another entry at
    * this index.
    */
-  readonly judgedAt: number;
+  readonly checkedAtIndex: number;
   /**
    * A leader that was replaced without knowing it lacks the entries that the next one committed. The required log may
    * be among them.
@@ -55,7 +55,7 @@ export interface FailedCondition {
 export type ProposalResult = PushedEntry | Refusal | FailedCondition;
 
 export function isFailedCondition(result: PushedEntry | FailedCondition): result is FailedCondition {
-  return 'judgedAt' in result;
+  return 'checkedAtIndex' in result;
 }
 
 /**
@@ -91,7 +91,7 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
  * committed the fence. Then every quorum that counted the follower before the loss shares another node with that
  * majority. And no candidate that the follower voted for before can still win, since its log lacks the fence.
  */
-export class Replication {
+export class Leader {
   private readonly progress = new Map<string, Progress>();
   /**
    * Only entries from this index on are committed by counting copies, since they are from this leader's term (Raft,
@@ -193,8 +193,8 @@ export class Replication {
     const voters = [...this.progress].filter(
       ([, progress]) => this.isActiveVoter(progress) && progress.matchIndex === this.log.lastIndex,
     );
-    const roomy = voters.filter(([, { room }]) => room === 'some');
-    return (roomy.length > 0 ? roomy : voters).map(([peer]) => peer);
+    const withRoom = voters.filter(([, { room }]) => room === 'some');
+    return (withRoom.length > 0 ? withRoom : voters).map(([peer]) => peer);
   }
 
   /**
@@ -231,7 +231,7 @@ export class Replication {
    */
   propose(push: Proposal, pusher: string | null): ProposalResult {
     const { log } = this;
-    if (push.ifKeyLast !== null) log.watchedKeys.judged(push.payload);
+    if (push.ifKeyLast !== null) log.watchedKeys.checked(push.payload);
     const found = log.pushes.find(push.id);
     const refused = found === undefined ? this.refusalOf(push) : null;
     if (refused !== null) return refused;
@@ -271,9 +271,9 @@ export class Replication {
     if (last === wanted) return null;
     // A push that names the floor requires that its key has no log after the floor. The floor may be from a trim that
     // another node has carried out, and this one has not.
-    if ((last === 'forgotten' || last < wanted) && log.isFloor(wanted)) return null;
-    return last === 'forgotten'
-      ? this.forgottenCondition(log.floor.logNumber)
+    if ((last === 'trimmed' || last < wanted) && log.isFloor(wanted)) return null;
+    return last === 'trimmed'
+      ? this.trimmedCondition(log.floor.logNumber)
       : this.failedCondition(wanted, last);
   }
 
@@ -345,7 +345,7 @@ export class Replication {
       throw new ProtocolError(`a match at ${message.matchIndex}, beyond ${this.log.writtenIndex}`);
     }
     progress.claimed(message.voter);
-    progress.hasRoomFor(message.room, now);
+    progress.roomReported(message.room, now);
     if (message.divergedAt !== null) {
       if (message.divergedAt === 0 || message.divergedAt > this.log.writtenIndex)
         throw new ProtocolError(`a difference at ${message.divergedAt}, of ${this.log.writtenIndex} entries`);
@@ -384,8 +384,8 @@ export class Replication {
       // The follower's answer shows whether it has room again. It also makes the leader repeat a readmission that was
       // lost, or came too early.
       const isLacking = !progress.voter || progress.room !== 'some';
-      const isAsked = isLacking && now - progress.answeredAt > APPEND_RESEND_MS;
-      if (progress.state !== 'replicating' || progress.busy || !(lacksCommitIndex || isAsked)) continue;
+      const isPollDue = isLacking && now - progress.answeredAt > APPEND_RESEND_MS;
+      if (progress.state !== 'replicating' || progress.busy || !(lacksCommitIndex || isPollDue)) continue;
       const { floor } = this.log;
       if (progress.room === 'none' && floor.index > 0) progress.goBackTo(floor.index);
       this.sendAppend(peer, progress, [], now);
@@ -399,15 +399,15 @@ export class Replication {
    * because refusals would then fill the disks.
    */
   private failedCondition(wanted: number, lastLogNumber: number): FailedCondition {
-    const judgedAt = this.log.lastIndex;
+    const checkedAtIndex = this.log.lastIndex;
     return lastLogNumber < wanted
-      ? { lastLogNumber, judgedAt, needsQuorum: true }
-      : { lastLogNumber, judgedAt };
+      ? { lastLogNumber, checkedAtIndex, needsQuorum: true }
+      : { lastLogNumber, checkedAtIndex };
   }
 
   /** The key has no log after the floor. But the next leader may have appended one. */
-  private forgottenCondition(lastLogNumber: number): FailedCondition {
-    return { lastLogNumber, isForgotten: true, judgedAt: this.log.lastIndex, needsQuorum: true };
+  private trimmedCondition(lastLogNumber: number): FailedCondition {
+    return { lastLogNumber, isTrimmed: true, checkedAtIndex: this.log.lastIndex, needsQuorum: true };
   }
 
   private stageEmpty(): number {

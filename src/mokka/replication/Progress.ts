@@ -60,11 +60,11 @@ export class Progress {
    * known.
    */
   divergedAt: number | null = null;
-  /** Index of the entry that a rejoining follower must have, see Replication, Readmission; null: there is none yet. */
+  /** Index of the entry that a rejoining follower must have, see Leader, Readmission; null: there is none yet. */
   fence: number | null = null;
 
-  private readonly underWay: { last: number; bytes: number }[] = [];
-  private bytesUnderWay = 0;
+  private readonly inFlight: { last: number; bytes: number }[] = [];
+  private bytesInFlight = 0;
   private metAt = -Infinity;
   private pausedAt = 0;
   /** Index up to which the logs probably match. A probe begins there. */
@@ -82,16 +82,16 @@ export class Progress {
 
   get canSend(): boolean {
     if (this.state === 'waiting') return false;
-    if (this.state === 'probing') return this.underWay.length === 0;
+    if (this.state === 'probing') return this.inFlight.length === 0;
     return (
-      this.underWay.length < this.limits.APPENDS_IN_FLIGHT_MAX &&
-      this.bytesUnderWay < APPEND_BYTES_IN_FLIGHT_MAX
+      this.inFlight.length < this.limits.APPENDS_IN_FLIGHT_MAX &&
+      this.bytesInFlight < APPEND_BYTES_IN_FLIGHT_MAX
     );
   }
 
   /** Whether an append is unanswered. */
   get busy(): boolean {
-    return this.underWay.length > 0;
+    return this.inFlight.length > 0;
   }
 
   /** Whether a user of the follower waits for an entry that the follower may not have yet. */
@@ -114,9 +114,9 @@ export class Progress {
 
   /** An append of entries up to `last`, with this commitIndex, was sent. */
   sent(last: number, bytes: number, commitIndex: number, now: number): void {
-    if (this.underWay.length === 0) this.answeredAt = now;
-    this.underWay.push({ last, bytes });
-    this.bytesUnderWay += bytes;
+    if (this.inFlight.length === 0) this.answeredAt = now;
+    this.inFlight.push({ last, bytes });
+    this.bytesInFlight += bytes;
     this.nextIndex = last + 1;
     this.sentCommitIndex = commitIndex;
   }
@@ -140,7 +140,7 @@ export class Progress {
   }
 
   /** The follower reported which entries its disk has room for. */
-  hasRoomFor(room: Room, now: number): void {
+  roomReported(room: Room, now: number): void {
     if (room !== 'none') this.isPaused = false;
     else if (this.room !== 'none') this.pause(now);
     this.room = room;
@@ -163,13 +163,13 @@ export class Progress {
     this.matchIndex = Math.max(this.matchIndex, matchIndex);
     this.guess = this.matchIndex;
     this.nextIndex = Math.max(this.nextIndex, this.matchIndex + 1);
-    while (this.underWay[0] !== undefined && this.underWay[0].last <= matchIndex) {
-      this.bytesUnderWay -= this.underWay[0].bytes;
-      this.underWay.shift();
+    while (this.inFlight[0] !== undefined && this.inFlight[0].last <= matchIndex) {
+      this.bytesInFlight -= this.inFlight[0].bytes;
+      this.inFlight.shift();
     }
     if (this.busy && this.room === 'none') {
       // The follower did not store the other entries.
-      this.dropUnderWay();
+      this.dropInFlight();
       this.nextIndex = this.matchIndex + 1;
       this.pause(now);
     }
@@ -201,14 +201,14 @@ export class Progress {
     this.guess = guess;
     this.nextIndex = guess + 1;
     this.epoch++;
-    this.dropUnderWay();
+    this.dropInFlight();
     this.sentCommitIndex = 0;
     this.noticedCommitIndex = 0;
   }
 
-  private dropUnderWay(): void {
-    this.underWay.length = 0;
-    this.bytesUnderWay = 0;
+  private dropInFlight(): void {
+    this.inFlight.length = 0;
+    this.bytesInFlight = 0;
   }
 
   /** The follower has other committed entries than the leader. From now on it only gets a probe now and then. */

@@ -4,13 +4,13 @@ import type { Entry } from '../../entry/Entry';
 import type { Told } from '../../storage/LogStore';
 import type { ReplicationMessage } from '../messages/LogMessage';
 import type { Clock, LogLimits } from '../context';
-import { type Divergence, Following, type FollowingOptions } from './Follower';
+import { type Divergence, Follower, type FollowerOptions } from './Follower';
 import { LocalLog } from '../log/LocalLog';
-import { Replication, type Proposal, type ProposalResult, type ReplicationMembers } from './Leader';
+import { Leader, type Proposal, type ProposalResult, type ReplicationMembers } from './Leader';
 
 export type { Proposal } from './Leader';
 
-export interface ReplicatedLogOptions extends FollowingOptions {
+export interface ReplicatedLogOptions extends FollowerOptions {
   readonly limits: LogLimits;
   /** Draws the identity of a new cluster at random: 32 hex digits. */
   readonly drawIdentity: () => string;
@@ -33,8 +33,8 @@ export interface ReplicatedLogOptions extends FollowingOptions {
  * Safety depends on this order: an entry is on a node's disk before the node acknowledges it, and on a quorum's disks
  * before it is committed. Times (`now`) are monotonic, in ms.
  *
- * This class holds the term, and passes each message to one of two halves: {@link Replication} on a leader,
- * {@link Following} on a follower.
+ * This class holds the term, and passes each message to one of two halves: {@link Leader} on a leader,
+ * {@link Follower} on a follower.
  */
 export class ReplicatedLog {
   readonly localLog: LocalLog;
@@ -42,14 +42,14 @@ export class ReplicatedLog {
   /** Set when this node hands over its leadership. */
   private handsOver = false;
   /** The leader's half; null while this node does not lead. */
-  private replication: Replication | null = null;
-  private readonly following: Following;
+  leading: Leader | null = null;
+  private readonly following: Follower;
   private commitSavedAt = 0;
   private leaderCommitIndex = 0;
 
   constructor(private readonly options: ReplicatedLogOptions) {
     this.localLog = new LocalLog(options.store, options.drawIdentity, options.limits, options.onSaved);
-    this.following = new Following(this.localLog, options);
+    this.following = new Follower(this.localLog, options);
     this.term = options.store.hardState.term;
   }
 
@@ -70,7 +70,7 @@ export class ReplicatedLog {
 
   /** Whether {@link flush} has something to do. */
   get needsFlush(): boolean {
-    return this.localLog.hasStaged || this.replication?.owesEntries === true;
+    return this.localLog.hasStaged || this.leading?.owesEntries === true;
   }
 
   /**
@@ -78,32 +78,32 @@ export class ReplicatedLog {
    * leads. Otherwise null.
    */
   get readIndex(): number | null {
-    return this.replication?.knowsCommitted === true ? this.localLog.commitIndex : null;
+    return this.leading?.knowsCommitted === true ? this.localLog.commitIndex : null;
   }
 
   /** On a leader: index up to which a follower's log matches. */
   matchIndexOf(peer: string): number | null {
-    return this.replication?.matchIndexOf(peer) ?? null;
+    return this.leading?.matchIndexOf(peer) ?? null;
   }
 
-  /** On a leader: see {@link Replication.wasSent}. */
+  /** On a leader: see {@link Leader.wasSent}. */
   wasSent(peer: string, index: number): boolean {
-    return this.replication?.wasSent(peer, index) === true;
+    return this.leading?.wasSent(peer, index) === true;
   }
 
-  /** On a leader: see {@link Replication.fullness}. */
-  get fullness(): Replication['fullness'] {
-    return this.replication?.fullness ?? null;
+  /** On a leader: see {@link Leader.fullness}. */
+  get fullness(): Leader['fullness'] {
+    return this.leading?.fullness ?? null;
   }
 
   /** On a leader: the followers whose disks have no room for more logs. */
   get fullFollowers(): readonly string[] {
-    return this.replication?.fullFollowers ?? [];
+    return this.leading?.fullFollowers ?? [];
   }
 
   /** On a leader: the followers that can take over, because they are voters and have the whole log. */
   get upToDateVoters(): string[] {
-    return this.replication?.upToDateVoters ?? [];
+    return this.leading?.upToDateVoters ?? [];
   }
 
   /**
@@ -115,18 +115,18 @@ export class ReplicatedLog {
     return held <= 0 ? [] : this.localLog.read(from, maxBytes, Math.min(maxCount, held));
   }
 
-  /** See {@link Following.agreedLeader}. */
+  /** See {@link Follower.agreedLeader}. */
   get agreedLeader(): string | null {
     return this.following.agreedLeader;
   }
 
   get leads(): boolean {
-    return this.replication !== null;
+    return this.leading !== null;
   }
 
   /** Whether this node leads, or agrees with the leader that it follows. */
   get agreesWithLeader(): boolean {
-    return this.replication !== null || this.agreedLeader !== null;
+    return this.leading !== null || this.agreedLeader !== null;
   }
 
   /**
@@ -135,9 +135,9 @@ export class ReplicatedLog {
    * Otherwise null.
    */
   get sharedIndex(): number | null {
-    if (this.replication === null) return this.divergedFrom?.sharedIndex ?? null;
-    if (!this.replication.isBlocked) return null;
-    return Math.min(...this.replication.diverged.map(({ index }) => index)) - 1;
+    if (this.leading === null) return this.divergedFrom?.sharedIndex ?? null;
+    if (!this.leading.isBlocked) return null;
+    return Math.min(...this.leading.diverged.map(({ index }) => index)) - 1;
   }
 
   /** See {@link Divergence}; null when none is known. */
@@ -147,51 +147,51 @@ export class ReplicatedLog {
 
   /** On a leader: the followers whose committed entries differ from its own, and the first such index. */
   get divergedFollowers(): readonly { readonly peer: string; readonly index: number }[] {
-    return this.replication?.diverged ?? [];
+    return this.leading?.diverged ?? [];
   }
 
   /** The election made this node the leader of a term. */
   lead(term: number, members: ReplicationMembers): void {
-    if (this.replication !== null && this.term === term) return;
+    if (this.leading !== null && this.term === term) return;
     invariant(
-      term > this.term || this.replication === null,
+      term > this.term || this.leading === null,
       () => `leader of ${term} after leading ${this.term}`,
     );
     this.localLog.dropStaged();
     this.following.end();
     this.term = term;
     const { outbox, wallClock, onCommit, mayReadmit } = this.options;
-    this.replication = new Replication(term, members, this.localLog, outbox, wallClock, onCommit, mayReadmit);
+    this.leading = new Leader(term, members, this.localLog, outbox, wallClock, onCommit, mayReadmit);
   }
 
-  /** On a leader: see {@link Replication.membersChanged}. A smaller quorum may have more entries already. */
+  /** On a leader: see {@link Leader.membersChanged}. A smaller quorum may have more entries already. */
   membersChanged(): void {
-    this.replication?.membersChanged();
-    this.replication?.saved();
+    this.leading?.membersChanged();
+    this.leading?.saved();
   }
 
   /** On a leader: whether it has committed an entry of its term, and a majority of the voters has all that is committed. */
   get isCommitShared(): boolean {
-    return this.replication?.knowsCommitted === true && this.replication.isCommitShared;
+    return this.leading?.knowsCommitted === true && this.leading.isCommitShared;
   }
 
-  /** On a leader: see {@link Replication.behindOf}. */
+  /** On a leader: see {@link Leader.behindOf}. */
   behindOf(peer: string): number | null {
-    return this.replication?.behindOf(peer) ?? null;
+    return this.leading?.behindOf(peer) ?? null;
   }
 
   /** The election made this node a follower. `leader` is null while there is none. */
   follow(term: number, leader: string | null): void {
-    if (this.replication === null && this.term === term && this.leader === leader) return;
+    if (this.leading === null && this.term === term && this.leader === leader) return;
     this.localLog.dropStaged();
-    this.following.follow(term, leader, this.replication === null && this.term === term);
+    this.following.follow(term, leader, this.leading === null && this.term === term);
     this.term = term;
-    this.replication = null;
+    this.leading = null;
   }
 
   /** Whether this node leads and takes pushes. */
   get takesPushes(): boolean {
-    return this.replication !== null && !this.handsOver;
+    return this.leading !== null && !this.handsOver;
   }
 
   /** This node hands over its leadership. New pushes wait for the next leader. */
@@ -204,9 +204,9 @@ export class ReplicatedLog {
     this.handsOver = false;
   }
 
-  /** Whether this node leads, and the limits of {@link LocalLog.hasRoom} allow another push. */
-  get hasRoom(): boolean {
-    return this.takesPushes && this.localLog.hasRoom;
+  /** Whether this node leads, and the limits of {@link LocalLog.hasCapacity} allow another push. */
+  get hasCapacity(): boolean {
+    return this.takesPushes && this.localLog.hasCapacity;
   }
 
   /**
@@ -214,15 +214,15 @@ export class ReplicatedLog {
    * known. If it is not, {@link searchKeys} looks for it.
    */
   canPropose({ ifKeyLast, payload }: Pick<Proposal, 'ifKeyLast' | 'payload'>): boolean {
-    return ifKeyLast === null || this.replication === null || this.localLog.watchKey(payload, true);
+    return ifKeyLast === null || this.leading === null || this.localLog.watchKey(payload, true);
   }
 
   /**
    * A push came that will be proposed after others. If it has a condition on its key, the search for the key's last log
    * may begin.
    */
-  foresee({ ifKeyLast, payload }: Pick<Proposal, 'ifKeyLast' | 'payload'>): void {
-    if (ifKeyLast !== null && this.replication !== null) this.localLog.watchKey(payload, false);
+  prefetchKey({ ifKeyLast, payload }: Pick<Proposal, 'ifKeyLast' | 'payload'>): void {
+    if (ifKeyLast !== null && this.leading !== null) this.localLog.watchKey(payload, false);
   }
 
   /** Whether {@link searchKeys} has something to do. */
@@ -235,14 +235,14 @@ export class ReplicatedLog {
     this.localLog.watchedKeys.search(steps);
   }
 
-  /** See {@link Replication.propose}. A node that does not lead returns NO_LEADER. */
+  /** See {@link Leader.propose}. A node that does not lead returns NO_LEADER. */
   propose(push: Proposal, pusher: string | null): ProposalResult {
-    return this.replication?.propose(push, pusher) ?? 'NO_LEADER';
+    return this.leading?.propose(push, pusher) ?? 'NO_LEADER';
   }
 
-  /** See {@link Replication.proposeTrim}; null on a node that does not lead. */
+  /** See {@link Leader.proposeTrim}; null on a node that does not lead. */
   proposeTrim(floorIndex: number): Entry | null {
-    return this.replication?.proposeTrim(floorIndex) ?? null;
+    return this.leading?.proposeTrim(floorIndex) ?? null;
   }
 
   /**
@@ -250,7 +250,7 @@ export class ReplicatedLog {
    * entries were staged, once for many of them.
    */
   flush(now: number): void {
-    this.replication?.flush(now);
+    this.leading?.flush(now);
   }
 
   /**
@@ -258,13 +258,13 @@ export class ReplicatedLog {
    * after `onSaved`: when the store reports an append during its call, both follow at once.
    */
   saved(): void {
-    this.replication?.saved();
+    this.leading?.saved();
     this.following.saved();
   }
 
   /** Called every few ms. */
   tick(now: number): void {
-    this.replication?.tick(now);
+    this.leading?.tick(now);
     this.following.reportRoom();
     this.localLog.rememberOlder();
   }
@@ -293,12 +293,12 @@ export class ReplicatedLog {
 
   /** A follower answered a heartbeat of this node's term. */
   heard(peer: string, incarnation: string, now: number): void {
-    this.replication?.heard(peer, incarnation, now);
+    this.leading?.heard(peer, incarnation, now);
   }
 
   /** The link to a peer went down. */
   lost(peer: string): void {
-    this.replication?.lost(peer);
+    this.leading?.lost(peer);
   }
 
   /**
@@ -308,9 +308,9 @@ export class ReplicatedLog {
    */
   receive(from: string, message: ReplicationMessage, now: number): void {
     if (message.term !== this.term) return;
-    if (message.type === 'appended') this.replication?.appended(from, message, now);
-    else if (message.type === 'askReceipts') this.replication?.sendReceipts(from, message.from);
-    else if (message.type === 'readers') this.replication?.hasReaders(from, now);
+    if (message.type === 'appended') this.leading?.appended(from, message, now);
+    else if (message.type === 'askReceipts') this.leading?.sendReceipts(from, message.from);
+    else if (message.type === 'readers') this.leading?.hasReaders(from, now);
     else if (from === this.leader) {
       this.following.receive(from, message);
       if (message.type === 'append') this.leaderCommitted(message.commitIndex);

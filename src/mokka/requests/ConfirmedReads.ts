@@ -26,13 +26,13 @@ interface WaitingRead {
  */
 export class ConfirmedReads {
   /** Misses that no confirmation covers yet. */
-  private unasked: WaitingRead[] = [];
+  private unsent: WaitingRead[] = [];
   /**
    * Misses by the first question that was sent after they came. The answer to that question covers them however late it is, and so
    * does the answer to any later one.
    */
-  private asked: { id: number; term: number; reads: WaitingRead[] }[] = [];
-  private askedAt = -Infinity;
+  private inFlight: { id: number; term: number; reads: WaitingRead[] }[] = [];
+  private sentAt = -Infinity;
   /** Misses that a leader confirmed in a term, until this node's commitIndex reaches the confirmed one. */
   private confirmed: { term: number; commitIndex: number; reads: WaitingRead[] }[] = [];
   /** Begins at random, so that an answer to an earlier process of this node does not count. */
@@ -63,25 +63,25 @@ export class ConfirmedReads {
         );
         return;
       }
-      this.unasked.push({
+      this.unsent.push({
         logNumber,
         deadlineAt: this.clock.now() + this.limits.READ_DEADLINE_MS,
         resolve,
         reject,
       });
-      this.ask();
+      this.send();
     });
   }
 
   /** The leader answered what is committed. */
   answered(id: number, commitIndex: number | null): void {
     if (id > this.lastId) return;
-    const covered = this.asked.filter((group) => group.id <= id);
-    this.asked = this.asked.slice(covered.length);
-    if (commitIndex === null) this.unasked.unshift(...covered.flatMap(({ reads }) => reads));
+    const covered = this.inFlight.filter((group) => group.id <= id);
+    this.inFlight = this.inFlight.slice(covered.length);
+    if (commitIndex === null) this.unsent.unshift(...covered.flatMap(({ reads }) => reads));
     else for (const { term, reads } of covered) this.confirmed.push({ term, commitIndex, reads });
     this.committed();
-    if (commitIndex !== null) this.ask();
+    if (commitIndex !== null) this.send();
   }
 
   /** This node's commitIndex rose. */
@@ -103,8 +103,8 @@ export class ConfirmedReads {
       (read) => now >= read.deadlineAt,
       () => new RequestError('NO_LEADER', 'no leader could confirm in time what is committed; try again'),
     );
-    this.askAgain();
-    this.ask();
+    this.retryEarlierTerms();
+    this.send();
   }
 
   /** Whether none waits. */
@@ -128,15 +128,15 @@ export class ConfirmedReads {
       read.reject((error ??= makeError()));
       return false;
     };
-    this.unasked = this.unasked.filter(goesOn);
-    for (const group of [...this.asked, ...this.confirmed]) group.reads = group.reads.filter(goesOn);
-    this.asked = this.asked.filter((group) => group.reads.length > 0);
+    this.unsent = this.unsent.filter(goesOn);
+    for (const group of [...this.inFlight, ...this.confirmed]) group.reads = group.reads.filter(goesOn);
+    this.inFlight = this.inFlight.filter((group) => group.reads.length > 0);
     this.confirmed = this.confirmed.filter((group) => group.reads.length > 0);
   }
 
   private get waiting(): number {
-    let count = this.unasked.length;
-    for (const group of this.asked) count += group.reads.length;
+    let count = this.unsent.length;
+    for (const group of this.inFlight) count += group.reads.length;
     for (const group of this.confirmed) count += group.reads.length;
     return count;
   }
@@ -145,24 +145,24 @@ export class ConfirmedReads {
    * Entries up to a commitIndex that a leader of release 0.2.0 confirmed may still be lost. That leader counts on a
    * follower's copy that may be lost. So the leader of the next term is asked.
    */
-  private askAgain(): void {
+  private retryEarlierTerms(): void {
     const { term } = this.replicatedLog;
     const isOver = (group: { readonly term: number }): boolean => group.term !== term;
     if (!this.confirmed.some(isOver)) return;
-    this.unasked.unshift(...this.confirmed.filter(isOver).flatMap(({ reads }) => reads));
+    this.unsent.unshift(...this.confirmed.filter(isOver).flatMap(({ reads }) => reads));
     this.confirmed = this.confirmed.filter((group) => !isOver(group));
   }
 
-  private ask(): void {
+  private send(): void {
     const { agreedLeader, leads, term } = this.replicatedLog;
     const now = this.clock.now();
     const isDue =
-      this.asked.length === 0 ? this.unasked.length > 0 : now - this.askedAt >= READ_CONFIRM_RETRY_MS;
+      this.inFlight.length === 0 ? this.unsent.length > 0 : now - this.sentAt >= READ_CONFIRM_RETRY_MS;
     if (!isDue || (agreedLeader === null && !leads)) return;
     const id = ++this.lastId;
-    this.askedAt = now;
-    if (this.unasked.length > 0) this.asked.push({ id, term, reads: this.unasked });
-    this.unasked = [];
+    this.sentAt = now;
+    if (this.unsent.length > 0) this.inFlight.push({ id, term, reads: this.unsent });
+    this.unsent = [];
     if (agreedLeader !== null) this.outbox.send(agreedLeader, { type: 'confirm', id });
     else this.confirmation.confirmCommitIndex((commitIndex) => this.answered(id, commitIndex));
   }

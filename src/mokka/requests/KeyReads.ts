@@ -37,7 +37,7 @@ export interface SearchedLogs {
  * there is searched. In steps, so that heartbeats have their turn however long the log is.
  */
 export class KeyReads {
-  private underWay = 0;
+  private inFlight = 0;
   private pages = 0;
   private readonly waiting: (() => void)[] = [];
 
@@ -61,27 +61,27 @@ export class KeyReads {
     const { limit = LIST_ENTRIES_MAX, before } = options;
     checkLimit(limit);
     if (before !== undefined) checkIndex('before', before);
-    if (this.underWay >= KEY_READS_MAX)
+    if (this.inFlight >= KEY_READS_MAX)
       throw new RequestError(
         'BUSY',
         `${KEY_READS_MAX} reads by key are under way: ask again when some are done`,
       );
-    this.underWay++;
+    this.inFlight++;
     try {
       // All logs before a known committed log are known too.
       if (before === undefined || before > this.logs.committedLogNumber) await this.logs.confirmed();
       const search = (): Promise<StoredHistory> => this.lastLogs(bytes, before ?? Infinity, limit);
-      const found = await (limit === 1 ? search() : this.inPlace(search));
+      const found = await (limit === 1 ? search() : this.withinPageLimit(search));
       const trimmed = found.entries.length === 0 ? this.trimmedOf(before) : null;
       if (trimmed !== null) throw trimmed;
       return found;
     } finally {
-      this.underWay--;
+      this.inFlight--;
     }
   }
 
   /** Collects a page when there is a place for it. */
-  private async inPlace(collect: () => Promise<StoredHistory>): Promise<StoredHistory> {
+  private async withinPageLimit(collect: () => Promise<StoredHistory>): Promise<StoredHistory> {
     if (this.pages < KEY_PAGES_MAX) this.pages++;
     else await new Promise<void>((resolve) => this.waiting.push(resolve));
     try {

@@ -10,15 +10,15 @@ import { EntryKind, toLogEntry, type Entry, type LogEntry } from '../../entry/En
 import type { LogPoint } from '../../entry/LogPoint';
 import type { CommittedLog, Db, LogPage, PageOptions, StoredLogs, StoredPage } from '../../api';
 import { checkIndex, checkLimit, checkObject, noNumber } from './checkRead';
-import { type FollowedLogs, LogFollowers } from './Subscriptions';
+import { type FollowedLogs, Subscriptions } from './Subscriptions';
 import { KeyReads, type SearchedLogs } from './KeyReads';
 import type { ConfirmedReads } from './ConfirmedReads';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { AnsweredLogs } from '../pushes/AnsweredLogs';
 import type { FlushRequests } from '../pushes/LogApi';
 import type { RequestGate } from './RequestGate';
-import type { LagQuestions, Lags } from '../status/LagRequests';
-import type { NodeView, NodeSight } from '../status/NodeView';
+import type { LagRequests, Lags } from '../status/LagRequests';
+import type { NodeView, NodeStatus } from '../status/NodeView';
 
 export interface NodeReadsParts {
   readonly gate: RequestGate;
@@ -26,7 +26,7 @@ export interface NodeReadsParts {
   readonly reads: ConfirmedReads;
   readonly answered: AnsweredLogs;
   readonly view: NodeView;
-  readonly lagQuestions: LagQuestions;
+  readonly lagRequests: LagRequests;
   readonly flushes: FlushRequests;
   /** The store could not be read: the node must not go on with it. */
   readonly onDamage: (error: Error) => void;
@@ -37,11 +37,11 @@ const STOPPED = 'This node has stopped, and this is what it last knew: ask anoth
 
 /** All reads of a node: `getDb()` of the tutorial, its logs in order, and the log as it is stored. */
 export class NodeReads implements FollowedLogs, SearchedLogs {
-  readonly followers = new LogFollowers(this);
+  readonly subscriptions = new Subscriptions(this);
   private readonly byKey = new KeyReads(this);
   private lastWasLong = false;
   /** The node's state when it stopped. */
-  private lastSight: NodeSight | null = null;
+  private lastStatus: NodeStatus | null = null;
   /** For HTTP and the commands. Once the node has stopped, it rejects, so that their users learn that. */
   readonly servedDb: Db = {
     getEntry: () => ({
@@ -88,7 +88,7 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
   /** Reads one long log in a turn of the event loop, as pages are read, so that heartbeats leave in time. */
   readonly storedLogs: StoredLogs = {
     get: async (index) => {
-      if (this.lastWasLong) await this.followers.turn();
+      if (this.lastWasLong) await this.subscriptions.turn();
       const entry = await this.storedLog(index);
       this.lastWasLong = entry !== null && entry.bytes.length > FOLLOW_TURN_BYTES_MAX;
       return entry;
@@ -96,8 +96,8 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
     page: (options) => this.storedPage(options),
     latest: (key) => this.byKey.latest(key),
     history: (key, options) => this.byKey.history(key, options),
-    follow: (options) => this.followers.followPages(options),
-    takePlace: () => this.followers.takePlace(),
+    follow: (options) => this.subscriptions.followPages(options),
+    takePlace: () => this.subscriptions.reserve(),
   };
 
   /** The committed log as it is stored. */
@@ -151,7 +151,7 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
   }
 
   turn(): Promise<void> {
-    return this.followers.turn();
+    return this.subscriptions.turn();
   }
 
   get floor(): LogPoint {
@@ -188,7 +188,7 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
     checkIndex('from', from);
     checkLimit(limit);
     const read = async (): Promise<Entry[]> => {
-      await this.followers.turn();
+      await this.subscriptions.turn();
       return this.readFrom(from, LIST_BYTES_MAX, limit);
     };
     const { localLog } = this.parts.log;
@@ -204,34 +204,34 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
   }
 
   /** The node's present state, without a question to another. @throws RequestError NODE_UNREACHABLE */
-  seen(): NodeSight {
+  status(): NodeStatus {
     const { gate } = this.parts;
-    return gate.isNotYetOpen ? this.look() : this.readNow(() => this.look());
+    return gate.isNotYetOpen ? this.readStatus() : this.readNow(() => this.readStatus());
   }
 
   /** The node is about to stop. Its present state is kept for its program. */
-  keepSight(): void {
-    if (this.lastSight !== null) return;
+  saveLastStatus(): void {
+    if (this.lastStatus !== null) return;
     try {
-      const { info, members } = this.look();
-      this.lastSight = { info: { ...info, problem: STOPPED }, members };
+      const { info, members } = this.readStatus();
+      this.lastStatus = { info: { ...info, problem: STOPPED }, members };
     } catch {
       // It stops because its store cannot be read: then nothing is known of it.
     }
   }
 
   /** The answer; for a node that has stopped, its last state. */
-  private async orLast<T>(told: Promise<T>, last: (sight: NodeSight) => T): Promise<T> {
+  private async orLast<T>(result: Promise<T>, last: (status: NodeStatus) => T): Promise<T> {
     try {
-      return await told;
+      return await result;
     } catch (thrown) {
       const hasStopped = thrown instanceof RequestError && thrown.code === 'NODE_UNREACHABLE';
-      if (!hasStopped || this.lastSight === null) throw thrown;
-      return last(this.lastSight);
+      if (!hasStopped || this.lastStatus === null) throw thrown;
+      return last(this.lastStatus);
     }
   }
 
-  private look(): NodeSight {
+  private readStatus(): NodeStatus {
     const { view } = this.parts;
     return { info: view.info(), members: view.status(null) };
   }
@@ -241,7 +241,7 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
     const { gate, reads, flushes } = this.parts;
     if (typeof logNumber !== 'number') throw noNumber(logNumber);
     // So that the read ends in time.
-    flushes.want();
+    flushes.schedule();
     try {
       return await this.guarded(() => reads.get(logNumber));
     } catch (thrown) {
@@ -259,10 +259,10 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
   }
 
   /** Answers before `connect` too. A connected node first waits for the logs that it has acknowledged. */
-  private whenUpToDate<T>(tell: () => T): Promise<T> {
+  private whenUpToDate<T>(read: () => T): Promise<T> {
     const { gate, answered } = this.parts;
-    if (gate.isNotYetOpen) return Promise.resolve(tell());
-    return this.reading(() => answered.held()).then(() => this.reading(tell));
+    if (gate.isNotYetOpen) return Promise.resolve(read());
+    return this.reading(() => answered.held()).then(() => this.reading(read));
   }
 
   private reading<T>(read: () => T | Promise<T>): Promise<T> {
@@ -295,7 +295,7 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
 
   /** The leader's report on the members; null on the leader, and on a node that follows none. */
   private leaderLags(): Promise<Lags | null> {
-    const { gate, log, lagQuestions } = this.parts;
-    return log.leader === null || !gate.isOpen ? Promise.resolve(null) : lagQuestions.ask(log.leader);
+    const { gate, log, lagRequests } = this.parts;
+    return log.leader === null || !gate.isOpen ? Promise.resolve(null) : lagRequests.send(log.leader);
   }
 }

@@ -25,7 +25,7 @@ export interface PageFollowOptions extends FollowOptions {
 }
 
 /** One reader that follows. */
-interface Follower {
+interface Subscriber {
   /** It was ended by `return`. */
   ended: boolean;
   /** While it waits: the number of the log that it waits for. */
@@ -39,10 +39,10 @@ const AWAKE = (): void => undefined;
  * Readers that follow the log: they read it from some log on, and then each log as it comes. A reader takes one page at a
  * time, when it asks for the next log. So a reader that stops costs one page, and the log waits for nobody.
  */
-export class LogFollowers {
+export class Subscriptions {
   private readonly decoded = new DecodedEntries();
-  private readonly waiting = new Set<Follower>();
-  private countNow = 0;
+  private readonly waiting = new Set<Subscriber>();
+  private subscribers = 0;
   private lastTurn = Promise.resolve();
   private readonly pages: FollowedPages;
 
@@ -52,35 +52,35 @@ export class LogFollowers {
 
   /** How many there are. */
   get count(): number {
-    return this.countNow;
+    return this.subscribers;
   }
 
   /** See {@link LogReader.follow}. */
   follow(options: FollowOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
-    const follower: Follower = { ended: false, waitsFor: 0, wake: AWAKE };
-    return endsWhileItWaits(this.logsOf(options, follower), follower);
+    const subscriber: Subscriber = { ended: false, waitsFor: 0, wake: AWAKE };
+    return interruptible(this.logsOf(options, subscriber), subscriber);
   }
 
   /** See {@link StoredLogs.follow}. */
   followPages(options: PageFollowOptions = {}): AsyncGenerator<readonly Entry[], void, undefined> {
-    const follower: Follower = { ended: false, waitsFor: 0, wake: AWAKE };
-    return endsWhileItWaits(this.pagesOf(options, follower), follower);
+    const subscriber: Subscriber = { ended: false, waitsFor: 0, wake: AWAKE };
+    return interruptible(this.pagesOf(options, subscriber), subscriber);
   }
 
   /** See {@link StoredLogs.takePlace}. */
-  takePlace(): () => void {
-    if (this.countNow >= FOLLOWERS_MAX)
+  reserve(): () => void {
+    if (this.subscribers >= FOLLOWERS_MAX)
       throw new RequestError(
         'BUSY',
         `${FOLLOWERS_MAX} readers follow the log of this node: end some of them`,
       );
-    this.countNow++;
-    return () => this.countNow--;
+    this.subscribers++;
+    return () => this.subscribers--;
   }
 
   /** The log with this number and all before it are committed. */
   committedTo(logNumber: number): void {
-    for (const follower of this.waiting) if (follower.waitsFor <= logNumber) follower.wake();
+    for (const subscriber of this.waiting) if (subscriber.waitsFor <= logNumber) subscriber.wake();
   }
 
   /** No more logs come: the node has stopped, or histories differ. Each reader gets the reason when it reads. */
@@ -90,25 +90,25 @@ export class LogFollowers {
 
   private async *logsOf(
     options: FollowOptions,
-    follower: Follower,
+    subscriber: Subscriber,
   ): AsyncGenerator<LogEntry, void, undefined> {
-    for await (const page of this.pagesOf(options, follower))
+    for await (const page of this.pagesOf(options, subscriber))
       for (const entry of page) {
         yield this.decoded.logOf(entry);
-        if (hasEnded(options, follower)) return;
+        if (hasEnded(options, subscriber)) return;
       }
   }
 
   private async *pagesOf(
     options: PageFollowOptions,
-    follower: Follower,
+    subscriber: Subscriber,
   ): AsyncGenerator<readonly Entry[], void, undefined> {
     checkObject(options);
     const { from = 1, signal, hasPlace = false } = options;
     checkIndex('from', from);
     checkSignal(signal);
-    const leave = hasPlace ? null : this.takePlace();
-    const wake = (): void => follower.wake();
+    const leave = hasPlace ? null : this.reserve();
+    const wake = (): void => subscriber.wake();
     if (signal !== undefined) setMaxListeners(0, signal);
     signal?.addEventListener('abort', wake);
     try {
@@ -116,14 +116,14 @@ export class LogFollowers {
       for (;;) {
         const turn = this.pages.turn();
         if (turn !== null) await turn;
-        if (hasEnded(options, follower)) {
+        if (hasEnded(options, subscriber)) {
           this.pages.pass();
           return;
         }
         const page = this.pages.read(next);
         next += page.length;
         if (page.length > 0) yield page;
-        else await this.committed(next, follower);
+        else await this.committed(next, subscriber);
       }
     } finally {
       signal?.removeEventListener('abort', wake);
@@ -132,15 +132,15 @@ export class LogFollowers {
   }
 
   /** Resolves when the log with this number is committed, or the follower is woken for another reason. */
-  private committed(logNumber: number, follower: Follower): Promise<void> {
+  private committed(logNumber: number, subscriber: Subscriber): Promise<void> {
     return new Promise((resolve) => {
-      follower.waitsFor = logNumber;
-      follower.wake = () => {
-        this.waiting.delete(follower);
-        follower.wake = AWAKE;
+      subscriber.waitsFor = logNumber;
+      subscriber.wake = () => {
+        this.waiting.delete(subscriber);
+        subscriber.wake = AWAKE;
         resolve();
       };
-      this.waiting.add(follower);
+      this.waiting.add(subscriber);
     });
   }
 
@@ -152,20 +152,20 @@ export class LogFollowers {
 }
 
 /** A generator by itself would end only when it no longer waits. */
-function endsWhileItWaits<T>(
+function interruptible<T>(
   generator: AsyncGenerator<T, void, undefined>,
-  follower: Follower,
+  subscriber: Subscriber,
 ): AsyncGenerator<T, void, undefined> {
   const end = generator.return.bind(generator);
   generator.return = (value) => {
-    follower.ended = true;
-    follower.wake();
+    subscriber.ended = true;
+    subscriber.wake();
     return end(value);
   };
   return generator;
 }
 
-function hasEnded({ signal }: FollowOptions, { ended }: Follower): boolean {
+function hasEnded({ signal }: FollowOptions, { ended }: Subscriber): boolean {
   return ended || signal?.aborted === true;
 }
 

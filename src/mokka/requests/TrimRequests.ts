@@ -12,7 +12,7 @@ interface WaitingTrim {
   readonly resolve: (trimmed: Trimmed) => void;
   readonly reject: (error: RequestError) => void;
   /** When the leader was last asked; -Infinity: never. */
-  askedAt: number;
+  sentAt: number;
 }
 
 /**
@@ -40,9 +40,9 @@ export class TrimRequests implements TrimApi {
       if (this.waiting.length >= TRIMS_WAITING_MAX)
         throw new RequestError('BUSY', `${TRIMS_WAITING_MAX} trims wait for the leader: ask again later`);
       const deadlineAt = this.clock.now() + this.limits.READ_DEADLINE_MS;
-      this.waiting.push({ logNumber: index, deadlineAt, resolve, reject, askedAt: -Infinity });
+      this.waiting.push({ logNumber: index, deadlineAt, resolve, reject, sentAt: -Infinity });
       this.tick(this.clock.now());
-      this.flushes.want();
+      this.flushes.schedule();
     });
   }
 
@@ -63,9 +63,9 @@ export class TrimRequests implements TrimApi {
     );
     this.end(
       ({ deadlineAt }) => now >= deadlineAt,
-      ({ askedAt, reject }) => reject(askedAt === -Infinity ? neverAsked() : notSeen()),
+      ({ sentAt, reject }) => reject(sentAt === -Infinity ? neverSent() : notSeen()),
     );
-    for (const trim of this.waiting) if (now - trim.askedAt >= READ_CONFIRM_RETRY_MS) this.ask(trim, now);
+    for (const trim of this.waiting) if (now - trim.sentAt >= READ_CONFIRM_RETRY_MS) this.send(trim, now);
   }
 
   /** Ends all: the node stops. */
@@ -95,10 +95,10 @@ export class TrimRequests implements TrimApi {
     );
   }
 
-  private ask(trim: WaitingTrim, now: number): void {
+  private send(trim: WaitingTrim, now: number): void {
     const { agreedLeader, takesPushes } = this.log;
     if (agreedLeader === null && !takesPushes) return;
-    trim.askedAt = now;
+    trim.sentAt = now;
     if (agreedLeader !== null) this.outbox.send(agreedLeader, { type: 'trim', logNumber: trim.logNumber });
     else if (!this.propose(trim.logNumber)) this.refused(trim.logNumber);
   }
@@ -118,7 +118,7 @@ function noSuchLog(logNumber: number): RequestError {
   );
 }
 
-function neverAsked(): RequestError {
+function neverSent(): RequestError {
   return new RequestError('NO_LEADER', 'no leader was there to trim the log; nothing was trimmed: try again');
 }
 

@@ -5,15 +5,15 @@ import type { Clock, Outbox } from '../context';
 /** How many entries of the leader's log each member does not hold, by the order of the members' public keys. */
 export type Lags = readonly number[];
 
-interface PendingQuestion {
+interface PendingRequest {
   readonly leader: string;
   readonly deadlineAt: number;
   readonly resolve: (lags: Lags | null) => void;
 }
 
 /** A follower's questions for `status`. Only the leader knows how many entries each member lacks. */
-export class LagQuestions {
-  private readonly waiting = new Map<number, PendingQuestion>();
+export class LagRequests {
+  private readonly waiting = new Map<number, PendingRequest>();
   /** Begins at random, so that an answer to an earlier process of this node does not count. */
   private lastId = randomBytes(6).readUIntBE(0, 6);
 
@@ -23,7 +23,7 @@ export class LagQuestions {
   ) {}
 
   /** The leader's answer; null when it does not answer within LAGS_DEADLINE_MS, or too many questions wait. Never rejects. */
-  ask(leader: string): Promise<Lags | null> {
+  send(leader: string): Promise<Lags | null> {
     if (this.waiting.size >= LAGS_WAITING_MAX) return Promise.resolve(null);
     return new Promise((resolve) => {
       const id = ++this.lastId;
@@ -33,8 +33,8 @@ export class LagQuestions {
   }
 
   answered(from: string, id: number, lags: Lags): void {
-    const question = this.waiting.get(id);
-    if (question?.leader === from) this.end(id, question, lags);
+    const request = this.waiting.get(id);
+    if (request?.leader === from) this.end(id, request, lags);
   }
 
   /** Ends all: the node stops. */
@@ -44,10 +44,10 @@ export class LagQuestions {
 
   /** Called every few ms. */
   tick(now: number): void {
-    for (const [id, question] of this.waiting) if (now >= question.deadlineAt) this.end(id, question, null);
+    for (const [id, request] of this.waiting) if (now >= request.deadlineAt) this.end(id, request, null);
   }
 
-  private end(id: number, { resolve }: PendingQuestion, lags: Lags | null): void {
+  private end(id: number, { resolve }: PendingRequest, lags: Lags | null): void {
     this.waiting.delete(id);
     resolve(lags);
   }

@@ -17,20 +17,20 @@ import {
   FILE_OLDER,
   SECOND_CLUSTER,
   type DivergedHistory,
-  type Standing,
+  type Facts,
 } from './problem';
 import type { Lags } from './LagRequests';
 import type { MemberClocks } from './MemberClocks';
 
 /** A node's present view. Fields that only the leader knows are null on a follower. */
-export interface NodeSight {
+export interface NodeStatus {
   readonly info: NodeInfo;
   /** All members, in the order of their numbers. */
   readonly members: readonly MemberStatus[];
 }
 
 /** Values for monitoring. They are there at once, whatever the other members do. */
-export interface NodeVitals extends NodeSight {
+export interface NodeVitals extends NodeStatus {
   /** The part of its allowed room that the store uses, 0 to 1. */
   readonly storeFill: number;
   /** How often the node had a new leader. The same leader in another term counts again. */
@@ -261,10 +261,10 @@ export class NodeView {
   private problem(): string | null {
     const name = (publicKey: string): string =>
       publicKey === this.options.self ? 'this node' : `node ${this.memberIndex(publicKey)}`;
-    return describeProblem(this.standing(name)) ?? this.lag() ?? this.warnings(name);
+    return describeProblem(this.facts(name)) ?? this.lag() ?? this.warnings(name);
   }
 
-  private standing(name: (publicKey: string) => string): Standing {
+  private facts(name: (publicKey: string) => string): Facts {
     const { self, address, electorate, store, election, links, heartbeat, electionTimeout } = this.options;
     const {
       leader,

@@ -2,7 +2,7 @@ import { FILLS_UP_FROM } from '../../storage/room/StoreRoom';
 import type { ClocksApart } from './MemberClocks';
 
 /** The facts from which a node explains why nothing can be committed now. */
-export interface Standing {
+export interface Facts {
   readonly membership: 'none' | 'rejoining' | 'voter';
   readonly hasLeader: boolean;
   /** Whether the cluster has removed this node. */
@@ -53,7 +53,7 @@ export interface DivergedHistory {
 const MAY_START_MS = 10_000;
 
 /** One cause: its sentence, or null where it is not the case. */
-type Cause = (standing: Standing) => string | null;
+type Cause = (facts: Facts) => string | null;
 
 /** Causes that a person must decide about, whether a leader is known or not. */
 const ALWAYS: readonly Cause[] = [removed, unfitStore, twoClusters, twoHistories];
@@ -90,22 +90,22 @@ const DECIDE =
   'them again with a current cluster.json: they get the log from those that stayed.';
 
 /** One sentence that says why nothing can be committed now and what to do, or null when it can. */
-export function describeProblem(standing: Standing): string | null {
-  const causes = standing.hasLeader ? ALWAYS : [...ALWAYS, ...WITHOUT_LEADER];
+export function describeProblem(facts: Facts): string | null {
+  const causes = facts.hasLeader ? ALWAYS : [...ALWAYS, ...WITHOUT_LEADER];
   for (const cause of causes) {
-    const sentence = cause(standing);
+    const sentence = cause(facts);
     if (sentence !== null) return sentence;
   }
-  if (standing.hasLeader) return null;
+  if (facts.hasLeader) return null;
   return 'No leader is elected yet; an election takes below a second. If it lasts, see the logs of all nodes.';
 }
 
-function removed({ isRemoved }: Standing): string | null {
+function removed({ isRemoved }: Facts): string | null {
   if (!isRemoved) return null;
   return 'This node was removed from the cluster. Stop it; its data directory is no longer needed.';
 }
 
-function unfitStore({ lacksRegister }: Standing): string | null {
+function unfitStore({ lacksRegister }: Facts): string | null {
   if (!lacksRegister) return null;
   return 'The members of the cluster have changed, and this node’s store cannot save them. Add memberRegister and setMemberRegister to the program’s LogStore (docs/library.md), and restart it.';
 }
@@ -161,33 +161,33 @@ function inUnits(ms: number): string {
   return `${Math.round(ms / length)} ${unit}s`;
 }
 
-function twoClusters({ foreign }: Standing): string | null {
+function twoClusters({ foreign }: Facts): string | null {
   if (foreign.length === 0) return null;
   return `${list(foreign)} and this node hold the data of two clusters that had the same keys, and refuse each other. ${DECIDE}`;
 }
 
-function twoHistories({ diverged }: Standing): string | null {
+function twoHistories({ diverged }: Facts): string | null {
   if (diverged === null) return null;
   return `${list(diverged.names)} and this node know different logs to be committed, from log ${diverged.from} on. ${DECIDE}`;
 }
 
-function formedBefore({ membership, isCalledByStranger }: Standing): string | null {
+function formedBefore({ membership, isCalledByStranger }: Facts): string | null {
   if (membership !== 'none' || !isCalledByStranger) return null;
   return `This node has no data, and forms no new cluster: a caller that its cluster.json does not list says that the cluster exists. ${COPY_CURRENT_FILE} To begin a new cluster instead, stop the nodes of the old one.`;
 }
 
 /** Either side may have missed a change of members. Nothing in a refusal shows which. */
-function unknownToPeers({ refusing }: Standing): string | null {
+function unknownToPeers({ refusing }: Facts): string | null {
   if (refusing.length === 0) return null;
   return `This node is not known as a member by ${list(refusing)}. It may have been removed: if npx mokka-cluster members there shows a leader and not this node, stop this node. Otherwise one side missed a change of members: run npx mokka-cluster members --write FILE on both. If the version is higher here, copy FILE over the cluster.json of ${list(refusing)}, and restart ${refusing.length === 1 ? 'that node' : 'those nodes'}. If it is higher there, stop this node.`;
 }
 
-function missedChange({ isCalledByStranger, unreachable }: Standing): string | null {
+function missedChange({ isCalledByStranger, unreachable }: Facts): string | null {
   if (!isCalledByStranger || unreachable.length === 0) return null;
   return `The members may have changed while this node was away: a caller of this cluster is unknown here. ${COPY_CURRENT_FILE} If that caller is a removed member, stop it. Not reachable: ${list(unreachable.map(describePeer))}.`;
 }
 
-function notFormed({ membership, isListening, missing, unreachable }: Standing): string | null {
+function notFormed({ membership, isListening, missing, unreachable }: Facts): string | null {
   if (membership !== 'none') return null;
   if (isListening && unreachable.length === 0)
     return 'This node has no data. It listens for an existing cluster for a moment, and then forms a new one.';
@@ -207,7 +207,7 @@ function notFormed({ membership, isListening, missing, unreachable }: Standing):
 }
 
 /** The others have a leader: this node alone is cut off from it, one way or both. */
-function leaderUnheard({ leaderOfOthers, unreachable, address }: Standing): string | null {
+function leaderUnheard({ leaderOfOthers, unreachable, address }: Facts): string | null {
   if (leaderOfOthers === null || leaderOfOthers.name === 'this node') return null;
   const { name, heardBy } = leaderOfOthers;
   const leads = `${capital(name)} leads, as ${heardBy === name ? 'it' : heardBy} says`;
@@ -217,13 +217,13 @@ function leaderUnheard({ leaderOfOthers, unreachable, address }: Standing): stri
     : `${leads}, but this node has no link to it: ${describePeer(cut)}. Mend what is between the two; the other nodes take adds.`;
 }
 
-function majorityLost({ size, quorum, lost }: Standing): string | null {
+function majorityLost({ size, quorum, lost }: Facts): string | null {
   if (size - lost.length >= quorum) return null;
   return `${lost.length} of ${size} members lost their data (${list(lost)}), too many for a leader: what only they held is gone. Bring the data directory of one of them back, or save what is left with npx mokka-cluster backup --all on each node that has data, and restore all members from the backup with the highest last term, then last index (docs/backup.md).`;
 }
 
 /** With those that lost their data, and cannot vote before a leader has brought them up to date, too few are left. */
-function tooFewVoters({ size, quorum, lost, unreachable }: Standing): string | null {
+function tooFewVoters({ size, quorum, lost, unreachable }: Facts): string | null {
   const voters = size - new Set([...lost, ...unreachable.map(({ name }) => name)]).size;
   if (voters >= quorum || lost.length === 0) return null;
   return `${voters} of ${size} members can vote and ${quorum} are needed: ${list(lost)} lost the data and cannot vote before a leader has brought it back; not reachable: ${list(
@@ -232,18 +232,18 @@ function tooFewVoters({ size, quorum, lost, unreachable }: Standing): string | n
 }
 
 /** Links go two ways: a node that nobody can connect to hears no answer to what others begin. */
-function unreached({ size, quorum, unreachable, notReaching, address }: Standing): string | null {
+function unreached({ size, quorum, unreachable, notReaching, address }: Facts): string | null {
   if (size - unreachable.length - notReaching.length >= quorum) return null;
   return `${capital(list(notReaching))} can be reached from here, but cannot reach this node at ${address}: see that this is this node's address in every member's cluster.json, and that no firewall is before it.`;
 }
 
-function slowDisk({ slowDisk: slow }: Standing): string | null {
+function slowDisk({ slowDisk: slow }: Facts): string | null {
   if (slow === null) return null;
   const { whose, writeMs, heartbeat, electionTimeout } = slow;
   return `No leader is elected yet; elections take long, since ${whose} takes ${writeMs} ms for a write, with electionTimeout ${electionTimeout} ms and heartbeat ${heartbeat} ms. If it lasts, use a faster disk, or raise both settings.`;
 }
 
-function tooFewReachable({ size, quorum, unreachable }: Standing): string | null {
+function tooFewReachable({ size, quorum, unreachable }: Facts): string | null {
   const reachable = size - unreachable.length;
   if (reachable >= quorum) return null;
   return `${reachable} of ${size} members are reachable and ${quorum} are needed; not reachable: ${list(
@@ -251,12 +251,12 @@ function tooFewReachable({ size, quorum, unreachable }: Standing): string | null
   )}. Start them, or mend what keeps them away.`;
 }
 
-function rejoining({ membership }: Standing): string | null {
+function rejoining({ membership }: Facts): string | null {
   if (membership !== 'rejoining') return null;
   return 'This node lost its data and waits for a leader to catch up from; a majority of the others must be up.';
 }
 
-function describePeer({ name, reason, forMs }: Standing['unreachable'][number]): string {
+function describePeer({ name, reason, forMs }: Facts['unreachable'][number]): string {
   return `${name} (for ${Math.round(forMs / 1000)} s${reason === undefined ? '' : `: ${reason}`})`;
 }
 

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RETAIN_FULL_LOOK_MS, VALUE_BYTES_MAX } from '../../../src/limits';
+import { RETAIN_FULL_POLL_MS, VALUE_BYTES_MAX } from '../../../src/limits';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
 import { SERVES_WITHIN_MS } from '../cluster/Cluster';
 import { until } from '../cluster/until';
@@ -62,7 +62,7 @@ test('one or two clocks that jump remove no log, and info names them; time that 
   await until(SERVES_WITHIN_MS, 'the clock is named', async () =>
     /The clock of this node is 60 days ahead/.test((await leader.info()).problem ?? '') ? true : undefined,
   );
-  await new Promise((resolve) => setTimeout(resolve, LOOKS * RETAIN_FULL_LOOK_MS));
+  await new Promise((resolve) => setTimeout(resolve, LOOKS * RETAIN_FULL_POLL_MS));
   expect(await floors()).toEqual([0, 0, 0]);
   setClock((index + 1) % MEMBERS.length, DAYS_AHEAD);
   await until(SERVES_WITHIN_MS, 'each node names the pause', async () =>
@@ -72,7 +72,7 @@ test('one or two clocks that jump remove no log, and info names them; time that 
       ? true
       : undefined,
   );
-  await new Promise((resolve) => setTimeout(resolve, LOOKS * RETAIN_FULL_LOOK_MS));
+  await new Promise((resolve) => setTimeout(resolve, LOOKS * RETAIN_FULL_POLL_MS));
   expect(await floors()).toEqual([0, 0, 0]);
   for (const node of MEMBERS) await http.cluster.node(node).kill();
   for (const node of MEMBERS) {

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Retain } from '../../../src/api';
-import { RETAIN_LOOK_MS, REMEMBERED_PUSHES_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
+import { RETAIN_POLL_MS, REMEMBERED_PUSHES_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
 import { SERVES_WITHIN_MS } from '../cluster/Cluster';
 import type { Answer } from '../cluster/NodeProcess';
@@ -12,7 +12,7 @@ import { HttpCluster } from '../http/HttpCluster';
 
 const MEMBERS = [0, 1, 2];
 /** The leader may have looked just before. */
-const TRIMS_WITHIN_MS = 2 * RETAIN_LOOK_MS + SERVES_WITHIN_MS;
+const TRIMS_WITHIN_MS = 2 * RETAIN_POLL_MS + SERVES_WITHIN_MS;
 /** How many of the largest values fill a file. */
 const LARGE_IN_FILE = SEGMENT_BYTES / VALUE_BYTES_MAX;
 const UNDER_WAY = 8;

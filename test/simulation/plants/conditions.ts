@@ -12,7 +12,9 @@ export const conditionBeforeCommit: Plant = {
     const propose = log.propose.bind(log);
     log.propose = (push, pusher) => {
       const result = propose(push, pusher);
-      return typeof result !== 'string' && isFailedCondition(result) ? { ...result, judgedAt: 0 } : result;
+      return typeof result !== 'string' && isFailedCondition(result)
+        ? { ...result, checkedAtIndex: 0 }
+        : result;
     };
   },
 };
@@ -25,7 +27,7 @@ export const conditionOfOldLeader: Plant = {
     plantInLeaders(mokka, (replication) => {
       replication['failedCondition'] = () => {
         const { lastLogNumber, commitIndex } = localLogOf(mokka);
-        return { lastLogNumber, judgedAt: commitIndex };
+        return { lastLogNumber, checkedAtIndex: commitIndex };
       };
     });
   },

@@ -1,7 +1,7 @@
 import type { LeaderContact } from '../../../src/mokka/election/Leadership';
 import type { LocalLog } from '../../../src/mokka/log/LocalLog';
 import type { ReplicationMessage } from '../../../src/mokka/messages/LogMessage';
-import type { Replication } from '../../../src/mokka/replication/Leader';
+import type { Leader } from '../../../src/mokka/replication/Leader';
 import type { LogStore } from '../../../src/storage/LogStore';
 import { plantIn, UnfitPlantError } from '../simulator/Plant';
 import type { SimulatedDisk } from '../simulator/SimulatedDisk';
@@ -34,12 +34,12 @@ export function plantAroundReceive(
 }
 
 /** Plants a bug in the leader's half of replication, each time that a node comes to lead. */
-export function plantInLeaders(mokka: SimulatedMokka, plant: (replication: Replication) => void): void {
+export function plantInLeaders(mokka: SimulatedMokka, plant: (replication: Leader) => void): void {
   const log = mokka['replicatedLog'];
   const lead = log.lead.bind(log);
   log.lead = (term, peers) => {
     lead(term, peers);
-    const replication = log['replication'];
+    const replication = log.leading;
     if (replication === null) throw new UnfitPlantError('a leader without its half of replication');
     plantIn(replication, plant);
   };

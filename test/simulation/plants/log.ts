@@ -101,7 +101,7 @@ export const truncateCommitted: Plant = {
       if (message.entries.length === 0 || (disk.last?.index ?? 0) <= end) return;
       const { entries, commitIndex, ...rest } = disk.snapshot();
       const localLog = localLogOf(mokka);
-      localLog['forget'](end + 1);
+      localLog['truncateFrom'](end + 1);
       disk.replace({ ...rest, commitIndex: Math.min(commitIndex, end), entries: entries.slice(0, end) });
       if (localLog.commitIndex <= end) return;
       localLog.commitIndex = end;

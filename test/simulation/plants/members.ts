@@ -1,12 +1,12 @@
 import { quorumValue } from '../../../src/mokka/members/Members';
 import type { Progress } from '../../../src/mokka/replication/Progress';
-import type { Replication } from '../../../src/mokka/replication/Leader';
+import type { Leader } from '../../../src/mokka/replication/Leader';
 import type { Plant } from '../simulator/Plant';
 import { localLogOf, plantInContacts, plantInLeaders } from './inside';
 
 /** Keeps what a member claimed when its process or its link is another. */
 function keepWhenLost(
-  replication: Replication,
+  replication: Leader,
   restore: (progress: Progress, before: Pick<Progress, 'voter' | 'fence'>) => void,
 ): void {
   for (const progress of replication['progress'].values()) {
@@ -165,8 +165,8 @@ export const formInOneRound: Plant = {
     const decide = forming.decide.bind(forming);
     forming.decide = (peers) => {
       const decision = decide(peers);
-      if (decision.join !== 'ask') return decision;
-      return { join: 'form', termFloor: Math.max(0, forming.question.termAtLeast - 1) };
+      if (decision.join !== 'next round') return decision;
+      return { join: 'form', termFloor: Math.max(0, forming.hello.termAtLeast - 1) };
     };
   },
 };

@@ -39,7 +39,7 @@ export const changeBeforeOwnCommit: Plant = {
   onStart(mokka) {
     const log = mokka['replicatedLog'];
     const name: keyof typeof log = 'isCommitShared';
-    Object.defineProperty(log, name, { get: () => log['replication']?.isCommitShared === true });
+    Object.defineProperty(log, name, { get: () => log.leading?.isCommitShared === true });
   },
 };
 

@@ -29,7 +29,7 @@ import { formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import type { HttpNode } from '../../../src/http/contract/HttpNode';
 import { openHttp, type HttpOptions, type OpenHttp } from '../../../src/http/openHttp';
 import { FOLLOWERS_MAX } from '../../../src/limits';
-import { LogFollowers, type PageFollowOptions } from '../../../src/mokka/requests/Subscriptions';
+import { Subscriptions, type PageFollowOptions } from '../../../src/mokka/requests/Subscriptions';
 import { CALM_INFO } from '../calmInfo';
 
 /** A log in memory that answers as a node does, and fails as a test says. */
@@ -56,7 +56,7 @@ export class FakeHttpNode implements HttpNode {
   /** Index of the last log that is forgotten. */
   floor = 0;
   private readonly known = new Map<string, LogEntry>();
-  private readonly followers = new LogFollowers({
+  private readonly followers = new Subscriptions({
     readFrom: (index, maxBytes, count) => {
       this.checkFloor(index);
       let bytes = 0;
@@ -107,7 +107,7 @@ export class FakeHttpNode implements HttpNode {
 
   /** Takes all places for readers but this many. */
   leavePlaces(count: number): void {
-    for (let place = count; place < FOLLOWERS_MAX; place++) this.followers.takePlace();
+    for (let place = count; place < FOLLOWERS_MAX; place++) this.followers.reserve();
   }
 
   private checkFloor(index: number): void {
@@ -162,7 +162,7 @@ export class FakeHttpNode implements HttpNode {
       this.follows++;
       return this.followers.followPages(options);
     },
-    takePlace: () => this.followers.takePlace(),
+    takePlace: () => this.followers.reserve(),
   };
 }
 

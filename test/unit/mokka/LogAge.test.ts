@@ -1,4 +1,4 @@
-import { RETAIN_PARTS_A_LOOK } from '../../../src/limits';
+import { RETAIN_PARTS_A_POLL } from '../../../src/limits';
 import type { Entry } from '../../../src/entry/Entry';
 import { Receipts } from '../../../src/entry/Receipts';
 import { LogAge } from '../../../src/mokka/Retention';
@@ -43,7 +43,7 @@ function madeBefore({ now, time, floorDay, size = 1, onRead }: Look, days: reado
   };
   const age = new LogAge(log, store, { now: () => now * DAY });
   let found = 0;
-  for (let look = 0; look * RETAIN_PARTS_A_LOOK <= days.length; look++)
+  for (let look = 0; look * RETAIN_PARTS_A_POLL <= days.length; look++)
     found = age.madeBefore(time * DAY, parts);
   return found === 0 ? 0 : found - 1;
 }
@@ -110,6 +110,6 @@ test('no entry is read after the first part that is too young', () => {
 });
 
 test('a long run of wrong dates is passed in some looks', () => {
-  const wrong = new Array<number>(3 * RETAIN_PARTS_A_LOOK).fill(400);
+  const wrong = new Array<number>(3 * RETAIN_PARTS_A_POLL).fill(400);
   expect(madeBefore({ now: 10, time: 3 }, [1, ...wrong, 2, 4])).toBe(wrong.length + 2);
 });

@@ -42,7 +42,7 @@ test.each([
     'commit',
     () => {
       node['emittedLogNumber'] = -1;
-      node['step'](() => node['tellCommit']());
+      node['step'](() => node['emitCommit']());
     },
   ],
   [
@@ -108,11 +108,11 @@ test('commit tells of logs: a leader’s empty entry is none', () => {
   node.on('commit', told);
   const { localLog } = node['replicatedLog'];
   localLog.commitIndex = 1;
-  node['tellCommit']();
+  node['emitCommit']();
   expect(told).not.toHaveBeenCalled();
   Object.assign(localLog, { commitIndex: 2, committedLogNumber: 1 });
-  node['tellCommit']();
-  node['tellCommit']();
+  node['emitCommit']();
+  node['emitCommit']();
   expect(told.mock.calls).toEqual([[1]]);
   localLog.commitIndex = 0;
 });
@@ -188,9 +188,9 @@ test('a node asks for a flush only while that has something to do, or one would 
   // The last flush that was asked for.
   await new Promise((resolve) => setImmediate(resolve));
   for (const node of [alone, follower]) {
-    const want = jest.spyOn(node['flushes'], 'want');
+    const schedule = jest.spyOn(node['flushes'], 'schedule');
     for (let ticks = 0; ticks < 3; ticks++) node['step'](() => node['onTick'](performance.now()));
-    expect(want).not.toHaveBeenCalled();
+    expect(schedule).not.toHaveBeenCalled();
     await node.disconnect();
   }
   await ended;

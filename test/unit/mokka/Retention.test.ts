@@ -1,8 +1,8 @@
 import {
-  RETAIN_EXCESS_LOOK_MS,
-  RETAIN_FULL_LOOK_MS,
-  RETAIN_LOOK_MS,
-  RETAIN_PARTS_A_LOOK,
+  RETAIN_EXCESS_POLL_MS,
+  RETAIN_FULL_POLL_MS,
+  RETAIN_POLL_MS,
+  RETAIN_PARTS_A_POLL,
 } from '../../../src/limits';
 import type { Retain } from '../../../src/api';
 import { LOG_LIMITS } from '../../../src/mokka/context';
@@ -48,7 +48,7 @@ class Retained {
   }
 
   /** Lets the leader look once, where that is due after so long; returns its floor then. */
-  look(after = RETAIN_LOOK_MS): number {
+  look(after = RETAIN_POLL_MS): number {
     this.retention.tick((this.now += after));
     this.bus.settle('a');
     const { localLog } = this.bus.log('a');
@@ -98,7 +98,7 @@ test('by bytes the oldest go before the store has all that it may, and at once',
   const retained = new Retained({ bytes: 1_000_000 }, 1000);
   expect(retained.look()).toBe(0);
   retained.store.excess = 2500;
-  expect(retained.look(RETAIN_EXCESS_LOOK_MS)).toBe(30);
+  expect(retained.look(RETAIN_EXCESS_POLL_MS)).toBe(30);
   const kept = new Retained({ logs: 200 });
   kept.store.excess = 2500;
   expect(kept.look()).toBe(0);
@@ -121,7 +121,7 @@ test('what is exactly enough stays: of logs, of bytes, of what is remembered', (
 test('it looks no sooner than a minute later', () => {
   const retained = new Retained({ logs: 45 });
   expect(retained.look()).toBe(50);
-  retained.look(RETAIN_LOOK_MS - 1);
+  retained.look(RETAIN_POLL_MS - 1);
   expect(retained.looks).toBe(1);
   retained.look(1);
   expect(retained.looks).toBe(2);
@@ -141,7 +141,7 @@ test('a leader that hands over, or does not know yet what is committed, does not
 test('it looks once a minute, at some files, and only where it leads', () => {
   const retained = new Retained({ logs: 1 });
   retained.parts = Array.from({ length: 80 }, (_, at) => ({ last: at + 1, bytes: 10 }));
-  expect(retained.look()).toBe(RETAIN_PARTS_A_LOOK);
+  expect(retained.look()).toBe(RETAIN_PARTS_A_POLL);
   const follower = new Retained({ logs: 1 });
   follower.bus.log('a').follow(2, 'b');
   expect(follower.look()).toBe(0);
@@ -150,13 +150,13 @@ test('it looks once a minute, at some files, and only where it leads', () => {
 test('while disks are full it looks every second, and leaves nothing for the memory of pushes', () => {
   const retained = new Retained({ logs: 1 }, 35);
   expect(retained.look()).toBe(60);
-  expect(retained.look(RETAIN_FULL_LOOK_MS)).toBe(60);
+  expect(retained.look(RETAIN_FULL_POLL_MS)).toBe(60);
   const { bus } = retained;
   for (const name of bus.names) bus.store(name).room = 'full';
   for (const name of bus.names) bus.log(name).tick(bus.now);
   bus.settle('a');
-  expect(retained.look(RETAIN_FULL_LOOK_MS - 1)).toBe(90);
+  expect(retained.look(RETAIN_FULL_POLL_MS - 1)).toBe(90);
   retained.parts.push({ last: 95, bytes: 1000 });
-  expect(retained.look(RETAIN_FULL_LOOK_MS - 1)).toBe(90);
+  expect(retained.look(RETAIN_FULL_POLL_MS - 1)).toBe(90);
   expect(retained.look(1)).toBe(95);
 });

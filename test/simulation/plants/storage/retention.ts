@@ -71,7 +71,7 @@ export const retainsMore: Plant = {
     plantInRetention(mokka, (retention) => {
       const tick = retention.tick.bind(retention);
       retention.tick = (now) => {
-        if (retention['lookedAt'] < 0) tick(now);
+        if (retention['polledAt'] < 0) tick(now);
       };
     });
   },

@@ -1,4 +1,4 @@
-import { FULL_LEADER_ASK_MS } from '../../../../src/limits';
+import { FULL_LEADER_HANDOVER_MS } from '../../../../src/limits';
 import { FullLeader } from '../../../../src/mokka/changes/Handover';
 
 type Fullness = 'leader' | 'quorum' | null;
@@ -20,18 +20,18 @@ test.each([
   ['leader', ['b']],
 ] as const)('one with fullness %s asks %j to lead, after some time', (fullness, expected) => {
   const { tick, asked } = leader(fullness, 'b');
-  for (const now of [0, FULL_LEADER_ASK_MS - 1]) tick(now);
+  for (const now of [0, FULL_LEADER_HANDOVER_MS - 1]) tick(now);
   expect(asked).toEqual([]);
-  tick(FULL_LEADER_ASK_MS);
+  tick(FULL_LEADER_HANDOVER_MS);
   expect(asked).toEqual(expected);
 });
 
 test('it asks again after some time, and nobody where nobody can lead', () => {
   const { tick, asked } = leader('leader', 'b');
-  for (const now of [0, 1, 1.5, 1.9, 2, 2.9, 3]) tick(now * FULL_LEADER_ASK_MS);
+  for (const now of [0, 1, 1.5, 1.9, 2, 2.9, 3]) tick(now * FULL_LEADER_HANDOVER_MS);
   expect(asked).toEqual(['b', 'b', 'b']);
   const alone = leader('leader', null);
-  for (const now of [0, 1, 2]) alone.tick(now * FULL_LEADER_ASK_MS);
+  for (const now of [0, 1, 2]) alone.tick(now * FULL_LEADER_HANDOVER_MS);
   expect(alone.asked).toEqual([]);
 });
 
@@ -49,8 +49,8 @@ test('a disk that had room in between begins anew', () => {
   );
   full.tick(0);
   fullness = null;
-  full.tick(FULL_LEADER_ASK_MS / 2);
+  full.tick(FULL_LEADER_HANDOVER_MS / 2);
   fullness = 'leader';
-  full.tick(FULL_LEADER_ASK_MS);
+  full.tick(FULL_LEADER_HANDOVER_MS);
   expect(asked).toEqual([]);
 });

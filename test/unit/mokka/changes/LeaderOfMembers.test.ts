@@ -12,7 +12,7 @@ function begin(unfit: readonly string[], away: readonly string[] = []): ChangeRe
     links: { linkState: (member: string) => ({ connected: !away.includes(member) }) },
     joined: { numberOf: (member: string) => VOTERS.indexOf(member) },
     level: { use: (_feature: unknown, done: (refusal: null) => void) => done(null) },
-    election: { memberUpdates: { takeIntoTerm: () => undefined } },
+    election: { memberUpdates: { rewriteInTerm: () => undefined } },
   };
   let answer: ChangeRefusal | null | undefined;
   new LeaderOfMembers(parts as unknown as LeaderOfMembersParts).begin((refusal) => (answer = refusal));

@@ -36,7 +36,7 @@ function saveRegister(
 }
 
 function ask(change: MemberChange): void {
-  changes.ask(change, (outcome) => outcomes.push(outcome));
+  changes.request(change, (outcome) => outcomes.push(outcome));
 }
 
 /** The cluster has a register already. */

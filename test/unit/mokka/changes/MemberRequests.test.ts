@@ -91,29 +91,29 @@ test('a node that stops answers who asks to see the members', async () => {
 });
 
 describe('a request that its node sends several times', () => {
-  const request = { type: 'changeMembers', id: 7, change: REMOVE } as const;
+  const message = { type: 'changeMembers', id: 7, change: REMOVE } as const;
 
   function asked({ isTaken }: { isTaken: boolean }) {
     const decisions: ((outcome: unknown) => void)[] = [];
-    const ask = (_: MemberChange, done: (outcome: unknown) => void) => {
+    const request = (_: MemberChange, done: (outcome: unknown) => void) => {
       decisions.push(done);
       return isTaken;
     };
-    const { requests, sent } = follower({ ask });
-    requests.receive('peer', request);
+    const { requests, sent } = follower({ request });
+    requests.receive('peer', message);
     return { requests, sent, decisions };
   }
 
   test('is decided once, so a refused change is not made later', () => {
     const { requests, sent, decisions } = asked({ isTaken: true });
     const refusal = { code: 'CHANGE_REFUSED', message: 'node 1 is silent' };
-    requests.receive('peer', request);
+    requests.receive('peer', message);
     decisions[0]?.(refusal);
-    requests.receive('peer', request);
+    requests.receive('peer', message);
     expect(decisions).toHaveLength(1);
     expect(sent).toMatchObject([{ refusal }, { refusal }]);
-    requests.receive('peer', { ...request, id: 8 });
-    requests.receive('another peer', request);
+    requests.receive('peer', { ...message, id: 8 });
+    requests.receive('another peer', message);
     expect(decisions).toHaveLength(3);
   });
 
@@ -123,7 +123,7 @@ describe('a request that its node sends several times', () => {
   ])('is taken again if %s', (_, isTaken) => {
     const { requests, decisions } = asked({ isTaken });
     if (isTaken) decisions[0]?.('no leader');
-    requests.receive('peer', request);
+    requests.receive('peer', message);
     expect(decisions).toHaveLength(2);
   });
 });

@@ -1,7 +1,7 @@
 import type { MemberChange } from '../../../../src/api';
 import { demoMembers } from '../../../../src/config/members/demoCluster';
 import { MEMBERS_MAX } from '../../../../src/limits';
-import { askedChange, nextChange, type MembersView } from '../../../../src/mokka/changes/changeRules';
+import { planChange, nextChange, type MembersView } from '../../../../src/mokka/changes/changeRules';
 import type { MemberRegister, RegisteredMember } from '../../../../src/storage/MemberRegister';
 
 /** Members are named by their numbers. Node 0 leads. */
@@ -110,14 +110,14 @@ describe('the leader’s next step', () => {
 });
 
 describe('what people ask for', () => {
-  const ask = (change: MemberChange, ...members: RegisteredMember[]): ReturnType<typeof askedChange> =>
-    askedChange(registerOf(...(members.length > 0 ? members : THREE)), change, view);
-  const messageOf = (result: ReturnType<typeof askedChange>): string =>
+  const ask = (change: MemberChange, ...members: RegisteredMember[]): ReturnType<typeof planChange> =>
+    planChange(registerOf(...(members.length > 0 ? members : THREE)), change, view);
+  const messageOf = (result: ReturnType<typeof planChange>): string =>
     result !== null && 'message' in result ? result.message : 'no refusal';
 
   test('a new member begins as a learner, with a number that nobody had', () => {
     const left = { ...registerOf(member(0), member(1)), nextNumber: 5 };
-    expect(askedChange(left, { type: 'add', address: addressOf(9) }, view)).toEqual({
+    expect(planChange(left, { type: 'add', address: addressOf(9) }, view)).toEqual({
       members: [member(0), member(1), { number: 5, address: addressOf(9), role: 'learner' }],
       nextNumber: 6,
     });
@@ -208,15 +208,15 @@ describe('what people ask for', () => {
   test('a voter of the largest cluster can be replaced', () => {
     const voters = Array.from({ length: MEMBERS_MAX }, (_, number) => member(number));
     const change = { type: 'replace', node: 1, address: addressOf(20) } as const;
-    expect(askedChange(registerOf(...voters), change, view)).toHaveProperty('members');
+    expect(planChange(registerOf(...voters), change, view)).toHaveProperty('members');
   });
 
   test('a leaving member whose place is taken cannot be replaced', () => {
     const voters = Array.from({ length: MEMBERS_MAX - 1 }, (_, number) => member(number));
     const members = [...voters, member(10, 'leaving')];
     const change = { type: 'replace', node: 10, address: addressOf(20) } as const;
-    expect(askedChange(registerOf(...members), change, view)).toHaveProperty('members');
-    expect(askedChange(registerOf(...members, member(11, 'learner')), change, view)).toMatchObject({
+    expect(planChange(registerOf(...members), change, view)).toHaveProperty('members');
+    expect(planChange(registerOf(...members, member(11, 'learner')), change, view)).toMatchObject({
       code: 'CHANGE_REFUSED',
     });
   });

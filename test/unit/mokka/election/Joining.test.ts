@@ -109,7 +109,7 @@ describe('the cluster forms', () => {
 
 describe('a member that waits for readmission', () => {
   test('asks who leads, in no round and no term', () => {
-    joining.askForLeader();
+    joining.findLeader();
     const data = { incarnation: INCARNATION, round: 0, termAtLeast: 0 };
     expect(node.sent).toEqual(node.peers.map((to) => ({ to, type: PacketType.HELLO, data })));
   });

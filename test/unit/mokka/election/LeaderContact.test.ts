@@ -75,23 +75,23 @@ describe('what a leader could not hear, since it did not get to run, is no silen
   test('of those that it had heard', () => {
     const leader = contact(1);
     leader.heard('b', { incarnation: first, voter: true, round: 1 }, 100);
-    leader.heldUp(500, 700);
+    leader.stalled(500, 700);
     expect(leader.quorumHeardAt()).toBe(600);
     expect(leader.heardAt('b')).toBe(600);
   });
 
   test('of those that it has not heard since it began to lead', () => {
     const leader = contact(1);
-    leader.heldUp(500, 700);
+    leader.stalled(500, 700);
     expect(leader.quorumHeardAt()).toBe(500);
   });
 
   test('and nobody was heard later than now', () => {
     const leader = contact(1);
     leader.heard('b', { incarnation: first, voter: true, round: 1 }, 650);
-    leader.heldUp(500, 700);
+    leader.stalled(500, 700);
     expect(leader.quorumHeardAt()).toBe(700);
-    leader.heldUp(500, 701);
+    leader.stalled(500, 701);
     expect(leader.quorumHeardAt()).toBe(701);
   });
 });

@@ -220,7 +220,7 @@ describe('there is room for pushes', () => {
   /** Stages until there is no room; returns how many entries that took. */
   function fill(log: LocalLog, value = 'value'): number {
     let count = 0;
-    for (; log.hasRoom; count++) stage(log, value);
+    for (; log.hasCapacity; count++) stage(log, value);
     return count;
   }
 
@@ -236,7 +236,7 @@ describe('there is room for pushes', () => {
     const log = open(votingStore(), { UNCOMMITTED_ENTRIES_MAX: 5 });
     expect(fill(log)).toBe(5);
     log.save(log.lastIndex);
-    expect(log.hasRoom).toBe(false);
+    expect(log.hasCapacity).toBe(false);
     log.commitTo(2);
     expect(fill(log)).toBe(2);
   });
@@ -246,7 +246,7 @@ describe('there is room for pushes', () => {
     const log = open(votingStore(), { UNCOMMITTED_BYTES_MAX: 5 * bytes });
     expect(fill(log)).toBe(5);
     log.save(log.lastIndex);
-    expect(log.hasRoom).toBe(false);
+    expect(log.hasCapacity).toBe(false);
     log.commitTo(2);
     expect(fill(log)).toBe(2);
     log.dropStaged();

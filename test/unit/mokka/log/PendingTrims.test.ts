@@ -45,9 +45,9 @@ test('none that is not committed forgets anything, and of those that are the hig
 
 test('one that is cut forgets nothing, whatever is committed in its place', () => {
   const trims = pending([10, 7], [12, 9], [14, 11]);
-  trims.cut(12);
+  trims.truncateFrom(12);
   expect([trims.highest, trims.committedTo(20)?.index]).toEqual([7, 7]);
-  trims.cut(10);
+  trims.truncateFrom(10);
   expect([trims.highest, trims.committedTo(20)]).toEqual([0, null]);
 });
 
@@ -64,7 +64,7 @@ test('after a start those before the others count as well', () => {
   trims.addOlder(at(13));
   trims.addOlder(trimAt(12, point(9)));
   expect([trims.committedTo(13)?.index, trims.committedTo(14)?.index]).toEqual([9, 9]);
-  trims.cut(13);
+  trims.truncateFrom(13);
   expect(trims.highest).toBe(9);
 });
 

@@ -14,7 +14,7 @@ test.each([100, 2000])('entries with values of %i bytes are read back as they ca
   const pushed = Array.from({ length: 200 }, (_, at) => entryOf(at + 1, valueBytes));
   for (const entry of pushed) recent.addReceived([entry]);
   for (const entry of pushed) expect(recent.get(entry.index)).toEqual(entry);
-  recent.cut(101);
+  recent.truncateFrom(101);
   const other = entryOf(101, valueBytes + 1);
   recent.addReceived([other]);
   expect(recent.get(100)).toEqual(pushed[99]);

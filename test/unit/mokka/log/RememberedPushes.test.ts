@@ -26,7 +26,7 @@ test('finds what a naive list of all entries finds, after any adds and cuts', ()
           naive.push({ session: each.add, nonce });
         } else {
           const kept = Math.floor(each.cutTo * naive.length);
-          pushes.cut(kept + 1);
+          pushes.truncateFrom(kept + 1);
           naive = naive.slice(0, kept);
         }
       }
@@ -78,11 +78,11 @@ describe.each([8, 19])('a window of %i', (WINDOW) => {
         const pushes = new RememberedPushes(WINDOW);
         const naive = new NaivePushes(WINDOW);
         for (const each of steps) {
-          if ('cut' in each) {
+          if ('truncateFrom' in each) {
             // A window that was full and cut does not reach back again: only its end is cut here, and filled anew.
             const kept = Math.max(0, naive.entries.length - each.cut);
             const refilled = naive.entries.slice(kept).map(() => null);
-            pushes.cut(kept + 1);
+            pushes.truncateFrom(kept + 1);
             refilled.forEach((id, at) => pushes.add(kept + 1 + at, id));
             naive.entries = [...naive.entries.slice(0, kept), ...refilled];
           } else {
@@ -110,7 +110,7 @@ test('finds what is there when the end is cut and filled again and again', () =>
   const [kept, cut, rounds] = [100, 1000, 40];
   for (let index = 1; index <= kept; index++) pushes.add(index, { session, nonce: index });
   for (let round = 1; round <= rounds; round++) {
-    pushes.cut(kept + 1);
+    pushes.truncateFrom(kept + 1);
     for (let n = 1; n <= cut; n++) pushes.add(kept + n, { session, nonce: round * cut + n });
   }
   const found = (nonce: number): number | undefined => pushes.find({ session, nonce });
@@ -178,7 +178,7 @@ describe('searches between changes', () => {
     const nonces = [...Array(window).keys()];
     const call = fc.oneof(
       { weight: 6, arbitrary: fc.constantFrom('add', 'add', 'addOlder', 'find') },
-      { weight: 1, arbitrary: fc.constantFrom('cut', 'cut', 'restart') },
+      { weight: 1, arbitrary: fc.constantFrom('truncateFrom', 'cut', 'restart') },
     );
     const step = fc.tuple(call, fc.constantFrom(...SESSIONS, null), fc.constantFrom(...nonces));
     const check = fc.property(fc.array(step, { maxLength: 300, size: 'max' }), (steps) => {
@@ -194,9 +194,9 @@ describe('searches between changes', () => {
         } else if (name === 'addOlder' && !pushes.isComplete) {
           pushes.addOlder(first - 1, id);
           naive.unshift(id);
-        } else if (name === 'cut') {
+        } else if (name === 'truncateFrom') {
           next = Math.max(1, next - (draw % 6));
-          pushes.cut(next);
+          pushes.truncateFrom(next);
           naive = naive.slice(0, Math.max(0, next - first));
         } else if (name === 'restart') {
           next = Math.max(1, next + 4 - draw);
@@ -217,14 +217,17 @@ describe('searches between changes', () => {
     fc.assert(check, { numRuns: runs(250, 50) });
   });
 
-  test.each(['cut', 'restart'] as const)('find the push that takes the last index after a %s', (name) => {
-    const pushes = new RememberedPushes(800);
-    for (const nonce of [1, 2]) pushes.add(nonce, { session, nonce });
-    expect(pushes.find({ session, nonce: 2 })).toBe(2);
-    pushes[name](2, 1);
-    pushes.add(2, { session, nonce: 3 });
-    expect([2, 3].map((nonce) => pushes.find({ session, nonce }))).toEqual([undefined, 2]);
-  });
+  test.each(['truncateFrom', 'restart'] as const)(
+    'find the push that takes the last index after a %s',
+    (name) => {
+      const pushes = new RememberedPushes(800);
+      for (const nonce of [1, 2]) pushes.add(nonce, { session, nonce });
+      expect(pushes.find({ session, nonce: 2 })).toBe(2);
+      pushes[name](2, 1);
+      pushes.add(2, { session, nonce: 3 });
+      expect([2, 3].map((nonce) => pushes.find({ session, nonce }))).toEqual([undefined, 2]);
+    },
+  );
 });
 
 test('an idempotency key with a fresh since counts as new only once the whole window is read back', () => {

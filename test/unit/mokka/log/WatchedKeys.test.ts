@@ -62,7 +62,7 @@ test('what is known of a key is what a plain look at the log says, whenever it i
         if ('stage' in next) log.stage(next.stage);
         else if ('save' in next) log.save(next.save);
         else if ('search' in next) log.keys.search(next.search);
-        else if ('judge' in next) log.keys.judged(payloadOf(next.judge === '' ? 'a' : next.judge));
+        else if ('judge' in next) log.keys.checked(payloadOf(next.judge === '' ? 'a' : next.judge));
         else if (next.watch !== '') log.watch(next.watch, next.isNext);
         for (const each of ['a', 'b', 'c', 'd']) {
           const known = log.keys.lastOf(payloadOf(each));
@@ -92,10 +92,10 @@ test('of a key that has no log behind the floor nothing is known', () => {
   for (const key of ['a', 'b', 'c', 'd']) log.watch(key);
   log.keys.search(100);
   expect(['a', 'b', 'c', 'd'].map((key) => log.keys.lastOf(payloadOf(key)))).toEqual([
-    'forgotten',
+    'trimmed',
     5,
     4,
-    'forgotten',
+    'trimmed',
   ]);
   log.stage('d');
   expect(log.keys.lastOf(payloadOf('d'))).toBe(6);
@@ -113,7 +113,7 @@ test('what was known of a key before a trim is forgotten with it, whether the ke
   const floor = log.store.entryAt(3);
   if (floor === null) throw new Error('no entry');
   log.store.trimTo(floor);
-  expect(known()).toEqual(['forgotten', 5, 4, 'forgotten']);
+  expect(known()).toEqual(['trimmed', 5, 4, 'trimmed']);
 });
 
 test('a key is looked for down to the entry behind the floor, and no further', () => {
@@ -136,7 +136,7 @@ test('a key is looked for down to the entry behind the floor, and no further', (
     };
     expect(lastOf(`key-${floor + 1}`)).toBe(floor + 1);
     expect(lastOf('key-8')).toBe(8);
-    expect(lastOf('none')).toBe(floor === 0 ? 0 : 'forgotten');
+    expect(lastOf('none')).toBe(floor === 0 ? 0 : 'trimmed');
   }
 });
 

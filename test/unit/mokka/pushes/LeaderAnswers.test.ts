@@ -141,20 +141,20 @@ test('a condition that failed is answered once the entry by which it was judged 
     refused: [{ ...ID, refused: 'CONDITION_FAILED', since: 4, lastLogNumber }],
     committed: [],
   });
-  answers.proposed('peer', PUSH, { lastLogNumber: 3, judgedAt: SENT_TO });
+  answers.proposed('peer', PUSH, { lastLogNumber: 3, checkedAtIndex: SENT_TO });
   expect(sent()).toEqual([]);
   commitTo(SENT_TO - 1);
   expect(sent()).toEqual([]);
   commitTo(SENT_TO);
   expect(sent()).toMatchObject([['peer', refusedWith(3)]]);
-  answers.proposed('peer', PUSH, { lastLogNumber: 2, judgedAt: SENT_TO });
+  answers.proposed('peer', PUSH, { lastLogNumber: 2, checkedAtIndex: SENT_TO });
   expect(sent()).toMatchObject([['peer', refusedWith(2)]]);
 });
 
 test('a condition that was judged by the very next entry to be committed waits for that too', () => {
   const { answers, commitTo, sent } = leaderAnswers();
   commitTo(SENT_TO - 1);
-  answers.proposed('peer', PUSH, { lastLogNumber: 3, judgedAt: SENT_TO });
+  answers.proposed('peer', PUSH, { lastLogNumber: 3, checkedAtIndex: SENT_TO });
   expect(sent()).toEqual([]);
   commitTo(SENT_TO);
   expect(sent()).toHaveLength(1);
@@ -164,10 +164,10 @@ test.each([true, false])(
   'that the log is shorter than is wanted is answered once a quorum confirms that this node leads (%p)',
   (leads) => {
     const { answers, commitTo, sent, confirm } = leaderAnswers();
-    answers.proposed('peer', PUSH, { lastLogNumber: 3, judgedAt: SENT_TO, needsQuorum: true });
+    answers.proposed('peer', PUSH, { lastLogNumber: 3, checkedAtIndex: SENT_TO, needsQuorum: true });
     confirm(true);
     commitTo(SENT_TO);
-    answers.proposed('peer', PUSH, { lastLogNumber: 3, judgedAt: SENT_TO, needsQuorum: true });
+    answers.proposed('peer', PUSH, { lastLogNumber: 3, checkedAtIndex: SENT_TO, needsQuorum: true });
     expect(sent()).toEqual([]);
     confirm(leads);
     const refused = { ...ID, refused: 'CONDITION_FAILED', since: 4, lastLogNumber: 3 };
@@ -177,7 +177,7 @@ test.each([true, false])(
 
 test('that the last log of a key is forgotten is answered so too, with the floor', () => {
   const { answers, commitTo, sent } = leaderAnswers();
-  answers.proposed('peer', PUSH, { lastLogNumber: 3, isForgotten: true, judgedAt: SENT_TO });
+  answers.proposed('peer', PUSH, { lastLogNumber: 3, isTrimmed: true, checkedAtIndex: SENT_TO });
   expect(sent()).toEqual([]);
   commitTo(SENT_TO);
   expect(sent()).toMatchObject([
@@ -187,7 +187,7 @@ test('that the last log of a key is forgotten is answered so too, with the floor
 
 test('what a condition was judged by is not told as the entry of the push, where the node lacks it', () => {
   const { answers, commitTo, sent } = leaderAnswers();
-  answers.proposed('peer', PUSH, { lastLogNumber: 3, judgedAt: SENT_TO + 1 });
+  answers.proposed('peer', PUSH, { lastLogNumber: 3, checkedAtIndex: SENT_TO + 1 });
   commitTo(SENT_TO + 1);
   expect(sent()).toMatchObject([['peer', { refused: [{ refused: 'CONDITION_FAILED' }], committed: [] }]]);
 });

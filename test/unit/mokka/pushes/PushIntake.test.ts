@@ -34,7 +34,7 @@ function intakeWith(own: number[] = []): {
   const reported: string[] = [];
   const log = {
     room: 0,
-    get hasRoom(): boolean {
+    get hasCapacity(): boolean {
       return this.room > 0;
     },
     /** Nonces of pushes that ask for what is not known yet. */
@@ -43,7 +43,7 @@ function intakeWith(own: number[] = []): {
     canPropose({ payload }: Pick<Proposal, 'payload'>): boolean {
       return !this.unknown.has(payloadId(payload).nonce);
     },
-    foresee({ payload }: Pick<Proposal, 'payload'>): void {
+    prefetchKey({ payload }: Pick<Proposal, 'payload'>): void {
       this.foreseen.push(payloadId(payload).nonce);
     },
     propose({ id }: Proposal, pusher: string | null): Refusal {
@@ -146,9 +146,9 @@ test.each([
   ['is dropped if the condition of the first has failed', true, false, 1],
   ['is dropped if the first was appended in an earlier term', false, true, 1],
 ])('the second push of a sequence %s', (_, fails, termEnds, count) => {
-  const failure = { lastLogNumber: 5, judgedAt: 5 };
+  const failure = { lastLogNumber: 5, checkedAtIndex: 5 };
   const propose = jest.fn(({ id }: Proposal) => (fails ? failure : entryOf(id, 'v')));
-  const log = { hasRoom: true, canPropose: () => true, foresee: () => undefined, propose };
+  const log = { hasCapacity: true, canPropose: () => true, prefetchKey: () => undefined, propose };
   const intake = new PushIntake(log, { nextProposal: () => null }, { proposed: () => undefined }, LOG_LIMITS);
   for (const position of [0, 1]) {
     intake.take('a', pushOf(position), { sequence: 1, position, committed: 0 });

@@ -49,7 +49,7 @@ export function follower(
       return clusterCommitIndex;
     },
     canPropose: () => true,
-    foresee: () => undefined,
+    prefetchKey: () => undefined,
     localLog: {
       identity: IDENTITY,
       get commitIndex() {
@@ -73,7 +73,7 @@ export function follower(
     knowsOrder: () => knowsOrder,
     outbox: { send: (_peer, message) => sent.push(message) },
     flushes: {
-      want: () => {
+      schedule: () => {
         if (forwards) return;
         forwards = true;
         api.forward();

@@ -25,7 +25,7 @@ class Leader {
   readonly log = {
     term: 3,
     leads: true,
-    hasRoom: true,
+    hasCapacity: true,
     wasSent: () => false,
     takesPushes: true,
     agreedLeader: null,
@@ -35,7 +35,7 @@ class Leader {
     isKnown: true,
     canPropose: ({ ifKeyLast }: Pick<Proposal, 'ifKeyLast'>): boolean =>
       ifKeyLast === null || this.log.isKnown,
-    foresee: (): void => undefined,
+    prefetchKey: (): void => undefined,
     propose: ({ since, ifLast }: Proposal): ProposalResult => {
       this.proposed.push({ since, ifLast });
       return this.result;
@@ -58,7 +58,7 @@ class Leader {
     counts: this.counts,
     outbox: { send: () => undefined },
     knowsOrder: () => true,
-    flushes: { want: () => undefined },
+    flushes: { schedule: () => undefined },
     clock: { now: () => this.now },
     wallClock: { now: () => 1 },
   });
@@ -122,14 +122,14 @@ afterEach(() => leader.api.close());
 
 describe('a condition that failed', () => {
   test('is told at once where the log that it was judged by is committed', async () => {
-    leader.result = { lastLogNumber: 45, judgedAt: COMMITTED };
+    leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED };
     const told = leader.push({ ifLast: 41 });
     expect(leader.api.idle).toBe(true);
     expect(await told).toBe('CONDITION_FAILED');
   });
 
   test('is told once that log is committed, and no sooner: another leader may not have it', async () => {
-    leader.result = { lastLogNumber: 45, judgedAt: COMMITTED + 2 };
+    leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED + 2 };
     const told = leader.push({ ifLast: 41 });
     leader.commitTo(COMMITTED + 1);
     expect(leader.api.idle).toBe(false);
@@ -139,7 +139,7 @@ describe('a condition that failed', () => {
   });
 
   test('is not told by what a leader of before judged: the push is tried with the next', async () => {
-    leader.result = { lastLogNumber: 45, judgedAt: COMMITTED + 2 };
+    leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED + 2 };
     const told = leader.push({ ifLast: 41 });
     leader.leadAgain();
     leader.result = buildEntry(
@@ -154,7 +154,7 @@ describe('a condition that failed', () => {
   });
 
   test('is told, where the log is shorter than is wanted, once a quorum confirms after its commit that this node leads', async () => {
-    leader.result = { lastLogNumber: 40, judgedAt: COMMITTED + 2, needsQuorum: true };
+    leader.result = { lastLogNumber: 40, checkedAtIndex: COMMITTED + 2, needsQuorum: true };
     const told = leader.push({ ifLast: 41 });
     expect(leader.confirmations).toHaveLength(0);
     leader.commitTo(COMMITTED + 2);
@@ -164,7 +164,7 @@ describe('a condition that failed', () => {
   });
 
   test('is not told by a leader that was replaced meanwhile', async () => {
-    leader.result = { lastLogNumber: 40, judgedAt: COMMITTED, needsQuorum: true };
+    leader.result = { lastLogNumber: 40, checkedAtIndex: COMMITTED, needsQuorum: true };
     const told = leader.push({ ifLast: 41 });
     leader.confirm(false);
     expect(leader.api.idle).toBe(false);
@@ -173,7 +173,7 @@ describe('a condition that failed', () => {
   });
 
   test('is told nobody whose time was up before', async () => {
-    leader.result = { lastLogNumber: 45, judgedAt: COMMITTED + 2 };
+    leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED + 2 };
     const told = leader.push({ ifLast: 41, deadline: 10 });
     leader.pass(PUSH_RETRY_MS);
     expect(await told).toBe('UNKNOWN_OUTCOME');
@@ -208,7 +208,7 @@ describe('what a push may be before', () => {
 test('a leader that cannot say yet whether a push is in its log is asked again', async () => {
   const told = leader.push();
   expect(leader.api.idle).toBe(false);
-  leader.result = { lastLogNumber: 45, judgedAt: COMMITTED };
+  leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED };
   leader.pass(PUSH_RETRY_MS);
   expect(leader.proposed).toHaveLength(2);
   leader.api.close();

@@ -155,8 +155,8 @@ export class LogBus {
     const { localLog } = this.log(name);
     this.proposed = this.proposed.filter(({ leader, entry, committed }) => {
       if (leader !== name || entry.index > localLog.commitIndex) return true;
-      const isForgotten = entry.index <= localLog.floor.index;
-      if (isForgotten || localLog.entryAt(entry.index)?.bytes.equals(entry.bytes) === true)
+      const isTrimmed = entry.index <= localLog.floor.index;
+      if (isTrimmed || localLog.entryAt(entry.index)?.bytes.equals(entry.bytes) === true)
         committed.push(entry);
       return false;
     });

@@ -23,10 +23,12 @@ test('behind another log nothing is appended; it is so once what it was judged b
   bus.propose('a', 1);
   bus.settle('a');
   const { lastIndex } = bus.log('a').localLog;
-  expect(proposeBehind(0, 2)).toMatchObject({ failed: [{ lastLogNumber: 1, judgedAt: lastIndex }] });
+  expect(proposeBehind(0, 2)).toMatchObject({ failed: [{ lastLogNumber: 1, checkedAtIndex: lastIndex }] });
   expect(bus.log('a').localLog.lastIndex).toBe(lastIndex);
   bus.propose('a', 3);
-  expect(proposeBehind(1, 4)).toMatchObject({ failed: [{ lastLogNumber: 2, judgedAt: lastIndex + 1 }] });
+  expect(proposeBehind(1, 4)).toMatchObject({
+    failed: [{ lastLogNumber: 2, checkedAtIndex: lastIndex + 1 }],
+  });
 });
 
 test('that the log is not as long yet is so once a quorum confirms that this node leads; no entry is made for that', () => {
@@ -35,7 +37,7 @@ test('that the log is not as long yet is so once a quorum confirms that this nod
   const { lastIndex } = bus.log('a').localLog;
   for (const ifLast of [2, 3])
     expect(proposeBehind(ifLast, ifLast).failed).toEqual([
-      { lastLogNumber: 1, judgedAt: lastIndex, needsQuorum: true },
+      { lastLogNumber: 1, checkedAtIndex: lastIndex, needsQuorum: true },
     ]);
   bus.settle('a');
   expect(bus.log('a').localLog).toMatchObject({ lastIndex, committedLogNumber: 1 });
@@ -73,11 +75,11 @@ describe('a push that names the last log of its key', () => {
     propose(2, 'y');
     propose(3, 'x');
     bus.settle('a');
-    const { lastIndex: judgedAt } = bus.log('a').localLog;
-    expect(propose(4, 'x', 0).failed).toEqual([{ lastLogNumber: 3, judgedAt }]);
-    expect(propose(5, 'x', 1).failed).toEqual([{ lastLogNumber: 3, judgedAt }]);
+    const { lastIndex: checkedAtIndex } = bus.log('a').localLog;
+    expect(propose(4, 'x', 0).failed).toEqual([{ lastLogNumber: 3, checkedAtIndex }]);
+    expect(propose(5, 'x', 1).failed).toEqual([{ lastLogNumber: 3, checkedAtIndex }]);
     expect(propose(6, 'x', 3)).toMatchObject({ failed: [] });
-    expect(propose(7, 'x', 3).failed).toEqual([{ lastLogNumber: 4, judgedAt: judgedAt + 1 }]);
+    expect(propose(7, 'x', 3).failed).toEqual([{ lastLogNumber: 4, checkedAtIndex: checkedAtIndex + 1 }]);
   });
 
   test('that the key’s last log is an earlier one, or none, is so once a quorum confirms that this node leads', () => {
@@ -85,8 +87,8 @@ describe('a push that names the last log of its key', () => {
     bus.settle('a');
     const { lastIndex } = bus.log('a').localLog;
     const needsQuorum = true;
-    expect(propose(2, 'x', 2).failed).toEqual([{ lastLogNumber: 1, judgedAt: lastIndex, needsQuorum }]);
-    expect(propose(3, 'y', 1).failed).toEqual([{ lastLogNumber: 0, judgedAt: lastIndex, needsQuorum }]);
+    expect(propose(2, 'x', 2).failed).toEqual([{ lastLogNumber: 1, checkedAtIndex: lastIndex, needsQuorum }]);
+    expect(propose(3, 'y', 1).failed).toEqual([{ lastLogNumber: 0, checkedAtIndex: lastIndex, needsQuorum }]);
     expect(bus.log('a').localLog.lastIndex).toBe(lastIndex);
   });
 
@@ -98,7 +100,7 @@ describe('a push that names the last log of its key', () => {
     bus.settle('a');
     localLog.trim(localLog.lastIndex);
     const { lastIndex } = localLog;
-    const forgotten = { lastLogNumber: 2, isForgotten: true, judgedAt: lastIndex, needsQuorum: true };
+    const forgotten = { lastLogNumber: 2, isTrimmed: true, checkedAtIndex: lastIndex, needsQuorum: true };
     for (const ifKeyLast of [0, 1, 3]) expect(propose(4, 'y', ifKeyLast).failed).toEqual([forgotten]);
     expect(propose(4, 'x', 2).failed).toMatchObject([{ lastLogNumber: 3 }]);
     expect(localLog).toMatchObject({ commitIndex: lastIndex, lastIndex });

@@ -115,7 +115,7 @@ test('what is trimmed is refused with the floor, in pages, to who follows, and t
   const { reads } = nodeReads(entriesOf(5, 10), 5, Infinity, floor);
   const trimmed = { code: 'TRIMMED', floor: 3 };
   await expect(reads.page({ from: 3 })).rejects.toMatchObject(trimmed);
-  await expect(reads.followers.follow({ from: 3 }).next()).rejects.toMatchObject(trimmed);
+  await expect(reads.subscriptions.follow({ from: 3 }).next()).rejects.toMatchObject(trimmed);
   await expect(reads.committedLog.read(4)).rejects.toMatchObject(trimmed);
   expect(indexesOf(await reads.page({ from: 4, limit: 1 }))).toEqual([4]);
   expect((await reads.committedLog.read(5)).map(({ index }) => index)).toEqual([5, 6]);

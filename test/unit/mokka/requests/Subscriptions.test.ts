@@ -9,7 +9,7 @@ import {
   FOLLOWERS_MAX,
 } from '../../../../src/limits';
 import { buildEntry, encodePayload, toLogEntry, type Entry } from '../../../../src/entry/Entry';
-import { type FollowedLogs, LogFollowers } from '../../../../src/mokka/requests/Subscriptions';
+import { type FollowedLogs, Subscriptions } from '../../../../src/mokka/requests/Subscriptions';
 
 /** A log of so many entries, that counts what is read of it. */
 class CountedLogs implements FollowedLogs {
@@ -33,11 +33,11 @@ function logOf(index: number): Entry {
 }
 
 let logs: CountedLogs;
-let followers: LogFollowers;
+let followers: Subscriptions;
 
 beforeEach(() => {
   logs = new CountedLogs();
-  followers = new LogFollowers(logs);
+  followers = new Subscriptions(logs);
 });
 
 function commit(count: number): void {
@@ -65,7 +65,7 @@ test('each log comes once, in order and without a gap, whenever it is committed 
       fc.integer({ min: 1, max: 40 }),
       async (commits, from) => {
         logs = new CountedLogs();
-        followers = new LogFollowers(logs);
+        followers = new Subscriptions(logs);
         const end = commits.reduce((sum, count) => sum + count, 40);
         const following = [indexesTo(end), indexesTo(end, from)];
         for (const count of [40, ...commits]) {

@@ -29,7 +29,7 @@ function trimsOf(
     bus.log(name),
     { refusal: () => refusal },
     { send: (_, message) => sent.push(message) },
-    { want: wants },
+    { schedule: wants },
     { now: () => now },
     LOG_LIMITS,
   );

@@ -1,7 +1,7 @@
-import type { Standing } from '../../../../src/mokka/status/problem';
+import type { Facts } from '../../../../src/mokka/status/problem';
 
 /** A voter of three without a leader, where nothing else is known to be wrong. */
-export const CALM: Standing = {
+export const CALM: Facts = {
   membership: 'voter',
   hasLeader: false,
   isRemoved: false,
