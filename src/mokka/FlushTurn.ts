@@ -1,6 +1,5 @@
 import { PUSH_CHECK_MS } from '../limits';
-import type { FlushRequests } from './pushes/LogApi';
-import type { Clock } from './context';
+import type { Clock, FlushRequests } from './context';
 
 /** Flushes once for all requests in a turn of the event loop. */
 export class FlushTurn implements FlushRequests {

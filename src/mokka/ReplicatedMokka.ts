@@ -1,13 +1,5 @@
 import { randomBytes } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
-import { clusterNameOf } from '../config/members/clusterFingerprint';
-import type { StartError } from '../errors';
-import { KEY_STEPS_A_TURN } from '../limits';
-import { limitsFor, type LogLimits, type Outbox } from './context';
-import type { LogEntry } from '../entry/Entry';
-import { IDENTITY_BYTES } from '../entry/LogPoint';
-import { AddCounts } from './pushes/AddCounts';
-import { AnsweredLogs } from './pushes/AnsweredLogs';
 import type {
   ClusterName,
   ClusterNode,
@@ -21,31 +13,38 @@ import type {
   ServedNode,
   Trimmed,
 } from '../api';
-import { LogApi } from './pushes/LogApi';
-import { ConfirmedReads, type CommitConfirmation } from './requests/ConfirmedReads';
-import { isElectionPacket, type ElectionPacket, type SenderState } from './messages/ElectionPacket';
-import { ClusterLevel } from './members/ClusterLevel';
-import { decodeLogMessage, encodeLogMessage, knowsMessage } from './messages/codec';
-import { ChangingMembers } from './changes/MemberRequests';
-import { JoinedMembers, changedOf } from './changes/JoinedMembers';
-import { MessageReceiver, PeerQuestions } from './MessageReceiver';
-import { leaveUncaught } from './NodeEvents';
-import { type NodeVitals, NodeView, type LinkState } from './status/NodeView';
+import type { LogEntry } from '../entry/Entry';
+import { IDENTITY_BYTES } from '../entry/LogPoint';
+import type { StartError } from '../errors';
+import { KEY_STEPS_A_TURN } from '../limits';
+import { ArchiveLog } from '../storage/watch/ArchiveLog';
+import { PROTOCOL_VERSION } from '../transport/hello';
+import { Handover } from './changes/Handover';
+import { changedOf, JoinedMembers } from './changes/JoinedMembers';
+import { LeaderOfMembers, MemberChanges } from './changes/MemberChanges';
+import { MemberRequests } from './changes/MemberRequests';
+import { limitsFor, type LogLimits, type NodeContext, type Outbox } from './context';
 import { EarlyTicks, FlushTurn } from './FlushTurn';
-import { PROTOCOL_VERSION, PROTOCOL_VERSION_OF_RECEIPTS } from '../transport/hello';
-import { FullLeader, LeaderHandover, StoppingLeader, Successor } from './changes/Handover';
+import { ClusterLevel } from './members/ClusterLevel';
+import { MessageReceiver } from './MessageReceiver';
+import { decodeLogMessage, encodeLogMessage, knowsMessage } from './messages/codec';
+import { isElectionPacket, type ElectionPacket, type SenderState } from './messages/ElectionPacket';
+import { leaveUncaught } from './NodeEvents';
+import { AddCounts } from './pushes/AddCounts';
+import { AnsweredLogs } from './pushes/AnsweredLogs';
 import { LeaderAnswers, PushIntake } from './pushes/LeaderPushes';
-import { ClockJumps, MemberClocks } from './status/MemberClocks';
+import { LogApi } from './pushes/LogApi';
 import { ReplicatedLog } from './replication/ReplicatedLog';
+import { ConfirmedReads } from './requests/ConfirmedReads';
 import { NodeReads } from './requests/NodeReads';
 import { RequestGate } from './requests/RequestGate';
-import { Retention } from './Retention';
-import { LagRequests } from './status/LagRequests';
-import { servedNode } from './servedNode';
 import { TrimRequests } from './requests/TrimRequests';
-import type { LogStore } from '../storage/LogStore';
-import { ArchiveLog } from '../storage/watch/ArchiveLog';
+import { Retention } from './Retention';
 import { SafeElection, type ElectionSettings } from './SafeElection';
+import { servedNode } from './servedNode';
+import { LagRequests } from './status/LagRequests';
+import { ClockJumps, MemberClocks } from './status/MemberClocks';
+import { NodeView, type LinkState, type NodeVitals } from './status/NodeView';
 
 export interface ReplicatedMokkaSettings extends ElectionSettings {
   /**
@@ -84,14 +83,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   /** This node's INDEX: its number among the members. It is no index of the log. */
   readonly index: number;
   private readonly joined: JoinedMembers;
-  private readonly changingMembers: ChangingMembers;
-  private readonly confirmation: CommitConfirmation = {
-    confirmCommitIndex: (done) => {
-      const { readIndex } = this.replicatedLog;
-      if (readIndex === null) done(null);
-      else this.election.confirmLeadership((leads) => done(leads ? readIndex : null));
-    },
-  };
+  private readonly memberRequests: MemberRequests;
   private readonly adds = new AddCounts();
   private readonly warnings: (() => string | null)[] = [() => this.clockJumps.warning];
   private readonly replicatedLog: ReplicatedLog;
@@ -122,7 +114,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   /** The number that the last 'commit' event told. */
   private emittedLogNumber: number;
   private leaderChanges = 0;
-  private readonly handover: LeaderHandover;
+  private readonly handover: Handover;
   private knownIdentity: string | null;
   private readonly outbox: Outbox = {
     send: (peer, message) => {
@@ -131,6 +123,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       if (node !== undefined && knowsMessage(version, message.type))
         this.write(node.address, encodeLogMessage(message, version));
     },
+    supports: (peer, type) => knowsMessage(this.versionOf(peer), type),
   };
 
   /**
@@ -141,68 +134,57 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   constructor(settings: ReplicatedMokkaSettings | JoiningSettings, given: Partial<LogLimits> = {}) {
     const changed = settings.changed ?? changedOf(settings.store.clusterFile, settings.members);
     super({ ...settings, changed });
-    const limits = limitsFor(settings.heartbeat, given);
-    const joined = (this.joined = JoinedMembers.of({ ...settings, changed }, this, this.electorate));
-    this.index = joined.numberOf(this.publicKey);
-    this.knownIdentity = settings.store.identity;
-    const { store, outbox, flushes } = this;
-    this.clusterLevel = this.newLevel(store);
+    const { store, outbox, flushes, election } = this;
     const [clock, wallClock] = [performance, Date];
+    const limits = limitsFor(settings.heartbeat, given);
+    const context: NodeContext = { clock, outbox, limits, flushes };
+    this.joined = JoinedMembers.of({ ...settings, changed }, this, this.electorate);
+    this.index = this.joined.numberOf(this.publicKey);
+    this.knownIdentity = settings.store.identity;
+    this.clusterLevel = this.newLevel();
     const clocks = (this.clocks = new MemberClocks(this.publicKey, clock, wallClock));
     this.clockJumps = new ClockJumps(clocks, clock, wallClock, limits.CLOCK_JUMP_REST_MS);
-    this.lagRequests = new LagRequests(outbox, clock);
-    this.replicatedLog = this.newLog(limits);
+    const lagRequests = (this.lagRequests = new LagRequests(context));
+
     // Not to be confused with `this.log`, which writes log records for people.
-    const log = this.replicatedLog;
-    const localLog = log.localLog;
-    this.emittedLogNumber = localLog.committedLogNumber;
-    this.gate = new RequestGate(log, this.electorate);
-    this.answered = new AnsweredLogs(localLog, clock);
-    const { gate, answered } = this;
+    const log = (this.replicatedLog = this.newLog(limits));
+    this.emittedLogNumber = log.localLog.committedLogNumber;
+    const gate = (this.gate = new RequestGate(log, this.electorate));
+
+    const answered = (this.answered = new AnsweredLogs(log.localLog, clock));
     const session = randomBytes(8).toString('hex');
-    const leadership = this.election;
-    const parts = { limits, log, gate, answered, counts: this.adds, outbox, flushes, clock, wallClock };
-    this.logApi = new LogApi(session, { ...parts, knowsOrder: (peer) => this.knowsOrder(peer) });
-    this.leaderAnswers = new LeaderAnswers(log, outbox, limits, leadership, this.logApi);
-    this.intake = new PushIntake(log, this.logApi, this.leaderAnswers, limits);
-    this.reads = new ConfirmedReads(log, localLog, this.confirmation, outbox, clock, limits);
-    this.earlyTicks = new EarlyTicks([this.logApi, this.reads], clock);
-    this.view = this.newView();
-    const { reads, view, lagRequests, timing, writeTimes } = this;
+    const pushParts = { ...context, log, gate, answered, counts: this.adds, wallClock };
+    const logApi = (this.logApi = new LogApi(session, pushParts));
+    this.leaderAnswers = new LeaderAnswers(context, log, election, logApi);
+    const intake = (this.intake = new PushIntake(log, logApi, this.leaderAnswers, limits));
+
+    const reads = (this.reads = new ConfirmedReads(context, log, log.localLog, election));
+    const view = (this.view = this.newView());
     const onDamage = (error: Error): void => this.failed(error);
     this.nodeReads = new NodeReads({ gate, log, reads, answered, view, lagRequests, flushes, onDamage });
-    const successor = new Successor({ log, links: this, election: leadership, timing, writeTimes, clock });
-    const stoppingLeader = new StoppingLeader(log, this.logApi, leadership, successor, view, this.log);
-    const fullLeader = new FullLeader(log, stoppingLeader);
-    const hasPeers = (): boolean => this.nodes.size > 0;
-    const flush = (): void => this.step(this.flush);
-    this.handover = new LeaderHandover(log, stoppingLeader, timing, clock, hasPeers, flush);
-    const trims = (this.trims = new TrimRequests(log, gate, outbox, flushes, clock, limits));
-    const changingMembers = (this.changingMembers = this.newChangingMembers(limits));
-    const { requests: memberRequests } = changingMembers;
-    const questions = new PeerQuestions({
-      memberRequests,
-      log,
-      reads,
-      trims,
-      lagRequests,
-      view,
-      confirmation: this.confirmation,
-      outbox,
-    });
-    this.receiver = new MessageReceiver(log, this.intake, this.logApi, questions, leadership, clock);
+
+    const handover = (this.handover = this.newHandover());
+    const trims = (this.trims = new TrimRequests(context, log, gate));
+    const memberRequests = (this.memberRequests = this.newMemberRequests(context));
+    const requests = { logApi, reads, lagRequests, trims, memberRequests };
+    this.receiver = new MessageReceiver({ ...context, ...requests, log, election, intake, view });
+
     const { retain } = settings;
-    const retention = retain && new Retention(retain, log, store, clocks, this.clockJumps, limits);
+    const retention = retain ? [new Retention(retain, log, store, clocks, this.clockJumps, limits)] : [];
     const archiveLog = new ArchiveLog(store, this.log);
-    const requests = [this.logApi, reads, answered, lagRequests, trims];
     this.timed = [
       log,
-      ...requests,
+      logApi,
+      reads,
+      answered,
+      lagRequests,
+      trims,
       archiveLog,
-      fullLeader,
-      changingMembers,
-      ...(retention ? [retention] : []),
+      handover,
+      memberRequests,
+      ...retention,
     ];
+    this.earlyTicks = new EarlyTicks([logApi, reads], clock);
     this.listen();
   }
 
@@ -213,8 +195,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** The name of the cluster: its founders, even if they are no members any more. */
   get clusterName(): ClusterName {
-    const { clusterName, keys } = this.joined;
-    return clusterName ?? clusterNameOf(keys);
+    return this.joined.clusterName;
   }
 
   /** `getDb()` of the tutorial. */
@@ -224,13 +205,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** This node for HTTP and the commands: see {@link servedNode}. */
   get served(): ServedNode {
-    return servedNode(
-      this.logApi,
-      this.nodeReads,
-      this.trims,
-      this.changingMembers.requests,
-      this.replicatedLog,
-    );
+    return servedNode(this.logApi, this.nodeReads, this.trims, this.memberRequests, this.replicatedLog);
   }
 
   follow(options?: FollowOptions): AsyncGenerator<LogEntry, void, undefined> {
@@ -257,7 +232,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** Whether the cluster's name changes with each peer that joins. The settings then list no members. */
   protected get isNamedByPeers(): boolean {
-    return this.joined.clusterName === null;
+    return this.joined.isNamedByPeers;
   }
 
   /** Adds a warning for `info`, which shows it while the cluster works. null: there is nothing to warn of. */
@@ -313,14 +288,13 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.gate.close();
     await super.disconnect();
     const { logApi, reads, answered, trims, lagRequests } = this;
-    for (const part of [logApi, reads, answered, trims, lagRequests, this.changingMembers.requests])
-      part.close();
+    for (const part of [logApi, reads, answered, trims, lagRequests, this.memberRequests]) part.close();
     this.nodeReads.subscriptions.readAgain();
     if (ends) this.replicatedLog.saveAll();
   }
 
   protected override followerHeard(publicKey: string, incarnation: string): void {
-    this.replicatedLog.heard(publicKey, incarnation, performance.now());
+    this.replicatedLog.leading?.heard(publicKey, incarnation, performance.now());
   }
 
   protected override packetFrom(publicKey: string, sentAt: number): void {
@@ -366,15 +340,6 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return this.nodes.has(publicKey) ? PROTOCOL_VERSION : null;
   }
 
-  /** Whether a peer knows the messages that protocol 8 has brought. */
-  private speaksLatest(peer: string): boolean {
-    return this.versionOf(peer) >= PROTOCOL_VERSION_OF_RECEIPTS;
-  }
-
-  private knowsOrder(peer: string): boolean {
-    return knowsMessage(this.versionOf(peer), 'forwardInOrder');
-  }
-
   /** The version for messages to a peer. Without a link none arrives, so any version is right. */
   private versionOf(peer: string): number {
     return this.protocolVersionOf(peer) ?? PROTOCOL_VERSION;
@@ -386,7 +351,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   }
 
   private newLog(limits: LogLimits): ReplicatedLog {
-    const { store, incarnation, outbox } = this;
+    const { store, incarnation, outbox, savedRegisters } = this;
     return new ReplicatedLog({
       limits,
       store,
@@ -395,9 +360,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       drawIdentity: () => randomBytes(IDENTITY_BYTES).toString('hex'),
       wallClock: this.clocks.dates,
       onCommit: () => this.committed(),
-      mayReadmit: (peer, process) => this.savedRegisters.mayReadmit(peer, process),
+      savedRegisters,
       onSaved: (failure) => this.step(() => this.saved(failure)),
-      knowsReceipts: (peer) => this.speaksLatest(peer),
     });
   }
 
@@ -420,12 +384,12 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     });
   }
 
-  private newLevel(store: LogStore): ClusterLevel {
+  private newLevel(): ClusterLevel {
     return new ClusterLevel({
-      store,
+      store: this.store,
       members: this.electorate,
       protocolVersionOf: (peer) => this.protocolVersionOf(peer),
-      leaderTerm: () => (this.isLeader ? this.term : null),
+      node: this.node,
       onRaised: () => this.levelRaised(),
     });
   }
@@ -435,28 +399,39 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     // Only links close those of nodes that cannot follow.
   }
 
-  private newChangingMembers(limits: LogLimits): ChangingMembers {
-    const { electorate, savedRegisters, replicatedLog: log, publicKey: self, memberReports, joined } = this;
-    return new ChangingMembers({
-      self,
-      log,
-      limits,
-      clock: performance,
-      gate: this.gate,
-      outbox: this.outbox,
+  private newHandover(): Handover {
+    return new Handover({
+      log: this.replicatedLog,
+      logApi: this.logApi,
       election: this.election,
-      level: this.clusterLevel,
-      members: electorate,
-      saved: savedRegisters,
-      joined,
-      reports: memberReports,
+      nodes: this.nodes,
+      joined: this.joined,
       timing: this.timing,
-      speaksLatest: (peer) => this.speaksLatest(peer),
+      writeTimes: this.writeTimes,
       links: this,
-      handOver: () => void this.handover.tryOnce(),
-      getDb: () => this.getDb(),
-      clusterName: () => this.clusterName,
+      clock: performance,
+      logger: this.log,
+      flush: () => this.step(this.flush),
     });
+  }
+
+  private newMemberRequests(context: NodeContext): MemberRequests {
+    const { electorate: members, replicatedLog: log, joined, gate } = this;
+    const leader = new LeaderOfMembers({
+      members,
+      log,
+      joined,
+      election: this.election,
+      handover: this.handover,
+      timing: this.timing,
+      self: this.publicKey,
+      clock: context.clock,
+      level: this.clusterLevel,
+      reports: this.memberReports,
+      links: this,
+    });
+    const changes = new MemberChanges(members, this.savedRegisters, leader);
+    return new MemberRequests({ ...context, log, gate, members, joined, changes, reads: this.nodeReads });
   }
 
   protected override founders(): JoinedMembers['founders'] {
@@ -578,7 +553,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       if (publicKey === this.leader) this.logApi.leaderChanged();
       return;
     }
-    this.replicatedLog.lost(publicKey);
+    this.replicatedLog.leading?.lost(publicKey);
     if (publicKey === this.leader) this.election.leaderGone();
   }
 }

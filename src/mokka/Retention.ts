@@ -49,7 +49,7 @@ export class Retention {
     if (readIndex === null || !takesPushes) return;
     const floorIndex = this.due(isFull, oldBefore);
     if (floorIndex <= localLog.floor.index) return;
-    this.log.proposeTrim(floorIndex);
+    this.log.leading?.proposeTrim(floorIndex);
   }
 
   private pauseMs(isFull: boolean): number {

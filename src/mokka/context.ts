@@ -24,6 +24,15 @@ import {
   UNCOMMITTED_ENTRIES_MAX,
 } from '../limits';
 import type { LogMessage } from './messages/LogMessage';
+/** The services that all parts of a node share. It holds no part of the node, so any part may depend on it. */
+export interface NodeContext {
+  /** Monotonic. */
+  readonly clock: Clock;
+  readonly outbox: Outbox;
+  readonly limits: LogLimits;
+  readonly flushes: FlushRequests;
+}
+
 /** A clock, ms: `performance` where time must not go back, `Date` for times that people read. */
 export interface Clock {
   now(): number;
@@ -33,6 +42,14 @@ export interface Clock {
 export interface Outbox {
   /** Sends a message to a peer. The message may be lost. Returns at once and does not throw. */
   send(peer: string, message: LogMessage): void;
+  /** Whether the release of a peer knows a message. Other messages must not be sent to it. */
+  supports(peer: string, type: LogMessage['type']): boolean;
+}
+
+/** Lets the parts of a node request a flush. */
+export interface FlushRequests {
+  /** Requests a flush soon. All requests in one turn of the event loop cause a single flush. */
+  schedule(): void;
 }
 
 /**

@@ -132,12 +132,15 @@ export class JoinedMembers implements PresentMembers {
     return registered.length !== listed.length || registered.some((address) => !listed.includes(address));
   }
 
-  /** The name of the cluster; null: its founders are the peers that join. */
-  get clusterName(): ClusterName | null {
+  /** The name of the cluster: its founders, even if they are no members any more. */
+  get clusterName(): ClusterName {
     const { changed, listed } = this.parts;
-    if (changed !== null) return changed.founders;
-    if (listed === undefined) return null;
-    return clusterNameOf(listed.map((address) => keyOf({ address })));
+    return changed?.founders ?? clusterNameOf(listed?.map((address) => keyOf({ address })) ?? this.keys);
+  }
+
+  /** Whether the founders are the peers that join, because the settings list no members. */
+  get isNamedByPeers(): boolean {
+    return this.parts.changed === null && this.parts.listed === undefined;
   }
 
   /** Makes Mokka's peers those of the register. */

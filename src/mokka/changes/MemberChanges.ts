@@ -1,8 +1,8 @@
 import type { MemberChange } from '../../api';
 import { MEMBER_CHANGES_WAITING_MAX } from '../../limits';
-import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
+import type { MemberRegister } from '../../storage/MemberRegister';
 import type { ChangeRefusal } from '../messages/LogMessage';
-import type { Members, SavedRegisters } from '../members/Members';
+import type { Members, NextMembers, SavedRegisters } from '../members/Members';
 import type { Election } from '../election/Election';
 import type { ElectionTiming } from '../election/ElectionNode';
 import type { MemberReports } from '../election/MemberReports';
@@ -12,11 +12,7 @@ import type { LinkState } from '../status/NodeView';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import { planChange, nextChange, type MembersView } from './changeRules';
 import type { JoinedMembers } from './JoinedMembers';
-
-/** The members after a change. */
-export type NextMembers = Readonly<Pick<MemberRegister, 'nextNumber'>> & {
-  readonly members: readonly RegisteredMember[];
-};
+import type { Handover } from './Handover';
 
 /** The leader, as changes of its members need it. */
 export interface ChangingLeader extends MembersView {
@@ -143,7 +139,7 @@ export interface LeaderOfMembersParts {
   readonly members: Members;
   readonly clock: Clock;
   readonly timing: ElectionTiming;
-  readonly handOver: () => void;
+  readonly handover: Handover;
   readonly links: { linkState(publicKey: string): LinkState };
   readonly joined: JoinedMembers;
   readonly reports: MemberReports;
@@ -176,7 +172,7 @@ export class LeaderOfMembers implements ChangingLeader {
   }
 
   behind(publicKey: string): number | null {
-    return this.parts.log.behindOf(publicKey);
+    return this.parts.log.leading?.behindOf(publicKey) ?? null;
   }
 
   begin(done: (refusal: ChangeRefusal | null) => void): void {
@@ -196,12 +192,12 @@ export class LeaderOfMembers implements ChangingLeader {
     return this.parts.joined.withAddresses(register);
   }
 
-  change(members: Parameters<ChangingLeader['change']>[0]): void {
+  change(members: NextMembers): void {
     this.parts.election.memberUpdates.change(members);
   }
 
   handOver(): void {
-    this.parts.handOver();
+    void this.parts.handover.tryOnce();
   }
 
   /** Refuses the first change while a member runs whose store could not save it. */

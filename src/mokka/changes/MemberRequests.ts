@@ -4,10 +4,10 @@ import type {
   MemberApi,
   MemberChange,
   ClusterName,
-  Db,
   ClusterMember,
   MemberStatus,
 } from '../../api';
+import { WaitList } from '../../collections/WaitList';
 import { RequestError } from '../../errors';
 import {
   LAGS_DEADLINE_MS,
@@ -16,12 +16,14 @@ import {
   READ_CONFIRM_RETRY_MS,
 } from '../../limits';
 import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
-import type { LogLimits, Outbox, Clock } from '../context';
-import type { Members, SavedRegisters } from '../members/Members';
+import type { NodeContext } from '../context';
+import type { Members } from '../members/Members';
 import type { ChangeMembersMessage, MembersChangedMessage } from '../messages/LogMessage';
 import type { Gate } from '../pushes/LogApi';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import { MemberChanges, LeaderOfMembers, type LeaderOfMembersParts } from './MemberChanges';
+import type { NodeReads } from '../requests/NodeReads';
+import type { JoinedMembers } from './JoinedMembers';
+import type { MemberChanges } from './MemberChanges';
 
 interface WaitingRequest {
   readonly id: number;
@@ -36,17 +38,14 @@ interface WaitingRequest {
   savedAs: number | null;
 }
 
-export interface MemberRequestsParts {
+export interface MemberRequestsParts extends NodeContext {
   readonly log: ReplicatedLog;
   readonly gate: Pick<Gate, 'refusal'>;
   readonly members: Members;
+  readonly joined: JoinedMembers;
+  readonly reads: Pick<NodeReads, 'db'>;
+  /** Makes the changes while this node leads. */
   readonly changes: MemberChanges;
-  readonly outbox: Outbox;
-  /** Whether a peer knows these messages. */
-  readonly speaksLatest: (peer: string) => boolean;
-  readonly clock: Clock;
-  readonly limits: LogLimits;
-  readonly describe: () => Promise<ClusterMembers>;
 }
 
 /**
@@ -55,7 +54,7 @@ export interface MemberRequestsParts {
  * members once it has that register too: so a change that was answered on one node is seen on all.
  */
 export class MemberRequests implements MemberApi {
-  private waiting: WaitingRequest[] = [];
+  private readonly waiting = new WaitList<WaitingRequest>();
   /** Begins at random, so that an answer to an earlier process of this node does not count. */
   private lastId = randomBytes(6).readUIntBE(0, 6);
   /** On the leader: its answers to the last requests, by node and id. null: the request waits. */
@@ -65,8 +64,8 @@ export class MemberRequests implements MemberApi {
 
   /** If the leader does not answer in time, the members are shown as this node knows them. */
   getMembers(): Promise<ClusterMembers> {
-    const { log, gate, describe } = this.parts;
-    if (log.leads || log.leader === null || gate.refusal() !== null || this.isFull) return describe();
+    const { log, gate } = this.parts;
+    if (log.leads || log.leader === null || gate.refusal() !== null || this.isFull) return this.describe();
     return this.request(null, LAGS_DEADLINE_MS);
   }
 
@@ -87,7 +86,7 @@ export class MemberRequests implements MemberApi {
       const deadlineAt = this.parts.clock.now() + deadlineMs;
       const id = ++this.lastId;
       // The next tick asks. A write that fails then ends the node, and not this call alone.
-      this.waiting.push({ id, change, deadlineAt, resolve, reject, sentAt: -Infinity, savedAs: null });
+      this.waiting.add({ id, change, deadlineAt, resolve, reject, sentAt: -Infinity, savedAs: null });
     });
   }
 
@@ -143,10 +142,11 @@ export class MemberRequests implements MemberApi {
 
   /** Called every few ms. */
   tick(now: number): void {
+    this.parts.changes.tick();
     const { version } = this.parts.members.version;
-    for (const { savedAs, resolve } of this.take((each) => each.savedAs !== null && each.savedAs <= version))
-      if (savedAs !== null) resolve(this.parts.describe());
-    for (const waiting of this.take(({ deadlineAt }) => now >= deadlineAt))
+    for (const { resolve } of this.waiting.take(({ savedAs }) => savedAs !== null && savedAs <= version))
+      resolve(this.describe());
+    for (const waiting of this.waiting.takeOverdue(now))
       this.end(waiting, waiting.sentAt === -Infinity ? neverSent() : notAnswered());
     for (const each of this.waiting)
       if (each.savedAs === null && now - each.sentAt >= READ_CONFIRM_RETRY_MS) this.send(each, now);
@@ -154,22 +154,22 @@ export class MemberRequests implements MemberApi {
 
   /** Ends all: the node stops. */
   close(): void {
-    for (const waiting of this.take(() => true)) this.end(waiting, notAnswered());
+    for (const waiting of this.waiting.takeAll()) this.end(waiting, notAnswered());
   }
 
   private end({ change, resolve, reject }: WaitingRequest, error: RequestError): void {
-    if (change === null) resolve(this.parts.describe());
+    if (change === null) resolve(this.describe());
     else reject(error);
   }
 
   private send(waiting: WaitingRequest, now: number): void {
-    const { log, members, outbox, speaksLatest } = this.parts;
+    const { log, members, outbox } = this.parts;
     const { id, change } = waiting;
     if (log.leads) {
       waiting.sentAt = now;
       if (change === null) waiting.savedAs = members.version.version;
       else this.decide(null, id, change, (answer) => this.answered(answer));
-    } else if (log.leader !== null && speaksLatest(log.leader)) {
+    } else if (log.leader !== null && outbox.supports(log.leader, 'changeMembers')) {
       waiting.sentAt = now;
       outbox.send(log.leader, { type: 'changeMembers', id, change });
     }
@@ -177,18 +177,21 @@ export class MemberRequests implements MemberApi {
 
   private answered({ id, version, refusal }: MembersChangedMessage): void {
     if (refusal === null) {
-      const request = this.waiting.find((each) => each.id === id);
-      if (request !== undefined) request.savedAs ??= version;
+      for (const each of this.waiting) if (each.id === id) each.savedAs ??= version;
       return;
     }
-    for (const { reject } of this.take((each) => each.id === id))
+    for (const { reject } of this.waiting.take((each) => each.id === id))
       reject(new RequestError(refusal.code, refusal.message));
   }
 
-  private take(isOver: (waiting: WaitingRequest) => boolean): WaitingRequest[] {
-    const over = this.waiting.filter(isOver);
-    if (over.length > 0) this.waiting = this.waiting.filter((each) => !over.includes(each));
-    return over;
+  private async describe(): Promise<ClusterMembers> {
+    const { reads, members, joined } = this.parts;
+    const statuses = await reads.db.getState().getStatus();
+    return clusterMembers(
+      joined.withAddresses(members.register ?? members.founders),
+      statuses,
+      joined.clusterName,
+    );
   }
 }
 
@@ -204,41 +207,6 @@ function notAnswered(): RequestError {
     'UNKNOWN_OUTCOME',
     'the leader has not answered in time; the members may be changed yet: ask again, which does no harm',
   );
-}
-
-export interface ChangingMembersParts
-  extends LeaderOfMembersParts, Omit<MemberRequestsParts, 'changes' | 'describe'> {
-  readonly saved: SavedRegisters;
-  readonly getDb: () => Db;
-  readonly clusterName: () => ClusterName;
-}
-
-/** How people see and change the members: the requests of this node's users, and the changes while this node leads. */
-export class ChangingMembers {
-  readonly requests: MemberRequests;
-  private readonly changes: MemberChanges;
-
-  constructor(private readonly parts: ChangingMembersParts) {
-    const { members, saved } = parts;
-    const changes = (this.changes = new MemberChanges(members, saved, new LeaderOfMembers(parts)));
-    this.requests = new MemberRequests({ ...parts, changes, describe: () => this.describe() });
-  }
-
-  /** Called every few ms. */
-  tick(now: number): void {
-    this.changes.tick();
-    this.requests.tick(now);
-  }
-
-  private async describe(): Promise<ClusterMembers> {
-    const { getDb, members, joined, clusterName } = this.parts;
-    const statuses = await getDb().getState().getStatus();
-    return clusterMembers(
-      joined.withAddresses(members.register ?? members.founders),
-      statuses,
-      clusterName(),
-    );
-  }
 }
 
 /** Instead of what a change waits for, while no member leads. The node has been cut off or removed, or an election is under way. */

@@ -1,7 +1,6 @@
 import { ProtocolError } from '../../errors';
 import { compareRegisters, type MemberRegister } from '../../storage/MemberRegister';
-import type { NextMembers } from '../changes/MemberChanges';
-import type { Members, SavedRegisters } from '../members/Members';
+import type { Members, NextMembers, SavedRegisters } from '../members/Members';
 import { PacketType, versionOf, type ElectionPacket, type PacketOf } from '../messages/ElectionPacket';
 import type { ElectionNode, ElectionParts } from './ElectionNode';
 

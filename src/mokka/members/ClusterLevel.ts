@@ -1,5 +1,6 @@
 import { REGISTER_LEVEL } from '../../storage/MemberRegister';
 import { PROTOCOL_VERSION_LOWEST } from '../../transport/hello';
+import type { NodeInfo } from '../../api';
 import { StartError } from '../../errors';
 import type { LogStore } from '../../storage/LogStore';
 import { PacketType, type ElectionPacket } from '../messages/ElectionPacket';
@@ -53,8 +54,7 @@ export interface ClusterLevelParts {
   readonly members: Voters & { readonly peers: readonly string[] };
   /** The protocol version of the link to a member; null while there is none. */
   readonly protocolVersionOf: (peer: string) => number | null;
-  /** The term in which this node leads; null while it does not lead. */
-  readonly leaderTerm: () => number | null;
+  readonly node: { readonly role: NodeInfo['state']; readonly term: number };
   /** The level of this node has risen. Links that speak an earlier protocol must be closed. */
   readonly onRaised: () => void;
 }
@@ -110,12 +110,12 @@ export class ClusterLevel {
    * Calls `done` with the reason if the feature cannot be used. If that is known at once, the level does not rise.
    */
   use({ level, protocolVersion }: Feature, done: Use['done']): void {
-    const { members, protocolVersionOf, leaderTerm } = this.parts;
+    const { members, protocolVersionOf, node } = this.parts;
     this.follow();
     const outdated = members.peers.filter((peer) => (protocolVersionOf(peer) ?? Infinity) < protocolVersion);
     const reachesQuorum = hasQuorum(members, this.reported, (_, peer) => protocolVersionOf(peer) !== null);
     if (outdated.length > 0) done({ reason: 'outdated', members: outdated });
-    else if (leaderTerm() === null || !reachesQuorum) done({ reason: 'no leader' });
+    else if (node.role !== 'leader' || !reachesQuorum) done({ reason: 'no leader' });
     else {
       if (level > this.level) this.raise(level);
       this.uses.push({ level, done });
@@ -125,7 +125,8 @@ export class ClusterLevel {
 
   /** Call this when the term or the leader has changed. Uses that wait for a quorum fail if this node no longer leads. */
   follow(): void {
-    const term = this.parts.leaderTerm();
+    const { node } = this.parts;
+    const term = node.role === 'leader' ? node.term : null;
     if (term === this.term) return;
     this.term = term;
     this.reported.clear();

@@ -10,6 +10,11 @@ import {
   compareRegisters,
 } from '../../storage/MemberRegister';
 
+/** The members after a change. */
+export type NextMembers = Readonly<Pick<MemberRegister, 'nextNumber'>> & {
+  readonly members: readonly RegisteredMember[];
+};
+
 export interface MembersParts {
   readonly store: LogStore;
   readonly self: string;

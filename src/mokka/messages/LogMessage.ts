@@ -9,7 +9,7 @@ import type { PushedEntry } from '../../entry/LogPoint';
  * checks the limits of every field, so the code after it trusts them.
  */
 export type LogMessage =
-  ReplicationMessage | ForwardMessage | ForwardInOrderMessage | AnswersMessage | QuestionMessage;
+  ReplicationMessage | ForwardMessage | ForwardInOrderMessage | AnswersMessage | RequestMessage;
 
 /** Messages of replication between the election's leader and its followers. */
 export type ReplicationMessage = LeaderMessage | AppendedMessage | AskReceiptsMessage | ReadersMessage;
@@ -18,7 +18,7 @@ export type ReplicationMessage = LeaderMessage | AppendedMessage | AskReceiptsMe
 export type LeaderMessage = AppendMessage | ReadmitMessage | CommitMessage | ReceiptsMessage | NeededMessage;
 
 /** Other requests of a follower to its leader, and the answers. */
-export type QuestionMessage =
+type RequestMessage =
   | ConfirmMessage
   | ConfirmedMessage
   | AskLagsMessage

@@ -1,3 +1,4 @@
+import { WaitList } from '../../collections/WaitList';
 import { OWN_LOG_MS_MAX } from '../../limits';
 import type { Clock } from '../context';
 import type { ReadableLog } from '../log/LocalLog';
@@ -15,7 +16,7 @@ interface Waiting {
  */
 export class AnsweredLogs {
   private lastLogNumber = 0;
-  private waiting: Waiting[] = [];
+  private readonly waiting = new WaitList<Waiting>();
 
   constructor(
     private readonly log: Pick<ReadableLog, 'committedLogNumber'>,
@@ -40,7 +41,7 @@ export class AnsweredLogs {
     const logNumber = this.lacking;
     if (logNumber === null) return Promise.resolve();
     return new Promise((resolve) => {
-      this.waiting.push({ logNumber, deadlineAt: this.clock.now() + OWN_LOG_MS_MAX, resolve });
+      this.waiting.add({ logNumber, deadlineAt: this.clock.now() + OWN_LOG_MS_MAX, resolve });
     });
   }
 
@@ -52,12 +53,11 @@ export class AnsweredLogs {
   /** Called every few ms. */
   tick(now: number): void {
     if (this.waiting.length === 0) return;
-    const committedLogNumber = this.log.committedLogNumber;
-    this.waiting = this.waiting.filter(({ logNumber, deadlineAt, resolve }) => {
-      if (logNumber > committedLogNumber && now < deadlineAt) return true;
-      resolve();
-      return false;
-    });
+    const { committedLogNumber } = this.log;
+    const ended = this.waiting.take(
+      ({ logNumber, deadlineAt }) => logNumber <= committedLogNumber || now >= deadlineAt,
+    );
+    for (const { resolve } of ended) resolve();
   }
 
   /** Ends all waits, because the node stops. */

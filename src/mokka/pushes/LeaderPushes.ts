@@ -1,9 +1,9 @@
 import { FORWARD_BYTES_WAITING_MAX, SEQUENCES_MAX } from '../../limits/pushes';
 import { payloadId, type PushId } from '../../entry/Entry';
 import { Deque } from '../../collections/Deque';
-import type { LogLimits, Outbox } from '../context';
+import type { LogLimits, NodeContext } from '../context';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import { isFailedCondition, type Proposal, type ProposalResult } from '../replication/Leader';
+import { isFailedCondition, type Leader, type Proposal, type ProposalResult } from '../replication/Leader';
 import {
   type ForwardedPush,
   type PushOrder,
@@ -220,11 +220,11 @@ export class LeaderAnswers {
   private readonly answers = new Map<Pusher, PushAnswer[]>();
 
   constructor(
-    private readonly log: Pick<ReplicatedLog, 'term' | 'wasSent'> & {
+    private readonly context: NodeContext,
+    private readonly log: Pick<ReplicatedLog, 'term'> & {
+      readonly leading: Pick<Leader, 'wasSent'> | null;
       readonly localLog: Pick<ReadableLog, 'commitIndex' | 'entryAt'>;
     },
-    private readonly outbox: Outbox,
-    private readonly limits: LogLimits,
     private readonly leadership: LeadershipProof,
     private readonly ownPushes: { answered(message: AnswersMessage): void },
   ) {}
@@ -258,7 +258,8 @@ export class LeaderAnswers {
         this.refuse(pusher, refusal);
         continue;
       }
-      const entry = pusher === null || this.log.wasSent(pusher, index) ? null : localLog.entryAt(index);
+      const findsEntry = pusher === null || this.log.leading?.wasSent(pusher, index) === true;
+      const entry = findsEntry ? null : localLog.entryAt(index);
       if (entry !== null) this.answer(pusher, { ...id, committed: committedPush(entry) });
     }
   }
@@ -271,14 +272,15 @@ export class LeaderAnswers {
   /** Sends the answers that were collected since the last call. */
   send(): void {
     if (this.answers.size === 0) return;
+    const { outbox, limits } = this.context;
     const { term, localLog } = this.log;
     const { commitIndex } = localLog;
     for (const [pusher, answers] of this.answers)
-      for (let at = 0; at < answers.length; at += this.limits.FORWARD_PUSHES_MAX) {
-        const { committed, refused } = byOutcome(answers.slice(at, at + this.limits.FORWARD_PUSHES_MAX));
+      for (let at = 0; at < answers.length; at += limits.FORWARD_PUSHES_MAX) {
+        const { committed, refused } = byOutcome(answers.slice(at, at + limits.FORWARD_PUSHES_MAX));
         const message = { type: 'answers', term, commitIndex, committed, refused } as const;
         if (pusher === null) this.ownPushes.answered(message);
-        else this.outbox.send(pusher, message);
+        else outbox.send(pusher, message);
       }
     this.answers.clear();
   }

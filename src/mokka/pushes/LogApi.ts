@@ -18,7 +18,7 @@ import {
 } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
 import type { PushApi, PushMarks, PushOptions } from '../../api';
-import type { LogLimits, Clock, Outbox } from '../context';
+import type { Clock, LogLimits, NodeContext } from '../context';
 import type { ReadableLog } from '../log/LocalLog';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { AnswersMessage, CommittedPush, Refusal } from '../messages/LogMessage';
@@ -63,12 +63,6 @@ export interface Gate {
   refusal(): RequestError | null;
 }
 
-/** Lets the parts of a node request a flush. */
-export interface FlushRequests {
-  /** Requests a flush soon. All requests in one turn of the event loop cause a single flush. */
-  schedule(): void;
-}
-
 /** The part of the replicated log that LogApi uses. */
 export type PushLog = Pick<
   ReplicatedLog,
@@ -87,18 +81,12 @@ export type PushLog = Pick<
 };
 
 /** The parts of a node that LogApi works with. */
-export interface LogApiParts {
-  readonly limits: LogLimits;
+export interface LogApiParts extends NodeContext {
   readonly log: PushLog;
   readonly gate: Gate;
   /** Is called with the number of each log that a push is answered with. */
   readonly answered: Pick<AnsweredLogs, 'answered'>;
   readonly counts: AddCounts;
-  readonly outbox: Outbox;
-  /** Whether a peer supports the message `forwardInOrder`. */
-  readonly knowsOrder: (peer: string) => boolean;
-  readonly flushes: FlushRequests;
-  readonly clock: Clock;
   /** For the nonces of pushes whose caller gave none. */
   readonly wallClock: Clock;
 }
@@ -211,13 +199,14 @@ export class LogApi implements PushApi, PushMarks, PushSource {
 
   /** Sends waiting pushes to the leader if this node follows one, up to the limits of pushes under way. */
   forward(): void {
-    const { log, outbox, clock, knowsOrder } = this.parts;
+    const { log, outbox, clock } = this.parts;
     const { agreedLeader } = log;
     if (agreedLeader === null) return;
     const now = clock.now();
     if (!this.endDue(now)) return;
     for (;;) {
-      const message = this.unsent.nextForwarded(now, log.clusterCommitIndex, knowsOrder(agreedLeader));
+      const keepsOrder = outbox.supports(agreedLeader, 'forwardInOrder');
+      const message = this.unsent.nextForwarded(now, log.clusterCommitIndex, keepsOrder);
       if (message === null) return;
       outbox.send(agreedLeader, message);
     }

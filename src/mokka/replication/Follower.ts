@@ -15,8 +15,6 @@ export interface FollowerOptions {
   readonly outbox: Outbox;
   /** Called when commitIndex has risen. */
   readonly onCommit: () => void;
-  /** Whether a peer supports the messages `askReceipts` and `receipts`. */
-  readonly knowsReceipts?: (peer: string) => boolean;
 }
 
 /**
@@ -237,9 +235,9 @@ export class Follower {
    * them. The append stays unanswered, and the leader sends it again.
    */
   private lacksReceipts(leader: string, floor: LogPoint): boolean {
-    const { outbox, knowsReceipts } = this.options;
+    const { outbox } = this.options;
     const from = this.fetched.wantedFrom(floor, this.log.limits.REMEMBERED_PUSHES_MAX);
-    if (from === null || knowsReceipts?.(leader) !== true) return false;
+    if (from === null || !outbox.supports(leader, 'askReceipts')) return false;
     this.wantedFloor = floor;
     outbox.send(leader, { type: 'askReceipts', term: this.term, from });
     return true;

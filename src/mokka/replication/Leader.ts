@@ -5,8 +5,17 @@ import type { PushedEntry } from '../../entry/LogPoint';
 import type { AppendedMessage, Refusal } from '../messages/LogMessage';
 import type { Outbox, Clock } from '../context';
 import type { LocalLog } from '../log/LocalLog';
-import { counts, hasQuorum, quorumValue, type Voters } from '../members/Members';
+import { counts, hasQuorum, quorumValue, type SavedRegisters, type Voters } from '../members/Members';
 import { Progress } from './Progress';
+
+export interface LeaderOptions {
+  readonly outbox: Outbox;
+  /** The clock for createdAt, ms since 1970. */
+  readonly wallClock: Clock;
+  /** Called when commitIndex has risen. */
+  readonly onCommit: () => void;
+  readonly savedRegisters: Pick<SavedRegisters, 'mayReadmit'>;
+}
 
 /** The members of the cluster, as its leader counts them. */
 export interface ReplicationMembers extends Voters {
@@ -92,6 +101,10 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
  * majority. And no candidate that the follower voted for before can still win, since its log lacks the fence.
  */
 export class Leader {
+  private readonly outbox: Outbox;
+  private readonly wallClock: Clock;
+  private readonly onCommit: () => void;
+  private readonly savedRegisters: LeaderOptions['savedRegisters'];
   private readonly progress = new Map<string, Progress>();
   /**
    * Only entries from this index on are committed by counting copies, since they are from this leader's term (Raft,
@@ -118,12 +131,12 @@ export class Leader {
     readonly term: number,
     private readonly members: ReplicationMembers,
     private readonly log: LocalLog,
-    private readonly outbox: Outbox,
-    private readonly wallClock: Clock,
-    private readonly onCommit: () => void,
-    /** Whether a process of a member that lost its disk may count again. */
-    private readonly mayReadmit: (peer: string, incarnation: string) => boolean,
+    { outbox, wallClock, onCommit, savedRegisters }: LeaderOptions,
   ) {
+    this.outbox = outbox;
+    this.wallClock = wallClock;
+    this.onCommit = onCommit;
+    this.savedRegisters = savedRegisters;
     this.membersChanged();
     this.sendableTo = this.lastTickIndex = log.lastIndex;
     this.firstIndex = this.indexWithoutPush = this.log.stage(term, wallClock.now(), null).index;
@@ -541,7 +554,7 @@ export class Leader {
     const { incarnation, matchIndex } = progress;
     const index = progress.fenceAt(() => this.stageEmpty());
     if (incarnation === null || this.log.commitIndex < index || matchIndex < index) return;
-    if (!this.mayReadmit(peer, incarnation)) return;
+    if (!this.savedRegisters.mayReadmit(peer, incarnation)) return;
     const { identity } = this.log;
     // If only a trim has the identity, it is known once the older entries are read back.
     if (identity === null) return;

@@ -3,26 +3,26 @@ import { COMMIT_INDEX_SAVE_MS } from '../../limits';
 import type { Entry } from '../../entry/Entry';
 import type { Told } from '../../storage/LogStore';
 import type { ReplicationMessage } from '../messages/LogMessage';
-import type { Clock, LogLimits } from '../context';
+import type { LogLimits } from '../context';
 import { type Divergence, Follower, type FollowerOptions } from './Follower';
 import { LocalLog } from '../log/LocalLog';
-import { Leader, type Proposal, type ProposalResult, type ReplicationMembers } from './Leader';
+import {
+  Leader,
+  type LeaderOptions,
+  type Proposal,
+  type ProposalResult,
+  type ReplicationMembers,
+} from './Leader';
 
-export type { Proposal } from './Leader';
-
-export interface ReplicatedLogOptions extends FollowerOptions {
+export interface ReplicatedLogOptions extends LeaderOptions, FollowerOptions {
   readonly limits: LogLimits;
   /** Draws the identity of a new cluster at random: 32 hex digits. */
   readonly drawIdentity: () => string;
-  /** The clock for createdAt, ms since 1970. */
-  readonly wallClock: Clock;
   /**
    * Called when the store reports an append after the call that made it has returned. {@link ReplicatedLog.saved} must
    * then be called, in a step of its own.
    */
   readonly onSaved: Told;
-  /** On a leader: whether a process of a member that lost its disk may count again, as far as the members are concerned. */
-  readonly mayReadmit: (peer: string, incarnation: string) => boolean;
 }
 
 /**
@@ -41,7 +41,7 @@ export class ReplicatedLog {
   term: number;
   /** Set when this node hands over its leadership. */
   private handsOver = false;
-  /** The leader's half; null while this node does not lead. */
+  /** The leader's half; null while this node does not lead. Only this class sets it. */
   leading: Leader | null = null;
   private readonly following: Follower;
   private commitSavedAt = 0;
@@ -81,29 +81,9 @@ export class ReplicatedLog {
     return this.leading?.knowsCommitted === true ? this.localLog.commitIndex : null;
   }
 
-  /** On a leader: index up to which a follower's log matches. */
-  matchIndexOf(peer: string): number | null {
-    return this.leading?.matchIndexOf(peer) ?? null;
-  }
-
-  /** On a leader: see {@link Leader.wasSent}. */
-  wasSent(peer: string, index: number): boolean {
-    return this.leading?.wasSent(peer, index) === true;
-  }
-
   /** On a leader: see {@link Leader.fullness}. */
   get fullness(): Leader['fullness'] {
     return this.leading?.fullness ?? null;
-  }
-
-  /** On a leader: the followers whose disks have no room for more logs. */
-  get fullFollowers(): readonly string[] {
-    return this.leading?.fullFollowers ?? [];
-  }
-
-  /** On a leader: the followers that can take over, because they are voters and have the whole log. */
-  get upToDateVoters(): string[] {
-    return this.leading?.upToDateVoters ?? [];
   }
 
   /**
@@ -145,11 +125,6 @@ export class ReplicatedLog {
     return this.following.divergedFrom;
   }
 
-  /** On a leader: the followers whose committed entries differ from its own, and the first such index. */
-  get divergedFollowers(): readonly { readonly peer: string; readonly index: number }[] {
-    return this.leading?.diverged ?? [];
-  }
-
   /** The election made this node the leader of a term. */
   lead(term: number, members: ReplicationMembers): void {
     if (this.leading !== null && this.term === term) return;
@@ -160,8 +135,7 @@ export class ReplicatedLog {
     this.localLog.dropStaged();
     this.following.end();
     this.term = term;
-    const { outbox, wallClock, onCommit, mayReadmit } = this.options;
-    this.leading = new Leader(term, members, this.localLog, outbox, wallClock, onCommit, mayReadmit);
+    this.leading = new Leader(term, members, this.localLog, this.options);
   }
 
   /** On a leader: see {@link Leader.membersChanged}. A smaller quorum may have more entries already. */
@@ -173,11 +147,6 @@ export class ReplicatedLog {
   /** On a leader: whether it has committed an entry of its term, and a majority of the voters has all that is committed. */
   get isCommitShared(): boolean {
     return this.leading?.knowsCommitted === true && this.leading.isCommitShared;
-  }
-
-  /** On a leader: see {@link Leader.behindOf}. */
-  behindOf(peer: string): number | null {
-    return this.leading?.behindOf(peer) ?? null;
   }
 
   /** The election made this node a follower. `leader` is null while there is none. */
@@ -240,11 +209,6 @@ export class ReplicatedLog {
     return this.leading?.propose(push, pusher) ?? 'NO_LEADER';
   }
 
-  /** See {@link Leader.proposeTrim}; null on a node that does not lead. */
-  proposeTrim(floorIndex: number): Entry | null {
-    return this.leading?.proposeTrim(floorIndex) ?? null;
-  }
-
   /**
    * Sends and saves staged entries, and sends more to followers that are far behind the leader. Call this soon after
    * entries were staged, once for many of them.
@@ -289,16 +253,6 @@ export class ReplicatedLog {
   saveAll(): void {
     this.localLog.save(this.localLog.lastIndex);
     this.localLog.saveCommitIndex();
-  }
-
-  /** A follower answered a heartbeat of this node's term. */
-  heard(peer: string, incarnation: string, now: number): void {
-    this.leading?.heard(peer, incarnation, now);
-  }
-
-  /** The link to a peer went down. */
-  lost(peer: string): void {
-    this.leading?.lost(peer);
   }
 
   /**

@@ -1,16 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { RequestError, TrimmedError } from '../../errors';
 import { READ_CONFIRM_RETRY_MS, READS_WAITING_MAX } from '../../limits';
-import type { LogLimits, Outbox, Clock } from '../context';
+import type { NodeContext } from '../context';
 import type { Entry } from '../../entry/Entry';
 import type { ReadableLog } from '../log/LocalLog';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-
-/** The leader's half of a read: says what is committed. */
-export interface CommitConfirmation {
-  /** On the leader: its commitIndex once a quorum has confirmed that it still leads, else null. */
-  confirmCommitIndex(done: (commitIndex: number | null) => void): void;
-}
+import type { LeadershipProof } from '../pushes/LeaderPushes';
 
 interface WaitingRead {
   readonly logNumber: number;
@@ -39,12 +34,10 @@ export class ConfirmedReads {
   private lastId = randomBytes(6).readUIntBE(0, 6);
 
   constructor(
-    private readonly replicatedLog: Pick<ReplicatedLog, 'term' | 'agreedLeader' | 'leads'>,
+    private readonly context: NodeContext,
+    private readonly replicatedLog: Pick<ReplicatedLog, 'term' | 'agreedLeader' | 'leads' | 'readIndex'>,
     private readonly log: Pick<ReadableLog, 'commitIndex' | 'committedLog' | 'floor'>,
-    private readonly confirmation: CommitConfirmation,
-    private readonly outbox: Outbox,
-    private readonly clock: Clock,
-    private readonly limits: LogLimits,
+    private readonly leadership: LeadershipProof,
   ) {}
 
   /** The committed log with this number, or null when there is none. @throws TrimmedError */
@@ -65,7 +58,7 @@ export class ConfirmedReads {
       }
       this.unsent.push({
         logNumber,
-        deadlineAt: this.clock.now() + this.limits.READ_DEADLINE_MS,
+        deadlineAt: this.context.clock.now() + this.context.limits.READ_DEADLINE_MS,
         resolve,
         reject,
       });
@@ -73,7 +66,14 @@ export class ConfirmedReads {
     });
   }
 
-  /** The leader answered what is committed. */
+  /** The leader's half of a read: calls `done` with its commitIndex once a quorum has confirmed that it still leads, else with null. */
+  confirm(done: (commitIndex: number | null) => void): void {
+    const { readIndex } = this.replicatedLog;
+    if (readIndex === null) done(null);
+    else this.leadership.confirmLeadership((leads) => done(leads ? readIndex : null));
+  }
+
+  /** The leader answered a request with its commitIndex; null: it could not confirm that it leads. */
   answered(id: number, commitIndex: number | null): void {
     if (id > this.lastId) return;
     const covered = this.inFlight.filter((group) => group.id <= id);
@@ -155,7 +155,7 @@ export class ConfirmedReads {
 
   private send(): void {
     const { agreedLeader, leads, term } = this.replicatedLog;
-    const now = this.clock.now();
+    const now = this.context.clock.now();
     const isDue =
       this.inFlight.length === 0 ? this.unsent.length > 0 : now - this.sentAt >= READ_CONFIRM_RETRY_MS;
     if (!isDue || (agreedLeader === null && !leads)) return;
@@ -163,7 +163,7 @@ export class ConfirmedReads {
     this.sentAt = now;
     if (this.unsent.length > 0) this.inFlight.push({ id, term, reads: this.unsent });
     this.unsent = [];
-    if (agreedLeader !== null) this.outbox.send(agreedLeader, { type: 'confirm', id });
-    else this.confirmation.confirmCommitIndex((commitIndex) => this.answered(id, commitIndex));
+    if (agreedLeader !== null) this.context.outbox.send(agreedLeader, { type: 'confirm', id });
+    else this.confirm((commitIndex) => this.answered(id, commitIndex));
   }
 }

@@ -15,7 +15,7 @@ import { KeyReads, type SearchedLogs } from './KeyReads';
 import type { ConfirmedReads } from './ConfirmedReads';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { AnsweredLogs } from '../pushes/AnsweredLogs';
-import type { FlushRequests } from '../pushes/LogApi';
+import type { FlushRequests } from '../context';
 import type { RequestGate } from './RequestGate';
 import type { LagRequests, Lags } from '../status/LagRequests';
 import type { NodeView, NodeStatus } from '../status/NodeView';

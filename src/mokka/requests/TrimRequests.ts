@@ -1,10 +1,11 @@
+import { WaitList } from '../../collections/WaitList';
 import { RequestError } from '../../errors';
 import { READ_CONFIRM_RETRY_MS, TRIMS_WAITING_MAX } from '../../limits';
 import type { TrimApi, Trimmed } from '../../api';
-import type { Clock, LogLimits, Outbox } from '../context';
+import type { NodeContext } from '../context';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { TrimMessage, TrimRefusedMessage } from '../messages/LogMessage';
-import type { FlushRequests, Gate } from '../pushes/LogApi';
+import type { Gate } from '../pushes/LogApi';
 
 interface WaitingTrim {
   readonly logNumber: number;
@@ -20,18 +21,16 @@ interface WaitingTrim {
  * this node's own log is trimmed that far.
  */
 export class TrimRequests implements TrimApi {
-  private waiting: WaitingTrim[] = [];
+  private readonly waiting = new WaitList<WaitingTrim>();
 
   constructor(
+    private readonly context: NodeContext,
     private readonly log: ReplicatedLog,
     private readonly gate: Pick<Gate, 'refusal'>,
-    private readonly outbox: Outbox,
-    private readonly flushes: FlushRequests,
-    private readonly clock: Clock,
-    private readonly limits: LogLimits,
   ) {}
 
   trim(index: number): Promise<Trimmed> {
+    const { clock, limits, flushes } = this.context;
     return new Promise((resolve, reject) => {
       if (!Number.isSafeInteger(index) || index < 1)
         throw new RequestError('BAD_ARGUMENT', `a trim needs the index of a log, not ${String(index)}`);
@@ -39,10 +38,10 @@ export class TrimRequests implements TrimApi {
       if (refusal !== null) throw refusal;
       if (this.waiting.length >= TRIMS_WAITING_MAX)
         throw new RequestError('BUSY', `${TRIMS_WAITING_MAX} trims wait for the leader: ask again later`);
-      const deadlineAt = this.clock.now() + this.limits.READ_DEADLINE_MS;
-      this.waiting.push({ logNumber: index, deadlineAt, resolve, reject, sentAt: -Infinity });
-      this.tick(this.clock.now());
-      this.flushes.schedule();
+      const deadlineAt = clock.now() + limits.READ_DEADLINE_MS;
+      this.waiting.add({ logNumber: index, deadlineAt, resolve, reject, sentAt: -Infinity });
+      this.tick(clock.now());
+      flushes.schedule();
     });
   }
 
@@ -50,30 +49,22 @@ export class TrimRequests implements TrimApi {
   receive(from: string, { type, logNumber }: TrimMessage | TrimRefusedMessage): void {
     if (type === 'trimRefused') {
       if (from === this.log.agreedLeader) this.refused(logNumber);
-    } else if (!this.propose(logNumber)) this.outbox.send(from, { type: 'trimRefused', logNumber });
+    } else if (!this.propose(logNumber)) this.context.outbox.send(from, { type: 'trimRefused', logNumber });
   }
 
   /** Called every few ms: answers trims that are done, ends overdue ones, and asks the leader again. */
   tick(now: number): void {
     if (this.waiting.length === 0) return;
     const floor = this.log.localLog.floor.logNumber;
-    this.end(
-      ({ logNumber }) => logNumber <= floor,
-      ({ resolve }) => resolve({ floor }),
-    );
-    this.end(
-      ({ deadlineAt }) => now >= deadlineAt,
-      ({ sentAt, reject }) => reject(sentAt === -Infinity ? neverSent() : notSeen()),
-    );
+    for (const { resolve } of this.waiting.take(({ logNumber }) => logNumber <= floor)) resolve({ floor });
+    for (const { sentAt, reject } of this.waiting.takeOverdue(now))
+      reject(sentAt === -Infinity ? neverSent() : notSeen());
     for (const trim of this.waiting) if (now - trim.sentAt >= READ_CONFIRM_RETRY_MS) this.send(trim, now);
   }
 
   /** Ends all: the node stops. */
   close(): void {
-    this.end(
-      () => true,
-      ({ reject }) => reject(notSeen()),
-    );
+    for (const { reject } of this.waiting.takeAll()) reject(notSeen());
   }
 
   /**
@@ -84,30 +75,22 @@ export class TrimRequests implements TrimApi {
     const { localLog, readIndex, takesPushes } = this.log;
     if (readIndex === null || !takesPushes || logNumber <= localLog.floor.logNumber) return true;
     if (logNumber > localLog.committedLogNumber) return false;
-    this.log.proposeTrim(localLog.indexOfCommitted(logNumber));
+    this.log.leading?.proposeTrim(localLog.indexOfCommitted(logNumber));
     return true;
   }
 
   private refused(logNumber: number): void {
-    this.end(
-      (trim) => trim.logNumber === logNumber,
-      (trim) => trim.reject(noSuchLog(logNumber)),
-    );
+    for (const { reject } of this.waiting.take((trim) => trim.logNumber === logNumber))
+      reject(noSuchLog(logNumber));
   }
 
   private send(trim: WaitingTrim, now: number): void {
     const { agreedLeader, takesPushes } = this.log;
     if (agreedLeader === null && !takesPushes) return;
     trim.sentAt = now;
-    if (agreedLeader !== null) this.outbox.send(agreedLeader, { type: 'trim', logNumber: trim.logNumber });
+    if (agreedLeader !== null)
+      this.context.outbox.send(agreedLeader, { type: 'trim', logNumber: trim.logNumber });
     else if (!this.propose(trim.logNumber)) this.refused(trim.logNumber);
-  }
-
-  private end(ends: (trim: WaitingTrim) => boolean, tell: (trim: WaitingTrim) => void): void {
-    const ended = this.waiting.filter(ends);
-    if (ended.length === 0) return;
-    this.waiting = this.waiting.filter((trim) => !ended.includes(trim));
-    for (const trim of ended) tell(trim);
   }
 }
 

@@ -207,7 +207,7 @@ export class NodeView {
   private peerInfo(publicKey: string): PeerInfo {
     const { replicatedLog, nodes, links } = this.options;
     const { connected, reason } = links.linkState(publicKey);
-    const held = replicatedLog.matchIndexOf(publicKey);
+    const held = replicatedLog.leading?.matchIndexOf(publicKey) ?? null;
     // People count logs alone.
     const matchIndex = held === null ? undefined : replicatedLog.localLog.logNumberAt(held);
     return {
@@ -253,7 +253,7 @@ export class NodeView {
     const { localLog, clusterCommitIndex } = replicatedLog;
     const { leader, state } = election();
     if (publicKey === leader) return 0;
-    if (state === 'leader') return localLog.lastIndex - (replicatedLog.matchIndexOf(publicKey) ?? 0);
+    if (state === 'leader') return localLog.lastIndex - (replicatedLog.leading?.matchIndexOf(publicKey) ?? 0);
     if (publicKey !== self || leader === null) return null;
     return clusterCommitIndex - localLog.commitIndex;
   }
@@ -345,7 +345,7 @@ export class NodeView {
       place: store.place,
       isFull: store.room !== 'some',
       fill: store.fill,
-      fullFollowers: replicatedLog.fullFollowers.map(name),
+      fullFollowers: replicatedLog.leading?.fullFollowers.map(name) ?? [],
       refusesAdds: replicatedLog.fullness === 'quorum',
     });
   }
@@ -362,7 +362,8 @@ export class NodeView {
   }
 
   private diverged(name: (publicKey: string) => string): DivergedHistory | null {
-    const { localLog, divergedFrom, divergedFollowers } = this.options.replicatedLog;
+    const { localLog, divergedFrom, leading } = this.options.replicatedLog;
+    const divergedFollowers = leading?.diverged ?? [];
     const indexes = divergedFollowers.map(({ index }) => index - 1);
     const names = divergedFollowers.map(({ peer }) => name(peer));
     if (divergedFrom?.isFound === true) {

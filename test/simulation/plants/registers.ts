@@ -16,7 +16,7 @@ export const twoChangesAtOnce: Plant = {
   name: 'two-changes-at-once',
   story: 'A leader changes the members again before a majority has the last change on disk.',
   onStart(mokka) {
-    const changes = mokka['changingMembers']['changes'];
+    const changes = mokka['memberRequests']['parts'].changes;
     plantField(changes, 'saved', changes['saved'], { isSaved: true });
   },
 };

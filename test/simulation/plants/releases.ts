@@ -12,6 +12,8 @@ export const messageOfLaterRelease: Plant = {
   name: 'message-of-later-release',
   story: 'A node sends a message to a member whose release does not know it.',
   onStart(mokka) {
-    mokka['speaksLatest'] = () => true;
+    const outbox = mokka['outbox'];
+    const supports = outbox.supports.bind(outbox);
+    outbox.supports = (peer, type) => type !== 'forwardInOrder' || supports(peer, type);
   },
 };

@@ -1,8 +1,8 @@
-import type { ClusterMembers, MemberChange } from '../../../../src/api';
+import type { MemberChange } from '../../../../src/api';
 import { LAGS_DEADLINE_MS, READ_CONFIRM_RETRY_MS } from '../../../../src/limits';
 import { MemberRequests, type MemberRequestsParts } from '../../../../src/mokka/changes/MemberRequests';
-import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
+import { contextWith } from '../contextWith';
 
 const REMOVE: MemberChange = { type: 'remove', node: 2 };
 
@@ -23,12 +23,10 @@ function follower(changes = {}) {
         return { term: 1, version: state.version };
       },
     },
-    changes,
-    outbox: { send: (_to: string, message: LogMessage) => sent.push(message) },
-    speaksLatest: () => true,
-    clock: { now: () => state.now },
-    limits: LOG_LIMITS,
-    describe: () => Promise.resolve({ version: state.version } as ClusterMembers),
+    ...contextWith({ send: (_to, message) => sent.push(message), clock: { now: () => state.now } }),
+    changes: { tick: () => undefined, ...changes },
+    joined: { withAddresses: () => ({ version: state.version, members: [] }) },
+    reads: { db: { getState: () => ({ getStatus: () => Promise.resolve([]) }) } },
   };
   const requests = new MemberRequests(parts as unknown as MemberRequestsParts);
   const answer = (version: number): void => {
@@ -59,7 +57,7 @@ test.each([
   expect(await isSettled(members)).toBe(false);
   state.version = 5;
   requests.tick(++state.now);
-  expect(await members).toEqual({ version: 5 });
+  expect(await members).toMatchObject({ version: 5 });
 });
 
 test('a lost question is asked again', () => {
@@ -79,14 +77,14 @@ test.each([
   requests.tick(LAGS_DEADLINE_MS - 1);
   expect(await isSettled(members)).toBe(leader === null);
   requests.tick(LAGS_DEADLINE_MS);
-  expect(await members).toEqual({ version: 4 });
+  expect(await members).toMatchObject({ version: 4 });
 });
 
 test('a node that stops answers who asks to see the members', async () => {
   const { requests } = follower();
   const [shown, changed] = [requests.getMembers(), requests.changeMembers(REMOVE)];
   requests.close();
-  expect(await shown).toEqual({ version: 4 });
+  expect(await shown).toMatchObject({ version: 4 });
   await expect(changed).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
 });
 

@@ -18,7 +18,7 @@ const TERM = 3;
 class Member {
   readonly store = new MemoryLogStore();
   readonly versions = new Map<string, number | null>(PEERS.map((peer) => [peer, 8]));
-  leaderTerm: number | null = TERM;
+  readonly node = { role: 'leader' as 'leader' | 'follower', term: TERM };
   /** The saved level whenever the links were to be looked through. */
   readonly raisedTo: number[] = [];
   readonly results: (LevelRefusal | null)[] = [];
@@ -30,7 +30,7 @@ class Member {
       store: this.store,
       members: votersOf(peers),
       protocolVersionOf: (peer) => this.versions.get(peer) ?? null,
-      leaderTerm: () => this.leaderTerm,
+      node: this.node,
       onRaised: () => this.raisedTo.push(this.store.level),
     });
     for (const peer of peers) this.hear(peer, 0);
@@ -131,7 +131,7 @@ test('without a quorum, or on a follower, nothing is saved', () => {
   for (const peer of ['b', 'c', 'd']) leader.versions.set(peer, null);
   leader.use();
   const follower = new Member();
-  follower.leaderTerm = null;
+  follower.node.role = 'follower';
   follower.use();
   for (const { results, store } of [leader, follower])
     expect([results, store.level]).toEqual([[{ reason: 'no leader' }], 0]);
@@ -141,10 +141,10 @@ test('a use ends with the leadership, and reports of that term count no more', (
   const leader = new Member();
   leader.use();
   leader.hear('b', 1);
-  leader.leaderTerm = null;
+  leader.node.role = 'follower';
   leader.level.follow();
   expect(leader.results).toEqual([{ reason: 'no leader' }]);
-  leader.leaderTerm = TERM + 2;
+  Object.assign(leader.node, { role: 'leader', term: TERM + 2 });
   for (const peer of ['d', 'e']) leader.hear(peer, 0, { term: TERM + 2 });
   leader.use();
   leader.hear('c', 1, { term: TERM + 2 });
@@ -157,14 +157,14 @@ test('an answer that comes after the leadership has ended completes no quorum', 
   const leader = new Member();
   leader.use();
   leader.hear('b', 1);
-  leader.leaderTerm = null;
+  leader.node.role = 'follower';
   leader.hear('c', 1);
   expect(leader.results).toEqual([{ reason: 'no leader' }]);
 });
 
 test('a node saves a higher level of any packet, and never a lower one', () => {
   const follower = new Member();
-  follower.leaderTerm = null;
+  follower.node.role = 'follower';
   follower.hear('b', 1, { type: PacketType.VOTED });
   follower.hear('c', 0);
   expect([follower.store.level, follower.raisedTo]).toEqual([1, [1]]);
@@ -192,7 +192,7 @@ test('data of the highest known level are opened, and those of a higher one refu
       store,
       members: votersOf(PEERS),
       protocolVersionOf: () => null,
-      leaderTerm: () => null,
+      node: { role: 'follower', term: TERM },
       onRaised: () => undefined,
     });
   store.setLevel(1);

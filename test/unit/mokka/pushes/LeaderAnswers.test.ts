@@ -1,8 +1,8 @@
 import { FORWARD_PUSHES_MAX } from '../../../../src/limits';
-import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { LeaderAnswers } from '../../../../src/mokka/pushes/LeaderPushes';
 import { type LogMessage, committedPush } from '../../../../src/mokka/messages/LogMessage';
 import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
+import { contextWith } from '../contextWith';
 
 const ID = { session: '00000000000000aa', nonce: 7 };
 const PAYLOAD = encodePayload(ID, 'key', 'value');
@@ -23,9 +23,8 @@ function leaderAnswers(): {
   let sent: [string, LogMessage][] = [];
   const localLog = { commitIndex: 0, entryAt };
   const answers = new LeaderAnswers(
-    { term: TERM, localLog, wasSent: (peer, index) => peer === 'peer' && index <= SENT_TO },
-    { send: (peer, message) => sent.push([peer, message]) },
-    LOG_LIMITS,
+    contextWith({ send: (peer, message) => sent.push([peer, message]) }),
+    { term: TERM, localLog, leading: { wasSent: (peer, index) => peer === 'peer' && index <= SENT_TO } },
     { confirmLeadership: (done) => confirmations.push(done) },
     { answered: (message) => sent.push(['own', message]) },
   );

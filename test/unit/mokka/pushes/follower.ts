@@ -70,8 +70,7 @@ export function follower(
     gate: { isNotYetOpen: false, refusal: () => null },
     answered: { answered: () => undefined },
     counts,
-    knowsOrder: () => knowsOrder,
-    outbox: { send: (_peer, message) => sent.push(message) },
+    outbox: { send: (_peer, message) => sent.push(message), supports: () => knowsOrder },
     flushes: {
       schedule: () => {
         if (forwards) return;

@@ -6,6 +6,7 @@ import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { Proposal, ProposalResult } from '../../../../src/mokka/replication/Leader';
 import { LeaderAnswers, PushIntake } from '../../../../src/mokka/pushes/LeaderPushes';
 import { LogApi } from '../../../../src/mokka/pushes/LogApi';
+import { contextWith } from '../contextWith';
 
 const SESSION = '00000000000000aa';
 const CALLERS = { session: '00000000000000bb' };
@@ -26,7 +27,7 @@ class Leader {
     term: 3,
     leads: true,
     hasCapacity: true,
-    wasSent: () => false,
+    leading: { wasSent: () => false },
     takesPushes: true,
     agreedLeader: null,
     agreesWithLeader: true,
@@ -51,22 +52,17 @@ class Leader {
   };
   private now = 0;
   readonly api = new LogApi(SESSION, {
-    limits: LOG_LIMITS,
+    ...contextWith({ clock: { now: () => this.now } }),
     log: this.log,
     gate: { isNotYetOpen: false, refusal: () => null },
     answered: { answered: () => undefined },
     counts: this.counts,
-    outbox: { send: () => undefined },
-    knowsOrder: () => true,
-    flushes: { schedule: () => undefined },
-    clock: { now: () => this.now },
     wallClock: { now: () => 1 },
   });
 
   private readonly answers = new LeaderAnswers(
+    contextWith(),
     this.log,
-    { send: () => undefined },
-    LOG_LIMITS,
     { confirmLeadership: (done) => this.confirmations.push(done) },
     this.api,
   );

@@ -2,7 +2,11 @@ import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
 import type { LogMessage, ReplicationMessage } from '../../../../src/mokka/messages/LogMessage';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
-import { isFailedCondition, type FailedCondition } from '../../../../src/mokka/replication/Leader';
+import {
+  isFailedCondition,
+  type FailedCondition,
+  type Leader,
+} from '../../../../src/mokka/replication/Leader';
 import { ReplicatedLog } from '../../../../src/mokka/replication/ReplicatedLog';
 import { encodePayload, entryHash } from '../../../../src/entry/Entry';
 import { GENESIS_HASH, type PushedEntry } from '../../../../src/entry/LogPoint';
@@ -46,13 +50,12 @@ export class LogBus {
         limits: this.limits,
         store,
         incarnation,
-        outbox: { send: (to, message) => this.send(name, to, message) },
+        outbox: { send: (to, message) => this.send(name, to, message), supports: () => this.knowReceipts },
         drawIdentity: () => '1d'.repeat(16),
         wallClock: { now: () => 1_700_000_000_000 + this.now },
         onCommit: () => this.committed(name),
-        mayReadmit: () => true,
+        savedRegisters: { mayReadmit: () => true },
         onSaved: () => this.log(name).saved(),
-        knowsReceipts: () => this.knowReceipts,
       }),
     );
   }
@@ -61,6 +64,13 @@ export class LogBus {
     const log = this.logs.get(name);
     if (log === undefined) throw new Error(`no log ${name}`);
     return log;
+  }
+
+  /** The leader's half of a node that leads. */
+  leader(name: string): Leader {
+    const { leading } = this.log(name);
+    if (leading === null) throw new Error(`${name} does not lead`);
+    return leading;
   }
 
   store(name: string): MemoryLogStore {
@@ -76,7 +86,7 @@ export class LogBus {
       if (name !== leader) this.log(name).follow(term, leader);
     }
     this.log(leader).lead(term, votersOf(this.names.filter((name) => name !== leader)));
-    for (const name of followers) this.log(leader).heard(name, run(1), this.now);
+    for (const name of followers) this.leader(leader).heard(name, run(1), this.now);
     this.settle(leader);
   }
 

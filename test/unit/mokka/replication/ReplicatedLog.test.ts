@@ -102,15 +102,15 @@ test('an entry was sent to a follower when an append holds it, until the link is
   bus.propose('a', 1);
   const { last } = bus.log('a').localLog;
   const index = last?.index ?? 0;
-  expect(bus.log('a').wasSent('b', index)).toBe(false);
+  expect(bus.leader('a').wasSent('b', index)).toBe(false);
   bus.log('a').flush(bus.now);
-  expect(bus.log('a').wasSent('b', index)).toBe(true);
-  expect(bus.log('a').wasSent('b', index + 1)).toBe(false);
+  expect(bus.leader('a').wasSent('b', index)).toBe(true);
+  expect(bus.leader('a').wasSent('b', index + 1)).toBe(false);
   // Not heard: what it holds is not known.
-  expect(bus.log('a').wasSent('c', index)).toBe(false);
-  bus.log('a').lost('b');
-  expect(bus.log('a').wasSent('b', index)).toBe(false);
-  expect(bus.log('b').wasSent('a', 1)).toBe(false);
+  expect(bus.leader('a').wasSent('c', index)).toBe(false);
+  bus.leader('a').lost('b');
+  expect(bus.leader('a').wasSent('b', index)).toBe(false);
+  expect(bus.log('b').leading).toBeNull();
 });
 
 test('without a quorum nothing is committed', () => {
@@ -135,7 +135,7 @@ test('a suffix that conflicts is cut, and what was pushed there is gone (Raft, 5
   bus.cut.clear();
   bus.store('a').saveHardState({ term: 2, votedFor: 'b' });
   bus.log('a').follow(2, 'b');
-  bus.log('b').heard('a', run(1), bus.now);
+  bus.leader('b').heard('a', run(1), bus.now);
   bus.settle('b');
   expect(lost.committed).toHaveLength(0);
   expect(kept.committed).toHaveLength(1);
@@ -174,7 +174,7 @@ test('entries of an earlier term are not committed by counting (Raft, figure 8)'
   bus.deliver();
   expect(bus.terms('b')).toEqual([1, 1]);
   expect(bus.log('a').localLog.commitIndex).toBe(1);
-  bus.log('a').heard('b', run(1), 0);
+  bus.leader('a').heard('b', run(1), 0);
   bus.settle('a');
   expect(bus.log('a').localLog.commitIndex).toBe(3);
 });
@@ -196,7 +196,7 @@ function withReturnedFollower(lacking: number): LogBus {
 test('a follower far behind is found in one step back and caught up', () => {
   const bus = withReturnedFollower(500);
   bus.sent.length = 0;
-  bus.log('a').heard('c', run(1), 0);
+  bus.leader('a').heard('c', run(1), 0);
   bus.settle('a');
   const refusals = bus.sent.filter(({ message }) => message.type === 'appended' && !message.success);
   expect(refusals).toHaveLength(1);
@@ -205,7 +205,7 @@ test('a follower far behind is found in one step back and caught up', () => {
 
 test('a refusal of an earlier epoch that comes late, and twice, begins no search anew', () => {
   const bus = withReturnedFollower(5);
-  bus.log('a').heard('c', run(1), 0);
+  bus.leader('a').heard('c', run(1), 0);
   bus.settle('a');
   const refusal = bus.sent.find(({ message }) => message.type === 'appended' && !message.success)?.message;
   if (refusal?.type !== 'appended') throw new Error('nothing was refused');
@@ -314,17 +314,17 @@ test('a link that comes and goes has no entry sent again that the follower was k
   bus.settle('a');
   const before = bus.entriesSentTo('c');
   for (let loss = 0; loss < 3; loss++) {
-    bus.log('a').lost('c');
-    bus.log('a').lost('c');
+    bus.leader('a').lost('c');
+    bus.leader('a').lost('c');
     bus.now += PROCESS_MET_MS_MIN;
-    bus.log('a').heard('c', run(1), bus.now);
-    bus.log('a').lost('c');
+    bus.leader('a').heard('c', run(1), bus.now);
+    bus.leader('a').lost('c');
     bus.now += 2 * PROCESS_MET_MS_MIN;
-    bus.log('a').heard('c', run(1), bus.now);
+    bus.leader('a').heard('c', run(1), bus.now);
     bus.settle('a');
   }
   expect(bus.entriesSentTo('c')).toBe(before);
-  expect(bus.log('a').matchIndexOf('c')).toBe(21);
+  expect(bus.leader('a').matchIndexOf('c')).toBe(21);
 });
 
 test('what a node knows to be committed is on its disk once all is saved, on a follower too', () => {
@@ -369,7 +369,7 @@ test('a follower far behind is sent several appends from the disk, one a step, b
   bus.elect('a', 2, ['b']);
   bus.cut.clear();
   bus.log('c').follow(2, 'a');
-  bus.log('a').heard('c', run(1), bus.now);
+  bus.leader('a').heard('c', run(1), bus.now);
   // The probe and its refusal, the first append and its answer.
   for (let messages = 0; messages < 4; messages++) bus.deliverOne();
 

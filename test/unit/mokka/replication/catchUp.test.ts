@@ -27,7 +27,7 @@ function withLateFollower(): LogBus {
   bus.elect('a', 1, ['b']);
   for (let made = 0; made < LACKING; made += ADDED_IN_TICK) add(bus, ADDED_IN_TICK);
   bus.log('c').follow(1, 'a');
-  bus.log('a').heard('c', run(1), bus.now);
+  bus.leader('a').heard('c', run(1), bus.now);
   return bus;
 }
 
@@ -63,7 +63,7 @@ test('a busy leader reads old entries only at its ticks, and the follower still 
 
 test('a follower that a commit needs gets old entries at once, however busy the leader is', () => {
   const bus = withLateFollower();
-  bus.log('a').lost('b');
+  bus.leader('a').lost('b');
   bus.cut.add('a>b');
   add(bus, ADDED_IN_TICK);
   expect(lacks(bus)).toBe(0);

@@ -96,7 +96,7 @@ describe('a push that names the last log of its key', () => {
     for (const nonce of [1, 2, 3]) propose(nonce, 'x');
     bus.settle('a');
     const { localLog } = bus.log('a');
-    bus.log('a').proposeTrim(localLog.indexOfCommitted(2));
+    bus.leader('a').proposeTrim(localLog.indexOfCommitted(2));
     bus.settle('a');
     localLog.trim(localLog.lastIndex);
     const { lastIndex } = localLog;
@@ -117,7 +117,7 @@ describe('a push that names the last log of its key', () => {
       expect(propose(4, 'x', 1).failed).toMatchObject([{ lastLogNumber: 2 }]);
       expect(propose(5, 'y', 1).failed).toMatchObject([{ lastLogNumber: 0 }]);
       bus.settle('a');
-      bus.log('a').proposeTrim(localLog.indexOfCommitted(3));
+      bus.leader('a').proposeTrim(localLog.indexOfCommitted(3));
       bus.settle('a');
       if (isCarriedOut) localLog.trim(localLog.lastIndex);
       expect(localLog.floor.logNumber).toBe(isCarriedOut ? 3 : 0);

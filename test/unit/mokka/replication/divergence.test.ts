@@ -32,7 +32,7 @@ function twoHistories(shared: number, lost: number, later: number, sameTerm = fa
 function meet(bus: LogBus, term: number): void {
   if (bus.store('a').hardState.term < term) bus.store('a').saveHardState({ term, votedFor: 'c' });
   bus.log('a').follow(term, 'c');
-  bus.log('c').heard('a', run(1), bus.now);
+  bus.leader('c').heard('a', run(1), bus.now);
   bus.settle('c');
 }
 
@@ -45,7 +45,7 @@ test('both nodes find where their histories part, and neither takes anything of 
       meet(bus, 2);
       const at = 1 + shared;
       expect(bus.log('a').divergedFrom).toMatchObject({ leader: 'c', sharedIndex: at, isFound: true });
-      expect(bus.log('c').divergedFollowers).toEqual([{ peer: 'a', index: at + 1 }]);
+      expect(bus.leader('c').diverged).toEqual([{ peer: 'a', index: at + 1 }]);
       expect(bus.log('a').agreesWithLeader).toBe(false);
       expect(bus.store('a').snapshot().entries).toEqual(before.entries);
       expect(bus.log('a').localLog.commitIndex).toBe(at + lost);
@@ -63,7 +63,7 @@ test('a leader whose quorum holds other entries for committed tells and takes no
   // c leads with b, which agrees.
   expect(bus.log('c').sharedIndex).toBeNull();
   bus.elect('a', 3);
-  expect(bus.log('a').divergedFollowers).toHaveLength(2);
+  expect(bus.leader('a').diverged).toHaveLength(2);
   expect(bus.log('a').sharedIndex).toBe(6);
   // It follows nobody from whom it could differ.
   expect(bus.log('a').divergedFrom).toBeNull();
@@ -72,9 +72,9 @@ test('a leader whose quorum holds other entries for committed tells and takes no
 test('a follower whose link is lost is not said to differ any more: its next process may hold anything', () => {
   const bus = twoHistories(5, 3, 3);
   meet(bus, 2);
-  expect(bus.log('c').divergedFollowers).toHaveLength(1);
-  bus.log('c').lost('a');
-  expect(bus.log('c').divergedFollowers).toEqual([]);
+  expect(bus.leader('c').diverged).toHaveLength(1);
+  bus.leader('c').lost('a');
+  expect(bus.leader('c').diverged).toEqual([]);
 });
 
 test('what one leader lacks says nothing of the next one, which is searched anew', () => {
@@ -84,7 +84,7 @@ test('what one leader lacks says nothing of the next one, which is searched anew
   bus.start('b', MemoryLogStore.from({ ...state, commitIndex: 3, entries: entries.slice(0, 3) }));
   bus.elect('b', 3, ['a']);
   expect(bus.log('a').divergedFrom).toMatchObject({ leader: 'b', sharedIndex: 3, isFound: true });
-  expect(bus.log('b').divergedFollowers).toEqual([{ peer: 'a', index: 4 }]);
+  expect(bus.leader('b').diverged).toEqual([{ peer: 'a', index: 4 }]);
 });
 
 test('once a leader holds what a follower knows to be committed, nothing is left of the difference', () => {
@@ -110,23 +110,23 @@ test('the leader looks again, seldom, and a follower whose data were taken away 
   const bus = twoHistories(10, 5, 5);
   meet(bus, 2);
   const sentTo = bus.entriesSentTo('a');
-  bus.log('c').heard('a', run(1), bus.now + DIVERGENCE_PROBE_MS - 1);
+  bus.leader('c').heard('a', run(1), bus.now + DIVERGENCE_PROBE_MS - 1);
   bus.settle('c');
   expect(bus.entriesSentTo('a')).toBe(sentTo);
   bus.now += DIVERGENCE_PROBE_MS;
-  bus.log('c').heard('a', run(1), bus.now);
+  bus.leader('c').heard('a', run(1), bus.now);
   bus.settle('c');
   expect(bus.entriesSentTo('a')).toBeGreaterThan(sentTo);
-  expect(bus.log('c').divergedFollowers).toHaveLength(1);
+  expect(bus.leader('c').diverged).toHaveLength(1);
 
   bus.start('a', votingStore(), run(2));
   bus.now += DIVERGENCE_PROBE_MS;
   meet(bus, 2);
-  bus.log('c').heard('a', run(2), bus.now);
+  bus.leader('c').heard('a', run(2), bus.now);
   bus.now += DIVERGENCE_PROBE_MS;
-  bus.log('c').heard('a', run(2), bus.now);
+  bus.leader('c').heard('a', run(2), bus.now);
   bus.settle('c');
-  expect(bus.log('c').divergedFollowers).toEqual([]);
+  expect(bus.leader('c').diverged).toEqual([]);
   expect(bus.log('a').divergedFrom).toBeNull();
   expect(bus.terms('a')).toEqual(bus.terms('c'));
 });

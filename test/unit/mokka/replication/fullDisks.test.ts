@@ -22,7 +22,7 @@ function pass(bus: LogBus): void {
   for (let round = 0; round < 4; round++) {
     bus.now += APPEND_RESEND_MS;
     bus.settle('a');
-    bus.log('a').heard('c', run(1), bus.now);
+    bus.leader('a').heard('c', run(1), bus.now);
     bus.settle('a');
   }
 }
@@ -54,15 +54,15 @@ test.each([
   const bus = fullBus(rooms);
   bus.isolate('b');
   bus.isolate('c');
-  bus.log('a').lost('b');
-  bus.log('a').lost('c');
+  bus.leader('a').lost('b');
+  bus.leader('a').lost('c');
   expect(bus.propose('a', 1).refused).toEqual(refused);
 });
 
 test('one that answers and is full, one that is away: there is no quorum with room', () => {
   const bus = fullBus({ b: 'full' });
   bus.isolate('c');
-  bus.log('a').lost('c');
+  bus.leader('a').lost('c');
   expect(bus.propose('a', 1).refused).toEqual(['STORE_FULL']);
 });
 
@@ -81,7 +81,7 @@ test('full disks take a trim, and room that it makes is told without an append',
   for (let nonce = 1; nonce <= 5; nonce++) bus.propose('a', nonce);
   bus.settle('a');
   for (const name of bus.names) fill(bus, name, 'full');
-  expect(bus.log('a').proposeTrim(4)).not.toBeNull();
+  expect(bus.leader('a').proposeTrim(4)).not.toBeNull();
   bus.settle('a');
   for (const name of bus.names) {
     bus.log(name).localLog.trim(Infinity);
@@ -104,7 +104,7 @@ describe('a follower whose last room is gone', () => {
     bus.settle('a');
     expect(bus.store('c').last?.index).toBe(held);
     expect(bus.log('a').localLog.commitIndex).toBe(bus.log('a').localLog.lastIndex);
-    expect(bus.log('a').matchIndexOf('c')).toBe(held);
+    expect(bus.leader('a').matchIndexOf('c')).toBe(held);
     const sent = bus.entriesSentTo('c');
     bus.propose('a', 5);
     pass(bus);
@@ -123,7 +123,7 @@ describe('a follower whose last room is gone', () => {
     for (let nonce = 2; nonce <= 6; nonce++) bus.propose('a', nonce);
     bus.settle('a');
     const floorIndex = bus.log('a').localLog.commitIndex - 1;
-    bus.log('a').proposeTrim(floorIndex);
+    bus.leader('a').proposeTrim(floorIndex);
     bus.settle('a');
     bus.log('a').localLog.trim(Infinity);
     pass(bus);
@@ -146,7 +146,7 @@ describe('what frees room, and what reads need, gets through', () => {
     for (let nonce = 5; nonce <= 8; nonce++) bus.propose('a', nonce);
     bus.settle('a');
     bus.isolate('b');
-    bus.log('a').lost('b');
+    bus.leader('a').lost('b');
     return bus;
   }
 
@@ -155,7 +155,7 @@ describe('what frees room, and what reads need, gets through', () => {
     for (let nonce = 1; nonce <= 4; nonce++) bus.propose('a', nonce);
     bus.settle('a');
     for (const name of bus.names) fill(bus, name, 'none');
-    bus.log('a').proposeTrim(3);
+    bus.leader('a').proposeTrim(3);
     pass(bus);
     expect(bus.log('a').localLog.commitIndex).toBe(bus.log('a').localLog.lastIndex);
   });
@@ -168,7 +168,7 @@ describe('what frees room, and what reads need, gets through', () => {
     const held = bus.store('c').last?.index;
     bus.propose('a', 5);
     bus.settle('a');
-    bus.log('a').proposeTrim(3);
+    bus.leader('a').proposeTrim(3);
     bus.settle('a');
     bus.log('a').localLog.trim(Infinity);
     pass(bus);
@@ -188,7 +188,7 @@ describe('what frees room, and what reads need, gets through', () => {
     const held = bus.store('c').last?.index ?? 0;
     for (let nonce = 5; nonce <= 8; nonce++) bus.propose('a', nonce);
     bus.settle('a');
-    bus.log('a').proposeTrim(held);
+    bus.leader('a').proposeTrim(held);
     bus.settle('a');
     bus.log('a').localLog.trim(Infinity);
     for (let round = 0; round < 3; round++) pass(bus);
@@ -198,7 +198,7 @@ describe('what frees room, and what reads need, gets through', () => {
 
   test('a trim, with the logs before it, where there is no quorum without that disk', () => {
     const bus = laggingBus();
-    expect(bus.log('a').proposeTrim(3)).not.toBeNull();
+    expect(bus.leader('a').proposeTrim(3)).not.toBeNull();
     pass(bus);
     const { commitIndex } = bus.log('a').localLog;
     expect([commitIndex, bus.store('c').last?.index]).toEqual([10, 10]);
@@ -219,12 +219,12 @@ describe('what frees room, and what reads need, gets through', () => {
     const bus = laggingBus();
     const held = bus.store('c').last?.index;
     refuse(bus);
-    bus.log('a').proposeTrim(3);
+    bus.leader('a').proposeTrim(3);
     const sent = bus.entriesSentTo('c');
     const seconds = 20;
     for (let ms = 0; ms < 1000 * seconds; ms += 10) {
       bus.now += 10;
-      bus.log('a').heard('c', run(1), bus.now);
+      bus.leader('a').heard('c', run(1), bus.now);
       bus.settle('a');
       expect(bus.propose('a', 9).refused).toEqual(['STORE_FULL']);
     }
@@ -260,14 +260,14 @@ test('where the logs match is found out with a follower that has no room, too', 
   bus.store('c').room = 'none';
   bus.elect('b', 2, ['a']);
   bus.log('c').follow(2, 'b');
-  bus.log('b').heard('c', run(1), bus.now);
+  bus.leader('b').heard('c', run(1), bus.now);
   bus.settle('b');
-  expect(bus.log('b').matchIndexOf('c')).toBe(1);
+  expect(bus.leader('b').matchIndexOf('c')).toBe(1);
 });
 
 test('a leader that hands over takes those with room, if there are any', () => {
   const bus = fullBus({ b: 'full' });
-  expect(bus.log('a').upToDateVoters).toEqual(['c']);
+  expect(bus.leader('a').upToDateVoters).toEqual(['c']);
   fill(bus, 'c', 'none');
-  expect(bus.log('a').upToDateVoters).toEqual(['b', 'c']);
+  expect(bus.leader('a').upToDateVoters).toEqual(['b', 'c']);
 });

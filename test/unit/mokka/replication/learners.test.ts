@@ -7,7 +7,7 @@ function withLearner(bus: LogBus, term: number): void {
   for (const name of bus.names) bus.store(name).saveHardState({ term, votedFor: 'a' });
   for (const name of ['b', 'd']) {
     bus.log(name).follow(term, 'a');
-    bus.log('a').heard(name, run(1), bus.now);
+    bus.leader('a').heard(name, run(1), bus.now);
   }
   bus.settle('a');
 }
@@ -16,7 +16,7 @@ test('a learner that has the whole log is no candidate for a handover', () => {
   const bus = new LogBus(['a', 'b', 'd']);
   withLearner(bus, 1);
   expect(bus.terms('d')).toEqual(bus.terms('a'));
-  expect(bus.log('a').upToDateVoters).toEqual(['b']);
+  expect(bus.leader('a').upToDateVoters).toEqual(['b']);
 });
 
 test('a leader whose only other voter has another history is blocked, although a learner agrees', () => {

@@ -200,7 +200,7 @@ describe('a follower that lies', () => {
     const before = bus.log('a').localLog.last?.index ?? 0;
     for (let n = 0; n < 1000; n++) {
       bus.now += 1;
-      bus.log('a').heard('c', run(n), bus.now);
+      bus.leader('a').heard('c', run(n), bus.now);
       for (const voter of [false, true, false])
         for (let epoch = n; epoch < n + 5; epoch++)
           bus.log('a').receive('c', appended({ incarnation: run(n), epoch, voter }), bus.now);
@@ -216,13 +216,13 @@ describe('a follower that lies', () => {
     const { last } = bus.log('a').localLog;
     const beyond = appended({ success: false, divergedAt: (last?.index ?? 0) + 1 });
     expect(() => bus.log('a').receive('c', beyond, 0)).toThrow(ProtocolError);
-    expect(bus.log('a').divergedFollowers).toEqual([]);
+    expect(bus.leader('a').diverged).toEqual([]);
     bus.log('a').receive('c', appended({ success: false, divergedAt: 1 }), 0);
-    expect(bus.log('a').divergedFollowers).toEqual([{ peer: 'c', index: 1 }]);
+    expect(bus.leader('a').diverged).toEqual([{ peer: 'c', index: 1 }]);
     bus.now += DIVERGENCE_PROBE_MS;
-    bus.log('a').heard('c', run(1), bus.now);
+    bus.leader('a').heard('c', run(1), bus.now);
     bus.settle('a');
-    expect(bus.log('a').divergedFollowers).toEqual([]);
+    expect(bus.leader('a').diverged).toEqual([]);
   });
 
   test('is a voter for as long as its process lives', () => {
@@ -263,9 +263,9 @@ describe('a follower that lies', () => {
         for (const next of steps) {
           if (next.do === 'appended') {
             blames(() => bus.log('a').receive('e', arrived(appended(next.fields)), bus.now));
-          } else if (next.do === 'heard') bus.log('a').heard('e', run(next.run), bus.now);
+          } else if (next.do === 'heard') bus.leader('a').heard('e', run(next.run), bus.now);
           else if (next.do === 'propose') bus.propose('a', ++nonce);
-          else if (next.do === 'lost') bus.log('a').lost('e');
+          else if (next.do === 'lost') bus.leader('a').lost('e');
           else if (next.do === 'wait') bus.now += next.ms;
           else bus.settle('a');
           const { commitIndex } = bus.log('a').localLog;

@@ -11,7 +11,7 @@ function caughtUpWithoutReadmission(): LogBus {
   bus.log('c').follow(1, 'a');
   bus.lostTypes.add('readmit');
   bus.now += PROCESS_MET_MS_MIN;
-  bus.log('a').heard('c', run(2), bus.now);
+  bus.leader('a').heard('c', run(2), bus.now);
   bus.settle('a');
   return bus;
 }
@@ -46,15 +46,15 @@ describe('a follower that lost its disk', () => {
     bus.log('c').follow(1, 'a');
     const outcome = bus.propose('a', 1);
     bus.now += PROCESS_MET_MS_MIN;
-    bus.log('a').heard('c', run(2), bus.now);
+    bus.leader('a').heard('c', run(2), bus.now);
     bus.settle('a');
     expect(bus.log('c').localLog.last?.logNumber).toBe(1);
     expect(outcome.committed).toHaveLength(0);
     expect(bus.store('c').membership).toBe('rejoining');
 
     bus.cut.clear();
-    bus.log('a').lost('b');
-    bus.log('a').heard('b', run(1), bus.now);
+    bus.leader('a').lost('b');
+    bus.leader('a').heard('b', run(1), bus.now);
     bus.settle('a');
     bus.settle('a');
     expect(outcome.committed).toHaveLength(1);
@@ -98,9 +98,9 @@ describe('a follower that lost its disk', () => {
       const outcome = bus.propose('a', 1);
       bus.log('a').flush(0);
       bus.now += PROCESS_MET_MS_MIN;
-      bus.log('a').heard('c', run(2), bus.now);
+      bus.leader('a').heard('c', run(2), bus.now);
       bus.now += PROCESS_MET_MS_MIN;
-      bus.log('a').heard('c', heard, bus.now);
+      bus.leader('a').heard('c', heard, bus.now);
       // Whatever epoch it names.
       for (let epoch = 0; epoch < 10; epoch++)
         for (const other of [run(1), run(2), run(3)].filter((name) => name !== heard))
@@ -119,21 +119,21 @@ describe('a follower that lost its disk', () => {
     const outcome = bus.propose('a', 1);
     bus.log('a').flush(bus.now);
     bus.now += PROCESS_MET_MS_MIN;
-    bus.log('a').heard('c', run(2), bus.now);
+    bus.leader('a').heard('c', run(2), bus.now);
     for (let epoch = 0; epoch < 10; epoch++) {
       bus.log('a').receive('c', counts(run(1), epoch), bus.now);
       bus.log('a').receive('c', { ...counts(run(2), epoch), voter: false }, bus.now);
     }
-    expect(bus.log('a').matchIndexOf('c')).toBe(2);
+    expect(bus.leader('a').matchIndexOf('c')).toBe(2);
     expect(outcome.committed).toHaveLength(0);
-    expect(bus.log('a').upToDateVoters).toEqual([]);
+    expect(bus.leader('a').upToDateVoters).toEqual([]);
   });
 
   test('what it claimed over a link that is lost does not count over the next one', () => {
     const bus = new LogBus(['a', 'b', 'c']);
     bus.elect('a', 1);
     bus.isolate('b');
-    bus.log('a').lost('c');
+    bus.leader('a').lost('c');
     // It has got the log again, and is no voter.
     const log = { ...bus.store('c').snapshot(), membership: 'rejoining' as const };
     bus.start('c', MemoryLogStore.from(log), run(2));
@@ -141,16 +141,16 @@ describe('a follower that lost its disk', () => {
     const outcome = bus.propose('a', 1);
     // Late words of its process before the loss, then the answers of the one after it.
     bus.now += PROCESS_MET_MS_MIN;
-    bus.log('a').heard('c', run(1), bus.now);
+    bus.leader('a').heard('c', run(1), bus.now);
     bus.settle('a');
     expect(outcome.committed).toHaveLength(0);
-    expect(bus.log('a').upToDateVoters).toEqual([]);
+    expect(bus.leader('a').upToDateVoters).toEqual([]);
   });
 
   test('is not asked to take over before it is a voter, though it holds all', () => {
     const bus = caughtUpWithoutReadmission();
-    expect(bus.log('a').matchIndexOf('c')).toBe(bus.log('a').localLog.last?.index);
-    expect(bus.log('a').upToDateVoters).toEqual(['b']);
+    expect(bus.leader('a').matchIndexOf('c')).toBe(bus.log('a').localLog.last?.index);
+    expect(bus.leader('a').upToDateVoters).toEqual(['b']);
   });
 
   test('is readmitted only when it holds the fence, whatever it is sent', () => {
@@ -165,7 +165,7 @@ describe('a follower that lost its disk', () => {
     bus.elect('a', 1);
     bus.isolate('c');
     bus.now += PROCESS_MET_MS_MIN;
-    bus.log('a').heard('c', run(2), bus.now);
+    bus.leader('a').heard('c', run(2), bus.now);
     for (let times = 0; times < 3; times++) {
       for (let epoch = 0; epoch < 10; epoch++)
         bus.log('a').receive('c', { ...counts(run(2), epoch), matchIndex: 1, voter: false }, bus.now);
@@ -204,17 +204,17 @@ describe('a follower that lost its disk', () => {
     bus.log('a').flush(bus.now);
     bus.lostTypes.clear();
     bus.isolate('b');
-    bus.log('a').lost('c');
-    bus.log('a').heard('c', run(1), bus.now + PROCESS_MET_MS_MIN);
+    bus.leader('a').lost('c');
+    bus.leader('a').heard('c', run(1), bus.now + PROCESS_MET_MS_MIN);
     bus.now += 2 * PROCESS_MET_MS_MIN;
-    bus.log('a').heard('c', run(1), bus.now);
+    bus.leader('a').heard('c', run(1), bus.now);
     bus.settle('a');
-    expect(bus.log('a').matchIndexOf('c')).toBe(2);
+    expect(bus.leader('a').matchIndexOf('c')).toBe(2);
     // An old copy of its directory was put back.
     bus.start('c', MemoryLogStore.from(old), run(2));
     bus.now += PROCESS_MET_MS_MIN;
-    bus.log('a').heard('c', run(2), bus.now);
-    expect(bus.log('a').matchIndexOf('c')).toBe(0);
+    bus.leader('a').heard('c', run(2), bus.now);
+    expect(bus.leader('a').matchIndexOf('c')).toBe(0);
   });
 
   test('is not readmitted by what was sent to its process before', () => {

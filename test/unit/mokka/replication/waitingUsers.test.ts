@@ -121,8 +121,8 @@ describe('the commitIndex that a leader of release 0.2.0 sends ahead of time', (
     bus.elect('a', 1);
     bus.start('c', new MemoryLogStore(), run(2));
     bus.log('c').follow(1, 'a');
-    bus.log('a').lost('c');
-    bus.log('a').heard('c', run(2), bus.now + PROCESS_MET_MS_MIN);
+    bus.leader('a').lost('c');
+    bus.leader('a').heard('c', run(2), bus.now + PROCESS_MET_MS_MIN);
     bus.lostTypes.add('readmit');
     bus.deliver();
     bus.propose('a', 1);

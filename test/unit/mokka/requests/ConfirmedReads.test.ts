@@ -1,7 +1,7 @@
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { READ_CONFIRM_RETRY_MS } from '../../../../src/limits';
-import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { ConfirmedReads } from '../../../../src/mokka/requests/ConfirmedReads';
+import { contextWith } from '../contextWith';
 
 const COMMITTED = 1;
 
@@ -11,12 +11,13 @@ function follower() {
   const questions: number[] = [];
   const ended: number[] = [];
   const reads = new ConfirmedReads(
-    { term: 1, agreedLeader: 'leader', leads: false },
+    contextWith({
+      send: (_to, message) => message.type === 'confirm' && questions.push(message.id),
+      clock: { now: () => now },
+    }),
+    { term: 1, agreedLeader: 'leader', leads: false, readIndex: null },
     { commitIndex: COMMITTED, floor: GENESIS, committedLog: () => null },
-    { confirmCommitIndex: () => undefined },
-    { send: (_to, message) => message.type === 'confirm' && questions.push(message.id) },
-    { now: () => now },
-    LOG_LIMITS,
+    { confirmLeadership: () => undefined },
   );
   return {
     questions,

@@ -5,6 +5,7 @@ import { TrimRequests } from '../../../../src/mokka/requests/TrimRequests';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { LogBus } from '../replication/LogBus';
 import { votersOf } from '../replication/votersOf';
+import { contextWith } from '../contextWith';
 
 /** Two nodes of a cluster with five logs: a leads, and b follows. */
 function trimsOf(
@@ -16,29 +17,30 @@ function trimsOf(
   sent: LogMessage[];
   pass: (ms: number) => void;
   carryOut: () => void;
-  wants: jest.Mock;
+  schedule: jest.Mock;
 } {
   const bus = new LogBus(['a', 'b', 'c']);
   bus.elect('a', 1);
   for (let nonce = 1; nonce <= 5; nonce++) bus.propose('a', nonce);
   bus.settle('a');
   const sent: LogMessage[] = [];
-  const wants = jest.fn();
+  const schedule = jest.fn();
   let now = 0;
   const trims = new TrimRequests(
+    contextWith({
+      send: (_, message) => sent.push(message),
+      flushes: { schedule },
+      clock: { now: () => now },
+    }),
     bus.log(name),
     { refusal: () => refusal },
-    { send: (_, message) => sent.push(message) },
-    { schedule: wants },
-    { now: () => now },
-    LOG_LIMITS,
   );
   const pass = (ms: number): void => trims.tick((now += ms));
   const carryOut = (): void => {
     bus.settle('a');
     for (const each of bus.names) bus.log(each).localLog.trim(Infinity);
   };
-  return { bus, trims, sent, pass, carryOut, wants };
+  return { bus, trims, sent, pass, carryOut, schedule };
 }
 
 test('the leader proposes a trim, which is answered once its own log has forgotten as much', async () => {
@@ -51,9 +53,9 @@ test('the leader proposes a trim, which is answered once its own log has forgott
 });
 
 test('the last log may be trimmed, too, and what is proposed is sent soon', async () => {
-  const { trims, pass, carryOut, wants } = trimsOf('a');
+  const { trims, pass, carryOut, schedule } = trimsOf('a');
   const trimmed = trims.trim(5);
-  expect(wants).toHaveBeenCalledTimes(1);
+  expect(schedule).toHaveBeenCalledTimes(1);
   carryOut();
   pass(1);
   trims.close();
@@ -87,7 +89,7 @@ test('a refusal ends what it is about, and only when the leader says it', async 
   const missing = trims.trim(6);
   trims.receive('c', { type: 'trimRefused', logNumber: 3 });
   trims.receive('a', { type: 'trimRefused', logNumber: 6 });
-  bus.log('a').proposeTrim(4);
+  bus.leader('a').proposeTrim(4);
   carryOut();
   pass(1);
   trims.close();
@@ -102,7 +104,7 @@ test('a follower asks its leader, again until its own log has forgotten as much'
   expect(sent).toEqual([{ type: 'trim', logNumber: 3 }]);
   pass(1);
   expect(sent).toHaveLength(2);
-  bus.log('a').proposeTrim(4);
+  bus.leader('a').proposeTrim(4);
   carryOut();
   pass(1);
   await expect(trimmed).resolves.toEqual({ floor: 3 });
@@ -117,7 +119,7 @@ test('on the leader a follower’s question becomes one entry, however often it 
 
 test('a follower that does not know yet what is forgotten has no more forgotten than it asks for', () => {
   const { bus, trims, carryOut } = trimsOf('a');
-  bus.log('a').proposeTrim(4);
+  bus.leader('a').proposeTrim(4);
   carryOut();
   const { lastIndex } = bus.log('a').localLog;
   for (const logNumber of [1, 3]) trims.receive('b', { type: 'trim', logNumber });

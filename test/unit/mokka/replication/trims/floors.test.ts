@@ -36,11 +36,11 @@ class Follower {
       limits: LOG_LIMITS,
       store: this.store,
       incarnation: run(1),
-      outbox: { send: (_, message) => this.sent.push(message) },
+      outbox: { send: (_, message) => this.sent.push(message), supports: () => false },
       drawIdentity: () => '1d'.repeat(16),
       wallClock: { now: () => 0 },
       onCommit: () => this.commits++,
-      mayReadmit: () => true,
+      savedRegisters: { mayReadmit: () => true },
       onSaved: () => this.log.saved(),
     });
     this.log.follow(3, 'leader');

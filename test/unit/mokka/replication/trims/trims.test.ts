@@ -20,7 +20,7 @@ function busWith(logs: number): LogBus {
 
 /** Trims up to a committed index, everywhere. */
 function trim(bus: LogBus, index: number): void {
-  expect(bus.log('a').proposeTrim(index)?.kind).toBe(EntryKind.Trim);
+  expect(bus.leader('a').proposeTrim(index)?.kind).toBe(EntryKind.Trim);
   bus.settle('a');
   for (const name of NAMES) carryOut(bus, name);
 }
@@ -41,7 +41,7 @@ function lastHashes(bus: LogBus): Set<string | undefined> {
 test('a trim is carried out once it is committed, on every node, and names what stood at the floor', () => {
   const bus = busWith(5);
   const at4 = bus.store('a').entryAt(4);
-  const entry = bus.log('a').proposeTrim(4);
+  const entry = bus.leader('a').proposeTrim(4);
   expect(entry === null ? null : entryTrim(entry)).toMatchObject({ identity: IDENTITY, floor: { index: 4 } });
   for (const name of NAMES) carryOut(bus, name);
   expect(floors(bus)).toEqual([0, 0, 0]);
@@ -56,11 +56,11 @@ test('a trim is carried out once it is committed, on every node, and names what 
 
 test('a trim to what is forgotten, or will be, is none; the log goes on as it was', () => {
   const bus = busWith(5);
-  bus.log('a').proposeTrim(4);
-  expect(bus.log('a').proposeTrim(3)).toBeNull();
+  bus.leader('a').proposeTrim(4);
+  expect(bus.leader('a').proposeTrim(3)).toBeNull();
   bus.settle('a');
   for (const name of NAMES) carryOut(bus, name);
-  expect(bus.log('a').proposeTrim(4)).toBeNull();
+  expect(bus.leader('a').proposeTrim(4)).toBeNull();
   const outcome = bus.propose('a', 6);
   bus.settle('a');
   expect(outcome.committed[0]).toMatchObject({ index: 8, logNumber: 6 });
@@ -71,13 +71,13 @@ test('of many trims that are asked for one is under way: the next is one entry, 
   const bus = busWith(9);
   const { localLog } = bus.log('a');
   const { lastIndex } = localLog;
-  for (let index = 2; index <= 8; index++) bus.log('a').proposeTrim(index);
+  for (let index = 2; index <= 8; index++) bus.leader('a').proposeTrim(index);
   expect(localLog.lastIndex).toBe(lastIndex + 1);
   bus.settle('a');
-  expect(bus.log('a').proposeTrim(8)).toBeNull();
+  expect(bus.leader('a').proposeTrim(8)).toBeNull();
   for (const name of NAMES) carryOut(bus, name);
   expect(localLog.floor.index).toBe(2);
-  expect(bus.log('a').proposeTrim(8)?.index).toBe(lastIndex + 2);
+  expect(bus.leader('a').proposeTrim(8)?.index).toBe(lastIndex + 2);
 });
 
 test('the retry of a push is found, whether its entry is forgotten or not; another log with its nonce is refused', () => {
@@ -98,8 +98,8 @@ test('a member that was away gets the floor, and what stands behind it', () => {
   trim(bus, 7);
   expect(floors(bus)).toEqual([7, 7, 0]);
   bus.cut.clear();
-  bus.log('a').lost('c');
-  bus.log('a').heard('c', run(1), (bus.now += 10_000));
+  bus.leader('a').lost('c');
+  bus.leader('a').heard('c', run(1), (bus.now += 10_000));
   bus.settle('a');
   expect(floors(bus)).toEqual([7, 7, 7]);
   expect(lastHashes(bus).size).toBe(1);
@@ -111,8 +111,8 @@ test('a member that lost its disk rejoins from the floor', () => {
   trim(bus, 5);
   bus.start('c', new MemoryLogStore(), run(2));
   bus.log('c').follow(1, 'a');
-  bus.log('a').lost('c');
-  bus.log('a').heard('c', run(2), (bus.now += 10_000));
+  bus.leader('a').lost('c');
+  bus.leader('a').heard('c', run(2), (bus.now += 10_000));
   for (let round = 0; round < 3; round++) bus.settle('a');
   expect(floors(bus)).toEqual([5, 5, 5]);
   expect(bus.store('c').membership).toBe('voter');
@@ -122,11 +122,11 @@ test('a member that lost its disk rejoins from the floor', () => {
 test('a member that holds more than the floor keeps it: its uncommitted end may be all that is cut', () => {
   const bus = busWith(5);
   // The leader's own log forgets at once; b has the trim, and has not carried it out.
-  bus.log('a').proposeTrim(4);
+  bus.leader('a').proposeTrim(4);
   bus.settle('a');
   carryOut(bus, 'a');
-  bus.log('a').lost('b');
-  bus.log('a').heard('b', run(1), (bus.now += 10_000));
+  bus.leader('a').lost('b');
+  bus.leader('a').heard('b', run(1), (bus.now += 10_000));
   const sentBefore = bus.entriesSentTo('b');
   bus.propose('a', 9);
   bus.settle('a');
@@ -138,7 +138,7 @@ test('a member that holds more than the floor keeps it: its uncommitted end may 
 
 test('a leader whose floor is lower than a follower’s finds where they match', () => {
   const bus = busWith(5);
-  bus.log('a').proposeTrim(5);
+  bus.leader('a').proposeTrim(5);
   bus.settle('a');
   carryOut(bus, 'b');
   carryOut(bus, 'c');
@@ -151,7 +151,7 @@ test('a leader whose floor is lower than a follower’s finds where they match',
 
 test('a trim that was committed before a restart is carried out after it', () => {
   const bus = busWith(5);
-  bus.log('a').proposeTrim(4);
+  bus.leader('a').proposeTrim(4);
   bus.settle('a');
   bus.log('b').saveAll();
   bus.start('b', bus.store('b'), run(2));
@@ -164,7 +164,7 @@ test('a trim that was committed before a restart is carried out after it', () =>
 
 test('a trim waits until nobody looks for own pushes in what it forgets', () => {
   const bus = busWith(5);
-  bus.log('a').proposeTrim(4);
+  bus.leader('a').proposeTrim(4);
   bus.settle('a');
   const { localLog } = bus.log('b');
   localLog.trim(3);
@@ -285,8 +285,8 @@ test('a member whose log begins at the floor recognises the retry of a push that
   const stored = bus.propose('a', 2).committed;
   trim(bus, 5);
   bus.cut.clear();
-  bus.log('a').lost('c');
-  bus.log('a').heard('c', run(1), (bus.now += 10_000));
+  bus.leader('a').lost('c');
+  bus.leader('a').heard('c', run(1), (bus.now += 10_000));
   for (let round = 0; round < 3; round++) bus.settle('a');
   expect(floors(bus)).toEqual([5, 5, 5]);
   bus.elect('c', 2);
