@@ -49,7 +49,7 @@ export interface NodeInfo extends MemberProgram {
   /** `voter`: a full member; `rejoining`: it lost its data and is catching up; `none`: it waits for its cluster. */
   readonly membership: Membership;
   /**
-   * Identifies the cluster, 32 hex digits. It is drawn anew when a cluster forms without data, and after a restore,
+   * Identifies the cluster, 32 hex digits. It is drawn again when a cluster forms without data, and after a restore,
    * even with the same keys. null: the node does not know it yet.
    */
   readonly identity?: string | null;
@@ -281,15 +281,15 @@ export interface StoredLogs {
   page(options?: PageOptions): Promise<StoredPage>;
   latest(key: string): Promise<Entry | null>;
   history(key: string, options?: HistoryOptions): Promise<StoredHistory>;
-  /** Yields pages of at least one log. `hasPlace`: the caller has already taken a place. */
+  /** Yields pages of at least one log. `hasPlace`: the caller has already called {@link takePlace}. */
   follow(
     options?: FollowOptions & { readonly hasPlace?: boolean },
   ): AsyncGenerator<readonly Entry[], void, undefined>;
   /**
-   * Reserves one of the places for readers that follow, for a caller that ends one `follow` and begins the next.
-   * Returns a function that releases the place; call it once.
+   * Reserves one of the slots for readers that follow, for a caller that ends one `follow` and begins the next.
+   * Returns a function that releases the slot; call it once.
    *
-   * @throws RequestError BUSY when all places are taken.
+   * @throws RequestError BUSY when all slots are taken.
    */
   takePlace(): () => void;
 }
@@ -393,7 +393,7 @@ export interface ClusterMembers {
   /** Counts the changes since the cluster was founded. */
   readonly version: number;
   /**
-   * What the change under way waits for, in a sentence; null: no change is under way. While the answering node knows no leader,
+   * A sentence that names the event that a running change waits for; null: no change is running. While the answering node knows no leader,
    * it says that the list may be old.
    */
   readonly waitsFor: string | null;
@@ -408,7 +408,7 @@ export interface ClusterName {
   readonly fingerprint: string;
 }
 
-/** What a cluster.json says that was written after the cluster's members have changed. */
+/** The additional content of a cluster.json that was written after the members changed. */
 export interface ChangedCluster {
   readonly founders: ClusterName;
   /** {@link ClusterMembers.version} when the file was written. */
@@ -423,7 +423,7 @@ export interface MemberApi {
   getMembers(): Promise<ClusterMembers>;
   /**
    * Resolves when a quorum has saved what is to change. The leader then does it step by step, and so does each later leader.
-   * A change that is done or under way already does nothing again.
+   * A change that is done or running already does nothing again.
    *
    * @throws RequestError Nothing was changed: BAD_ARGUMENT, NOT_FOUND (there never was such a member), CHANGE_REFUSED (with
    * the reason), NO_LEADER, BUSY, NODE_UNREACHABLE. It may be changed: UNKNOWN_OUTCOME.

@@ -37,7 +37,7 @@ export const PUSHES_WAITING_BYTES_MAX = 256 * MiB;
 
 /**
  * Memory that an unanswered push takes in addition to its key and value, bytes: its promise, the node's notes on it,
- * its places in lists. This is an estimate. It is counted for each push, so that tiny pushes cannot use unlimited
+ * its slots in lists. This is an estimate. It is counted for each push, so that tiny pushes cannot use unlimited
  * memory.
  */
 export const PUSH_BYTES_OWN = KiB;

@@ -14,7 +14,7 @@ export const CLOCK_JUMP_REST_MS = 3_600_000;
 
 /**
  * How often a leader checks whether its log has more than the settings retain, ms, and how many files of its store it
- * looks at each time.
+ * reads at each poll.
  */
 export const RETAIN_POLL_MS = 60_000;
 export const RETAIN_PARTS_A_POLL = 64;

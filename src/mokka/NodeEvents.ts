@@ -4,7 +4,7 @@ import type { NodeModel } from 'mokka/dist/consensus/models/NodeModel';
 export interface NodeEvents {
   /** The node's state or term, or the leader that it knows, is another. */
   state: [];
-  /** The index of the last log that this node knows to be committed; told at each rise, not for each log. */
+  /** The index of the last log that this node knows to be committed; emitted at each rise, not for each log. */
   commit: [index: number];
   /** Something failed that the node goes on without. */
   error: [error: Error];

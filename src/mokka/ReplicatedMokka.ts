@@ -48,7 +48,7 @@ import { NodeView, type LinkState, type NodeVitals } from './status/NodeView';
 
 export interface ReplicatedMokkaSettings extends ElectionSettings {
   /**
-   * Addresses of all members, this node's included, in the same order on every node: a member's INDEX is its place
+   * Addresses of all members, this node's included, in the same order on every node: a member's INDEX is its position
    * here. Only these can join.
    */
   readonly members: readonly string[];
@@ -56,7 +56,7 @@ export interface ReplicatedMokkaSettings extends ElectionSettings {
   readonly retain?: Retain | null;
 }
 
-/** The settings of release 0.1.0. They list no members: every peer that joins is one. */
+/** For earlier releases: the settings of 0.1.0. They list no members: every peer that joins is one. */
 export interface JoiningSettings extends Omit<ReplicatedMokkaSettings, 'members'> {
   /**
    * This node's INDEX. Its peers get the other numbers in the order in which they join. So every node must join them in
@@ -100,7 +100,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly nodeReads: NodeReads;
   private readonly trims: TrimRequests;
   private readonly receiver: MessageReceiver;
-  /** Told the time every few ms. */
+  /** The parts that get a tick every few ms, in this order. */
   private readonly timed: readonly { tick(now: number): void }[];
   private readonly flushes = new FlushTurn(() => this.step(this.flush));
   private readonly earlyTicks: EarlyTicks;
@@ -111,7 +111,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private knownTerm = 0;
   /** The last leader that this node's pushes went to, and its term. */
   private pushedTo: { readonly leader: string | null; readonly term: number } = { leader: null, term: 0 };
-  /** The number that the last 'commit' event told. */
+  /** The number that the last 'commit' event had. */
   private emittedLogNumber: number;
   private leaderChanges = 0;
   private readonly handover: Handover;
@@ -230,7 +230,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return this.nodeReads.committedLog;
   }
 
-  /** Whether the cluster's name changes with each peer that joins. The settings then list no members. */
+  /** For earlier releases: the settings list no members, so the cluster's name changes with each peer that joins. */
   protected get isNamedByPeers(): boolean {
     return this.joined.isNamedByPeers;
   }
@@ -240,7 +240,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.warnings.push(warning);
   }
 
-  /** The state of this node, without a question to another. @throws RequestError NODE_UNREACHABLE when it has stopped */
+  /** The state of this node, without a request to another. @throws RequestError NODE_UNREACHABLE when it has stopped */
   vitals(): NodeVitals {
     const { leaderChanges, adds, writes, logApi, nodeReads } = this;
     return {
@@ -347,7 +347,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** This node has learned which cluster it is of. */
   protected identityLearned(): void {
-    // Only links tell their peers.
+    // Only a subclass with links reports that to its peers.
   }
 
   private newLog(limits: LogLimits): ReplicatedLog {
@@ -469,7 +469,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.pushesGoTo(this.leader, this.term);
   }
 
-  /** Sends pushes again to a new leader. A leader that was only out of sight still has them. */
+  /** Sends pushes again to a new leader. A leader that was only unreachable for a while still has them. */
   private pushesGoTo(leader: string | null, term: number): void {
     if (leader === null || (leader === this.pushedTo.leader && term === this.pushedTo.term)) return;
     this.pushedTo = { leader, term };

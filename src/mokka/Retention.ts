@@ -15,7 +15,7 @@ import type { ReadableLog } from './log/LocalLog';
 const DAY_MS = 86_400_000;
 
 /**
- * Trims the log as `settings.retain` says. The leader looks now and then. It proposes a trim when one of the settings lets a
+ * Trims the log as `settings.retain` says. The leader polls its store now and then. It proposes a trim when one of the settings lets a
  * whole file of its store go.
  *
  * `logs` and `days` keep the entries by which repeated pushes are recognised, so that no push becomes too old sooner than
@@ -128,7 +128,7 @@ export class LogAge {
     let reads = 0;
     let first = floorIndex + 1;
     for (const { last } of parts) {
-      // The next look begins there.
+      // The next poll begins there.
       if (!this.dates.has(last) && ++reads > RETAIN_PARTS_A_POLL) break;
       const begun = this.dateOf(first);
       if (begun <= now) counting = Math.max(counting, begun);

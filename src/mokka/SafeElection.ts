@@ -406,7 +406,7 @@ export abstract class SafeElection extends Mokka {
     this.slowDiskLog.wrote({ place: this.store.place, writeMs, ...this.timing }, now);
   }
 
-  // Only for subclasses of earlier releases: `guard` is of 0.2.0 and 0.1.0, the others of 0.1.0. The node does not call them.
+  // For earlier releases: their subclasses may call these. `guard` is of 0.2.0 and 0.1.0, the others of 0.1.0.
 
   protected guard(work: () => void, from?: string): void {
     this.step(work, from);

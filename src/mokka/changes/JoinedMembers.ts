@@ -138,7 +138,7 @@ export class JoinedMembers implements PresentMembers {
     return changed?.founders ?? clusterNameOf(listed?.map((address) => keyOf({ address })) ?? this.keys);
   }
 
-  /** Whether the founders are the peers that join, because the settings list no members. */
+  /** For earlier releases: whether the founders are the peers that join, because the settings list no members. */
   get isNamedByPeers(): boolean {
     return this.parts.changed === null && this.parts.listed === undefined;
   }
@@ -223,11 +223,11 @@ export function memberKeys(members: readonly string[], self: string): string[] {
 }
 
 /**
- * The members as a node's settings list them, this node among them. A member's number is its place, unless numbers are given.
+ * The members as a node's settings list them, this node among them. A member's number is its position, unless numbers are given.
  *
  * @throws StartError BAD_CONFIG, as {@link memberKeys}
  */
-export function listedMembers(
+function listedMembers(
   members: readonly string[],
   self: string,
   numbers: readonly number[] = [...members.keys()],
@@ -237,7 +237,7 @@ export function listedMembers(
 }
 
 /**
- * The members of a node whose settings list none, as in 0.1.0. The node has its own number. The peers get the other numbers
+ * For earlier releases: the members of a node whose settings list none, as in 0.1.0. The node has its own number. The peers get the other numbers
  * in the order in which they join. Example: node 1 joins A, then B, then C. A is 0, B is 2 and C is 3.
  *
  * @param peers by public key, in that order.
@@ -267,7 +267,7 @@ export function joinedMembers(
 }
 
 /**
- * `changed` for a program that does not pass it, as none did before 0.3.0. It is that of the store's cluster.json.
+ * For earlier releases: `changed` for a program that does not pass it, as none did before 0.3.0. It is that of the store's cluster.json.
  *
  * @param listed the program's members. If one of them is not in the file, the file does not count.
  */

@@ -40,7 +40,7 @@ interface PendingChange {
 }
 
 /**
- * Changes the members on the leader. What people ask for is saved in the register first, so a later leader goes on with it.
+ * Changes the members on the leader. A requested change is saved in the register first, so a later leader goes on with it.
  * Then each step follows when the one before is safe (docs/consensus.md, Members):
  * - A majority of the voters has the present register on disk, and is in the leader's term.
  * - The leader has committed an entry of its term, and a majority of the present voters has all that is committed.
@@ -58,7 +58,7 @@ export class MemberChanges {
     private readonly leader: ChangingLeader,
   ) {}
 
-  /** Takes a request. Returns false if too many wait: whoever gets no answer asks again. */
+  /** Takes a request. Returns false if too many wait: the node that gets no answer sends it again. */
   request(change: MemberChange, done: PendingChange['done']): boolean {
     this.follow();
     if (this.waiting.length >= MEMBER_CHANGES_WAITING_MAX) return false;

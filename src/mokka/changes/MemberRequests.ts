@@ -32,7 +32,7 @@ interface WaitingRequest {
   readonly deadlineAt: number;
   readonly resolve: (members: Promise<ClusterMembers>) => void;
   readonly reject: (error: RequestError) => void;
-  /** When the leader was last asked; -Infinity: never. */
+  /** When it was last sent to the leader; -Infinity: never. */
   sentAt: number;
   /** The version of the register that has the change; null: the leader has not answered yet. */
   savedAs: number | null;
@@ -85,7 +85,7 @@ export class MemberRequests implements MemberApi {
     return new Promise((resolve, reject) => {
       const deadlineAt = this.parts.clock.now() + deadlineMs;
       const id = ++this.lastId;
-      // The next tick asks. A write that fails then ends the node, and not this call alone.
+      // The next tick sends it. A write that fails then ends the node, and not this call alone.
       this.waiting.add({ id, change, deadlineAt, resolve, reject, sentAt: -Infinity, savedAs: null });
     });
   }
@@ -209,10 +209,10 @@ function notAnswered(): RequestError {
   );
 }
 
-/** Instead of what a change waits for, while no member leads. The node has been cut off or removed, or an election is under way. */
+/** The text of `waitsFor` while no member leads. The node has been cut off or removed, or an election is running. */
 const UNLED = 'this node knows no leader: the list may be old; info says why';
 
-/** The result of `members`: the register, with what is known of each member now. */
+/** The result of `members`: the register, with each member's present status. */
 export function clusterMembers(
   { version, members }: Pick<MemberRegister, 'version' | 'members'>,
   statuses: readonly MemberStatus[],

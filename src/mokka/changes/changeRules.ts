@@ -1,3 +1,4 @@
+/** The rules for changes of members: `planChange` records a request, and `nextChange` promotes and removes members. */
 import { LEARNER_BEHIND_MAX, MEMBERS_MAX } from '../../limits';
 import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
 import { keyOf, isLoopback, parseAddress, placeOf } from '../../config/members/Member';
@@ -16,14 +17,14 @@ export interface MembersView {
   behind(publicKey: string): number | null;
 }
 
-/** What the leader does next with its members. */
+/** The leader's next step with its members. */
 export type NextChange =
   | { readonly do: 'save'; readonly members: readonly RegisteredMember[] }
   /** The leader itself is to leave, so another member must lead. */
   | { readonly do: 'hand over' };
 
 /**
- * The next step towards what people have asked for; null if there is nothing to do yet. Each step adds or removes one voter at
+ * The next step towards the requested changes; null if there is nothing to do yet. Each step adds or removes one voter at
  * most. So a majority before the step and one after it share a member.
  */
 export function nextChange({ members }: MemberRegister, view: MembersView): NextChange | null {
@@ -38,7 +39,7 @@ export function nextChange({ members }: MemberRegister, view: MembersView): Next
  * The names of the voters that do not answer, if too few others answer for a majority of these members; null if a majority
  * answers.
  */
-export function missingVoters(
+function missingVoters(
   members: readonly RegisteredMember[],
   view: MembersView,
 ): readonly RegisteredMember[] | null {
@@ -93,8 +94,8 @@ function answers(member: RegisteredMember, view: MembersView): boolean {
 type ChangePlan = Pick<MemberRegister, 'members' | 'nextNumber'>;
 
 /**
- * Writes into the members what a person asks for. {@link nextChange} then does it step by step. Returns null if it is done or
- * under way already, so each request can be repeated.
+ * Records a requested change in the members. {@link nextChange} then carries it out step by step. Returns null if it is done or
+ * recorded already, so each request can be repeated.
  */
 export function planChange(
   register: MemberRegister,
@@ -155,7 +156,7 @@ function keptBeside(
   return old === undefined || old === known || old.role === 'leaving' ? null : old.number;
 }
 
-/** How many voters there are once all is done that people have asked for. */
+/** How many voters there are once all requested changes are done. */
 function finalVoterCount({ members }: MemberRegister): number {
   const stays = (wanted: number | undefined): boolean =>
     members.some(({ number, role }) => number === wanted && role === 'voter');
@@ -185,7 +186,7 @@ function removal(
 }
 
 /**
- * A new key takes the place of a lost or stolen one on the same machine. Both cannot listen there, so the old member leaves
+ * A new key replaces a lost or stolen one on the same machine. Both cannot listen there, so the old member leaves
  * before the new one has caught up. This is one step, because the new one does not vote yet.
  */
 function swap(
@@ -236,7 +237,7 @@ function move(
   };
 }
 
-/** What to do first to move a member that runs. Without one of two voters there is no leader to make the change. */
+/** The first step to move a member that runs. Without one of two voters there is no leader to make the change. */
 function wayToMove(member: RegisteredMember, voters: number): string {
   if (!votes(member) || voters > 2) return 'stop it first';
   return voters === 2 ? 'remove it, then add it again' : `replace node ${member.number} by this address`;

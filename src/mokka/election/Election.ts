@@ -16,7 +16,7 @@ import { PreVote } from './PreVote';
  * role out. It has no socket, timer or clock of its own. Each rule is in a part of it: {@link Ballot}, {@link PreVote},
  * {@link ElectionTimer}, {@link Leadership}, {@link Joining}.
  *
- * npm's Mokka still counts the votes and checks the proof of a leader: {@link ElectionNode} is what the rules see of it.
+ * npm's Mokka still counts the votes and checks the proof of a leader: {@link ElectionNode} is the rules' interface to it.
  */
 export class Election {
   readonly ballot: Ballot;
@@ -169,12 +169,12 @@ export class Election {
     this.node.send(publicKey, PacketType.HANDOVER, {});
   }
 
-  /** Members that a forming cluster still waits for; empty when this node has its place. */
+  /** Members that a forming cluster still waits for; empty once this node has joined. */
   get missingMembers(): string[] {
     return this.joining.missingMembers;
   }
 
-  /** Whether this node has no place, and still listens for an existing cluster. */
+  /** Whether this node has not joined, and still listens for an existing cluster. */
   get isListening(): boolean {
     return this.joining.isListening;
   }
@@ -183,7 +183,7 @@ export class Election {
     return this.parts.clock.now();
   }
 
-  /** A higher term ends this node's role in its own term (Raft, 5.1). A node without a place has no term to keep. */
+  /** A higher term ends this node's role in its own term (Raft, 5.1). A node that has not joined has no term to keep. */
   private enterTerm(term: number): void {
     if (this.joining.hasJoined) this.node.becomeFollower(Math.min(term, this.ballot.reachableTerm));
   }
@@ -192,7 +192,7 @@ export class Election {
 
   /** Whether a heartbeat may be of a leader of this term or a later one; else it is answered, and that is all. */
   private mayFollow(packet: PacketOf<typeof PacketType.HEARTBEAT>): boolean {
-    // A node without a place learns of the leader's log from the answers to its hellos.
+    // A node that has not joined learns of the leader's log from the answers to its hellos.
     if (!this.joining.hasJoined) return false;
     const { publicKey: from, term, proof } = packet;
     // The proof is checked by the electors in the leader's register, which this node must have first.
@@ -224,6 +224,7 @@ export class Election {
 
   // Voting.
 
+  /** RequestVote (Raft, figure 2). {@link Ballot.grant} decides, and saves the vote. */
   private answerVote({ publicKey: candidate, term, data }: PacketOf<typeof PacketType.VOTE>): void {
     if (!this.mayVote) return;
     const { nonce } = data;

@@ -7,7 +7,7 @@ import type { WriteTimes } from './WriteTimes';
 /** A node's part in its term (Raft, 5.1). */
 export type Role = 'follower' | 'candidate' | 'leader';
 
-/** A node as the rules of election see it: what it is in its term, and its links to the other members. */
+/** A node as the rules of election see it: its role in its term, and its links to the other members. */
 export interface ElectionNode {
   readonly publicKey: string;
   /** Public keys of the other members, whether they vote or not. */
@@ -16,7 +16,7 @@ export interface ElectionNode {
   readonly term: number;
   /** The leader that it follows, or itself when it leads; null: it knows of none. */
   readonly leader: string | null;
-  /** What proves that its leader was elected. */
+  /** The proof that its leader was elected. */
   readonly proof: string | null;
   /** On a candidate: names this candidacy, among several of one term. */
   readonly candidacyNonce: number;
@@ -32,7 +32,7 @@ export interface ElectionNode {
 
   signVote(candidate: string, term: number, nonce: number): string;
 
-  /** Sends a packet, or loses it. What every packet says of its sender is added. Returns at once and never throws. */
+  /** Sends a packet, or loses it. The sender's state is added. Returns at once and never throws. */
   send<Type extends ElectionPacket['type']>(to: string, type: Type, data: PacketData<Type>): void;
 }
 
@@ -44,7 +44,7 @@ export interface ElectionTiming {
   readonly electionTimeout: number;
 }
 
-/** What a Mokka logger must have; bunyan's fits. */
+/** The methods of a Mokka logger. bunyan's has them. */
 export interface ElectionLogger {
   error(...fields: unknown[]): void;
   warn(...fields: unknown[]): void;
@@ -53,7 +53,7 @@ export interface ElectionLogger {
   trace(...fields: unknown[]): void;
 }
 
-/** What the rules of election are given. */
+/** The parts that the rules of election work with. */
 export interface ElectionParts {
   readonly node: ElectionNode;
   readonly store: LogStore;

@@ -8,7 +8,7 @@ import type { ElectionNode, ElectionParts } from './ElectionNode';
 import type { ElectionTimer } from './ElectionTimer';
 
 /**
- * How a node without a place in the cluster finds one: it says hello to all members, and what they answer decides
+ * How a node without data joins its cluster: it sends a hello to all members, and their answers decide
  * whether the cluster forms or the node rejoins it ({@link Forming} has the rule).
  *
  * The log may also be on members that this node's cluster.json does not list. They call this node, as {@link Strangers}. So it
@@ -19,7 +19,7 @@ export class Joining {
   private readonly node: ElectionNode;
   private readonly store: LogStore;
   private saidHelloAt = 0;
-  /** Whether the cluster has formed already, and this node is to find its place in it. */
+  /** Whether the cluster has formed already, and this node is to rejoin it. */
   private isFormed: boolean;
   /** Heartbeats for which it still listens. They are counted, because a node that does not get to run hears nobody. */
   private listensFor: number;
@@ -47,13 +47,13 @@ export class Joining {
     return !this.hasJoined && !this.isFormed && this.listensFor > 0;
   }
 
-  /** Members that a forming cluster still waits for; empty when this node has its place. */
+  /** Members that a forming cluster still waits for; empty once this node has joined. */
   get missingMembers(): string[] {
     const forms = !this.hasJoined && !this.isFormed;
     return forms ? this.forming.missing(this.node.peers) : [];
   }
 
-  /** Called every few ms while this node has no place. */
+  /** Called every few ms until this node has joined. */
   tick(now: number): void {
     if (now - this.saidHelloAt < this.parts.timing.heartbeat) return;
     this.saidHelloAt = now;
@@ -135,15 +135,15 @@ export interface HelloAnswer {
 /** The next action of a member without a marker. */
 export type Decision =
   | { readonly join: 'wait' }
-  /** All are to be asked once more, with another {@link Forming.hello}. */
+  /** All get one more hello, with another {@link Forming.hello}. */
   | { readonly join: 'next round' }
   | { readonly join: 'rejoin' }
   /** It must not vote in a term up to `termFloor`. */
   | { readonly join: 'form'; readonly termFloor: number };
 
 /**
- * How a member without a marker finds its place (docs/consensus.md, Forming). It may be new, or may have lost its disk, and
- * cannot tell which. Only answers to its own hellos count, so all that it learns is younger than its loss.
+ * Decides how a member without a marker joins (docs/consensus.md, Forming). It may be new, or may have lost its disk, and
+ * cannot know which. Only answers to its own hellos count, so all that it learns is younger than its loss.
  *
  * - One member holds entries: a cluster exists, so rejoin it.
  * - All have answered twice and none held an entry: no entry that this member held counts towards a commit, so form the
@@ -171,8 +171,8 @@ export class Forming {
   private answers = new Map<string, HelloAnswer>();
 
   /**
-   * The question in a hello: the round, which the answer repeats, and the lowest term that the answer may have (0: any). That
-   * term does not bind a member that holds entries, or that has no place itself.
+   * The content of the next hello: the round, which the answer repeats, and the lowest term that the answer may have (0: any). That
+   * term does not bind a member that holds entries, or that has not joined itself.
    */
   get hello(): { readonly round: number; readonly termAtLeast: number } {
     if (this.first === null) return { round: 1, termAtLeast: 0 };
@@ -185,7 +185,7 @@ export class Forming {
     if (member.lastPosition > 0 || round === this.hello.round) this.answers.set(publicKey, member);
   }
 
-  /** Members that have not answered the question yet. */
+  /** Members that have not answered this round yet. */
   missing(peers: Iterable<string>): string[] {
     return [...peers].filter((peer) => !this.answers.has(peer));
   }

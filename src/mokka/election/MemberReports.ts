@@ -2,7 +2,7 @@ import type { MemberProgram } from '../../api';
 import { MEMBER_REPORT_MS } from '../../limits';
 import type { SenderState } from '../messages/ElectionPacket';
 
-/** The releases that do not report their version, by their version of the protocol. Each speaks another one. */
+/** For earlier releases: those that do not report their version, by their version of the protocol. Each speaks another one. */
 const SILENT_RELEASES: ReadonlyMap<number | null, string> = new Map([[7, '0.2.0']]);
 
 /**

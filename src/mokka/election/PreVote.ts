@@ -36,7 +36,7 @@ export class PreVote {
     for (const peer of node.peers) node.send(peer, PacketType.PRE_VOTE, { round });
   }
 
-  /** Answers to the last question no longer count. */
+  /** Answers to the last round no longer count. */
   end(): void {
     this.current = null;
   }

@@ -281,7 +281,7 @@ export class LocalLog {
 
   /**
    * Makes a leader's next entry: a trim of all entries up to a committed index. Returns null if they are trimmed
-   * already, if this node does not know its cluster's identity yet, or if another trim is under way. So trims are made
+   * already, if this node does not know its cluster's identity yet, or if another trim is pending. So trims are made
    * one after the other, however many are requested.
    */
   stageTrim(term: number, createdAt: number, floorIndex: number): Entry | null {
@@ -541,7 +541,7 @@ function follow(entries: readonly Entry[], after: LogPoint | null): boolean {
 }
 
 /** Counts the bytes of the entries that a leader has made and that are not committed yet. */
-export class UncommittedBytes {
+class UncommittedBytes {
   /** The size of each such entry, in order. */
   private readonly sizes = new Deque<number>();
   /** The index of the first such entry. */

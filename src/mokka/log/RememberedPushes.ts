@@ -23,7 +23,7 @@ interface Generation {
   /** The number of the range; NONE while the table is out of date. */
   number: number;
   /**
-   * The table uses open addressing. A place holds FREE, or a slot of the ring plus one. The slot may hold another push
+   * The table uses open addressing. A bucket holds FREE, or a slot of the ring plus one. The slot may hold another push
    * by now.
    */
   readonly table: Int32Array;
@@ -47,7 +47,7 @@ const GENERATIONS = 8;
  *
  * Every entry passes here, on every node, so it must be cheap. The window is a ring of plain numbers, by index. A Map
  * with as many nonces, which come and go, took a fifth of a follower's time. Hash tables lead from a push to its slot
- * in the ring. The slot decides: if it holds another push by now, the table's place is out of date. So no push is ever
+ * in the ring. The slot decides: if it holds another push by now, the table's bucket is out of date. So no push is ever
  * removed from a table, which would take a tenth of the time. Instead the window is divided into generations with a
  * table each. A table is cleared as a whole when its generation has left the window.
  *
@@ -241,7 +241,7 @@ export class RememberedPushes {
     if (session.count === 0) this.sessions.delete(session.name);
   }
 
-  /** Returns the place in a table that leads to a push, or the free place where it belongs. */
+  /** Returns the bucket of a table that leads to a push, or the free bucket where it belongs. */
   private bucketOf(table: Int32Array, session: Session, nonce: number): number {
     let hash = Math.imul((nonce | 0) ^ session.salt, SPREAD) ^ Math.floor(nonce / TWO_TO_32);
     hash = Math.imul(hash ^ (hash >>> 15), SPREAD);

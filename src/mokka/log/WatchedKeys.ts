@@ -14,7 +14,7 @@ interface WatchedKey {
    * since.
    */
   last: number | null;
-  /** The watch may be dropped to make room for others. */
+  /** The watch may be dropped for another one. */
   isEvictable: boolean;
 }
 
@@ -52,8 +52,8 @@ export class WatchedKeys {
    * Returns whether the last log of a push's key is known. If not, a search for it begins.
    *
    * @param staged the entries that are not in the store yet
-   * @param isNext whether the push is the next one to be proposed. Then its key is searched for first. If there is no
-   * room for it, the oldest watch is dropped.
+   * @param isNext whether the push is the next one to be proposed. Then its key is searched for first. If the limit of watches
+   * is reached, the oldest watch is dropped.
    */
   watch(payload: Buffer, staged: readonly Entry[], isNext: boolean): boolean {
     const key = payloadKey(payload);

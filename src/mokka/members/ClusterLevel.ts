@@ -137,7 +137,7 @@ export class ClusterLevel {
 
   private raise(level: number): void {
     const { store, onRaised } = this.parts;
-    // A member that has no place in the cluster yet cannot save a level. It learns the level again once it has a place.
+    // A member that has not joined the cluster yet cannot save a level. It learns the level again once it has joined.
     if (store.membership === 'none') return;
     store.setLevel?.(level);
     onRaised();

@@ -157,7 +157,7 @@ export function votes({ role }: Pick<RegisteredMember, 'role'>): boolean {
   return role !== 'learner';
 }
 
-/** The members that count towards a majority. Votes, commits, heartbeats, registers and levels are all counted by this one definition. */
+// Quorums. Votes, commits, heartbeats, registers and levels are all counted by this one definition.
 
 /** The voters by a register of members. */
 export interface Voters {

@@ -24,7 +24,7 @@ export const PacketType = {
   /** Answer to a heartbeat. */
   HEARD: 22,
   /**
-   * Asks who leads: from a member that has no place in the cluster yet, or waits for readmission. Each member also sends it
+   * Asks who leads: from a member that has not joined the cluster yet, or waits for readmission. Each member also sends it
    * on a new link, so that both ends know each other's state.
    */
   HELLO: 23,

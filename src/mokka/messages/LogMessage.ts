@@ -5,7 +5,7 @@ import type { Room } from '../../storage/LogStore';
 import type { PushedEntry } from '../../entry/LogPoint';
 
 /**
- * Messages of the log: what they mean. `replication/`, `pushes/` and `questions/` have their forms on the wire. Decoding
+ * Messages of the log: their meaning. `v7.ts` and the later versions have their encodings. Decoding
  * checks the limits of every field, so the code after it trusts them.
  */
 export type LogMessage =
@@ -131,7 +131,7 @@ export interface ForwardMessage {
 /** The same for consecutive pushes of one PushSequence. Since protocol 9. */
 export interface ForwardInOrderMessage {
   readonly type: 'forwardInOrder';
-  /** The place of the first push. */
+  /** The position of the first push. */
   readonly first: PushOrder;
   readonly pushes: readonly ForwardedPush[];
 }
@@ -158,7 +158,7 @@ export interface ConfirmedMessage {
   readonly type: 'confirmed';
   readonly id: number;
   /**
-   * The leader's commitIndex at the time of the question, if a quorum has confirmed since then that it leads; else
+   * The leader's commitIndex at the time of the request, if a quorum has confirmed since then that it leads; else
    * null.
    */
   readonly commitIndex: number | null;
@@ -231,7 +231,7 @@ export interface ForwardedPush {
   readonly payload: Buffer;
 }
 
-/** The place of a push in a PushSequence. */
+/** The position of a push in a PushSequence. */
 export interface PushOrder {
   /** The id of the sequence. */
   readonly sequence: number;

@@ -1,74 +1,24 @@
+/** Encodes and decodes the messages of the log, in the protocol version of a link. */
 import { Packr, Unpackr } from 'msgpackr';
 import type { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../transport/hello';
 import { invariant, ProtocolError } from '../../errors';
 import type { LogMessage } from './LogMessage';
-import type { MessageCodec } from './fields';
-import {
-  answersV7,
-  forwardV7,
-  askLagsV7,
-  confirmV7,
-  confirmedV7,
-  lagsV7,
-  trimV7,
-  trimRefusedV7,
-  appendV7,
-  appendedV7,
-  commitV7,
-  readmitV7,
-} from './v7';
-import { forwardInOrderV9, readersV9 } from './v9';
-import { changeMembersV8, lagsV8, membersChangedV8, askReceiptsV8, neededV8, receiptsV8 } from './v8';
-
-/** Every message by its type. */
-export type Messages = { readonly [Message in LogMessage as Message['type']]: Message };
-
-/** The form of every message. */
-type AllCodecs = { readonly [Type in keyof Messages]: MessageCodec<Messages[Type]> };
-
-/** The forms that a protocol version speaks. */
-export type Codecs = Partial<AllCodecs>;
-
-/** Release 0.2.0 speaks this version. The forms of a released version never change (docs/developing.md). */
-const VERSION_7 = {
-  append: appendV7,
-  appended: appendedV7,
-  readmit: readmitV7,
-  commit: commitV7,
-  forward: forwardV7,
-  answers: answersV7,
-  confirm: confirmV7,
-  confirmed: confirmedV7,
-  askLags: askLagsV7,
-  lags: lagsV7,
-  trim: trimV7,
-  trimRefused: trimRefusedV7,
-} satisfies Codecs;
-
-/** Release 0.3.0 speaks this version. */
-const VERSION_8 = {
-  ...VERSION_7,
-  askReceipts: askReceiptsV8,
-  receipts: receiptsV8,
-  needed: neededV8,
-  lags: lagsV8,
-  changeMembers: changeMembersV8,
-  membersChanged: membersChangedV8,
-} satisfies Codecs;
-
-const VERSION_9 = { ...VERSION_8, forwardInOrder: forwardInOrderV9, readers: readersV9 } satisfies Codecs;
+import type { AllCodecs, Codecs, Messages } from './fields';
+import { VERSION_7 } from './v7';
+import { VERSION_8 } from './v8';
+import { VERSION_9 } from './v9';
 
 type Lowest = typeof PROTOCOL_VERSION_LOWEST;
 type Latest = typeof PROTOCOL_VERSION;
 
-/** The forms of each protocol version. The latest has one of every message: the compiler reports a missing one. */
-export const CODECS: Readonly<Record<Lowest | 8, Codecs> & Record<Latest, AllCodecs>> = {
+/** The codecs of each protocol version. The latest has one of every message: the compiler reports a missing one. */
+const CODECS: Readonly<Record<Lowest | 8, Codecs> & Record<Latest, AllCodecs>> = {
   7: VERSION_7,
   8: VERSION_8,
   9: VERSION_9,
 };
 
-/** Makes the message of an array that starts with the tag of its form. */
+/** Makes the message of an array that starts with the tag of its codec. */
 type FromWire = (wire: unknown) => LogMessage;
 
 interface Version {
@@ -170,7 +120,7 @@ const ARRAY_16 = 0xdc;
  *
  * @throws ProtocolError
  */
-export function checkMsgpackShape(bytes: Buffer): void {
+function checkMsgpackShape(bytes: Buffer): void {
   if (endOfValue(bytes, 0, 1) !== bytes.length)
     throw new ProtocolError('a log message has bytes after its end');
 }

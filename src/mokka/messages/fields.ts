@@ -1,11 +1,10 @@
+/** The parts that codecs of messages are made of. Released versions use these fields: add a field, and never change one. */
 import { z } from 'zod';
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { ProtocolError, toError } from '../../errors';
 import type { LogMessage } from './LogMessage';
 
-/** Fields of messages on the wire. Released forms use them: add another field here, and do not change one. */
-
-/** See `isWholeNumber` in pushes.ts. */
+/** See `isWholeNumber` in LogMessage.ts. */
 export const number = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 
 /**
@@ -25,7 +24,7 @@ export const bytesOf = (length: number): z.ZodType<Buffer> =>
  */
 export const incarnation = z.string().regex(/^[0-9a-f]{16}$/);
 
-/** The form of one message on the wire: a msgpack array that starts with the message's tag. */
+/** Encodes and decodes one message. On the wire it is a msgpack array that starts with the message's tag. */
 export interface MessageCodec<Message extends LogMessage> {
   /** No two messages of a protocol version have the same. */
   readonly tag: number;
@@ -37,6 +36,14 @@ export interface MessageCodec<Message extends LogMessage> {
    */
   readonly fromWire: (wire: unknown) => Message;
 }
+
+/** Every message by its type. */
+export type Messages = { readonly [Message in LogMessage as Message['type']]: Message };
+
+export type AllCodecs = { readonly [Type in keyof Messages]: MessageCodec<Messages[Type]> };
+
+/** The messages that a protocol version has. */
+export type Codecs = Partial<AllCodecs>;
 
 interface Definition<Message extends LogMessage, Wire extends readonly [number, ...unknown[]]> {
   readonly tag: Wire[0];

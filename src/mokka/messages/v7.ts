@@ -1,3 +1,4 @@
+/** Protocol version 7, which release 0.2.0 speaks. A released version never changes (docs/developing.md). */
 import { z } from 'zod';
 import {
   type Entry,
@@ -11,7 +12,7 @@ import { HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES } from '../../entry/LogPoint';
 import { decodeEntries, encodeEntries } from '../../entry/entryFrames';
 import { ProtocolError } from '../../errors';
 import { APPEND_ENTRIES_MAX, FORWARD_PUSHES_MAX, MEMBERS_MAX } from '../../limits';
-import { bytes, bytesOf, entryNumber, number, messageCodec, incarnation } from './fields';
+import { bytes, bytesOf, entryNumber, number, messageCodec, incarnation, type Codecs } from './fields';
 import {
   type AppendMessage,
   type AppendedMessage,
@@ -34,7 +35,7 @@ import {
 
 const APPEND = 1;
 
-export const appendV7 = messageCodec({
+const append = messageCodec({
   tag: APPEND,
   schema: z.tuple([
     z.literal(APPEND),
@@ -104,7 +105,7 @@ function contiguous(
 
 const APPENDED = 2;
 
-export const appendedV7 = messageCodec({
+const appended = messageCodec({
   tag: APPENDED,
   schema: z.tuple([
     z.literal(APPENDED),
@@ -146,7 +147,7 @@ export const appendedV7 = messageCodec({
 
 const READMIT = 3;
 
-export const readmitV7 = messageCodec({
+const readmit = messageCodec({
   tag: READMIT,
   schema: z.tuple([z.literal(READMIT), entryNumber, incarnation, entryNumber, bytesOf(IDENTITY_BYTES)]),
   toWire: (message: ReadmitMessage) => [
@@ -171,7 +172,7 @@ function identityBytes(identity: string): Buffer {
 
 const COMMIT = 8;
 
-export const commitV7 = messageCodec({
+const commit = messageCodec({
   tag: COMMIT,
   schema: z.tuple([z.literal(COMMIT), entryNumber, entryNumber]),
   toWire: (message: CommitMessage) => [COMMIT, message.term, message.commitIndex],
@@ -180,7 +181,7 @@ export const commitV7 = messageCodec({
 
 const FORWARD = 4;
 
-export const forwardV7 = messageCodec({
+const forward = messageCodec({
   tag: FORWARD,
   schema: z.tuple([z.literal(FORWARD), bytes]),
   toWire: (message: ForwardMessage) => [FORWARD, encodePushes(message.pushes)],
@@ -244,7 +245,7 @@ function readNumberOrNone(bytes: Buffer, at: number): number | null {
 
 const ANSWERS = 5;
 
-export const answersV7 = messageCodec({
+const answers = messageCodec({
   tag: ANSWERS,
   schema: z.tuple([
     z.literal(ANSWERS),
@@ -319,7 +320,7 @@ function decodeCommitted(bytes: Buffer): CommittedAnswer[] {
   return answers;
 }
 
-/** The refusals that this form can hold. */
+/** The refusals that this version can encode. */
 const REFUSALS = [
   'STALE_NONCE',
   'NONCE_REUSED',
@@ -364,7 +365,7 @@ function isRefusedWire(value: unknown): value is RefusedWire {
 
 const CONFIRM = 6;
 
-export const confirmV7 = messageCodec({
+const confirm = messageCodec({
   tag: CONFIRM,
   schema: z.tuple([z.literal(CONFIRM), number]),
   toWire: (message: ConfirmMessage) => [CONFIRM, message.id],
@@ -373,7 +374,7 @@ export const confirmV7 = messageCodec({
 
 const CONFIRMED = 7;
 
-export const confirmedV7 = messageCodec({
+const confirmed = messageCodec({
   tag: CONFIRMED,
   schema: z.tuple([z.literal(CONFIRMED), number, entryNumber.nullable()]),
   toWire: (message: ConfirmedMessage) => [CONFIRMED, message.id, message.commitIndex],
@@ -382,7 +383,7 @@ export const confirmedV7 = messageCodec({
 
 const ASK_LAGS = 9;
 
-export const askLagsV7 = messageCodec({
+const askLags = messageCodec({
   tag: ASK_LAGS,
   schema: z.tuple([z.literal(ASK_LAGS), number]),
   toWire: (message: AskLagsMessage) => [ASK_LAGS, message.id],
@@ -391,7 +392,7 @@ export const askLagsV7 = messageCodec({
 
 const LAGS = 10;
 
-export const lagsV7 = messageCodec({
+const lags = messageCodec({
   tag: LAGS,
   schema: z.tuple([z.literal(LAGS), number, z.array(entryNumber).max(MEMBERS_MAX)]),
   toWire: (message: LagsMessage) => [LAGS, message.id, [...message.lags]],
@@ -400,7 +401,7 @@ export const lagsV7 = messageCodec({
 
 const TRIM = 11;
 
-export const trimV7 = messageCodec({
+const trim = messageCodec({
   tag: TRIM,
   schema: z.tuple([z.literal(TRIM), number.min(1)]),
   toWire: (message: TrimMessage) => [TRIM, message.logNumber],
@@ -409,9 +410,24 @@ export const trimV7 = messageCodec({
 
 const TRIM_REFUSED = 12;
 
-export const trimRefusedV7 = messageCodec({
+const trimRefused = messageCodec({
   tag: TRIM_REFUSED,
   schema: z.tuple([z.literal(TRIM_REFUSED), number]),
   toWire: (message: TrimRefusedMessage) => [TRIM_REFUSED, message.logNumber],
   fromWire: (wire) => ({ type: 'trimRefused', logNumber: wire[1] }),
 });
+
+export const VERSION_7 = {
+  append,
+  appended,
+  readmit,
+  commit,
+  forward,
+  answers,
+  confirm,
+  confirmed,
+  askLags,
+  lags,
+  trim,
+  trimRefused,
+} satisfies Codecs;

@@ -1,9 +1,10 @@
+/** Protocol version 8, which release 0.3.0 speaks. A released version never changes (docs/developing.md). */
 import { z } from 'zod';
 import { Receipts } from '../../entry/Receipts';
 import { MEMBERS_LISTED_MAX } from '../../limits';
 import type { MemberChange } from '../../api';
 import { memberAddress } from '../../storage/MemberRegister';
-import { entryNumber, messageCodec, bytes, number } from './fields';
+import { entryNumber, messageCodec, bytes, number, type Codecs } from './fields';
 import type {
   AskReceiptsMessage,
   ReceiptsMessage,
@@ -13,10 +14,11 @@ import type {
   ChangeRefusal,
   MembersChangedMessage,
 } from './LogMessage';
+import { VERSION_7 } from './v7';
 
 const ASK_RECEIPTS = 13;
 
-export const askReceiptsV8 = messageCodec({
+const askReceipts = messageCodec({
   tag: ASK_RECEIPTS,
   schema: z.tuple([z.literal(ASK_RECEIPTS), entryNumber, entryNumber.min(1)]),
   toWire: (message: AskReceiptsMessage) => [ASK_RECEIPTS, message.term, message.from],
@@ -25,7 +27,7 @@ export const askReceiptsV8 = messageCodec({
 
 const RECEIPTS = 14;
 
-export const receiptsV8 = messageCodec({
+const receipts = messageCodec({
   tag: RECEIPTS,
   schema: z.tuple([z.literal(RECEIPTS), entryNumber, bytes.nullable()]),
   toWire: (message: ReceiptsMessage) => [RECEIPTS, message.term, message.receipts?.bytes ?? null],
@@ -38,7 +40,7 @@ export const receiptsV8 = messageCodec({
 
 const NEEDED = 15;
 
-export const neededV8 = messageCodec({
+const needed = messageCodec({
   tag: NEEDED,
   schema: z.tuple([z.literal(NEEDED), entryNumber, entryNumber]),
   toWire: (message: NeededMessage) => [NEEDED, message.term, message.index],
@@ -48,7 +50,7 @@ export const neededV8 = messageCodec({
 const LAGS = 10;
 
 /** As in version 7, but also for members that do not vote yet. */
-export const lagsV8 = messageCodec({
+const lags = messageCodec({
   tag: LAGS,
   schema: z.tuple([z.literal(LAGS), number, z.array(entryNumber).max(MEMBERS_LISTED_MAX)]),
   toWire: (message: LagsMessage) => [LAGS, message.id, [...message.lags]],
@@ -57,10 +59,10 @@ export const lagsV8 = messageCodec({
 
 const CHANGE_MEMBERS = 16;
 
-/** Number and address (UTF-8); null where a change has none. Both are null in a question that changes nothing. */
+/** Number and address (UTF-8); null where a change has none. Both are null in a request that changes nothing. */
 type ChangeWire = readonly [number | null, Buffer | null];
 
-export const changeMembersV8 = messageCodec({
+const changeMembers = messageCodec({
   tag: CHANGE_MEMBERS,
   schema: z.tuple([z.literal(CHANGE_MEMBERS), number, number.nullable(), bytes.nullable()]),
   toWire: (message: ChangeMembersMessage) => [CHANGE_MEMBERS, message.id, ...changeToWire(message.change)],
@@ -91,7 +93,7 @@ const MEMBERS_CHANGED = 17;
 type RefusalWire = [ChangeRefusal['code'], Buffer];
 const refusalWire: z.ZodType<RefusalWire> = z.tuple([z.enum(['CHANGE_REFUSED', 'NOT_FOUND']), bytes]);
 
-export const membersChangedV8 = messageCodec({
+const membersChanged = messageCodec({
   tag: MEMBERS_CHANGED,
   schema: z.tuple([z.literal(MEMBERS_CHANGED), number, number, refusalWire.nullable()]),
   toWire: ({ id, version, refusal }: MembersChangedMessage) => [
@@ -115,3 +117,13 @@ function refusalToWire({ code, message }: ChangeRefusal): RefusalWire {
 function refusalFromWire([code, message]: RefusalWire): ChangeRefusal {
   return { code, message: message.toString() };
 }
+
+export const VERSION_8 = {
+  ...VERSION_7,
+  askReceipts,
+  receipts,
+  needed,
+  lags,
+  changeMembers,
+  membersChanged,
+} satisfies Codecs;

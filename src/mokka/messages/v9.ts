@@ -1,11 +1,13 @@
+/** Protocol version 9, the latest. */
 import { z } from 'zod';
-import { bytes, number, messageCodec, entryNumber } from './fields';
+import { bytes, number, messageCodec, entryNumber, type Codecs } from './fields';
 import type { ForwardInOrderMessage, ReadersMessage } from './LogMessage';
 import { decodePushes, encodePushes } from './v7';
+import { VERSION_8 } from './v8';
 
 const FORWARD_IN_ORDER = 18;
 
-export const forwardInOrderV9 = messageCodec({
+const forwardInOrder = messageCodec({
   tag: FORWARD_IN_ORDER,
   schema: z.tuple([z.literal(FORWARD_IN_ORDER), number, number, number, bytes]),
   toWire: ({ first, pushes }: ForwardInOrderMessage) => [
@@ -24,9 +26,11 @@ export const forwardInOrderV9 = messageCodec({
 
 const READERS = 19;
 
-export const readersV9 = messageCodec({
+const readers = messageCodec({
   tag: READERS,
   schema: z.tuple([z.literal(READERS), entryNumber]),
   toWire: (message: ReadersMessage) => [READERS, message.term],
   fromWire: (wire) => ({ type: 'readers', term: wire[1] }),
 });
+
+export const VERSION_9 = { ...VERSION_8, forwardInOrder, readers } satisfies Codecs;

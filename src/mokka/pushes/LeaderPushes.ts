@@ -1,3 +1,4 @@
+/** The leader's work for the pushes of all nodes: PushIntake proposes them to the log, and LeaderAnswers answers them. */
 import { FORWARD_BYTES_WAITING_MAX, SEQUENCES_MAX } from '../../limits/pushes';
 import { payloadId, type PushId } from '../../entry/Entry';
 import { Deque } from '../../collections/Deque';
@@ -34,7 +35,7 @@ export interface PushSource {
 
 /**
  * The pushes that wait for the leader's log, of its own users and of other nodes. They are proposed in steps, as many
- * as the log has room for, and one from each node in turn. So a burst at one node delays neither heartbeats nor the
+ * as the log's limits allow, and one from each node in turn. So a burst at one node delays neither heartbeats nor the
  * pushes of other nodes.
  */
 export class PushIntake {
@@ -80,7 +81,7 @@ export class PushIntake {
     queue.add({ id, since, ifLast, ifKeyLast, payload, order });
   }
 
-  /** Proposes as many pushes as the log has room for. Each flush calls this. */
+  /** Proposes as many pushes as the log's limits allow. Each flush calls this. */
   step(now: number): void {
     const { sources, log } = this;
     for (let empty = 0; empty < sources.length && log.hasCapacity; this.turn++) {

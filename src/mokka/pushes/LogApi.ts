@@ -122,9 +122,9 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   private lastSerial = 0;
   private lastNonce = 0;
   private lastSequence: number;
-  /** When {@link tick} next looks at the pushes, monotonic ms. */
+  /** When {@link tick} next checks the pushes, monotonic ms. */
   private checkAt = 0;
-  /** Whether a push was answered since {@link tick} last looked. */
+  /** Whether a push was answered since {@link tick} last checked. */
   private wasAnswered = false;
   /** When {@link tick} last found that a push had been answered, monotonic ms. */
   private answeredAt = -Infinity;
@@ -197,7 +197,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     });
   }
 
-  /** Sends waiting pushes to the leader if this node follows one, up to the limits of pushes under way. */
+  /** Sends waiting pushes to the leader if this node follows one, up to the limits of pushes in flight. */
   forward(): void {
     const { log, outbox, clock } = this.parts;
     const { agreedLeader } = log;
@@ -223,7 +223,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /**
-   * The leader, its term or the link to it has changed. The pushes under way may be lost, so all are sent again, in
+   * The leader, its term or the link to it has changed. The pushes in flight may be lost, so all are sent again, in
    * their order.
    */
   leaderChanged(): void {
@@ -325,7 +325,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     return log.agreedLeader !== null && this.unsent.hasForwardable;
   }
 
-  /** On the leader: whether a push waits to be proposed, and the limits of pushes under way allow it. */
+  /** On the leader: whether a push waits to be proposed, and the limits of pushes in flight allow it. */
   get hasUnsent(): boolean {
     return this.unsent.hasProposable;
   }
@@ -457,7 +457,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   private refuse(push: PendingPush, refusal: Refusal, leaderCommitIndex: number): void {
-    // The push stays under way, and is sent again when its answer is overdue.
+    // The push stays in flight, and is sent again when its answer is overdue.
     if (refusal === 'NO_LEADER' || refusal === 'CONDITION_FAILED' || refusal === 'TRIMMED') return;
     if (refusal === 'STORE_FULL') this.reject(push, storeFull(this.hasOtherTry(push)));
     else if (refusal === 'NONCE_REUSED') this.reject(push, refusalError(refusal));
@@ -526,7 +526,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.reject(push, (mayBeStored ? conditionInDoubt : conditionFailed)(failed));
   }
 
-  /** Whether a try other than the refused one may be under way, of this call or an earlier one. Links never repeat a packet. */
+  /** Whether a try other than the refused one may be in flight, of this call or an earlier one. Links never repeat a packet. */
   private hasOtherTry({ id, attempts }: PendingPush): boolean {
     return attempts > 1 || this.unanswered.has(id);
   }

@@ -1,3 +1,4 @@
+/** The pushes of this node's users from their call to their answer: by id, in the order of sending, and by deadline. */
 import { Deque } from '../../collections/Deque';
 import { encodePayload, type LogEntry, type PushId } from '../../entry/Entry';
 import { SortedList } from '../../collections/SortedList';
@@ -101,7 +102,7 @@ export class PendingPush implements Proposal {
     this.position = answer.position;
   }
 
-  /** Its place in its sequence; null if it has none. */
+  /** Its position in its sequence; null if it has none. */
   get order(): PushOrder | null {
     const { sequence, position } = this;
     return sequence === null ? null : { sequence: sequence.id, position, committed: sequence.committed };
@@ -132,11 +133,11 @@ export class PendingPush implements Proposal {
  * Pushes of one caller that are stored in their order. A push is appended only if all earlier ones are in the log before
  * it. So the first failure ends the sequence.
  *
- * The leader keeps this rule for pushes that are under way together: see SequencePositions. This class says which pushes
+ * The leader keeps this rule for pushes that are in flight together: see SequencePositions. This class says which pushes
  * may be sent to it.
  *
  * A repeat of a push that still waits on this node joins that push, which belongs to another sequence, or to none. The
- * leader cannot know its place in this one. So the pushes after it wait until it is committed.
+ * leader cannot know its position in this one. So the pushes after it wait until it is committed.
  */
 export class PushSequence {
   /** The number of pushes from the first one on that are committed. Only this class sets it, and the next field. */
@@ -180,7 +181,7 @@ export class PushSequence {
   /**
    * Whether the push at a position may be sent now.
    *
-   * @param leaderKeepsOrder false for a leader of release 0.3.0 or earlier, which gets one push at a time
+   * @param leaderKeepsOrder for earlier releases: a leader of 0.3.0 or before does not, and gets one push at a time
    */
   maySend(position: number, leaderKeepsOrder: boolean): boolean {
     return position === this.committed || (leaderKeepsOrder && this.at(position - 1)?.inFlight === true);
@@ -251,7 +252,7 @@ function byNonce(): SortedList<PendingPush> {
 
 /**
  * The pushes of this node's users on their way to the leader. Until it ends, each push waits to be sent, is held back, or
- * is under way: sent, and not answered yet. On the leader, a push counts as sent when it is proposed to the log. Pushes are
+ * is in flight: sent, and not answered yet. On the leader, a push counts as sent when it is proposed to the log. Pushes are
  * sent in the order in which they were made, even if they are sent again.
  */
 export class OutgoingPushes {
@@ -266,7 +267,7 @@ export class OutgoingPushes {
     return this.unsent.length;
   }
 
-  /** On the leader: whether a push waits to be proposed, and the limits of pushes under way allow it. */
+  /** On the leader: whether a push waits to be proposed, and the limits of pushes in flight allow it. */
   get hasProposable(): boolean {
     return (
       this.unsent.length > 0 &&
@@ -303,7 +304,7 @@ export class OutgoingPushes {
     this.release(push.sequence?.at(push.position + 1), 'sequence');
   }
 
-  /** A push is not sent until it is released. A try that is under way counts as lost. */
+  /** A push is not sent until it is released. A try that is in flight counts as lost. */
   hold(push: PendingPush, reason: 'sequence' | 'search'): void {
     this.end(push);
     push.heldFor = reason;
@@ -316,14 +317,14 @@ export class OutgoingPushes {
     this.unsent.add(push);
   }
 
-  /** If a push is under way, it is to be sent again. */
+  /** If a push is in flight, it is to be sent again. */
   sendAgain(push: PendingPush): void {
     if (!push.inFlight) return;
     this.endTry(push);
     this.unsent.add(push);
   }
 
-  /** All pushes under way are to be sent again. */
+  /** All pushes in flight are to be sent again. */
   sendAllAgain(): void {
     for (const push of this.inFlight) this.sendAgain(push);
   }
@@ -334,7 +335,7 @@ export class OutgoingPushes {
     else if (push.heldFor === null) this.unsent.delete(push);
   }
 
-  /** Returns the pushes under way, in a new array. */
+  /** Returns the pushes in flight, in a new array. */
   get inFlight(): PendingPush[] {
     return this.unanswered.list();
   }
@@ -350,7 +351,7 @@ export class OutgoingPushes {
 
   /**
    * Returns the next message to the leader, and marks its pushes as sent. Returns null if none waits or the limits of pushes
-   * under way are reached.
+   * in flight are reached.
    */
   nextForwarded(
     now: number,
@@ -494,6 +495,7 @@ export class UnansweredPushes {
   }
 }
 
-function nameOf({ session, nonce }: PushId): string {
+/** A push's id as the key of a map. */
+export function nameOf({ session, nonce }: PushId): string {
   return `${session} ${nonce}`;
 }

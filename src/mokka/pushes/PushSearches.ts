@@ -1,8 +1,8 @@
-import { entryPushId, type Entry, type PushId } from '../../entry/Entry';
+import { entryPushId, type Entry } from '../../entry/Entry';
 import { PUSH_SEARCHES_MAX, SEARCH_RANGE_GROWTH_MAX, UNFINISHED_SEARCHES_MAX } from '../../limits/pushes';
 import { KEY_STEP_BYTES } from '../../limits/reads';
 import type { ReadableLog } from '../log/LocalLog';
-import type { PendingPush } from './PendingPushes';
+import { nameOf, type PendingPush } from './PendingPushes';
 
 /** Receives the result of each search. */
 export interface SearchResults {
@@ -161,8 +161,4 @@ export class PushSearches {
     if (oldest !== undefined && this.unfinished.size > UNFINISHED_SEARCHES_MAX)
       this.unfinished.delete(oldest);
   }
-}
-
-function nameOf({ session, nonce }: PushId): string {
-  return `${session} ${nonce}`;
 }

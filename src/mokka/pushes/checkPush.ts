@@ -1,3 +1,4 @@
+/** Checks and parses the arguments of `push`. */
 import { SESSION } from '../../entry/Entry';
 import { RequestError } from '../../errors';
 import { IDENTITY_BYTES } from '../../entry/LogPoint';

@@ -253,7 +253,7 @@ export class Follower {
     this.answer(leader, false, this.log.commitIndex);
   }
 
-  /** A node that stores a leader's entries has a place in the cluster. */
+  /** A node that stores a leader's entries has joined the cluster. */
   private markRejoining(): void {
     const { store } = this.options;
     if (store.membership === 'none') store.setMembership('rejoining');
@@ -308,7 +308,9 @@ export class Follower {
   }
 
   /**
-   * Handles the leader's `commit` message. A leader of release 0.2.0 sends it ahead of time: the entries are committed once
+   * Handles the leader's `commit` message.
+   *
+   * For earlier releases: a leader of 0.2.0 sends it ahead of time: the entries are committed once
    * this voter has all of them on disk. Until then the message counts for none of them, because the others may be from
    * earlier terms (Raft, 5.4.2). The next append has the commitIndex too.
    */
@@ -411,7 +413,7 @@ export class Divergence {
  * The receipts that a follower gets from its leader before its log begins at the leader's floor. Without them this node
  * would not recognise the retry of a push whose entry is trimmed. Once it leads, it would store that push twice.
  */
-export class FetchedReceipts {
+class FetchedReceipts {
   /** Runs of receipts, without a gap between them. */
   private runs: Receipts[] = [];
   private hasEnded = false;

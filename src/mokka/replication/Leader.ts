@@ -328,7 +328,7 @@ export class Leader {
     this.probe(peer, progress, now);
   }
 
-  /** The link to a follower is lost, and with it all messages under way. */
+  /** The link to a follower is lost, and with it all messages in flight. */
   lost(peer: string): void {
     this.progress.get(peer)?.lost();
   }
@@ -545,6 +545,7 @@ export class Leader {
     return quorumValue(this.members, this.progress, ({ matchIndex }) => matchIndex, this.log.savedIndex);
   }
 
+  /** Commits the entries that a quorum has on disk, if the last of them is of this leader's term (Raft, 5.4.2). */
   private advanceCommit(): void {
     const reached = this.quorumIndex();
     if (reached >= this.firstIndex && this.log.commitTo(reached)) this.onCommit();

@@ -11,8 +11,8 @@ import type { LogLimits } from '../context';
  * A leader's knowledge of one follower. The follower claims that it is a voter, and which entries it has. These claims
  * are from one of its processes over one link. The next process may have lost its disk, and makes new claims.
  * - `waiting`: nothing is sent until the follower has answered a heartbeat, and so knows the leader.
- * - `probing`: one append is under way, to find where the logs match.
- * - `replicating`: several appends are under way. Each is sent in the hope that those before it match.
+ * - `probing`: one append is in flight, to find where the logs match.
+ * - `replicating`: several appends are in flight. Each is sent in the hope that those before it match.
  */
 export class Progress {
   state: 'waiting' | 'probing' | 'replicating' = 'waiting';
@@ -36,7 +36,7 @@ export class Progress {
    * DIVERGENCE_PROBE_MS.
    */
   probeAt = -Infinity;
-  /** The commitIndex that the follower knows once all messages under way have arrived. */
+  /** The commitIndex that the follower knows once all messages in flight have arrived. */
   sentCommitIndex = 0;
   /** The commitIndex of the last `commit` message. It does not count as known, because no answer shows that it arrived. */
   noticedCommitIndex = 0;
@@ -45,7 +45,7 @@ export class Progress {
   /** When the follower last reported live readers, monotonic ms; null if that is too long ago. */
   readersAt: number | null = null;
   /**
-   * When the follower last answered an append, or when the first append under way was sent, whichever is later.
+   * When the follower last answered an append, or when the first append in flight was sent, whichever is later.
    * Monotonic ms.
    */
   answeredAt = 0;
@@ -179,7 +179,7 @@ export class Progress {
     this.state = 'replicating';
   }
 
-  /** Changes to `waiting`: nothing is under way any more, and answers to earlier appends are void. */
+  /** Changes to `waiting`: nothing is in flight any more, and answers to earlier appends are void. */
   becomeWaiting(): void {
     this.restart('waiting', this.guess);
   }

@@ -23,7 +23,7 @@ export class ConfirmedReads {
   /** Misses that no confirmation covers yet. */
   private unsent: WaitingRead[] = [];
   /**
-   * Misses by the first question that was sent after they came. The answer to that question covers them however late it is, and so
+   * Misses by the first request that was sent after they came. The answer to that request covers them however late it is, and so
    * does the answer to any later one.
    */
   private inFlight: { id: number; term: number; reads: WaitingRead[] }[] = [];
@@ -96,7 +96,7 @@ export class ConfirmedReads {
     return logNumber <= this.log.floor.logNumber;
   }
 
-  /** Called every few ms: repeats questions that may be lost, and ends reads whose deadline passed. */
+  /** Called every few ms: repeats requests that may be lost, and ends reads whose deadline passed. */
   tick(now: number): void {
     if (this.waiting === 0) return;
     this.reject(
@@ -141,18 +141,6 @@ export class ConfirmedReads {
     return count;
   }
 
-  /**
-   * Entries up to a commitIndex that a leader of release 0.2.0 confirmed may still be lost. That leader counts on a
-   * follower's copy that may be lost. So the leader of the next term is asked.
-   */
-  private retryEarlierTerms(): void {
-    const { term } = this.replicatedLog;
-    const isOver = (group: { readonly term: number }): boolean => group.term !== term;
-    if (!this.confirmed.some(isOver)) return;
-    this.unsent.unshift(...this.confirmed.filter(isOver).flatMap(({ reads }) => reads));
-    this.confirmed = this.confirmed.filter((group) => !isOver(group));
-  }
-
   private send(): void {
     const { agreedLeader, leads, term } = this.replicatedLog;
     const now = this.context.clock.now();
@@ -165,5 +153,17 @@ export class ConfirmedReads {
     this.unsent = [];
     if (agreedLeader !== null) this.context.outbox.send(agreedLeader, { type: 'confirm', id });
     else this.confirm((commitIndex) => this.answered(id, commitIndex));
+  }
+
+  /**
+   * For earlier releases: entries up to a commitIndex that a leader of 0.2.0 confirmed may still be lost. That leader counts on a
+   * follower's copy that may be lost. So the leader of the next term is asked.
+   */
+  private retryEarlierTerms(): void {
+    const { term } = this.replicatedLog;
+    const isOver = (group: { readonly term: number }): boolean => group.term !== term;
+    if (!this.confirmed.some(isOver)) return;
+    this.unsent.unshift(...this.confirmed.filter(isOver).flatMap(({ reads }) => reads));
+    this.confirmed = this.confirmed.filter((group) => !isOver(group));
   }
 }

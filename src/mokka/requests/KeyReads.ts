@@ -43,16 +43,16 @@ export class KeyReads {
 
   constructor(private readonly logs: SearchedLogs) {}
 
-  /** The last log of a key, or null when there is none. @throws TrimmedError where it may have been forgotten */
+  /** The last log of a key, or null when there is none. @throws TrimmedError where it may have been trimmed */
   async latest(key: string): Promise<Entry | null> {
     const { entries } = await this.history(key, { limit: 1 });
     return entries[0] ?? null;
   }
 
   /**
-   * The last logs of a key, the latest first: those that are not forgotten.
+   * The last logs of a key, the latest first: those that are not trimmed.
    *
-   * @throws TrimmedError where there is none, though there may have been; and where all before `before` is forgotten, as
+   * @throws TrimmedError where there is none, though there may have been; and where all before `before` is trimmed, as
    * when a trim comes between two pages.
    */
   async history(key: string, options: HistoryOptions = {}): Promise<StoredHistory> {
@@ -80,7 +80,7 @@ export class KeyReads {
     }
   }
 
-  /** Collects a page when there is a place for it. */
+  /** Collects a page as soon as fewer than KEY_PAGES_MAX others are collected. */
   private async withinPageLimit(collect: () => Promise<StoredHistory>): Promise<StoredHistory> {
     if (this.pages < KEY_PAGES_MAX) this.pages++;
     else await new Promise<void>((resolve) => this.waiting.push(resolve));

@@ -203,7 +203,7 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
     return { entries, next, upToDate: isConfirmed && next > localLog.committedLogNumber };
   }
 
-  /** The node's present state, without a question to another. @throws RequestError NODE_UNREACHABLE */
+  /** The node's present state, without a request to another. @throws RequestError NODE_UNREACHABLE */
   status(): NodeStatus {
     const { gate } = this.parts;
     return gate.isNotYetOpen ? this.readStatus() : this.readNow(() => this.readStatus());

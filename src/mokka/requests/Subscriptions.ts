@@ -20,7 +20,7 @@ import { checkIndex, checkObject } from './checkRead';
 
 /** How pages are followed. */
 export interface PageFollowOptions extends FollowOptions {
-  /** The caller has a place among those who follow; without it, one is taken while the generator runs. */
+  /** The caller has reserved a subscription. Otherwise one is reserved while the generator runs. */
   readonly hasPlace?: boolean;
 }
 
@@ -131,7 +131,7 @@ export class Subscriptions {
     }
   }
 
-  /** Resolves when the log with this number is committed, or the follower is woken for another reason. */
+  /** Resolves when the log with this number is committed, or the subscriber is woken for another reason. */
   private committed(logNumber: number, subscriber: Subscriber): Promise<void> {
     return new Promise((resolve) => {
       subscriber.waitsFor = logNumber;

@@ -12,12 +12,12 @@ interface WaitingTrim {
   readonly deadlineAt: number;
   readonly resolve: (trimmed: Trimmed) => void;
   readonly reject: (error: RequestError) => void;
-  /** When the leader was last asked; -Infinity: never. */
+  /** When it was last sent to the leader; -Infinity: never. */
   sentAt: number;
 }
 
 /**
- * Trims that users of this node ask for. The leader proposes them. A second request does no harm, so each is repeated until
+ * Trims that users of this node request. The leader proposes them. A second request does no harm, so each is repeated until
  * this node's own log is trimmed that far.
  */
 export class TrimRequests implements TrimApi {
@@ -69,7 +69,7 @@ export class TrimRequests implements TrimApi {
 
   /**
    * On the leader: proposes to trim the logs up to this one. Returns false if there is no such log yet. A trim that is done or
-   * under way is not proposed again.
+   * pending is not proposed again.
    */
   private propose(logNumber: number): boolean {
     const { localLog, readIndex, takesPushes } = this.log;

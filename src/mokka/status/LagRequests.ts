@@ -13,7 +13,7 @@ interface PendingRequest {
   readonly resolve: (lags: Lags | null) => void;
 }
 
-/** A follower's questions for `status`. Only the leader knows how many entries each member lacks. */
+/** A follower's requests for `status`. Only the leader knows how many entries each member lacks. */
 export class LagRequests {
   private readonly waiting = new WaitList<PendingRequest>();
   /** Begins at random, so that an answer to an earlier process of this node does not count. */
@@ -21,7 +21,7 @@ export class LagRequests {
 
   constructor(private readonly context: NodeContext) {}
 
-  /** The leader's answer; null when it does not answer within LAGS_DEADLINE_MS, or too many questions wait. Never rejects. */
+  /** The leader's answer; null when it does not answer within LAGS_DEADLINE_MS, or too many requests wait. Never rejects. */
   send(leader: string): Promise<Lags | null> {
     if (this.waiting.length >= LAGS_WAITING_MAX) return Promise.resolve(null);
     const { clock, outbox } = this.context;

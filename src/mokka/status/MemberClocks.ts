@@ -88,7 +88,7 @@ export class MemberClocks implements Clock {
     return { members: clocks.length === 2 ? [first.member, second.member] : [wrong.member], ms };
   }
 
-  /** Sorts all known clocks, with the own one, and returns the time of the one at this place, from 0. */
+  /** Sorts all known clocks, with the own one, and returns the time of the one at this position, from 0. */
   private medianAt(earlier: number, now = this.clock.now(), ownAhead = this.ownAhead): number {
     const { aheads } = this;
     // It is the own one, if that is between its two neighbours, or else the neighbour that is nearer to it.

@@ -31,7 +31,7 @@ export interface NodeStatus {
 
 /** Values for monitoring. They are there at once, whatever the other members do. */
 export interface NodeVitals extends NodeStatus {
-  /** The part of its allowed room that the store uses, 0 to 1. */
+  /** The part of its allowed disk space that the store uses, 0 to 1. */
   readonly storeFill: number;
   /** How often the node had a new leader. The same leader in another term counts again. */
   readonly leaderChanges: number;

@@ -115,7 +115,7 @@ export interface DiskRoom {
   /** The directory of this node's store. */
   readonly place: string;
   readonly isFull: boolean;
-  /** The part of its allowed room that the store uses, 0 to 1. */
+  /** The part of its allowed disk space that the store uses, 0 to 1. */
   readonly fill: number;
   /** On the leader: names of the followers whose disks are full. */
   readonly fullFollowers: readonly string[];

@@ -4,12 +4,12 @@ import { Strangers } from '../../../src/mokka/election/Joining';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 import { Mokka } from 'mokka';
 
-/** Stands in for src/mokka/ReplicatedMokka: a cluster's members without elections and logs, only their links. */
+/** Replaces src/mokka/ReplicatedMokka: a cluster's members without elections and logs, only their links. */
 export abstract class ReplicatedMokka extends Mokka {
   /** Links read of it which cluster the node is of. */
   protected readonly store = new MemoryLogStore();
 
-  /** The listener tells it of unknown callers. */
+  /** The listener reports unknown callers to it. */
   protected readonly election = { strangers: new Strangers({ now: () => 0 }) };
 
   protected readonly mayConnect = true;
