@@ -1,3 +1,4 @@
+import type { ILoggerInterface } from 'mokka/dist/consensus/interfaces/ILoggerInterface';
 import type { NodeModel } from 'mokka/dist/consensus/models/NodeModel';
 import { readListenAddress, type ListenAddress } from './config/members/listenAddress';
 import { unknownIdentity } from './entry/RestoredEnd';
@@ -26,6 +27,9 @@ interface LinkSettings {
    */
   readonly listenAddress?: string | undefined;
 }
+
+/** Mokka's logger. bunyan's can also make a child that adds fields to its records. */
+type TextLogger = ILoggerInterface & { child?(fields: object): TextLogger };
 
 /** The settings of a node that uses TCP. */
 export type TCPMokkaSettings = ReplicatedMokkaSettings & LinkSettings;
@@ -60,7 +64,7 @@ export class TCPMokka extends ReplicatedMokka {
   private readonly listenAt: ListenAddress | null;
   private endWarmUp: () => void = () => undefined;
   private readonly identity: LinkIdentity & Pick<NodeCertificate, 'tlsOptions'>;
-  private readonly refusals = new RefusalLog((message) => this.logger.error(message));
+  private readonly refusals = new RefusalLog((message) => this.loggerOf('refused').error(message));
 
   /**
    * @param settings may be those of 0.1.0, with an `index` in place of `members`.
@@ -93,7 +97,7 @@ export class TCPMokka extends ReplicatedMokka {
 
   /** Starts to listen, and to connect to the peers that have joined. Other peers are connected when they join. */
   initialize(): void {
-    this.logger.info(`initializing reply socket on port ${this.address}`);
+    this.loggerOf('initializing').info(`initializing reply socket on port ${this.address}`);
     this.listener = new Listener(this.identity.tlsOptions, this.identity.hello, (signingKey) =>
       this.memberOf(signingKey),
     );
@@ -107,7 +111,9 @@ export class TCPMokka extends ReplicatedMokka {
     if (this.listenAt === null) this.listener.bind(this.address);
     else {
       const instead = this.listener.bindInstead(this.address, this.listenAt);
-      this.logger.info(`listens on ${instead}: connections to the address above must be forwarded there`);
+      this.loggerOf('listen_address').info(
+        `listens on ${instead}: connections to the address above must be forwarded there`,
+      );
     }
     for (const node of this.nodes.values()) this.link(node);
   }
@@ -216,7 +222,7 @@ export class TCPMokka extends ReplicatedMokka {
     this.sockets.delete(node.address);
   }
 
-  /** The cluster's name has changed. So all connections are made again, with the new one. */
+  /** For earlier releases, whose settings list no members: the cluster's name has changed. So all connections are made again, with the new one. */
   private reconnectAll(): void {
     this.listener?.dropConnections('the cluster has changed');
     for (const link of this.sockets.values()) link.reconnect('the cluster has changed');
@@ -227,9 +233,20 @@ export class TCPMokka extends ReplicatedMokka {
     return null;
   }
 
+  /**
+   * A logger whose records have this `event`. For earlier releases: the text stays the only argument of a call, because a
+   * program's own logger may take nothing else, as in Mokka's interface.
+   */
+  private loggerOf(event: string): TextLogger {
+    const logger: TextLogger = this.logger;
+    return logger.child?.({ event }) ?? logger;
+  }
+
   private logAbsent(absent: readonly string[]): void {
     if (absent.length > 0)
-      this.logger.info(`does not listen on ${absent.join(', ')}: this machine has no such address`);
+      this.loggerOf('address_absent').info(
+        `does not listen on ${absent.join(', ')}: this machine has no such address`,
+      );
   }
 
   private logRefusal(peer: string, reason: string): void {
