@@ -2,7 +2,8 @@ import { buildEntry, encodePayload } from '../../src/entry/Entry';
 import { GENESIS_HASH } from '../../src/entry/LogPoint';
 import { Receipts } from '../../src/entry/Receipts';
 import type { LogMessage } from '../../src/mokka/messages/LogMessage';
-import { decodeLogMessage, encodeLogMessage, type Messages } from '../../src/mokka/messages/codec';
+import { decodeLogMessage, encodeLogMessage } from '../../src/mokka/messages/codec';
+import type { Messages } from '../../src/mokka/messages/fields';
 import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../src/transport/hello';
 import { moduleIn, unpackRelease } from './Release';
 

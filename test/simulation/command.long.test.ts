@@ -21,7 +21,7 @@ test('the same seed gives the same trace, in this process and in another', async
   expect(status).toBe(0);
 });
 
-test('a seed is to be read before its schedule has ended', async () => {
+test('the simulator prints a seed before its schedule has ended', async () => {
   const command = [...BY_TS_NODE, 'scripts/simulate.ts', '--seed', '5', '--size', '3'];
   const child = spawn(process.execPath, command, { stdio: ['ignore', 'pipe', 'inherit'] });
   let output = '';
@@ -33,7 +33,7 @@ test('a seed is to be read before its schedule has ended', async () => {
   expect(output).toMatch(/\nseed \d+$/);
 });
 
-test('a planted bug is caught once, and told in words, with its seed and the command that replays it', () => {
+test('a planted bug is caught once, and reported in words, with its seed and the command that replays it', () => {
   const { stdout, status } = simulate(
     '--schedules',
     '50',
@@ -69,7 +69,7 @@ test.each([
   [['--seconds', '-1'], '--seconds'],
   [['--frobnicate'], "Unknown option '--frobnicate'"],
   [['7'], "Unexpected argument '7'"],
-])('%j ends with 2 and one line', (options, message) => {
+])('the simulator with the arguments %j ends with status 2 and one line', (options, message) => {
   const { status, stderr, stdout } = simulate(...options);
   expect(stderr.trimEnd().split('\n')).toHaveLength(1);
   expect(stderr).toContain(message);

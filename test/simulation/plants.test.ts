@@ -102,7 +102,7 @@ test('the replacement with a wiped member fails if the leader counts that member
   await expect(played).rejects.toThrow(/State Machine Safety|with 2 of 4 voters in its term/);
 });
 
-test('a plant that does not fit any more is no bug that is caught', async () => {
+test('a plant that no longer fits the code fails, and does not count as caught', async () => {
   const story = 'It plants its bug where there is nothing.';
   const onStart = (mokka: object): void => plantField(mokka, 'noSuchField', 1, 2);
   const atStart: Plant = { name: 'unfit', story, onStart };

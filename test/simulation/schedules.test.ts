@@ -27,7 +27,7 @@ test.each([
   }
 });
 
-test('what a process did of a write that failed is not taken for kept when it dies in the same event', async () => {
+test('the simulator does not count a failed write as kept when its process dies in the same event', async () => {
   const schedule = { seed: 100_559, size: 3, plant: null, only: null, words: false };
   expect((await runSchedule(schedule)).failure).toBeNull();
 });

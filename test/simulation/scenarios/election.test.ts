@@ -1,7 +1,7 @@
 import { story } from './Scenario';
 
 // Simulated minutes take seconds on a busy machine.
-describe('who leads', () => {
+describe('an election', () => {
   test('a cluster of one elects itself, and so does it after a crash (Raft 5.2; docs/consensus.md, mokka 10)', () =>
     story(1, (it) => {
       it.push(0);
@@ -37,7 +37,7 @@ describe('who leads', () => {
       }),
   );
 
-  test('a half of four elects nobody (Raft 5.1; docs/consensus.md, mokka 10)', () =>
+  test('two of four members elect nobody (Raft 5.1; docs/consensus.md, mokka 10)', () =>
     story(4, (it) => {
       it.leader();
       it.cut([0, 1], [2, 3]);
@@ -60,7 +60,7 @@ describe('who leads', () => {
       expect(it.leader([first, third])).toBe(first);
     }));
 
-  test('a restarted follower takes no leadership (CASES 3)', () =>
+  test('a restarted follower does not become the leader', () =>
     story(3, (it) => {
       const leader = it.leader();
       const term = it.term(leader);
@@ -74,7 +74,7 @@ describe('who leads', () => {
       expect([it.leader(), it.term(leader)]).toEqual([leader, term]);
     }));
 
-  test('a follower that was cut off for a minute disturbs nobody when it is back (CASES 2; dissertation 9.6)', () =>
+  test('a follower that was cut off for a minute causes no election when it is back (dissertation 9.6)', () =>
     story(3, (it) => {
       const leader = it.leader();
       const term = it.term(leader);
@@ -88,7 +88,7 @@ describe('who leads', () => {
       it.expectEqualLogs();
     }));
 
-  test('one node alone for a minute keeps its term; then the others come (CASES 2)', () =>
+  test('a node that is alone for a minute keeps its term, and a leader is elected when the others come', () =>
     story(3, (it) => {
       it.push(0);
       const terms = it.nodes.map((node) => it.term(node));
@@ -122,7 +122,7 @@ describe('who leads', () => {
       it.expectEqualLogs();
     }));
 
-  test('a leader that is heard and hears nobody gives way (one-way cut; dissertation 6.2)', () =>
+  test('a leader that sends but receives nothing is replaced (one-way cut; dissertation 6.2)', () =>
     story(3, (it) => {
       const deaf = it.leader();
       const rest = it.followers();
@@ -133,7 +133,7 @@ describe('who leads', () => {
       it.expectEqualLogs();
     }));
 
-  test('a leader that hears and is not heard gives way (one-way cut; dissertation 6.2)', () =>
+  test('a leader that receives but cannot send is replaced (one-way cut; dissertation 6.2)', () =>
     story(5, (it) => {
       const mute = it.leader();
       const rest = it.followers();
@@ -143,7 +143,7 @@ describe('who leads', () => {
       it.expectEqualLogs();
     }));
 
-  test('wall clocks that jump by hours elect nobody (docs/consensus.md, mokka 6)', () =>
+  test('wall clocks that jump by hours cause no election (docs/consensus.md, mokka 6)', () =>
     story(3, (it) => {
       const leader = it.leader();
       const term = it.term(leader);
@@ -156,47 +156,43 @@ describe('who leads', () => {
       expect(it.term(it.leader(it.nodes.filter((node) => node !== leader)))).toBe(term + 1);
     }));
 
-  test.each([190, 1000, 9000])(
-    'a follower that does not get to run for %i ms takes that for no silence',
-    (ms) =>
-      story(3, (it) => {
-        const leader = it.leader();
-        const [held = 0] = it.followers();
-        const asked: number[] = [];
-        it.intercept((from, _to, words) => {
-          if (words.startsWith('PRE_VOTE ')) asked.push(from);
-          return null;
-        });
-        // A timer or a heartbeat may be what waits first.
-        for (let round = 0; round < 5; round++) {
-          it.wait(133);
-          it.holdUp(ms, [held]);
-          it.wait(ms);
-        }
-        it.wait(1000);
-        expect(asked).toEqual([]);
-        it.crash(leader);
-        it.until('another leader', () => it.cluster.leader !== null, 600);
-      }),
+  test.each([190, 1000, 9000])('a follower that is stalled for %i ms begins no election', (ms) =>
+    story(3, (it) => {
+      const leader = it.leader();
+      const [held = 0] = it.followers();
+      const asked: number[] = [];
+      it.intercept((from, _to, words) => {
+        if (words.startsWith('PRE_VOTE ')) asked.push(from);
+        return null;
+      });
+      // A timer or a heartbeat may be what waits first.
+      for (let round = 0; round < 5; round++) {
+        it.wait(133);
+        it.holdUp(ms, [held]);
+        it.wait(ms);
+      }
+      it.wait(1000);
+      expect(asked).toEqual([]);
+      it.crash(leader);
+      it.until('another leader', () => it.cluster.leader !== null, 600);
+    }),
   );
 
-  test.each([250, 1000, 5000])(
-    'a machine of all members that stands still for %i ms keeps its leader',
-    (ms) =>
-      story(3, (it) => {
-        const leader = it.leader();
-        const term = it.term(leader);
-        for (let round = 0; round < 5; round++) {
-          it.wait(133);
-          it.holdUp(ms, it.nodes);
-          it.wait(ms);
-        }
-        it.wait(1000);
-        expect([it.leader(), it.term(leader)]).toEqual([leader, term]);
-      }),
+  test.each([250, 1000, 5000])('a cluster whose members are all stalled for %i ms keeps its leader', (ms) =>
+    story(3, (it) => {
+      const leader = it.leader();
+      const term = it.term(leader);
+      for (let round = 0; round < 5; round++) {
+        it.wait(133);
+        it.holdUp(ms, it.nodes);
+        it.wait(ms);
+      }
+      it.wait(1000);
+      expect([it.leader(), it.term(leader)]).toEqual([leader, term]);
+    }),
   );
 
-  test('voters that die as soon as they have voted vote once a term (CASES 16; Raft 5.2)', () =>
+  test('voters that crash as soon as they have voted still vote once a term (Raft 5.2)', () =>
     story(5, (it) => {
       for (const node of it.nodes) it.cluster.dieAfterVotes(node, 2000);
       for (let round = 0; round < 20; round++) {

@@ -2,7 +2,7 @@ import { story } from './Scenario';
 
 // Simulated minutes take seconds on a busy machine.
 describe('the log', () => {
-  test('ten pushes on any node are the logs 1 to 10, whatever leaders change between (DESIGN, Log)', () =>
+  test('ten pushes on any node become the logs 1 to 10, also if leaders change between them', () =>
     story(3, (it) => {
       const indexes = Array.from({ length: 10 }, (_, number) => {
         const index = it.push(number % 3);
@@ -16,7 +16,7 @@ describe('the log', () => {
       expect(indexes).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
     }));
 
-  test('extra entries of a leader that was cut off go, and its pushes come once (Raft 5.3, figure 7)', () =>
+  test('a leader that was cut off loses its extra entries, and its pushes are stored once (Raft 5.3, figure 7)', () =>
     story(5, (it) => {
       const first = it.leader();
       const [second = 0, ...rest] = it.followers();
@@ -64,7 +64,7 @@ describe('the log', () => {
       { limits: { APPEND_ENTRIES_MAX: 1, APPENDS_IN_FLIGHT_MAX: 1 } },
     ));
 
-  test('only a node with all that is committed can lead (Leader Completeness, Raft 5.4.1; CASES 10)', () =>
+  test('only a node with all committed entries can lead (Leader Completeness, Raft 5.4.1)', () =>
     story(3, (it) => {
       it.push(0);
       const [behind = 0] = it.followers();
@@ -79,7 +79,7 @@ describe('the log', () => {
       expect(it.get(behind, 4)).toBe('v4');
     }));
 
-  test('a stale leader wakes: its pushes come once, in the new term, and its misses are not stale (CASES 1)', () =>
+  test('a stale leader that resumes stores its pushes once, in the new term, and returns no stale miss', () =>
     story(3, (it) => {
       const stale = it.leader();
       const rest = it.followers();
@@ -93,7 +93,7 @@ describe('the log', () => {
       expect([...it.logs].sort()).toEqual(['v1', 'v10', 'v2', 'v3', 'v4', 'v5', 'v6', 'v7', 'v8', 'v9']);
     }));
 
-  test('an entry without a quorum is committed or gone, the same everywhere, with no new push (CASES 6)', () =>
+  test('an entry without a quorum ends committed on all nodes or on none, without a new push', () =>
     story(3, (it) => {
       const leader = it.leader();
       const [one = 0, other = 0] = it.followers();
@@ -109,7 +109,7 @@ describe('the log', () => {
       expect(it.logs).toEqual([orphan.value]);
     }));
 
-  test('all are killed in one instant under load: all is there after (CASES 4)', () =>
+  test('all committed entries survive when all nodes are killed at once under load', () =>
     story(3, (it) => {
       for (let round = 0; round < 20; round++) {
         const pushes = Array.from({ length: 64 }, (_, number) => it.beginPush(number % 3));
@@ -121,7 +121,7 @@ describe('the log', () => {
       it.expectEqualLogs();
     }));
 
-  test('a follower that was frozen under load catches up, with no leader change (CASES 8)', () =>
+  test('a follower that was frozen under load catches up, with no leader change', () =>
     story(3, (it) => {
       const leader = it.leader();
       const term = it.term(leader);
@@ -134,7 +134,7 @@ describe('the log', () => {
       expect(it.term(leader)).toBe(term);
     }));
 
-  test('a leader whose disk hangs is replaced, and follows when its disk is back (CASES 9)', () =>
+  test('a leader whose disk hangs is replaced, and follows when its disk is back', () =>
     story(3, (it) => {
       const slow = it.leader();
       const rest = it.followers();
@@ -145,7 +145,7 @@ describe('the log', () => {
       it.expectEqualLogs();
     }));
 
-  test('a node whose write fails ends; the others go on, and it catches up when it is back (CASES 9)', () =>
+  test('a node whose write fails ends; the others go on, and it catches up when it is back', () =>
     story(3, (it) => {
       const broken = it.leader();
       it.push(broken);
@@ -157,7 +157,7 @@ describe('the log', () => {
       it.expectEqualLogs();
     }));
 
-  test('a notice of a commit that is lost is sent again, in an idle cluster too (simulator, seed 75)', () =>
+  test('a lost commit message is sent again, in an idle cluster too (simulator, seed 75)', () =>
     story(3, (it) => {
       const leader = it.leader();
       const [follower = 0] = it.followers();

@@ -2,7 +2,7 @@ import { story } from './Scenario';
 
 // Simulated minutes take seconds on a busy machine.
 describe('a cluster that forms', () => {
-  test('it waits for all its members, says who is missing, and works with any majority then (DESIGN, Election)', () =>
+  test('waits for all its members, reports the missing ones, and then works with any majority', () =>
     story(
       3,
       (it) => {
@@ -19,7 +19,7 @@ describe('a cluster that forms', () => {
       { notStarted: [2] },
     ));
 
-  test('crashes at any moment of the first start block nobody and start no index anew (CASES 5)', async () => {
+  test('forms despite crashes at any moment of the first start, and uses no index twice', async () => {
     for (let moment = 0; moment < 30; moment++)
       await story(3, (it) => {
         it.wait(moment * 15);
@@ -32,7 +32,7 @@ describe('a cluster that forms', () => {
       });
   });
 
-  test('a member that comes late to a formed cluster joins it', () =>
+  test('admits a member that comes late', () =>
     story(5, (it) => {
       it.push(0);
       it.crash(4);
@@ -43,7 +43,7 @@ describe('a cluster that forms', () => {
 });
 
 describe('a member that lost its disk', () => {
-  test('it gets the whole log in an idle cluster, and votes again then (CASES 7)', () =>
+  test('gets the whole log in an idle cluster, and then votes again', () =>
     story(3, (it) => {
       it.pushMany(0, 100);
       const [wiped = 0, other = 0] = it.followers();
@@ -55,7 +55,7 @@ describe('a member that lost its disk', () => {
       expect(it.push(wiped)).toBe(101);
     }));
 
-  test('it elects nobody together with one that lacks what was committed (DESIGN, Election)', () =>
+  test('elects nobody together with a member that lacks committed entries', () =>
     story(3, (it) => {
       const leader = it.leader();
       const [wiped = 0, behind = 0] = it.followers();
@@ -72,7 +72,7 @@ describe('a member that lost its disk', () => {
       it.expectEqualLogs();
     }));
 
-  test('a second loss after its readmission is a loss again', () =>
+  test('stops voting again if it loses its disk a second time after its readmission', () =>
     story(3, (it) => {
       const [wiped = 0] = it.followers();
       for (let round = 0; round < 5; round++) {
@@ -84,7 +84,7 @@ describe('a member that lost its disk', () => {
       it.expectEqualLogs();
     }));
 
-  test('a leader that lost its disk follows', () =>
+  test('becomes a follower if it was the leader', () =>
     story(3, (it) => {
       const wiped = it.leader();
       it.pushMany(wiped, 5);

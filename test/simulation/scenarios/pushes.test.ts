@@ -5,7 +5,7 @@ import { story } from './Scenario';
 const SESSION = '00000000000000aa';
 
 describe('pushes and gets', () => {
-  test('a push that is tried again on another node has the index that it got first (dissertation 6.3; CASES 17)', () =>
+  test('a push that is tried again on another node has the index that it got first (dissertation 6.3)', () =>
     story(3, (it) => {
       const leader = it.leader();
       const [one = 0, other = 0] = it.followers();
@@ -57,7 +57,7 @@ describe('pushes and gets', () => {
       }),
   );
 
-  test('a push survives leader after leader until it is committed, once (CASES 17)', () =>
+  test('a push is committed once although several leaders fail in a row', () =>
     story(5, (it) => {
       for (let round = 0; round < 10; round++) {
         const [pusher = 0] = it.followers();
@@ -85,7 +85,7 @@ describe('pushes and gets', () => {
       expect(it.logs).not.toContain(pushed.value);
     }));
 
-  test('a miss on a node that is cut off is no answer (ReadIndex; dissertation 6.4)', () =>
+  test('a node that is cut off never answers that a log does not exist (ReadIndex; dissertation 6.4)', () =>
     story(3, (it) => {
       const leader = it.leader();
       it.push(leader);
@@ -221,28 +221,30 @@ describe('pushes and gets', () => {
     { UNCOMMITTED_ENTRIES_MAX: 4 },
     // An entry of these has 92 bytes.
     { UNCOMMITTED_BYTES_MAX: 3 * 92 + 1 },
-  ])('what a leader could not take before its deadline is BUSY, and is not in the log later: %j', (limits) =>
-    story(
-      3,
-      (it) => {
-        const leader = it.leader();
-        it.push(leader);
-        it.intercept((from, _to, words) => (from !== leader && words.startsWith('appended') ? [] : null));
-        const taken = Array.from({ length: 4 }, () => it.beginPush(leader));
-        const left = Array.from({ length: 6 }, () => it.beginPush(leader));
-        it.until('all end', () => [...taken, ...left].every(({ error }) => error !== null), 12_000);
-        for (const { error } of taken) expect(error).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
-        for (const { error } of left) expect(error).toMatchObject({ code: 'BUSY' });
-        it.intercept(() => null);
-        it.until('those that were taken are committed', () => it.logs.length === 1 + taken.length);
-        it.push(leader);
-        expect(it.logs).toHaveLength(1 + taken.length + 1);
-      },
-      { limits },
-    ),
+  ])(
+    'a push that the leader could not take before its deadline is BUSY, and is not stored later: %j',
+    (limits) =>
+      story(
+        3,
+        (it) => {
+          const leader = it.leader();
+          it.push(leader);
+          it.intercept((from, _to, words) => (from !== leader && words.startsWith('appended') ? [] : null));
+          const taken = Array.from({ length: 4 }, () => it.beginPush(leader));
+          const left = Array.from({ length: 6 }, () => it.beginPush(leader));
+          it.until('all end', () => [...taken, ...left].every(({ error }) => error !== null), 12_000);
+          for (const { error } of taken) expect(error).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+          for (const { error } of left) expect(error).toMatchObject({ code: 'BUSY' });
+          it.intercept(() => null);
+          it.until('those that were taken are committed', () => it.logs.length === 1 + taken.length);
+          it.push(leader);
+          expect(it.logs).toHaveLength(1 + taken.length + 1);
+        },
+        { limits },
+      ),
   );
 
-  test('a follower that lost sight of its leader for a while passes pushes on, in an idle cluster (simulator, seed 7001194)', () =>
+  test('a follower that could not reach its leader for a while forwards pushes again, in an idle cluster (simulator, seed 7001194)', () =>
     story(3, (it) => {
       const leader = it.leader();
       const [follower = 0] = it.followers();
@@ -258,7 +260,7 @@ describe('pushes and gets', () => {
       expect(it.term(leader)).toBe(term);
     }));
 
-  test('a leader that was out of sight for a while is not sent again what it has', () =>
+  test('a leader that was unreachable for a while does not get the same pushes again', () =>
     story(3, (it) => {
       const leader = it.leader();
       const [follower = 0] = it.followers();

@@ -2,7 +2,7 @@ import { runs } from '../../runs';
 import { add, votersOn } from './changes';
 import { story, type Scenario } from './Scenario';
 
-/** Disks whose every write takes longer than an election timeout (CASES 36): heartbeat 50 ms, electionTimeout 200 ms. */
+/** Disks whose every write takes longer than an election timeout: heartbeat 50 ms, electionTimeout 200 ms. */
 
 /** A candidacy is two writes, and the first entry of a leader one; some are lost until the writes are measured. */
 const ELECTED_WITHIN_WRITES = 30;
@@ -26,21 +26,23 @@ const SIZES = [3, 5];
 const WRITES = [250, 400, 900];
 
 describe.each(SIZES)('%i members', (size) => {
-  test.each(WRITES)('all write in %i ms: a leader, commits, and no other leader under load', (ms) =>
-    story(
-      size,
-      (it) => {
-        it.slowDisks(ms);
-        it.start(...it.nodes);
-        elect(it, ms);
-        pushForLong(it);
-        expect(it.term(0)).toBeLessThan(10);
-      },
-      { notStarted: [0, 1, 2, 3, 4] },
-    ),
+  test.each(WRITES)(
+    'with writes of %i ms on all disks elect a leader that commits, and keep it under load',
+    (ms) =>
+      story(
+        size,
+        (it) => {
+          it.slowDisks(ms);
+          it.start(...it.nodes);
+          elect(it, ms);
+          pushForLong(it);
+          expect(it.term(0)).toBeLessThan(10);
+        },
+        { notStarted: [0, 1, 2, 3, 4] },
+      ),
   );
 
-  test.each(WRITES)('all write in %i ms: a killed leader is replaced', (ms) =>
+  test.each(WRITES)('with writes of %i ms on all disks replace a killed leader', (ms) =>
     story(size, (it) => {
       const first = it.leader();
       it.push(first);
@@ -71,7 +73,7 @@ describe.each([3, 4, 5])('%i members after a change of members', (size) => {
     return it.leader();
   }
 
-  test.each(CASES)('all write in %i ms: a leader leaves by a single election (seed %i)', (ms, seed) =>
+  test.each(CASES)('with writes of %i ms let a leader leave by a single election (seed %i)', (ms, seed) =>
     story(
       size - 1,
       (it) => {
@@ -88,39 +90,43 @@ describe.each([3, 4, 5])('%i members after a change of members', (size) => {
     ),
   );
 
-  test.each(CASES)('all write in %i ms: the first winner after a crash stays leader (seed %i)', (ms, seed) =>
-    story(
-      size - 1,
-      (it) => {
-        const old = changeAndSlowDown(it, ms);
-        const rest = it.nodes.filter((node) => node !== old);
-        it.crash(old);
-        it.until('another leader', () => it.cluster.leader !== null, ELECTED_WITHIN_WRITES * ms);
-        const term = it.term(it.cluster.leader ?? old);
-        pushForLong(it, rest);
-        expect(it.term(it.leader(rest))).toBe(term);
-      },
-      { spares: 1, seed },
-    ),
+  test.each(CASES)(
+    'with writes of %i ms keep the first winner after a crash as leader (seed %i)',
+    (ms, seed) =>
+      story(
+        size - 1,
+        (it) => {
+          const old = changeAndSlowDown(it, ms);
+          const rest = it.nodes.filter((node) => node !== old);
+          it.crash(old);
+          it.until('another leader', () => it.cluster.leader !== null, ELECTED_WITHIN_WRITES * ms);
+          const term = it.term(it.cluster.leader ?? old);
+          pushForLong(it, rest);
+          expect(it.term(it.leader(rest))).toBe(term);
+        },
+        { spares: 1, seed },
+      ),
   );
 });
 
-test.each(WRITES)('two of three write in %i ms: a leader, commits, and no other leader under load', (ms) =>
-  story(
-    3,
-    (it) => {
-      it.slowDisks(ms, [0, 1]);
-      it.start(...it.nodes);
-      elect(it, ms);
-      pushForLong(it);
-      const leader = it.leader();
-      it.crash(leader);
-      const rest = it.nodes.filter((node) => node !== leader);
-      it.until('another leader', () => it.cluster.leader !== null, ELECTED_WITHIN_WRITES * ms);
-      pushForLong(it, rest);
-    },
-    { notStarted: [0, 1, 2] },
-  ),
+test.each(WRITES)(
+  'three members of which two write in %i ms elect a leader that commits, and keep it under load',
+  (ms) =>
+    story(
+      3,
+      (it) => {
+        it.slowDisks(ms, [0, 1]);
+        it.start(...it.nodes);
+        elect(it, ms);
+        pushForLong(it);
+        const leader = it.leader();
+        it.crash(leader);
+        const rest = it.nodes.filter((node) => node !== leader);
+        it.until('another leader', () => it.cluster.leader !== null, ELECTED_WITHIN_WRITES * ms);
+        pushForLong(it, rest);
+      },
+      { notStarted: [0, 1, 2] },
+    ),
 );
 
 test('a disk that was slow for a time changes no timeout later', () =>

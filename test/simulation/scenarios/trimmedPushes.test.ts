@@ -73,7 +73,7 @@ describe('a push whose log was trimmed is stored once', () => {
     }));
 });
 
-test('where logs are trimmed as they are worked off, a push that is made for the first time is never too old', () =>
+test('a new push is never refused as too old in a log that is trimmed as fast as it is read', () =>
   story(3, (it) => {
     const leader = it.leader();
     it.push(leader);

@@ -57,7 +57,7 @@ test.each([
   { what: 'nor before there is a next one', days: [1, -60, -59], parts: 1 },
   { what: 'where those before are forgotten the floor tells', floorDay: 1, days: [-60, -59, 4], parts: 0 },
   { what: 'a floor of the future tells nothing', floorDay: 99, days: [1, 2, 3], parts: 2 },
-])('on day 10, made before day 3: $what', ({ days, parts, ...floor }) => {
+])('on day 10, the parts made before day 3 are found: $what', ({ days, parts, ...floor }) => {
   expect(madeBefore({ now: 10, time: 3, ...floor }, days)).toBe(parts);
 });
 
@@ -109,7 +109,7 @@ test('no entry is read after the first part that is too young', () => {
   expect(read).toEqual([1, 4]);
 });
 
-test('a long run of wrong dates is passed in some looks', () => {
+test('a long run of wrong dates is passed over several polls', () => {
   const wrong = new Array<number>(3 * RETAIN_PARTS_A_POLL).fill(400);
   expect(madeBefore({ now: 10, time: 3 }, [1, ...wrong, 2, 4])).toBe(wrong.length + 2);
 });

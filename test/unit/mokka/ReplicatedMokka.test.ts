@@ -10,7 +10,7 @@ afterEach(async () => {
   await node.disconnect();
 });
 
-test('what is under way is sent again to another leader, or in another term, not to one that was out of sight', () => {
+test('pushes in flight are sent again to a new leader or in a new term, but not to a leader that was only unreachable', () => {
   const changed = jest.spyOn(node.logApi, 'leaderChanged');
   const goTo = (leader: string | null, term: number): number => {
     node['pushesGoTo'](leader, term);
@@ -20,7 +20,7 @@ test('what is under way is sent again to another leader, or in another term, not
   expect([goTo(null, 2), goTo('b', 2), goTo('c', 2), goTo('b', 3)]).toEqual([1, 2, 3, 4]);
 });
 
-test('what is under way is sent again when the link to the leader is a new one', () => {
+test('pushes in flight are sent again when the link to the leader is made again', () => {
   const changed = jest.spyOn(node.logApi, 'leaderChanged');
   node.followed = 'leader';
   for (const [peer, connected] of [
@@ -53,22 +53,25 @@ test.each([
       node['step'](() => node['onTick'](performance.now()));
     },
   ],
-] as const)('what a listener of %s throws is uncaught, and the node goes on', async (event, step) => {
-  node.connect();
-  const uncaught = jest.spyOn(process, 'nextTick').mockImplementation();
-  const failed = jest.fn();
-  node.on('fatal', failed);
-  node.on(event, throwOfListener);
-  step();
-  expect(failed).not.toHaveBeenCalled();
-  const rethrow = uncaught.mock.calls.map(([work]) => work as () => void);
-  expect(rethrow).toHaveLength(1);
-  expect(rethrow[0]).toThrow('of the listener');
-  uncaught.mockRestore();
-  await expect(node.getDb().getState().getInfo()).resolves.toBeDefined();
-});
+] as const)(
+  'an error that a listener of %s throws is uncaught, and the node goes on',
+  async (event, step) => {
+    node.connect();
+    const uncaught = jest.spyOn(process, 'nextTick').mockImplementation();
+    const failed = jest.fn();
+    node.on('fatal', failed);
+    node.on(event, throwOfListener);
+    step();
+    expect(failed).not.toHaveBeenCalled();
+    const rethrow = uncaught.mock.calls.map(([work]) => work as () => void);
+    expect(rethrow).toHaveLength(1);
+    expect(rethrow[0]).toThrow('of the listener');
+    uncaught.mockRestore();
+    await expect(node.getDb().getState().getInfo()).resolves.toBeDefined();
+  },
+);
 
-test('a listener of state finds the step done, and what it throws is uncaught', async () => {
+test('a listener of state runs after the step, and an error that it throws is uncaught', async () => {
   const alone = new LoneNode();
   const uncaught = jest.spyOn(globalThis, 'queueMicrotask').mockImplementation();
   const failed = jest.fn();
@@ -89,7 +92,7 @@ test('a listener of state finds the step done, and what it throws is uncaught', 
   await alone.disconnect();
 });
 
-test('the next change of state is told again', async () => {
+test('state is emitted again at the next change', async () => {
   const alone = new LoneNode();
   alone['store'].setMembership('voter');
   alone.connect();
@@ -103,7 +106,7 @@ test('the next change of state is told again', async () => {
   await alone.disconnect();
 });
 
-test('commit tells of logs: a leader’s empty entry is none', () => {
+test('commit is emitted for logs, and not for a leader’s empty entry', () => {
   const told = jest.fn();
   node.on('commit', told);
   const { localLog } = node['replicatedLog'];
@@ -117,7 +120,7 @@ test('commit tells of logs: a leader’s empty entry is none', () => {
   localLog.commitIndex = 0;
 });
 
-test('while histories differ, nothing is taken, and nothing told after what all share', async () => {
+test('while histories differ, a node refuses pushes, and returns no log after the shared ones', async () => {
   node.connect();
   const log = node['replicatedLog'];
   jest.spyOn(log, 'sharedIndex', 'get').mockReturnValue(4);
@@ -131,7 +134,7 @@ test('while histories differ, nothing is taken, and nothing told after what all 
   await expect(node.logApi.push('key', { value: 'value' })).rejects.toMatchObject(refusal);
 });
 
-describe('answers count', () => {
+describe('a peer’s answer counts only if it is the leader’s', () => {
   const receive = (from: string, message: LogMessage): void => node['receiver'].receive(from, message);
   const answers = { type: 'answers', term: 0, commitIndex: 9, committed: [], refused: [] } as const;
 
@@ -165,7 +168,7 @@ describe('answers count', () => {
   });
 });
 
-test('to connect twice does nothing more; to connect after the end is refused', async () => {
+test('a second connect does nothing, and a connect after disconnect is refused', async () => {
   const node = new LoneNode();
   const begun = jest.spyOn(global, 'setInterval');
   node.connect();
@@ -176,7 +179,7 @@ test('to connect twice does nothing more; to connect after the end is refused', 
   expect(() => node.connect()).toThrow(/this node has stopped/);
 });
 
-test('a node asks for a flush only while that has something to do, or one would follow the other for ever', async () => {
+test('a node schedules a flush only while it has work, so flushes do not follow each other for ever', async () => {
   const alone = new LoneNode();
   const follower = new LoneNode(3);
   for (const node of [alone, follower]) node.connect();

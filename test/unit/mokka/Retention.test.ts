@@ -58,13 +58,13 @@ class Retained {
   }
 }
 
-test('by logs, whole files go that hold none of the last ones', () => {
+test('retain.logs trims the whole files that hold none of the last logs', () => {
   expect(new Retained({ logs: 45 }).look()).toBe(50);
   expect(new Retained({ logs: 52 }).look()).toBe(40);
   expect(new Retained({ logs: 100 }).look()).toBe(0);
 });
 
-test('by days, those go whose last entry is older', () => {
+test('retain.days trims the files whose last entry is older', () => {
   const retained = new Retained({ days: 2 });
   retained.wallTime = BEGIN_MS + 2 * DAY_MS;
   expect(retained.look()).toBe(0);
@@ -81,20 +81,20 @@ test('during the pause after a jump no log is too old, and the other settings st
   expect(retained.look()).toBe(80);
 });
 
-test('by logs and days what pushes are remembered of stays', () => {
+test('retain.logs and retain.days keep the entries whose pushes are remembered', () => {
   expect(new Retained({ logs: 1 }, 35).look()).toBe(60);
   const retained = new Retained({ days: 1 }, 35);
   retained.wallTime = BEGIN_MS + 9 * DAY_MS;
   expect(retained.look()).toBe(60);
 });
 
-test('by bytes it does not, and no more goes than is too much', () => {
+test('retain.bytes trims remembered entries too, and no more files than the excess needs', () => {
   const retained = new Retained({ bytes: 4500 }, 1000);
   expect(retained.look()).toBe(50);
   expect(retained.look()).toBe(50);
 });
 
-test('by bytes the oldest go before the store has all that it may, and at once', () => {
+test('retain.bytes trims the oldest files at once when the store nears its limit', () => {
   const retained = new Retained({ bytes: 1_000_000 }, 1000);
   expect(retained.look()).toBe(0);
   retained.store.excess = 2500;
@@ -104,12 +104,12 @@ test('by bytes the oldest go before the store has all that it may, and at once',
   expect(kept.look()).toBe(0);
 });
 
-test('of several settings each counts', () => {
+test('with several retain settings, each one can cause a trim', () => {
   expect(new Retained({ logs: 45, bytes: 2500 }).look()).toBe(70);
   expect(new Retained({ logs: 45, bytes: 1_000_000 }).look()).toBe(50);
 });
 
-test('what is exactly enough stays: of logs, of bytes, of what is remembered', () => {
+test('nothing is trimmed when logs, bytes or remembered pushes are exactly at their limit', () => {
   expect(new Retained({ logs: 41 }).look()).toBe(60);
   expect(new Retained({ logs: 42 }).look()).toBe(50);
   expect(new Retained({ bytes: 4000 }).look()).toBe(50);
@@ -118,7 +118,7 @@ test('what is exactly enough stays: of logs, of bytes, of what is remembered', (
   expect(new Retained({ logs: 1 }, 42).look()).toBe(50);
 });
 
-test('it looks no sooner than a minute later', () => {
+test('retention polls again no sooner than a minute later', () => {
   const retained = new Retained({ logs: 45 });
   expect(retained.look()).toBe(50);
   retained.look(RETAIN_POLL_MS - 1);
@@ -127,7 +127,7 @@ test('it looks no sooner than a minute later', () => {
   expect(retained.looks).toBe(2);
 });
 
-test('a leader that hands over, or does not know yet what is committed, does not look', () => {
+test('a leader that hands over, or has not committed in its term yet, proposes no trim', () => {
   const leaving = new Retained({ logs: 1 });
   leaving.bus.log('a').stopTakingPushes();
   expect([leaving.look(), leaving.looks]).toEqual([0, 0]);
@@ -138,7 +138,7 @@ test('a leader that hands over, or does not know yet what is committed, does not
   expect([fresh.look(), fresh.looks]).toEqual([0, 0]);
 });
 
-test('it looks once a minute, at some files, and only where it leads', () => {
+test('retention polls once a minute, reads a limited number of files, and only on the leader', () => {
   const retained = new Retained({ logs: 1 });
   retained.parts = Array.from({ length: 80 }, (_, at) => ({ last: at + 1, bytes: 10 }));
   expect(retained.look()).toBe(RETAIN_PARTS_A_POLL);
@@ -147,7 +147,7 @@ test('it looks once a minute, at some files, and only where it leads', () => {
   expect(follower.look()).toBe(0);
 });
 
-test('while disks are full it looks every second, and leaves nothing for the memory of pushes', () => {
+test('while disks are full, retention polls every second, and trims remembered entries too', () => {
   const retained = new Retained({ logs: 1 }, 35);
   expect(retained.look()).toBe(60);
   expect(retained.look(RETAIN_FULL_POLL_MS)).toBe(60);

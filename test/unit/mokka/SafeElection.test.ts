@@ -21,11 +21,11 @@ async function asksAfter(lastIndex: number): Promise<number> {
   return ms;
 }
 
-test('a member that is asked for its vote by one whose log is shorter asks for pre-votes at once', async () => {
+test('a member begins a pre-vote at once when a candidate with a shorter log requests its vote', async () => {
   expect(await asksAfter(2)).toBeLessThanOrEqual(38);
 });
 
-test('a member that is asked by one whose log is as long lets it go first', async () => {
+test('a member lets a candidate whose log is as long go first', async () => {
   expect(await asksAfter(3)).toBeGreaterThanOrEqual(50);
 });
 
@@ -45,7 +45,7 @@ describe('a hello', () => {
     return { term: store.hardState.term, answer };
   }
 
-  test('has a member without entries leave the terms before, on disk, with its answer', async () => {
+  test('makes a member without entries save a later term before it answers', async () => {
     const store = new MemoryLogStore();
     store.setMembership('voter');
     store.saveHardState({ term: 3, votedFor: null });
@@ -139,7 +139,7 @@ describe('versions', () => {
     expect(await versionAfter({}, null)).toEqual({ version: null });
   });
 
-  test('a new link brings a hello with the version, which changes nothing else', async () => {
+  test('a new link causes a hello with the version, which changes nothing else', async () => {
     const [peer = ''] = node.peers;
     node.emit('link', peer, false);
     await jest.advanceTimersByTimeAsync(0);

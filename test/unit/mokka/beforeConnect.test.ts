@@ -16,14 +16,14 @@ const rejection = (asked: Promise<unknown>): Promise<unknown> =>
 const push = (value: string, options: object = {}): Promise<{ index: number }> =>
   node.logApi.push('key', { value }, options);
 
-test('pushes wait, and are stored in their order', async () => {
+test('pushes before connect wait, and are stored in their order', async () => {
   const pushes = ['one', 'two', 'three'].map((value) => push(value));
   await new Promise(setImmediate);
   node.connect();
   expect((await Promise.all(pushes)).map(({ index }) => index)).toEqual([1, 2, 3]);
 });
 
-test('a push whose deadline passes first was not stored, and says so', async () => {
+test('a push whose deadline passes before connect is rejected as not stored', async () => {
   const late = await Promise.all([100, 0].map((deadline) => rejection(push('late', { deadline }))));
   for (const error of late)
     expect(error).toMatchObject({
@@ -34,7 +34,7 @@ test('a push whose deadline passes first was not stored, and says so', async () 
   expect(await push('in time')).toMatchObject({ index: 1 });
 });
 
-test('a push that waits when the node is stopped was not stored, and nothing ticks on', async () => {
+test('a push before connect is rejected as not stored when the node stops, and no timer remains', async () => {
   const pushed = expect(push('too early')).rejects;
   await new Promise(setImmediate);
   await node.disconnect();
@@ -43,7 +43,7 @@ test('a push that waits when the node is stopped was not stored, and nothing tic
   await expect(push('too late')).rejects.toMatchObject({ code: 'NODE_UNREACHABLE' });
 });
 
-test('a read is answered from the own log; what that lacks waits for the leader', async () => {
+test('a read before connect returns a stored log, and waits for the leader for any other', async () => {
   const store = new MemoryLogStore();
   const first = new LoneNode(1, store);
   first.connect();
@@ -61,7 +61,7 @@ test('a read is answered from the own log; what that lacks waits for the leader'
   expect(await entries.get(1)).toEqual(stored);
 });
 
-test('what came with 0.2.0 still rejects at once', async () => {
+test('the reads that 0.2.0 added reject at once before connect', async () => {
   const asked = [node.entries(), node.follow().next(), node.trim(1), node.getDb().getEntry().latest('key')];
   for (const error of await Promise.all(asked.map(rejection)))
     expect(error).toMatchObject({ code: 'NODE_UNREACHABLE' });

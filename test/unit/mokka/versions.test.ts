@@ -42,7 +42,7 @@ test.each([
   [7, []],
   [8, [encodeLogMessage(needed, 8)]],
   [null, [encodeLogMessage(needed, PROTOCOL_VERSION)]],
-])('a message of version 8 on a link of version %s', (version, packets) => {
+])('a message of version 8 is sent only if the link’s version, %s, knows it', (version, packets) => {
   const write = jest.spyOn(node, 'write');
   node.version = version;
   node['outbox'].send(peer, needed);

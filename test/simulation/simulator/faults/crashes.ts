@@ -58,7 +58,7 @@ export function storm(random: Random): Strike {
 
 /**
  * Two that cannot hear each other stand for election at the same time, over slow links, and the voters between them
- * die as soon as they have voted and are back at once (CASES 16).
+ * die as soon as they have voted and are back at once.
  */
 export function rivals(random: Random): Strike {
   const order = random.shuffle([0, 1, 2, 3, 4, 5, 6]);

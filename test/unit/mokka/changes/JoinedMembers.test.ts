@@ -59,7 +59,7 @@ function peers(): string[] {
   );
 }
 
-test('the founders have their places as numbers, and name the cluster for ever', () => {
+test('the founders have their positions as numbers, and name the cluster for ever', () => {
   start([0, 1, 2]);
   const name = joined.clusterName;
   expect(joined.founders).toEqual({

@@ -81,7 +81,7 @@ test('the first change waits until the cluster is prepared for it', () => {
   expect(members.find(d)).toMatchObject({ number: 3, role: 'learner' });
 });
 
-test('what is refused or done already does not prepare the cluster', () => {
+test('a change that is refused or done already does not prepare the cluster', () => {
   ask({ type: 'remove', node: 7 });
   ask({ type: 'add', address: founders[1]?.address ?? '' });
   expect(outcomes).toEqual([
@@ -91,7 +91,7 @@ test('what is refused or done already does not prepare the cluster', () => {
   expect(begun).toEqual([]);
 });
 
-test('a refusal to prepare it answers all that wait', () => {
+test('a refusal to prepare the cluster answers all waiting changes', () => {
   ask(ADD);
   ask({ type: 'remove', node: 2 });
   const refusal = { code: 'CHANGE_REFUSED', message: 'node 2 runs 0.2.0: upgrade it first' } as const;
@@ -132,7 +132,7 @@ test('a register of an earlier term is not changed', () => {
   expect(members.version.version).toBe(0);
 });
 
-test('who asked a node that no longer leads must ask the next leader', () => {
+test('a request to a node that no longer leads ends with "no leader"', () => {
   beginFirst();
   saved.isSaved = false;
   ask(ADD);

@@ -60,7 +60,7 @@ test.each([
   expect(await members).toMatchObject({ version: 5 });
 });
 
-test('a lost question is asked again', () => {
+test('a request without an answer is sent again', () => {
   const { state, sent, requests } = follower();
   void requests.getMembers();
   for (state.now = 0; state.now <= READ_CONFIRM_RETRY_MS; state.now++) requests.tick(state.now);
@@ -80,7 +80,7 @@ test.each([
   expect(await members).toMatchObject({ version: 4 });
 });
 
-test('a node that stops answers who asks to see the members', async () => {
+test('a node that stops returns the members that it knows, and rejects changes as UNKNOWN_OUTCOME', async () => {
   const { requests } = follower();
   const [shown, changed] = [requests.getMembers(), requests.changeMembers(REMOVE)];
   requests.close();

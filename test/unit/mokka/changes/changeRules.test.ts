@@ -109,7 +109,7 @@ describe('the leader’s next step', () => {
   });
 });
 
-describe('what people ask for', () => {
+describe('a requested change', () => {
   const ask = (change: MemberChange, ...members: RegisteredMember[]): ReturnType<typeof planChange> =>
     planChange(registerOf(...(members.length > 0 ? members : THREE)), change, view);
   const messageOf = (result: ReturnType<typeof planChange>): string =>
@@ -123,7 +123,7 @@ describe('what people ask for', () => {
     });
   });
 
-  test('what is done or under way already is no change', () => {
+  test('a change that is done or recorded already changes nothing', () => {
     expect(ask({ type: 'add', address: addressOf(1) })).toBeNull();
     expect(
       ask({ type: 'replace', node: 1, address: addressOf(3) }, ...THREE, member(3, 'learner', 1)),
@@ -163,7 +163,7 @@ describe('what people ask for', () => {
     expect(messageOf(ask(change, member(0), member(1, 'learner')))).toContain('to move it, stop it first');
   });
 
-  test('a new key takes the place of a stolen one at the same address when the old node is stopped', () => {
+  test('a new key replaces a stolen one at the same address when the old node is stopped', () => {
     const sameAddress = addressOf(9, 2001);
     expect(messageOf(ask({ type: 'replace', node: 1, address: sameAddress }))).toContain(
       'node 1 still runs at',
@@ -188,14 +188,14 @@ describe('what people ask for', () => {
     expect(ask({ type: 'remove', node: 3 }, ...members)).toEqual({ members: THREE, nextNumber: 4 });
   });
 
-  test('a voter is only marked, since removing it is a step of its own', () => {
+  test('a voter to remove is only marked as leaving, since its removal is a step of its own', () => {
     expect(ask({ type: 'remove', node: 0 })).toEqual({
       members: [member(0, 'leaving'), member(1), member(2)],
       nextNumber: 3,
     });
   });
 
-  test('new members that do not vote yet are counted: each must have a place', () => {
+  test('learners count towards the limit of voters', () => {
     const six = Array.from({ length: MEMBERS_MAX - 1 }, (_, number) => member(number));
     const another = { type: 'add', address: addressOf(9) } as const;
     expect(ask(another, ...six, member(6, 'learner', 1))).toHaveProperty('members');
@@ -211,7 +211,7 @@ describe('what people ask for', () => {
     expect(planChange(registerOf(...voters), change, view)).toHaveProperty('members');
   });
 
-  test('a leaving member whose place is taken cannot be replaced', () => {
+  test('a leaving member cannot be replaced if the cluster is full without it', () => {
     const voters = Array.from({ length: MEMBERS_MAX - 1 }, (_, number) => member(number));
     const members = [...voters, member(10, 'leaving')];
     const change = { type: 'replace', node: 10, address: addressOf(20) } as const;
@@ -221,7 +221,7 @@ describe('what people ask for', () => {
     });
   });
 
-  test('a replacement by another member is refused, not taken for done', () => {
+  test('a replacement by an existing member is refused, and not reported as done', () => {
     const change = { type: 'replace', node: 1, address: addressOf(2) } as const;
     expect(messageOf(ask(change))).toContain('remove node 1 if it is to leave');
     expect(ask(change, member(0), member(1, 'leaving'), member(2))).toBeNull();

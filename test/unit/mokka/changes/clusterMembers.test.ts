@@ -15,7 +15,7 @@ function status(node: number, role: MemberStatus['role']): MemberStatus {
 const learner = member(3, { role: 'learner', replaces: 2 });
 const LED = [status(0, 'leader'), status(1, 'follower')];
 
-test('without a leader the list may be old, whether a change seems under way or not', () => {
+test('without a leader the list of members is marked as possibly old, with or without a running change', () => {
   const unled = [status(0, 'follower'), status(1, 'unknown')];
   for (const members of [
     [member(0), member(1)],

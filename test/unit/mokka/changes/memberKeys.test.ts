@@ -40,7 +40,7 @@ test('members are numbered as they are listed, in whatever order they join', asy
   ]);
 });
 
-test('who is not listed cannot join, and has not', () => {
+test('a peer that the settings do not list cannot join', () => {
   const node = secondNode([first, second]);
   node.nodeApi.join(first);
   expect(() => node.nodeApi.join(third)).toThrow(/none of the members in this node's settings/);
@@ -48,7 +48,7 @@ test('who is not listed cannot join, and has not', () => {
 });
 
 test.each(['', 'garbage', 'tcp://127.0.0.1:1/garbage', `x${A?.keys.publicKey ?? ''}`])(
-  'what is no member’s address cannot join and leaves nothing: %j',
+  'a malformed address cannot join, and leaves no peer behind: %j',
   (address) => {
     const node = secondNode([first, second]);
     expect(() => node.nodeApi.join(address)).toThrow(/none of the members in this node's settings/);

@@ -15,41 +15,41 @@ beforeEach(() => {
   ballot = new Ballot(store, 'm');
 });
 
-test('one packet brings it so many terms further and no more', () => {
+test('one packet raises the term by TERMS_AHEAD_MAX at most', () => {
   expect(ballot.reachableTerm).toBe(4 + TERMS_AHEAD_MAX);
 });
 
-test('an empty log ends as an empty one does, and behind each other', () => {
+test('an empty log is as up to date as another empty one, and behind every other', () => {
   expect(ballot.compareLog(EMPTY)).toBe(0);
   expect(ballot.compareLog({ lastTerm: 1, lastPosition: 1 })).toBeGreaterThan(0);
 });
 
-describe('its vote for itself', () => {
+describe('a node’s vote for itself', () => {
   test.each([
     [3, 5],
     [4, 5],
     [5, 5],
     [9, 9],
-  ])('in term %i is for term %i, in which it has given none, and on disk', (term, candidacy) => {
+  ])('requested in term %i is saved for term %i, in which it has not voted', (term, candidacy) => {
     expect(ballot.voteForSelf(term)).toBe(candidacy);
     expect(store.hardState).toEqual({ term: candidacy, votedFor: 'm' });
     expect(ballot.grant('a', candidacy, EMPTY)).toBe(false);
   });
 
-  test('is its candidacy in that term alone, until another begins', () => {
+  test('counts as its candidacy only in that term, until another begins', () => {
     ballot.voteForSelf(5);
     expect([4, 5, 6].map((term) => ballot.isOwnCandidacy(term))).toEqual([false, true, false]);
     ballot.enter(6, null);
     expect([5, 6].map((term) => ballot.isOwnCandidacy(term))).toEqual([false, false]);
   });
 
-  test('is none where it voted for another', () => {
+  test('is no candidacy in a term in which it voted for another', () => {
     ballot.grant('a', 5, EMPTY);
     expect(ballot.isOwnCandidacy(5)).toBe(false);
   });
 });
 
-test('in a term that it enters with its leader the vote is the leader’s; with none it is free', () => {
+test('a node that enters a term with a known leader records its vote for that leader, and otherwise keeps the vote free', () => {
   ballot.enter(5, 'a');
   expect(store.hardState).toEqual({ term: 5, votedFor: 'a' });
   expect(ballot.grant('z', 5, EMPTY)).toBe(false);
@@ -58,14 +58,14 @@ test('in a term that it enters with its leader the vote is the leader’s; with 
   expect(ballot.grant('z', 6, EMPTY)).toBe(true);
 });
 
-test('what it entered is not left for an earlier term, and not entered anew', () => {
+test('entering an earlier term, or the same one again, changes nothing', () => {
   ballot.grant('a', 5, EMPTY);
   ballot.enter(4, 'z');
   ballot.enter(5, 'z');
   expect(store.hardState).toEqual({ term: 5, votedFor: 'a' });
 });
 
-test('in a term up to which it abstains it votes for nobody, and for one in the next', () => {
+test('a node that abstains up to a term grants no vote in it, and grants one in the next', () => {
   ballot.abstainUpTo(0);
   expect(store.hardState).toEqual({ term: 4, votedFor: null });
   ballot.abstainUpTo(7);

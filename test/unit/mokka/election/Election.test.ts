@@ -141,7 +141,7 @@ describe('a vote', () => {
     expect(ask('z', 5)?.data).toEqual({ nonce: 7, signature: null });
   });
 
-  test('that is given has this node wait for the candidate', () => {
+  test('that is granted resets the election timer', () => {
     expect(ask('a', 5, { lastPosition: 2 })?.data).toEqual({ nonce: 7, signature: null });
     pass(TIMEOUT - 20);
     ask('z', 5);
@@ -190,13 +190,13 @@ describe('a pre-vote (Raft dissertation, 9.6)', () => {
     ['not with one that has the higher key', 'z', 0, false],
     ['with one that has the lower key', 'a', 0, true],
     ['with one whose log is ahead', 'z', 1, true],
-  ])('that asks at the same time agrees %s', (_how, from, ahead, agrees) => {
+  ])('that a member also runs at the same time is granted by it %s', (_how, from, ahead, agrees) => {
     pass(TIMEOUT);
     expect(node.last(PacketType.PRE_VOTE)?.data).toEqual({ round: 1 });
     expect(agreesWith(from, { lastPosition: 3 + ahead })).toBe(agrees);
   });
 
-  test('that nobody answered holds up no other that asks a heartbeat later', () => {
+  test('that nobody answered does not block another member’s a heartbeat later', () => {
     pass(TIMEOUT);
     now += HEARTBEAT + 1;
     expect(agreesWith('z')).toBe(true);
@@ -238,7 +238,7 @@ describe('a heartbeat', () => {
     expect(node.last(PacketType.HEARD)?.to).toBe('z');
   });
 
-  test('of a second leader, or with a proof of another, is a fault of its sender', () => {
+  test('of a second leader, or with another leader’s proof, is a fault of its sender', () => {
     expect(() => heartbeat('z', 4, 'of z')).toThrow(ProtocolError);
     expect(() => heartbeat('z', 5, 'of a')).toThrow(ProtocolError);
     expect(() => heartbeat('a', 5, 'of a')).toThrow(ProtocolError);
@@ -285,10 +285,10 @@ describe('a leader', () => {
   });
 });
 
-describe('asked to take over (Raft dissertation, 3.10)', () => {
+describe('a request to take over (Raft dissertation, 3.10)', () => {
   beforeEach(() => node.become('follower', 4, 'a'));
 
-  test('by its leader, a member with the whole log begins an election at once', () => {
+  test('from its leader makes a member with the whole log begin an election at once', () => {
     receive('a', PacketType.HANDOVER, 4, {});
     expect(node.candidacies).toBe(1);
   });
@@ -297,7 +297,7 @@ describe('asked to take over (Raft dissertation, 3.10)', () => {
     ['by another', 'z', 4, {}],
     ['in an earlier term', 'a', 3, {}],
     ['with a log that is behind', 'a', 4, { lastPosition: 4 }],
-  ])('%s it does not', (_how, from, term, log) => {
+  ])('%s begins no election', (_how, from, term, log) => {
     receive(from, PacketType.HANDOVER, term, log);
     expect(node.candidacies).toBe(0);
   });

@@ -45,39 +45,39 @@ const isLeaderSilent =
   (): boolean =>
     timer.isLeaderSilent(leader, now);
 
-test('it expires after an election timeout; an election of another is agreed to after one and a half heartbeats', () => {
+test('the timer expires after an election timeout, and the leader counts as silent after one and a half heartbeats', () => {
   expect(msUntil(isLeaderSilent())).toBe(1.5 * HEARTBEAT + 5);
   expect(msUntil(hasExpired())).toBe(TIMEOUT - 80);
 });
 
-describe('the time in which it did not get to run is no silence', () => {
-  test.each([190, 1000, 9000])('for %i ms: but for the heartbeat in which it may hear nothing', (ms) => {
+describe('a stall of this node', () => {
+  test.each([190, 1000, 9000])('of %i ms postpones the deadline by that time, less one heartbeat', (ms) => {
     expect(step(ms)).toBe(ms - HEARTBEAT);
     expect(hasExpired()()).toBe(false);
     expect(isLeaderSilent()()).toBe(false);
     expect(msUntil(hasExpired())).toBeLessThanOrEqual(2 * TIMEOUT);
   });
 
-  test('for less than a heartbeat: then nothing was missed', () => {
+  test('of less than a heartbeat postpones nothing', () => {
     expect(step(HEARTBEAT)).toBe(0);
     expect(msUntil(hasExpired())).toBe(TIMEOUT - HEARTBEAT);
   });
 
-  test('it moves the deadline by no more than a leader that was heard since', () => {
+  test('postpones the deadline no further than a leader that is heard now would', () => {
     now += 100_000;
     timer.heardLeader(now);
     timer.tick(now);
     expect(msUntil(hasExpired())).toBe(2 * TIMEOUT);
   });
 
-  test('nor is it longer than until now that the leader was heard', () => {
+  test('never moves the time at which the leader was heard into the future', () => {
     now += 100_000;
     timer.heardLeader(now);
     timer.tick(now);
     expect(msUntil(isLeaderSilent())).toBe(1.5 * HEARTBEAT + 5);
   });
 
-  test('what a write took of it is not counted twice', () => {
+  test('that includes a write to disk counts that write once', () => {
     expect(step(400, 400)).toBe(0);
     expect(msUntil(hasExpired())).toBe(TIMEOUT);
     expect(step(400, 100)).toBe(300 - HEARTBEAT);
@@ -85,7 +85,7 @@ describe('the time in which it did not get to run is no silence', () => {
   });
 });
 
-test('what an own write takes is no silence', () => {
+test('the time of this node’s own write does not count as silence of the leader', () => {
   step(300, 300);
   expect(isLeaderSilent()()).toBe(false);
   expect(msUntil(isLeaderSilent())).toBe(80);
@@ -107,19 +107,19 @@ describe('a leader with a slow disk', () => {
     expect(isLeaderSilent()()).toBe(true);
   });
 
-  test('is waited for again when it speaks, as its process is another', () => {
+  test('is waited for again when it is heard, since that is a new process', () => {
     timer.leaderGone(now);
     timer.heardLeader(now);
     expect(msUntil(hasExpired())).toBe(TIMEOUT + 3 * 400);
   });
 });
 
-test('without a leader the slowest of the others is waited for', () => {
+test('without a leader the timer waits longer for the slowest other member', () => {
   writeTimes.reported('another', 400);
   expect(msUntil(hasExpired(null))).toBe(TIMEOUT + 3 * 400);
 });
 
-test('who agrees with a candidate waits for two heartbeats, and for what the candidate’s writes take', () => {
+test('a node that agrees with a candidate waits for two heartbeats, and for the candidate’s writes', () => {
   msUntil(hasExpired());
   timer.deferTo('quick', now);
   expect(msUntil(hasExpired())).toBe(2 * HEARTBEAT);
@@ -128,7 +128,7 @@ test('who agrees with a candidate waits for two heartbeats, and for what the can
   expect(msUntil(hasExpired())).toBe(2 * HEARTBEAT + 400);
 });
 
-test('a leader that is gone is waited for only until its silence is long: the others agree then', () => {
+test('after the leader’s process is gone, a node waits only until the others count the leader as silent', () => {
   now += HEARTBEAT;
   timer.tick(now);
   timer.leaderGone(now);
@@ -137,18 +137,18 @@ test('a leader that is gone is waited for only until its silence is long: the ot
   expect(isLeaderSilent()()).toBe(true);
 });
 
-test('who agrees with a candidate does not wait for less than before', () => {
+test('agreeing with a candidate never shortens the wait', () => {
   timer.deferTo('quick', now);
   expect(msUntil(hasExpired())).toBe(TIMEOUT);
 });
 
-test('a leader that is gone puts off no election', () => {
+test('the end of the leader’s process never postpones an election', () => {
   timer.expire(now);
   timer.leaderGone(now);
   expect(hasExpired()()).toBe(true);
 });
 
-test('after a long silence of a leader that is gone its followers still begin at different times', () => {
+test('followers of a leader that is gone and long silent still begin elections at different times', () => {
   const timing = { heartbeat: HEARTBEAT, electionTimeout: 10 * TIMEOUT };
   const half = new ElectionTimer(timing, writeTimes, () => 0.5);
   half.heardLeader(now);
@@ -158,7 +158,7 @@ test('after a long silence of a leader that is gone its followers still begin at
   expect(half.hasExpired(LEADER, now + HEARTBEAT / 2)).toBe(true);
 });
 
-test('to wait no longer does not put off what was due before', () => {
+test('expiring the timer does not postpone an earlier deadline', () => {
   writeTimes.reported(LEADER, 400);
   timer.expire(now + TIMEOUT + 100);
   expect(hasExpired()()).toBe(false);

@@ -11,7 +11,7 @@ function askedOnce(terms: readonly [number, number]): Forming {
   return forming;
 }
 
-test('it waits for all, asks all again, and forms when all are empty still', () => {
+test('a member waits for all answers, sends a second round, and forms if all are still empty', () => {
   const forming = new Forming();
   forming.count('b', 1, empty(0));
   expect(forming.decide(peers)).toEqual({ join: 'wait' });
@@ -24,20 +24,20 @@ test('it waits for all, asks all again, and forms when all are empty still', () 
   expect(forming.decide(peers)).toEqual({ join: 'form', termFloor: 0 });
 });
 
-test('an answer to the first question is none to the second', () => {
+test('an answer to the first round does not count for the second', () => {
   const forming = askedOnce([0, 0]);
   forming.count('b', 2, empty(0));
   forming.count('c', 1, empty(0));
   expect(forming.decide(peers)).toEqual({ join: 'wait' });
 });
 
-test.each([1, 2])('who tells of an entry, in answer to whichever question, has it rejoin (%i)', (round) => {
+test.each([1, 2])('a member rejoins if an answer to any round reports an entry (%i)', (round) => {
   const forming = askedOnce([0, 0]);
   forming.count('b', round, { term: 1, lastPosition: 1 });
   expect(forming.decide(peers)).toEqual({ join: 'rejoin' });
 });
 
-test('the second question ends the terms of the first answers; it votes in none that it was told', () => {
+test('the second round names a term above all first answers, and the member votes in no reported term', () => {
   const forming = askedOnce([3, 5]);
   expect(forming.hello).toEqual({ round: 2, termAtLeast: 6 });
   forming.count('b', 2, empty(6));
@@ -45,7 +45,7 @@ test('the second question ends the terms of the first answers; it votes in none 
   expect(forming.decide(peers)).toEqual({ join: 'form', termFloor: 7 });
 });
 
-test('what was told first is not forgotten when who told it has lost its disk before it answers again', () => {
+test('a term of the first round still counts if its member loses its disk before the second', () => {
   const forming = askedOnce([3, 5]);
   for (const peer of peers) forming.count(peer, 2, empty(0));
   expect(forming.decide(peers)).toEqual({ join: 'form', termFloor: 5 });

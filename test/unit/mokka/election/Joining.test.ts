@@ -47,14 +47,14 @@ function form(): void {
   for (const round of [1, 2]) for (const peer of node.peers) answered(peer, round);
 }
 
-test('it says hello to all, once a heartbeat', () => {
+test('a node that has not joined sends a hello to all, once a heartbeat', () => {
   for (const ms of [0, HEARTBEAT - 1, HEARTBEAT]) joining.tick(NOW + ms);
   const hello = { type: PacketType.HELLO, data: { incarnation: INCARNATION, round: 1, termAtLeast: 0 } };
   const once = node.peers.map((to) => ({ to, ...hello }));
   expect(node.sent).toEqual([...once, ...once]);
 });
 
-test('it knows who has not answered; with its place it misses nobody', () => {
+test('a node lists the members that have not answered, and none once it has joined', () => {
   expect(joining.missingMembers).toEqual(['a', 'z']);
   answered('a', 1);
   expect(joining.missingMembers).toEqual(['z']);
@@ -62,12 +62,12 @@ test('it knows who has not answered; with its place it misses nobody', () => {
   expect(joining.missingMembers).toEqual([]);
 });
 
-test('an answer to an earlier process of this member is none', () => {
+test('an answer to an earlier process of this member is ignored', () => {
   answered('a', 1, { incarnation: '1'.repeat(16), lastPosition: 9 });
   expect([store.membership, joining.missingMembers]).toEqual(['none', ['a', 'z']]);
 });
 
-test('it rejoins a cluster that has a log, whatever the term', () => {
+test('a node rejoins a cluster that has a log, whatever the term', () => {
   answered('a', 1, { term: TERMS_AHEAD_MAX, lastTerm: 1, lastPosition: 1 });
   expect(store.membership).toBe('rejoining');
 });
@@ -75,7 +75,7 @@ test('it rejoins a cluster that has a log, whatever the term', () => {
 test.each([
   [TERMS_AHEAD_MAX - 1, false],
   [TERMS_AHEAD_MAX, true],
-])('that a member without a log is in term %i is a lie: %s', (term, isLie) => {
+])('a member without a log that claims term %i is at fault: %s', (term, isLie) => {
   if (isLie) expect(() => answered('a', 1, { term })).toThrow(ProtocolError);
   else answered('a', 1, { term });
 });
@@ -95,12 +95,12 @@ describe('the cluster forms', () => {
     expect(timer.hasExpired(null, NOW + HEARTBEAT)).toBe(true);
   });
 
-  test('nor earlier than it would have', () => {
+  test('and its election begins no earlier than the timer had planned', () => {
     form();
     expect(timer.hasExpired(null, NOW + TIMEOUT - 1)).toBe(false);
   });
 
-  test('of one member at once', () => {
+  test('at once if it has one member', () => {
     node.peers = [];
     joining.tick(NOW);
     expect(store.membership).toBe('voter');
@@ -108,18 +108,21 @@ describe('the cluster forms', () => {
 });
 
 describe('a member that waits for readmission', () => {
-  test('asks who leads, in no round and no term', () => {
+  test('sends hellos without a round or a term, to find the leader', () => {
     joining.findLeader();
     const data = { incarnation: INCARNATION, round: 0, termAtLeast: 0 };
     expect(node.sent).toEqual(node.peers.map((to) => ({ to, type: PacketType.HELLO, data })));
   });
 
-  test.each(['voter', 'rejoining'] as const)('or has its place stays what it is: %s', (membership) => {
-    store.setMembership(membership);
-    answered('a', 1, { lastTerm: 1, lastPosition: 1 });
-    form();
-    expect([store.membership, store.hardState.term]).toEqual([membership, 0]);
-  });
+  test.each(['voter', 'rejoining'] as const)(
+    'or has joined keeps its membership, whatever answers come: %s',
+    (membership) => {
+      store.setMembership(membership);
+      answered('a', 1, { lastTerm: 1, lastPosition: 1 });
+      form();
+      expect([store.membership, store.hardState.term]).toEqual([membership, 0]);
+    },
+  );
 });
 
 /** Whether it answers the second round of another founder. */

@@ -17,11 +17,11 @@ function confirm(of: LeaderContact): { confirmed: boolean } {
   return state;
 }
 
-describe('what a follower said counts for the process of it that said so', () => {
+describe('a follower’s answer counts only for the process that sent it', () => {
   const asVoter = { incarnation: first, voter: true };
   const withoutDisk = { incarnation: second, voter: false };
 
-  test('a late word of the earlier process does not make a voter of the later one', () => {
+  test('a late answer of the earlier process does not make the later one a voter', () => {
     const leader = contact(2);
     const asked = confirm(leader);
     leader.beginRound();
@@ -36,7 +36,7 @@ describe('what a follower said counts for the process of it that said so', () =>
     expect(leader.quorumHeardAt()).toBe(0);
   });
 
-  test('nor does it carry over what the later one has answered', () => {
+  test('a late answer of the earlier process does not inherit the rounds of the later one', () => {
     const leader = contact(0);
     const asked = confirm(leader);
     leader.beginRound();
@@ -50,7 +50,7 @@ describe('what a follower said counts for the process of it that said so', () =>
     expect(asked.confirmed).toBe(true);
   });
 
-  test('what another process answers is no sign of the one that was heard', () => {
+  test('an append’s answer of another process does not count as contact with the known one', () => {
     const leader = contact(1);
     leader.heard('b', { ...asVoter, round: 1 }, 5);
     leader.heardOtherwise('b', second, 100);
@@ -59,7 +59,7 @@ describe('what a follower said counts for the process of it that said so', () =>
     expect(leader.quorumHeardAt()).toBe(101);
   });
 
-  test('of one process words may come in any order: it stays a voter, and its highest round counts', () => {
+  test('answers of one process may come in any order: it stays a voter, and its highest round counts', () => {
     const leader = contact(0);
     const asked = confirm(leader);
     leader.beginRound();
@@ -71,8 +71,8 @@ describe('what a follower said counts for the process of it that said so', () =>
   });
 });
 
-describe('what a leader could not hear, since it did not get to run, is no silence', () => {
-  test('of those that it had heard', () => {
+describe('a stall of the leader does not count as silence', () => {
+  test('of the followers that it had heard', () => {
     const leader = contact(1);
     leader.heard('b', { incarnation: first, voter: true, round: 1 }, 100);
     leader.stalled(500, 700);
@@ -80,13 +80,13 @@ describe('what a leader could not hear, since it did not get to run, is no silen
     expect(leader.heardAt('b')).toBe(600);
   });
 
-  test('of those that it has not heard since it began to lead', () => {
+  test('of the followers that it has not heard since it began to lead', () => {
     const leader = contact(1);
     leader.stalled(500, 700);
     expect(leader.quorumHeardAt()).toBe(500);
   });
 
-  test('and nobody was heard later than now', () => {
+  test('and never moves a contact into the future', () => {
     const leader = contact(1);
     leader.heard('b', { incarnation: first, voter: true, round: 1 }, 650);
     leader.stalled(500, 700);
@@ -96,7 +96,7 @@ describe('what a leader could not hear, since it did not get to run, is no silen
   });
 });
 
-test('an answer to a round that was never begun is none', () => {
+test('an answer to a round that was never begun is ignored', () => {
   const leader = contact(1);
   const asked = confirm(leader);
   leader.heard('b', { incarnation: first, voter: true, round: 9 }, 1);
@@ -104,12 +104,12 @@ test('an answer to a round that was never begun is none', () => {
   expect(leader.heardAt('b')).toBeUndefined();
 });
 
-test('a leader that begins has as much time to be heard as one that was heard then', () => {
+test('a new leader counts as having heard a quorum when it began', () => {
   const leader = new LeaderContact(votersOf(['b', 'c']), 1000);
   expect(leader.quorumHeardAt()).toBe(1000);
 });
 
-test('a confirmation counts no round that was under way when it was asked for (dissertation 6.4)', () => {
+test('a confirmation counts no round that was in flight when it was requested (dissertation 6.4)', () => {
   const leader = contact(1);
   const asked = confirm(leader);
   leader.heard('b', { incarnation: first, voter: true, round: 1 }, 1);

@@ -54,26 +54,26 @@ function answered(from: string, sender = {}): void {
   preVote.count({ ...HEAD, type: PacketType.PRE_VOTED, term: 4, publicKey: from, data });
 }
 
-test('it agrees with one of its own term or a later one, whose log is as long', () => {
+test('a pre-vote is granted to a candidate of the same or a later term whose log is as long', () => {
   expect(agreesWith('a')).toBe(true);
   expect(agreesWith('a', { term: 9 })).toBe(true);
 });
 
-test('it agrees with none of an earlier term', () => {
+test('a pre-vote is refused to a candidate of an earlier term', () => {
   expect(agreesWith('a', { term: 3 })).toBe(false);
 });
 
-test('it agrees with none while it leads', () => {
+test('a leader grants no pre-vote', () => {
   node.role = 'leader';
   expect(agreesWith('a')).toBe(false);
 });
 
-test('it agrees with none when it lost its disk, and could not vote', () => {
+test('a member that lost its disk grants no pre-vote', () => {
   store.setMembership('rejoining');
   expect(agreesWith('a')).toBe(false);
 });
 
-test('who agrees lets the other go first for two heartbeats, and gives up its own round', () => {
+test('a member that grants a pre-vote lets the candidate go first for two heartbeats, and ends its own round', () => {
   preVote.begin(NOW);
   const late = NOW + TIMEOUT;
   expect(timer.hasExpired(null, late)).toBe(true);
@@ -84,39 +84,39 @@ test('who agrees lets the other go first for two heartbeats, and gives up its ow
   expect(timer.hasExpired(null, late + 2 * HEARTBEAT)).toBe(true);
 });
 
-test('one whose log is behind is not agreed with: this member begins an election itself, at once', () => {
+test('a member refuses a candidate whose log is behind, and begins an election itself at once', () => {
   expect(agreesWith('a', { lastPosition: 2 })).toBe(false);
   expect(timer.hasExpired(null, NOW)).toBe(true);
 });
 
-test('it begins none while its own round is under way', () => {
+test('a member whose own round is running begins no other for a candidate that is behind', () => {
   preVote.begin(NOW);
   expect(agreesWith('a', { lastPosition: 2 })).toBe(false);
   expect(timer.hasExpired(null, NOW)).toBe(false);
 });
 
-test('nor for one whom it could not agree with anyhow', () => {
+test('a member begins no election for a candidate that it would refuse for another reason too', () => {
   expect(agreesWith('a', { term: 3, lastPosition: 2 })).toBe(false);
   expect(timer.hasExpired(null, NOW)).toBe(false);
 });
 
-describe('of two that ask within a heartbeat the one with the lower key goes first', () => {
+describe('of two pre-votes within a heartbeat, that of the lower key goes first', () => {
   beforeEach(() => preVote.begin(NOW));
 
   test.each([
     [HEARTBEAT, false],
     [HEARTBEAT + 1, true],
-  ])('%i ms later the other is agreed with: %s', (ms, agrees) => {
+  ])('the other candidate comes %i ms later, and is granted: %s', (ms, agrees) => {
     expect(agreesWith('z', { now: NOW + ms })).toBe(agrees);
   });
 
-  test('what this member’s own write took is not counted', () => {
+  test('the time of this member’s own write does not count towards that heartbeat', () => {
     preVote.wrote(300);
     expect(agreesWith('z', { now: NOW + 300 + HEARTBEAT })).toBe(false);
   });
 });
 
-test('of three the answer of one is enough; no answer counts after the round has ended', () => {
+test('one answer wins a pre-vote among three members, and no answer counts after the round has ended', () => {
   preVote.begin(NOW);
   expect(preVote.isWon).toBe(false);
   answered('a');

@@ -22,7 +22,7 @@ test('the slowest of the last writes counts, and is forgotten after as many quic
   expect(times.ofSelf(10)).toBe(0);
 });
 
-test('nobody is waited for longer than for a disk that hangs, whatever is told', () => {
+test('a reported write time counts as that of a hanging disk at most', () => {
   times.reported('a', Number.MAX_SAFE_INTEGER);
   times.reported('b', 300);
   times.measured(1e9, 0);

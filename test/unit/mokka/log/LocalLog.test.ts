@@ -37,7 +37,7 @@ function filled(count: number, committed: number, store = votingStore()): LocalL
   return log;
 }
 
-test('what was written last is sealed about once a second, whether more is to be saved or not', () => {
+test('the last write is sealed about once a second, whether or not more is to be saved', () => {
   const store = votingStore();
   const log = filled(3, 3, store);
   let seals = 0;
@@ -77,7 +77,7 @@ function begun(): MemoryLogStore {
 }
 
 describe('a trim', () => {
-  test('forgets the entries, and remembers the pushes that made them', () => {
+  test('removes the entries, and keeps the pushes that made them', () => {
     const log = filled(8, 6);
     trim(log, 4);
     log.trim(Infinity);
@@ -95,7 +95,7 @@ describe('a trim', () => {
     expect(log.hasTrim(Infinity)).toBe(false);
   });
 
-  test('that is not committed forgets nothing', () => {
+  test('that is not committed removes nothing', () => {
     const log = filled(8, 8);
     expect(log.stageTrim(1, 0, 4)).not.toBeNull();
     log.save(log.lastIndex);
@@ -103,13 +103,13 @@ describe('a trim', () => {
     expect([log.hasTrim(Infinity), log.floor.index]).toEqual([false, 0]);
   });
 
-  test('is of committed entries alone', () => {
+  test('may only name committed entries', () => {
     const log = filled(8, 6);
     expect(() => log.stageTrim(1, 0, 7)).toThrow(InvariantError);
     expect(log.lastIndex).toBe(8);
   });
 
-  test('is made by nobody who does not know the cluster’s identity', () => {
+  test('is not made by a node that does not know the cluster’s identity', () => {
     const log = open(begun());
     log.commitTo(9);
     expect([log.identity, log.stageTrim(1, 0, 7), log.lastIndex]).toEqual([null, null, 9]);
@@ -128,7 +128,7 @@ describe('a trim', () => {
     expect([again.hasTrim(Infinity), again.floor.index]).toEqual([false, 4]);
   });
 
-  test('is carried out where the store does not know yet that what it forgets is committed', () => {
+  test('is carried out even if the store’s commitIndex is still below the new floor', () => {
     const store = votingStore();
     filled(8, 8, store);
     const log = open(store);
@@ -141,7 +141,7 @@ describe('a trim', () => {
     expect([store.floor.index, store.commitIndex]).toEqual([4, 9]);
   });
 
-  test('that another leader’s entries replace is none, whatever is committed in its place', () => {
+  test('that another leader’s entries replace is never carried out', () => {
     const store = votingStore();
     filled(8, 8, store).saveCommitIndex();
     const log = open(store);
@@ -153,7 +153,7 @@ describe('a trim', () => {
     expect(log.hasTrim(Infinity)).toBe(false);
   });
 
-  test('tells the cluster’s identity where the first entry is forgotten, to a full member alone', () => {
+  test('gives a voter the cluster’s identity if the first entry is trimmed, and no other member', () => {
     const last = other[8];
     if (last === undefined) throw new Error('no entry 9');
     for (const membership of ['voter', 'rejoining'] as const) {
@@ -168,11 +168,11 @@ describe('a trim', () => {
   });
 });
 
-describe('a log that begins anew', () => {
+describe('a log that begins at a leader’s floor', () => {
   const floor = pointOf(buildLog(logs(20)).at(-1) ?? null);
   const behind = buildLog(logs(3), floor);
 
-  test('is known from there on, and all up to there is committed', () => {
+  test('has the entries after the floor, and counts all up to it as committed', () => {
     const store = votingStore();
     const log = filled(8, 6, store);
     const push = { session: SESSION, nonce: 5 };
@@ -190,7 +190,7 @@ describe('a log that begins anew', () => {
     expect(log.remembersAll).toBe(true);
   });
 
-  test('does so with entries that follow on its floor alone: else nothing is changed', () => {
+  test('refuses entries that do not follow the floor, and changes nothing then', () => {
     const log = filled(8, 6);
     expect(log.beginAt({ ...floor, bytes: Buffer.alloc(32, 7) }, behind)).toBe(false);
     expect(log.beginAt({ ...floor, logNumber: 19 }, behind)).toBe(false);
@@ -199,7 +199,7 @@ describe('a log that begins anew', () => {
     expect(log.pushes.find({ session: SESSION, nonce: 5 })).toBe(5);
   });
 
-  test('is read back after a restart no further than it reaches', () => {
+  test('is read back only down to its floor after a restart', () => {
     const store = votingStore();
     filled(8, 6, store).beginAt(floor, behind);
     const log = open(MemoryLogStore.from(store.snapshot()));
@@ -208,7 +208,7 @@ describe('a log that begins anew', () => {
   });
 });
 
-test('what is not committed is no committed log, and no log of its key', () => {
+test('an uncommitted entry is returned neither by its number nor by its key', () => {
   const log = filled(8, 6);
   expect([5, 6].map((number) => log.committedLog(number)?.index)).toEqual([6, undefined]);
   expect([5, 6].map((number) => log.indexOfCommitted(number))).toEqual([6, 7]);
@@ -216,7 +216,7 @@ test('what is not committed is no committed log, and no log of its key', () => {
   expect(log.lastOfKey(KEY, 6)).toMatchObject({ index: 5 });
 });
 
-describe('there is room for pushes', () => {
+describe('a log has capacity for pushes', () => {
   /** Stages until there is no room; returns how many entries that took. */
   function fill(log: LocalLog, value = 'value'): number {
     let count = 0;
@@ -224,7 +224,7 @@ describe('there is room for pushes', () => {
     return count;
   }
 
-  test('until so many entries are staged, or their bytes', () => {
+  test('until the staged entries reach their limit of number or bytes', () => {
     const log = open(votingStore(), { FLUSH_ENTRIES_MAX: 5 });
     expect(fill(log)).toBe(5);
     log.save(log.lastIndex);
@@ -232,7 +232,7 @@ describe('there is room for pushes', () => {
     expect(fill(open(votingStore()), 'v'.repeat(FLUSH_BYTES_MAX / 4))).toBe(4);
   });
 
-  test('until so many are not committed, and again when they are', () => {
+  test('until the uncommitted entries reach their limit, and again when they are committed', () => {
     const log = open(votingStore(), { UNCOMMITTED_ENTRIES_MAX: 5 });
     expect(fill(log)).toBe(5);
     log.save(log.lastIndex);
@@ -241,7 +241,7 @@ describe('there is room for pushes', () => {
     expect(fill(log)).toBe(2);
   });
 
-  test('until they have so many bytes, and again when they are committed, or their leader leads no more', () => {
+  test('until the uncommitted bytes reach their limit, and again when they are committed or the node no longer leads', () => {
     const bytes = stage(open(votingStore())).bytes.length;
     const log = open(votingStore(), { UNCOMMITTED_BYTES_MAX: 5 * bytes });
     expect(fill(log)).toBe(5);

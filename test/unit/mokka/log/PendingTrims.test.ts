@@ -34,7 +34,7 @@ function pending(...trims: readonly (readonly [index: number, floor: number])[])
   return list;
 }
 
-test('none that is not committed forgets anything, and of those that are the highest floor counts', () => {
+test('only committed trims count, and of those the highest floor', () => {
   const trims = pending([10, 7], [12, 4], [14, 9]);
   expect(trims.highest).toBe(9);
   expect([9, 10, 13, 14].map((index) => trims.committedTo(index)?.index)).toEqual([undefined, 7, 7, 9]);
@@ -43,7 +43,7 @@ test('none that is not committed forgets anything, and of those that are the hig
   expect(new PendingTrims().highest).toBe(0);
 });
 
-test('one that is cut forgets nothing, whatever is committed in its place', () => {
+test('a trim that is truncated from the log never counts', () => {
   const trims = pending([10, 7], [12, 9], [14, 11]);
   trims.truncateFrom(12);
   expect([trims.highest, trims.committedTo(20)?.index]).toEqual([7, 7]);
@@ -51,7 +51,7 @@ test('one that is cut forgets nothing, whatever is committed in its place', () =
   expect([trims.highest, trims.committedTo(20)]).toEqual([0, null]);
 });
 
-test('what is forgotten is done, and nothing above it', () => {
+test('done removes the trims up to a floor, and keeps higher ones', () => {
   const trims = pending([10, 7], [12, 7], [14, 8]);
   trims.done(point(7));
   expect([trims.committedTo(12), trims.committedTo(14)?.index]).toEqual([null, 8]);
@@ -59,7 +59,7 @@ test('what is forgotten is done, and nothing above it', () => {
   expect([trims.committedTo(20), trims.highest]).toEqual([null, 0]);
 });
 
-test('after a start those before the others count as well', () => {
+test('trims that are read back after a start count too', () => {
   const trims = pending([14, 8]);
   trims.addOlder(at(13));
   trims.addOlder(trimAt(12, point(9)));
@@ -68,12 +68,12 @@ test('after a start those before the others count as well', () => {
   expect(trims.highest).toBe(9);
 });
 
-test('an identity is told by what is committed alone', () => {
+test('only a committed trim gives the cluster’s identity', () => {
   const trims = pending([14, 8]);
   expect([trims.identityTo(13), trims.identityTo(14)]).toEqual([null, IDENTITY]);
 });
 
-describe('what a leader’s trims name at their floors', () => {
+describe('the floor that a leader’s trim names', () => {
   /** A log behind this entry, up to another. */
   function log(floor: number, last = 20): Parameters<PendingTrims['fit']>[1] {
     const start = floor === 0 ? GENESIS : point(floor);
@@ -90,7 +90,7 @@ describe('what a leader’s trims name at their floors', () => {
     ['log number', (right) => ({ ...right, logNumber: right.logNumber - 1 })],
   ];
 
-  test('is what this log holds there, or has forgotten', () => {
+  test('fits if this log has that entry, or has trimmed it', () => {
     expect(none.fit([trimAt(15, point(9))], log(3, 14))).toBe(true);
     expect(none.fit([trimAt(15, point(9))], log(9, 14))).toBe(true);
     expect(none.fit([trimAt(15, point(9))], log(10, 14))).toBe(true);
@@ -99,7 +99,7 @@ describe('what a leader’s trims name at their floors', () => {
     expect(none.fit([], log(0, 14))).toBe(true);
   });
 
-  test('is what the entries before it bring: a member that is far behind gets both at once', () => {
+  test('fits if the entry comes in the same append, as for a member that is far behind', () => {
     const entries = [at(12), at(13), at(14), trimAt(15, point(13))];
     expect(none.fit(entries, log(0, 11))).toBe(true);
     expect(none.fit([at(12), at(13), at(14), trimAt(15, point(12))], log(0, 11))).toBe(true);
@@ -107,13 +107,13 @@ describe('what a leader’s trims name at their floors', () => {
       expect(none.fit([...entries.slice(0, 3), trimAt(15, change(point(13)))], log(0, 11))).toBe(false);
   });
 
-  test.each(wrong)('is never another %s', (_, change) => {
+  test.each(wrong)('does not fit with another %s', (_, change) => {
     expect(none.fit([trimAt(15, change(point(9)))], log(0, 14))).toBe(false);
     expect(none.fit([trimAt(15, change(point(9)))], log(9, 14))).toBe(false);
     expect(none.fit([trimAt(15, change(point(14)))], log(0, 14))).toBe(false);
   });
 
-  test('is no entry behind the trim', () => {
+  test('does not fit if it lies after the trim', () => {
     const trim = trimAt(15, point(16));
     expect(none.fit([trim, at(16)], log(0, 20))).toBe(false);
   });

@@ -21,20 +21,23 @@ test.each([100, 2000])('entries with values of %i bytes are read back as they ca
   expect(recent.get(101)).toEqual(other);
 });
 
-test.each([100, 2000])('of the buffers that entries of %i bytes came in nothing is kept', (valueBytes) => {
-  const recent = new RecentEntries(LOG_LIMITS);
-  const held = new Set<ArrayBufferLike>();
-  for (let index = 1; index <= 1000; index++) {
-    const entry = entryOf(index, valueBytes);
-    // As it comes from a socket: among other bytes.
-    const read = Buffer.alloc(65_536);
-    entry.bytes.copy(read, 1000);
-    recent.addReceived([{ ...entry, bytes: read.subarray(1000, 1000 + entry.bytes.length) }]);
-    held.add(recent.get(index)?.bytes.buffer ?? read.buffer);
-  }
-  const bytes = [...held].reduce((sum, buffer) => sum + buffer.byteLength, 0);
-  expect(bytes).toBeLessThan(1000 * (valueBytes + 150) * 1.3);
-});
+test.each([100, 2000])(
+  'received entries of %i bytes keep no reference to the buffers that they came in',
+  (valueBytes) => {
+    const recent = new RecentEntries(LOG_LIMITS);
+    const held = new Set<ArrayBufferLike>();
+    for (let index = 1; index <= 1000; index++) {
+      const entry = entryOf(index, valueBytes);
+      // As it comes from a socket: among other bytes.
+      const read = Buffer.alloc(65_536);
+      entry.bytes.copy(read, 1000);
+      recent.addReceived([{ ...entry, bytes: read.subarray(1000, 1000 + entry.bytes.length) }]);
+      held.add(recent.get(index)?.bytes.buffer ?? read.buffer);
+    }
+    const bytes = [...held].reduce((sum, buffer) => sum + buffer.byteLength, 0);
+    expect(bytes).toBeLessThan(1000 * (valueBytes + 150) * 1.3);
+  },
+);
 
 test('entries that fill the buffer of their message are not copied', () => {
   const message = encodeEntries(Array.from({ length: 500 }, (_, at) => entryOf(at + 1, 100)));

@@ -104,7 +104,7 @@ describe.each([8, 19])('a window of %i', (WINDOW) => {
   });
 });
 
-test('finds what is there when the end is cut and filled again and again', () => {
+test('finds every push while the end of the log is truncated and filled again and again', () => {
   const [session = ''] = SESSIONS;
   const pushes = new RememberedPushes(REMEMBERED_PUSHES_MAX);
   const [kept, cut, rounds] = [100, 1000, 40];
@@ -137,7 +137,7 @@ describe('a full window', () => {
     expect(pushes.wouldKnow({ session: other, nonce: 1e9 }, 2)).toBe(true);
   });
 
-  test('takes a nonce below the oldest remembered of its session for one that may be forgotten', () => {
+  test('reports that it cannot know a nonce below the oldest remembered one of its session', () => {
     expect(pushes.wouldKnow({ session: old, nonce: 2 }, null)).toBe(false);
     expect(pushes.wouldKnow({ session: old, nonce: 4 }, null)).toBe(true);
     expect(pushes.wouldKnow({ session: '00000000000000ff', nonce: 1 }, null)).toBe(true);

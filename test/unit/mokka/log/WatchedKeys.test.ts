@@ -46,7 +46,7 @@ class Log {
   }
 }
 
-test('what is known of a key is what a plain look at the log says, whenever it is asked', () => {
+test('a watched key has the same last log as a plain scan of the log finds, at any time', () => {
   const key = fc.constantFrom('a', 'b', 'c', 'd', '');
   const step = fc.oneof(
     { weight: 4, arbitrary: fc.record({ stage: key }) },
@@ -81,7 +81,7 @@ test('what is known of a key is what a plain look at the log says, whenever it i
   );
 });
 
-test('of a key that has no log behind the floor nothing is known', () => {
+test('the last log of a key without a log after the floor is reported as trimmed', () => {
   const log = new Log();
   for (const key of ['a', 'b', 'a', 'c', 'b']) log.stage(key);
   log.save(5);
@@ -101,7 +101,7 @@ test('of a key that has no log behind the floor nothing is known', () => {
   expect(log.keys.lastOf(payloadOf('d'))).toBe(6);
 });
 
-test('what was known of a key before a trim is forgotten with it, whether the key had a log or none', () => {
+test('a trim makes the known last log of a key trimmed, whether the key had a log or none', () => {
   const log = new Log();
   for (const key of ['a', 'b', 'a', 'c', 'b']) log.stage(key);
   log.save(5);
@@ -116,7 +116,7 @@ test('what was known of a key before a trim is forgotten with it, whether the ke
   expect(known()).toEqual(['trimmed', 5, 4, 'trimmed']);
 });
 
-test('a key is looked for down to the entry behind the floor, and no further', () => {
+test('a key is searched for down to the entry after the floor, and no further', () => {
   for (const floor of [0, 3]) {
     const entries = buildLog(Array.from({ length: 8 }, (_, at) => ({ term: 1, key: `key-${at + 1}` })));
     // A step looks at the entry right before its bound.
@@ -140,7 +140,7 @@ test('a key is looked for down to the entry behind the floor, and no further', (
   }
 });
 
-test('there is room for the next push, whatever else waits; what nobody asks for is forgotten', () => {
+test('the next push gets a watch even at the limit, and watches that no push needs are dropped', () => {
   const log = new Log();
   log.stage('found');
   log.save(1);

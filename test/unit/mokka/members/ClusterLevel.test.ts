@@ -176,7 +176,7 @@ test('a level of a later release is not saved: this node cannot follow', () => {
   expect(follower.store.level).toBe(0);
 });
 
-test('a member without a place in the cluster saves the level when it has one', () => {
+test('a member that has not joined saves the level only once it has joined', () => {
   const newcomer = new Member('none');
   newcomer.hear('b', 1);
   expect(newcomer.store.level).toBe(0);

@@ -13,7 +13,7 @@ function answeredLogs() {
   return { node, logs, wait, endedNow };
 }
 
-test('nothing is waited for while the own log has all that was acknowledged', async () => {
+test('held resolves at once while the own log has all acknowledged logs', async () => {
   const { logs, wait, endedNow } = answeredLogs();
   logs.answered(3);
   wait();
@@ -22,7 +22,7 @@ test('nothing is waited for while the own log has all that was acknowledged', as
   expect(await endedNow()).toBe(1);
 });
 
-test('each waits for what was acknowledged before it, and not for what comes later', async () => {
+test('held waits for the logs that were acknowledged before the call, and not for later ones', async () => {
   const { node, logs, wait, endedNow } = answeredLogs();
   logs.answered(5);
   logs.answered(4);
@@ -38,7 +38,7 @@ test('each waits for what was acknowledged before it, and not for what comes lat
   expect(logs.lacking).toBe(9);
 });
 
-test('but not for ever, and not when the node stops', async () => {
+test('held resolves at its deadline, and when the node stops', async () => {
   const { node, logs, wait, endedNow } = answeredLogs();
   logs.answered(5);
   wait();

@@ -83,7 +83,7 @@ test('this node’s own user is answered like others, and finds a new entry in t
   expect(sent()).toMatchObject([['own', { refused: [{ ...ID, refused: 'NO_LEADER' }] }]]);
 });
 
-test('a push that is tried again and stands before others is answered with its own entry', () => {
+test('a retried push whose entry is older than others that wait is answered with its own entry', () => {
   const { answers, commitTo, sent } = leaderAnswers();
   answers.proposed('peer', PUSH, entryAt(SENT_TO + 2));
   answers.proposed('peer', PUSH, entryAt(SENT_TO + 1));
@@ -134,7 +134,7 @@ test('a node that leads no more has no answers', () => {
   expect(sent()).toEqual([]);
 });
 
-test('a condition that failed is answered once the entry by which it was judged is committed, with the last log', () => {
+test('a failed condition is answered with the last log once the entry at which it was checked is committed', () => {
   const { answers, commitTo, sent } = leaderAnswers();
   const refusedWith = (lastLogNumber: number): object => ({
     refused: [{ ...ID, refused: 'CONDITION_FAILED', since: 4, lastLogNumber }],
@@ -150,7 +150,7 @@ test('a condition that failed is answered once the entry by which it was judged 
   expect(sent()).toMatchObject([['peer', refusedWith(2)]]);
 });
 
-test('a condition that was judged by the very next entry to be committed waits for that too', () => {
+test('a failed condition that was checked at the next entry to be committed waits for that commit too', () => {
   const { answers, commitTo, sent } = leaderAnswers();
   commitTo(SENT_TO - 1);
   answers.proposed('peer', PUSH, { lastLogNumber: 3, checkedAtIndex: SENT_TO });
@@ -160,7 +160,7 @@ test('a condition that was judged by the very next entry to be committed waits f
 });
 
 test.each([true, false])(
-  'that the log is shorter than is wanted is answered once a quorum confirms that this node leads (%p)',
+  'a condition on a log beyond the end fails only once a quorum confirms that this node leads (%p)',
   (leads) => {
     const { answers, commitTo, sent, confirm } = leaderAnswers();
     answers.proposed('peer', PUSH, { lastLogNumber: 3, checkedAtIndex: SENT_TO, needsQuorum: true });
@@ -174,7 +174,7 @@ test.each([true, false])(
   },
 );
 
-test('that the last log of a key is forgotten is answered so too, with the floor', () => {
+test('a condition on a key whose last log is trimmed is refused with the floor, after a quorum’s confirmation', () => {
   const { answers, commitTo, sent } = leaderAnswers();
   answers.proposed('peer', PUSH, { lastLogNumber: 3, isTrimmed: true, checkedAtIndex: SENT_TO });
   expect(sent()).toEqual([]);
@@ -184,7 +184,7 @@ test('that the last log of a key is forgotten is answered so too, with the floor
   ]);
 });
 
-test('what a condition was judged by is not told as the entry of the push, where the node lacks it', () => {
+test('a node that lacks the entry at which a condition was checked gets the refusal, and not that entry', () => {
   const { answers, commitTo, sent } = leaderAnswers();
   answers.proposed('peer', PUSH, { lastLogNumber: 3, checkedAtIndex: SENT_TO + 1 });
   commitTo(SENT_TO + 1);

@@ -76,7 +76,7 @@ test('a push with a session and no nonce is the node’s own, and its answer has
 // Simulator, seed 600025387: a leader that could not commit refused a push again and again, since it had forgotten
 // too much; each time `since` rose by one, above what was committed. The next leader appended the push below it, and
 // the one after that, which had forgotten this too, appended it again.
-test('a push that is refused as stale is taken for absent only from what the leader has committed', () => {
+test('a push that is refused as stale raises its since only to the leader’s commitIndex', () => {
   const { api, sent, pass } = follower();
   void api.push('key', { value: 'value', nonce: 7 }).catch(() => undefined);
   const refuse = (since: number, commitIndex: number): void =>
@@ -99,7 +99,7 @@ test('a push that is refused as stale is taken for absent only from what the lea
   api.close();
 });
 
-test('each add is counted once, by its answer, and those that are committed by what they took', async () => {
+test('each add is counted once, by its result, and a committed one with its duration', async () => {
   const { api, pass, commit, counts } = follower('leader', FEW);
   const id = { session: SESSION, nonce: 7 };
   const pushed = [api.push('key', { value: 'v', nonce: 7 }), api.push('key', { value: 'v', nonce: 7 })];
@@ -139,11 +139,11 @@ async function refusals(pushes: readonly Promise<unknown>[]): Promise<Record<str
   return counts;
 }
 
-describe('more than a node takes at once', () => {
+describe('pushes beyond a node’s limits', () => {
   const push = (api: LogApi, value = 'value', deadline = 1000): Promise<unknown> =>
     api.push('key', { value }, { deadline });
 
-  test('the rest is told at once that nothing was stored, and there is room again after the answers', async () => {
+  test('are refused at once as not stored, and accepted again after the answers', async () => {
     const { api, sent, pass } = follower('leader', FEW);
     const accepted = Array.from({ length: FEW_MAX }, () => push(api));
     const rest = [push(api), push(api)];
@@ -161,7 +161,7 @@ describe('more than a node takes at once', () => {
     api.close();
   });
 
-  test('large ones count with their bytes', async () => {
+  test('count with their bytes', async () => {
     const { api, commit } = follower();
     const value = 'v'.repeat(VALUE_BYTES_MAX);
     const fit = Math.floor(PUSHES_WAITING_BYTES_MAX / (VALUE_BYTES_MAX + PUSH_BYTES_OWN));
@@ -176,7 +176,7 @@ describe('more than a node takes at once', () => {
     expect((await answered)['BUSY']).toBeUndefined();
   });
 
-  test('a push that is made many times counts as often', async () => {
+  test('count once for each call that repeats the same push', async () => {
     const { api, commit } = follower('leader', FEW);
     const again = Array.from({ length: 2 * FEW_MAX }, () => api.push('key', { value: 'value', nonce: 7 }));
     commit(entryOf({ session: SESSION, nonce: 7 }, 'value'));
@@ -187,7 +187,7 @@ describe('more than a node takes at once', () => {
     expect((await more)['BUSY']).toBeUndefined();
   });
 
-  test('a follower has few under way, in messages that are read in a short step, and sends on as they are answered', () => {
+  test('are forwarded a few at a time, in short messages, and more follow as answers come', () => {
     const { api, sent, pass, commit } = follower();
     for (let nonce = 1; nonce <= 3 * FORWARDS_IN_FLIGHT_MAX; nonce++)
       void api.push('key', { value: 'value', nonce }).catch(() => undefined);
@@ -203,7 +203,7 @@ describe('more than a node takes at once', () => {
   });
 });
 
-test('all that was under way to one leader is sent to the next, however much that was', () => {
+test('all pushes in flight to one leader are sent to the next, however many they are', () => {
   const { api, sent } = follower();
   for (let nonce = 1; nonce <= FORWARDS_IN_FLIGHT_MAX; nonce++)
     void api.push('key', { value: 'value', nonce }).catch(() => undefined);
@@ -215,7 +215,7 @@ test('all that was under way to one leader is sent to the next, however much tha
   api.close();
 });
 
-test('a follower has few bytes under way, in messages of few bytes, and sends on as they are answered', () => {
+test('a follower limits its bytes in flight and per message, and sends more as answers come', () => {
   const { api, sent, commit } = follower();
   const value = 'v'.repeat(FORWARD_BYTES_MAX / 3);
   const inFlight = Math.ceil(FORWARD_BYTES_IN_FLIGHT_MAX / value.length);
@@ -246,7 +246,7 @@ describe('a push whose answer is overdue', () => {
     for (let passed = 0; passed < ms; passed += 50) follows.pass(50);
   };
 
-  test('is not sent again while the leader works off what was sent before it', () => {
+  test('is not sent again while the leader still answers earlier pushes', () => {
     const follows = follower();
     const { api, sent } = follows;
     for (let nonce = 1; nonce <= 10; nonce++) pushed(api, nonce);
@@ -287,7 +287,7 @@ describe('a push whose answer is overdue', () => {
   });
 });
 
-test('without a leader what ended is forgotten, however long there is none', async () => {
+test('pushes that have ended are dropped while there is no leader', async () => {
   const { api, pass } = follower(null, FEW);
   for (let round = 0; round < 2; round++) {
     const pushes = Array.from({ length: FEW_MAX }, () =>
@@ -300,7 +300,7 @@ test('without a leader what ended is forgotten, however long there is none', asy
   expect(api['unsent'].length).toBe(0);
 });
 
-test('pushes that are open when the node stops: what was never sent was not stored', async () => {
+test('when the node stops, pushes that were never sent are rejected as not stored', async () => {
   const lonely = follower(null);
   const unsent = lonely.api.push('key', { value: 'value' });
   lonely.api.close();
@@ -311,7 +311,7 @@ test('pushes that are open when the node stops: what was never sent was not stor
   await expect(sent).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
 });
 
-describe('what programs without types give is BAD_ARGUMENT, never a TypeError', () => {
+describe('an argument of the wrong type is BAD_ARGUMENT, never a TypeError', () => {
   const good = { value: 'value' };
   test.each<[string, unknown[]]>([
     ['a key that is a number', [7, good]],
@@ -402,7 +402,7 @@ describe('a push that its caller named', () => {
     expect(await first).toBe('8');
   });
 
-  test('fails by its condition as the leader says, with the last log; but not by what an earlier try was told', async () => {
+  test('fails with the last log when the leader refuses its condition, but not by the refusal of an earlier try', async () => {
     const { api, sent } = follower();
     const pushed = api.push('key', { value: 'value', nonce: 7 }, { session, since, ifLast: 41 });
     expect(sent).toMatchObject([{ pushes: [{ since: COMMITTED, ifLast: 41 }] }]);
@@ -411,7 +411,7 @@ describe('a push that its caller named', () => {
     await expect(pushed).rejects.toMatchObject({ code: 'CONDITION_FAILED', lastIndex: 45 });
   });
 
-  test('that names no place does not fail by one, whatever the leader says', () => {
+  test('without a condition ignores the leader’s CONDITION_FAILED', () => {
     const { api } = follower();
     void named(api, { since });
     refuse(api, 'CONDITION_FAILED', COMMITTED, 45);
@@ -419,7 +419,7 @@ describe('a push that its caller named', () => {
     api.close();
   });
 
-  test('that went to two leaders, and whose place is not there yet, may be stored yet', async () => {
+  test('that went to two leaders, with a condition on a later log, has an unknown outcome', async () => {
     const { api, pass } = follower();
     const pushed = named(api, { since, ifLast: 50 });
     pass(PUSH_RETRY_MS);

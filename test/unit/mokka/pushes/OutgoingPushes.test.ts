@@ -22,13 +22,13 @@ beforeEach(() => {
 const next = (): number[] =>
   (unsent.nextForwarded(0, 0, true)?.pushes ?? []).map(({ payload }) => payloadId(payload).nonce);
 
-test('what has ended is not sent, and takes no place of those that are', () => {
+test('a push that has ended is not sent, and does not count against the limit in flight', () => {
   for (const push of pushes.slice(0, 4)) unsent.end(push);
   expect(next()).toEqual([4, 5, 6]);
   expect(next()).toEqual([]);
 });
 
-test('what lands twice gives back one place', () => {
+test('a push that ends twice frees its slot once', () => {
   next();
   const [first] = pushes;
   if (first === undefined) throw new Error('no push');
@@ -38,21 +38,21 @@ test('what lands twice gives back one place', () => {
   expect(next()).toEqual([]);
 });
 
-test('another leader is sent as much, by number and by bytes, and what comes first is first again', () => {
+test('a new leader gets the same number and bytes of pushes, in their first order', () => {
   for (let leaders = 0; leaders < 3; leaders++) {
     expect(next()).toEqual([0, 1, 2]);
     unsent.sendAllAgain();
   }
 });
 
-test('what is larger than a message should be goes alone', () => {
+test('a push that is larger than a message’s limit is sent in a message of its own', () => {
   unsent = new OutgoingPushes(LOG_LIMITS);
   for (const [place, bytes] of [FORWARD_BYTES_MAX + 1, BYTES, BYTES].entries())
     unsent.add(pushOf(place, bytes));
   expect([next(), next()]).toEqual([[0], [1, 2]]);
 });
 
-test('a leader’s own log is given a part of a burst at a time, too', () => {
+test('a leader proposes a burst of its own pushes in parts', () => {
   const proposed: PendingPush[] = [];
   for (let push = unsent.nextProposal(); push !== undefined; push = unsent.nextProposal()) {
     unsent.sent(push, 0, 0);
@@ -62,7 +62,7 @@ test('a leader’s own log is given a part of a burst at a time, too', () => {
   expect(unsent.length).toBe(5);
 });
 
-test('a push is first looked for behind what was committed when it was sent; the mark of a caller stays', () => {
+test('a push gets the commitIndex at its first try as its since, unless its caller gave one', () => {
   const named = makePush({ id: { session: '00000000000000bb', nonce: 1 }, named: true }, 9);
   unsent = new OutgoingPushes(LOG_LIMITS);
   for (const push of [...pushes.slice(0, 1), named]) unsent.add(push);

@@ -86,7 +86,7 @@ test('each node has its turn, whatever waits of another, and each node’s pushe
   expect(intake.holdsForwarded).toBe(false);
 });
 
-test('a step proposes no more than the log has room for', () => {
+test('a step proposes no more pushes than the log has capacity for', () => {
   const { intake, proposed, step } = intakeWith();
   for (let nonce = 0; nonce < 10; nonce++) intake.take('a', pushOf(nonce));
   step(0);
@@ -98,7 +98,7 @@ test('a step proposes no more than the log has room for', () => {
   expect(proposed).toHaveLength(10);
 });
 
-test('what one node may have waiting is bounded by number and by bytes; others have places of their own', () => {
+test('the waiting pushes of each node are limited by number and by bytes, separately from other nodes', () => {
   const { intake, proposed, step } = intakeWith();
   for (let nonce = 0; nonce < FORWARDS_WAITING_MAX + 10; nonce++) intake.take('a', pushOf(nonce));
   for (let nonce = 0; nonce < LARGE_FIT + 2; nonce++) intake.take('b', pushOf(nonce, VALUE_BYTES_MAX));
@@ -126,7 +126,7 @@ test('a node that leads no more forgets the pushes of others', () => {
   expect(proposed).toHaveLength(LARGE_FIT);
 });
 
-test('a push that asks for what is not known yet holds up its own node’s alone, in their order', () => {
+test('a push whose key is still searched for delays only the later pushes of its own node', () => {
   const { intake, proposed, step, unknown, foreseen } = intakeWith();
   unknown.add(2);
   for (const nonce of [1, 2, 3]) intake.take('a', pushOf(nonce));

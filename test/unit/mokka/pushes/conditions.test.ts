@@ -19,7 +19,7 @@ afterEach(() => node.disconnect());
 const push = (value: string, options: object = {}): Promise<{ index: number }> =>
   node.logApi.push('key', { value }, options);
 
-test('a push goes behind the log that it names; else it is told where the log ends', async () => {
+test('a push with ifLast is stored after that log, or else fails with the last index', async () => {
   expect(await push('one', { ifLast: 0 })).toMatchObject({ index: 1 });
   const failed = expect(push('two', { ifLast: 0 })).rejects;
   await failed.toMatchObject({ code: 'CONDITION_FAILED', lastIndex: 1 });
@@ -28,7 +28,7 @@ test('a push goes behind the log that it names; else it is told where the log en
   expect(node.logApi.idle).toBe(true);
 });
 
-test('of many that want the same place one gets it, and all others are told', async () => {
+test('of many pushes with the same ifLast one is stored, and all others fail', async () => {
   const all = await Promise.allSettled(Array.from({ length: 50 }, (_, at) => push(`v${at}`, { ifLast: 0 })));
   const stored = all.filter(({ status }) => status === 'fulfilled');
   expect(stored).toHaveLength(1);
@@ -37,7 +37,7 @@ test('of many that want the same place one gets it, and all others are told', as
       expect(one.reason).toMatchObject({ code: 'CONDITION_FAILED', lastIndex: 1 });
 });
 
-test('the retry of a success is one', async () => {
+test('the retry of a conditional push that succeeded succeeds too', async () => {
   const options = { session: '00000000000000aa', ifLast: 0 };
   const once = (): Promise<unknown> => node.logApi.push('key', { value: 'once', nonce: 1 }, options);
   const first = await once();
@@ -45,7 +45,7 @@ test('the retry of a success is one', async () => {
   expect(await once()).toEqual(first);
 });
 
-test('a push goes behind the last log of its key; else it is told which that is', async () => {
+test('a push with ifKeyLast is stored after the last log of its key, or else fails with that log’s index', async () => {
   const of = (key: string, ifKeyLast?: number): Promise<{ index: number }> =>
     node.logApi.push(key, { value: 'v' }, ifKeyLast === undefined ? {} : { ifKeyLast });
   expect(await of('x', 0)).toMatchObject({ index: 1 });
@@ -58,7 +58,7 @@ test('a push goes behind the last log of its key; else it is told which that is'
   expect(node.logApi.idle).toBe(true);
 });
 
-test('of many that want the same place of a key one gets it, and all others are told', async () => {
+test('of many pushes with the same ifKeyLast one is stored, and all others fail', async () => {
   const all = await Promise.allSettled(
     Array.from({ length: 60 }, (_, at) =>
       node.logApi.push(`k${at % 3}`, { value: `v${at}` }, { ifKeyLast: 0 }),
@@ -70,7 +70,7 @@ test('of many that want the same place of a key one gets it, and all others are 
       expect(one.reason).toMatchObject({ code: 'CONDITION_FAILED', lastIndex: (at % 3) + 1 });
 });
 
-test('where the log was trimmed a key without a later log is told the floor, and who names that goes on', async () => {
+test('in a trimmed log, a push for a key without a later log fails with the floor, and succeeds when it names the floor', async () => {
   const of = (key: string, ifKeyLast: number, more: object = {}): Promise<{ index: number }> =>
     node.logApi.push(key, { value: 'v', nonce: 1 }, { ifKeyLast, ...more });
   for (const value of ['one', 'two', 'three']) await push(value);

@@ -2,7 +2,7 @@ import { PUSH_DEADLINE_MS, PUSH_RETRY_MS } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { entryOf, follower, SESSION } from './follower';
 
-describe('how long a push is tried', () => {
+describe('a push', () => {
   const ended = (push: Promise<unknown>): (() => string | null) => {
     let code: string | null = null;
     push.then(
@@ -17,7 +17,7 @@ describe('how long a push is tried', () => {
     await Promise.resolve();
   };
 
-  test('while others are answered it waits for its turn, and then for as long as it says', async () => {
+  test('without a deadline waits while others are answered, and then for PUSH_DEADLINE_MS', async () => {
     const follows = follower('leader', { ...LOG_LIMITS, FORWARDS_IN_FLIGHT_MAX: 1 });
     const pushes = [1, 2, 3, 4, 5, 6].map((nonce) =>
       ended(follows.api.push('key', { value: 'value', nonce })),
@@ -34,7 +34,7 @@ describe('how long a push is tried', () => {
     expect(pushes.slice(4).map((push) => push())).toEqual(['UNKNOWN_OUTCOME', 'BUSY']);
   });
 
-  test('the time for which a program keeps the event loop to itself does not end it', async () => {
+  test('without a deadline is not ended by the time for which its program blocks the event loop', async () => {
     const follows = follower();
     const push = ended(follows.api.push('key', { value: 'value' }));
     follows.pass(3 * PUSH_DEADLINE_MS);
@@ -44,7 +44,7 @@ describe('how long a push is tried', () => {
     expect(push()).toBe('UNKNOWN_OUTCOME');
   });
 
-  test('with Infinity it waits for ever', async () => {
+  test('with the deadline Infinity waits for ever', async () => {
     const follows = follower(null);
     const push = ended(follows.api.push('key', { value: 'value' }, { deadline: Infinity }));
     await pass(follows, 20 * PUSH_DEADLINE_MS);
@@ -52,7 +52,7 @@ describe('how long a push is tried', () => {
     follows.api.close();
   });
 
-  test('with 0 it is tried once, and that try has a second', async () => {
+  test('with the deadline 0 is tried once, and that try has a second', async () => {
     const follows = follower();
     const pushes = [7, 8].map((nonce) =>
       ended(follows.api.push('key', { value: 'value', nonce }, { deadline: 0 })),
@@ -64,7 +64,7 @@ describe('how long a push is tried', () => {
     expect(follows.sent).toHaveLength(2);
   });
 
-  test('with 0 and no leader it ends at once', async () => {
+  test('with the deadline 0 ends at once if there is no leader', async () => {
     const follows = follower(null);
     const push = ended(follows.api.push('key', { value: 'value' }, { deadline: 0 }));
     await pass(follows, 50);

@@ -117,14 +117,14 @@ beforeEach(() => (leader = new Leader()));
 afterEach(() => leader.api.close());
 
 describe('a condition that failed', () => {
-  test('is told at once where the log that it was judged by is committed', async () => {
+  test('is answered at once if the entry at which it was checked is committed', async () => {
     leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED };
     const told = leader.push({ ifLast: 41 });
     expect(leader.api.idle).toBe(true);
     expect(await told).toBe('CONDITION_FAILED');
   });
 
-  test('is told once that log is committed, and no sooner: another leader may not have it', async () => {
+  test('is answered only once that entry is committed, since another leader may not have it', async () => {
     leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED + 2 };
     const told = leader.push({ ifLast: 41 });
     leader.commitTo(COMMITTED + 1);
@@ -134,7 +134,7 @@ describe('a condition that failed', () => {
     expect(await told).toBe('CONDITION_FAILED');
   });
 
-  test('is not told by what a leader of before judged: the push is tried with the next', async () => {
+  test('is not answered by an earlier leader’s check: the push is tried with the next leader', async () => {
     leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED + 2 };
     const told = leader.push({ ifLast: 41 });
     leader.leadAgain();
@@ -149,7 +149,7 @@ describe('a condition that failed', () => {
     expect(await told).toBe('8');
   });
 
-  test('is told, where the log is shorter than is wanted, once a quorum confirms after its commit that this node leads', async () => {
+  test('on a log beyond the end is answered once a quorum confirms, after the commit, that this node leads', async () => {
     leader.result = { lastLogNumber: 40, checkedAtIndex: COMMITTED + 2, needsQuorum: true };
     const told = leader.push({ ifLast: 41 });
     expect(leader.confirmations).toHaveLength(0);
@@ -159,7 +159,7 @@ describe('a condition that failed', () => {
     expect(await told).toBe('CONDITION_FAILED');
   });
 
-  test('is not told by a leader that was replaced meanwhile', async () => {
+  test('is not answered by a leader that was replaced meanwhile', async () => {
     leader.result = { lastLogNumber: 40, checkedAtIndex: COMMITTED, needsQuorum: true };
     const told = leader.push({ ifLast: 41 });
     leader.confirm(false);
@@ -168,7 +168,7 @@ describe('a condition that failed', () => {
     expect(await told).toBe('UNKNOWN_OUTCOME');
   });
 
-  test('is told nobody whose time was up before', async () => {
+  test('is not reported to a caller whose deadline has passed', async () => {
     leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED + 2 };
     const told = leader.push({ ifLast: 41, deadline: 10 });
     leader.pass(PUSH_RETRY_MS);
@@ -179,8 +179,8 @@ describe('a condition that failed', () => {
   });
 });
 
-describe('what a push may be before', () => {
-  test('a node tells what its cluster has committed as far as it has heard', async () => {
+describe('since', () => {
+  test('of a node is the cluster’s commitIndex as far as it has heard', async () => {
     expect(leader.api.since).toBe(`${IDENTITY}-${CLUSTER_COMMITTED}`);
     void leader.push();
     expect(leader.proposed).toEqual([{ since: CLUSTER_COMMITTED, ifLast: null }]);
@@ -189,13 +189,13 @@ describe('what a push may be before', () => {
     expect(await leader.push({ ...CALLERS, since: `${IDENTITY}-3` })).toBe('NO_LEADER');
   });
 
-  test('a caller’s session has that of its caller, or none', () => {
+  test('of a push with its caller’s session is the caller’s, or null', () => {
     void leader.push(CALLERS);
     void leader.push({ session: '00000000000000cc', since: `${IDENTITY}-3` });
     expect(leader.proposed.map(({ since }) => since)).toEqual([null, 3]);
   });
 
-  test('of another cluster it is refused, whatever its number', async () => {
+  test('of another cluster is refused, whatever its index', async () => {
     expect(await leader.push({ ...CALLERS, since: `${'cd'.repeat(16)}-3` })).toBe('STALE_NONCE');
     expect(leader.proposed).toEqual([]);
   });
@@ -211,7 +211,7 @@ test('a leader that cannot say yet whether a push is in its log is asked again',
   expect(await told).toBe('UNKNOWN_OUTCOME');
 });
 
-test('a push that was tried before is not taken for absent when it is refused as stale: the try may be stored', async () => {
+test('a retried push that is refused as stale is not reported as not stored, since an earlier try may be', async () => {
   const told = leader.push();
   leader.result = 'STALE_NONCE';
   leader.log.clusterCommitIndex += 5;
@@ -222,7 +222,7 @@ test('a push that was tried before is not taken for absent when it is refused as
   expect(await told).toBe('UNKNOWN_OUTCOME');
 });
 
-test('at its first try it is taken for absent from what the cluster has committed, and tried so', () => {
+test('a first try that is refused as stale is sent again with the leader’s commitIndex as its since', () => {
   leader.result = 'STALE_NONCE';
   void leader.push({ deadline: 1e6 });
   expect(leader.api.idle).toBe(false);

@@ -45,7 +45,7 @@ function pusher(knowsOrder = true, limits = LOG_LIMITS) {
 }
 
 describe('the pushes of a sequence', () => {
-  test('are under way together, each with its position and the number of committed ones', () => {
+  test('are in flight together, each with its position and the number of committed ones', () => {
     const { api, push, sent, store } = pusher();
     const sequence = api.sequence();
     for (const nonce of [1, 2]) void push(sequence, nonce);
@@ -71,7 +71,7 @@ describe('the pushes of a sequence', () => {
     expect(forwarded()).toEqual([2]);
   });
 
-  test('wait for a push that was under way before them, and that one of them repeats', async () => {
+  test('wait for an earlier push in flight that one of them repeats', async () => {
     const { api, push, forwarded, store } = pusher();
     void push(api, 1);
     const sequence = api.sequence();
@@ -91,7 +91,7 @@ describe('the pushes of a sequence', () => {
     expect(await Promise.all(results)).toEqual([COMMITTED + 1, 'STORE_FULL', 'BUSY', 'BUSY']);
   });
 
-  test('after one that found no room are not sent, even when there is room again', async () => {
+  test('after one that was refused as BUSY are not sent, even when the node has capacity again', async () => {
     const { api, push, forwarded, store } = pusher(true, {
       ...LOG_LIMITS,
       PUSHES_WAITING_BYTES_MAX: 2 * PUSH_BYTES_OWN,

@@ -123,7 +123,7 @@ test('without a quorum nothing is committed', () => {
   expect(bus.log('a').localLog.commitIndex).toBe(1);
 });
 
-test('a suffix that conflicts is cut, and what was pushed there is gone (Raft, 5.3)', () => {
+test('a conflicting suffix is truncated, and its pushes are gone (Raft, 5.3)', () => {
   const bus = new LogBus(['a', 'b', 'c']);
   bus.elect('a', 1);
   bus.isolate('a');
@@ -203,7 +203,7 @@ test('a follower far behind is found in one step back and caught up', () => {
   expect(bus.log('c').localLog.committedLogNumber).toBe(500);
 });
 
-test('a refusal of an earlier epoch that comes late, and twice, begins no search anew', () => {
+test('a late and repeated refusal of an earlier epoch begins no new probe', () => {
   const bus = withReturnedFollower(5);
   bus.leader('a').heard('c', run(1), 0);
   bus.settle('a');
@@ -307,7 +307,7 @@ test('a committed entry is never replaced', () => {
   expect(bus.log('b').divergedFrom).toMatchObject({ leader: 'c', sharedIndex: 1, isFound: true });
 });
 
-test('a link that comes and goes has no entry sent again that the follower was known to hold', () => {
+test('a link that comes and goes causes no second send of entries that the follower is known to have', () => {
   const bus = new LogBus(['a', 'b', 'c']);
   bus.elect('a', 1);
   for (let nonce = 1; nonce <= 20; nonce++) bus.propose('a', nonce);
@@ -327,7 +327,7 @@ test('a link that comes and goes has no entry sent again that the follower was k
   expect(bus.leader('a').matchIndexOf('c')).toBe(21);
 });
 
-test('what a node knows to be committed is on its disk once all is saved, on a follower too', () => {
+test('saveAll puts a node’s commitIndex on its disk, on a follower too', () => {
   const bus = new LogBus(['a', 'b', 'c']);
   bus.elect('a', 1);
   bus.propose('a', 1);
@@ -348,7 +348,7 @@ test('a leader of one commits by itself', () => {
   expect(outcome.committed).toHaveLength(1);
 });
 
-test('staged entries of a leader that is none any more are forgotten', () => {
+test('a node that no longer leads drops its staged entries', () => {
   const bus = new LogBus(['a', 'b', 'c']);
   bus.start('a', votingStore());
   bus.elect('a', 1);

@@ -13,13 +13,13 @@ beforeEach(() => {
 const proposeBehind = (ifLast: number, nonce: number, leader = 'a'): ReturnType<LogBus['propose']> =>
   bus.propose(leader, nonce, `value ${nonce}`, null, ifLast);
 
-test('the first log goes behind none, and each further one behind the last, whether that is committed or not', () => {
+test('ifLast is 0 for the first log, and then the last log’s index, whether that is committed or not', () => {
   const outcomes = [proposeBehind(0, 1), proposeBehind(1, 2), proposeBehind(2, 3)];
   bus.settle('a');
   expect(outcomes.map(({ committed }) => committed[0]?.logNumber)).toEqual([1, 2, 3]);
 });
 
-test('behind another log nothing is appended; it is so once what it was judged by is committed', () => {
+test('a push whose ifLast names another log is not appended, and its refusal waits for the commit of the last entry', () => {
   bus.propose('a', 1);
   bus.settle('a');
   const { lastIndex } = bus.log('a').localLog;
@@ -31,7 +31,7 @@ test('behind another log nothing is appended; it is so once what it was judged b
   });
 });
 
-test('that the log is not as long yet is so once a quorum confirms that this node leads; no entry is made for that', () => {
+test('a push whose ifLast is beyond the log is refused only with a quorum’s confirmation, and makes no entry', () => {
   bus.propose('a', 1);
   bus.settle('a');
   const { lastIndex } = bus.log('a').localLog;
@@ -62,7 +62,7 @@ describe('a push that names the last log of its key', () => {
   ): ReturnType<LogBus['propose']> =>
     bus.propose('a', nonce, `value ${nonce}`, null, null, { key, ifKeyLast });
 
-  test('goes behind that, whatever came of other keys, saved or not', () => {
+  test('is appended, whatever logs of other keys came, saved or not', () => {
     const outcomes = [propose(1, 'x', 0), propose(2, 'y', 0), propose(3, 'x', 1)];
     bus.settle('a');
     outcomes.push(propose(4, 'y', 2), propose(5, 'z', 0), propose(6, 'x', 3));
@@ -70,7 +70,7 @@ describe('a push that names the last log of its key', () => {
     expect(outcomes.map(({ committed }) => committed[0]?.logNumber)).toEqual([1, 2, 3, 4, 5, 6]);
   });
 
-  test('is refused where another is the last, and is told which', () => {
+  test('is refused with the key’s last log if that is another one', () => {
     propose(1, 'x');
     propose(2, 'y');
     propose(3, 'x');
@@ -82,7 +82,7 @@ describe('a push that names the last log of its key', () => {
     expect(propose(7, 'x', 3).failed).toEqual([{ lastLogNumber: 4, checkedAtIndex: checkedAtIndex + 1 }]);
   });
 
-  test('that the key’s last log is an earlier one, or none, is so once a quorum confirms that this node leads', () => {
+  test('needs a quorum’s confirmation for its refusal if the key’s last log is an earlier one, or none', () => {
     propose(1, 'x');
     bus.settle('a');
     const { lastIndex } = bus.log('a').localLog;
@@ -92,7 +92,7 @@ describe('a push that names the last log of its key', () => {
     expect(bus.log('a').localLog.lastIndex).toBe(lastIndex);
   });
 
-  test('that no log of the key is left of a trimmed log is so once a quorum confirms that this node leads', () => {
+  test('needs a quorum’s confirmation for its refusal if all logs of the key are trimmed', () => {
     for (const nonce of [1, 2, 3]) propose(nonce, 'x');
     bus.settle('a');
     const { localLog } = bus.log('a');
@@ -109,7 +109,7 @@ describe('a push that names the last log of its key', () => {
   });
 
   test.each([true, false])(
-    'goes behind the floor, whatever was asked of its key before (the leader has carried out the trim: %p)',
+    'is appended if it names the floor, also for a key that was watched before (the leader has carried out the trim: %p)',
     (isCarriedOut) => {
       for (const nonce of [1, 2, 3]) propose(nonce, nonce === 3 ? 'z' : 'x');
       bus.settle('a');
@@ -128,7 +128,7 @@ describe('a push that names the last log of its key', () => {
     },
   );
 
-  test('the retry of a success is one', () => {
+  test('succeeds again when it is retried after a success', () => {
     const first = propose(1, 'x', 0);
     bus.settle('a');
     propose(2, 'x');
@@ -136,7 +136,7 @@ describe('a push that names the last log of its key', () => {
     expect(propose(1, 'x', 0).committed).toEqual(first.committed);
   });
 
-  test('a leader that lost its lead forgets what it knew: the next time it leads, the log may be another', () => {
+  test('is checked by a new search once the node leads again, since the log may have changed', () => {
     propose(1, 'x');
     bus.settle('a');
     propose(2, 'x', 1);
@@ -156,15 +156,15 @@ describe('a log that remembers eight entries, of twelve pushes', () => {
     bus.settle('a');
   });
 
-  test('knows the oldest of these again, though none before it', () => {
+  test('recognises the oldest remembered push, and none before it', () => {
     expect(proposeBehind(0, 5)).toMatchObject({ failed: [], refused: [], committed: [{ logNumber: 5 }] });
   });
 
-  test('does not judge the condition of a push that may be in what it forgot', () => {
+  test('does not check the condition of a push that it may have forgotten', () => {
     expect(proposeBehind(0, 4)).toMatchObject({ failed: [], refused: ['STALE_NONCE'] });
   });
 
-  test('has it tried again while it reads back what it had before a start', () => {
+  test('returns NO_LEADER while it still reads back older pushes after a start', () => {
     bus.start('a', bus.store('a'), '2'.repeat(16));
     bus.log('a').lead(2, votersOf([]));
     expect(proposeBehind(0, 12).refused).toEqual(['NO_LEADER']);

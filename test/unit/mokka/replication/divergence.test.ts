@@ -55,7 +55,7 @@ test('both nodes find where their histories part, and neither takes anything of 
   );
 });
 
-test('a leader whose quorum holds other entries for committed tells and takes nothing beyond what all share', () => {
+test('a leader whose quorum has other committed entries returns and takes nothing beyond the shared ones', () => {
   const bus = twoHistories(5, 3, 3);
   expect(bus.log('c').sharedIndex).toBeNull();
   meet(bus, 2);
@@ -69,7 +69,7 @@ test('a leader whose quorum holds other entries for committed tells and takes no
   expect(bus.log('a').divergedFrom).toBeNull();
 });
 
-test('a follower whose link is lost is not said to differ any more: its next process may hold anything', () => {
+test('a follower whose link is lost no longer counts as diverged, since its next process may hold anything', () => {
   const bus = twoHistories(5, 3, 3);
   meet(bus, 2);
   expect(bus.leader('c').diverged).toHaveLength(1);
@@ -77,7 +77,7 @@ test('a follower whose link is lost is not said to differ any more: its next pro
   expect(bus.leader('c').diverged).toEqual([]);
 });
 
-test('what one leader lacks says nothing of the next one, which is searched anew', () => {
+test('a divergence from one leader does not count for the next one, whose log is compared again', () => {
   const bus = twoHistories(5, 3, 3);
   meet(bus, 2);
   const { entries, ...state } = bus.store('a').snapshot();
@@ -87,7 +87,7 @@ test('what one leader lacks says nothing of the next one, which is searched anew
   expect(bus.leader('b').diverged).toEqual([{ peer: 'a', index: 4 }]);
 });
 
-test('once a leader holds what a follower knows to be committed, nothing is left of the difference', () => {
+test('a divergence ends once a leader has all entries that the follower knows to be committed', () => {
   const bus = twoHistories(5, 3, 3);
   meet(bus, 2);
   const committed = bus.log('a').localLog.commitIndex;
@@ -99,14 +99,14 @@ test('once a leader holds what a follower knows to be committed, nothing is left
   expect(bus.log('a').localLog.last?.index).toBe(committed + 1);
 });
 
-test('a term that is the same by chance hides nothing: hashes tell the entries apart', () => {
+test('entries with the same term by chance are found to differ by their hashes', () => {
   const bus = twoHistories(5, 3, 3, true);
   meet(bus, 1);
   expect(bus.log('a').divergedFrom?.isFound).toBe(true);
   expect(bus.log('a').agreesWithLeader).toBe(false);
 });
 
-test('the leader looks again, seldom, and a follower whose data were taken away gets the log', () => {
+test('a leader probes a diverged follower now and then, and sends the log once its data are removed', () => {
   const bus = twoHistories(10, 5, 5);
   meet(bus, 2);
   const sentTo = bus.entriesSentTo('a');
@@ -143,7 +143,7 @@ test('a follower takes nothing from a leader before one append has shown that bo
   expect(bus.log('b').agreesWithLeader).toBe(false);
 });
 
-test('a leader that comes back in a later term has to show it anew: its log may have been cut meanwhile', () => {
+test('a follower compares its log again with a leader that returns in a later term', () => {
   const bus = new LogBus(['a', 'b', 'c']);
   bus.elect('a', 1);
   bus.lostTypes.add('appended');
@@ -157,7 +157,7 @@ test('a leader that comes back in a later term has to show it anew: its log may 
   expect(bus.log('b').localLog.commitIndex).toBe(1);
 });
 
-test('so has the one that was followed before this node led', () => {
+test('a follower compares its log again with the leader that it followed before it led itself', () => {
   const bus = new LogBus(['a', 'b', 'c']);
   bus.elect('a', 1);
   bus.log('b').lead(2, votersOf(['a', 'c']));

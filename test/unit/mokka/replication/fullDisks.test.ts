@@ -35,7 +35,7 @@ test.each([
   { rooms: { a: 'full', b: 'full' }, refused: ['STORE_FULL'] },
   // Another is to lead: the push is tried there.
   { rooms: { a: 'full' }, refused: ['NO_LEADER'] },
-] as const)('a push where there is room on a quorum only, %j', ({ rooms, refused }) => {
+] as const)('a push is taken only if the disks of a quorum have room: %j', ({ rooms, refused }) => {
   const bus = fullBus(rooms);
   const lastIndex = bus.log('a').localLog.lastIndex;
   const outcome = bus.propose('a', 1);
@@ -50,7 +50,7 @@ test.each([
   { rooms: { b: 'full' }, refused: [] },
   // For another leader.
   { rooms: { a: 'full' }, refused: ['NO_LEADER'] },
-] as const)('too few answer to tell: the push waits, %j', ({ rooms, refused }) => {
+] as const)('a push waits if too few members answer to know of their room: %j', ({ rooms, refused }) => {
   const bus = fullBus(rooms);
   bus.isolate('b');
   bus.isolate('c');
@@ -59,7 +59,7 @@ test.each([
   expect(bus.propose('a', 1).refused).toEqual(refused);
 });
 
-test('one that answers and is full, one that is away: there is no quorum with room', () => {
+test('a push is refused if one follower is full and the other is away', () => {
   const bus = fullBus({ b: 'full' });
   bus.isolate('c');
   bus.leader('a').lost('c');
@@ -76,7 +76,7 @@ test('the retry of a push that is stored is answered, room or not', () => {
   expect(again.committed).toHaveLength(1);
 });
 
-test('full disks take a trim, and room that it makes is told without an append', () => {
+test('full disks take a trim, and a follower reports the freed room without an append', () => {
   const bus = fullBus({});
   for (let nonce = 1; nonce <= 5; nonce++) bus.propose('a', nonce);
   bus.settle('a');
@@ -92,7 +92,7 @@ test('full disks take a trim, and room that it makes is told without an append',
   expect(bus.propose('a', 6).refused).toEqual([]);
 });
 
-describe('a follower whose last room is gone', () => {
+describe('a follower without any room', () => {
   test('takes no entries, learns of commits, and goes on when it has room', () => {
     const bus = fullBus({});
     bus.propose('a', 1);
@@ -115,7 +115,7 @@ describe('a follower whose last room is gone', () => {
     expect(bus.store('c').last?.index).toBe(bus.log('a').localLog.lastIndex);
   });
 
-  test('begins behind the floor of its leader, which it does not reach', () => {
+  test('begins its log at the leader’s floor if it does not reach that', () => {
     const bus = fullBus({});
     bus.propose('a', 1);
     bus.settle('a');
@@ -136,7 +136,7 @@ describe('a follower whose last room is gone', () => {
   });
 });
 
-describe('what frees room, and what reads need, gets through', () => {
+describe('a follower without room still gets', () => {
   /** Node c has no room and lacks the last logs; b, which has them, is away. */
   function laggingBus(): LogBus {
     const bus = fullBus({});
@@ -215,7 +215,7 @@ describe('what frees room, and what reads need, gets through', () => {
   test.each([
     ['the disk has no space at all', (bus: LogBus) => void (bus.store('c').isExhausted = true)],
     ['the follower is of protocol 7', (bus: LogBus) => void bus.lostTypes.add('needed')],
-  ])('not where %s: it is tried once a second, and logs of users stay refused', (_, refuse) => {
+  ])('no entries where %s: the leader tries once a second, and logs of users stay refused', (_, refuse) => {
     const bus = laggingBus();
     const held = bus.store('c').last?.index;
     refuse(bus);
@@ -238,7 +238,7 @@ describe('what frees room, and what reads need, gets through', () => {
   });
 });
 
-test('that a follower has room again is asked for, where its word was lost', () => {
+test('a leader polls a follower whose report of new room was lost', () => {
   const bus = fullBus({ c: 'none' });
   bus.isolate('c');
   bus.store('c').room = 'some';
@@ -250,7 +250,7 @@ test('that a follower has room again is asked for, where its word was lost', () 
   expect(bus.store('c').last?.index).toBe(bus.log('a').localLog.lastIndex);
 });
 
-test('where the logs match is found out with a follower that has no room, too', () => {
+test('a leader finds where the logs match with a follower that has no room, too', () => {
   const bus = fullBus({});
   bus.isolate('c');
   for (let nonce = 1; nonce <= 3; nonce++) bus.propose('a', nonce);
@@ -265,7 +265,7 @@ test('where the logs match is found out with a follower that has no room, too', 
   expect(bus.leader('b').matchIndexOf('c')).toBe(1);
 });
 
-test('a leader that hands over takes those with room, if there are any', () => {
+test('a leader that hands over prefers followers with room', () => {
   const bus = fullBus({ b: 'full' });
   expect(bus.leader('a').upToDateVoters).toEqual(['c']);
   fill(bus, 'c', 'none');

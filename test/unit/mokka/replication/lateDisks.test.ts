@@ -97,7 +97,7 @@ test('a quorum without the leader commits while its own disk hangs', () => {
   expect([committed.length, bus.log('a').localLog.savedIndex]).toEqual([1, 1]);
 });
 
-test('a follower acknowledges what is on its disk, as that comes', () => {
+test('a follower acknowledges entries as they reach its disk', () => {
   const { bus, stores } = clusterOf('b');
   bus.isolate('c');
   const before = answersOf(bus, 'b').length;
@@ -124,7 +124,7 @@ test('a follower acknowledges what is on its disk, as that comes', () => {
   expect(answersOf(bus, 'b').slice(before)).toEqual([2, 3]);
 });
 
-test('an answer that waits for the disk is none to the next leader', () => {
+test('an answer that waits for the disk is not sent to the next leader', () => {
   const { bus, stores } = clusterOf('c');
   bus.propose('a', 1);
   bus.settle('a');
@@ -160,7 +160,7 @@ test('a follower is readmitted once its log is on its disk up to the fence', () 
   expect(store.membership).toBe('voter');
 });
 
-test('what is told of entries that were replaced is not of those in their place', () => {
+test('a late save of replaced entries does not mark their replacements as saved', () => {
   const { store, log, told } = lateLog();
   const old = buildLog(logs(5, 1));
   log.replaceFrom(old, 0);
@@ -174,7 +174,7 @@ test('what is told of entries that were replaced is not of those in their place'
   expect([log.savedIndex, log.writtenIndex]).toEqual([2, 3]);
 });
 
-test('what is told of entries in whose place a leader’s floor came is not of those behind it', () => {
+test('a late save of entries that a leader’s floor replaced does not mark the entries after it as saved', () => {
   const { store, log } = lateLog();
   log.replaceFrom(buildLog(logs(9, 1)), 0);
   const next = buildLog(logs(9, 2));
@@ -189,7 +189,7 @@ test('what is told of entries in whose place a leader’s floor came is not of t
   expect(log.savedIndex).toBe(9);
 });
 
-test('a disk that fails later is told, and nothing counts', () => {
+test('a write that fails later is reported, and its entries do not count', () => {
   const { store, log, told } = lateLog();
   log.replaceFrom(buildLog(logs(2, 1)), 0);
   const failure = new StartError('STORE_FAILED', 'a simulated write failed');

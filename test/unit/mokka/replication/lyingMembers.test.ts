@@ -77,7 +77,7 @@ function appended(fields: Partial<AppendedMessage>): AppendedMessage {
 }
 
 describe('a leader that lies', () => {
-  test('cannot replace what it sent, and so not have committed what is gone', () => {
+  test('cannot replace entries that it sent, so it cannot commit entries that are gone', () => {
     const bus = new LogBus(['a', 'b']);
     bus.store('a').saveHardState({ term: 5, votedFor: 'b' });
     bus.log('a').follow(5, 'b');
@@ -210,7 +210,7 @@ describe('a follower that lies', () => {
     expect(grown).toBeLessThanOrEqual(1000 / PROCESS_MET_MS_MIN + 1);
   });
 
-  test('is not said to hold other entries any more when it takes that back, or names a position past the log', () => {
+  test('no longer counts as diverged when it takes that back, or names a position past the log', () => {
     const bus = new LogBus(['a', 'b', 'c']);
     bus.elect('a', 1);
     const { last } = bus.log('a').localLog;
@@ -253,7 +253,7 @@ describe('a follower that lies', () => {
     fc.record({ do: fc.constant('wait' as const), ms: fc.nat({ max: 2000 }) }),
   );
 
-  test('never stops a leader, nor has it commit what no honest follower holds', () => {
+  test('never stops a leader, nor makes it commit entries that no honest follower holds', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         // Five members, since the lie of one of three is a quorum with the leader.

@@ -76,7 +76,7 @@ describe('a follower that lost its disk', () => {
     expect(bus.store('c').membership).toBe('voter');
   });
 
-  test('is readmitted again when it could not take it, since it had lost sight of the leader meanwhile', () => {
+  test('is readmitted again if it could not take its readmission, since it had lost its leader meanwhile', () => {
     const bus = caughtUpWithoutReadmission();
     bus.lostTypes.clear();
     bus.log('c').follow(1, null);
@@ -111,7 +111,7 @@ describe('a follower that lost its disk', () => {
     },
   );
 
-  test('a late word of the process before, which was a voter, makes none of the one that lost its disk', () => {
+  test('is not made a voter by a late answer of its earlier process', () => {
     const bus = new LogBus(['a', 'b', 'c']);
     bus.elect('a', 1);
     bus.isolate('b');
@@ -129,7 +129,7 @@ describe('a follower that lost its disk', () => {
     expect(bus.leader('a').upToDateVoters).toEqual([]);
   });
 
-  test('what it claimed over a link that is lost does not count over the next one', () => {
+  test('does not count by claims that it made over a link that is lost', () => {
     const bus = new LogBus(['a', 'b', 'c']);
     bus.elect('a', 1);
     bus.isolate('b');
@@ -195,7 +195,7 @@ describe('a follower that lost its disk', () => {
     expect(bus.store('c').membership).toBe('voter');
   });
 
-  test('what an earlier process held does not count for a later one, though that is a voter', () => {
+  test('does not count with the entries of an earlier process, though the later one is a voter', () => {
     const bus = new LogBus(['a', 'b', 'c']);
     bus.elect('a', 1);
     const old = bus.store('c').snapshot();
@@ -217,7 +217,7 @@ describe('a follower that lost its disk', () => {
     expect(bus.leader('a').matchIndexOf('c')).toBe(0);
   });
 
-  test('is not readmitted by what was sent to its process before', () => {
+  test('is not readmitted by a message to its earlier process', () => {
     const bus = caughtUpWithoutReadmission();
     bus.lostTypes.clear();
     readmit(bus, 1);

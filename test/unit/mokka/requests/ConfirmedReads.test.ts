@@ -43,24 +43,24 @@ function askedTwice(): ReturnType<typeof follower> {
   return node;
 }
 
-test('a late answer ends the reads that came before its question, and no later one', async () => {
+test('a late answer ends the reads that came before its request, and no later one', async () => {
   const { answer, questions } = askedTwice();
   expect(await answer(questions[0])).toEqual([1]);
   expect(await answer(questions[1])).toEqual([1, 2]);
 });
 
-test('an answer also ends the reads of an earlier question whose answer was lost', async () => {
+test('an answer also ends the reads of an earlier request whose answer was lost', async () => {
   const { answer, questions } = askedTwice();
   expect(await answer(questions[1])).toEqual([1, 2]);
 });
 
-test('an answer to a question of an earlier process ends no read, whether its id is lower or higher', async () => {
+test('an answer to a request of an earlier process ends no read, whether its id is lower or higher', async () => {
   const { answer, questions } = askedTwice();
   expect(await answer(Math.min(...questions) - 1)).toEqual([]);
   expect(await answer(Math.max(...questions) + 1)).toEqual([]);
 });
 
-test('a question without an answer is repeated once in each READ_CONFIRM_RETRY_MS', () => {
+test('a request without an answer is repeated once in each READ_CONFIRM_RETRY_MS', () => {
   const { get, pass, questions } = follower();
   get(1);
   const counts = [READ_CONFIRM_RETRY_MS - 1, 1, READ_CONFIRM_RETRY_MS - 1, 1].map((ms) => {

@@ -13,7 +13,7 @@ test('a shared page is not returned once its logs may not be read', () => {
   expect(pages.read(1)).toEqual([]);
 });
 
-test('a new reader waits behind earlier ones, even if the turn has room', async () => {
+test('a new reader waits behind earlier ones, even if the turn has bytes left', async () => {
   const pages = new FollowedPages({ readFrom: () => PAGE });
   for (let count = 0; count < FOLLOW_TURN_PAGES_MAX; count++) pages.read(1);
   expect([pages.turn(), pages.turn()]).not.toContain(null);

@@ -73,7 +73,7 @@ class FakeLogs implements SearchedLogs {
 const numbersOf = ({ entries }: { entries: readonly Entry[] }): number[] =>
   entries.map(({ logNumber }) => logNumber);
 
-test('the last log of a key is that which is committed once the leader was asked', async () => {
+test('latest returns the key’s last log that is committed after the leader’s confirmation', async () => {
   const node = new FakeLogs(
     [empty(1), { term: 1, key: 'a' }, ...logs(3), { term: 1, key: 'a' }, ...logs(2)],
     6,
@@ -86,7 +86,7 @@ test('the last log of a key is that which is committed once the leader was asked
   expect(node.confirmations).toBe(3);
 });
 
-test('what a trim has forgotten is not found, and of a key without a later log it is told', async () => {
+test('trimmed logs are not found, and a key without a later log is reported as TRIMMED', async () => {
   const node = new FakeLogs([empty(1), { term: 1, key: 'a' }, ...logs(40), { term: 1, key: 'b' }], 43);
   const reads = new KeyReads(node);
   node.trimTo(20);
@@ -100,7 +100,7 @@ test('what a trim has forgotten is not found, and of a key without a later log i
 });
 
 test.each([{ before: undefined }, { before: 1_000_000 }])(
-  'a log that comes while a trim forgets the one before it is found, however often that happens (%p)',
+  'a log that comes while a trim removes the one before it is found, however often that happens (%p)',
   async (options) => {
     const long = logs(100 * KEY_STEPS_A_TURN);
     const node = new FakeLogs([{ term: 1, key: 'a' }, ...long], long.length + 1);
@@ -123,7 +123,7 @@ test.each([{ before: undefined }, { before: 1_000_000 }])(
   },
 );
 
-test('pages end at the floor as at the first log; one whose rest is forgotten meanwhile is told so', async () => {
+test('pages end at the floor as at the first log, and a page whose rest is trimmed meanwhile is TRIMMED', async () => {
   const node = new FakeLogs([empty(1), ...logs(4), { term: 1, key: 'a' }, ...logs(2)], 8);
   const reads = new KeyReads(node);
   const page = await reads.history('key', { limit: 2 });
@@ -153,7 +153,7 @@ test('a history goes on in pages, and asks the leader for the end of the log alo
   expect(node.confirmations).toBe(2);
 });
 
-test('however many ask at once, few pages are collected at a time; who waits gets its own, and a failure keeps no place', async () => {
+test('few pages are collected at a time; each waiting read gets its own, and a failure frees its slot', async () => {
   const keys = Array.from({ length: 3 * KEY_PAGES_MAX }, (_, at) => `key ${at}`);
   const specs = Array.from({ length: 3 * KEY_STEPS_A_TURN }, () => keys.map((key) => ({ term: 1, key })));
   const node = new FakeLogs(specs.flat(), specs.flat().length);
@@ -215,7 +215,7 @@ test('a page has at most a mebibyte, but one log at least; long logs are few in 
   expect(node.mostSteps).toBeLessThan(3);
 });
 
-test('too many at once are refused, and what fails leaves its place', async () => {
+test('reads beyond the limit are refused, and a read that fails frees its slot', async () => {
   const node = new FakeLogs(logs(1), 1);
   const reads = new KeyReads(node);
   node.failure = new Error('no leader');

@@ -62,7 +62,7 @@ function nodeReads(
 const indexesOf = ({ logs }: { logs: readonly { index: number }[] }): number[] =>
   logs.map(({ index }) => index);
 
-test('the end of a page is the end of the log only when the leader has confirmed it; what that brought is told', async () => {
+test('a page is up to date only after the leader’s confirmation, and has the logs that this brought', async () => {
   const { reads, asked } = nodeReads(entriesOf(5, 10), 3);
   const page = await reads.page({ from: 2 });
   expect(indexesOf(page)).toEqual([2, 3, 4, 5]);
@@ -95,7 +95,7 @@ test('however many pages are asked for, one is read in a turn of the event loop'
   await Promise.all(pages);
 });
 
-test('of a history that is not shared nothing is told, at its end neither', async () => {
+test('no log of a diverged history is returned, and no page ends there as up to date', async () => {
   const { reads } = nodeReads(entriesOf(5, 10), 5, 3);
   expect(reads.readFrom(2, Infinity, 10).map(({ logNumber }) => logNumber)).toEqual([2, 3]);
   for (const from of [4, 6])
@@ -110,7 +110,7 @@ test.each<unknown>([null, 'x'])('options %p are refused', async (options) => {
   await expect(reads.page(options as object)).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
 });
 
-test('what is trimmed is refused with the floor, in pages, to who follows, and to a backup', async () => {
+test('a trimmed log is refused with the floor: in pages, to subscribers, and to a backup', async () => {
   const floor = { ...GENESIS, index: 4, logNumber: 3 };
   const { reads } = nodeReads(entriesOf(5, 10), 5, Infinity, floor);
   const trimmed = { code: 'TRIMMED', floor: 3 };
@@ -129,7 +129,7 @@ describe('a node that has stopped', () => {
     return node;
   };
 
-  test('tells its own program what it last was, also who asked before, and after its store is closed', async () => {
+  test('returns its last status to its own program, also for earlier calls, and after its store is closed', async () => {
     const node = await stoppedNode();
     const state = node.getDb().getState();
     const before = await state.getInfo();
@@ -144,7 +144,7 @@ describe('a node that has stopped', () => {
     expect(await node.getDb().getState().getInfo()).toEqual(last);
   });
 
-  test('tells its doors that it has stopped, so that probes see it', async () => {
+  test('rejects the reads of HTTP and the commands, so that probes see it', async () => {
     const node = await stoppedNode();
     const state = node.served.getDb().getState();
     expect(await state.getInfo()).toMatchObject({ index: 1 });

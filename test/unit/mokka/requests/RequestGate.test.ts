@@ -18,7 +18,7 @@ beforeEach(() => {
   gate = new RequestGate(log as unknown as ReplicatedLog, members);
 });
 
-test('before it is opened it says to connect; it is the same gate that opens', () => {
+test('a gate refuses requests with the advice to connect until it is opened', () => {
   expect([gate.isOpen, gate.isNotYetOpen]).toEqual([false, true]);
   expect(gate.refusal()).toMatchObject({
     code: 'NODE_UNREACHABLE',
@@ -28,7 +28,7 @@ test('before it is opened it says to connect; it is the same gate that opens', (
   expect([gate.isOpen, gate.isNotYetOpen, gate.refusal()]).toEqual([true, false, null]);
 });
 
-test('once closed it says that the node has stopped, and opens no more', () => {
+test('a closed gate reports that the node has stopped, and cannot be opened', () => {
   gate.open();
   gate.close();
   expect([gate.isOpen, gate.isNotYetOpen]).toEqual([false, false]);
@@ -41,7 +41,7 @@ test('once closed it says that the node has stopped, and opens no more', () => {
   expect(gate.isOpen).toBe(false);
 });
 
-test('while histories differ it tells what is shared, the last such log included, and takes nothing', () => {
+test('while histories differ, a gate allows reads up to the last shared log, and refuses requests', () => {
   gate.open();
   sharedIndex = 4;
   expect([1, 2].map((logNumber) => gate.historiesDiffer(logNumber))).toEqual([null, null]);
@@ -50,14 +50,14 @@ test('while histories differ it tells what is shared, the last such log included
   expect(gate.refusal()).toMatchObject(refusal);
 });
 
-test('where nothing is shared not even the first log is told', () => {
+test('a gate refuses even the first log if the histories share none', () => {
   sharedIndex = 0;
   expect(gate.historiesDiffer(1)).toMatchObject({
     message: expect.stringContaining('no log after 0 ') as string,
   });
 });
 
-test('a gate that is not open refuses for that, whatever the histories are', () => {
+test('a gate that is not open gives that as its reason, whatever the histories are', () => {
   sharedIndex = 4;
   expect(gate.refusal()).toMatchObject({ code: 'NODE_UNREACHABLE' });
 });

@@ -79,7 +79,7 @@ test('each log comes once, in order and without a gap, whenever it is committed 
   );
 });
 
-test('one that stops taking logs costs a page, not the log', async () => {
+test('a subscriber that stops taking logs holds one page, and not the log', async () => {
   commit(100_000);
   const stalled = followers.follow();
   expect((await stalled.next()).value).toEqual(toLogEntry(logOf(1)));
@@ -89,7 +89,7 @@ test('one that stops taking logs costs a page, not the log', async () => {
   await stalled.return();
 });
 
-test('one that waits reads nothing until its log is committed', async () => {
+test('a waiting subscriber reads nothing until its log is committed', async () => {
   commit(5);
   const following = indexesTo(9, 8);
   for (let committed = 6; committed < 8; committed++) {
@@ -106,7 +106,7 @@ test.each([
   ['before it begins', 0],
   ['while it waits', 3],
   ['between two logs', 2],
-])('the signal ends it %s', async (_when, taken) => {
+])('a signal ends a subscriber %s', async (_when, taken) => {
   commit(3);
   const control = new AbortController();
   const following = followers.follow({ signal: control.signal });
@@ -118,7 +118,7 @@ test.each([
   expect(await (next ?? following.next())).toEqual({ done: true, value: undefined });
 });
 
-test('a node that stops ends each with its error, those that wait at once', async () => {
+test('a node that stops ends each subscriber with its error, the waiting ones at once', async () => {
   commit(2);
   const waiting = indexesTo(3);
   await nextTurn();
@@ -171,7 +171,7 @@ test('a reader that ends while it waits for its turn lets the others go on', asy
   expect((await pages.at(-1))?.value).toHaveLength(1);
 });
 
-test('one that waits is ended by return at once, and makes room', async () => {
+test('return ends a waiting subscriber at once, and frees its slot', async () => {
   const following = followers.follow();
   const next = following.next();
   await nextTurn();
@@ -182,7 +182,7 @@ test('one that waits is ended by return at once, and makes room', async () => {
   expect([followers['waiting'].size, followers['count']]).toEqual([0, 0]);
 });
 
-test('who was woken waits no more, and the signal keeps nothing of who has ended', async () => {
+test('a woken subscriber leaves the waiting ones, and an ended one leaves no listener on its signal', async () => {
   const control = new AbortController();
   const { signal } = control;
   const following = followers.follow({ signal });
@@ -204,7 +204,7 @@ test.each([null, 'x', 1, { signal: new AbortController() }])('options %p are ref
   await expect(following.next()).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
 });
 
-test('one more than the limit is BUSY; one that ended makes room', async () => {
+test('a subscriber beyond the limit is BUSY, until another has ended', async () => {
   commit(1);
   const all = Array.from({ length: FOLLOWERS_MAX }, () => followers.follow());
   for (const each of all) await each.next();

@@ -43,7 +43,7 @@ function trimsOf(
   return { bus, trims, sent, pass, carryOut, schedule };
 }
 
-test('the leader proposes a trim, which is answered once its own log has forgotten as much', async () => {
+test('the leader proposes a trim, which is answered once its own log is trimmed that far', async () => {
   const { trims, pass, carryOut } = trimsOf('a');
   const trimmed = trims.trim(3);
   carryOut();
@@ -52,7 +52,7 @@ test('the leader proposes a trim, which is answered once its own log has forgott
   await expect(trims.trim(2)).resolves.toEqual({ floor: 3 });
 });
 
-test('the last log may be trimmed, too, and what is proposed is sent soon', async () => {
+test('the last log may be trimmed too, and the proposal schedules a flush', async () => {
   const { trims, pass, carryOut, schedule } = trimsOf('a');
   const trimmed = trims.trim(5);
   expect(schedule).toHaveBeenCalledTimes(1);
@@ -83,7 +83,7 @@ test('a leader that hands over, or does not know yet what is committed, neither 
   expect([...leaving.sent, ...fresh.sent]).toEqual([]);
 });
 
-test('a refusal ends what it is about, and only when the leader says it', async () => {
+test('a refusal ends only the trim that it names, and only if it comes from the leader', async () => {
   const { trims, pass, carryOut, bus } = trimsOf('b');
   const there = trims.trim(3);
   const missing = trims.trim(6);
@@ -97,7 +97,7 @@ test('a refusal ends what it is about, and only when the leader says it', async 
   await expect(missing).rejects.toMatchObject({ code: 'NOT_FOUND' });
 });
 
-test('a follower asks its leader, again until its own log has forgotten as much', async () => {
+test('a follower repeats its request until its own log is trimmed that far', async () => {
   const { bus, trims, sent, pass, carryOut } = trimsOf('b');
   const trimmed = trims.trim(3);
   pass(READ_CONFIRM_RETRY_MS - 1);
@@ -110,14 +110,14 @@ test('a follower asks its leader, again until its own log has forgotten as much'
   await expect(trimmed).resolves.toEqual({ floor: 3 });
 });
 
-test('on the leader a follower’s question becomes one entry, however often it comes', () => {
+test('a follower’s request becomes one entry on the leader, however often it comes', () => {
   const { bus, trims } = trimsOf('a');
   const { lastIndex } = bus.log('a').localLog;
   for (let times = 0; times < 3; times++) trims.receive('b', { type: 'trim', logNumber: 3 });
   expect(bus.log('a').localLog.lastIndex).toBe(lastIndex + 1);
 });
 
-test('a follower that does not know yet what is forgotten has no more forgotten than it asks for', () => {
+test('a follower’s request for a trim that is done already trims nothing more', () => {
   const { bus, trims, carryOut } = trimsOf('a');
   bus.leader('a').proposeTrim(4);
   carryOut();
@@ -139,7 +139,7 @@ test('a log that is not there yet is refused, on the leader and by it', async ()
   await expect(trimmed).rejects.toMatchObject({ code: 'NOT_FOUND' });
 });
 
-test('without a leader nothing is trimmed; where one was asked the outcome is unknown', async () => {
+test('a trim without a leader is NO_LEADER, and one that was sent but not seen is UNKNOWN_OUTCOME', async () => {
   const { bus, trims, pass } = trimsOf('b');
   const asked = trims.trim(3);
   bus.log('b').follow(2, null);
@@ -149,7 +149,7 @@ test('without a leader nothing is trimmed; where one was asked the outcome is un
   await expect(never).rejects.toMatchObject({ code: 'NO_LEADER' });
 });
 
-test('what is no index is refused, and more than may wait', async () => {
+test('a trim is refused if its index is malformed, or too many wait', async () => {
   const { trims } = trimsOf('b');
   for (const index of [0, -1, 1.5, NaN, Infinity])
     await expect(trims.trim(index)).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });

@@ -19,7 +19,7 @@ beforeEach(() => {
   );
 });
 
-test('the leader that was asked answers, and no other', async () => {
+test('only the answer of the leader that got the request counts', async () => {
   const answer = requests.send('leader');
   const id = sent[0]?.[1] ?? 0;
   requests.answered('other', id, [9, 9, 9]);
@@ -35,7 +35,7 @@ test('a leader that does not answer in time is not waited for', async () => {
   expect(await answer).toBeNull();
 });
 
-test('so many may wait, and one more is answered at once', async () => {
+test('a request beyond the limit of waiting ones resolves at once', async () => {
   const waiting = Array.from({ length: LAGS_WAITING_MAX }, () => requests.send('leader'));
   expect(await requests.send('leader')).toBeNull();
   requests.tick(Infinity);

@@ -59,7 +59,7 @@ test('a peer sends a time that no entry can hold: entries are dated by the last 
   expect(clocks.known.dates.now()).toBe(ENTRY_NUMBER_MAX);
 });
 
-test('the own clock jumps: it is one of three, at once', () => {
+test('a jump of the own clock counts as that of one clock among three, at once', () => {
   const clocks = new Clocks([0, 0, 0]);
   clocks.days[0] = 60;
   expect(clocks.times).toEqual([0, 0]);
@@ -67,7 +67,7 @@ test('the own clock jumps: it is one of three, at once', () => {
   expect(clocks.known.offsetOf('peer 9')).toBeNull();
 });
 
-test('clocks that are a little apart date as they did: entries of one leader are in order', () => {
+test('a leader dates entries by its own clock if the clocks are only a little apart', () => {
   const clocks = new Clocks([0, CLOCK_APART_MS / DAY_MS, CLOCK_APART_MS / DAY_MS]);
   expect(clocks.times[1]).toBe(0);
   expect(clocks.known.apart).toBeNull();
@@ -83,7 +83,7 @@ test.each([
   expect(known.apart).toEqual(apart);
 });
 
-test('what was not heard lately is not said to be wrong: it may have been set', () => {
+test('a clock that was not heard lately is not named as wrong, since it may have been set', () => {
   const clocks = new Clocks([0, 0, 60]);
   clocks.passed += MEMBER_REPORT_MS;
   expect(clocks.known.apart).toBeNull();

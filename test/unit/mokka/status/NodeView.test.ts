@@ -25,7 +25,7 @@ test('a leader that a member spoke of is no cause any more once that member is n
   expect(node['view'].info().problem).toMatch(/^1 of 3 members are reachable and 2 are needed/);
 });
 
-test('info tells the floor: 0 for a whole log; of a last log that is trimmed what the floor says of it', () => {
+test('info has the floor: 0 for a whole log, and the floor’s fields if the last log is trimmed', () => {
   const entries = buildLog([empty(1), ...logs(3, 2), empty(3)]);
   const [, , , floor] = entries;
   if (floor === undefined) throw new Error('no fourth entry');

@@ -16,7 +16,7 @@ test('with a leader there is no problem', () => {
   expect(describeProblem({ ...calm, hasLeader: true, unreachable })).toBeNull();
 });
 
-test('two histories are told though there is a leader, with what to do', () => {
+test('two histories are reported even with a leader, with advice', () => {
   const foreign = { ...calm, hasLeader: true, foreign: ['node 2'] };
   expect(describeProblem(foreign)).toMatch(
     /^node 2 and this node hold the data of two clusters .* they get the log/,
@@ -25,7 +25,7 @@ test('two histories are told though there is a leader, with what to do', () => {
   expect(describeProblem(diverged)).toMatch(/^node 0 and this node know different logs .* from log 51 on\. /);
 });
 
-test('without a quorum it says who is not reachable, since when and why', () => {
+test('without a quorum the problem names the unreachable members, since when and why', () => {
   expect(describeProblem({ ...calm, unreachable })).toBe(
     `1 of 3 members are reachable and 2 are needed; not reachable: node 1 (for 2 s: ${REFUSED}), ` +
       'node 2 (for 0 s). Start them, or mend what keeps them away.',
@@ -44,7 +44,7 @@ test('a forming cluster says who is missing, and why where that is known', () =>
   );
 });
 
-test('with a quorum but no leader it says what a lasting election means', () => {
+test('with a quorum but no leader the problem explains an election that lasts', () => {
   expect(describeProblem(calm)).toMatch(/^No leader is elected yet/);
   expect(describeProblem({ ...calm, membership: 'rejoining' })).toMatch(/^This node lost its data/);
 });
@@ -63,7 +63,7 @@ test('a node that is cut off from the leader alone says so, whichever way it is 
   );
 });
 
-test('a minority of five beside a leader that others hear is told of the leader, not of the members that are away', () => {
+test('a minority of five reports the leader that others hear, and not the members that are away', () => {
   const away = [cut, { ...cut, name: 'node 3' }, { ...cut, name: 'node 4' }];
   const standing = { ...calm, size: 5, quorum: 3, unreachable: away, leaderOfOthers };
   expect(describeProblem(standing)).toMatch(/^Node 2 leads/);
@@ -78,14 +78,14 @@ test('a node that nobody reaches at its address says so', () => {
   expect(describeProblem({ ...calm, notReaching: ['node 1'] })).toMatch(/^No leader is elected yet/);
 });
 
-test('a majority that lost its data is told, on those that did and on the others', () => {
+test('the loss of a majority’s data is reported on all members', () => {
   const sentence = describeProblem({ ...calm, lost: ['node 1', 'node 2'] });
   expect(sentence).toMatch(/^2 of 3 members lost their data \(node 1, node 2\)/);
   const own = describeProblem({ ...calm, membership: 'rejoining', lost: ['this node', 'node 2'] });
   expect(own).toMatch(/^2 of 3 members lost their data \(this node, node 2\)/);
 });
 
-test('one that lost its data beside one that is away is too few voters', () => {
+test('one member without data and one that is away are reported as too few voters', () => {
   expect(describeProblem({ ...calm, lost: ['node 1'], unreachable: [cut] })).toMatch(
     /^1 of 3 members can vote and 2 are needed: node 1 lost the data .* node 2 \(for 12 s/,
   );
@@ -111,7 +111,7 @@ describe('the room on disks', () => {
     refusesAdds: false,
   };
 
-  test('is no problem up to 80 %, and is told from there on', () => {
+  test('is no problem up to 80 %, and is reported from there on', () => {
     expect(describeRoom(roomy)).toBeNull();
     expect(describeRoom({ ...roomy, fill: 0.8 })).toMatch(
       /^\/data\/node-0 takes 80 % of what it may\. Trim the log/,
@@ -151,7 +151,7 @@ test('a store that cannot save changed members is named, although there is a lea
   );
 });
 
-test('a member that a stranger calls is told of a missed change only while a peer is not reachable', () => {
+test('a member that a stranger calls reports a missed change only while a peer is not reachable', () => {
   const called = { ...calm, isCalledByStranger: true };
   expect(describeProblem({ ...called, unreachable })).toMatch(/^The members may have changed/);
   expect(describeProblem(called)).toBe(describeProblem(calm));
@@ -168,7 +168,7 @@ test('an empty node that listens says so, unless a founder is not reachable', ()
   expect(describeProblem({ ...listening, unreachable })).toMatch(/still missing: node 1/);
 });
 
-test('an empty node that its peers refuse is told that it may have been removed', () => {
+test('an empty node that its peers refuse reports that it may have been removed', () => {
   const refused = { ...calm, membership: 'none', missing: ['node 1'], refusing: ['node 1'] } as const;
   expect(describeProblem(refused)).toMatch(/by node 1\. It may have been removed/);
 });

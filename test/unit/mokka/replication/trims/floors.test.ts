@@ -65,7 +65,7 @@ class Follower {
   }
 }
 
-test('a leader that remembers more is told where to go on, and of no difference in what is forgotten here', () => {
+test('a follower with a higher floor answers with the index to go on from, and reports no divergence below its floor', () => {
   const refusal = { success: false, matchIndex: 9, divergedAt: null };
   for (const [from, to] of [
     [4, 4],
@@ -91,7 +91,7 @@ test('a floor that this log reaches changes nothing here, committed or not: no e
   }
 });
 
-test('a floor above this log, or in another end of it, is where it begins', () => {
+test('a follower begins its log at a leader’s floor that is above its log, or conflicts with its end', () => {
   for (const last of [4, 9]) {
     const follower = new Follower(last, 3);
     expect(follower.append(OTHER, 10, 12, true)).toMatchObject({
@@ -104,7 +104,7 @@ test('a floor above this log, or in another end of it, is where it begins', () =
   }
 });
 
-test('without an entry behind it, or where it is no floor, nothing begins there', () => {
+test('a follower does not begin its log at a point that is no floor, or has no entry after it', () => {
   const follower = new Follower(4, 3);
   const refusal = { success: false, matchIndex: 3, divergedAt: null };
   expect(follower.append(OTHER, 10, 9, true)).toMatchObject(refusal);
@@ -112,7 +112,7 @@ test('without an entry behind it, or where it is no floor, nothing begins there'
   expect([follower.store.floor.index, follower.store.last?.index]).toEqual([0, 4]);
 });
 
-test('another history is told where it begins, as far as both logs reach back', () => {
+test('a follower reports where another history begins, as far as both logs reach back', () => {
   // Right at the own floor, in what goes before the entries or as one of them.
   const atFloor = new Follower(12, 12, 10);
   expect(atFloor.append(OTHER, 11, 12)).toMatchObject({ success: false, divergedAt: 10 });

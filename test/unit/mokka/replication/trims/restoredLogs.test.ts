@@ -75,7 +75,7 @@ test('all members learn one identity, and those of another restore of the same b
   expect(known[0]).not.toBe(known[1]);
 });
 
-test('what no majority has names no cluster: the next leader’s entry does', () => {
+test('an uncommitted first entry gives no identity; the next leader’s entry does', () => {
   const bus = restored(0);
   bus.isolate('a');
   bus.elect('a', 2);

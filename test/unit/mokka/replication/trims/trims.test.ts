@@ -38,7 +38,7 @@ function lastHashes(bus: LogBus): Set<string | undefined> {
   return new Set(NAMES.map((name) => bus.store(name).last?.bytes.toString('hex')));
 }
 
-test('a trim is carried out once it is committed, on every node, and names what stood at the floor', () => {
+test('a trim is carried out on every node once it is committed, and names the entry at the floor', () => {
   const bus = busWith(5);
   const at4 = bus.store('a').entryAt(4);
   const entry = bus.leader('a').proposeTrim(4);
@@ -54,7 +54,7 @@ test('a trim is carried out once it is committed, on every node, and names what 
   expect(bus.log('b').localLog.committedLog(4)?.index).toBe(5);
 });
 
-test('a trim to what is forgotten, or will be, is none; the log goes on as it was', () => {
+test('a trim to an entry that is trimmed, or will be, makes no entry', () => {
   const bus = busWith(5);
   bus.leader('a').proposeTrim(4);
   expect(bus.leader('a').proposeTrim(3)).toBeNull();
@@ -67,7 +67,7 @@ test('a trim to what is forgotten, or will be, is none; the log goes on as it wa
   expect(lastHashes(bus).size).toBe(1);
 });
 
-test('of many trims that are asked for one is under way: the next is one entry, too, once that is carried out', () => {
+test('of many requested trims one is pending, and the next is made once that is carried out', () => {
   const bus = busWith(9);
   const { localLog } = bus.log('a');
   const { lastIndex } = localLog;
@@ -80,7 +80,7 @@ test('of many trims that are asked for one is under way: the next is one entry, 
   expect(bus.leader('a').proposeTrim(8)?.index).toBe(lastIndex + 2);
 });
 
-test('the retry of a push is found, whether its entry is forgotten or not; another log with its nonce is refused', () => {
+test('the retry of a push is found, whether its entry is trimmed or not; another log with its nonce is refused', () => {
   const bus = busWith(5);
   trim(bus, 4);
   expect(bus.propose('a', 2).committed[0]).toMatchObject({ index: 3, logNumber: 2 });
@@ -89,7 +89,7 @@ test('the retry of a push is found, whether its entry is forgotten or not; anoth
   expect(found.committed[0]).toMatchObject({ index: 5, logNumber: 4 });
 });
 
-test('a member that was away gets the floor, and what stands behind it', () => {
+test('a member that was away gets the floor and the entries after it', () => {
   const bus = busWith(3);
   bus.isolate('c');
   for (let nonce = 4; nonce <= 8; nonce++) bus.propose('a', nonce);
@@ -119,7 +119,7 @@ test('a member that lost its disk rejoins from the floor', () => {
   expect(bus.store('c').identity).toBe(IDENTITY);
 });
 
-test('a member that holds more than the floor keeps it: its uncommitted end may be all that is cut', () => {
+test('a member that has entries after the floor keeps them, and loses only its uncommitted end', () => {
   const bus = busWith(5);
   // The leader's own log forgets at once; b has the trim, and has not carried it out.
   bus.leader('a').proposeTrim(4);
@@ -162,7 +162,7 @@ test('a trim that was committed before a restart is carried out after it', () =>
   expect(bus.store('b').floor.index).toBe(4);
 });
 
-test('a trim waits until nobody looks for own pushes in what it forgets', () => {
+test('a trim waits until the node has searched its entries for its own pushes', () => {
   const bus = busWith(5);
   bus.leader('a').proposeTrim(4);
   bus.settle('a');
@@ -255,7 +255,7 @@ describe('a leader that lies', () => {
     }
   });
 
-  test('with a floor above its own earlier words is refused', () => {
+  test('with a floor above entries that it sent earlier is refused', () => {
     const bus = busWith(5);
     const message = {
       type: 'append',
