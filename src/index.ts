@@ -1,6 +1,6 @@
 /** The library: everything that a program needs to run a node in its own process. */
-import type * as api from './api';
-import type * as tcp from './TCPMokka';
+import type { Db, MemberStatus, NodeInfo as ExactInfo } from './api';
+import type { TCPMokkaSettings as ExactSettings } from './TCPMokka';
 
 export { openCommandSocket, type CommandSocketOptions } from './cli/socket/openCommandSocket';
 export type { CommandSocket } from './cli/socket/CommandSocket';
@@ -62,14 +62,14 @@ type MayLeaveOut<Fields> = Partial<Boxed<Fields>> extends Boxed<infer Inferred> 
 type Boxed<Fields> = { [Name in keyof Fields]: [Fields[Name]] };
 
 /** The result of `info`. A node always returns `floor`. An object of your own may leave it out, as in 0.1.0. */
-export type NodeInfo = Omit<api.NodeInfo, 'floor'> & MayLeaveOut<Pick<api.NodeInfo, 'floor'>>;
+export type NodeInfo = Omit<ExactInfo, 'floor'> & MayLeaveOut<Pick<ExactInfo, 'floor'>>;
 
 /** The settings of a node that uses TCP. Give `members`. Programs of 0.1.0 give `index` instead. */
-export type TCPMokkaSettings = Omit<tcp.TCPMokkaSettings, 'members'> &
-  MayLeaveOut<Pick<tcp.TCPMokkaSettings, 'members'> & { readonly index: number }>;
+export type TCPMokkaSettings = Omit<ExactSettings, 'members'> &
+  MayLeaveOut<Pick<ExactSettings, 'members'> & { readonly index: number }>;
 
 /** `Db` as 0.1.0 had it. Programs may have implemented it themselves. */
 export interface DbFace {
-  getEntry(): Pick<ReturnType<api.Db['getEntry']>, 'get'>;
-  getState(): { getInfo(): Promise<NodeInfo>; getStatus(): Promise<readonly api.MemberStatus[]> };
+  getEntry(): Pick<ReturnType<Db['getEntry']>, 'get'>;
+  getState(): { getInfo(): Promise<NodeInfo>; getStatus(): Promise<readonly MemberStatus[]> };
 }
