@@ -24,7 +24,7 @@ const cutAfterSending: typeof fetch = () =>
     new TypeError('fetch failed', { cause: Object.assign(new Error('cut'), { code: 'ECONNRESET' }) }),
   );
 
-test('its types and codes are those that a node has', () => {
+test('the client’s types accept the entries, info and error codes of a node', () => {
   const told = (value: CoreEntry): LogEntry => value;
   const info = (value: CoreInfo): NodeInfo => value;
   const code = (value: CoreCode): RequestErrorCode => value;
@@ -33,7 +33,7 @@ test('its types and codes are those that a node has', () => {
 });
 
 describe('a key', () => {
-  test('its last log and its history are asked for as text, whatever it is', async () => {
+  test('is percent-encoded in the paths of latest and history', async () => {
     const node = await fake((asked, answer) =>
       tell(answer, 200, asked.url?.includes('/log?') === true ? { logs: [entry(7)], next: 7 } : entry(9)),
     );
@@ -48,21 +48,24 @@ describe('a key', () => {
     ]);
   });
 
-  test.each(['', '.', '..', '\ud800'])('%p cannot be asked for', async (key) => {
-    const node = await fake((_, answer) => tell(answer, 200, entry(9)));
-    const log = clientOf([node]);
-    expect(await errorOf(log.latest(key))).toMatchObject({ code: 'BAD_ARGUMENT' });
-    expect(await errorOf(log.history(key))).toMatchObject({ code: 'BAD_ARGUMENT' });
-    expect(node.asked).toEqual([]);
-  });
+  test.each(['', '.', '..', '\ud800'])(
+    '%p is refused by latest and history, without a request',
+    async (key) => {
+      const node = await fake((_, answer) => tell(answer, 200, entry(9)));
+      const log = clientOf([node]);
+      expect(await errorOf(log.latest(key))).toMatchObject({ code: 'BAD_ARGUMENT' });
+      expect(await errorOf(log.history(key))).toMatchObject({ code: 'BAD_ARGUMENT' });
+      expect(node.asked).toEqual([]);
+    },
+  );
 
-  test('without a log is null', async () => {
+  test('without a log makes latest return null', async () => {
     const problem = { code: 'NOT_FOUND', detail: 'there is no log of this key yet', status: 404 };
     const node = await fake((_, answer) => tell(answer, 404, problem));
     expect(await clientOf([node]).latest('none')).toBeNull();
   });
 
-  test('an append may name its last log', async () => {
+  test('has its ifKeyLast sent as Mokka-If-Key-Last', async () => {
     const node = await fake((_, answer) => tell(answer, 201, entry(42)));
     await clientOf([node]).append('order', 'b', { ifKeyLast: 41 });
     expect(node.asked[0]?.headers).toMatchObject({ 'mokka-if-key-last': '41' });
@@ -70,7 +73,7 @@ describe('a key', () => {
 });
 
 describe('append', () => {
-  test('is asked for with the token, its session, a nonce of its own, since and the condition', async () => {
+  test('sends the token, its session, a new nonce, since and the condition', async () => {
     const node = await fake((_, answer) => tell(answer, 201, entry(42)));
     const log = clientOf([node]);
     expect((await log.append('order', '{"a":1}', { ifLast: 41 })).index).toBe(42);
@@ -90,7 +93,7 @@ describe('append', () => {
     expect(second).not.toHaveProperty('mokka-if-last');
   });
 
-  test('503, 504 and a cut connection are tried again, at any node, as the same append', async () => {
+  test('is retried under the same name after 503, 504 and a cut connection, at any node', async () => {
     const serve = inOrder(
       (answer) => refuse(answer, 503, 'NO_LEADER'),
       (answer) => refuse(answer, 504, 'UNKNOWN_OUTCOME'),
@@ -109,7 +112,7 @@ describe('append', () => {
     for (const { asked } of both) expect(asked.length).toBeGreaterThan(1);
   });
 
-  test('that no try can have stored brings a since as young as its first try did; else the same', async () => {
+  test('renews its since for a retry only while no try can have stored it', async () => {
     let marks = 0;
     const serve =
       (...codes: [number, string][]): Parameters<typeof FakeNode.start>[0] =>
@@ -133,7 +136,7 @@ describe('append', () => {
     expect(sinces(named)).toEqual(['kept', 'kept', 'kept']);
   });
 
-  test('a read, and a since that is asked for, never end as what may have been stored', async () => {
+  test('and get fail with NODE_UNREACHABLE, not UNKNOWN_OUTCOME, if no log was sent', async () => {
     const silent = await fake((_, answer) => answer.writeHead(504).end());
     const log = clientOf([silent], { deadline: 100 });
     expect(await errorOf(log.get(1))).toMatchObject({ code: 'NODE_UNREACHABLE' });
@@ -146,20 +149,20 @@ describe('append', () => {
     [401, 'UNAUTHENTICATED'],
     [422, 'NONCE_REUSED'],
     [500, 'INTERNAL'],
-  ])('%i is never tried again', async (status, code) => {
+  ])('is not retried after %i', async (status, code) => {
     const node = await fake((_, answer) => refuse(answer, status, code));
     expect(await errorOf(clientOf([node]).append('key', 'value'))).toMatchObject({ code });
     expect(node.asked).toHaveLength(1);
   });
 
-  test('412 is a ConditionFailedError with the last index', async () => {
+  test('throws a ConditionFailedError with the last index for 412', async () => {
     const node = await fake((_, answer) => refuse(answer, 412, 'CONDITION_FAILED', { lastIndex: 45 }));
     const error = await errorOf(clientOf([node]).append('key', 'value', { ifLast: 41 }));
     expect(error).toBeInstanceOf(ConditionFailedError);
     expect(error).toMatchObject({ code: 'CONDITION_FAILED', lastIndex: 45 });
   });
 
-  test('412 by a log that is shorter is no answer where an earlier try may be under way', async () => {
+  test('has an unknown outcome if a lost try is followed by 412 for a shorter log', async () => {
     const shorter = (answer: ServerResponse): void =>
       refuse(answer, 412, 'CONDITION_FAILED', { lastIndex: 40 });
     const lost = await fake(inOrder((answer) => answer.destroy(), shorter));
@@ -172,7 +175,7 @@ describe('append', () => {
     });
   });
 
-  test('the deadline ends the tries: nothing was stored, or it is not known', async () => {
+  test('fails at its deadline with the last error, or with UNKNOWN_OUTCOME after a lost try', async () => {
     const busy = await fake((_, answer) => refuse(answer, 503, 'NO_LEADER'));
     // The longest pauses: from 1.6 to 3.2 s there is one, and the deadline falls into it, however busy the machine is.
     const random = jest.spyOn(Math, 'random').mockReturnValue(0.999);
@@ -195,7 +198,7 @@ describe('append', () => {
     random.mockRestore();
   });
 
-  test('a node that says nothing is given up for the next', async () => {
+  test('moves on to the next node when one is silent', async () => {
     const silent = await fake(() => undefined);
     const well = await fake((_, answer) => tell(answer, 201, entry(1)));
     const cut = await fake((_, answer) => void answer.writeHead(201).write('{'));
@@ -212,7 +215,7 @@ describe('append', () => {
     random.mockRestore();
   });
 
-  test('its signal ends it with the signal’s reason, also while it waits for its turn', async () => {
+  test('rejects with the reason of its signal, also while it is queued', async () => {
     const silent = await fake(() => undefined);
     const log = clientOf([silent], { underWay: 1 });
     const stop = new AbortController();
@@ -243,7 +246,7 @@ describe('append', () => {
     expect(most).toBe(2);
   });
 
-  test('a named session is the hash of its name; each append brings its nonce and since', async () => {
+  test('in a named session sends the hash of the name, and requires nonce and since', async () => {
     const node = await fake((_, answer) => tell(answer, 201, entry(1)));
     const log = clientOf([node], { session: 'billing' });
     const since = await log.since();
@@ -262,7 +265,7 @@ describe('append', () => {
 });
 
 describe('reads', () => {
-  test('get gives null for what a quorum has confirmed not to be there', async () => {
+  test('get returns null for NOT_FOUND', async () => {
     const node = await fake(({ url }, answer) =>
       url === '/v1/log/1' ? tell(answer, 200, entry(1)) : refuse(answer, 404, 'NOT_FOUND'),
     );
@@ -271,7 +274,7 @@ describe('reads', () => {
     expect(await log.get(2)).toBeNull();
   });
 
-  test('entries and info', async () => {
+  test('entries and info request their paths, and return the content', async () => {
     const page = { logs: [entry(5)], next: 6 };
     const node = await fake(({ url }, answer) =>
       tell(answer, 200, url === '/v1/info' ? { committedIndex: 9 } : page),
@@ -282,7 +285,7 @@ describe('reads', () => {
     expect(node.asked.map(({ url }) => url)).toEqual(['/v1/log?from=5&limit=1', '/v1/info']);
   });
 
-  test('what is no node is said at once', async () => {
+  test('a 404 from a server that is no node fails at once with BAD_ARGUMENT', async () => {
     const other = await fake((_, answer) => void answer.writeHead(404).end('<h1>Not here</h1>'));
     expect(await errorOf(clientOf([other]).info())).toMatchObject({
       code: 'BAD_ARGUMENT',
@@ -312,7 +315,7 @@ describe('follow', () => {
     return seen;
   }
 
-  test('goes on behind the last log, whatever ends a connection, without a gap or a repeat', async () => {
+  test('resumes after the last log whatever ends a connection, without a gap or a repeat', async () => {
     const node = await fake(
       inOrder(
         (answer) => stream(answer, line(3) + line(4)).end(),
@@ -331,7 +334,7 @@ describe('follow', () => {
     expect(from).toEqual([3, 5, 5, 6, 7, 7, 7]);
   });
 
-  test('a connection on which nothing comes is given up; comments keep it', async () => {
+  test('gives up a silent connection, and keeps one that sends empty lines', async () => {
     const silent = await fake(
       inOrder(
         (answer) => stream(answer, line(1)),
@@ -349,7 +352,7 @@ describe('follow', () => {
     expect(silent.asked).toHaveLength(2);
   });
 
-  test('it reads characters that are cut anywhere', async () => {
+  test('decodes characters that are split between chunks', async () => {
     const told = { ...entry(1), log: { key: 'ключ', value: { value: '🙂\u2028', nonce: 1 } } };
     const node = await fake((_, answer) => {
       answer.writeHead(200);
@@ -365,7 +368,7 @@ describe('follow', () => {
     }
   });
 
-  test('it ends with its signal, and not with an error', async () => {
+  test('ends without an error when its signal is aborted', async () => {
     const node = await fake((_, answer) => stream(answer, line(1)));
     const stop = new AbortController();
     const seen: number[] = [];
@@ -377,7 +380,7 @@ describe('follow', () => {
     expect(await take(clientOf([node]), 1, { signal: stop.signal })).toEqual([]);
   });
 
-  test('it throws what no try can mend, and when no node has told anything until the deadline', async () => {
+  test('throws a refusal at once, and NODE_UNREACHABLE if no log comes until the deadline', async () => {
     const refusing = await fake((_, answer) => refuse(answer, 403, 'FORBIDDEN'));
     expect(await errorOf(take(clientOf([refusing]), 1))).toMatchObject({ code: 'FORBIDDEN' });
     const ending = await fake((_, answer) => stream(answer, '').end());
@@ -386,7 +389,7 @@ describe('follow', () => {
     });
   });
 
-  test('who only reads is not told that something may have been stored, when a node takes the question and is silent', async () => {
+  test('and other reads fail with NODE_UNREACHABLE, not UNKNOWN_OUTCOME, at a silent node', async () => {
     const silent = await fake(() => undefined);
     const deadline = 300;
     const log = clientOf([silent]);
@@ -403,14 +406,14 @@ test.each([
     (_: unknown, answer: ServerResponse) =>
       answer.writeHead(200).end('{"error":{"code":"TRIMMED","message":"TRIMMED it is","floor":40}}\n'),
   ],
-])('who follows what is trimmed is told the floor, %s', async (_name, serve) => {
+])('follow from a trimmed log throws a TrimmedError with the floor, reported %s', async (_name, serve) => {
   const following = clientOf([await fake(serve)]).follow({ from: 7 });
   const thrown = await following.next().catch((error: unknown) => error);
   expect(thrown).toBeInstanceOf(TrimmedError);
   expect(thrown).toMatchObject({ code: 'TRIMMED', floor: 40, message: 'TRIMMED it is' });
 });
 
-test('a read of what is trimmed is told the floor', async () => {
+test('get and entries of a trimmed log throw a TrimmedError with the floor', async () => {
   const log = clientOf([await fake((_, answer) => refuse(answer, 410, 'TRIMMED', { floor: 40 }))]);
   await expect(log.get(7)).rejects.toBeInstanceOf(TrimmedError);
   await expect(log.entries()).rejects.toMatchObject({ floor: 40 });

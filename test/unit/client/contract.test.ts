@@ -20,6 +20,6 @@ const same: {
   readonly peer: Same<client.PeerInfo, node.PeerInfo>;
 } = { codes: true, entry: true, history: true, page: true, trimmed: true, info: true, peer: true };
 
-test('what the client knows of a log, a node and its errors is what a node knows', () => {
+test('the client’s types of logs, nodes and error codes equal those of a node', () => {
   expect(Object.values(same)).not.toContain(false);
 });

@@ -111,7 +111,7 @@ describe('append', () => {
     ]);
   });
 
-  test('a lone one is sent without a timer, and returns its whole entry from a minimal answer', async () => {
+  test('sends a single log without a timer, and returns its whole entry from a minimal answer', async () => {
     const { cluster, log } = setUp();
     const appended = log.append('k', 'v');
     while (cluster.requests.length === 0) await new Promise(setImmediate);
@@ -122,7 +122,7 @@ describe('append', () => {
     });
   });
 
-  test('one that is refused or aborted fails alone, and leaves no listener or timer', async () => {
+  test('that is refused or aborted fails alone, and leaves no listener or timer', async () => {
     const { cluster, log } = setUp();
     const [stop, never] = [new AbortController(), new AbortController()];
     const options = [{}, { ifLast: 0 }, { signal: stop.signal }, {}];
@@ -139,7 +139,7 @@ describe('append', () => {
     expect([getEventListeners(never.signal, 'abort').length, jest.getTimerCount()]).toEqual([0, 0]);
   });
 
-  test('a node of an earlier release gets one at a time, also if it was a later one before', async () => {
+  test('sends one log at a time to a node that was downgraded to an earlier release', async () => {
     const { cluster, log } = setUp();
     await ended(Promise.all(values(2).map((value) => log.append('k', value))));
     cluster.isEarlier.fill(true);
@@ -168,13 +168,13 @@ describe('append', () => {
     expect(cluster.requests.map((request) => request.length)).toEqual([count, 2]);
   });
 
-  test('many refusals do not send all later logs again each', async () => {
+  test('does not resend all later logs after each of many refusals', async () => {
     const { cluster, log } = setUp();
     await ended(Promise.allSettled(values(300).map((value) => log.append('k', `too large ${value}`))));
     expect(cluster.requests.flat().length).toBeLessThan(300 * 20);
   });
 
-  test('one beyond the waiting ones is BUSY at once', async () => {
+  test('fails at once with BUSY when CLIENT_WAITING_MAX calls wait', async () => {
     const { log } = setUp(1, 0, { underWay: 1 });
     const calls = values(1 + CLIENT_WAITING_MAX).map((value) => log.append('k', value));
     await expect(log.append('k', 'one more')).rejects.toMatchObject({ code: 'BUSY' });

@@ -26,7 +26,7 @@ describe('after a try whose outcome is not known', () => {
     [422, 'NONCE_REUSED'],
     [500, 'INTERNAL'],
     [507, 'STORE_FULL'],
-  ])('%i %s does not say that nothing was stored', async (status, code) => {
+  ])('an append that is refused with %i %s fails with UNKNOWN_OUTCOME', async (status, code) => {
     const numbers = { lastIndex: 7, floor: 7 };
     for (const lost of [cut, (answer: ServerResponse) => refuse(answer, 504, 'UNKNOWN_OUTCOME')]) {
       const node = await fake(inOrder(lost, (answer) => refuse(answer, status, code, numbers)));
@@ -37,7 +37,7 @@ describe('after a try whose outcome is not known', () => {
     }
   });
 
-  test('neither does a page of a proxy', async () => {
+  test('an append that gets a proxy’s 404 page fails with UNKNOWN_OUTCOME', async () => {
     const node = await fake(inOrder(cut, (answer) => void answer.writeHead(404).end('<h1>Not here</h1>')));
     expect(await errorOf(clientOf([node]).append('key', 'value'))).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
   });
@@ -49,12 +49,15 @@ describe('after a try whose outcome is not known', () => {
     ['has an earlier one', { ifKeyLast: 41 }, 412, 'CONDITION_FAILED', { lastIndex: 0 }, 'UNKNOWN_OUTCOME'],
     ['begins later', { ifKeyLast: 41 }, 410, 'TRIMMED', { floor: 45 }, 'TRIMMED'],
     ['may yet begin there', { ifKeyLast: 41 }, 410, 'TRIMMED', { floor: 40 }, 'UNKNOWN_OUTCOME'],
-  ])('a condition that fails as the log %s', async (_, options, status, code, numbers, told) => {
-    const node = await fake(inOrder(cut, (answer) => refuse(answer, status, code, numbers)));
-    expect(await errorOf(clientOf([node]).append('key', 'value', options))).toMatchObject({ code: told });
-  });
+  ])(
+    'a failed condition is final only if the log has passed its index: the log %s',
+    async (_, options, status, code, numbers, told) => {
+      const node = await fake(inOrder(cut, (answer) => refuse(answer, status, code, numbers)));
+      expect(await errorOf(clientOf([node]).append('key', 'value', options))).toMatchObject({ code: told });
+    },
+  );
 
-  test('a trim may have been done, whatever refuses the next try', async () => {
+  test('a refused trim fails with UNKNOWN_OUTCOME', async () => {
     for (const [status, code] of [
       [401, 'UNAUTHENTICATED'],
       [403, 'FORBIDDEN'],
@@ -67,7 +70,7 @@ describe('after a try whose outcome is not known', () => {
 });
 
 test.each([500, 502, 503, 504, 520])(
-  '%i of a proxy, which may have lost its node, is such a try',
+  'after a %i from a proxy, a refused append fails with UNKNOWN_OUTCOME',
   async (status) => {
     const node = await fake(
       inOrder(
@@ -109,7 +112,7 @@ describe('a since that is too old', () => {
     };
   }
 
-  test('is not taken from a node that is cut off to the next one', async () => {
+  test('is not carried over from a cut-off node to the next one', async () => {
     const { fetch, sinces } = clusterWith(() => false);
     const log = connect({ endpoints: ['http://cut.off', 'http://well'], fetch });
     // It begins with the first.
@@ -126,7 +129,7 @@ describe('a since that is too old', () => {
     expect(sinces).toEqual([200_000, 200_001, 200_002].map(sinceOf));
   });
 
-  test('is final where its caller has kept it: an earlier process may have tried', async () => {
+  test('fails the append with STALE_NONCE if the caller gave it', async () => {
     const { fetch, sinces } = clusterWith(() => true);
     const log = connect({ endpoints: ['http://well'], fetch, session: 'billing' });
     const asked = log.append('key', 'value', { nonce: 1, since: sinceOf(5) });
@@ -135,7 +138,7 @@ describe('a since that is too old', () => {
   });
 });
 
-test('an append that never reached a node, or was never taken, ends as what was not stored', async () => {
+test('an append that no node accepted does not fail with UNKNOWN_OUTCOME', async () => {
   const random = jest.spyOn(Math, 'random').mockReturnValue(0.999);
   const busy = await fake((_, answer) => refuse(answer, 503, 'BUSY'));
   const well = await fake((_, answer) => tell(answer, 201, entry(1)));

@@ -96,21 +96,21 @@ test('a follower that names its cluster waits for a node that knows its own', as
   expect(await following).toEqual(['end']);
 });
 
-describe('a follower over whose head the cluster is restored', () => {
-  test('is told so where the last log that it was given is another now', async () => {
+describe('when the cluster is restored, a follower', () => {
+  test('fails with POSITION_FOREIGN if its last log is now a different one', async () => {
     const [node, served] = await Restorable.start(logsTo(20));
     const restored = [...logsTo(10), ...logsTo(15, 'other')];
     const following = follow(clientOf([served]), {}, 20, () => node.restore(RESTORED, restored));
     expect(await errorOf(following)).toMatchObject({ code: 'POSITION_FOREIGN' });
   });
 
-  test('is told so where that log is gone', async () => {
+  test('fails with POSITION_FOREIGN if its last log is gone', async () => {
     const [node, served] = await Restorable.start(logsTo(20));
     const following = follow(clientOf([served]), {}, 20, () => node.restore(RESTORED, logsTo(10)));
     expect(await errorOf(following)).toMatchObject({ code: 'POSITION_FOREIGN' });
   });
 
-  test('goes on where all that it was given was restored', async () => {
+  test('continues if all logs that it got were restored', async () => {
     const [node, served] = await Restorable.start(logsTo(20));
     const restored = [...logsTo(20), 'end'];
     const given = await follow(clientOf([served]), {}, 20, () => node.restore(RESTORED, restored));
@@ -118,21 +118,21 @@ describe('a follower over whose head the cluster is restored', () => {
   });
 });
 
-test('who goes on says which log it has seen: a node without it can say so', async () => {
+test('a follower that reconnects sends its last index as Last-Event-ID', async () => {
   const [node, served] = await Restorable.start(logsTo(3));
   const restored = [...logsTo(3), 'end'];
   await follow(clientOf([served]), { from: 2 }, 2, () => node.restore(FIRST, restored));
   expect(served.asked.map(({ headers }) => headers['last-event-id'])).toEqual([undefined, '3']);
 });
 
-test('a page, too, is of the cluster that its reader names', async () => {
+test('entries sends the given identity, and throws POSITION_FOREIGN from the node', async () => {
   const node = await fake((_, answer) => refuse(answer, 409, 'POSITION_FOREIGN'));
   const asked = clientOf([node]).entries({ from: 5, identity: FIRST });
   expect(await errorOf(asked)).toMatchObject({ code: 'POSITION_FOREIGN' });
   expect(node.asked[0]?.url).toContain(`&identity=${FIRST}`);
 });
 
-test('what a browser keeps of a read is asked for again: the data may be others', async () => {
+test('a read makes a browser revalidate its cached answer', async () => {
   const modes: unknown[] = [];
   const log = connect({
     endpoints: ['http://127.0.0.1:1'],
@@ -145,7 +145,7 @@ test('what a browser keeps of a read is asked for again: the data may be others'
   expect(modes).toEqual(['no-cache']);
 });
 
-test.each(['x', `${FIRST}-7`])('the identity %s is none', async (identity) => {
+test.each(['x', `${FIRST}-7`])('follow and entries refuse the malformed identity %s', async (identity) => {
   const log = clientOf([await fake(() => undefined)]);
   expect(await errorOf(follow(log, { identity }, 0))).toMatchObject({ code: 'BAD_ARGUMENT' });
   expect(await errorOf(log.entries({ identity }))).toMatchObject({ code: 'BAD_ARGUMENT' });

@@ -86,7 +86,7 @@ withStreams('a stream of appends', () => {
     expect([streams, opened.node.log.at(-1)?.log.value.value]).toEqual([[2], 'b']);
   });
 
-  test('that an aborted append waits for is given up, and the next append is stored', async () => {
+  test('is given up when its append is aborted, and the next append is stored', async () => {
     await inStream(async (log) => {
       const stop = new AbortController();
       opened.node.held = new Promise(() => undefined);

@@ -26,7 +26,7 @@ function takeLater(order: string[], name: string, size: number): Promise<Release
   });
 }
 
-test('all the room may be taken, and no byte more; what is small needs none', () => {
+test('grants no more than its maximum, but always grants small requests', () => {
   taken(HALF);
   const second = taken(HALF);
   expect(bytes.tryTake(HTTP_BYTES_OWN + 1)).toBeNull();
@@ -35,7 +35,7 @@ test('all the room may be taken, and no byte more; what is small needs none', ()
   taken(HALF);
 });
 
-test('what is larger than all the room has it alone', () => {
+test('grants an oversized request when nothing else is reserved', () => {
   const release = taken(2 * MAX);
   expect(bytes.tryTake(HTTP_BYTES_OWN + 1)).toBeNull();
   release();
@@ -45,7 +45,7 @@ test('what is larger than all the room has it alone', () => {
   taken(2 * MAX);
 });
 
-test('what is given back twice counts once', () => {
+test('ignores a second release of the same reservation', () => {
   const first = taken(HALF);
   taken(HALF);
   first();
@@ -54,7 +54,7 @@ test('what is given back twice counts once', () => {
   expect(bytes.tryTake(HTTP_BYTES_OWN + 1)).toBeNull();
 });
 
-test('who waits has room in turn: nobody smaller goes before', async () => {
+test('serves waiting requests in order, even if a later one would fit first', async () => {
   const order: string[] = [];
   const first = taken(HALF);
   const second = taken(HALF);
@@ -71,7 +71,7 @@ test('who waits has room in turn: nobody smaller goes before', async () => {
   taken(HALF);
 });
 
-test('who waits too long is told that nothing was done, and holds up nobody behind', async () => {
+test('fails a request that waits too long with BUSY, and then serves the next one', async () => {
   taken(HALF);
   const large = expect(bytes.take(MAX)).rejects.toMatchObject({ code: 'BUSY' });
   await jest.advanceTimersByTimeAsync(HTTP_ROOM_MS_MAX / 2);
@@ -83,7 +83,7 @@ test('who waits too long is told that nothing was done, and holds up nobody behi
   taken(HALF);
 });
 
-test('what is not to fail waits as long as it is wanted', async () => {
+test('takeInTime waits beyond the timeout for as long as its caller wants the bytes', async () => {
   const release = taken(MAX);
   const waits = bytes.takeInTime(HALF, () => true);
   await jest.advanceTimersByTimeAsync(1.5 * HTTP_ROOM_MS_MAX);

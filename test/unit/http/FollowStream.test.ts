@@ -9,7 +9,7 @@ import { FakeHttpNode } from './FakeHttpNode';
 
 const MAX = 4 * HTTP_BYTES_OWN;
 
-test('a log that finds no room is waited for, and comes once; its room is given back when it is sent', async () => {
+test('a log waits for memory, is sent once, and then releases the memory', async () => {
   const node = new FakeHttpNode();
   const bytes = new BytesUnderWay(MAX);
   for (const length of [1, 2 * HTTP_BYTES_OWN, 1]) node.add('key', 'v'.repeat(length));
@@ -44,7 +44,7 @@ test.each([
   ['SSE', SSE, ':\n\n', ': no leader\n\n', /^event: problem\ndata: \{.*"code":"NO_LEADER".*\}\n\n$/],
   ['NDJSON', NDJSON, '\n', '\n', /^\{"error":\{"code":"NO_LEADER",.*\}\}\n$/],
 ])(
-  '%s, while nothing comes, is told that the connection is whole; at a node that goes on without a leader, its end',
+  'an idle %s stream gets keep-alives, and ends with NO_LEADER if its node stays without a leader',
   async (_, format, whole, noLeader, end) => {
     const node = new FakeHttpNode();
     let look: () => void = () => undefined;

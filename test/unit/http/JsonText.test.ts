@@ -10,7 +10,7 @@ function entryOf(key: string, value: string): Entry {
 
 const text = fc.string({ unit: 'binary', minLength: 1, maxLength: 50 });
 
-test('the JSON of a log, short or long, is what JSON.stringify makes of it, and as long as it says', () => {
+test('the JSON of a short or long log equals that of JSON.stringify, and has the announced length', () => {
   fc.assert(
     fc.property(text, text, fc.boolean(), (key, part, isLong) => {
       const entry = entryOf(key, isLong ? part.repeat(LOG_TEXT_LENGTH_MAX) : part);
@@ -23,7 +23,7 @@ test('the JSON of a log, short or long, is what JSON.stringify makes of it, and 
   );
 });
 
-test('each character that JSON writes otherwise is written so in a long log too', () => {
+test('a long log has the same escapes as JSON.stringify makes', () => {
   const all = Array.from({ length: 0x3000 }, (_, code) => String.fromCharCode(code)).join('');
   const entry = entryOf('key', all);
   expect(Buffer.from(new JsonText().addLog(entry).toSend()).toString()).toBe(
@@ -31,7 +31,7 @@ test('each character that JSON writes otherwise is written so in a long log too'
   );
 });
 
-test('what is short is sent as one text, what is long as bytes', () => {
+test('toSend returns a string for a short log, and a Buffer for a long one', () => {
   expect(typeof new JsonText().addLog(entryOf('key', 'v')).toSend()).toBe('string');
   expect(new JsonText().addLog(entryOf('key', 'v'.repeat(LOG_TEXT_LENGTH_MAX))).toSend()).toBeInstanceOf(
     Buffer,

@@ -77,7 +77,7 @@ const until = async (holds: () => boolean): Promise<void> => {
 };
 const START = `{"key":"long","value":"${'v'.repeat(4 * HTTP_BYTES_OWN)}`;
 
-test('a long line holds room before it is whole, and gives it back when it is answered', async () => {
+test('a long line reserves memory while it is incomplete, and releases it when it is answered', async () => {
   const { lines, answer } = await begun();
   lines.write(START);
   await until(() => !hasRoom());
@@ -88,7 +88,7 @@ test('a long line holds room before it is whole, and gives it back when it is an
   await until(hasRoom);
 });
 
-test('those that find no room wait for those that have it, and all are stored', async () => {
+test('long lines that together exceed the budget wait for each other, and all are stored', async () => {
   const all = await Promise.all(Array.from({ length: 4 }, begun));
   for (const { lines } of all) lines.write(START);
   await until(() => !hasRoom());
@@ -98,7 +98,7 @@ test('those that find no room wait for those that have it, and all are stored', 
   await until(hasRoom);
 });
 
-test('one whose client goes gives its room back', async () => {
+test('a long line releases its memory when its client disconnects', async () => {
   const { lines } = await begun();
   lines.write(START);
   await until(() => !hasRoom());
@@ -113,7 +113,7 @@ describe('the window of unanswered lines', () => {
   test.each([
     ['without shared room has a request’s own bytes', 0, HTTP_BYTES_OWN],
     ['with shared room has its maximum', 2 * NDJSON_WINDOW_BYTES_MAX, NDJSON_WINDOW_BYTES_MAX],
-  ])('%s, and gives the room back', async (_, room, windowBytes) => {
+  ])('%s, and releases it afterwards', async (_, room, windowBytes) => {
     bytes = new BytesUnderWay(room + MAX);
     const others = bytes.tryTake(MAX);
     let release: () => void = () => undefined;
@@ -147,7 +147,7 @@ describe('a client that sends all before it reads', () => {
     return text.trimEnd().split('\n');
   }
 
-  test('is answered, as long as there is room for the answers', async () => {
+  test('gets all answers if they fit the budget for unread ones', async () => {
     const count = linesOf(0.9 * UNREAD_MAX);
     const { lines, answer } = await begun();
     lines.end(LINE.repeat(count));
@@ -156,7 +156,7 @@ describe('a client that sends all before it reads', () => {
     await until(isWhole);
   });
 
-  test('is told, when nothing moved for long, which lines were not stored', async () => {
+  test('gets BUSY for the remaining lines when that budget is full and the connection times out', async () => {
     const count = linesOf(2 * UNREAD_MAX);
     const { lines, answer } = await begun();
     lines.end(LINE.repeat(count));

@@ -11,7 +11,7 @@ function reader() {
   return { socket, close, exchange: { incoming: { socket }, holdUntilClosed } as unknown as HttpExchange };
 }
 
-test('a new reader gets the place of a half-closed one, also after an earlier reader has left', () => {
+test('a new reader gets the slot of a half-closed one, also after an earlier reader has left', () => {
   let holder: object | null = null;
   const places = new ReaderPlaces({
     takePlace: () => {

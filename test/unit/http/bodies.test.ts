@@ -26,7 +26,7 @@ function pushChunked(body: string): Promise<number | undefined> {
 }
 
 describe('a body', () => {
-  test('may come without its length, and is then no longer than any', async () => {
+  test('without Content-Length is accepted up to the same limit', async () => {
     const log = (length: number): string => JSON.stringify({ ...LOG, value: 'v'.repeat(length) });
     expect(await pushChunked(log(1))).toBe(201);
     expect(await pushChunked(log(3 * HTTP_BYTES_OWN))).toBe(201);
@@ -35,13 +35,13 @@ describe('a body', () => {
     expect(opened.node.log).toHaveLength(2);
   });
 
-  test('that fills what it may is taken', async () => {
+  test('of exactly HTTP_BODY_BYTES_MAX is accepted, and a longer one is 413', async () => {
     const padded = JSON.stringify(LOG).padEnd(HTTP_BODY_BYTES_MAX);
     expect((await opened.post(padded)).status).toBe(201);
     expect((await opened.post(`${padded} `)).status).toBe(413);
   });
 
-  test('may hold the character that stands for what is no text', async () => {
+  test('may contain U+FFFD', async () => {
     expect((await opened.post({ ...LOG, value: 'a\uFFFDb' })).status).toBe(201);
     expect(opened.node.log[0]?.log.value.value).toBe('a\uFFFDb');
   });
@@ -65,7 +65,7 @@ describe('a body', () => {
   test.each([
     ['with a mark', '\uFEFF'],
     ['without one', ''],
-  ])('in UTF-16 %s is refused by that name', async (_, mark) => {
+  ])('in UTF-16 %s is refused with an error that names UTF-16', async (_, mark) => {
     const body = Buffer.from(`${mark}${JSON.stringify({ ...LOG, value: 'tée' })}\n`, 'utf16le');
     for (const order of [body, Buffer.from(body).swap16()])
       for (const headers of [{ 'content-type': 'application/json' }, NDJSON]) {
@@ -76,7 +76,7 @@ describe('a body', () => {
   });
 
   test.each(['Application/JSON', 'application/json; charset=utf-8', 'application/json ;charset=utf-8'])(
-    'as %s is JSON',
+    'of the type %s is read as JSON',
     async (type) => {
       const answer = await opened.post(LOG, { 'content-type': type });
       expect([answer.status, answer.headers.get('etag')]).toEqual([
@@ -86,13 +86,13 @@ describe('a body', () => {
     },
   );
 
-  test.each(['application/ndjson', 'application/jsonl'])('as %s is lines', async (type) => {
+  test.each(['application/ndjson', 'application/jsonl'])('of the type %s is read as NDJSON', async (type) => {
     const answer = await opened.post(`${JSON.stringify(LOG)}\n`, { 'content-type': type });
     expect(await answer.json()).toMatchObject({ ok: true, result: { index: 1 } });
     expect(answer.headers.get('mokka-since')).toBe('mark-0');
   });
 
-  test('names the field that is wrong', async () => {
+  test('with a wrong field is refused with the name of that field', async () => {
     expect(await (await opened.post({ key: 'a', value: 1 })).json()).toMatchObject({
       detail: expect.stringMatching(/^value /) as string,
     });
@@ -108,7 +108,7 @@ describe('answers to lines', () => {
       .split('\n')
       .map((line) => (JSON.parse(line) as { ok: unknown }).ok);
 
-  test('keep their order, though a later one is known first', async () => {
+  test('keep their order when a later line fails before an earlier one is stored', async () => {
     let release: () => void = () => undefined;
     opened.node.held = new Promise((resolve) => (release = resolve));
     const answer = await post(`${JSON.stringify(LOG)}\nnonsense\n${JSON.stringify(LOG)}\n`);
@@ -118,7 +118,7 @@ describe('answers to lines', () => {
     expect(await told(answer)).toEqual([true, false, true]);
   });
 
-  test('wait for one between them, though a later one is known', async () => {
+  test('keep their order when a line in the middle is slow', async () => {
     let release: () => void = () => undefined;
     const held = new Promise<void>((resolve) => (release = resolve));
     const { push } = opened.node.logApi;
@@ -134,7 +134,7 @@ describe('answers to lines', () => {
     expect(await told(answer)).toEqual([true, true, false]);
   });
 
-  test('come all, where they are more than one write takes', async () => {
+  test('all arrive when they take more than one write', async () => {
     const line = JSON.stringify({ ...LOG, value: 'v'.repeat(HTTP_BYTES_OWN) });
     expect(await told(await post(`${line}\n`.repeat(40)))).toEqual(Array.from({ length: 40 }, () => true));
     expect(opened.node.log).toHaveLength(40);
@@ -152,13 +152,13 @@ describe('reading', () => {
     expect([page.logs[0]?.index, page.next]).toEqual([1, 101]);
   });
 
-  test.each(['-1', '1.5', 'x', '1e2', '0x10'])('after the event %s is 400', async (seen) => {
+  test.each(['-1', '1.5', 'x', '1e2', '0x10'])('with the malformed Last-Event-ID %s is 400', async (seen) => {
     const answer = await opened.fetch('/v1/log?follow=sse', { headers: { 'last-event-id': seen } });
     expect(answer.status).toBe(400);
     expect((await opened.fetch('/v1/log?follow=sse&wait=1')).status).toBe(400);
   });
 
-  test('after an event without an id goes on where it is told to', async () => {
+  test('with an empty Last-Event-ID begins at from', async () => {
     const answer = await opened.fetch('/v1/log?follow=sse&from=3', { headers: { 'last-event-id': '' } });
     const reader = answer.body?.getReader();
     let text = '';
@@ -171,7 +171,7 @@ describe('reading', () => {
   test.each([
     ['sse', 'event: problem\ndata: '],
     ['ndjson', '{"error":'],
-  ])('as %s ends with what the node can tell no more of, behind all logs', async (follow, begins) => {
+  ])('as %s ends with the node’s error, after all logs', async (follow, begins) => {
     const [entry] = opened.node.stored;
     opened.node.storedLogs.follow = async function* () {
       await Promise.resolve();
@@ -186,7 +186,7 @@ describe('reading', () => {
     expect(text).toContain('NODE_UNREACHABLE');
   });
 
-  test('what cannot begin is told by its status', async () => {
+  test('a stream that fails before its first log is answered with the error’s status', async () => {
     opened.node.storedLogs.follow = async function* () {
       await Promise.resolve();
       yield* [];
@@ -195,12 +195,12 @@ describe('reading', () => {
     expect((await opened.fetch('/v1/log?follow=sse')).status).toBe(503);
   });
 
-  test.each(['*', 'W/"HASH"', '"x" , "HASH"'])('%s is a tag that a client may have', async (tags) => {
+  test.each(['*', 'W/"HASH"', '"x" , "HASH"'])('with If-None-Match: %s is 304', async (tags) => {
     const tag = tags.replace('HASH', opened.node.log[0]?.hash ?? '');
     expect((await opened.fetch('/v1/log/1', { headers: { 'if-none-match': tag } })).status).toBe(304);
   });
 
-  test('a fault of the node is told without its words, which are for its log', async () => {
+  test('answers an unexpected error with 500, without its message', async () => {
     opened.node.storedLogs.page = () => Promise.reject(new TypeError('secret words'));
     const answer = await opened.fetch('/v1/log');
     const text = await answer.text();

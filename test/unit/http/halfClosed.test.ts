@@ -67,7 +67,7 @@ describe.each(['http', 'https'])('over %s a client that closes its half', (proto
     opened = await OpenedDoor.open(protocol === 'https' ? { tls } : {});
   });
 
-  test('is answered, and its connection closed behind that', async () => {
+  test('gets its answers, and then the connection is closed', async () => {
     expect(await new Client(push('json', LOG)).whole()).toMatch(/^HTTP\/1.1 201 [^]*"index":1,/);
     const lines = await new Client(push('x-ndjson', `${LOG}\n${LOG}`)).whole();
     expect(lines).toMatch(/^HTTP\/1.1 200 [^]*"index":2,[^]*"index":3,/);
@@ -75,7 +75,7 @@ describe.each(['http', 'https'])('over %s a client that closes its half', (proto
     expect(two).toMatch(/"index":1,[^]*"index":3,/);
   });
 
-  test('waits for a log, and follows, as any other', async () => {
+  test('can still long-poll and follow', async () => {
     const waiting = new Client(get('/v1/log?from=1&wait=50'));
     const following = new Client(get('/v1/log?from=1&follow=ndjson'));
     // They are asked whether they still read.
@@ -89,7 +89,7 @@ describe.each(['http', 'https'])('over %s a client that closes its half', (proto
   });
 
   test.each(['wait=50', 'follow=sse', 'follow=ndjson'])(
-    'and then goes, gives back its place for %s',
+    'and then disconnects releases its slot for %s',
     async (asked) => {
       opened.node.leavePlaces(1);
       const client = new Client(get(`/v1/log?from=2&${asked}`));
@@ -107,7 +107,7 @@ describe.each(['http', 'https'])('over %s a client that closes its half', (proto
   );
 
   test.each(['wait=50', 'follow=ndjson'])(
-    'loses its place for %s to a new reader if all are taken',
+    'loses its slot for %s to a new reader if all are taken',
     async (asked) => {
       opened.node.leavePlaces(1);
       const first = new Client(get(`/v1/log?from=2&${asked}`));
@@ -122,7 +122,7 @@ describe.each(['http', 'https'])('over %s a client that closes its half', (proto
   );
 });
 
-test('a wait over HTTP/1.0, which nothing can be sent before, ends soon', async () => {
+test('a long poll of a half-closed HTTP/1.0 client ends early with an empty page', async () => {
   opened = await OpenedDoor.open();
   const answer = await new Client(get('/v1/log?from=1&wait=50', '1.0')).whole();
   expect(answer).toMatch(/^HTTP\/1.1 200 [^]*\{"logs":\[\],"next":1,"upToDate":true\}$/);

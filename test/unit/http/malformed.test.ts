@@ -77,15 +77,18 @@ test.each([
   ],
   ['CONNECT', `CONNECT 127.0.0.1:80 HTTP/1.1\r\n${HOST}\r\n`, 405, 'BAD_COMMAND'],
   ['TRACE', `TRACE /v1/log HTTP/1.1\r\n${HOST}\r\n`, 405, 'BAD_COMMAND'],
-])('%s is a problem with its code', async (_, sent, status, code) => {
-  const [head = '', body = ''] = (await answersTo(sent)).split('\r\n\r\n');
-  expect(head).toMatch(new RegExp(`^HTTP/1.1 ${status} \\w`));
-  expect(head.toLowerCase()).toContain('\r\ncontent-type: application/problem+json');
-  expect(JSON.parse(body)).toMatchObject({ status, code });
-  expect(opened.node.pushes).toEqual([]);
-});
+])(
+  'a malformed request (%s) is answered with a problem, and stores nothing',
+  async (_, sent, status, code) => {
+    const [head = '', body = ''] = (await answersTo(sent)).split('\r\n\r\n');
+    expect(head).toMatch(new RegExp(`^HTTP/1.1 ${status} \\w`));
+    expect(head.toLowerCase()).toContain('\r\ncontent-type: application/problem+json');
+    expect(JSON.parse(body)).toMatchObject({ status, code });
+    expect(opened.node.pushes).toEqual([]);
+  },
+);
 
-test('what is malformed behind a request that is answered yet does not stand in its answer', async () => {
+test('malformed bytes after an unanswered request get no 400 that could pass for its answer', async () => {
   let go: () => void = () => undefined;
   opened.node.held = new Promise((resolve) => (go = resolve));
   const answered = answersTo(`${post(`Content-Length: ${JSON_LOG.length}\r\n`, JSON_LOG)}NONSENSE\r\n\r\n`);
@@ -108,20 +111,20 @@ test.each([
   expect(await answersTo(get(path, headed))).toMatch(/^HTTP\/1\.1 200 /);
 });
 
-describe('a client that asks before it sends the body', () => {
+describe('a request with Expect: 100-continue', () => {
   const asks = 'Expect: 100-continue\r\n';
 
   test.each([
     ['without a token', post(`${asks}Content-Length: 23\r\n`, '').replace(TOKEN, ''), 401],
     ['that is too long', post(`${asks}Content-Length: 3000000\r\n`, ''), 413],
     ['of another type', post(`${asks}Content-Length: 23\r\n`, '').replace('/json', '/xml'), 415],
-  ])('%s is refused at once, and sends none', async (_, sent, status) => {
+  ])('%s is refused without 100 Continue, and its connection closed', async (_, sent, status) => {
     expect(await answersTo(sent)).toMatch(
       new RegExp(`^HTTP/1.1 ${status} [^]*\r\nconnection: close\r\n`, 'i'),
     );
   });
 
-  test.each(['json', 'x-ndjson'])('of %s is asked for it, once', async (type) => {
+  test.each(['json', 'x-ndjson'])('of the type %s gets 100 Continue once', async (type) => {
     const head = post(`${asks}Content-Length: 23\r\n`, '').replace('/json', `/${type}`);
     const socket = connect(Number(new URL(opened.door.address).port), '127.0.0.1');
     socket.setEncoding('latin1').write(head);

@@ -52,7 +52,7 @@ function checkBody(path: string, method: string, status: string, type: string, b
   else checked.parse(JSON.parse(body));
 }
 
-test('every route is in it, with its parameters, and nothing else', () => {
+test('the document lists exactly the served routes, with their parameters', () => {
   expect(document.openapi).toBe('3.1.0');
   const listed = Object.entries(document.paths).flatMap(([path, methods]) =>
     Object.keys(methods).map((method) => `${method} ${path}`),
@@ -97,7 +97,7 @@ test('answers may get more fields, and requests may not', () => {
     }
 });
 
-test('what it says needs no token needs none, and all else needs one', async () => {
+test('exactly the routes that the document marks as secured need a token', async () => {
   for (const [path, methods] of Object.entries(document.paths))
     for (const [method, { security }] of Object.entries(methods)) {
       const answer = await opened.fetch(path.replace('{index}', '1').replace('{key}', 'a'), {
@@ -122,13 +122,13 @@ test.each([
   ['/readyz', '/readyz'],
   ['/readyz', '/readyz?verbose'],
   ['/openapi.json', '/openapi.json'],
-])('%s answers %s as it says', async (path, asked) => {
+])('the documented schema of %s matches the answer to %s', async (path, asked) => {
   const answer = await opened.fetch(asked);
   const type = answer.headers.get('content-type')?.split(';')[0] ?? '';
   checkBody(path, 'get', String(answer.status), type, await answer.text());
 });
 
-test('a push, lines of them and errors are answered as it says', async () => {
+test('the answers to a push, to lines and to errors match the document', async () => {
   const pushed = await opened.post({ key: 'b', value: '2' });
   checkBody('/v1/log', 'post', '201', 'application/json', await pushed.text());
   const lines = await opened.post('{"key":"c","value":"3"}\n{}\n', {
@@ -139,7 +139,7 @@ test('a push, lines of them and errors are answered as it says', async () => {
     checkBody('/v1/log', 'post', 'default', 'application/problem+json', await refused.text());
 });
 
-test('a trim is answered as it says', async () => {
+test('the answer to a trim matches the document', async () => {
   const trimmed = await opened.fetch('/v1/trim', {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
@@ -152,7 +152,7 @@ test('a trim is answered as it says', async () => {
   expect(otherType.status).toBe(415);
 });
 
-test('a removed node, which is not in its own list, is no member', async () => {
+test('a removed node, which is not in its own list, fails the readiness check member', async () => {
   const isMember = async (): Promise<unknown> => {
     const body = (await (await opened.fetch('/readyz?verbose')).json()) as { checks: { name: string }[] };
     return body.checks.find(({ name }) => name === 'member');
@@ -164,7 +164,7 @@ test('a removed node, which is not in its own list, is no member', async () => {
   opened.node.info = info;
 });
 
-test('a node that is not ready says so as it says', async () => {
+test('a node without a leader is live but not ready, and its answer matches the document', async () => {
   opened.node.info = { ...opened.node.info, leader: null };
   const answer = await opened.fetch('/readyz?verbose');
   expect(answer.status).toBe(503);

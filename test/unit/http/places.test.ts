@@ -43,7 +43,7 @@ function takeAllPlaces(): Promise<Promise<Response>[]> {
   );
 }
 
-test('probes are answered while programs have all their places, and one more program is not', async () => {
+test('when appends fill all slots, one more is BUSY, while probes and reads are answered', async () => {
   const pushes = await takeAllPlaces();
   const more = await opened.post(BODY);
   expect([more.status, ((await more.json()) as { code: string }).code]).toEqual([503, 'BUSY']);
@@ -52,7 +52,7 @@ test('probes are answered while programs have all their places, and one more pro
   for (const answer of await Promise.all(pushes)) expect(answer.status).toBe(201);
 });
 
-test('a connection has so many of them, and with one more it is closed', async () => {
+test('a connection with more than HTTP_PIPELINED_MAX unanswered requests is closed', async () => {
   const socket = send(push().repeat(HTTP_PIPELINED_MAX));
   await pushed(HTTP_PIPELINED_MAX);
   expect((await opened.fetch('/v1/info')).status).toBe(200);
@@ -62,7 +62,7 @@ test('a connection has so many of them, and with one more it is closed', async (
   expect(opened.node.pushes).toHaveLength(HTTP_PIPELINED_MAX);
 });
 
-test('clients that go give back the places of all that they have asked for, behind the first too', async () => {
+test('a client that disconnects releases the slots of all its pipelined requests', async () => {
   const connections = HTTP_REQUESTS_MAX / HTTP_PIPELINED_MAX;
   const sockets = Array.from({ length: connections }, () => send(push().repeat(HTTP_PIPELINED_MAX)));
   await pushed(HTTP_REQUESTS_MAX);
@@ -74,7 +74,7 @@ test('clients that go give back the places of all that they have asked for, behi
   for (const answer of await Promise.all(more)) expect(answer.status).toBe(201);
 });
 
-test('a body that its client breaks off is no fault of the node, and gives its place back', async () => {
+test('a body that its client breaks off releases its slot, and is not reported as a fault', async () => {
   for (let client = 0; client < HTTP_REQUESTS_MAX + 1; client++) {
     const socket = send(push(100));
     await new Promise((resolve) => socket.once('connect', resolve));
@@ -88,7 +88,7 @@ test('a body that its client breaks off is no fault of the node, and gives its p
 });
 
 test.each(['wait=50', 'follow=ndjson'])(
-  'more readers with %s than requests take no place of an append',
+  'readers with %s take no slot of an append, even if they outnumber the slots',
   async (asked) => {
     const readers = HTTP_REQUESTS_MAX + 1;
     opened.node.leavePlaces(readers);

@@ -98,7 +98,7 @@ test.each([
   expect(stdout).toMatch(/\nunder way: the change waits for node 3$/);
 });
 
-test('--json gives what the node says, in the form of a command’s answer', async () => {
+test('--json prints the members in the format of a command’s answer', async () => {
   const { stdout = '' } = await run('remove_member', '2', '--json', '--node=1');
   const result = await api.getMembers();
   expect(JSON.parse(stdout)).toEqual({ command: 'remove_member', ok: true, result });
@@ -128,14 +128,14 @@ test.each([
   ['remove_member', ['9'.repeat(17)], /number of a member/],
   ['replace_member', [ADDRESS, '1'], /number of a member.*; .*tcp:\/\/HOST:PORT\/KEY/],
   ['replace_member', ['1'], /write replace_member N ADDRESS/],
-] as const)('%s %j is refused, and nothing is asked', async (name, words, message) => {
+] as const)('%s %j is refused with status 2, and changes nothing', async (name, words, message) => {
   const { status, stderr } = await run(name, ...words);
   expect(status).toBe(2);
   expect(stderr).toMatch(message);
   expect(api.changes).toEqual([]);
 });
 
-test('a refusal of the cluster is told with its status', async () => {
+test('a change that the cluster refuses is reported with status 18', async () => {
   api.failure = new RequestError('CHANGE_REFUSED', 'another change is under way');
   expect(await run('remove_member', '2')).toEqual({
     status: 18,
@@ -146,7 +146,7 @@ test('a refusal of the cluster is told with its status', async () => {
   expect(JSON.parse(stdout)).toEqual({ command: 'members', ok: false, error });
 });
 
-test('a node of an earlier release is named as such', async () => {
+test('the error for a node of an earlier release says that it runs one', async () => {
   const earlier = await openNode(0, false);
   for (const words of [['members'], ['remove_member', '2']] as const) {
     const [name, ...rest] = words;
@@ -156,12 +156,12 @@ test('a node of an earlier release is named as such', async () => {
   await earlier.stop();
 });
 
-test('no node: its directory is named', async () => {
+test('the error for a node that does not run names its directory', async () => {
   const { status, stderr } = await run('members', '--node', '7');
   expect([status, stderr]).toEqual([1, expect.stringMatching(/^NODE_UNREACHABLE: no node runs on .*node-7/)]);
 });
 
-test('a node that ends before its answer may have changed the members', async () => {
+test('a change whose node ends before it answers has an unknown outcome', async () => {
   const directory = join(data, 'node-0');
   mkdirSync(directory);
   const dying = createServer((client) => client.once('data', () => client.destroy()));
@@ -229,7 +229,7 @@ describe('members --write', () => {
     expectWritten([0, 1, 2]);
   });
 
-  test('the demo cluster, which has no cluster.json, needs none', async () => {
+  test('writes the file of the demo cluster without CLUSTER_CONFIG', async () => {
     api.found(demoKeys().map(({ publicKey }) => publicKey));
     expect((await run('members', '--write', file)).status).toBe(0);
     expect(readClusterFile(file).members).toHaveLength(3);
@@ -275,7 +275,7 @@ describe('members --write', () => {
     expect(lstatSync(file).isSymbolicLink()).toBe(true);
   });
 
-  test('without a leader the file may be old, and is not to be copied', async () => {
+  test('warns not to copy the file if the node knows no leader', async () => {
     writeFileSync(file, textOf(keys));
     api.loseLeader();
     const { stdout } = await run('members', '--write', file);
@@ -295,6 +295,6 @@ describe('members --write', () => {
   });
 });
 
-test('no prompt has the commands behind this', () => {
+test('prompts do not have the socket’s commands for members', () => {
   for (const { name } of memberCommands(api)) expect(() => findCommand(name)).toThrow(/there is no command/);
 });

@@ -47,7 +47,7 @@ function notices(): unknown[] {
   return warn.mock.calls.map(([{ event }, text]: [{ event: string }, string]) => `${event}: ${text}`);
 }
 
-test('a node that stops does not watch its event loop any more', async () => {
+test('stopping the servers closes the node’s metrics', async () => {
   const close = jest.spyOn(NodeMetrics.prototype, 'close');
   const doors = await open({ port: 0 });
   expect(close).not.toHaveBeenCalled();
@@ -55,7 +55,7 @@ test('a node that stops does not watch its event loop any more', async () => {
   expect(close).toHaveBeenCalled();
 });
 
-test('a taken port ends the start where somebody chose it; else the node goes on without HTTP, and says so', async () => {
+test('a taken HTTP port fails the start if it was configured, and only logs a warning if it is the default', async () => {
   const other = createServer().listen(0, '127.0.0.1');
   await once(other, 'listening');
   const { port } = other.address() as AddressInfo;
@@ -68,14 +68,14 @@ test('a taken port ends the start where somebody chose it; else the node goes on
   other.close();
 });
 
-test('where there is no port for it by default, the node says so', async () => {
+test('a node for which there is no default HTTP port logs why it serves no HTTP', async () => {
   expect(await open(null, { whyNoHttp: 'there is no port' })).toMatchObject({ page: null });
   expect(notices()).toEqual(['no_http: no HTTP: there is no port; HTTP_PORT chooses other ports']);
   await open(null);
   expect(notices()).toHaveLength(1);
 });
 
-test('a port that nobody chose is left to HTTP that was given it, and not to other HTTP by default', async () => {
+test('a default HTTP port is given up to a server that was configured with it, but not to another default', async () => {
   const port = await freePort();
   expect((await open({ port, isDefaultPort: true })).page).toContain(`:${port}/`);
   expect(await open({ port, isDefaultPort: true })).toMatchObject({ page: null });
@@ -88,7 +88,7 @@ test('a port that nobody chose is left to HTTP that was given it, and not to oth
   await expect(open({ port })).rejects.toMatchObject({ code: 'PORT_TAKEN' });
 });
 
-test('it is left to a node that was given it, too', async () => {
+test('a default HTTP port is given up to a node that listens there for its peers', async () => {
   const port = await freePort();
   await open({ port, isDefaultPort: true });
   const { publicKey, secretKey } = generateKeyPair();

@@ -64,7 +64,7 @@ test('a function is optimised after a small part of the calls that it takes othe
   expect(5 * callsUntilOptimised('tuned')).toBeLessThan(callsUntilOptimised('as usual'));
 });
 
-test('the heap grows to four times what lived on before it is collected again', () => {
+test('the heap grows to four times its surviving data before it is collected again', () => {
   expect(heapGrowth('as usual')).toBeLessThan(2.5);
   expect(heapGrowth('tuned')).toBeGreaterThanOrEqual(4);
 });
@@ -80,7 +80,7 @@ test('objects begin in the young generation, however long earlier ones have live
   expect(output(flags, KEEP_OBJECTS, 'tuned')).toBe('young\n');
 });
 
-test('a version of Node.js whose flags are not known is left as it is', () => {
+test('no flags are set for an unknown version of Node.js', () => {
   expect([flagsOf('20.11.0'), flagsOf('24.0.0')].map((flags) => flags.length)).toEqual([3, 3]);
   expect(['18.20.0', '21.7.3', '27.0.0', '100.1.0', 'x'].flatMap((version) => flagsOf(version))).toEqual([]);
 });

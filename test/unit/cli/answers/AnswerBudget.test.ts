@@ -18,7 +18,7 @@ function openGreedy(): BudgetPart {
   return greedy;
 }
 
-test('a prompt has its own part, whatever the others hold, and no byte beyond it', () => {
+test('a prompt gets exactly its own bytes when others hold the whole shared budget', () => {
   openGreedy();
   const modest = open('modest');
   expect(modest.tryTake(COMMAND_BYTES_OWN)).toBe(true);
@@ -27,14 +27,14 @@ test('a prompt has its own part, whatever the others hold, and no byte beyond it
   expect(modest.tryTake(COMMAND_BYTES_OWN)).toBe(true);
 });
 
-test('what was refused is not held', () => {
+test('a refused request takes no bytes from the budget', () => {
   const greedy = openGreedy();
   expect(greedy.tryTake(1)).toBe(false);
   greedy.give(1);
   expect(greedy.tryTake(1)).toBe(true);
 });
 
-test('who was refused is told once when something is given back', () => {
+test('a refused prompt is called back once when bytes are released', () => {
   const greedy = openGreedy();
   const waiting = open('waiting');
   waiting.tryTake(COMMAND_BYTES_OWN + 10);
@@ -47,7 +47,7 @@ test('who was refused is told once when something is given back', () => {
   expect(woken).toEqual(['waiting']);
 });
 
-test('what had to be had is taken from nobody else, and given back like all else', () => {
+test('an overdraft frees no shared bytes when it is released, and none are lost', () => {
   const greedy = openGreedy();
   greedy.take(1000);
   greedy.give(1000);
@@ -58,7 +58,7 @@ test('what had to be had is taken from nobody else, and given back like all else
   expect(next.tryTake(1)).toBe(false);
 });
 
-test('what had to be had does not keep counting as that when it is given back', () => {
+test('a released overdraft does not raise the limit of its prompt', () => {
   const greedy = openGreedy();
   const late = open('late');
   late.take(COMMAND_BYTES_OWN + 1000);

@@ -14,7 +14,7 @@ afterEach(() => jest.restoreAllMocks());
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('a turn is over when its time is, and the next one has its own', async () => {
+test('a turn ends after COMMANDS_TURN_MS, and the next turn has its full time', async () => {
   expect(turns.over).toBe(false);
   now += COMMANDS_TURN_MS - 1;
   expect(turns.over).toBe(false);
@@ -24,7 +24,7 @@ test('a turn is over when its time is, and the next one has its own', async () =
   expect(turns.over).toBe(false);
 });
 
-test('work that takes the whole time of a turn is done one a turn, first come first served', async () => {
+test('tasks that each fill a turn run one per turn, first come, first served', async () => {
   const done: string[] = [];
   const work = (name: string, again: number): void =>
     turns.soon(() => {

@@ -11,7 +11,7 @@ let directory: string;
 beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'mokka-followed-'))));
 afterEach(() => rmSync(directory, { recursive: true }));
 
-test('a node that does not run yet is waited for, which is told once, with where it was looked for', async () => {
+test('waits for a node that does not run yet, and reports that once, with its directory', async () => {
   const told: string[] = [];
   const server = createServer((socket) => {
     socket.on('data', () => socket.write('{"command":"info","ok":true,"result":{"committedIndex":7}}\n'));
@@ -32,13 +32,13 @@ test('a node that does not run yet is waited for, which is told once, with where
   await new Promise((resolve) => server.close(resolve));
 });
 
-test('the wait ends with its signal', async () => {
+test('stops waiting for a node when the signal is aborted', async () => {
   const ended = new AbortController();
   const node = new FollowedNode(directory, () => ended.abort(), ended.signal);
   await expect(node.committedIndex()).rejects.toMatchObject({ name: 'AbortError' });
 });
 
-describe('a node whose data are replaced while it is away', () => {
+describe('when a node’s data are replaced while it is down, following', () => {
   const FIRST = 'ab'.repeat(16);
   const RESTORED = 'cd'.repeat(16);
   let logs: readonly string[] = [];
@@ -84,7 +84,7 @@ describe('a node whose data are replaced while it is away', () => {
     ['another in its place, though the backup was restored before', FIRST, ['1', '2', 'x', '4'], false],
     ['fewer logs', RESTORED, ['1', '2'], false],
     ['all that was read', RESTORED, ['1', '2', '3', '4'], true],
-  ])('has %s', async (_, to, restored, goesOn) => {
+  ])('continues only if the last read log is unchanged: %s', async (_, to, restored, goesOn) => {
     const node = follow();
     await node.list(1, 10);
     restore(to, restored);
@@ -93,7 +93,7 @@ describe('a node whose data are replaced while it is away', () => {
     node.close();
   });
 
-  test('is not gone on with by who names another cluster, or a log that is not there', async () => {
+  test('fails with POSITION_FOREIGN from a position in another cluster, or beyond the log', async () => {
     for (const position of [
       { from: 2, identity: RESTORED },
       { from: 5, identity: FIRST },
@@ -104,7 +104,7 @@ describe('a node whose data are replaced while it is away', () => {
     node.close();
   });
 
-  test('is waited for until it knows its cluster', async () => {
+  test('waits until the node knows its cluster', async () => {
     const node = follow();
     await node.list(1, 10);
     restore(null, []);

@@ -25,7 +25,7 @@ afterEach((done) => {
   rmSync(directory, { recursive: true });
 });
 
-test('an answer may be longer than a line that a node takes', async () => {
+test('accepts an answer that is longer than the longest input line', async () => {
   const result = 'v'.repeat(LINE_BYTES_MAX + 1);
   answer = (socket) => socket.write(`${JSON.stringify({ command: 'list', ok: true, result })}\n`);
   const client = await NodeClient.connect(directory);
@@ -33,14 +33,14 @@ test('an answer may be longer than a line that a node takes', async () => {
   client.close();
 });
 
-test('an answer that ends in the middle is none', async () => {
+test('a truncated answer fails with NodeUnreachableError', async () => {
   answer = (socket) => socket.end('{"command":"info","ok":true,"res');
   const client = await NodeClient.connect(directory);
   await expect(client.request('info')).rejects.toThrow(NodeUnreachableError);
   client.close();
 });
 
-test.each([0, 41])('a condition that failed is told with the last index, here %d', async (lastIndex) => {
+test.each([0, 41])('CONDITION_FAILED is thrown with the last index %d', async (lastIndex) => {
   const error = { code: 'CONDITION_FAILED', message: 'the log ends elsewhere', lastIndex };
   answer = (socket) => socket.write(`${JSON.stringify({ command: 'add_log_if', ok: false, error })}\n`);
   const client = await NodeClient.connect(directory);
@@ -48,7 +48,7 @@ test.each([0, 41])('a condition that failed is told with the last index, here %d
   client.close();
 });
 
-test('a machine that stood still while the client asks whether its node answers anything', async () => {
+test('a request succeeds although the machine was suspended during the probe of its node', async () => {
   let asked: Socket | undefined;
   const done = `${JSON.stringify({ command: 'add_log', ok: true, result: 1 })}\n`;
   answer = (socket) => {
@@ -66,7 +66,7 @@ test('a machine that stood still while the client asks whether its node answers 
   client.close();
 }, 30_000);
 
-test('what is trimmed is told with the floor', async () => {
+test('TRIMMED is thrown with the floor', async () => {
   const error = { code: 'TRIMMED', message: 'the log was trimmed', floor: 41 };
   answer = (socket) => socket.write(`${JSON.stringify({ command: 'get_log', ok: false, error })}\n`);
   const client = await NodeClient.connect(directory);
@@ -93,7 +93,7 @@ describe('a node that admits no client in time, as a held one on Windows,', () =
     jest.spyOn(localSockets, 'connect').mockRejectedValue(silent);
   }
 
-  test('is said to run and not to answer', async () => {
+  test('is reported as running but not answering', async () => {
     holdNode();
     await expect(NodeClient.connect(directory)).rejects.toThrow('runs and does not answer');
   });

@@ -37,7 +37,7 @@ test.each([
   ['nothing', says(204, '')],
   ['other JSON', says(200, '{"checks": 5}')],
   ['that it has no such page', says(404, 'not found')],
-])('who answers %s is no node, and is not live either', async (_name, listener) => {
+])('a server that answers %s is reported as no node, by both checks', async (_name, listener) => {
   const port = await listen(createHttpServer(listener));
   for (const live of [false, true]) await expect(doorHealth({ port }, live)).rejects.toMatchObject(NO_NODE);
 });
@@ -59,13 +59,13 @@ test.each<[string, Server, RegExp]>([
     createHttpServer((_request, answer) => answer.write('{', () => answer.destroy())),
     /no node answers HTTP on .*aborted/,
   ],
-])('who %s is none either', async (_name, server, words) => {
+])('a server that %s is NODE_UNREACHABLE, with the cause', async (_name, server, words) => {
   const port = await listen(server);
   const error = { code: 'NODE_UNREACHABLE', message: expect.stringMatching(words) as string };
   await expect(doorHealth({ port }, false)).rejects.toMatchObject(error);
 });
 
-test('a node says how it is; one that is busy or stops says that', async () => {
+test('returns the health of a node, and the problem of one that has no leader or is busy', async () => {
   const opened = await OpenedDoor.open();
   const { node, door } = opened;
   const { port } = new URL(door.address);
@@ -93,12 +93,12 @@ test('a node says how it is; one that is busy or stops says that', async () => {
   });
 });
 
-test('a node of a later version may say more', async () => {
+test('ignores unknown fields in the answer of a later version', async () => {
   const port = await listen(createHttpServer(says(200, '{"status":"ready","checks":[],"since":7}')));
   expect(await doorHealth({ port }, false)).toMatchObject({ ok: true });
 });
 
-test('for a person what is not well, and why, is a line each; what came over the network is shown as text', () => {
+test('healthText prints the failed checks and the problem on a line each, with controls escaped', () => {
   const checks = [
     { name: 'answers', ok: true },
     { name: 'leader known', ok: false },

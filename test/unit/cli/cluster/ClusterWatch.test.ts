@@ -48,7 +48,7 @@ async function after(ms: number): Promise<ClusterState | undefined> {
 
 const looks = (count: number): number => count * STATUS_LOOK_MS;
 
-test('a node starts until it first answers; one without a process is stopped', async () => {
+test('a node is shown as starting until it first answers, and as stopped without a process', async () => {
   nodes[1].running = false;
   expect((await after(looks(2)))?.nodes).toEqual(['starting', 'stopped', 'starting']);
   nodes[0].answer = { state: 'follower' };
@@ -77,7 +77,7 @@ test('a node that hangs is silent after a while, is asked once, and hides no cha
   expect((await after(looks(1)))?.nodes).toEqual(['follower', 'leader', 'follower']);
 });
 
-test('the term and the logs are the highest that a node told', async () => {
+test('the state has the highest term and committed index that any node reported', async () => {
   expect(await after(looks(1))).toMatchObject({ term: 0, logs: 0 });
   nodes[0].answer = { currentTerm: 3, committedIndex: 7 };
   nodes[1].answer = { currentTerm: 2, committedIndex: 9 };
@@ -86,13 +86,13 @@ test('the term and the logs are the highest that a node told', async () => {
   expect(await after(looks(2))).toMatchObject({ term: 3, logs: 9 });
 });
 
-test('nobody is looked at, nor told, after it was stopped', async () => {
+test('after stop no node is polled and no state is reported', async () => {
   watch.stop();
   expect(await after(looks(3))).toBeUndefined();
   expect(nodes[0].looks).toBe(0);
 });
 
-test('a follower that is far behind catches up, until it has nearly all', async () => {
+test('a follower that is far behind is shown as catching up, until it has nearly all logs', async () => {
   nodes[0].answer = { state: 'leader', committedIndex: 200_000 };
   nodes[1].answer = { state: 'follower', committedIndex: 120_000 };
   nodes[2].answer = { state: 'follower', committedIndex: 198_000 };

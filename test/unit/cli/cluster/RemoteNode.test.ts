@@ -53,14 +53,14 @@ async function expectAllFail(asked: readonly Promise<unknown>[], message: string
   expect(await Promise.allSettled(asked)).toMatchObject(asked.map(() => failure));
 }
 
-test('a log is added on the condition that it was to have', async () => {
+test('push passes its condition on to the node', async () => {
   await start();
   const conditions = [{}, { ifLast: 0 }, { ifLast: 41 }, { ifKeyLast: 0 }, { ifKeyLast: 41 }];
   for (const condition of conditions) await remote.logApi.push('key', { value: 'value' }, condition);
   expect(node.options).toEqual(conditions);
 });
 
-test('logs of a key come as the node has them, whatever the key is', async () => {
+test('latest and history return the logs of a key with any characters', async () => {
   await start();
   const entries = remote.getDb().getEntry();
   for (const key of KEYS) for (const value of ['1', '2', '3']) await remote.logApi.push(key, { value });
@@ -83,7 +83,7 @@ test('commands wait for a node that starts', async () => {
   expect((await Promise.all(asked))[0]).toMatchObject({ state: 'leader' });
 });
 
-test('they fail when the node has not started in time', async () => {
+test('commands fail when the node has not started in time', async () => {
   const since = performance.now();
   await expectAllFail(
     askAll(),
@@ -92,7 +92,7 @@ test('they fail when the node has not started in time', async () => {
   expect(performance.now() - since).toBeGreaterThan(START_MS_MAX);
 });
 
-test('they fail at once when the node ends while it starts, or does not run', async () => {
+test('commands fail at once when the node ends during its start, or does not run', async () => {
   const message = 'the node of this prompt does not answer: start it, or use another';
   const asked = askAll();
   await pause(STARTS_MS);
@@ -101,7 +101,7 @@ test('they fail at once when the node ends while it starts, or does not run', as
   await expectAllFail(askAll(), message);
 });
 
-test('a look does not wait', async () => {
+test('pollInfo fails at once while the node starts, whereas a command waits', async () => {
   const look = expect(remote.lookAtInfo()).rejects.toMatchObject({ code: 'NODE_UNREACHABLE' });
   const command = state().getInfo();
   expect(await Promise.race([look.then(() => 'the look'), command.then(() => 'the command')])).toBe(
@@ -112,7 +112,7 @@ test('a look does not wait', async () => {
   await command;
 });
 
-test('neither looks nor reads wait for what was asked before them', async () => {
+test('polls and reads do not wait for an earlier push', async () => {
   const node = new FakeNode();
   socket = await CommandSocket.open(directory, { node }, () => undefined);
   node.hold();
@@ -126,7 +126,7 @@ test('neither looks nor reads wait for what was asked before them', async () => 
   await Promise.all(asked);
 });
 
-test('a node that listens and does not serve yet is sent nothing: what is typed waits until it serves', async () => {
+test('commands are held back until a listening node serves', async () => {
   serving = false;
   await start();
   const asked = Promise.all(askAll());

@@ -39,7 +39,7 @@ test('a node’s commands go to the node in use', async () => {
   expect(control.nodes.map(({ calls }) => calls)).toEqual([['push a'], [], ['push b']]);
 });
 
-test('only what runs is killed, and only what does not is started', async () => {
+test('kill refuses a stopped node, and start refuses a running one', async () => {
   await run('kill', '1');
   expect([...control.running]).toEqual([0, 2]);
   await expect(run('kill', '1')).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
@@ -60,11 +60,11 @@ test('a kill that leaves no majority says so', async () => {
   await run('start', '1');
 });
 
-test.each(['', '3', '-1', '01', 'x', '1 2'])('a node called %j is refused', async (text) => {
+test.each(['', '3', '-1', '01', 'x', '1 2'])('use refuses %j as the number of a node', async (text) => {
   await expect(run('use', text)).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
 });
 
-test('help has all commands of a node and these, exit last', async () => {
+test('help lists a node’s commands, then use, kill and start, and exit last', async () => {
   const { commands: rows } = (await run('help')) as { commands: { name: string }[] };
   const names = COMMANDS.map(({ name }) => name).filter((name) => name !== 'exit');
   expect(rows.map(({ name }) => name)).toEqual([...names, 'use', 'kill', 'start', 'exit']);

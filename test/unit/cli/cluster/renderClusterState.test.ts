@@ -12,12 +12,12 @@ test.each([
   [40, '0 leader 1 follower 2 stopped term 3'],
   [34, '0 leader 1 follower 2 stopped'],
   [20, '0 leader 1 followe…'],
-])('of a terminal of %d columns it takes less than a row', (columns, text) => {
+])('the status line is shorter than a row of %d columns', (columns, text) => {
   expect(renderClusterState(state, style(columns))).toBe(text);
   expect(text.length).toBeLessThan(columns);
 });
 
-test('at 40 columns the states of all nodes and the term are there, however long their names are', () => {
+test('at 40 columns the status line keeps all states, and the term if it fits', () => {
   const longest: ClusterState = { nodes: ['candidate', 'candidate', 'follower'], term: 7, logs: 1 };
   const text = renderClusterState(longest, style(40));
   expect(text).toBe('0 candidate 1 candidate 2 follower');
@@ -26,11 +26,11 @@ test('at 40 columns the states of all nodes and the term are there, however long
   );
 });
 
-test('one log is no logs', () => {
+test('a single log is written in the singular', () => {
   expect(renderClusterState({ ...state, logs: 1 }, style(80))).toMatch(/ {2}1 log$/);
 });
 
-test('colours, where they are wanted, take no room', () => {
+test('colour codes do not count towards the width', () => {
   const plain = renderClusterState(state, style(66));
   const colored = renderClusterState(state, { columns: 66, color: true });
   const stripped = stripVTControlCharacters(colored);

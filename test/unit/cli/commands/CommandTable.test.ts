@@ -38,26 +38,29 @@ describe('commands', () => {
     ['add_log_if 7 8 9', '8', '9', { ifLast: 7 }],
     ['add_log_if_key 0 super test', 'super', 'test', { ifKeyLast: 0 }],
     ['add_log_if_key  41 "my key"  two spaces', 'my key', ' two spaces', { ifKeyLast: 41 }],
-  ])('%j stores what was typed behind a log', (line, key, value, condition) => {
+  ])('%j is parsed into a key, a value and a condition', (line, key, value, condition) => {
     expect(parse(line)).toEqual({ key, value, condition });
   });
 
   test.each(['', ' k v', ' 1', ' 1 k', ' -1 k v', ' 01 k v', ' 1.5 k v', ' 9007199254740993 k v'])(
-    'add_log_if%s is no condition and a log',
+    'add_log_if%s is refused with BAD_ARGUMENT',
     (rest) => {
       for (const name of ['add_log_if', 'add_log_if_key']) expect(codeOf(name + rest)).toBe('BAD_ARGUMENT');
     },
   );
 
-  test.each(['add_log', 'add_log ', 'add_log k', 'add_log k ', 'add_log    k'])('%j lacks a part', (line) => {
-    expect(codeOf(line)).toBe('BAD_ARGUMENT');
-  });
+  test.each(['add_log', 'add_log ', 'add_log k', 'add_log k ', 'add_log    k'])(
+    '%j is refused for a missing key or value',
+    (line) => {
+      expect(codeOf(line)).toBe('BAD_ARGUMENT');
+    },
+  );
 
   test.each([
     ['get_log 1', 1],
     ['get_log  7 ', 7],
     ['get_log 9007199254740991', Number.MAX_SAFE_INTEGER],
-  ])('%j is an index', (line, index) => {
+  ])('%j is parsed into its index', (line, index) => {
     expect(parse(line)).toBe(index);
   });
 
@@ -75,7 +78,7 @@ describe('commands', () => {
     ['tail', 10],
     ['tail ', 10],
     ['tail 3', 3],
-  ])('%j is understood', (line, given) => {
+  ])('%j is parsed, with a count of 10 by default', (line, given) => {
     expect(parse(line)).toEqual(given);
   });
 
@@ -96,12 +99,12 @@ describe('commands', () => {
     expect(codeOf(line)).toBe('BAD_ARGUMENT');
   });
 
-  test.each(['status x', 'info x', 'exit now'])('%j has an argument too many', (line) => {
+  test.each(['status x', 'info x', 'exit now'])('%j is refused for a surplus argument', (line) => {
     expect(codeOf(line)).toBe('BAD_ARGUMENT');
   });
 
   test.each(['addlog k v', '__proto__', 'constructor', 'add_log\tk v', 'ADD_LOG k v'])(
-    '%j is no command',
+    '%j is refused with BAD_COMMAND',
     (line) => {
       expect(codeOf(line)).toBe('BAD_COMMAND');
     },
@@ -111,11 +114,11 @@ describe('commands', () => {
     ['addlog k v', 'did you mean add_log?'],
     ['nonsense', 'use one of add_log, get_log, list'],
     ['add_base63 k v', 'use one of add_log'],
-  ])('%j is told what there is', (line, advice) => {
+  ])('the error for the unknown command %j suggests known ones', (line, advice) => {
     expect(() => findCommand(splitLine(line)?.name ?? '')).toThrow(advice);
   });
 
-  test('what cannot be seen in an unknown command is shown; text in UTF-16 is named', () => {
+  test('the error for an unknown command escapes invisible characters, and names UTF-16', () => {
     expect(() => parse('in\u200bfo')).toThrow('there is no command "in\\u200bfo": did you mean info?');
     expect(() => parse('\0i\0n\0f\0o\0')).toThrow('UTF-16');
   });
@@ -124,7 +127,7 @@ describe('commands', () => {
     expect([findCommand('quit').name, findCommand('?').name]).toEqual(['exit', 'help']);
   });
 
-  test.each(['', ' ', ' \t '])('%j is empty', (line) => {
+  test.each(['', ' ', ' \t '])('the blank line %j is skipped', (line) => {
     expect(splitLine(line)).toBeNull();
   });
 

@@ -28,7 +28,7 @@ afterEach(() => {
 const add = (): Promise<unknown> => adds.logApi.push('key', { value: 'value' });
 const after = (ms: number): Promise<void> => jest.advanceTimersByTimeAsync(ms);
 
-test('an add that waits for a second is told for whom, once', async () => {
+test('an add that waits for a second reports the node’s problem once', async () => {
   const added = add();
   await after(ADD_WAIT_TOLD_MS - 1);
   expect(told).toEqual([]);
@@ -38,7 +38,7 @@ test('an add that waits for a second is told for whom, once', async () => {
   expect(await added).toMatchObject({ index: 1 });
 });
 
-test('what has no problem is told nothing, nor what is answered', async () => {
+test('nothing is reported while the node has no problem, or after the add is answered', async () => {
   node.info = { ...node.info, problem: null };
   const added = add();
   await after(3 * ADD_WAIT_TOLD_MS);
@@ -49,7 +49,7 @@ test('what has no problem is told nothing, nor what is answered', async () => {
   expect(told).toEqual([]);
 });
 
-test('the wait can be ended, and then nobody knows what becomes of the add', async () => {
+test('interrupt fails the waiting adds with UNKNOWN_OUTCOME, and they may still be stored', async () => {
   expect(adds.interrupt()).toBe(false);
   const ended = [add(), add()].map((added) =>
     expect(added).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' }),

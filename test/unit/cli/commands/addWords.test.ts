@@ -28,7 +28,7 @@ describe('a line of add_log', () => {
     [String.raw`k "quoted \n" `, 'k', String.raw`"quoted \n" `],
     ['a"b c', 'a"b', 'c'],
     ["'my key' v", "'my", "key' v"],
-  ])('%j is a key and the rest of the line', (text, key, value) => {
+  ])('%j is split into a key and the rest of the line', (text, key, value) => {
     expect(parseAddLine(text)).toEqual({ key, value, condition: {} });
   });
 
@@ -57,7 +57,7 @@ describe.each([
   });
 
   test.each(['01', '-1', '1.5', '9007199254740993', '99999999999999999', 'key'])(
-    'an index of %s is none',
+    'is refused with the index %s',
     (index) => {
       const told = refusal((text) => parseConditionalAdd(name, text), `${index} key value`);
       expect(told).toContain(`BAD_ARGUMENT: ${name} needs ${needed}, 0 for none`);
@@ -65,13 +65,13 @@ describe.each([
   );
 });
 
-test('adds store their words as they are', () => {
+test('storesItsWords holds for the three add commands only', () => {
   const adds = ['add_log', 'add_log_if', 'add_log_if_key'];
   expect([...adds, 'get_log', undefined].filter(storesItsWords)).toEqual(adds);
 });
 
-describe('the exact form', () => {
-  test('gives back every key and value', () => {
+describe('a line of add_base64', () => {
+  test('round-trips every key, value and condition', () => {
     const text = fc.string({ unit: 'grapheme' });
     const condition = fc.oneof(
       fc.constant({}),
@@ -88,12 +88,15 @@ describe('the exact form', () => {
     expect(exactAddLine(lines)).not.toMatch(/[\r\n]/);
   });
 
-  test.each([{ ifLast: 0 }, { ifKeyLast: 0 }])('has the place of the first log too: %j', (condition) => {
-    const first = { key: 'k', value: 'v', condition };
-    expect(parseExactAdd(exactAddLine(first).slice('add_base64 '.length))).toEqual(first);
-  });
+  test.each([{ ifLast: 0 }, { ifKeyLast: 0 }])(
+    'round-trips a condition with the index 0: %j',
+    (condition) => {
+      const first = { key: 'k', value: 'v', condition };
+      expect(parseExactAdd(exactAddLine(first).slice('add_base64 '.length))).toEqual(first);
+    },
+  );
 
-  test('of the largest value, whatever it is of, fits a line', () => {
+  test('fits the line limit with the largest key and value', () => {
     const value = '\u0001'.repeat(VALUE_BYTES_MAX);
     expect(Buffer.byteLength(exactAddLine({ key: 'k'.repeat(1024), value, condition: {} }))).toBeLessThan(
       LINE_BYTES_MAX,
@@ -115,7 +118,7 @@ describe('the exact form', () => {
   });
 
   test.each(['a2V5  dmFsdWU=', 'a2V5 dmFsdWU= x', 'a2V5 dmFsdWU= -1', 'a2V5 dmFsdWU= '])(
-    '%j names no last log',
+    '%j is refused for its index',
     (text) => {
       expect(refusal(parseExactAdd, text)).toMatch(
         /^BAD_ARGUMENT: add_log_if needs the index of the last log/,
@@ -123,13 +126,13 @@ describe('the exact form', () => {
     },
   );
 
-  test('names no last log of the key', () => {
+  test('is refused with a malformed index after the word key', () => {
     expect(refusal(parseExactAdd, 'a2V5 dmFsdWU= key x')).toMatch(
       /^BAD_ARGUMENT: add_log_if_key needs the index of the key’s last log/,
     );
   });
 
-  test('an empty value is a value', () => {
+  test('accepts an empty value', () => {
     expect(parseExactAdd('a2V5 ')).toEqual({ key: 'key', value: '', condition: {} });
   });
 });

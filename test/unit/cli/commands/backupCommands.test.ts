@@ -65,13 +65,13 @@ function clientOf(log: CommittedLog): NodeClient {
   return Object.assign(Object.create(NodeClient.prototype) as NodeClient, { ask });
 }
 
-test('a node’s log travels as it is', async () => {
+test('a backup source returns the head and the entries of a node’s log unchanged', async () => {
   const source = backupSourceOf(clientOf(logOf(entries)), 'confirmed');
   expect(await source.head()).toEqual(headOf(entries));
   expect(encodeEntries(await source.read(3))).toEqual(encodeEntries(entries.slice(2, 4)));
 });
 
-test('a trimmed log travels from its floor on; what is before it is refused', async () => {
+test('a trimmed log is read from its floor on, and earlier entries fail with TRIMMED', async () => {
   const floor = pointOf(entries, 3);
   const client = clientOf(logOf(entries.slice(3), { floor, identity: null }));
   const source = backupSourceOf(client, 'confirmed');
@@ -80,13 +80,13 @@ test('a trimmed log travels from its floor on; what is before it is refused', as
   await expect(source.read(3)).rejects.toMatchObject({ code: 'TRIMMED' });
 });
 
-test('what no leader confirms is refused, unless that is asked for', async () => {
+test('without a leader a confirmed head fails with NO_LEADER, and an unconfirmed one is returned', async () => {
   const client = clientOf(logOf(entries, { confirmable: false }));
   await expect(backupSourceOf(client, 'confirmed').head()).rejects.toMatchObject({ code: 'NO_LEADER' });
   expect(await backupSourceOf(client, 'unconfirmed').head()).toEqual(headOf(entries));
 });
 
-test('a node without a committed entry says so', async () => {
+test('the head of a node without a committed entry fails with NOT_FOUND', async () => {
   const head = backupSourceOf(clientOf(logOf([])), 'unconfirmed').head();
   await expect(head).rejects.toMatchObject({ code: 'NOT_FOUND' });
 });

@@ -24,7 +24,7 @@ test('a log is written as JSON.stringify writes it', () => {
   fc.assert(fc.property(entryWith(text), (entry) => expect(entryJson(entry)).toBe(JSON.stringify(entry))));
 });
 
-test('so is a long one, in pieces of which none is long', () => {
+test('a long log is written as JSON.stringify writes it, in pieces of bounded length', () => {
   const check = fc.property(entryWith(longText), (entry) => {
     const json = entryJson(entry);
     // Not toBe, whose message would show all of both.
@@ -42,7 +42,7 @@ test('a list of logs is written as JSON.stringify writes it', () => {
   fc.assert(fc.property(list, (each) => expect(joined(listJson(each))).toBe(JSON.stringify(each))));
 });
 
-test('logs that share a term, a date or the thousands of a number keep their own', () => {
+test('cached terms, dates and digits do not leak from one log into the next', () => {
   const near = fc.constantFrom(
     0,
     7,

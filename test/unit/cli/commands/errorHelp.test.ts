@@ -61,13 +61,13 @@ describe('errors', () => {
     ['INVARIANT', 6],
   ]);
 
-  test('help errors tells of every code with its status, and of none that there is not', () => {
+  test('help errors lists exactly the known codes, each with its exit status', () => {
     expect(new Map(told.map(({ code, status }) => [code, status]))).toEqual(statuses);
     for (const [code, status] of statuses) expect(statusOfCode(code)).toBe(status ?? 1);
     for (const { happened, advice } of told) expect(happened.length * advice.length).toBeGreaterThan(0);
   });
 
-  test('errors.ts has no code beside these; PROTOCOL never reaches a caller', () => {
+  test('errors.ts has no other code than these and the internal PROTOCOL', () => {
     const written = readFileSync(
       join(__dirname, '..', '..', '..', '..', 'src', 'errors.ts'),
       'utf8',
@@ -80,26 +80,26 @@ describe('errors', () => {
 describe('help with a word', () => {
   const style = { columns: 80, color: false };
 
-  test.each(['NO_LEADER', 'no_leader', ' NO_LEADER '])('%j: what happened and what to do', (word) => {
+  test.each(['NO_LEADER', 'no_leader', ' NO_LEADER '])('explains the code %j, with advice', (word) => {
     const errors = parseErrorHelp(word) ?? [];
     expect(renderHelp({ errors }, style)).toBe(
       'NO_LEADER (status 4)\n  nothing was committed: try again; info says what is missing',
     );
   });
 
-  test('errors: all of them; no word: the commands', () => {
+  test('lists all codes for the word errors, and none without a word', () => {
     expect(parseErrorHelp('errors')?.length).toBeGreaterThan(20);
     expect(parseErrorHelp(' ')).toBeNull();
   });
 
-  test('what is no code is told, with the one that was meant', () => {
+  test('refuses an unknown word, and suggests the nearest code or command', () => {
     expect(() => helpOf('NO_LEDER')).toThrow('did you mean NO_LEADER?');
     expect(() => helpOf('me')).toThrow('help takes nothing, the name of a command or the code of an error');
     expect(() => helpOf('ad_log')).toThrow('did you mean add_log?');
     expect(() => helpOf('x'.repeat(5000))).toThrow('help errors lists the codes');
   });
 
-  test('the name of a command: how it is typed, what it does, and what else is to know', () => {
+  test('shows the usage, summary and details of a command', () => {
     expect(renderHelp(helpOf('list'), style)).toBe(
       'list FROM [COUNT]\n  show the logs from this index on. COUNT is 10 where it is left out, at most\n  1000.',
     );

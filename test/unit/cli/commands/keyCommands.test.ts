@@ -23,7 +23,7 @@ test.each([
   ['get "a \\" \\\\ b" ', 'a " \\ b'],
   ['get -k', '-k'],
   ['get "--before"', '--before'],
-])('%j asks for %j', (line, key) => expect(parse(line)).toBe(key));
+])('%j is parsed into the key %j', (line, key) => expect(parse(line)).toBe(key));
 
 test.each([
   ['history color', { key: 'color', count: 10, before: null }],
@@ -31,7 +31,7 @@ test.each([
   ['history "my key" 1000 --before 17', { key: 'my key', count: 1000, before: 17 }],
   ['history color --before=17', { key: 'color', count: 10, before: 17 }],
   ['history 7 8', { key: '7', count: 8, before: null }],
-])('%j asks for %j', (line, words) => expect(parse(line)).toEqual(words));
+])('%j is parsed into %j', (line, words) => expect(parse(line)).toEqual(words));
 
 test.each([
   ...['get', 'get ', 'get my key', 'get "my key', 'get "my key"x', 'get ""', 'get --before 7'],
@@ -42,7 +42,7 @@ test.each([
   expect(() => parse(line)).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENT' }) as Error),
 );
 
-test('a line for exactly a key, whatever is in it, asks for that one', () => {
+test('the base64 lines of get and history round-trip any key', () => {
   for (const key of KEYS) {
     expect(parse(exactGetLine(key))).toBe(key);
     for (const before of [null, 17])

@@ -20,16 +20,19 @@ test.each([
   [4, 10, ['k4', 'k5'], 6],
   [6, 10, [], 6],
   [9, 10, [], 9],
-])('list %d %d of five', async (from, count, expected, next) => {
-  const list = await listLogs(await nodeWith(5), from, count);
-  expect(keys(list)).toEqual(expected);
-  expect(list.next).toBe(next);
-});
+])(
+  'list %d %d on five logs returns those in its range, and the next index',
+  async (from, count, expected, next) => {
+    const list = await listLogs(await nodeWith(5), from, count);
+    expect(keys(list)).toEqual(expected);
+    expect(list.next).toBe(next);
+  },
+);
 
 test.each([
   [2, ['k4', 'k5'], 6],
   [10, ['k1', 'k2', 'k3', 'k4', 'k5'], 6],
-])('tail %d of five', async (count, expected, next) => {
+])('tail %d on five logs returns the last ones, and the next index', async (count, expected, next) => {
   const list = await tailLogs(await nodeWith(5), count);
   expect(keys(list)).toEqual(expected);
   expect(list.next).toBe(next);
@@ -41,7 +44,7 @@ test('tail has the end of the log confirmed first, since a follower may not know
   expect(node.calls).toEqual([`get ${Number.MAX_SAFE_INTEGER}`, 'info', 'get 2']);
 });
 
-test('an answer has a bounded size, but one log at least', async () => {
+test('list and tail return at most LIST_BYTES_MAX, but at least one log', async () => {
   const large = await nodeWith(5, 'v'.repeat(LIST_BYTES_MAX / 3));
   expect(await listLogs(large, 1, 10)).toMatchObject({ logs: [{ index: 1 }, { index: 2 }], next: 3 });
   expect(await tailLogs(large, 10)).toMatchObject({ logs: [{ index: 4 }, { index: 5 }], next: 6 });
@@ -59,7 +62,7 @@ function trimTo(node: FakeNode, floor: number): void {
   jest.spyOn(node, 'getDb').mockReturnValue({ ...db, getEntry: () => ({ ...entries, get }) });
 }
 
-test('of a trimmed log tail shows what is left, and list from a forgotten log is refused', async () => {
+test('on a trimmed log tail returns the remaining logs, and list from a trimmed index fails', async () => {
   const node = await nodeWith(5);
   trimTo(node, 3);
   expect(await tailLogs(node, 10)).toMatchObject({ logs: [{ index: 4 }, { index: 5 }], next: 6 });
@@ -72,7 +75,7 @@ test('of a trimmed log tail shows what is left, and list from a forgotten log is
   expect(await tailLogs(node, 10)).toEqual({ logs: [], next: 6 });
 });
 
-test('following shows each log once, in order, and ends when it is told to', async () => {
+test('followLogs shows each log once, in order, until its signal is aborted', async () => {
   const node = await nodeWith(3);
   const seen: string[] = [];
   const end = new AbortController();

@@ -21,6 +21,6 @@ test.each([
   expect(nearestName(word, names)).toBe(name);
 });
 
-test.each(['nonsense', 'x', '', 'ls', '__proto__', 'select'])('%j is near nothing', (word) => {
+test.each(['nonsense', 'x', '', 'ls', '__proto__', 'select'])('no command is suggested for %j', (word) => {
   expect(nearestName(word, names)).toBeNull();
 });

@@ -75,7 +75,7 @@ async function settle(): Promise<void> {
 }
 
 describe('PipePrompt', () => {
-  test('each line gives its one line of JSON, exactly as DESIGN has it', async () => {
+  test('each line is answered with exactly one line of JSON', async () => {
     const pipe = new Pipe();
     pipe.input.end('add_log super test\nget_log 1\nget_log 2\nbad\nget_log x\n\n  \nadd_log last 1');
     await expect(pipe.prompt.ended).resolves.toBe('input-ended');
@@ -112,7 +112,7 @@ describe('PipePrompt', () => {
     expect(pipe.short).toEqual(['add_log a', 'add_log b', 'nonsense BAD_COMMAND', 'add_log c']);
   });
 
-  test('adds wait for no line; what reads the log waits for the adds before it', async () => {
+  test('adds start at once, and reads wait for the adds before them', async () => {
     const pipe = new Pipe();
     pipe.node.hold();
     pipe.input.write('add_log a 1\nget_log 1\nadd_log b 2\nlist 1 1\nadd_log c 3\n');
@@ -131,7 +131,7 @@ describe('PipePrompt', () => {
     expect(pipe.short).toEqual(['add_log a', 'get_log b', 'add_log b', 'list', 'add_log c']);
   });
 
-  test('info and status hold up no line, and tell how things are when their answer is due', async () => {
+  test('info and status block no line, and run when their answer is due', async () => {
     const pipe = new Pipe();
     pipe.node.hold();
     pipe.input.write('add_log a 1\ninfo\nadd_log b 2\nstatus\nadd_log c 3\n');
@@ -152,7 +152,7 @@ describe('PipePrompt', () => {
     expect(pipe.answers[1]?.result?.index).toBe(3);
   });
 
-  test('a read that waits for an add lacks no room because of the adds after it', async () => {
+  test('a read that waits for an add is not starved of memory by later adds', async () => {
     const pipe = new Pipe();
     pipe.node.hold();
     pipe.input.write('add_log first v\nget_log 1\n');
@@ -186,7 +186,7 @@ describe('PipePrompt', () => {
     );
   });
 
-  test('large values fill the room for commands before their number does', async () => {
+  test('large values exhaust the byte budget before the limit of commands is reached', async () => {
     const pipe = new Pipe();
     pipe.node.hold();
     for (let count = 0; count < 40; count++) pipe.input.write(`add_log k ${'v'.repeat(VALUE_BYTES_MAX)}\n`);
@@ -217,7 +217,7 @@ describe('PipePrompt', () => {
       return pipe;
     }
 
-    test('has a large answer made for it a little at a time, and no more read', async () => {
+    test('gets only the first pieces of a large answer, and no further reads start', async () => {
       const pipe = await pipeWithLargeLog();
       pipe.slow = true;
       pipe.input.write('get_log 1\n'.repeat(200));
@@ -229,7 +229,7 @@ describe('PipePrompt', () => {
       expect(pipe.node.calls).toHaveLength(read);
     });
 
-    test('gets all of it when it reads, whole and in order', async () => {
+    test('gets all answers, whole and in order, once it reads', async () => {
       const pipe = await pipeWithLargeLog();
       pipe.slow = true;
       pipe.input.end('get_log 1\nadd_log k v\nlist 1\nget_log 2\n');
@@ -240,7 +240,7 @@ describe('PipePrompt', () => {
       expect(pipe.answers[0]?.result?.log?.value.value === LARGE).toBe(true);
     });
 
-    test('does not stop others, however many such there are', async () => {
+    test('does not block other prompts, even if there are 32 such programs', async () => {
       const load = new CommandLoad();
       const unread = await Promise.all(Array.from({ length: 32 }, () => pipeWithLargeLog(load)));
       for (const pipe of unread) {
@@ -260,7 +260,7 @@ describe('PipePrompt', () => {
       for (const pipe of unread) pipe.output.destroy();
     });
 
-    test('and goes away holds nothing any more', async () => {
+    test('releases its bytes when it disconnects', async () => {
       const load = new CommandLoad();
       const first = await pipeWithLargeLog(load);
       first.slow = true;
@@ -276,7 +276,7 @@ describe('PipePrompt', () => {
     });
   });
 
-  test('answers of one turn are one write', async () => {
+  test('answers of one turn of the event loop are joined into one write', async () => {
     const pipe = new Pipe();
     pipe.node.hold();
     pipe.input.write('add_log k v\n'.repeat(100));
@@ -351,7 +351,7 @@ describe('PipePrompt', () => {
   });
 });
 
-describe('a line that was meant otherwise', () => {
+describe('a line with a CR, a semicolon or the name of a program', () => {
   async function answered(input: string): Promise<Pipe> {
     const pipe = new Pipe();
     pipe.input.end(input);
@@ -365,7 +365,7 @@ describe('a line that was meant otherwise', () => {
     ['a byte-order mark and empty lines', '\uFEFF\radd_log a 1\r\r  get_log 1\r'],
     ['a read first', 'info\radd_log a 1\r'],
     ['more bytes than a line may have', 'add_log a 1\r'.repeat(LINE_BYTES_MAX / 8)],
-  ])('a file with only CR as line ends, and %s, is refused by its cause', async (_what, input) => {
+  ])('a file with only CR as line ends, and %s, is refused with that cause', async (_what, input) => {
     const { answers, node } = await answered(input);
     expect(answers.map(({ error }) => error)).toEqual([
       {

@@ -8,7 +8,7 @@ function answered(name: string, error: RequestError): unknown {
   return JSON.parse(typeof pieces === 'string' ? pieces : Array.from(pieces).join(''));
 }
 
-test.each([0, 41])('a condition that failed has the last index, here %d', (lastIndex) => {
+test.each([0, 41])('the answer for CONDITION_FAILED has the last index %d', (lastIndex) => {
   const error = new ConditionFailedError(lastIndex, 'the log ends elsewhere');
   expect(answered('add_log_if', error)).toEqual({
     command: 'add_log_if',
@@ -17,11 +17,11 @@ test.each([0, 41])('a condition that failed has the last index, here %d', (lastI
   });
 });
 
-test('what is trimmed is told with the floor', () => {
+test('the answer for TRIMMED has the floor', () => {
   expect(answered('get_log', new TrimmedError(41))).toMatchObject({ error: { code: 'TRIMMED', floor: 41 } });
 });
 
-test('another error has its code and message alone', () => {
+test('the answer for any other error has only its code and message', () => {
   const error = new RequestError('NOT_FOUND', 'there is no log 2 yet');
   expect(answered('get_log', error)).toEqual({
     command: 'get_log',

@@ -12,7 +12,7 @@ async function linesOf(...chunks: (string | Buffer)[]): Promise<string[]> {
   return lines;
 }
 
-test('a record with a separator of lines in it is one line, on every version of Node.js', async () => {
+test('only LF ends a line, not U+2028, U+2029, NEL or CR', async () => {
   const record = JSON.stringify({ msg: 'no such file: a\u2028b\u2029c\u0085d\re' });
   expect(await linesOf(`${record}\n${record}`)).toEqual([record, record]);
 });
@@ -25,7 +25,7 @@ test('a line and its characters may be cut over chunks', async () => {
   ]);
 });
 
-test('a line may have any length, or is cut where it has more bytes than it may', async () => {
+test('a line has no length limit by default, and is cut above a given one', async () => {
   const long = 'x'.repeat(3 * 1024 * 1024);
   expect(await linesOf(`${long}\n`)).toEqual([long]);
   const stream = new PassThrough();

@@ -11,7 +11,7 @@ const terminal = (isTTY: boolean): { stream: NodeJS.WriteStream; written: () => 
 
 afterEach(() => jest.useRealTimers());
 
-test('says how much is done, and how long the rest takes at this speed', () => {
+test('describeProgress gives the share that is done, and the time left at this speed', () => {
   const of200 = { total: 200_000, unit: 'entries' };
   expect(describeProgress({ ...of200, done: 120_000, elapsed: 18_000 })).toBe(
     '120,000 of 200,000 entries, 60 %, 12 s left',
@@ -23,7 +23,7 @@ test('says how much is done, and how long the rest takes at this speed', () => {
   expect(grouped(1234567)).toBe('1,234,567');
 });
 
-test('at a terminal one line is drawn again and again, not too often, and taken away', () => {
+test('at a terminal the line is redrawn at a limited rate, and cleared before a note', () => {
   jest.useFakeTimers();
   const { stream, written } = terminal(true);
   const line = new ProgressLine(stream);
@@ -42,7 +42,7 @@ test('at a terminal one line is drawn again and again, not too often, and taken 
   expect(written()).toBe('');
 });
 
-test('elsewhere nothing is written but what is to stay', () => {
+test('without a terminal only notes are written', () => {
   jest.useFakeTimers();
   const { stream, written } = terminal(false);
   const line = new ProgressLine(stream);

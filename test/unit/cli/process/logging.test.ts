@@ -3,7 +3,7 @@ import { createLogger, WARN } from 'bunyan';
 import { boundedStream } from '../../../../src/cli/process/logging';
 import { LOG_BYTES_WAITING_MAX } from '../../../../src/limits';
 
-test('records that a slow reader leaves no room for are dropped, and counted by a record of the same kind', () => {
+test('records are dropped while the reader is slow, and a later record has their number', () => {
   const lines: string[] = [];
   let read = (): void => undefined;
   const slow = new Writable({

@@ -38,7 +38,7 @@ const info: NodeInfo = {
 const widest = (text: string): number => Math.max(...text.split('\n').map((line) => line.length));
 
 describe('an entry', () => {
-  test('a field a line, aligned, its time local with ms', () => {
+  test('is shown with one aligned field per line, and local time with ms', () => {
     expect(renderEntry(entry('two words'), WIDE)).toBe(
       [
         'index      12',
@@ -75,14 +75,14 @@ describe('an entry', () => {
     );
   });
 
-  test('colours only where they are wanted', () => {
+  test('has colours only if the style enables them', () => {
     expect(renderEntry(entry('v'), { columns: 80, color: true })).toContain('\x1b[');
     expect(renderEntry(entry('v'), { columns: 80, color: false })).not.toContain('\x1b');
   });
 });
 
 describe('info', () => {
-  test('says who leads, and a line for each peer, without its public key', () => {
+  test('shows the leader, and a line for each peer without its public key', () => {
     const text = renderInfo(info, WIDE);
     expect(text).toContain('node            0 (leader)\nleader          node 0\n');
     expect(text).toContain('peer 1 at 127.0.0.1:2001 connected, holds 12\n');
@@ -119,19 +119,19 @@ describe('info', () => {
     expect(text.replaceAll('\n', ' ')).toContain(problem);
   });
 
-  test('of a last log that is trimmed nobody knows when it was made', () => {
+  test('shows createdAt as unknown if the last log is trimmed', () => {
     const text = renderInfo({ ...info, createdAt: 0 }, WIDE);
     expect(text).toContain('createdAt       unknown: the last log is trimmed');
   });
 
-  test('of a trimmed log it says where it begins, of a whole one nothing', () => {
+  test('shows the floor only if the log is trimmed', () => {
     expect(renderInfo(info, WIDE)).not.toContain('floor');
     const text = renderInfo({ ...info, floor: 7 }, WIDE);
     expect(text).toContain('\nfloor           7 (trimmed: the log begins with 8)\n');
     expect(widest(renderInfo({ ...info, floor: 7 }, NARROW))).toBeLessThanOrEqual(40);
   });
 
-  test('an empty log and an unknown leader', () => {
+  test('shows an empty log and an unknown leader in words', () => {
     const text = renderInfo({ ...info, index: 0, createdAt: 0, leader: null }, WIDE);
     expect(text).toContain('createdAt       no log yet');
     expect(text).toContain('leader          none');
@@ -154,7 +154,7 @@ test('an error has its code, its message, and what to do', () => {
   );
 });
 
-test('small parts', () => {
+test('localTime, escapeControls, hostAndPort and wrap format their samples', () => {
   expect(localTime(CREATED_AT)).toBe('2026-11-05 04:03:02.007');
   expect(escapeControls('a\tb\u2028')).toBe('a\\x09b\\u2028');
   expect(hostAndPort('tcp://[::1]:2000/abcdef')).toBe('[::1]:2000');

@@ -10,7 +10,7 @@ const log = (index: number, value: string): LogEntry => ({
   log: { key: 'super', value: { value, nonce: 1 } },
 });
 
-test('logs, a line each, aligned; controls are shown, not sent', () => {
+test('a list has one aligned line per log, with control characters escaped', () => {
   const text = renderList({ logs: [log(9, 'two\x1b[2J words'), log(10, 'b')], next: 11 }, style(80));
   expect(text).toBe(
     ' 9  2026-11-05 04:03:02.007  super  two\\x1b[2J words\n10  2026-11-05 04:03:02.007  super  b',
@@ -34,7 +34,7 @@ const member: MemberStatus = {
   ...{ reachable: true, behind: 0, clockOffset: 0 },
 };
 
-test('status has a line a member: role, reachable, how far behind, clock', () => {
+test('status has one line per member, with role, reachability, lag and clock', () => {
   const text = renderStatus(
     [
       member,
@@ -58,7 +58,7 @@ test('status has a line a member: role, reachable, how far behind, clock', () =>
   ]);
 });
 
-test('status has the versions that a node reports, and the whole addresses where they have no room', () => {
+test('status shows the versions, and moves addresses that do not fit to the next line', () => {
   const gone = { ...member, role: 'follower' as const, reachable: false, behind: 3, clockOffset: null };
   const members = [
     { ...member, version: '0.3.0' },
@@ -94,7 +94,7 @@ test('status has the level of the cluster where it is above 0, below the members
   );
 });
 
-test('why a member is unreachable stands whole, below its line where that has no room', () => {
+test('status shows the whole reason why a member is unreachable, below its line if it does not fit', () => {
   const reason = 'its certificate is of another key than cluster.json has, or a proxy stands between the two';
   const members = [member, { ...member, node: 1, role: 'unknown' as const, reachable: false, reason }];
   const [first = '', second = '', ...below] = renderStatus(members, style(80)).split('\n');

@@ -30,14 +30,14 @@ function run(
   return runFileScript(script, args, env);
 }
 
-test('says how many entries, and the head hash', async () => {
+test('a script that succeeds prints the number of entries and the head hash', async () => {
   const given: unknown[] = [];
   const ending = await run(['--far-off', 'a file'], (file, values) => given.push(file, values['far-off']));
   expect(ending).toEqual({ status: 0, stdout: `1234 entries, head ${head.headHash}\nwritten` });
   expect(given).toEqual(['a file', true]);
 });
 
-test('with --json one line, in the shape of a command’s', async () => {
+test('with --json a script prints one line, in the format of a command’s answer', async () => {
   const { status, stdout } = await run(['a', '--json']);
   expect(status).toBe(0);
   const parsed: unknown = JSON.parse(stdout ?? '');
@@ -45,7 +45,7 @@ test('with --json one line, in the shape of a command’s', async () => {
 });
 
 test.each([[[]], [['']], [['a', 'b']], [['--nonsense', 'a']], [['--far-off=1', 'a']]])(
-  'wrong usage %j: status 2, nothing done',
+  'the wrong usage %j ends with status 2, and runs nothing',
   async (args) => {
     const work = jest.fn();
     expect(await run(args, work)).toMatchObject({
@@ -56,7 +56,7 @@ test.each([[[]], [['']], [['a', 'b']], [['--nonsense', 'a']], [['--far-off=1', '
   },
 );
 
-test('an option that npm took for itself: said, nothing done', async () => {
+test('an option that npm took for itself is reported, and nothing runs', async () => {
   const work = jest.fn();
   const ending = await run(['a'], work, {
     npm_lifecycle_event: 'copy',
@@ -82,7 +82,7 @@ test.each([
   [new BackupError('BACKUP_FOREIGN', 'a zip'), 9],
   [new BackupError('SAME_CLUSTER', 'same'), 10],
   [new BackupError('FILE_FAILED', 'no file'), 11],
-])('%s ends with %i, for people and as JSON', async (error, status) => {
+])('%s ends a script with status %i, as text and as JSON', async (error, status) => {
   const fail = (): void => {
     throw error;
   };

@@ -12,6 +12,6 @@ test.each([
   ],
   ['a trimmed log', { floor, logs: 400 }, '400 of them logs (101 to 500, trimmed up to 100)'],
   ['a log without one above its floor', { floor, logs: 0 }, '0 of them logs (trimmed up to 100)'],
-])('of %s', (_name, given, words) => {
+])('describes the number and range of the logs of %s', (_name, given, words) => {
   expect(logsInWords(given)).toBe(words);
 });

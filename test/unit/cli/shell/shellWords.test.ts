@@ -8,7 +8,7 @@ import {
 const parse = (...words: string[]): unknown => parseOneShot(words, {});
 const NOTHING_ELSE = { node: 0, json: false, follow: false, from: null, identity: null, help: false };
 
-test('options stand before the command, or after one that stores nothing', () => {
+test('options may precede the command, or follow one that stores nothing', () => {
   expect(parse('--json', '--node', '2', 'info')).toEqual({
     ...{ ...NOTHING_ELSE, node: 2, json: true },
     words: ['info'],
@@ -30,7 +30,7 @@ test('an option takes its value after = too', () => {
   });
 });
 
-test('what add_log stores is taken as it is', () => {
+test('the words after add_log are kept unchanged, even if they look like options', () => {
   expect(parse('--json', 'add_log', '--json', '--node', '-v')).toMatchObject({
     json: true,
     words: ['add_log', '--json', '--node', '-v'],
@@ -41,7 +41,7 @@ test('what add_log stores is taken as it is', () => {
   });
 });
 
-test('a trim says --yes, wherever it stands; nothing else does', () => {
+test('--yes is accepted at any position for trim, and refused for list', () => {
   for (const words of [
     ['trim', '7', '--yes'],
     ['--yes', 'trim', '7'],
@@ -53,7 +53,7 @@ test('a trim says --yes, wherever it stands; nothing else does', () => {
   expect(parse('add_log', 'key', '--yes')).toMatchObject({ words: ['add_log', 'key', '--yes'] });
 });
 
-test('npm’s own setting of --yes is a loss only to a trim that lacks it', () => {
+test('npm is suspected of taking --yes only for a trim without it', () => {
   expect(optionNames(['trim', '7'])).toContain('yes');
   expect(optionNames(['trim', '7', '--yes'])).not.toContain('yes');
   expect(optionNames(['info'])).not.toContain('yes');
@@ -95,7 +95,7 @@ test.each([
   );
 });
 
-test('of words that are refused it is known what they ask for, and how it is to be told', () => {
+test('shapeOf finds the command and --json even among refused arguments', () => {
   expect(shapeOf(['--jsn', '--json', 'info'])).toEqual({ words: ['info'], json: true });
   expect(shapeOf(['add_log', '--json'])).toEqual({ words: ['add_log', '--json'], json: false });
 });
@@ -108,7 +108,7 @@ test.each([
   expect(() => parse(...words)).toThrow(/^--(node|from) is given twice: give it once$/);
 });
 
-test('what needs no value may be said again, and what add_log stores is nobody’s option', () => {
+test('a flag may be repeated, and an option after add_log is no repetition', () => {
   expect(parse('--json', '--json', 'info')).toMatchObject({ json: true });
   expect(parse('--node', '1', 'add_log', '--node', '2')).toMatchObject({ node: 1 });
 });

@@ -9,22 +9,22 @@ async function read(...chunks: (string | Buffer)[]): Promise<string> {
   return valueFromInput(input, new AbortController().signal);
 }
 
-test('all of it is the value, its line ends too', async () => {
+test('the whole input is the value, including its line ends', async () => {
   const umlaut = Buffer.from('ü');
   expect(await read('two\r\nlines', umlaut.subarray(0, 1), umlaut.subarray(1), '\n')).toBe('two\r\nlinesü\n');
   expect(await read()).toBe('');
 });
 
-test('it may be as large as a value, and not larger', async () => {
+test('an input of VALUE_BYTES_MAX is accepted, and a longer one is TOO_LARGE', async () => {
   expect(await read(Buffer.alloc(VALUE_BYTES_MAX, 'v'))).toHaveLength(VALUE_BYTES_MAX);
   await expect(read(Buffer.alloc(VALUE_BYTES_MAX, 'v'), 'v')).rejects.toMatchObject({ code: 'TOO_LARGE' });
 });
 
-test('it must be UTF-8', async () => {
+test('an input that is not UTF-8 is refused', async () => {
   await expect(read(Buffer.from([0x61, 0xff]))).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
 });
 
-test('its user can end it', async () => {
+test('an aborted signal ends the reading, with an error that says nothing was stored', async () => {
   const end = new AbortController();
   const value = valueFromInput(new PassThrough(), end.signal);
   end.abort();

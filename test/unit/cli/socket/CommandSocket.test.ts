@@ -13,7 +13,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 const context = { node: new FakeNode() };
 const open = (): Promise<CommandSocket> => CommandSocket.open(directory, context, () => undefined);
 
-test('a second socket in a directory is refused while the first one is open, and then no more', async () => {
+test('a second socket in a directory is refused until the first one is stopped', async () => {
   const first = await open();
   await expect(open()).rejects.toMatchObject({ code: 'STORE_FAILED' });
   expect(existsSync(join(directory, SOCKET_NAME))).toBe(true);

@@ -58,7 +58,7 @@ test('nobody else can reach the socket, not even when it was only just bound', a
   expect(readdirSync(directory)).toEqual([NAME]);
 });
 
-describe('what stands in its place', () => {
+describe('when the socket’s path is occupied', () => {
   const socket = (): string => join(directory, NAME);
   const folder = (): string => join(directory, `${NAME}.new`);
   const elsewhere = (): string => join(directory, 'elsewhere');
@@ -78,7 +78,7 @@ describe('what stands in its place', () => {
       },
       `${NAME}.new`,
     ],
-  ])('%s is refused by code, in one line, and stays', async (_what, make, name) => {
+  ])('%s is refused with a one-line STORE_FAILED, and is kept', async (_what, make, name) => {
     make();
     const failure: unknown = await open().then(
       () => null,
@@ -101,7 +101,7 @@ describe('what stands in its place', () => {
     expect(lstatSync(join(other, NAME)).isSocket()).toBe(true);
   });
 
-  test('what killed processes left is replaced', async () => {
+  test('a socket or folder that an earlier process left is replaced', async () => {
     mkdirSync(folder(), 0o700);
     const left = createServer();
     servers.push(left);
@@ -111,7 +111,7 @@ describe('what stands in its place', () => {
     expect(readdirSync(directory)).toEqual([NAME]);
   });
 
-  test('a stop removes the socket, but nothing else in its place', async () => {
+  test('removeSocket removes a socket, but not a directory', async () => {
     await open();
     removeSocket(socket());
     removeSocket(socket());
@@ -122,7 +122,7 @@ describe('what stands in its place', () => {
   });
 });
 
-test('a directory that does not exist is told in one line', async () => {
+test('a missing directory fails with a one-line STORE_FAILED', async () => {
   await expect(open(join(directory, 'gone'))).rejects.toMatchObject({
     code: 'STORE_FAILED',
     message: expect.stringMatching(/^cannot make .*gone\/commands\.sock, .*: see that [^\n]*$/) as string,

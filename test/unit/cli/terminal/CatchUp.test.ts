@@ -1,6 +1,6 @@
 import { CatchUp } from '../../../../src/cli/terminal/CatchUp';
 
-test('a node that is far behind tells how far it is and how long the rest takes, from when it was first seen so', () => {
+test('a node that is far behind is described with its progress and the time left', () => {
   const catchUp = new CatchUp();
   expect(catchUp.describe(0, 9999, 0)).toBe('');
   expect(catchUp.describe(50_000, 150_000, 10_000)).toBe('catching up: 50,000 of 200,000 entries, 25 %');

@@ -28,13 +28,13 @@ describe('PromptHistory', () => {
     expect(statSync(file).mode & 0o777).toBe(0o600);
   });
 
-  test('takes back a mode that lets others read', () => {
+  test('makes a file that others can read private', () => {
     writeFileSync(file, 'info\n', { mode: 0o644 });
     new PromptHistory(file, unexpected).load();
     expect(statSync(file).mode & 0o777).toBe(0o600);
   });
 
-  test('is cut to its newest lines, and keeps no giant', () => {
+  test('cuts the file to its newest lines, and skips a line that is too long', () => {
     writeFileSync(file, Array.from({ length: HISTORY_LINES_MAX + 5 }, (_, at) => `line ${at}\n`).join(''));
     const history = new PromptHistory(file, unexpected);
     expect(history.load()).toHaveLength(HISTORY_LINES_MAX);
@@ -44,7 +44,7 @@ describe('PromptHistory', () => {
     expect(readFileSync(file, 'utf8')).not.toContain('xx');
   });
 
-  test('a file that cannot be written costs only the history, and is told once', () => {
+  test('reports a file that cannot be written once, and goes on without a history', () => {
     const failures: Error[] = [];
     const history = new PromptHistory(join(directory, 'missing', 'history'), (error) => failures.push(error));
     expect(history.load()).toEqual([]);
@@ -55,7 +55,7 @@ describe('PromptHistory', () => {
 });
 
 describe('completion', () => {
-  test('commands, then the keys of recent adds, newest first', () => {
+  test('offers commands, and after add_log the recent keys, newest first', () => {
     const keys = new RecentKeys();
     for (const line of [
       'add_log super 1',
@@ -72,7 +72,7 @@ describe('completion', () => {
     expect(complete('get_log 1', keys)).toEqual([[], 'get_log 1']);
   });
 
-  test('a bounded number of keys', () => {
+  test('keeps at most RECENT_KEYS_MAX keys', () => {
     const keys = new RecentKeys();
     for (let count = 0; count < 2 * RECENT_KEYS_MAX; count++) keys.note(`add_log k${count} v`);
     expect(keys.startingWith('')).toHaveLength(RECENT_KEYS_MAX);

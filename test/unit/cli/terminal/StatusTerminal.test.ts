@@ -63,11 +63,11 @@ async function paste(text: string): Promise<string[]> {
   return settled();
 }
 
-test('it stands under the line being typed, and the cursor in that line', async () => {
+test('the status line is below the line being typed, and the cursor stays in that line', async () => {
   expect(await type('get_log 12\x7f')).toEqual(['enter command > get_log 1|', 'the status']);
 });
 
-test('one that changes is drawn in the same row; one that does not is not drawn again', async () => {
+test('a changed status is redrawn in its row, and an unchanged one is not redrawn', async () => {
   await type('get');
   status('another status');
   expect(await settled()).toEqual(['enter command > get|', 'another status']);
@@ -77,7 +77,7 @@ test('one that changes is drawn in the same row; one that does not is not drawn 
   expect(screen.written).toHaveLength(length);
 });
 
-test('an answer and a notice stand above the line, and of the status nothing is left behind', async () => {
+test('answers and notices appear above the prompt, and leave no old status behind', async () => {
   await type('nonsense\rget_log 1');
   prompt.notify('node 1 was killed');
   expect(await settled()).toEqual([
@@ -94,7 +94,7 @@ test('an answer and a notice stand above the line, and of the status nothing is 
   ]);
 });
 
-test('at the end of the screen all goes up for it', async () => {
+test('at the bottom of the screen the text scrolls up for the status line', async () => {
   for (let line = 1; line <= 2 * ROWS; line++) prompt.notify(`notice ${line}`);
   const shown = await type('x');
   expect(shown).toHaveLength(ROWS);
@@ -104,7 +104,7 @@ test('at the end of the screen all goes up for it', async () => {
 test.each([
   ['typed', type],
   ['pasted', paste],
-])('it stands under all rows of a long line that is %s, wherever in it the cursor is', async (_how, give) => {
+])('the status stays below all rows of a long %s line, wherever the cursor is', async (_how, give) => {
   const rows = [
     'enter command > add_log key a long line ',
     'that goes over three rows of a terminal ',
@@ -124,16 +124,19 @@ test.each([
   ['typed', type, 3],
   ['pasted', paste, 1],
   ['pasted', paste, 3],
-])('a row that is just filled, %s: the next key stands in the next one', async (_how, give, rows) => {
-  const text = 'x'.repeat(rows * COLUMNS - 'enter command > '.length);
-  await give(text);
-  const all = `enter command > ${text}`;
-  const filled = Array.from({ length: rows }, (_, row) => all.slice(row * COLUMNS, (row + 1) * COLUMNS));
-  expect(await type('y')).toEqual([...filled, 'y|', 'the status']);
-  expect(await type('\x7f')).toEqual([...filled, '| ', 'the status']);
-});
+])(
+  'after a %s text has exactly filled a row, the next key appears in the next row',
+  async (_how, give, rows) => {
+    const text = 'x'.repeat(rows * COLUMNS - 'enter command > '.length);
+    await give(text);
+    const all = `enter command > ${text}`;
+    const filled = Array.from({ length: rows }, (_, row) => all.slice(row * COLUMNS, (row + 1) * COLUMNS));
+    expect(await type('y')).toEqual([...filled, 'y|', 'the status']);
+    expect(await type('\x7f')).toEqual([...filled, '| ', 'the status']);
+  },
+);
 
-test('a key that comes at once with a paste that fills rows', async () => {
+test('a cursor key that arrives with a paste of full rows keeps the screen intact', async () => {
   const text = 'x'.repeat(2 * COLUMNS - 'enter command > '.length);
   prompt.notify('a notice');
   const [notice, ...shown] = await paste(`${text}${HOME}`);
@@ -142,13 +145,13 @@ test('a key that comes at once with a paste that fills rows', async () => {
   expect(shown.slice(2)).toEqual([' ', 'the status']);
 });
 
-test('what is pasted inside a line stands where the cursor is', async () => {
+test('text that is pasted inside a line is inserted at the cursor', async () => {
   await type('get1');
   await paste('\x1b[D');
   expect(await paste('_log ')).toEqual(['enter command > get_log |1', 'the status']);
 });
 
-test('history and completion', async () => {
+test('history and completion leave exactly one status line, below the prompt', async () => {
   await type('nonsense\r');
   expect((await paste(UP)).slice(-2)).toEqual(['enter command > nonsense|', 'the status']);
   await type(`${'\x7f'.repeat(8)}i`);
@@ -163,7 +166,7 @@ test('history and completion', async () => {
   expect(shown.filter((row) => row.includes('the status'))).toEqual(['the status']);
 });
 
-test('after a change of the width it is drawn for the new one', async () => {
+test('the status is redrawn for the new width after a resize', async () => {
   prompt.showStatus(({ columns }) => `${columns} columns`);
   await type('get');
   screen.resize(60);
@@ -173,7 +176,7 @@ test('after a change of the width it is drawn for the new one', async () => {
 test.each([
   ['exit', 'exit\r', 'enter command > exit'],
   ['Ctrl-C twice', `${CTRL_C}${CTRL_C}`, 'Ctrl-C again, Ctrl-D or exit stops the'],
-])('%s takes it away for good', async (_name, keys, first) => {
+])('%s removes the status line for good', async (_name, keys, first) => {
   await type(keys);
   await expect(prompt.ended).resolves.toBe('exit');
   status('too late');

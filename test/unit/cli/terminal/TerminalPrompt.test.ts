@@ -68,7 +68,7 @@ describe('TerminalPrompt', () => {
     rmSync(directory, { recursive: true });
   });
 
-  test('a line is answered for people, above the next prompt', async () => {
+  test('an answer is formatted for people, above the next prompt', async () => {
     const text = await terminal.type('add_log super two words\r');
     expect(text).toMatch(/index +1\nkey +super\nvalue +two words\n[^]*enter command > /);
   });
@@ -82,7 +82,7 @@ describe('TerminalPrompt', () => {
     expect(await terminal.type(line)).toMatch(/Nothing is stored yet/);
   });
 
-  test('Ctrl-Z gives the terminal back and stops the job; then the line being typed is there again', async () => {
+  test('Ctrl-Z restores the terminal and stops the job, and the typed line returns afterwards', async () => {
     await terminal.type('get_log 7');
     terminal.job.length = 0;
     await terminal.type(CTRL_Z);
@@ -121,7 +121,7 @@ describe('TerminalPrompt', () => {
     );
   });
 
-  test('the leader and its changes are told in one line each', async () => {
+  test('the leader and each change of it are shown in one line', async () => {
     jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] });
     try {
       const watched = new Terminal(directory);
@@ -142,7 +142,7 @@ describe('TerminalPrompt', () => {
     }
   });
 
-  test('Ctrl-C clears the line; a key after it, and the next one clears again', async () => {
+  test('Ctrl-C clears the line, and does not exit if another key came since the last one', async () => {
     await terminal.type(`add_log a 1${CTRL_C}`);
     await terminal.type(`x${CTRL_C}`);
     const text = await terminal.type('get_log 1\r');
@@ -150,7 +150,7 @@ describe('TerminalPrompt', () => {
     expect(terminal.node.calls).toEqual(['get 1']);
   });
 
-  test('tail shows what follows until a key is pressed, which does nothing else', async () => {
+  test('tail shows new logs until a key is pressed, and that key is not typed', async () => {
     await terminal.type('add_log old 1\rtail\r');
     const shown = async (key: string): Promise<string> => {
       await terminal.node.logApi.push(key, { value: 'v' });
@@ -184,19 +184,19 @@ describe('TerminalPrompt', () => {
     expect(terminal.node.calls.at(-1)).toBe('push a');
   });
 
-  test('a separator of lines in a paste is part of its line, on every version of Node.js', async () => {
+  test('a pasted U+2028 or U+2029 stays part of its line', async () => {
     await terminal.type('add_log k a\u2028b\u2029c\r');
     expect(terminal.node.entries.map(({ log }) => log.value.value)).toEqual(['a\u2028b\u2029c']);
   });
 
-  test('a key may stand in quotes; quotes around a value are stored, and that is told', async () => {
+  test('quotes around a key are removed; those around a value are stored, with a notice', async () => {
     expect(await terminal.type('add_log "my key" "my value"\r')).toMatch(
       /key +my key\nvalue +"my value"\n[^]*the quotes are part of the value/,
     );
     expect(await terminal.type('add_log k {"a": "b"}\r')).not.toContain('the quotes are part');
   });
 
-  test('a command after a semicolon is stored as part of the value, and that is told', async () => {
+  test('a command after a semicolon is stored as part of the value, with a warning', async () => {
     expect(await terminal.type('add_log a 1; info\r')).toMatch(/value +1; info\n[^]*stored as one value/);
   });
 
@@ -213,7 +213,7 @@ describe('TerminalPrompt', () => {
     await expect(terminal.prompt.ended).resolves.toBe('exit');
   });
 
-  test('a tail with more lines behind it does not follow', async () => {
+  test('a tail does not follow if more lines are waiting', async () => {
     expect(await terminal.type('tail\rinfo\r')).not.toContain('press any key');
   });
 

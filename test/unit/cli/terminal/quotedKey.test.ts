@@ -8,7 +8,7 @@ test.each([
   ['add_log_if_key 0 `my key` v', '`my', 'add_log_if_key 0 "my key" v'],
   ["add_log 'tis true", "'tis", 'add_log "KEY" VALUE'],
   [`add_log 'k' ${'v'.repeat(1000)}`, "'k'", `add_log "k" ${'v'.repeat(40)}…`],
-])('%j is in doubt, and the right spelling is shown', (line, key, right) => {
+])('%j gets a warning that shows the right spelling', (line, key, right) => {
   const doubt = doubtAboutKey(line);
   expect(doubt).toContain(`the key would be  ${key}  `);
   expect(doubt).toContain(`:  ${right}  `);
@@ -22,6 +22,6 @@ test.each([
   'add_log_if x “a” v',
   'get “my key”',
   '',
-])('%j is not', (line) => {
+])('%j gets no warning', (line) => {
   expect(doubtAboutKey(line)).toBeNull();
 });

@@ -99,7 +99,7 @@ test('files that cannot be used are refused with what to do', async () => {
   expect(await refusal({})).toBe('it was opened');
 });
 
-test('one that soon expires is a problem, until it is renewed', async () => {
+test('a certificate that expires soon, or has expired, is reported as a problem', async () => {
   renew('short', 365);
   await open();
   const now = Date.now();

@@ -7,7 +7,7 @@ import { makeNodeCertificate } from '../../../../src/transport/tls/NodeCertifica
 
 const MAX = 3;
 
-test('of those who never end their handshake the oldest is closed for each that is too many; who ended it is not', async () => {
+test('one handshake too many closes the oldest unfinished one, and no established connection', async () => {
   const { tlsOptions } = makeNodeCertificate(generateKeyPair().secretKey);
   const { cert, key } = tlsOptions;
   const server = createServer({ cert, key }, (_request, answer) => answer.write('begun'));

@@ -25,8 +25,8 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-describe('a file of tokens that a node looks at again and again', () => {
-  test('need not be there yet', async () => {
+describe('a token file that a node polls', () => {
+  test('may be created after the start', async () => {
     await tokens.open();
     expect(tokens.scopesOf('given')).toContain('admin');
     writeTokens(path, ['read']);
@@ -35,7 +35,7 @@ describe('a file of tokens that a node looks at again and again', () => {
     expect(tokens.scopesOf('given')).toContain('admin');
   });
 
-  test('takes its tokens with it when it is removed, and not the one that is given', async () => {
+  test('revokes its tokens when it is removed, but not the token of the constructor', async () => {
     writeTokens(path, ['read']);
     await tokens.open();
     rmSync(path);
@@ -45,7 +45,7 @@ describe('a file of tokens that a node looks at again and again', () => {
     expect(unreadable).toEqual([]);
   });
 
-  test('leaves what it had while it cannot be read, which is told once', async () => {
+  test('keeps its last tokens while it is unreadable, and that is reported once', async () => {
     writeTokens(path, ['read']);
     await tokens.open();
     writeFileSync(path, 'half of a fi');
@@ -60,7 +60,7 @@ describe('a file of tokens that a node looks at again and again', () => {
   });
 });
 
-test('a file of the same length in its place is another', async () => {
+test('a token file that is replaced by one of the same length is read again', async () => {
   writeTokens(path, ['read']);
   await tokens.open();
   const sha256 = hashToken('another').toString('hex');
@@ -70,7 +70,7 @@ test('a file of the same length in its place is another', async () => {
   expect([tokens.scopesOf('token-of-read'), tokens.scopesOf('another')]).toEqual([null, ['read']]);
 });
 
-test('a file that cannot even be looked at leaves what it had too, and is told once', async () => {
+test('a token file whose stat fails keeps its last tokens, and that is reported once', async () => {
   const inside = join(directory, 'inside');
   mkdirSync(inside);
   writeTokens(join(inside, 'tokens.json'), ['read']);
@@ -85,19 +85,19 @@ test('a file that cannot even be looked at leaves what it had too, and is told o
   deeper.close();
 });
 
-describe('what a file of tokens may not hold', () => {
+describe('readTokenFile', () => {
   const stored = { sha256: hashToken('a').toString('hex'), scopes: ['read'] as const };
   test.each<[string, object[]]>([
     ['a token without a scope', [{ ...stored, scopes: [] }]],
     ['a scope that there is not', [{ ...stored, scopes: ['write'] }]],
     ['a field that there is not', [{ ...stored, expires: 1 }]],
     ['too many tokens', Array.from({ length: TOKENS_MAX + 1 }, () => stored)],
-  ])('%s', (_, list) => {
+  ])('refuses %s with BAD_KEY', (_, list) => {
     writeFileSync(path, JSON.stringify({ tokens: list }), { mode: 0o600 });
     expect(() => readTokenFile(path)).toThrow(expect.objectContaining({ code: 'BAD_KEY' }) as Error);
   });
 
-  test('as many as it may hold are read', () => {
+  test('accepts TOKENS_MAX tokens', () => {
     writeFileSync(path, formatTokenFile(Array.from({ length: TOKENS_MAX }, () => stored)), { mode: 0o600 });
     expect(readTokenFile(path)).toHaveLength(TOKENS_MAX);
   });
@@ -108,7 +108,7 @@ function ask(known: Tokens, authorization: string, scope: Scope): void {
   new Authority(known).check({ headers: { authorization }, socket: new Socket() }, scope);
 }
 
-test('a token has 256 bits, and comes as clients write it', () => {
+test('a new token has 256 bits, and Bearer is accepted in any case and with extra spaces', () => {
   const token = drawToken();
   expect(Buffer.from(token, 'base64url')).toHaveLength(32);
   for (const drawn of [token, 'a.b~c+d/e-f==']) {
@@ -122,7 +122,7 @@ test.each([
   ['Bearer nobody', 401, 'error="invalid_token"'],
   ['Bearer given and more', 401, 'realm'],
   ['Bearer token-of-read', 403, 'scope="append"'],
-])('%s is told what it lacks', async (authorization, status, challenge) => {
+])('%s is refused with its status and a challenge', async (authorization, status, challenge) => {
   writeTokens(path, ['read']);
   await tokens.open();
   expect(() => ask(tokens, authorization, 'append')).toThrow(
@@ -133,7 +133,7 @@ test.each([
   );
 });
 
-describe('what a connection was let in with', () => {
+describe('the cached authorization of a connection', () => {
   const socket = new Socket();
   let authority: Authority;
   const asked = (authorization: string, scope: Scope = 'read'): string => {
@@ -150,7 +150,7 @@ describe('what a connection was let in with', () => {
     authority = new Authority(tokens);
   });
 
-  test('is known again, and allows no more than it did', () => {
+  test('is reused without hashing, and grants only its own scopes', () => {
     const hashed = jest.spyOn(tokens, 'scopesOf');
     for (let request = 0; request < 3; request++) expect(asked('Bearer token-of-read')).toBe('let in');
     expect(asked('Bearer token-of-read', 'append')).toBe('FORBIDDEN');
@@ -161,7 +161,7 @@ describe('what a connection was let in with', () => {
     expect(asked('')).toBe('UNAUTHENTICATED');
   });
 
-  test('ends with its token', async () => {
+  test('is dropped when its token is revoked', async () => {
     expect(asked('Bearer token-of-read')).toBe('let in');
     writeTokens(path, ['append']);
     await tokens['look']();

@@ -32,14 +32,17 @@ describe('tokens', () => {
     ['read', { '/v1/log': 200, '/v1/info': 200, '/v1/status': 200 }, 403],
     ['append', { '/v1/log': 403, '/v1/info': 403, '/v1/status': 403 }, 201],
     ['admin', { '/v1/log': 200, '/v1/info': 200, '/v1/status': 200 }, 201],
-  ] as const)('one with the scope %s', async (scope, reads, appends) => {
-    const headers = { authorization: `Bearer token-of-${scope}` };
-    for (const [path, status] of Object.entries(reads))
-      expect((await opened.fetch(path, { headers })).status).toBe(status);
-    const answer = await opened.post({ key: 'a', value: '1' }, headers);
-    expect(answer.status).toBe(appends);
-    if (appends === 403) expect(answer.headers.get('www-authenticate')).toContain('insufficient_scope');
-  });
+  ] as const)(
+    'a token with the scope %s may read or append only as that scope allows',
+    async (scope, reads, appends) => {
+      const headers = { authorization: `Bearer token-of-${scope}` };
+      for (const [path, status] of Object.entries(reads))
+        expect((await opened.fetch(path, { headers })).status).toBe(status);
+      const answer = await opened.post({ key: 'a', value: '1' }, headers);
+      expect(answer.status).toBe(appends);
+      if (appends === 403) expect(answer.headers.get('www-authenticate')).toContain('insufficient_scope');
+    },
+  );
 
   test.each(['', 'Bearer nobody', 'Basic dG9rZW4=', 'Bearer'])(
     '%p is 401, with a challenge',
@@ -53,14 +56,14 @@ describe('tokens', () => {
     },
   );
 
-  test('probes and the document need none, and every other path has one', async () => {
+  test('probes and the OpenAPI document need no token, and a log needs one', async () => {
     const headers = { authorization: '' };
     for (const path of ['/livez', '/readyz', '/openapi.json'])
       expect((await opened.fetch(path, { headers })).status).toBe(200);
     expect((await opened.fetch('/v1/log/1', { headers })).status).toBe(401);
   });
 
-  test('a file that changes is read again: a token that is taken out is out', async () => {
+  test('a token that is removed from the file stops working without a restart', async () => {
     writeTokens(opened.tokensFile, ['read']);
     while ((await opened.fetch('/v1/info')).status === 200) await pause(50);
     const headers = { authorization: 'Bearer token-of-read' };
@@ -71,7 +74,7 @@ describe('tokens', () => {
 describe('a file of tokens', () => {
   beforeEach(async () => (opened = await OpenedDoor.open()));
 
-  test('that others can read, or that is none, ends the start', async () => {
+  test('fails the start if others can read it, or if it is malformed', async () => {
     chmodSync(opened.tokensFile, 0o644);
     await expect(OpenedDoor.open({ tokensFile: opened.tokensFile })).rejects.toMatchObject({
       code: 'BAD_KEY',
@@ -81,7 +84,7 @@ describe('a file of tokens', () => {
     await expect(OpenedDoor.open({ tokensFile: opened.tokensFile })).rejects.toThrow(/64 hex digits/);
   });
 
-  test('the one that the demo’s nodes share is made once, for its owner alone', () => {
+  test('for the demo’s shared token is made once, and only its owner can read it', () => {
     const directory = mkdtempSync(join(tmpdir(), 'mokka-token-'));
     const path = join(directory, 'token');
     const token = sharedToken(path);
@@ -108,7 +111,7 @@ describe('where a request comes from', () => {
     expect(await statusOf('/livez', { host })).toBe(status);
   });
 
-  test('a listed origin is let in, another reads nothing', async () => {
+  test('only a listed origin gets the CORS headers', async () => {
     const listed = await opened.fetch('/v1/info', { headers: { origin: ORIGIN } });
     expect(listed.headers.get('access-control-allow-origin')).toBe(ORIGIN);
     expect(listed.headers.get('access-control-expose-headers')).toContain('Mokka-Since');
@@ -117,7 +120,7 @@ describe('where a request comes from', () => {
     expect(other.headers.has('access-control-allow-origin')).toBe(false);
   });
 
-  test('a browser that asks before is told what may be sent', async () => {
+  test('a preflight request gets the allowed methods and headers without a token', async () => {
     const ask = { origin: ORIGIN, 'access-control-request-method': 'POST', authorization: '' };
     const answer = await opened.fetch('/v1/log', { method: 'OPTIONS', headers: ask });
     expect(answer.status).toBe(204);
@@ -146,13 +149,13 @@ describe('paths and methods', () => {
     expect(await answer.json()).toMatchObject({ code: 'BAD_COMMAND' });
   });
 
-  test('an address that others reach is refused without TLS, unless it is said to be meant', async () => {
+  test('a public address without TLS is refused, unless plain is set', async () => {
     await expect(OpenedDoor.open({ host: '0.0.0.0' })).rejects.toMatchObject({ code: 'BAD_CONFIG' });
     const plain = await OpenedDoor.open({ host: '0.0.0.0', plain: true });
     await plain.close();
   });
 
-  test('a port that is taken is told as such', async () => {
+  test('a taken port fails the start with PORT_TAKEN', async () => {
     const port = Number(new URL(opened.door.address).port);
     await expect(OpenedDoor.open({ port })).rejects.toMatchObject({
       code: 'PORT_TAKEN',

@@ -43,7 +43,7 @@ test.each([
   ['GET', 'http://10.0.0.1:2100/v1/log/3?a=1', getOne, { index: '3' }, { a: '1' }],
   ['GET', '/', root, {}, {}],
   ['GET', 'http://10.0.0.1:2100', root, {}, {}],
-])('%s %s', (method, target, route, path, query) => {
+])('%s %s finds its route, path values and query', (method, target, route, path, query) => {
   const asked = table.find(method, target);
   expect(asked.route).toBe(route);
   expect([asked.path, { ...asked.query }]).toEqual([path, query]);
@@ -62,14 +62,14 @@ test.each([
   '//v1/log',
   '/V1/log',
   'ftp://h/v1/log',
-])('there is no path %p', (target) => {
+])('%p is refused as an unknown path', (target) => {
   const { route } = table.find('GET', target);
   expect(route.scope).toBeNull();
   expect(() => route.serve(undefined as never, undefined as never)).toThrow(/no such path/);
 });
 
 test.each(['/v1/log/%ff', '/v1/keys/%', '/v1/keys/%ff', '/v1/keys/%c3%28/log', '/v1/keys/%zz'])(
-  'percents in %p stand for no text',
+  'the invalid percent-encoding in %p is BAD_ARGUMENT',
   (target) => {
     const { route } = table.find('GET', target);
     expect(() => route.serve(undefined as never, undefined as never)).toThrow(
@@ -78,7 +78,7 @@ test.each(['/v1/log/%ff', '/v1/keys/%', '/v1/keys/%ff', '/v1/keys/%c3%28/log', '
   },
 );
 
-test('a method that a path does not take is told those that it takes', () => {
+test('a wrong method is 405, with the allowed ones', () => {
   for (const [target, allow] of [
     ['/v1/log', 'GET, HEAD, POST'],
     ['/v1/log/1', 'GET, HEAD'],
@@ -90,7 +90,7 @@ test('a method that a path does not take is told those that it takes', () => {
   }
 });
 
-test('a query cannot name what every object has', () => {
+test('__proto__ and constructor are ordinary names in a query', () => {
   const { query } = table.find('GET', '/v1/log?__proto__=1&constructor=2');
   expect(Object.entries(query)).toEqual([
     ['__proto__', '1'],

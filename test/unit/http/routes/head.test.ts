@@ -10,7 +10,7 @@ test.each([
   ['wait=50', 'application/json'],
   ['follow=sse', 'text/event-stream'],
   ['follow=ndjson', 'application/x-ndjson'],
-])('HEAD with %s is answered at once, and keeps no place', async (asked, type) => {
+])('HEAD with %s is answered at once, and keeps no slot', async (asked, type) => {
   opened.node.leavePlaces(2);
   for (let times = 0; times < 5; times++) {
     const answer = await head(`/v1/log?from=1&${asked}`);
@@ -19,7 +19,7 @@ test.each([
   }
 });
 
-test('HEAD of a stream that cannot be has the status of GET', async () => {
+test('HEAD of a stream that would be refused has the status of GET', async () => {
   opened.node.floor = 3;
   expect((await head('/v1/log?from=1&follow=sse')).status).toBe(410);
   expect((await head('/v1/log?from=1&follow=none')).status).toBe(400);

@@ -9,7 +9,7 @@ async function bodyOf(answer: Response): Promise<Record<string, unknown>> {
   return (await answer.json()) as Record<string, unknown>;
 }
 
-test('the last log of a key, whatever its text; it is kept nowhere', async () => {
+test('GET /v1/keys/KEY returns the last log of any key, with no-store', async () => {
   for (const key of KEYS) for (const value of ['old', 'last']) opened.node.add(key, value);
   for (const [at, key] of KEYS.entries()) {
     const answer = await opened.fetch(`/v1/keys/${encodeURIComponent(key)}`);
@@ -18,7 +18,7 @@ test('the last log of a key, whatever its text; it is kept nowhere', async () =>
   }
 });
 
-test('the logs of a key, the latest first, and how to go on', async () => {
+test('GET /v1/keys/KEY/log returns pages of the key’s logs, the latest first', async () => {
   for (let at = 0; at < 7; at++) opened.node.add(at % 2 === 0 ? 'a/b' : 'other', String(at));
   const first = await opened.fetch('/v1/keys/a%2Fb/log?limit=3');
   expect(first.headers.get('cache-control')).toBe('no-store');
@@ -39,12 +39,12 @@ test.each([
   [400, 'BAD_ARGUMENT', '/v1/keys/a/log?before=0'],
   [404, 'BAD_COMMAND', '/v1/keys/'],
   [404, 'BAD_COMMAND', '/v1/keys/a/b'],
-])('%d %s: %s', async (status, code, path) => {
+])('%d %s is the answer to GET %s', async (status, code, path) => {
   const answer = await opened.fetch(path);
   expect([answer.status, (await bodyOf(answer))['code']]).toEqual([status, code]);
 });
 
-test('it takes the scope read', async () => {
+test('both routes of a key need the scope read', async () => {
   opened.node.add('a', '1');
   for (const [token, status] of [
     ['read', 200],
@@ -57,7 +57,7 @@ test('it takes the scope read', async () => {
     }
 });
 
-test('a log is stored only behind the last one of its key, where it asks for that', async () => {
+test('a push with ifKeyLast is stored only if that is the key’s last index', async () => {
   const push = (value: string, ifKeyLast: string): Promise<Response> =>
     opened.post({ key: 'a', value }, { 'mokka-if-key-last': ifKeyLast });
   expect((await push('1', '0')).status).toBe(201);

@@ -37,7 +37,7 @@ describe('a push', () => {
     expect(answer.headers.get('cache-control')).toBe('no-store');
   });
 
-  test('who has no token learns nothing of the log, not even how far it is', async () => {
+  test('an answer to a request without a valid token has no Mokka-Since', async () => {
     for (const path of ['/livez', '/readyz', '/openapi.json', '/v1/info']) {
       const answer = await opened.fetch(path, { headers: { authorization: 'Bearer none' } });
       expect([path, answer.headers.has('mokka-since')]).toEqual([path, false]);
@@ -53,14 +53,14 @@ describe('a push', () => {
   test.each([
     ['the same session and nonce', { ...SESSION, 'mokka-since': 'mark-0' }],
     ['the same Idempotency-Key', { 'idempotency-key': 'a1b2' }],
-  ])('tried again with %s is the first one', async (_name, headers) => {
+  ])('that is repeated with %s is stored once, and returns the first entry', async (_name, headers) => {
     const first = await (await opened.post(LOG, headers)).json();
     const again = await opened.post(LOG, headers);
     expect([again.status, await again.json()]).toEqual([201, first]);
     expect(opened.node.log).toHaveLength(1);
   });
 
-  test('an Idempotency-Key is a session of its own, quoted or not; another key is another', async () => {
+  test('gets the same session from an Idempotency-Key with or without quotes, and another from another key', async () => {
     for (const key of ['k', '"k"', 'other']) await opened.post(LOG, { 'idempotency-key': key });
     const [one, quoted, other] = opened.node.pushes.map(({ options }) => options.session);
     expect(one).toMatch(/^[0-9a-f]{16}$/);
@@ -87,7 +87,7 @@ describe('a push', () => {
     ['a field that there is not', {}, { ...LOG, ttl: 1 }],
     ['what is no JSON', {}, '{'],
     ['what is not UTF-8', {}, null],
-  ])('%s is 400', async (_name, headers, body) => {
+  ])('with %s is 400', async (_name, headers, body) => {
     const answer = await opened.fetch('/v1/log', {
       method: 'POST',
       body:
@@ -117,7 +117,7 @@ describe('a push', () => {
     ['HISTORIES_DIFFER', 503, '1'],
     ['UNKNOWN_OUTCOME', 504, null],
     ['TOO_LARGE', 413, null],
-  ] as const)('%s is %d', async (code, status, retryAfter) => {
+  ] as const)('that fails with %s is %d', async (code, status, retryAfter) => {
     opened.node.fails = code;
     const answer = await opened.post(LOG);
     expect([answer.status, answer.headers.get('retry-after')]).toEqual([status, retryAfter]);
@@ -136,7 +136,7 @@ describe('lines of pushes', () => {
   const post = (lines: string, headers: Record<string, string> = {}): Promise<Response> =>
     opened.post(lines, { 'content-type': 'application/x-ndjson', ...headers });
 
-  test('each is answered in its order, as a pipe answers', async () => {
+  test('are answered in their order, in the format of a pipe’s answers', async () => {
     const line = JSON.stringify({ ...LOG, session: '00000000000000aa', nonce: 3, since: 'mark-0' });
     const answer = await post(
       `${line}\nnonsense\n\n${line}\n{"key":"b","value":"2","ifLast":9}\n{"key":"c","value":"3"}`,
@@ -176,7 +176,7 @@ describe('reading', () => {
     for (const value of ['1', '2', '3']) opened.node.add('a', value);
   });
 
-  test('an entry may be kept, and is asked for each time: its ETag is its hash', async () => {
+  test('an entry has its hash as ETag, must be revalidated, and is 304 if the tag matches', async () => {
     const answer = await opened.fetch('/v1/log/2');
     const etag = `"${opened.node.log[1]?.hash ?? ''}"`;
     expect(await answer.json()).toEqual(opened.node.log[1]);
@@ -187,13 +187,13 @@ describe('reading', () => {
     expect([again.status, await again.text()]).toEqual([304, '']);
   });
 
-  test('what is not there is 404, and not kept', async () => {
+  test('a missing log is 404, with no-store', async () => {
     const answer = await opened.fetch('/v1/log/4');
     expect([answer.status, answer.headers.get('cache-control')]).toEqual([404, 'no-store']);
     expect((await problemOf(answer))['code']).toBe('NOT_FOUND');
   });
 
-  test('a full page never changes; one that is not says whether there is more', async () => {
+  test('a full page has an ETag; a partial one has upToDate and no-store', async () => {
     const full = await opened.fetch('/v1/log?from=2&limit=2');
     expect(await full.json()).toEqual({ logs: opened.node.log.slice(1), next: 4 });
     expect(full.headers.get('etag')).toBe(`"${opened.node.log[2]?.hash ?? ''}"`);
@@ -243,7 +243,7 @@ describe('reading', () => {
     expect(await linesOf(answer, 5)).toEqual([':', 'id: 3', data(3), 'id: 4', data(4)]);
   });
 
-  test('lines, each log once and in order, those that come too', async () => {
+  test('an NDJSON stream has each log once and in order, including new ones', async () => {
     const answer = await opened.fetch('/v1/log?follow=ndjson');
     for (let value = 4; value <= 2000; value++) opened.node.add('b', String(value));
     const indexes = (await linesOf(answer, 2000)).map(
@@ -252,7 +252,7 @@ describe('reading', () => {
     expect(indexes.slice(0, 2000)).toEqual(Array.from({ length: 2000 }, (_, at) => at + 1));
   });
 
-  test('when the door closes, those who follow are sent to another node, and those who wait are let go', async () => {
+  test('when the server stops, streams end with NODE_UNREACHABLE and long polls are answered', async () => {
     const lines = await opened.fetch('/v1/log?follow=ndjson&from=9');
     const events = await opened.fetch('/v1/log?follow=sse&from=9');
     const waits = opened.fetch('/v1/log?from=9&wait=50');
@@ -271,7 +271,7 @@ test.each([
   '/v1/log?from=2&wait=1',
   '/v1/log?from=2&follow=sse',
   '/v1/log?from=2&follow=ndjson',
-])('GET %s of what is trimmed is 410 with the floor', async (path) => {
+])('GET %s of a trimmed log is 410 with the floor', async (path) => {
   for (const value of ['1', '2', '3']) opened.node.add('a', value);
   opened.node.floor = 2;
   const answer = await opened.fetch(path);

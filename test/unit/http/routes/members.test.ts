@@ -58,7 +58,7 @@ test.each([
   expect(api.changes).toEqual([]);
 });
 
-test('a condition that nobody checks, and a body of another type, are refused', async () => {
+test('a change with If-Match is 412, and one with a body that is not JSON 415', async () => {
   const conditional = await ask('DELETE', '/v1/members/2', undefined, { 'if-match': '"3"' });
   const typed = await ask('PUT', '/v1/members/2', { address: ADDRESS }, { 'content-type': 'text/plain' });
   expect([conditional.status, typed.status, api.changes]).toEqual([412, 415, []]);
@@ -75,7 +75,7 @@ test.each(['read', 'append'])('a token with the scope %s alone is refused', asyn
   expect(api.changes).toEqual([]);
 });
 
-test('a refusal of the cluster is a conflict', async () => {
+test('a change that the cluster refuses is 409', async () => {
   api.failure = new RequestError('CHANGE_REFUSED', 'another change is under way');
   const answer = await ask('DELETE', '/v1/members/2');
   expect([answer.status, await answer.json()]).toEqual([
@@ -98,7 +98,7 @@ test('the texts of errors fit members too, not only logs', async () => {
   ]);
 });
 
-test('a program’s own node, which knows nothing of members, says so', async () => {
+test('a program’s own node without a member API answers 404, with the reason', async () => {
   delete opened.node.memberApi;
   for (const answer of [await ask('GET', '/v1/members'), await ask('DELETE', '/v1/members/2')])
     expect([answer.status, await answer.json()]).toEqual([

@@ -6,8 +6,8 @@ const SESSION = '00000000000000aa';
 const SESSION_OF_A1B2 = 'c31aa32083ba6a80';
 const NAMED = { 'mokka-session': SESSION, 'mokka-nonce': '3' };
 
-describe('what headers name', () => {
-  test('nothing is named where there are none; a condition needs no name', () => {
+describe('pushNameOf', () => {
+  test('returns no session without its headers, and accepts a condition alone', () => {
     expect(pushNameOf({})).toEqual({ options: {} });
     expect(pushNameOf({ 'mokka-if-last': '0' })).toEqual({ options: { ifLast: 0 } });
     expect(pushNameOf({ 'mokka-if-key-last': '0' })).toEqual({ options: { ifKeyLast: 0 } });
@@ -17,7 +17,7 @@ describe('what headers name', () => {
     });
   });
 
-  test('a session and a nonce, with since and condition', () => {
+  test('reads a session and a nonce, with since and condition', () => {
     const headers = { ...NAMED, 'mokka-since': 'mark', 'mokka-if-last': '41' };
     expect(pushNameOf(headers)).toEqual({
       nonce: 3,
@@ -25,7 +25,7 @@ describe('what headers name', () => {
     });
   });
 
-  test('an Idempotency-Key, with since and condition; its session is the same at nodes of every version', () => {
+  test('derives the same session from an Idempotency-Key as earlier versions, with since and condition', () => {
     const headers = { 'idempotency-key': 'a1b2', 'mokka-since': 'mark', 'mokka-if-last': '41' };
     expect(pushNameOf(headers)).toEqual({
       nonce: 0,
@@ -33,7 +33,7 @@ describe('what headers name', () => {
     });
   });
 
-  test('an Idempotency-Key has one character to as many as it may', () => {
+  test('accepts an Idempotency-Key of 1 to 255 bytes only', () => {
     const named = (key: string): PushName => pushNameOf({ 'idempotency-key': key });
     expect(named('k'.repeat(IDEMPOTENCY_KEY_LENGTH_MAX)).nonce).toBe(0);
     for (const key of ['', '""', 'k'.repeat(IDEMPOTENCY_KEY_LENGTH_MAX + 1)])
@@ -47,7 +47,7 @@ describe('what headers name', () => {
     ['a nonce that no number holds exactly', { ...NAMED, 'mokka-nonce': '9007199254740993' }],
     ['a nonce in another notation', { ...NAMED, 'mokka-nonce': '1e3' }],
     ['a condition that is a fraction', { 'mokka-if-last': '1.0' }],
-  ])('%s is refused', (_, headers) => {
+  ])('refuses %s', (_, headers) => {
     expect(() => pushNameOf(headers)).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENT' }) as Error);
   });
 });

@@ -44,20 +44,20 @@ describe.each(WAYS)('a position, /v1/log?from=N%s', (way) => {
     expect(await refusalOf(answer)).toEqual([409, 'POSITION_FOREIGN']);
   });
 
-  test('of this cluster is gone on from', async () => {
+  test('of this cluster is read from that index on', async () => {
     const answer = await opened.fetch(`/v1/log?from=2${way}&identity=${OURS}`);
     expect(answer.status).toBe(200);
     expect(await beginningOf(answer, /"index":3/)).toMatch(/"index":2[^]*"index":3/);
   });
 
-  test('of this cluster, behind a log that is not there, is 409: such a log was restored', async () => {
+  test('of this cluster, but beyond the end of its log, is 409', async () => {
     expect(await refusalOf(await opened.fetch(`/v1/log?from=5${way}&identity=${OURS}`))).toEqual([
       409,
       'POSITION_FOREIGN',
     ]);
   });
 
-  test('cannot be judged by a node that does not know its cluster', async () => {
+  test('is 503 at a node that does not know its cluster yet', async () => {
     opened.node.info = { ...opened.node.info, identity: null };
     expect((await opened.fetch(`/v1/log?from=2${way}&identity=${OURS}`)).status).toBe(503);
   });
@@ -67,7 +67,7 @@ test.each(['x', OURS.slice(1), OURS.toUpperCase()])('the identity %s is 400', as
   expect((await opened.fetch(`/v1/log?identity=${identity}`)).status).toBe(400);
 });
 
-test('without an identity, from may be far behind the end: it need not exist yet', async () => {
+test('without an identity, from may be far beyond the end of the log', async () => {
   const answer = await opened.fetch('/v1/log?from=9&follow=ndjson');
   expect(answer.status).toBe(200);
   await answer.body?.cancel();
@@ -81,7 +81,7 @@ describe.each(['sse', 'ndjson'])('Last-Event-ID, %s,', (follow) => {
     expect(await refusalOf(await resume(20))).toEqual([409, 'POSITION_FOREIGN']);
   });
 
-  test('of the last log, or of a forgotten one, goes on with those that come', async () => {
+  test('of the last log, trimmed or not, resumes with the next one', async () => {
     for (const isForgotten of [false, true]) {
       const last = opened.node.stored.length;
       opened.node.floor = isForgotten ? last : 0;
@@ -91,7 +91,7 @@ describe.each(['sse', 'ndjson'])('Last-Event-ID, %s,', (follow) => {
     }
   });
 
-  test('of a log that this node lacks, as it lags, waits for it', async () => {
+  test('of a log that this lagging node lacks waits for that log', async () => {
     // A node confirms a miss by what the leader has committed, and waits for that.
     let caughtUp: (entry: Entry) => void = () => undefined;
     opened.node.storedLogs.get = () => new Promise((resolve) => (caughtUp = resolve));
@@ -103,7 +103,7 @@ describe.each(['sse', 'ndjson'])('Last-Event-ID, %s,', (follow) => {
     expect(await beginningOf(answer, /"index":\d/)).toMatch(/^[^4]*"index":5/);
   });
 
-  test('while no leader can say whether it is there, the stream goes on, and ends when one says no', async () => {
+  test('that is not confirmed in time opens the stream, which ends if the log turns out to be missing', async () => {
     let answered: (entry: null) => void = () => undefined;
     opened.node.storedLogs.get = () => new Promise((resolve) => (answered = resolve));
     const begun = performance.now();
@@ -114,7 +114,7 @@ describe.each(['sse', 'ndjson'])('Last-Event-ID, %s,', (follow) => {
     expect(await answer.text()).toMatch(/"code":"POSITION_FOREIGN"/);
   });
 
-  test('is no reason to end where no leader is there to ask', async () => {
+  test('keeps the stream open while there is no leader to confirm it', async () => {
     opened.node.storedLogs.get = () => Promise.reject(new RequestError('NO_LEADER', 'nobody confirms'));
     const answer = await resume(20);
     expect(answer.status).toBe(200);
