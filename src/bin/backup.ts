@@ -7,8 +7,13 @@ import { join, resolve } from 'node:path';
 import { z } from 'zod';
 import { takeBackup, type OnProgress, type TakenBackup } from '../storage/backup/takeBackup';
 import { backupSourceOf } from '../cli/client/backupSource';
-import { logsInWords } from '../cli/shell/logsInWords';
-import { runFileScript, tell, type FileResult, type OptionValues } from '../cli/shell/fileScript';
+import {
+  logsInWords,
+  runFileScript,
+  tell,
+  type FileResult,
+  type OptionValues,
+} from '../cli/shell/fileScript';
 import { NodeClient } from '../cli/client/NodeClient';
 import { nodeNumber } from '../cli/shell/shellWords';
 

@@ -4,8 +4,7 @@
  */
 import { dirname, join, resolve } from 'node:path';
 import { isIPv6 } from 'node:net';
-import { whyNpmTookOptions } from '../cli/shell/npmOptions';
-import { parseOptions } from '../cli/shell/parseOptions';
+import { whyNpmTookOptions, parseOptions } from '../cli/shell/parseOptions';
 import { DEFAULT_START_PORT } from '../config/ClusterConfig';
 import { quote } from '../config/input/faults';
 import { shellQuote, withVariables } from '../system/shell';

@@ -11,7 +11,7 @@ import { nodeNumber } from '../cli/shell/shellWords';
 import { readConfig } from '../config/ClusterConfig';
 import type { HttpSettings } from '../config/HttpSettings';
 import { readyChecks } from '../http/routes/probeRoutes';
-import { doorHealth, healthText, type Health } from '../cli/client/doorHealth';
+import { doorHealth, healthText, type Health } from '../cli/client/httpHealth';
 
 const USAGE = `npx mokka-cluster health [--live] [--node N] [--json]
 

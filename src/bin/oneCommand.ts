@@ -4,10 +4,10 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { join } from 'node:path';
-import { whyNpmTookOptions } from '../cli/shell/npmOptions';
+import { whyNpmTookOptions } from '../cli/shell/parseOptions';
 import { fail, failureOf, runOneShot } from '../cli/shell/oneShot';
 import { COMMANDS, isCommand, shownCommands, unknownCommand } from '../cli/commands/CommandTable';
-import { shellStyle } from '../cli/shell/shellStyle';
+import { shellStyle } from '../cli/render/render';
 import { checkLeadingOptions, optionNames, parseOneShot, shapeOf } from '../cli/shell/shellWords';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { RequestError, toError } from '../errors';

@@ -1,4 +1,4 @@
-import type { ProgramName } from '../cli/commands/programNames';
+import type { ProgramName } from '../cli/commands/suggestions';
 
 /** A separate program: `mokka-cluster NAME …`. All other words are commands for a running node. */
 export interface Program {

@@ -5,8 +5,13 @@
  */
 import { restoreBackup, type RestoredMembers } from '../storage/backup/restoreBackup';
 import type { OnProgress } from '../storage/backup/takeBackup';
-import { logsInWords } from '../cli/shell/logsInWords';
-import { runFileScript, tell, type FileResult, type OptionValues } from '../cli/shell/fileScript';
+import {
+  logsInWords,
+  runFileScript,
+  tell,
+  type FileResult,
+  type OptionValues,
+} from '../cli/shell/fileScript';
 import { readConfig, type NodeConfig } from '../config/ClusterConfig';
 import { StartError } from '../errors';
 import { MEMBERS_MAX } from '../limits';

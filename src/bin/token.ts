@@ -16,8 +16,9 @@ import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { KEY_FILE_MODE } from '../config/members/keyFile';
 import { RequestError } from '../errors';
 import { escapeControls } from '../text/escapeControls';
-import { SCOPES, type Scope } from '../http/access/scopes';
 import {
+  SCOPES,
+  type Scope,
   drawToken,
   formatTokenFile,
   hashToken,

@@ -7,7 +7,7 @@ import { statSync } from 'node:fs';
 import { verifyBackup } from '../storage/backup/verifyBackup';
 import { grouped, ProgressLine } from '../cli/process/ProgressLine';
 import { watchOutput } from '../cli/process/watchOutput';
-import { logsInWords } from '../cli/shell/logsInWords';
+import { logsInWords } from '../cli/shell/fileScript';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { endWithError } from '../cli/shell/programFailure';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';

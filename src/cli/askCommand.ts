@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type Logger from 'bunyan';
-import type { CommandContext } from './commands/CommandTable';
+import type { CommandContext } from './commands/Command';
 import { PipePrompt } from './lines/PipePrompt';
 import type { Prompt } from './lines/Prompt';
 import { watchCatchUp } from './terminal/CatchUp';

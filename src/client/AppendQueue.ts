@@ -8,7 +8,7 @@ import {
   CLIENT_BATCH_LOGS_AFTER_REFUSAL,
   CLIENT_GATHER_STEPS,
 } from './clientLimits';
-import type { Endpoints } from './Endpoints';
+import type { Endpoints } from './NodeRequests';
 import { finalError, pauseAfter, wait } from './Retries';
 import { WaitingAppends, type Append } from './WaitingAppends';
 

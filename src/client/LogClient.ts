@@ -29,11 +29,10 @@ import type {
   RequestOptions,
   Trimmed,
 } from './contract';
-import { Endpoints } from './Endpoints';
+import { Endpoints, NodeRequests, type RequestContent } from './NodeRequests';
 import { fetchTransport } from './fetchTransport';
-import { Following } from './Following';
+import { Following } from './LogStream';
 import { ManyAppends } from './ManyAppends';
-import { NodeRequests, type RequestContent } from './NodeRequests';
 import { nodeTransport } from './nodeTransport';
 import { Retries } from './Retries';
 import { RequestSlots, tooManyWait } from './RequestSlots';

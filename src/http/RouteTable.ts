@@ -1,7 +1,7 @@
 import { RequestError } from '../errors';
 import { StatusError } from './answers/problemAnswer';
-import { servedMethods } from './contract/asked';
 import type { Route } from './contract/Route';
+import type { Allowed } from './access/Origins';
 
 /** The route of a request, with the values from its URL. */
 export interface Asked {
@@ -135,4 +135,19 @@ function refusing(makeError: () => RequestError): Asked['route'] {
       throw makeError();
     },
   };
+}
+
+/** Headers that are allowed with every route. */
+const ALWAYS = ['Authorization', 'Content-Type'];
+
+/** The methods that are served if routes have these methods. HEAD is served with GET: Node sends no body for it. */
+export function servedMethods(methods: Iterable<string>): string {
+  return [...methods].flatMap((method) => (method === 'GET' ? [method, 'HEAD'] : [method])).join(', ');
+}
+
+/** The methods and headers that a page of another origin may use: all those of these routes. */
+export function allowedBy(routes: readonly Route[]): Allowed {
+  const methods = new Set(routes.map(({ method }) => method.toUpperCase()).sort());
+  const headers = new Set(routes.flatMap((route) => Object.keys(route.headers ?? {})));
+  return { methods: servedMethods(methods), headers: [...ALWAYS, ...headers].sort().join(', ') };
 }

@@ -1,13 +1,14 @@
-import type { Certificate } from './Certificate';
-import { sharedToken } from './access/sharedToken';
-import { addressOf } from './pageLine';
-import { takePort } from './takePort';
-import type { HttpMetrics, HttpNode } from './contract/HttpNode';
 import { isLoopback } from '../config/members/Member';
 import type { HttpSettings } from '../config/HttpSettings';
 import { StartError } from '../errors';
 import { HTTP_UNREAD_BYTES_MAX } from '../limits/http';
 import { STOP_ANSWERS_MS_MAX } from '../limits';
+import { claimPort, offerPort } from '../system/offeredPorts';
+import { doorAddress } from '../config/httpConfig';
+import type { Certificate } from './Certificate';
+import { sharedToken } from './access/tokenFile';
+import type { HttpMetrics, HttpNode } from './contract/Route';
+import type { HttpDoor } from './HttpServer';
 
 /** Options of the HTTP server that are not settings. */
 export interface HttpOptions {
@@ -61,10 +62,10 @@ export async function openHttp(
   // Loaded only for a node that serves HTTP.
   const [{ HttpDoor }, { Origins }, { Tokens }, { BytesUnderWay }, { allRoutes }, { Certificate }] =
     await Promise.all([
-      import('./HttpDoor'),
+      import('./HttpServer'),
       import('./access/Origins'),
       import('./access/Tokens'),
-      import('./answers/BytesUnderWay'),
+      import('./answers/MemoryBudget'),
       import('./routes/allRoutes'),
       import('./Certificate'),
     ]);
@@ -104,4 +105,62 @@ function warnOf(node: HttpNode, warnings: readonly (() => string | null)[]): () 
   return () => {
     isOpen = false;
   };
+}
+
+/**
+ * Makes the HTTP server listen on its port. A port that a user chose is claimed from a process that has it only by
+ * default. A default port is offered: when another process claims it, this server closes. The returned function ends
+ * the offer.
+ *
+ * @throws StartError PORT_TAKEN or CANNOT_LISTEN
+ */
+export function takePort(
+  door: HttpDoor,
+  { port, isDefaultPort = false }: HttpSettings,
+  portLeft: () => void,
+): Promise<() => void> {
+  return isDefaultPort ? takeOffered(door, port, portLeft) : takeClaimed(door, port);
+}
+
+async function takeClaimed(door: HttpDoor, port: number): Promise<() => void> {
+  try {
+    await door.listen();
+    return () => undefined;
+  } catch (thrown) {
+    const isTaken = thrown instanceof StartError && thrown.code === 'PORT_TAKEN';
+    if (isTaken && (await claimPort(port))) return takeClaimed(door, port);
+    throw thrown;
+  }
+}
+
+async function takeOffered(door: HttpDoor, port: number, portLeft: () => void): Promise<() => void> {
+  let listening: Promise<void> | null = null;
+  // The offer comes first, so that a process which finds the port taken also finds the offer.
+  const endOffer = await offerPort(port, async () => {
+    await listening;
+    // The first call frees the port before it returns. The second one ends requests that were not answered in time.
+    void door.stop(STOP_ANSWERS_MS_MAX).then(() => door.stop(0));
+    portLeft();
+  });
+  try {
+    listening = door.listen();
+    await listening;
+  } catch (thrown) {
+    endOffer();
+    await door.stop(0);
+    throw thrown;
+  }
+  return endOffer;
+}
+
+/** A line for a terminal: the node's address for a browser, with the token that the cluster's nodes share. */
+export function pageLine(settings: HttpSettings): string {
+  const { sharedTokenFile = null } = settings;
+  const token = sharedTokenFile === null ? '' : `#token=${sharedToken(sharedTokenFile)}`;
+  return `in a browser: ${addressOf(settings)}/${token}`;
+}
+
+/** `http://127.0.0.1:2100`, or with https. */
+export function addressOf({ host = '127.0.0.1', port, tls = null }: HttpSettings): string {
+  return doorAddress(tls !== null, host, port);
 }

@@ -15,7 +15,7 @@ import { openStore } from '../storage/durable/openStore';
 import type { LogStore } from '../storage/LogStore';
 import { limitNameLookups } from '../transport/nameLookup';
 import { watchedStore } from '../storage/watch/watchedStore';
-import { openDoors } from './openDoors';
+import { openDoors } from './openServers';
 import { tuneForLoad } from './tuneForLoad';
 
 /** The parts around a node that runs in its own process: its logger, its store, and its inputs for commands. */

@@ -2,9 +2,9 @@
  * `mokka-cluster add_member|remove_member|replace_member`: has a running node of this machine change the members of its
  * cluster. It uses the socket in the node's data directory. The answer comes as soon as the cluster has saved the change.
  */
-import { checkChange } from '../../cli/members/memberCommands';
+import { checkChange } from '../../cli/commands/memberCommands';
 import { tell } from '../../cli/shell/fileScript';
-import { shellStyle } from '../../cli/shell/shellStyle';
+import { shellStyle } from '../../cli/render/render';
 import { RequestError } from '../../errors';
 import { OPTIONS_HELP, runMemberProgram, type MemberProgram } from './memberProgram';
 

@@ -1,12 +1,11 @@
 import { join } from 'node:path';
 import type { ClusterMembers, MemberChange } from '../../api';
 import { NodeClient, NodeUnreachableError } from '../../cli/client/NodeClient';
-import { CHANGE, SHOW } from '../../cli/members/memberCommands';
-import { renderMembers } from '../../cli/members/renderMembers';
+import { CHANGE, SHOW } from '../../cli/commands/memberCommands';
+import { renderMembers } from '../../cli/render/renderTables';
 import type { Style } from '../../cli/render/render';
 import { failedScript, type OptionValues, type ScriptResult } from '../../cli/shell/fileScript';
-import { whyNpmTookOptions } from '../../cli/shell/npmOptions';
-import { parseOptions } from '../../cli/shell/parseOptions';
+import { whyNpmTookOptions, parseOptions } from '../../cli/shell/parseOptions';
 import { nodeNumber } from '../../cli/shell/shellWords';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
 import { RequestError } from '../../errors';

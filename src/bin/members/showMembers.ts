@@ -1,7 +1,7 @@
 /** `mokka-cluster members`: shows the members of the cluster, as a running node of this machine knows them. */
 import type { ClusterMembers } from '../../api';
 import { tell } from '../../cli/shell/fileScript';
-import { shellStyle } from '../../cli/shell/shellStyle';
+import { shellStyle } from '../../cli/render/render';
 import { RequestError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
 import { OPTIONS_HELP, runMemberProgram, type MemberProgram } from './memberProgram';

@@ -1,8 +1,126 @@
-import { AnswerBudget } from './AnswerBudget';
-import { PromptTurns } from './PromptTurns';
+import { COMMAND_BYTES_IN_FLIGHT_MAX, COMMAND_BYTES_OWN, COMMANDS_TURN_MS } from '../../limits/prompt';
 
 /** Limits that all prompts of a process share. Together they cost the node no more than a single one may. */
 export class CommandLoad {
   readonly budget = new AnswerBudget();
   readonly turns = new PromptTurns();
+}
+
+/**
+ * Limits the bytes that the commands of all prompts of a process hold: values of running adds, and answers that are
+ * being made or are unread. Each prompt has COMMAND_BYTES_OWN for itself, and takes more from a shared budget while
+ * that lasts. So a program that does not read its answers can slow others down, but not stop them.
+ */
+export class AnswerBudget {
+  private shared = 0;
+  private readonly waiting = new Set<() => void>();
+
+  /** Makes a prompt's part of the budget. After a refusal, `onRoom` is called once when there may be room again. */
+  open(onRoom: () => void): BudgetPart {
+    return new BudgetPart(
+      (bytes) => this.take(bytes),
+      () => this.waiting.add(onRoom),
+    );
+  }
+
+  /**
+   * Takes bytes from the shared budget. Returns false and takes nothing if there are too few. A negative number gives
+   * bytes back, which always works.
+   */
+  private take(bytes: number): boolean {
+    if (bytes > 0 && this.shared + bytes > COMMAND_BYTES_IN_FLIGHT_MAX) return false;
+    this.shared += bytes;
+    if (bytes < 0) this.wake();
+    return true;
+  }
+
+  private wake(): void {
+    const waiting = [...this.waiting];
+    this.waiting.clear();
+    for (const onRoom of waiting) onRoom();
+  }
+}
+
+/** One prompt's part of the budget. */
+export class BudgetPart {
+  /** The bytes held by the prompt, and those of them that were taken in excess of the budget. */
+  private held = 0;
+  private forced = 0;
+
+  constructor(
+    private readonly takeShared: (bytes: number) => boolean,
+    private readonly wait: () => void,
+  ) {}
+
+  /**
+   * Takes bytes from the prompt's own budget, then from the shared one. Returns false and takes nothing if there are
+   * too few.
+   */
+  tryTake(bytes: number): boolean {
+    if (this.takeShared(this.sharedAt(this.held + bytes) - this.sharedAt(this.held))) {
+      this.held += bytes;
+      return true;
+    }
+    this.wait();
+    return false;
+  }
+
+  /** Takes bytes even if there are too few. This is for a command that all others wait for. */
+  take(bytes: number): void {
+    if (this.tryTake(bytes)) return;
+    this.held += bytes;
+    this.forced += bytes;
+  }
+
+  /** Gives bytes back. */
+  give(bytes: number): void {
+    const before = this.sharedAt(this.held);
+    this.held -= bytes;
+    this.forced = Math.max(0, this.forced - bytes);
+    this.takeShared(this.sharedAt(this.held) - before);
+  }
+
+  private sharedAt(held: number): number {
+    return Math.max(0, held - this.forced - COMMAND_BYTES_OWN);
+  }
+}
+
+/**
+ * Divides the event loop between the prompts of a process and the rest of the node. In each turn of the loop, all
+ * prompts together may work for COMMANDS_TURN_MS. The rest of their work waits for the next turn: first come, first
+ * served.
+ */
+export class PromptTurns {
+  private waiting: (() => void)[] = [];
+  private scheduled = false;
+  private endsAt: number | null = null;
+
+  /** Whether the prompts have used up their time in this turn. Work that cannot be divided may exceed it once. */
+  get over(): boolean {
+    this.schedule();
+    this.endsAt ??= performance.now() + COMMANDS_TURN_MS;
+    return performance.now() >= this.endsAt;
+  }
+
+  /** Runs work in the next turn that has time for it. */
+  soon(work: () => void): void {
+    this.waiting.push(work);
+    this.schedule();
+  }
+
+  private schedule(): void {
+    if (this.scheduled) return;
+    this.scheduled = true;
+    setImmediate(() => this.begin());
+  }
+
+  private begin(): void {
+    this.scheduled = false;
+    this.endsAt = null;
+    const waiting = this.waiting;
+    this.waiting = [];
+    let done = 0;
+    while (done < waiting.length && !this.over) waiting[done++]?.();
+    this.waiting = [...waiting.slice(done), ...this.waiting];
+  }
 }

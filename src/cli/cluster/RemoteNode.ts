@@ -6,7 +6,7 @@ import type { LogEntry } from '../../entry/Entry';
 import type { WatchedNode } from './ClusterWatch';
 import { NodeClient, NodeUnreachableError } from '../client/NodeClient';
 import { exactAddLine } from '../commands/addWords';
-import { exactGetLine, exactHistoryLine } from '../commands/keyWords';
+import { exactGetLine, exactHistoryLine } from '../commands/keyCommands';
 
 /** Pause between two tries to connect to a node that is starting, ms. */
 const CONNECT_AGAIN_MS = 50;

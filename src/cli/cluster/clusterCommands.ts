@@ -1,6 +1,7 @@
 import { RequestError } from '../../errors';
 import type { ClusterNode } from '../../api';
-import { COMMANDS, type Command } from '../commands/CommandTable';
+import type { Command } from '../commands/Command';
+import { COMMANDS } from '../commands/CommandTable';
 import { wrap } from '../render/render';
 
 /** The operations of a prompt that controls several nodes of this machine. */

@@ -1,77 +1,17 @@
 import { RequestError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
 import { LIST_ENTRIES_DEFAULT, LIST_ENTRIES_MAX } from '../../limits';
-import type { ClusterNode, MemberStatus, NodeInfo } from '../../api';
+import type { MemberStatus, NodeInfo, Trimmed } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import type { CommandLoad } from '../answers/CommandLoad';
+import { renderEntry, renderHelp, renderInfo, type HelpResult } from '../render/render';
+import { renderList, renderStatus, type LogList } from '../render/renderTables';
 import { entryJson, listJson } from './entryJson';
-import type { TextPieces } from '../answers/pieces';
 import { parseErrorHelp } from './errorHelp';
 import { exactKeyCommands, get, history } from './keyCommands';
 import { listLogs, tailLogs } from './logLists';
-import { renderEntry, renderHelp, renderInfo, type HelpResult, type Style } from '../render/render';
-import { renderList, renderStatus, type LogList } from '../render/renderTables';
 import { parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
-import { nearestName } from './nearestName';
-import { JoinedCommands, separatorAdvice } from './joinedCommands';
-import { isProgram, shellAdvice } from './programNames';
-import { trim } from './trimCommand';
-import { wholeNumber } from './wholeNumber';
-
-/** The environment in which a command runs. */
-export interface CommandContext {
-  readonly node: ClusterNode;
-  /** All available commands. If left out, those of a node. */
-  readonly commands?: readonly Command[];
-  /** Limits shared by all prompts of a process. If left out, the prompt has its own. */
-  readonly load?: CommandLoad;
-}
-
-/**
- * How a command waits for the other commands of its input. So commands may overlap, although the answers keep the
- * order of the lines.
- * - `write`: waits until all earlier writes have started, so that adds overlap.
- * - `read`: waits until all earlier writes are answered, so that it sees their logs.
- * - `look`: waits until its own answer is due, since it shows the current state. Nothing waits for it.
- * - `control` and `exit`: wait for all earlier commands, and all later ones wait for them.
- */
-export type Effect = 'write' | 'read' | 'look' | 'control' | 'exit';
-
-/** One row of the table. To add a command, add a row. */
-export interface Command<Arguments = unknown, Result = unknown> {
-  readonly name: string;
-  /** Other names of the command. */
-  readonly synonyms?: readonly string[];
-  /** The name with the arguments, as help shows them. */
-  readonly usage: string;
-  /** A short description. */
-  readonly summary: string;
-  /** Further details, in sentences. */
-  readonly details?: string;
-  readonly effect: Effect;
-  /** true: only programs use the command, and no list of commands shows it. */
-  readonly internal?: true;
-  /**
-   * Parses the text after the name and one space.
-   *
-   * @throws RequestError BAD_ARGUMENT, with the expected arguments.
-   */
-  parse(text: string): Arguments;
-  /** Runs the command. Resolves with the `result` of the JSON answer. */
-  run(context: CommandContext, given: Arguments): Promise<Result>;
-  /**
-   * The result as JSON. Only for commands with many or large results, for which JSON.stringify would take too long.
-   */
-  json?(result: Result): TextPieces;
-  /** Formats the result for people. */
-  render(result: Result, style: Style): string;
-  /** An additional notice for people, shown after the result. */
-  note?(result: Result): string | null;
-  /** A notice that the line was probably meant otherwise. A terminal shows it, and the JSON answer has it as `warning`. */
-  warning?(result: Result): string | null;
-  /** For a command that a terminal continues by showing new logs: the index of the first one. */
-  follow?(result: Result): number;
-}
+import { nearestName, JoinedCommands, separatorAdvice, isProgram, shellAdvice } from './suggestions';
+import { wholeNumber, type Command } from './Command';
 
 const addLog: Command<AddWords, LogEntry> = {
   name: 'add_log',
@@ -162,6 +102,20 @@ const tail: Command<number, LogList> = {
   json: listJson,
   render: ({ logs, next }, style) => (logs.length === 0 ? 'no log yet' : renderList({ logs, next }, style)),
   follow: ({ next }) => next,
+};
+
+const TRIM_USAGE = 'trim INDEX --yes';
+
+const trim: Command<number, Trimmed> = {
+  name: 'trim',
+  usage: TRIM_USAGE,
+  summary: 'forget the logs up to this index, on every node, for ever',
+  details:
+    'The index of each later log stays as it is. Whoever asks for a forgotten one is told TRIMMED. Without --yes nothing is done but to say what would be.',
+  effect: 'control',
+  parse: parseTrim,
+  run: ({ node }, index) => node.trim(index),
+  render: ({ floor }) => `the log begins with ${floor + 1}`,
 };
 
 const info: Command<undefined, NodeInfo> = {
@@ -401,4 +355,16 @@ function isBlankText(text: string): boolean {
 function parseNothing(text: string): undefined {
   if (!isBlankText(text))
     throw new RequestError('BAD_ARGUMENT', 'this command takes no arguments: type its name alone');
+}
+
+function parseTrim(text: string): number {
+  const [, digits = '', yes] = /^ *([^ ]+)(?: +(--yes))? *$/.exec(text) ?? [];
+  const index = wholeNumber(digits);
+  if (index === null) throw new RequestError('BAD_ARGUMENT', `trim needs the index of a log: ${TRIM_USAGE}`);
+  if (yes === undefined)
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      `this would forget all logs up to ${index}, on every node and for ever; nothing was done: trim ${index} --yes does it`,
+    );
+  return index;
 }

@@ -4,7 +4,7 @@ import { RequestError } from '../../errors';
 import type { CommittedLog } from '../../api';
 import { entryHash } from '../../entry/Entry';
 import { encodePoint, HASH_BYTES, IDENTITY_BYTES, POINT_BYTES } from '../../entry/LogPoint';
-import type { Command } from './CommandTable';
+import type { Command } from './Command';
 
 /**
  * The names of the commands. UNCONFIRMED after the first one asks for a head that needs no confirmation by a quorum.

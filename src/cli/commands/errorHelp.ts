@@ -1,6 +1,6 @@
 import { RequestError, type BackupErrorCode, type RequestErrorCode, type StartErrorCode } from '../../errors';
 import type { ErrorHelp } from '../render/render';
-import { nearestName } from './nearestName';
+import { nearestName } from './suggestions';
 
 /** For each code that a user can see: the exit status of a program that ends with it, its meaning, and advice. */
 type Rows = Readonly<

@@ -1,21 +1,10 @@
 import { RequestError, toError } from '../../errors';
 import { COMMANDS_IN_FLIGHT_MAX, READ_BYTES_RESERVED } from '../../limits/prompt';
-import type { BudgetPart } from '../answers/AnswerBudget';
-import { CommandLoad } from '../answers/CommandLoad';
-import { heldBytes } from '../answers/heldBytes';
-import {
-  findCommand,
-  parseArguments,
-  shownName,
-  splitLine,
-  type Command,
-  type CommandContext,
-  type Effect,
-  type SplitLine,
-} from '../commands/CommandTable';
 import type { InputLine } from '../../text/LineReader';
 import { Deque } from '../../collections/Deque';
-import { LinesBefore, type OrderedLine } from './lineOrder';
+import { type BudgetPart, CommandLoad } from '../answers/CommandLoad';
+import type { Command, CommandContext, Effect } from '../commands/Command';
+import { findCommand, parseArguments, shownName, splitLine, type SplitLine } from '../commands/CommandTable';
 
 /** The answer to one line. `command` is null when the line contains no known command. */
 export type CommandAnswer =
@@ -233,4 +222,53 @@ export class CommandQueue {
     this.environment.unexpected(error);
     return new RequestError('INTERNAL', `unexpected error: ${error.message}`, { cause: error });
   }
+}
+
+/** The properties of a line that decide whether later lines may start. */
+export interface OrderedLine {
+  /** null: the line contains no valid command. */
+  readonly effect: Effect | null;
+  readonly started: boolean;
+  readonly answered: boolean;
+}
+
+/** Counts the lines before a line, by their kinds and states. */
+export class LinesBefore {
+  private lines = 0;
+  private openWrites = 0;
+  private unstartedWrites = 0;
+  private openBarriers = 0;
+
+  /** Whether a command with this effect may start after them. */
+  allow(effect: Effect): boolean {
+    if (this.openBarriers > 0) return false;
+    if (effect === 'write') return this.unstartedWrites === 0;
+    if (effect === 'read') return this.openWrites === 0;
+    return this.lines === 0;
+  }
+
+  /** Adds a line, or removes it (-1). */
+  count({ effect, started, answered }: OrderedLine, by: 1 | -1 = 1): void {
+    this.lines += by;
+    if (answered || effect === null) return;
+    if (effect === 'write') {
+      this.openWrites += by;
+      if (!started) this.unstartedWrites += by;
+    } else if (effect === 'control' || effect === 'exit') this.openBarriers += by;
+  }
+}
+
+/** A JavaScript string takes up to two bytes a character. */
+const CHARACTER_BYTES = 2;
+
+/** The approximate memory of any value in addition to its text. */
+const VALUE_BYTES = 16;
+
+/** The approximate memory of a result, bytes. In a log it is nearly all text. */
+export function heldBytes(result: unknown): number {
+  if (typeof result === 'string') return VALUE_BYTES + CHARACTER_BYTES * result.length;
+  if (typeof result !== 'object' || result === null) return VALUE_BYTES;
+  let bytes = VALUE_BYTES;
+  for (const part of Object.values(result)) bytes += heldBytes(part);
+  return bytes;
 }

@@ -3,9 +3,9 @@ import type { OnProgress } from '../../storage/backup/takeBackup';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
 import { RequestError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
+import type { LogPoint } from '../../entry/LogPoint';
 import { ProgressLine } from '../process/ProgressLine';
-import { whyNpmTookOptions } from './npmOptions';
-import { parseOptions } from './parseOptions';
+import { whyNpmTookOptions, parseOptions } from './parseOptions';
 import { programFailure } from './programFailure';
 
 /** The options of a script, with or without a value. */
@@ -98,4 +98,16 @@ export function tell({ status, stdout, stderr }: ScriptResult): void {
   if (stdout !== undefined) process.stdout.write(`${stdout}\n`);
   if (stderr !== undefined) process.stderr.write(`${stderr}\n`);
   process.exitCode = status;
+}
+
+interface SomeLogs {
+  readonly floor: Pick<LogPoint, 'logNumber'>;
+  readonly logs: number;
+}
+
+/** Describes the logs among some entries. `floor` is the point before the first entry, `logs` the number of logs. */
+export function logsInWords({ floor, logs }: SomeLogs): string {
+  if (floor.logNumber === 0) return `${logs} of them logs`;
+  const range = logs === 0 ? '' : `${floor.logNumber + 1} to ${floor.logNumber + logs}, `;
+  return `${logs} of them logs (${range}trimmed up to ${floor.logNumber})`;
 }

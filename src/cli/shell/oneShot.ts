@@ -3,14 +3,8 @@ import { RequestError, toError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
 import type { NodeInfo } from '../../api';
 import { encodePayload, type LogEntry } from '../../entry/Entry';
-import {
-  findCommand,
-  helpOf,
-  isCommand,
-  parseArguments,
-  splitLine,
-  type Command,
-} from '../commands/CommandTable';
+import type { Command } from '../commands/Command';
+import { findCommand, helpOf, isCommand, parseArguments, splitLine } from '../commands/CommandTable';
 import { statusOfCode } from '../commands/errorHelp';
 import { followLogs } from '../commands/logLists';
 import { NodeClient, NodeUnreachableError, type ClientAnswer } from '../client/NodeClient';

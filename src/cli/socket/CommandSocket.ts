@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream';
 import { StartError } from '../../errors';
 import { SOCKET_CLIENTS_MAX, SOCKET_IDLE_MS_MAX, STOP_ANSWERS_MS_MAX } from '../../limits';
 import { CommandLoad } from '../answers/CommandLoad';
-import type { CommandContext } from '../commands/CommandTable';
+import type { CommandContext } from '../commands/Command';
 import { PipePrompt } from '../lines/PipePrompt';
 import { listenPrivately, removeSocket } from './privateSocket';
 

@@ -1,6 +1,6 @@
 import type { ReplicatedMokka } from '../../mokka/ReplicatedMokka';
 import { backupCommands } from '../commands/backupCommands';
-import { memberCommands } from '../members/memberCommands';
+import { memberCommands } from '../commands/memberCommands';
 import { CommandSocket } from './CommandSocket';
 import type { CommandLoad } from '../answers/CommandLoad';
 import { COMMANDS } from '../commands/CommandTable';

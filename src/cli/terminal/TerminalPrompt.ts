@@ -6,7 +6,7 @@ import { RequestError, toError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
 import type { LogEntry } from '../../entry/Entry';
 import { CommandQueue, type CommandAnswer } from '../lines/CommandQueue';
-import type { CommandContext } from '../commands/CommandTable';
+import type { CommandContext } from '../commands/Command';
 import { complete, RecentKeys } from './completion';
 import { followLogs, sourceOf } from '../commands/logLists';
 import { doubtAboutKey } from './quotedKey';

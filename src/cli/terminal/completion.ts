@@ -1,5 +1,6 @@
 import { RECENT_KEYS_MAX } from '../../limits';
-import { COMMANDS, shownCommands, splitLine, type Command } from '../commands/CommandTable';
+import type { Command } from '../commands/Command';
+import { COMMANDS, shownCommands, splitLine } from '../commands/CommandTable';
 
 /** A key after `add_log`, with or without quotes. */
 const TYPED_KEY = /^ *("(?:[^"\\]|\\["\\])*"|[^ "][^ ]*)/;

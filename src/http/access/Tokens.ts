@@ -1,7 +1,6 @@
 import { timingSafeEqual } from 'node:crypto';
 import { TOKENS_LOOK_MS } from '../../limits/http';
-import { SCOPES, type Scope } from './scopes';
-import { hashToken, readTokenFile } from './tokenFile';
+import { SCOPES, type Scope, hashToken, readTokenFile } from './tokenFile';
 import { WatchedFiles } from './WatchedFiles';
 
 interface KnownToken {

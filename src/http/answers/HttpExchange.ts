@@ -1,9 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { PushMarks } from '../../api';
 import { HTTP_BYTES_OWN } from '../../limits/http';
-import { endTogether } from './endTogether';
 import type { HttpAnswer } from './problemAnswer';
-import type { Release } from './BytesUnderWay';
+import type { Release, BytesUnderWay } from './MemoryBudget';
 
 /** Statuses of answers that have neither a body nor its length. */
 const NO_CONTENT = 204;
@@ -118,4 +117,47 @@ export class HttpExchange {
     outgoing.writeHead(status, all);
     endTogether(outgoing, sent);
   }
+}
+
+let due: { readonly outgoing: ServerResponse; readonly body: string | Buffer }[] = [];
+
+/**
+ * Ends an answer whose head is written, together with all others of this turn of the event loop. So a client that waits
+ * for several answers wakes up once. To wake it takes longer than to write an answer.
+ */
+export function endTogether(outgoing: ServerResponse, body: string | Buffer): void {
+  if (due.length === 0) setImmediate(endDue);
+  due.push({ outgoing, body });
+}
+
+function endDue(): void {
+  const ends = due;
+  due = [];
+  // If the client is gone, `end` would cause an error that nobody handles.
+  for (const { outgoing, body } of ends) if (!outgoing.destroyed) outgoing.end(body);
+}
+
+/**
+ * Sends the answer that `read` returns, once there is room for it. An answer may have a megabyte, and many requests may
+ * wait for room. So a request that has to wait drops its answer, and reads it again when there is room.
+ *
+ * @throws RequestError BUSY
+ */
+export async function answerWithRoom(
+  exchange: HttpExchange,
+  bytes: BytesUnderWay,
+  read: () => Promise<HttpAnswer>,
+): Promise<void> {
+  let answer: HttpAnswer | null = await read();
+  const { length } = answer.body;
+  if (length > HTTP_BYTES_OWN) {
+    let release = bytes.tryTake(length);
+    if (release === null) {
+      answer = null;
+      release = await bytes.take(length);
+    }
+    exchange.holdUntilClosed(release);
+    if (exchange.gone) return;
+  }
+  exchange.answer(answer ?? (await read()));
 }

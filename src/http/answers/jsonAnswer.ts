@@ -1,6 +1,14 @@
-import { NOT_STORED } from './caching';
-import { JSON_TYPE } from './mediaTypes';
+import type { IncomingHttpHeaders } from 'node:http';
 import type { HttpAnswer } from './problemAnswer';
+import type { JsonText } from './JsonText';
+/** The media type of JSON. */
+export const JSON_TYPE = 'application/json';
+
+/** The media type of lines of JSON, one for each log. */
+export const NDJSON_TYPE = 'application/x-ndjson';
+
+/** The media type of server-sent events. */
+export const SSE_TYPE = 'text/event-stream';
 
 /** An answer of JSON that may differ the next time. `headers`: additional ones. */
 export function jsonAnswer(
@@ -13,4 +21,50 @@ export function jsonAnswer(
     headers: Object.assign({ 'content-type': JSON_TYPE }, NOT_STORED, headers),
     body: JSON.stringify(content),
   };
+}
+
+/** For answers that may differ the next time. */
+export const NOT_STORED = { 'cache-control': 'no-store' } as const;
+
+/**
+ * For answers that are sent little by little. Without this header, nginx holds back an answer, with its head, until it
+ * has some KiB.
+ */
+export const STREAMED = { ...NOT_STORED, 'x-accel-buffering': 'no' } as const;
+
+/** The ETag of an answer that a log's hash identifies. */
+export function etagOf(hash: string): string {
+  return `"${hash}"`;
+}
+
+/**
+ * An answer with logs. Its ETag is the hash of the last log, which covers all logs before it. A client that already has
+ * them gets the status 304 only.
+ *
+ * In one cluster these logs never change. But their URL outlives the data: after a restore, or after the data were
+ * removed, it leads to other logs. So a cache must check each time whether its copy is still valid.
+ */
+export function revalidated(hash: string, headers: IncomingHttpHeaders, body: () => JsonText): HttpAnswer {
+  const etag = etagOf(hash);
+  const tags = {
+    etag,
+    'cache-control': 'private, no-cache',
+    vary: 'Authorization, Origin',
+  };
+  if (hasTag(headers['if-none-match'], etag)) return { status: 304, headers: tags, body: '' };
+  return { status: 200, headers: { ...tags, 'content-type': JSON_TYPE }, body: body() };
+}
+
+function hasTag(ifNoneMatch: string | undefined, etag: string): boolean {
+  return tagsOf(ifNoneMatch).some((tag) => ['*', etag].includes(tag.replace(/^W\//, '')));
+}
+
+/** The tags of If-Match or If-None-Match. Node joins a repeated header with commas. */
+export function tagsOf(header: string | undefined): string[] {
+  return (
+    header
+      ?.split(',')
+      .map((tag) => tag.trim())
+      .filter((tag) => tag !== '') ?? []
+  );
 }

@@ -1,8 +1,8 @@
 import type { z } from 'zod';
-import type { BytesUnderWay } from '../answers/BytesUnderWay';
-import type { Scope } from '../access/scopes';
+import type { ServedNode } from '../../api';
+import type { BytesUnderWay } from '../answers/MemoryBudget';
+import type { Scope } from '../access/tokenFile';
 import type { HttpExchange } from '../answers/HttpExchange';
-import type { HttpMetrics, HttpNode } from './HttpNode';
 
 /** The parts that all routes share. */
 export interface DoorParts {
@@ -48,4 +48,18 @@ export interface Route {
   readonly isLive?: (query: HttpExchange['query']) => boolean;
   /** Answers the request. An error that it throws is answered as a problem. */
   readonly serve: (exchange: HttpExchange, parts: DoorParts) => Promise<void> | void;
+}
+
+/** The part of a node that the HTTP server needs. A TCPMokka has it. */
+export interface HttpNode extends ServedNode {
+  /** The same node as its servers use it, if it behaves differently for its own program. */
+  readonly served?: ServedNode;
+  /** Takes a warning for `problem` in `info`: that of a token file or a certificate which cannot be read. */
+  addWarning?(warning: () => string | null): void;
+}
+
+/** The node's figures for Prometheus. */
+export interface HttpMetrics {
+  readonly contentType: string;
+  text(): Promise<string>;
 }

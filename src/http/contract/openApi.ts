@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { invariant } from '../../errors';
-import { NDJSON_TYPE, SSE_TYPE } from '../answers/mediaTypes';
-import { membersSchema, newMemberSchema } from './memberSchemas';
+import { NDJSON_TYPE, SSE_TYPE } from '../answers/jsonAnswer';
+import { membersSchema, newMemberSchema } from './schemas';
 import type { DocumentedAnswer, Route } from './Route';
 import * as schemas from './schemas';
 

@@ -1,5 +1,5 @@
 /** Looks up a key: shows its latest log whole, and its logs page by page. */
-import * as door from './Door.js';
+import * as door from './api.js';
 import { field, part, say, shortKey, showEntry, showKeyLogs } from './show.js';
 import { keyPageSentence, noneBefore, noneOfKey, timeOfDay, visible } from './words.js';
 

@@ -1,5 +1,5 @@
 /** Follows the node that served the page, and handles the page's forms and buttons. */
-import * as door from './Door.js';
+import * as door from './api.js';
 import { closeKey, listenForKeys, lookUpKey } from './keyHistory.js';
 import {
   field,

@@ -10,7 +10,7 @@ import {
   timeOfDay,
   visible,
 } from './words.js';
-import { keptToken } from './Door.js';
+import { keptToken } from './api.js';
 
 /** Characters of a key and of a value that the list shows. A button shows the whole log. */
 const KEY_LENGTH_MAX = 80;

@@ -1,5 +1,5 @@
 import { RequestError } from '../../errors';
-import type { HttpNode } from '../contract/HttpNode';
+import type { HttpNode } from '../contract/Route';
 
 /**
  * A reader resumes from a position in the log. Each position belongs to one cluster. After a restore, or after the data

@@ -1,10 +1,11 @@
 import { isUtf8 } from 'node:buffer';
 import type { z } from 'zod';
+import type { IncomingMessage } from 'node:http';
 import { RequestError, toError } from '../../errors';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN } from '../../limits/http';
-import type { BytesUnderWay, Release } from '../answers/BytesUnderWay';
+import type { BytesUnderWay, Release } from '../answers/MemoryBudget';
 import type { HttpExchange } from '../answers/HttpExchange';
-import { JSON_TYPE } from '../answers/mediaTypes';
+import { JSON_TYPE, tagsOf } from '../answers/jsonAnswer';
 import { StatusError } from '../answers/problemAnswer';
 
 /** The media type in a header, without its parameters; '' if there is none. */
@@ -118,4 +119,36 @@ function tooLarge(): RequestError {
     'TOO_LARGE',
     `the body is longer than ${HTTP_BODY_BYTES_MAX} bytes; nothing was stored`,
   );
+}
+
+/** Codings of compressed bodies. Other values, such as utf-8, are sent by mistake, with a plain body. */
+const COMPRESSED = /\b(gzip|deflate|br|zstd|compress)\b/i;
+
+/**
+ * Refuses a request to change something that has a compressed body, or a condition that this server does not check.
+ *
+ * @throws StatusError 412, 415
+ */
+export function refuseUnread({ method, headers }: IncomingMessage): void {
+  if (method === 'GET' || method === 'HEAD') return;
+  const coding = headers['content-encoding'] ?? '';
+  if (COMPRESSED.test(coding))
+    throw new StatusError(
+      415,
+      'BAD_ARGUMENT',
+      `a body with Content-Encoding: ${coding} is not read, and nothing was stored: send it as it is`,
+      { 'accept-encoding': 'identity' },
+    );
+  // `If-Match: *` only requires that the log exists.
+  const condition = tagsOf(headers['if-match']).some((tag) => tag !== '*')
+    ? 'If-Match'
+    : tagsOf(headers['if-none-match']).includes('*')
+      ? 'If-None-Match'
+      : null;
+  if (condition !== null)
+    throw new StatusError(
+      412,
+      'BAD_ARGUMENT',
+      `${condition} is not looked at here, and nothing was stored: the conditions are Mokka-If-Last and Mokka-If-Key-Last`,
+    );
 }

@@ -1,6 +1,5 @@
 import { packageVersion } from '../../system/packageVersion';
-import { jsonAnswer } from '../answers/jsonAnswer';
-import { JSON_TYPE } from '../answers/mediaTypes';
+import { jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpAnswer } from '../answers/problemAnswer';
 import { openApi } from '../contract/openApi';
 import type { Route } from '../contract/Route';

@@ -1,8 +1,7 @@
 import { RequestError } from '../../errors';
 import { HTTP_PAGE_DEFAULT } from '../../limits/http';
-import { answerWithRoom } from '../answers/answerWithRoom';
-import { NOT_STORED } from '../answers/caching';
-import { JSON_TYPE } from '../answers/mediaTypes';
+import { answerWithRoom } from '../answers/HttpExchange';
+import { NOT_STORED, JSON_TYPE } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
 import type { HttpAnswer } from '../answers/problemAnswer';
 import type { Route } from '../contract/Route';

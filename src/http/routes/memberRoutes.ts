@@ -1,11 +1,9 @@
 import type { MemberApi, MemberChange } from '../../api';
 import { RequestError } from '../../errors';
 import type { HttpExchange } from '../answers/HttpExchange';
-import { jsonAnswer } from '../answers/jsonAnswer';
-import { JSON_TYPE } from '../answers/mediaTypes';
-import { memberPathSchema, membersSchema, newMemberSchema } from '../contract/memberSchemas';
+import { jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
+import { memberPathSchema, membersSchema, newMemberSchema, noQuerySchema } from '../contract/schemas';
 import type { DoorParts, Route } from '../contract/Route';
-import { noQuerySchema } from '../contract/schemas';
 import { checked, parseBody, readBody, requireJson } from '../requests/requestBody';
 
 const CHANGED = {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { RequestError, toError } from '../../errors';
 import { lacksDescriptors } from '../../system/systemErrors';
-import { NOT_STORED } from '../answers/caching';
+import { NOT_STORED } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
 import type { Route } from '../contract/Route';
 import { noQuerySchema } from '../contract/schemas';
@@ -17,7 +17,7 @@ const TYPES: Readonly<Record<string, string>> = {
   'page.css': 'text/css; charset=utf-8',
   'icon.svg': 'image/svg+xml',
   'page.js': 'text/javascript; charset=utf-8',
-  'Door.js': 'text/javascript; charset=utf-8',
+  'api.js': 'text/javascript; charset=utf-8',
   'keyHistory.js': 'text/javascript; charset=utf-8',
   'show.js': 'text/javascript; charset=utf-8',
   'words.js': 'text/javascript; charset=utf-8',

@@ -1,10 +1,8 @@
 import { entryHashHex, type Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
 import { HTTP_IDLE_MS, HTTP_PAGE_DEFAULT } from '../../limits/http';
-import { answerWithRoom } from '../answers/answerWithRoom';
-import { NOT_STORED, revalidated } from '../answers/caching';
-import type { HttpExchange } from '../answers/HttpExchange';
-import { JSON_TYPE } from '../answers/mediaTypes';
+import { answerWithRoom, type HttpExchange } from '../answers/HttpExchange';
+import { NOT_STORED, revalidated, JSON_TYPE } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
 import type { HttpAnswer } from '../answers/problemAnswer';
 import type { DoorParts, Route } from '../contract/Route';

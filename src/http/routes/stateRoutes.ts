@@ -1,6 +1,4 @@
-import { NOT_STORED } from '../answers/caching';
-import { jsonAnswer } from '../answers/jsonAnswer';
-import { JSON_TYPE } from '../answers/mediaTypes';
+import { NOT_STORED, jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
 import type { Route } from '../contract/Route';
 import { infoSchema, noQuerySchema, statusSchema } from '../contract/schemas';
 

@@ -1,7 +1,5 @@
-import { etagOf } from '../answers/caching';
+import { etagOf, jsonAnswer, JSON_TYPE, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
-import { jsonAnswer } from '../answers/jsonAnswer';
-import { JSON_TYPE, NDJSON_TYPE } from '../answers/mediaTypes';
 import { StatusError } from '../answers/problemAnswer';
 import type { DoorParts, Route } from '../contract/Route';
 import {
@@ -14,8 +12,16 @@ import {
   trimSchema,
 } from '../contract/schemas';
 import { NdjsonAppends } from './NdjsonAppends';
-import { appliedHeader, preferencesOf, type Preferences } from '../requests/preferences';
-import { headerOf, PUSH_HEADERS, pushNameOf, refuseIgnored, withoutRepeats } from '../requests/once';
+import {
+  appliedHeader,
+  preferencesOf,
+  type Preferences,
+  headerOf,
+  PUSH_HEADERS,
+  pushNameOf,
+  refuseIgnored,
+  withoutRepeats,
+} from '../requests/pushHeaders';
 import { mediaType, parseBody, readBody, requireJson } from '../requests/requestBody';
 
 /** The media types under which clients send NDJSON. */

@@ -2,8 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME, TOKENS_FILE_NAME } from '../../../src/config/httpConfig';
 import type { LogEntry } from '../../../src/entry/Entry';
-import { SCOPES } from '../../../src/http/access/scopes';
-import { drawToken, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
+import { SCOPES, drawToken, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import { CALM, Cluster, type FileSettings } from '../cluster/Cluster';
 import type { NodeProcess } from '../cluster/NodeProcess';
 

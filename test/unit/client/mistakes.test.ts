@@ -1,5 +1,5 @@
 import { connect, type LogClient } from '../../../src/client';
-import { lineNameOf, pushNameOf } from '../../../src/http/requests/once';
+import { lineNameOf, pushNameOf } from '../../../src/http/requests/pushHeaders';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
 import { entry, refuse, tell } from './FakeNode';
 

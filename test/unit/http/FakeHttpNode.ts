@@ -24,9 +24,8 @@ import {
   type LogEntry,
 } from '../../../src/entry/Entry';
 import { ConditionFailedError, RequestError, TrimmedError, type RequestErrorCode } from '../../../src/errors';
-import type { Scope } from '../../../src/http/access/scopes';
-import { formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
-import type { HttpNode } from '../../../src/http/contract/HttpNode';
+import { type Scope, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
+import type { HttpNode } from '../../../src/http/contract/Route';
 import { openHttp, type HttpOptions, type OpenHttp } from '../../../src/http/openHttp';
 import { FOLLOWERS_MAX } from '../../../src/limits';
 import { Subscriptions, type PageFollowOptions } from '../../../src/mokka/requests/Subscriptions';

@@ -2,7 +2,7 @@ import { createServer } from 'node:http';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { FOLLOW_COMMENT_MS, HTTP_BYTES_OWN } from '../../../src/limits/http';
-import { BytesUnderWay } from '../../../src/http/answers/BytesUnderWay';
+import { BytesUnderWay } from '../../../src/http/answers/MemoryBudget';
 import { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { FollowStream, NDJSON, SSE } from '../../../src/http/routes/FollowStream';
 import { FakeHttpNode } from './FakeHttpNode';

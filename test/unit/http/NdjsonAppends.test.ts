@@ -14,10 +14,11 @@ import {
   HTTP_UNREAD_STEP_BYTES,
   NDJSON_LINE_BYTES_OWN,
   NDJSON_WINDOW_BYTES_MAX,
+  NDJSON_WINDOW_STEP_BYTES as STEP,
 } from '../../../src/limits/http';
-import { BytesUnderWay } from '../../../src/http/answers/BytesUnderWay';
+import { BytesUnderWay } from '../../../src/http/answers/MemoryBudget';
 import { HttpExchange } from '../../../src/http/answers/HttpExchange';
-import { NdjsonAppends } from '../../../src/http/routes/NdjsonAppends';
+import { NdjsonAppends, LineWindow } from '../../../src/http/routes/NdjsonAppends';
 import { FakeHttpNode } from './FakeHttpNode';
 
 /** Room for one long line. */
@@ -175,4 +176,14 @@ describe('a client that sends all before it reads', () => {
     expect(answers.length).toBeLessThan(count);
     await until(isWhole);
   });
+});
+
+test('a window keeps its reserved memory until the lines that need it are answered', () => {
+  const shared = new BytesUnderWay(STEP);
+  const window = new LineWindow(shared);
+  expect(window.tryAdd(STEP)).toBe(true);
+  window.remove(1);
+  expect(shared.tryTake(STEP)).toBeNull();
+  window.remove(STEP - 1);
+  expect(shared.tryTake(STEP)).not.toBeNull();
 });

@@ -19,7 +19,7 @@ import { changeProgram, type ChangeName } from '../../../src/bin/members/changeM
 import { runMemberProgram } from '../../../src/bin/members/memberProgram';
 import { showMembers } from '../../../src/bin/members/showMembers';
 import { COMMANDS, findCommand } from '../../../src/cli/commands/CommandTable';
-import { memberCommands } from '../../../src/cli/members/memberCommands';
+import { memberCommands } from '../../../src/cli/commands/memberCommands';
 import type { ScriptResult } from '../../../src/cli/shell/fileScript';
 import { CommandSocket, SOCKET_NAME } from '../../../src/cli/socket/CommandSocket';
 import { readClusterFile } from '../../../src/config/clusterFile';

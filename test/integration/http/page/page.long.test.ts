@@ -46,7 +46,7 @@ describe('what the page is made of', () => {
     for (const file of files) expect((await fetch(`${addressOf(0)}${file}`)).status).toBe(200);
   });
 
-  test.each(['tsconfig.json', 'nothing.js', '..%2fHttpDoor.js', 'constructor'])(
+  test.each(['tsconfig.json', 'nothing.js', '..%2fHttpServer.js', 'constructor'])(
     '%s is not told',
     async (file) => {
       expect((await fetch(`${addressOf(0)}/page/${file}`)).status).toBe(404);

@@ -4,7 +4,7 @@ import { backupCommands } from '../../../../src/cli/commands/backupCommands';
 import { CommandQueue } from '../../../../src/cli/lines/CommandQueue';
 import { COMMANDS, findCommand } from '../../../../src/cli/commands/CommandTable';
 import type { HelpResult } from '../../../../src/cli/render/render';
-import { answerJson } from '../../../../src/cli/lines/answerJson';
+import { answerJson } from '../../../../src/cli/lines/PipePrompt';
 import { NodeClient, type ClientAnswer } from '../../../../src/cli/client/NodeClient';
 import { RequestError, TrimmedError } from '../../../../src/errors';
 import type { CommittedLog } from '../../../../src/api';

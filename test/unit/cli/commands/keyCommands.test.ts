@@ -1,6 +1,6 @@
 import type { LogHistory } from '../../../../src/api';
 import { findCommand, splitLine } from '../../../../src/cli/commands/CommandTable';
-import { exactGetLine, exactHistoryLine } from '../../../../src/cli/commands/keyWords';
+import { exactGetLine, exactHistoryLine } from '../../../../src/cli/commands/keyCommands';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import { KEYS } from '../../storage/logFixture';
 import { FakeNode } from '../FakeNode';

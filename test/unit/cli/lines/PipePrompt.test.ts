@@ -2,7 +2,7 @@ import { PassThrough, Writable } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { PROGRAMS } from '../../../../src/bin/programs';
 import { CommandLoad } from '../../../../src/cli/answers/CommandLoad';
-import { PipePrompt } from '../../../../src/cli/lines/PipePrompt';
+import { PipePrompt, answerJson } from '../../../../src/cli/lines/PipePrompt';
 import {
   ANSWER_PIECE_LENGTH,
   COMMAND_BYTES_IN_FLIGHT_MAX,
@@ -11,6 +11,8 @@ import {
   READ_BYTES_RESERVED,
   VALUE_BYTES_MAX,
 } from '../../../../src/limits';
+import { findCommand } from '../../../../src/cli/commands/CommandTable';
+import { ConditionFailedError, RequestError, TrimmedError } from '../../../../src/errors';
 import { FakeNode, noLeader } from '../FakeNode';
 
 interface JsonAnswer {
@@ -420,4 +422,46 @@ describe('a line with a CR, a semicolon or the name of a program', () => {
     const [answer] = (await answered(`${line}\n`)).answers;
     expect(answer?.error).toEqual({ code, message: expect.stringContaining(advice) as string });
   });
+});
+
+/** The line that answers a command with an error, read. */
+function answered(name: string, error: RequestError): unknown {
+  const pieces = answerJson({ name, command: null, error });
+  return JSON.parse(typeof pieces === 'string' ? pieces : Array.from(pieces).join(''));
+}
+
+test.each([0, 41])('the answer for CONDITION_FAILED has the last index %d', (lastIndex) => {
+  const error = new ConditionFailedError(lastIndex, 'the log ends elsewhere');
+  expect(answered('add_log_if', error)).toEqual({
+    command: 'add_log_if',
+    ok: false,
+    error: { code: 'CONDITION_FAILED', message: 'the log ends elsewhere', lastIndex },
+  });
+});
+
+test('the answer for TRIMMED has the floor', () => {
+  expect(answered('get_log', new TrimmedError(41))).toMatchObject({ error: { code: 'TRIMMED', floor: 41 } });
+});
+
+test('the answer for any other error has only its code and message', () => {
+  const error = new RequestError('NOT_FOUND', 'there is no log 2 yet');
+  expect(answered('get_log', error)).toEqual({
+    command: 'get_log',
+    ok: false,
+    error: { code: 'NOT_FOUND', message: 'there is no log 2 yet' },
+  });
+});
+
+test('each result names its own command', () => {
+  const result = {
+    index: 1,
+    term: 1,
+    hash: '0f',
+    createdAt: 1,
+    log: { key: 'k', value: { value: 'v', nonce: 1 } },
+  };
+  for (const name of ['add_log', 'add_log', 'get_log', 'add_log'])
+    expect(answerJson({ name, command: findCommand(name), result })).toBe(
+      `${JSON.stringify({ command: name, ok: true, result })}\n`,
+    );
 });

@@ -3,9 +3,14 @@ import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TOKENS_MAX } from '../../../../src/limits/http';
-import { Authority } from '../../../../src/http/access/Authority';
-import type { Scope } from '../../../../src/http/access/scopes';
-import { drawToken, formatTokenFile, hashToken, readTokenFile } from '../../../../src/http/access/tokenFile';
+import { Authority } from '../../../../src/http/access/Authorizer';
+import {
+  type Scope,
+  drawToken,
+  formatTokenFile,
+  hashToken,
+  readTokenFile,
+} from '../../../../src/http/access/tokenFile';
 import { Tokens } from '../../../../src/http/access/Tokens';
 import { writeTokens } from '../FakeHttpNode';
 

@@ -3,9 +3,9 @@ import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { sharedToken } from '../../../../src/http/access/sharedToken';
+import { sharedToken } from '../../../../src/http/access/tokenFile';
 import { allRoutes } from '../../../../src/http/routes/allRoutes';
-import { PUSH_HEADERS } from '../../../../src/http/requests/once';
+import { PUSH_HEADERS } from '../../../../src/http/requests/pushHeaders';
 import { OpenedDoor, writeTokens } from '../FakeHttpNode';
 
 let opened: OpenedDoor;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { RequestError } from '../../../../src/errors';
-import { membersSchema } from '../../../../src/http/contract/memberSchemas';
+import { membersSchema } from '../../../../src/http/contract/schemas';
 import { FakeMemberApi, NEW_KEY } from '../../members/FakeMemberApi';
 import { OpenedDoor } from '../FakeHttpNode';
 

@@ -1,5 +1,14 @@
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import {
+  createServer,
+  type IncomingMessage,
+  type Server,
+  type ServerResponse,
+  type ServerOptions,
+  STATUS_CODES,
+} from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
+import { createServer as createHttpsServer } from 'node:https';
+import type { Duplex } from 'node:stream';
 import { RequestError, toError } from '../errors';
 import { notBound } from '../system/systemErrors';
 import {
@@ -12,22 +21,18 @@ import {
   HTTP_REQUESTS_MAX,
   HTTPS_HANDSHAKES_MAX,
 } from '../limits/http';
-import { Authority } from './access/Authority';
+import type { StoredLogs } from '../api';
+import { endsOf } from '../system/endsOf';
+import { Authority } from './access/Authorizer';
 import type { Allowed, Origins } from './access/Origins';
 import type { Tokens } from './access/Tokens';
 import { HttpExchange } from './answers/HttpExchange';
-import { problemAnswer } from './answers/problemAnswer';
-import { ReaderPlaces } from './ReaderPlaces';
+import { problemAnswer, StatusError } from './answers/problemAnswer';
 import { Connections } from './Connections';
-import { allowedBy } from './contract/asked';
-import { refuseUnread } from './contract/refuseUnread';
+import { allowedBy, RouteTable, type Asked } from './RouteTable';
+import { refuseUnread } from './requests/requestBody';
 import type { DoorParts, Route } from './contract/Route';
-import { ExchangesUnderWay } from './ExchangesUnderWay';
-import { refuseNoRequests } from './noRequests';
-import { RouteTable, type Asked } from './RouteTable';
-import { TlsHandshakes } from './TlsHandshakes';
-import type { Certificate } from './Certificate';
-import { createTlsServer } from './tlsServer';
+import { type Certificate, TLS_VERSION_MIN } from './Certificate';
 
 /** Where the server listens, and who may use it. */
 export interface DoorAccess {
@@ -226,4 +231,160 @@ export class HttpDoor {
     if (exchange.outgoing.headersSent) exchange.outgoing.destroy();
     else exchange.answer(answer);
   }
+}
+
+/**
+ * The requests in progress. Each has a place in an array. A Set would keep finished requests in memory: after a number
+ * of removals V8 gives the Set a new table, and links the old table to it. Once one of these tables is in the old
+ * generation, each finished request lives on, and is copied, until V8 collects the whole heap.
+ */
+export class ExchangesUnderWay {
+  private readonly places: (HttpExchange | null)[] = [];
+  private readonly free: number[] = [];
+
+  constructor(private readonly max: number) {}
+
+  get isFull(): boolean {
+    return this.size >= this.max;
+  }
+
+  /** The number of requests in progress. */
+  get size(): number {
+    return this.places.length - this.free.length;
+  }
+
+  /** Returns the request's place, for {@link remove}. */
+  add(exchange: HttpExchange): number {
+    const place = this.free.pop() ?? this.places.length;
+    this.places[place] = exchange;
+    return place;
+  }
+
+  /** Removes a request. Call it once for each added request. */
+  remove(place: number): void {
+    this.places[place] = null;
+    this.free.push(place);
+  }
+
+  /** Ends the requests that wait or follow. */
+  endAll(): void {
+    for (const exchange of this.places) exchange?.end();
+  }
+}
+
+/**
+ * The places of streams and long polls among the readers of a node. A client that has closed its half of the connection is
+ * mostly gone, but it takes a second or more to find that out. So if all places are taken, such a reader gives up its own.
+ */
+export class ReaderPlaces {
+  /** The function that releases each place. */
+  private readonly taken = new Map<HttpExchange, () => void>();
+
+  constructor(private readonly logs: Pick<StoredLogs, 'takePlace'>) {}
+
+  /** Takes a place until the answer is sent, or the client is gone. @throws RequestError BUSY */
+  take(exchange: HttpExchange): void {
+    this.taken.set(exchange, this.freePlace());
+    exchange.holdUntilClosed(() => this.release(exchange));
+  }
+
+  private freePlace(): () => void {
+    try {
+      return this.logs.takePlace();
+    } catch (busy) {
+      const closed = [...this.taken.keys()].find(({ incoming }) => !incoming.socket.readable);
+      if (closed === undefined) throw busy;
+      this.release(closed);
+      closed.incoming.socket.destroy();
+      return this.logs.takePlace();
+    }
+  }
+
+  private release(exchange: HttpExchange): void {
+    this.taken.get(exchange)?.();
+    this.taken.delete(exchange);
+  }
+}
+
+/** A server over TLS that always uses the current certificate. */
+export function createTlsServer(
+  options: ServerOptions,
+  certificate: Certificate,
+  listener: (incoming: IncomingMessage, outgoing: ServerResponse) => void,
+): Server {
+  const server = createHttpsServer(
+    { ...options, ...certificate.options, handshakeTimeout: HTTP_HEAD_MS, minVersion: TLS_VERSION_MIN },
+    listener,
+  );
+  // The client speaks no TLS, or does not trust the certificate. Its connection is closed, and nothing is logged.
+  server.on('tlsClientError', (_error, socket) => socket.destroy());
+  certificate.watch(server);
+  return server;
+}
+
+/** The connections in their TLS handshake, up to a maximum. One more closes the oldest. */
+export class TlsHandshakes {
+  /** The sockets by the ends of their connections. */
+  private readonly open = new Map<string, Socket>();
+
+  constructor(private readonly max: number) {}
+
+  /** Starts counting the server's connections. */
+  watch(server: Server): void {
+    server.on('connection', (socket) => this.begin(socket));
+    server.on('secureConnection', (socket: Socket) => this.open.delete(endsOf(socket)));
+  }
+
+  private begin(socket: Socket): void {
+    const ends = endsOf(socket);
+    this.open.set(ends, socket);
+    socket.once('close', () => {
+      if (this.open.get(ends) === socket) this.open.delete(ends);
+    });
+    const [oldest] = this.open;
+    if (this.open.size <= this.max || oldest === undefined) return;
+    this.open.delete(oldest[0]);
+    oldest[1].destroy();
+  }
+}
+
+/**
+ * Answers input that Node does not report as a request: CONNECT, and heads that are malformed, too long or too slow.
+ * The client gets a problem, as with every refusal. Then the connection is closed, since nobody knows where the next
+ * request would begin.
+ */
+export function refuseNoRequests(server: Server, connections: Connections): void {
+  server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
+    // Another answer may be half sent, and the refusal would end up inside it.
+    if (!socket.writable || error.code === 'ECONNRESET' || connections.isAnswering(socket)) socket.destroy();
+    else refuse(socket, refusalOf(error));
+  });
+  server.on('connect', (_, socket: Duplex) => {
+    socket.on('error', () => socket.destroy());
+    refuse(socket, new StatusError(405, 'BAD_COMMAND', 'this is no proxy: it takes no CONNECT'));
+  });
+}
+
+function refuse(socket: Duplex, error: StatusError): void {
+  const { status, headers, body } = problemAnswer(error);
+  const text = typeof body === 'string' ? body : '';
+  const all = { ...headers, 'content-length': Buffer.byteLength(text), connection: 'close' };
+  const lines = Object.entries(all).map(([name, value]) => `${name}: ${value}\r\n`);
+  socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}\r\n${lines.join('')}\r\n${text}`, () =>
+    socket.destroy(),
+  );
+}
+
+function refusalOf({ code, message }: NodeJS.ErrnoException): StatusError {
+  if (code === 'HPE_HEADER_OVERFLOW')
+    return new StatusError(
+      431,
+      'TOO_LARGE',
+      `the head of a request has at most ${HTTP_HEAD_BYTES_MAX} bytes`,
+    );
+  if (code === 'HPE_CHUNK_EXTENSIONS_OVERFLOW')
+    return new StatusError(413, 'TOO_LARGE', 'the extensions of a chunk are too long');
+  if (code === 'ERR_HTTP_REQUEST_TIMEOUT')
+    return new StatusError(408, 'BAD_ARGUMENT', `no whole head of a request came within ${HTTP_HEAD_MS} ms`);
+  return new StatusError(400, 'BAD_ARGUMENT', `this is no request of HTTP/1.1: ${message}`);
 }

@@ -4,8 +4,7 @@ import { openCommandSocket, type CommandSocketOptions } from '../cli/socket/open
 import type { NodeConfig } from '../config/ClusterConfig';
 import type { HttpSettings } from '../config/HttpSettings';
 import { StartError } from '../errors';
-import { openHttp, type OpenHttp } from '../http/openHttp';
-import { pageLine } from '../http/pageLine';
+import { openHttp, type OpenHttp, pageLine } from '../http/openHttp';
 import { NodeMetrics } from '../metrics/NodeMetrics';
 import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
 

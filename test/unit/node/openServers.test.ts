@@ -8,7 +8,7 @@ import type { NodeConfig } from '../../../src/config/ClusterConfig';
 import type { HttpSettings } from '../../../src/config/HttpSettings';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
-import { openDoors, type OpenDoors } from '../../../src/node/openDoors';
+import { openDoors, type OpenDoors } from '../../../src/node/openServers';
 import { Listener } from '../../../src/transport/Listener';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { LoneNode } from '../mokka/LoneNode';

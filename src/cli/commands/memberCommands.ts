@@ -3,7 +3,7 @@ import type { ClusterMembers, MemberApi, MemberChange } from '../../api';
 import { memberAddressSchema } from '../../config/members/memberAddress';
 import { RequestError, toError } from '../../errors';
 import { MEMBER_NUMBER_MAX } from '../../limits';
-import type { Command } from '../commands/CommandTable';
+import type { Command } from './Command';
 
 /** The names of the commands. The second one takes a {@link MemberChange} as JSON. */
 export const SHOW = 'cluster_members';

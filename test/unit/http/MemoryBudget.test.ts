@@ -1,5 +1,5 @@
 import { HTTP_BYTES_OWN, HTTP_ROOM_MS_MAX } from '../../../src/limits/http';
-import { BytesUnderWay, type Release } from '../../../src/http/answers/BytesUnderWay';
+import { BytesUnderWay, type Release } from '../../../src/http/answers/MemoryBudget';
 
 const MAX = 10 * HTTP_BYTES_OWN;
 const HALF = MAX / 2;

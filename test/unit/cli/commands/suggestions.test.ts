@@ -1,5 +1,5 @@
 import { COMMANDS, shownCommands } from '../../../../src/cli/commands/CommandTable';
-import { nearestName } from '../../../../src/cli/commands/nearestName';
+import { nearestName } from '../../../../src/cli/commands/suggestions';
 
 const names = shownCommands(COMMANDS).map(({ name }) => name);
 

@@ -1,5 +1,5 @@
 import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../../../src/limits/http';
-import { lineNameOf, pushNameOf, type PushName } from '../../../../src/http/requests/once';
+import { lineNameOf, pushNameOf, type PushName } from '../../../../src/http/requests/pushHeaders';
 
 const SESSION = '00000000000000aa';
 /** What the first node that took this key made of it. */

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { AUTHORIZATION_KEPT_LENGTH_MAX } from '../../limits/http';
 import { StatusError } from '../answers/problemAnswer';
-import { allows, type Scope } from './scopes';
+import { allows, type Scope } from './tokenFile';
 import type { Tokens } from './Tokens';
 
 const BEARER = /^bearer +([\w.~+/-]+=*) *$/i;

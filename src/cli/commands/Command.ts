@@ -1,0 +1,69 @@
+import type { ClusterNode } from '../../api';
+import type { TextPieces } from '../answers/AnswerWriter';
+import type { CommandLoad } from '../answers/CommandLoad';
+import type { Style } from '../render/render';
+
+/** The environment in which a command runs. */
+export interface CommandContext {
+  readonly node: ClusterNode;
+  /** All available commands. If left out, those of a node. */
+  readonly commands?: readonly Command[];
+  /** Limits shared by all prompts of a process. If left out, the prompt has its own. */
+  readonly load?: CommandLoad;
+}
+
+/**
+ * How a command waits for the other commands of its input. So commands may overlap, although the answers keep the
+ * order of the lines.
+ * - `write`: waits until all earlier writes have started, so that adds overlap.
+ * - `read`: waits until all earlier writes are answered, so that it sees their logs.
+ * - `look`: waits until its own answer is due, since it shows the current state. Nothing waits for it.
+ * - `control` and `exit`: wait for all earlier commands, and all later ones wait for them.
+ */
+export type Effect = 'write' | 'read' | 'look' | 'control' | 'exit';
+
+/** One row of the table. To add a command, add a row. */
+export interface Command<Arguments = unknown, Result = unknown> {
+  readonly name: string;
+  /** Other names of the command. */
+  readonly synonyms?: readonly string[];
+  /** The name with the arguments, as help shows them. */
+  readonly usage: string;
+  /** A short description. */
+  readonly summary: string;
+  /** Further details, in sentences. */
+  readonly details?: string;
+  readonly effect: Effect;
+  /** true: only programs use the command, and no list of commands shows it. */
+  readonly internal?: true;
+  /**
+   * Parses the text after the name and one space.
+   *
+   * @throws RequestError BAD_ARGUMENT, with the expected arguments.
+   */
+  parse(text: string): Arguments;
+  /** Runs the command. Resolves with the `result` of the JSON answer. */
+  run(context: CommandContext, given: Arguments): Promise<Result>;
+  /**
+   * The result as JSON. Only for commands with many or large results, for which JSON.stringify would take too long.
+   */
+  json?(result: Result): TextPieces;
+  /** Formats the result for people. */
+  render(result: Result, style: Style): string;
+  /** An additional notice for people, shown after the result. */
+  note?(result: Result): string | null;
+  /** A notice that the line was probably meant otherwise. A terminal shows it, and the JSON answer has it as `warning`. */
+  warning?(result: Result): string | null;
+  /** For a command that a terminal continues by showing new logs: the index of the first one. */
+  follow?(result: Result): number;
+}
+
+/**
+ * Parses a whole number from 1 to 2^53 - 1. Spaces around it are ignored. Returns null for other notations, such as
+ * signs, leading zeros and exponents.
+ */
+export function wholeNumber(text: string): number | null {
+  const digits = text.replace(/^ +| +$/g, '');
+  const number = /^[1-9][0-9]{0,15}$/.test(digits) ? Number(digits) : NaN;
+  return Number.isSafeInteger(number) ? number : null;
+}

@@ -1,0 +1,177 @@
+import { connect, type Socket, type AddressInfo } from 'node:net';
+import { once } from 'node:events';
+import { createServer, request } from 'node:https';
+import { HTTP_PIPELINED_MAX, HTTP_REQUESTS_MAX } from '../../../src/limits/http';
+import type { HttpExchange } from '../../../src/http/answers/HttpExchange';
+import { ReaderPlaces, TlsHandshakes } from '../../../src/http/HttpServer';
+import { generateKeyPair } from '../../../src/config/members/keyPair';
+import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
+import { inBatches } from '../../portability/inBatches';
+import { OpenedDoor } from './FakeHttpNode';
+
+describe('the slots for requests', () => {
+  let opened: OpenedDoor;
+  let faults: Error[];
+  let release: () => void;
+  beforeEach(async () => {
+    faults = [];
+    opened = await OpenedDoor.open({}, { unexpected: (error) => faults.push(error) });
+    opened.node.held = new Promise((resolve) => (release = resolve));
+  });
+  afterEach(async () => {
+    release();
+    await opened.close();
+  });
+
+  const BODY = '{"key":"a","value":"1"}';
+
+  function push(length = BODY.length): string {
+    return `POST /v1/log HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer token-of-admin\r\nContent-Type: application/json\r\nContent-Length: ${length}\r\n\r\n${BODY}`;
+  }
+
+  function send(text: string): Socket {
+    const socket = connect(Number(new URL(opened.door.address).port), '127.0.0.1');
+    socket.on('error', () => undefined).resume();
+    socket.write(text);
+    return socket;
+  }
+
+  async function pushed(times: number): Promise<void> {
+    while (opened.node.pushes.length < times) await new Promise(setImmediate);
+  }
+
+  /** Gives the answers to come, once the node holds a push in each place. */
+  function takeAllPlaces(): Promise<Promise<Response>[]> {
+    const before = opened.node.pushes.length;
+    return inBatches(
+      HTTP_REQUESTS_MAX,
+      () => opened.post(BODY),
+      (count) => pushed(before + count),
+    );
+  }
+
+  test('when appends fill all slots, one more is BUSY, while probes and reads are answered', async () => {
+    const pushes = await takeAllPlaces();
+    const more = await opened.post(BODY);
+    expect([more.status, ((await more.json()) as { code: string }).code]).toEqual([503, 'BUSY']);
+    for (const path of ['/livez', '/readyz', '/v1/info']) expect((await opened.fetch(path)).status).toBe(200);
+    release();
+    for (const answer of await Promise.all(pushes)) expect(answer.status).toBe(201);
+  });
+
+  test('a connection with more than HTTP_PIPELINED_MAX unanswered requests is closed', async () => {
+    const socket = send(push().repeat(HTTP_PIPELINED_MAX));
+    await pushed(HTTP_PIPELINED_MAX);
+    expect((await opened.fetch('/v1/info')).status).toBe(200);
+    expect(socket.closed).toBe(false);
+    socket.write(push());
+    await new Promise((resolve) => socket.once('close', resolve));
+    expect(opened.node.pushes).toHaveLength(HTTP_PIPELINED_MAX);
+  });
+
+  test('a client that disconnects releases the slots of all its pipelined requests', async () => {
+    const connections = HTTP_REQUESTS_MAX / HTTP_PIPELINED_MAX;
+    const sockets = Array.from({ length: connections }, () => send(push().repeat(HTTP_PIPELINED_MAX)));
+    await pushed(HTTP_REQUESTS_MAX);
+    expect((await opened.post('no JSON')).status).toBe(503);
+    for (const socket of sockets) socket.destroy();
+    while ((await opened.post('no JSON')).status === 503);
+    const more = await takeAllPlaces();
+    release();
+    for (const answer of await Promise.all(more)) expect(answer.status).toBe(201);
+  });
+
+  test('a body that its client breaks off releases its slot, and is not reported as a fault', async () => {
+    for (let client = 0; client < HTTP_REQUESTS_MAX + 1; client++) {
+      const socket = send(push(100));
+      await new Promise((resolve) => socket.once('connect', resolve));
+      // The node reads what was sent before.
+      await opened.fetch('/livez');
+      socket.resetAndDestroy();
+    }
+    expect((await opened.post('no JSON')).status).toBe(400);
+    expect(faults).toEqual([]);
+    expect(opened.node.pushes).toEqual([]);
+  });
+
+  test.each(['wait=50', 'follow=ndjson'])(
+    'readers with %s take no slot of an append, even if they outnumber the slots',
+    async (asked) => {
+      const readers = HTTP_REQUESTS_MAX + 1;
+      opened.node.leavePlaces(readers);
+      const head = `GET /v1/log?${asked} HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer token-of-admin\r\n\r\n`;
+      const sockets = await inBatches(
+        readers,
+        () => send(head),
+        (count) => opened.followed(count),
+      );
+      expect((await opened.fetch(`/v1/log?${asked}`)).status).toBe(503);
+      expect((await opened.fetch('/v1/log?wait=0')).status).toBe(200);
+      release();
+      expect((await opened.post(BODY)).status).toBe(201);
+      for (const socket of sockets) socket.destroy();
+    },
+  );
+});
+
+describe('ReaderSlots', () => {
+  function reader() {
+    const socket = { readable: true, destroy: jest.fn() };
+    const holdUntilClosed = jest.fn<undefined, [() => void]>();
+    const close = () => {
+      socket.readable = false;
+      holdUntilClosed.mock.lastCall?.[0]();
+    };
+    return { socket, close, exchange: { incoming: { socket }, holdUntilClosed } as unknown as HttpExchange };
+  }
+
+  test('a new reader gets the slot of a half-closed one, also after an earlier reader has left', () => {
+    let holder: object | null = null;
+    const places = new ReaderPlaces({
+      takePlace: () => {
+        if (holder !== null) throw new Error('busy');
+        const place = (holder = {});
+        return () => {
+          if (holder === place) holder = null;
+        };
+      },
+    });
+    const [gone, halfClosed, next] = [reader(), reader(), reader()];
+    places.take(gone.exchange);
+    gone.close();
+    places.take(halfClosed.exchange);
+    halfClosed.socket.readable = false;
+    places.take(next.exchange);
+    expect(halfClosed.socket.destroy).toHaveBeenCalledTimes(1);
+  });
+});
+
+describe('TlsHandshakes', () => {
+  const MAX = 3;
+
+  test('one handshake too many closes the oldest unfinished one, and no established connection', async () => {
+    const { tlsOptions } = makeNodeCertificate(generateKeyPair().secretKey);
+    const { cert, key } = tlsOptions;
+    const server = createServer({ cert, key }, (_request, answer) => answer.write('begun'));
+    new TlsHandshakes(MAX).watch(server);
+    server.listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const { port } = server.address() as AddressInfo;
+    const asked = request({ port, host: '127.0.0.1', rejectUnauthorized: false, agent: false }).end();
+    const [answer] = (await once(asked, 'response')) as [Socket];
+    const silent: Socket[] = [];
+    for (let count = 0; count <= MAX; count++) {
+      const socket = connect(port, '127.0.0.1').on('error', () => undefined);
+      socket.resume();
+      silent.push(socket);
+      await once(server, 'connection');
+    }
+    const [oldest, ...others] = silent;
+    if (oldest?.closed === false) await once(oldest, 'close');
+    expect(others.map(({ closed }) => closed)).toEqual(others.map(() => false));
+    expect(answer.destroyed).toBe(false);
+    for (const socket of silent) socket.destroy();
+    asked.destroy();
+    server.close();
+  });
+});
