@@ -10,7 +10,7 @@ import { backupSourceOf } from '../cli/client/backupSource';
 import {
   logsInWords,
   runFileScript,
-  tell,
+  printResult,
   type FileResult,
   type OptionValues,
 } from '../cli/shell/fileScript';
@@ -97,5 +97,5 @@ export async function run(args: readonly string[]): Promise<void> {
   endOnSignals();
   const ending = await runFileScript({ name: 'backup', usage: USAGE, options, run: backup }, args, env);
   if (interrupted !== null && ending.status !== 0) process.kill(process.pid, interrupted);
-  tell(ending);
+  printResult(ending);
 }

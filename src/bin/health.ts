@@ -1,6 +1,6 @@
 /**
  * `mokka-cluster health [--live] [--node N] [--json]`: checks whether a running node of this machine can serve. It
- * asks over the node's own HTTP. If the node has none, it uses the socket in the data directory. Status 0: the node
+ * uses the node's own HTTP. If the node has none, it uses the socket in the data directory. Status 0: the node
  * can serve; 1: it cannot, or does not answer; 2: wrong usage or configuration.
  */
 import type { MemberStatus, NodeInfo } from '../api';
@@ -11,7 +11,7 @@ import { nodeNumber } from '../cli/shell/shellWords';
 import { readConfig } from '../config/ClusterConfig';
 import type { HttpSettings } from '../config/HttpSettings';
 import { readyChecks } from '../http/routes/probeRoutes';
-import { doorHealth, healthText, type Health } from '../cli/client/httpHealth';
+import { httpHealth, healthText, type Health } from '../cli/client/httpHealth';
 
 const USAGE = `npx mokka-cluster health [--live] [--node N] [--json]
 
@@ -40,8 +40,8 @@ export async function run(args: readonly string[]): Promise<void> {
     const { http, dataDirectory } = readConfig({ ...env, INDEX: String(node) });
     const live = values.live === true;
     const health = await (http === null
-      ? askSocket(dataDirectory, live)
-      : askDoor(http, dataDirectory, live));
+      ? checkOverSocket(dataDirectory, live)
+      : checkOverHttp(http, dataDirectory, live));
     console.log(values.json === true ? JSON.stringify(health) : healthText(health));
     process.exitCode = health.ok ? 0 : 1;
   } catch (thrown) {
@@ -49,29 +49,29 @@ export async function run(args: readonly string[]): Promise<void> {
   }
 }
 
-/** Asks over HTTP. A node with a default port may run without HTTP; then this asks through the socket. */
-async function askDoor(http: HttpSettings, dataDirectory: string, live: boolean): Promise<Health> {
+/** Checks over HTTP. A node with a default port may run without HTTP; then this uses the socket. */
+async function checkOverHttp(http: HttpSettings, dataDirectory: string, live: boolean): Promise<Health> {
   try {
-    return await doorHealth(http, live);
+    return await httpHealth(http, live);
   } catch (thrown) {
     if (http.isDefaultPort !== true) throw thrown;
-    return await askSocket(dataDirectory, live).catch(() => {
+    return await checkOverSocket(dataDirectory, live).catch(() => {
       throw thrown;
     });
   }
 }
 
-async function askSocket(dataDirectory: string, live: boolean): Promise<Health> {
+async function checkOverSocket(dataDirectory: string, live: boolean): Promise<Health> {
   const client = await NodeClient.connect(dataDirectory);
   try {
-    const [info, status] = await Promise.all([client.ask('info'), client.ask('status')]);
+    const [info, status] = await Promise.all([client.send('info'), client.send('status')]);
     if (live) return { ok: info.ok, checks: [{ name: 'answers', ok: info.ok }], problem: null };
-    const told = info.ok ? (info.result as NodeInfo) : null;
+    const nodeInfo = info.ok ? (info.result as NodeInfo) : null;
     const checks = readyChecks(
-      told,
+      nodeInfo,
       status.ok ? (status.result as { members: readonly MemberStatus[] }).members : null,
     );
-    return { ok: checks.every(({ ok }) => ok), checks, problem: told?.problem ?? null };
+    return { ok: checks.every(({ ok }) => ok), checks, problem: nodeInfo?.problem ?? null };
   } finally {
     client.close();
   }

@@ -8,7 +8,7 @@ import type { OnProgress } from '../storage/backup/takeBackup';
 import {
   logsInWords,
   runFileScript,
-  tell,
+  printResult,
   type FileResult,
   type OptionValues,
 } from '../cli/shell/fileScript';
@@ -63,12 +63,12 @@ function changedMembers({ members, changed = null }: NodeConfig): RestoredMember
       'BAD_CONFIG',
       `cluster.json lists ${members.length} members, and at most ${MEMBERS_MAX} can vote: first remove those that had not caught up`,
     );
-  const listed = members.map(({ address }, place) => ({ number: changed.numbers[place] ?? place, address }));
+  const listed = members.map(({ address }, slot) => ({ number: changed.numbers[slot] ?? slot, address }));
   return { version: changed.version, members: listed };
 }
 
 const options = { 'same-cluster': { type: 'boolean' } } as const;
 
 export async function run(args: readonly string[]): Promise<void> {
-  tell(await runFileScript({ name: 'restore', usage: USAGE, options, run: restore }, args, env));
+  printResult(await runFileScript({ name: 'restore', usage: USAGE, options, run: restore }, args, env));
 }

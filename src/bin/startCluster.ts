@@ -80,8 +80,8 @@ async function refuseTakenPorts(): Promise<void> {
     throw badConfig('environment', [
       { path: 'LISTEN_ADDRESS', message: 'must have no port here, since three nodes cannot share one' },
     ]);
-  for (const [place, { host, port }] of members.entries())
-    if ((numbers[place] ?? NODES) < NODES) await requireFreePort(listen?.host ?? host, port, listen !== null);
+  for (const [slot, { host, port }] of members.entries())
+    if ((numbers[slot] ?? NODES) < NODES) await requireFreePort(listen?.host ?? host, port, listen !== null);
 }
 
 /** The three nodes, and their prompt if this process has a terminal. */
@@ -144,14 +144,14 @@ class StartedCluster {
   }
 
   private onMessage(index: number, message: unknown): void {
-    const told = parseNodeMessage(message);
-    if (told?.event === 'leads') this.formed = true;
+    const parsed = parseNodeMessage(message);
+    if (parsed?.event === 'leads') this.formed = true;
     // Only the node with the input counts. The others have none from the start, nor has any node in a terminal.
-    if (told?.event === 'input-ended' && this.hasInput(index)) void this.life.stop();
+    if (parsed?.event === 'input-ended' && this.hasInput(index)) void this.life.stop();
     const node = this.nodes[index];
-    if (told?.event === 'serves' && node !== undefined) node.serves = true;
-    if (told?.event === 'serves' && index === 0 && this.inTerminal) {
-      if (told.page !== null) this.showOnce(told.page, told.page);
+    if (parsed?.event === 'serves' && node !== undefined) node.serves = true;
+    if (parsed?.event === 'serves' && index === 0 && this.inTerminal) {
+      if (parsed.page !== null) this.showOnce(parsed.page, parsed.page);
       this.showOnce(DEMO_KEYS_NOTICE, DEMO_KEYS_NOTICE);
     }
   }
@@ -166,7 +166,7 @@ class StartedCluster {
       return;
     }
     const how = signalCode === null ? `ended with status ${exitCode ?? 1}` : `was killed by ${signalCode}`;
-    const words = node.lastWords.map((line) => `\n  ${line}`).join('');
+    const words = node.lastErrors.map((line) => `\n  ${line}`).join('');
     // All nodes are stopped if the node had the prompt, or if the cluster had not formed yet and cannot without it.
     if (hasPrompt || !this.formed) void this.giveUp(`node ${node.index} ${how}${words}`, exitCode ?? 1);
     else {

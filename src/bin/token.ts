@@ -19,7 +19,7 @@ import { escapeControls } from '../text/escapeControls';
 import {
   SCOPES,
   type Scope,
-  drawToken,
+  randomToken,
   formatTokenFile,
   hashToken,
   readTokenFile,
@@ -70,7 +70,7 @@ async function createToken(
   scopes: readonly Scope[],
   name: string | undefined,
 ): Promise<string> {
-  const token = drawToken();
+  const token = randomToken();
   const sha256 = hashToken(token).toString('hex');
   await changeTokens(path, (tokens) => {
     if (name !== undefined && tokens.some((other) => other.name === name))

@@ -45,7 +45,7 @@ async function runOptions(args: readonly string[]): Promise<void> {
   }
 }
 
-/** Whether this is a file. Returns false if nobody may look: then the check of a directory reports why. */
+/** Whether this is a file. Returns false if its stat fails: then the check of a directory reports why. */
 function isFile(path: string): boolean {
   try {
     return statSync(path).isFile();

@@ -10,7 +10,7 @@ import type { Stderr } from './process/Stderr';
 import { TerminalPrompt } from './terminal/TerminalPrompt';
 
 /** Options of a prompt on this process's stdin and stdout. */
-export interface AskOptions {
+export interface PromptOptions {
   /** The node's data directory, which also has the history of a terminal's prompt. */
   readonly dataDirectory: string;
   readonly logger: Logger;
@@ -22,7 +22,7 @@ export interface AskOptions {
 /** Opens the prompt for the user's commands: for people at a terminal, else for programs, with JSON lines. */
 export function askCommand(
   context: CommandContext,
-  { dataDirectory, logger, stderr, unexpected }: AskOptions,
+  { dataDirectory, logger, stderr, unexpected }: PromptOptions,
 ): Prompt {
   const { stdin, stdout } = process;
   if (!stdin.isTTY || !stdout.isTTY)

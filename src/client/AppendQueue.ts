@@ -20,7 +20,7 @@ interface Try {
   readonly appends: readonly Append[];
   /** How many of them have not ended. */
   waiting: number;
-  /** false: the request only asks for a `since`. */
+  /** false: the request only fetches a `since`. */
   readonly sendsThem: boolean;
 }
 
@@ -31,7 +31,7 @@ interface Try {
  * that request. So whichever try stores an append, each earlier one is in the log already, or has failed for its caller. After
  * a failure the rest is sent again: with the failed append if it may be retried, else without it.
  *
- * A node of release 0.3.0 or earlier keeps no order, and gets one append at a time.
+ * For earlier releases: a node of 0.3.0 or before keeps no order, and gets one append at a time.
  */
 export class AppendQueue {
   private readonly waiting = new WaitingAppends({
@@ -126,7 +126,7 @@ export class AppendQueue {
   private async send({ node, appends, sendsThem }: Try, signal: AbortSignal): Promise<Outcome> {
     try {
       if (sendsThem) return await this.sender.send(node, appends, signal);
-      await this.sender.askForSince(node, signal);
+      await this.sender.fetchSince(node, signal);
       return { stored: [], failure: null, mayHaveStoredMore: false };
     } catch (thrown) {
       if (thrown instanceof LinesRefused) this.batchLogs = 1;
@@ -188,14 +188,14 @@ export class AppendQueue {
   }
 
   /** A try has the first appends that waited. */
-  private isCurrent({ place }: Append): boolean {
-    return place <= (this.current?.appends.at(-1)?.place ?? 0);
+  private isCurrent({ sequence }: Append): boolean {
+    return sequence <= (this.current?.appends.at(-1)?.sequence ?? 0);
   }
 }
 
 /**
- * Whether the log has grown past the place that the append requires. Then no earlier try was stored: the retry would
- * have been answered as done. And none will be, since no log ever gets that place again. While the log is shorter, an
+ * Whether the log has grown past the index that the append requires. Then no earlier try was stored: the retry would
+ * have been answered as done. And none will be, since no log ever gets that index again. While the log is shorter, an
  * earlier try that is still in flight may yet be stored.
  */
 function isPassed(refusal: RequestError, wanted: number | undefined): boolean {

@@ -26,9 +26,9 @@ export class AppendSender {
   private stream: AppendStream | null = null;
   /** Batches that were stored whole since the last pause or failure. */
   private batchesInRow = 0;
-  /** For each node: whether it can take a stream, and when that was asked, monotonic ms. */
+  /** For each node: whether it can take a stream, and when that was probed, monotonic ms. */
   private readonly probes = new Map<string, { takesStream: boolean; readonly at: number }>();
-  private askedRolesAt = -Infinity;
+  private rolesRequestedAt = -Infinity;
 
   /** @param canStream whether the transport can keep a request open */
   constructor(
@@ -37,7 +37,7 @@ export class AppendSender {
     private readonly canStream: boolean,
   ) {}
 
-  /** The `since` for first tries at the current node; null if {@link askForSince} must get one. */
+  /** The `since` for first tries at the current node; null if {@link fetchSince} must get one. */
   since(): string | null {
     const { endpoints } = this.requests;
     if (this.stream?.node !== endpoints.current || !this.stream.isFresh) this.closeStream();
@@ -45,8 +45,8 @@ export class AppendSender {
   }
 
   /** @throws RequestError or Fault */
-  async askForSince(node: string, signal: AbortSignal): Promise<void> {
-    sinceIn(await this.requests.askOnce(node, NO_APPENDS, signal));
+  async fetchSince(node: string, signal: AbortSignal): Promise<void> {
+    sinceIn(await this.requests.requestOnce(node, NO_APPENDS, signal));
   }
 
   /** Sends logs to the current node. Call {@link since} before. @throws RequestError or Fault if none was stored */
@@ -67,7 +67,7 @@ export class AppendSender {
     }
   }
 
-  /** No batch follows at once. An open stream would occupy a place at its node. */
+  /** No batch follows at once. An open stream would occupy a slot at its node. */
   pause(): void {
     this.batchesInRow = 0;
     this.closeStream();
@@ -87,11 +87,11 @@ export class AppendSender {
     if (first !== undefined && logs.length === 1)
       return outcomeOfOne(
         first,
-        await requests.askOnce(node, await requestForOne(first, session, knowsPrefer), signal),
+        await requests.requestOnce(node, await requestForOne(first, session, knowsPrefer), signal),
       );
     return outcomeOfMany(
       logs,
-      await requests.askOnce(node, requestForLines(linesOf(logs, since), session, since), signal),
+      await requests.requestOnce(node, requestForLines(linesOf(logs, since), session, since), signal),
     );
   }
 
@@ -111,15 +111,15 @@ export class AppendSender {
     this.stream = null;
   }
 
-  /** Asks the other endpoints for their roles, while appends go on. At the leader they take one step less. */
+  /** Requests the roles of the other endpoints, while appends go on. At the leader they take one step less. */
   private findLeader(follower: string): void {
     const { requests } = this;
     const { endpoints } = requests;
-    if (performance.now() - this.askedRolesAt < CLIENT_FIND_LEADER_MS) return;
-    this.askedRolesAt = performance.now();
+    if (performance.now() - this.rolesRequestedAt < CLIENT_FIND_LEADER_MS) return;
+    this.rolesRequestedAt = performance.now();
     for (const node of endpoints.urls.filter((url) => url !== follower))
       requests
-        .askOnce(node, NO_APPENDS, undefined, () => CLIENT_PROBE_MS)
+        .requestOnce(node, NO_APPENDS, undefined, () => CLIENT_PROBE_MS)
         .then(
           ({ status }) => {
             if (status === 200 && endpoints.roleOf(node) === 'leader') endpoints.prefer(node);

@@ -12,7 +12,7 @@ import {
   wrongType,
 } from './checkArguments';
 import { badArgument, RequestError } from './clientErrors';
-import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_UNDER_WAY_MAX, CLIENT_WAITING_MAX } from './clientLimits';
+import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_IN_FLIGHT_MAX, CLIENT_WAITING_MAX } from './clientLimits';
 import type {
   Appended,
   AppendManyOptions,
@@ -31,7 +31,7 @@ import type {
 } from './contract';
 import { Endpoints, NodeRequests, type RequestContent } from './NodeRequests';
 import { fetchTransport } from './fetchTransport';
-import { Following } from './LogStream';
+import { LogStream } from './LogStream';
 import { ManyAppends } from './ManyAppends';
 import { nodeTransport } from './nodeTransport';
 import { Retries } from './Retries';
@@ -48,7 +48,7 @@ const TRIM = {
 const PAGE_DEFAULT = 100;
 
 /** A full page does not say whether there are more logs. */
-type ToldPage = Omit<LogPage, 'upToDate'> & Partial<Pick<LogPage, 'upToDate'>>;
+type PageAnswer = Omit<LogPage, 'upToDate'> & Partial<Pick<LogPage, 'upToDate'>>;
 
 /**
  * The log of a cluster over HTTP, from any node that answers. Each call is retried until it succeeds, its deadline
@@ -57,12 +57,12 @@ type ToldPage = Omit<LogPage, 'upToDate'> & Partial<Pick<LogPage, 'upToDate'>>;
  */
 export class LogClient {
   private readonly requests: NodeRequests;
-  private readonly turns: RequestSlots;
+  private readonly slots: RequestSlots;
   private readonly appends: AppendQueue;
   private readonly appendsMax: number;
   private readonly deadline: number;
   private readonly named: boolean;
-  private lastPlace = 0;
+  private lastSequence = 0;
   /** Calls of `append` without a result. `appendMany` limits its own logs. */
   private waitingAppends = 0;
 
@@ -70,7 +70,7 @@ export class LogClient {
   constructor(options: ConnectArguments) {
     checkOptions('connect', options);
     const { token, session, fetch: fetcher } = options;
-    const { deadline = CLIENT_DEADLINE_MS, idle = CLIENT_IDLE_MS, underWay = CLIENT_UNDER_WAY_MAX } = options;
+    const { deadline = CLIENT_DEADLINE_MS, idle = CLIENT_IDLE_MS, underWay = CLIENT_IN_FLIGHT_MAX } = options;
     if (!(deadline > 0) || !(idle > 0)) throw badArgument('deadline and idle are numbers of ms above 0');
     if (!Number.isSafeInteger(underWay) || underWay < 1)
       throw wrongType('underWay is a whole number from 1 on', underWay);
@@ -81,7 +81,7 @@ export class LogClient {
     const byNode = fetcher === undefined ? nodeTransport(byFetch) : null;
     const bearer = token === undefined ? undefined : headerText('token', token);
     this.requests = new NodeRequests(new Endpoints(options.endpoints), bearer, idle, byNode ?? byFetch);
-    this.turns = new RequestSlots(underWay);
+    this.slots = new RequestSlots(underWay);
     this.appendsMax = underWay + CLIENT_WAITING_MAX;
     this.deadline = deadline;
     this.named = session !== undefined;
@@ -209,7 +209,7 @@ export class LogClient {
   async trim(index: number, options: RequestOptions = {}): Promise<Trimmed> {
     checkOptions('trim', options);
     if (typeof index !== 'number') throw wrongType('the index of a trim is a number', index);
-    return this.ask({ ...TRIM, body: JSON.stringify({ index }) }, options, (answer) =>
+    return this.request({ ...TRIM, body: JSON.stringify({ index }) }, options, (answer) =>
       contentOf(answer, isTrimmed),
     );
   }
@@ -228,7 +228,7 @@ export class LogClient {
    */
   async since(options: RequestOptions = {}): Promise<string> {
     checkOptions('since', options);
-    return this.ask(NO_APPENDS, options, sinceIn);
+    return this.request(NO_APPENDS, options, sinceIn);
   }
 
   /**
@@ -246,15 +246,15 @@ export class LogClient {
       throw wrongType('from is the index of a log, a number from 1 on', from);
     checkIdentity(identity);
     const retries = new Retries(deadline, signal);
-    const following = new Following(this.requests, retries, signal, { next: from, identity });
+    const stream = new LogStream(this.requests, retries, signal, { next: from, identity });
     try {
       for (;;) {
-        const entry = await following.take();
+        const entry = await stream.take();
         if (entry === null) return;
         yield entry;
       }
     } finally {
-      following.close();
+      stream.close();
     }
   }
 
@@ -263,20 +263,20 @@ export class LogClient {
     options: RequestOptions,
     isOne: (content: object) => content is T,
   ): Promise<T> {
-    return this.ask({ path }, options, (answer) => contentOf(answer, isOne));
+    return this.request({ path }, options, (answer) => contentOf(answer, isOne));
   }
 
-  private async ask<T>(
-    question: RequestContent,
+  private async request<T>(
+    content: RequestContent,
     { deadline = this.deadline, signal }: RequestOptions,
     read: (answer: NodeAnswer) => T,
   ): Promise<T> {
     const retries = new Retries(deadline, signal);
-    await this.turns.take(deadline, signal);
+    await this.slots.take(deadline, signal);
     try {
-      return await this.requests.ask(question, retries, signal, read);
+      return await this.requests.request(content, retries, signal, read);
     } finally {
-      this.turns.end();
+      this.slots.end();
     }
   }
 
@@ -290,17 +290,17 @@ export class LogClient {
   ): Append {
     const { idempotencyKey, nonce, since, ifLast, ifKeyLast, signal, deadline = this.deadline } = options;
     this.checkName(idempotencyKey !== undefined, nonce !== undefined, since !== undefined);
-    const place = ++this.lastPlace;
+    const sequence = ++this.lastSequence;
     return {
       key: textOf('key', key),
       value: textOf('value', value),
       idempotencyKey: idempotencyKey === undefined ? undefined : idempotencyKeyOf(idempotencyKey),
-      nonce: idempotencyKey === undefined ? wholeNumber('nonce', nonce ?? place) : 0,
+      nonce: idempotencyKey === undefined ? wholeNumber('nonce', nonce ?? sequence) : 0,
       since: since === undefined ? undefined : headerText('since', since),
       keepsSince: since !== undefined,
       ifLast: ifLast === undefined ? undefined : wholeNumber('ifLast', ifLast),
       ifKeyLast: ifKeyLast === undefined ? undefined : wholeNumber('ifKeyLast', ifKeyLast),
-      place,
+      sequence,
       deadline,
       endsAt: performance.now() + msOf(deadline),
       signal: signal ?? undefined,
@@ -342,7 +342,7 @@ function isEntry(content: object): content is LogEntry {
   return 'index' in content && 'hash' in content && 'log' in content;
 }
 
-function isPage(content: object): content is ToldPage {
+function isPage(content: object): content is PageAnswer {
   return 'logs' in content && 'next' in content;
 }
 

@@ -1,4 +1,4 @@
-import { contentOf, parse, refusalOf, toldError, unreachable } from './answers';
+import { contentOf, parse, refusalOf, reportedError, unreachable } from './answers';
 import { Fault, RequestError } from './clientErrors';
 import { CLIENT_ANSWER_LENGTH_MAX } from './clientLimits';
 import type { LogEntry } from './contract';
@@ -7,7 +7,7 @@ import { faultOf, type NodeRequests } from './NodeRequests';
 import type { Retries } from './Retries';
 
 /** When a node ends the stream with one of these codes, another node may be able to go on. */
-const GOES_ON_ELSEWHERE = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE', 'UNKNOWN_OUTCOME', 'HISTORIES_DIFFER'];
+const RETRIED_ELSEWHERE = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE', 'UNKNOWN_OUTCOME', 'HISTORIES_DIFFER'];
 
 /** Where following begins. */
 interface Position {
@@ -17,7 +17,7 @@ interface Position {
   readonly identity: string | null;
 }
 
-interface Stream {
+interface Connection {
   readonly node: string;
   readonly exchange: HttpRequest;
   /** Number of pieces that came. */
@@ -26,10 +26,10 @@ interface Stream {
 
 /**
  * Yields the logs from an index on, then new logs, over one connection after another. Each connection begins after
- * the last log that the caller got. Nothing is read until the caller asks for the next log.
+ * the last log that the caller got. Nothing is read until the caller requests the next log.
  */
-export class Following {
-  private stream: Stream | null = null;
+export class LogStream {
+  private connection: Connection | null = null;
   private text = '';
   private readFrom = 0;
   private next: number;
@@ -55,14 +55,14 @@ export class Following {
   async take(): Promise<LogEntry | null> {
     for (;;) {
       if (this.ended) return null;
-      const node = this.stream?.node ?? this.requests.endpoints.current;
+      const node = this.connection?.node ?? this.requests.endpoints.current;
       try {
         const line = this.line();
         if (line === null) await this.read();
         else if (line !== '') return this.entryOf(line, node);
       } catch (thrown) {
         this.close();
-        await this.goOn(node, thrown);
+        await this.recover(node, thrown);
       }
     }
   }
@@ -72,7 +72,7 @@ export class Following {
   }
 
   /** Handles a fault like that of any request. When the signal ends the pause, that is no error. */
-  private async goOn(node: string, thrown: unknown): Promise<void> {
+  private async recover(node: string, thrown: unknown): Promise<void> {
     try {
       await this.requests.afterFault(node, {}, thrown, this.retries, this.signal);
     } catch (end) {
@@ -82,8 +82,8 @@ export class Following {
 
   /** Releases the connection. */
   close(): void {
-    this.stream?.exchange.close();
-    this.stream = null;
+    this.connection?.exchange.close();
+    this.connection = null;
     this.text = '';
     this.readFrom = 0;
   }
@@ -99,23 +99,23 @@ export class Following {
 
   private async read(): Promise<void> {
     this.retries.begin();
-    const stream = (this.stream ??= await this.open());
+    const connection = (this.connection ??= await this.open());
     let piece: string | null;
     try {
-      piece = await stream.exchange.read(this.requests.patience(this.retries));
+      piece = await connection.exchange.read(this.requests.timeout(this.retries));
     } catch (thrown) {
-      throw faultOf(stream.node, thrown);
+      throw faultOf(connection.node, thrown);
     }
-    if (piece === null) throw new Fault(unreachable(stream.node, 'it ended what it told'), false);
+    if (piece === null) throw new Fault(unreachable(connection.node, 'it ended what it told'), false);
     this.text = this.text.slice(this.readFrom) + piece;
     this.readFrom = 0;
     if (this.text.length > CLIENT_ANSWER_LENGTH_MAX && !this.text.includes('\n'))
-      throw new Fault(unreachable(stream.node, 'it sent a line longer than any log'), false);
+      throw new Fault(unreachable(connection.node, 'it sent a line longer than any log'), false);
     // The first piece comes at once, even from a node that can send no logs.
-    if (++stream.pieces > 1) this.retries.well();
+    if (++connection.pieces > 1) this.retries.succeeded();
   }
 
-  private async open(): Promise<Stream> {
+  private async open(): Promise<Connection> {
     const path = `/v1/log?follow=ndjson&from=${this.next}`;
     const { requests, retries, signal } = this;
     const isSeen = this.next > 1 && (this.isNamed || this.last !== null);
@@ -131,7 +131,7 @@ export class Following {
       }
     }
     try {
-      const text = await exchange.readAll(() => requests.patience(retries));
+      const text = await exchange.readAll(() => requests.timeout(retries));
       throw refusalOf({ status, text, since: null, url: node });
     } catch (thrown) {
       throw thrown instanceof RequestError ? thrown : faultOf(node, thrown);
@@ -166,7 +166,7 @@ export class Following {
     if (last === null) return false;
     const path = `/v1/log/${last.index}`;
     try {
-      return await requests.ask(
+      return await requests.request(
         { path },
         retries,
         signal,
@@ -180,12 +180,13 @@ export class Following {
 
   private entryOf(line: string, node: string): LogEntry {
     const content = parse(line) as (Partial<LogEntry> & { readonly error?: object }) | null;
-    const told = toldError(content?.error ?? null, 'message');
-    if (told !== null) throw GOES_ON_ELSEWHERE.includes(told.code) ? new Fault(told, false) : told;
+    const reported = reportedError(content?.error ?? null, 'message');
+    if (reported !== null)
+      throw RETRIED_ELSEWHERE.includes(reported.code) ? new Fault(reported, false) : reported;
     if (content?.index !== this.next)
       throw new Fault(unreachable(node, `it told something else than log ${this.next}`), false);
     this.next++;
-    this.retries.well();
+    this.retries.succeeded();
     const entry = content as LogEntry;
     this.last = { index: entry.index, hash: entry.hash };
     return entry;

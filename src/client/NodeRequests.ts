@@ -49,13 +49,13 @@ export class NodeRequests {
   }
 
   /**
-   * Asks one node after another until `read` accepts an answer.
+   * Sends a request to one node after another until `read` accepts an answer.
    *
    * @param read throws a Fault when the request should be retried
    * @throws RequestError; the signal's reason.
    */
-  async ask<T>(
-    question: RequestContent,
+  async request<T>(
+    content: RequestContent,
     retries: Retries,
     signal: AbortSignal | undefined,
     read: (answer: NodeAnswer) => T,
@@ -63,30 +63,30 @@ export class NodeRequests {
     for (;;) {
       const node = this.endpoints.current;
       try {
-        return read(await this.askOnce(node, question, signal, () => this.patience(retries)));
+        return read(await this.requestOnce(node, content, signal, () => this.timeout(retries)));
       } catch (thrown) {
-        await this.afterFault(node, question, thrown, retries, signal);
+        await this.afterFault(node, content, thrown, retries, signal);
       }
     }
   }
 
   /**
-   * Asks one node once.
+   * Sends a request to one node, once.
    *
-   * @param patience the time limit for the next piece of the answer, ms
+   * @param timeout the time limit for the next piece of the answer, ms
    * @throws Fault
    */
-  async askOnce(
+  async requestOnce(
     node: string,
-    question: RequestContent,
+    content: RequestContent,
     signal: AbortSignal | undefined,
-    patience = (): number => this.idle,
+    timeout = (): number => this.idle,
   ): Promise<NodeAnswer> {
-    const { exchange, head } = await this.begin(node, question, signal, patience());
+    const { exchange, head } = await this.begin(node, content, signal, timeout());
     try {
       return {
         status: head.status,
-        text: await exchange.readAll(patience),
+        text: await exchange.readAll(timeout),
         since: head.header(SINCE),
         url: node,
       };
@@ -99,12 +99,12 @@ export class NodeRequests {
 
   /** Opens a continuing answer at the current node. @throws Fault */
   async open(
-    question: RequestContent,
+    content: RequestContent,
     retries: Retries,
     signal: AbortSignal | undefined,
   ): Promise<OpenAnswer> {
     const node = this.endpoints.current;
-    const { exchange, head } = await this.begin(node, question, signal, this.patience(retries));
+    const { exchange, head } = await this.begin(node, content, signal, this.timeout(retries));
     const identity = IDENTITY.exec(head.header(SINCE) ?? '')?.[0] ?? null;
     return { node, exchange, status: head.status, identity };
   }
@@ -130,7 +130,7 @@ export class NodeRequests {
   }
 
   /** The time limit for the next piece of an answer, ms. */
-  patience(retries: Retries): number {
+  timeout(retries: Retries): number {
     return Math.min(this.idle, retries.left);
   }
 
@@ -171,7 +171,7 @@ interface Report {
   at: number;
 }
 
-/** The nodes' addresses, what each has reported, and which of them is asked next. */
+/** The nodes' addresses, what each has reported, and which of them gets the next request. */
 export class Endpoints {
   readonly urls: readonly string[];
   private at: number;
@@ -185,11 +185,11 @@ export class Endpoints {
       throw wrongType('endpoints is an address like http://127.0.0.1:2100, or an array of them', all);
     if (all.length === 0) throw badArgument('endpoints names no node: give at least one address');
     this.urls = all.map(baseOf);
-    // A random first node: many programs that start at once must not all ask the same one.
+    // A random first node: many programs that start at once must not all use the same one.
     this.at = Math.floor(Math.random() * this.urls.length);
   }
 
-  /** The node to ask now. */
+  /** The node that gets the next request. */
   get current(): string {
     return this.urls[this.at] ?? '';
   }
@@ -216,7 +216,7 @@ export class Endpoints {
     this.reports.set(url, report);
   }
 
-  /** A node has failed. The next node is asked, unless another request has already moved on. */
+  /** A node has failed. The next node is used, unless another request has already moved on. */
   failed(url: string): void {
     // It may come back with another release.
     const report = this.reports.get(url);
@@ -224,7 +224,7 @@ export class Endpoints {
     if (url === this.current) this.at = (this.at + 1) % this.urls.length;
   }
 
-  /** This node is asked from now on. */
+  /** This node is used from now on. */
   prefer(url: string): void {
     this.at = this.urls.indexOf(url);
   }

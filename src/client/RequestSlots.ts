@@ -3,7 +3,7 @@ import { CLIENT_WAITING_MAX, TIMER_MS_MAX } from './clientLimits';
 
 /** Limits the number of requests in flight. The others wait: first come, first served. */
 export class RequestSlots {
-  private underWay = 0;
+  private inFlight = 0;
   private readonly waiting = new Set<() => void>();
 
   constructor(private readonly max: number) {}
@@ -15,8 +15,8 @@ export class RequestSlots {
    */
   async take(ms: number, signal: AbortSignal | undefined): Promise<void> {
     signal?.throwIfAborted();
-    if (this.underWay < this.max) {
-      this.underWay++;
+    if (this.inFlight < this.max) {
+      this.inFlight++;
       return;
     }
     if (this.waiting.size >= CLIENT_WAITING_MAX) throw tooManyWait();
@@ -26,7 +26,7 @@ export class RequestSlots {
   /** Ends a turn: the next caller may go. */
   end(): void {
     const [next] = this.waiting;
-    if (next === undefined) this.underWay--;
+    if (next === undefined) this.inFlight--;
     else next();
   }
 

@@ -25,7 +25,7 @@ export class Retries {
   }
 
   /** A try succeeded: earlier failures no longer count. */
-  well(): void {
+  succeeded(): void {
     this.faults = 0;
   }
 

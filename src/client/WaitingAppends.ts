@@ -5,7 +5,7 @@ import type { LogEntry } from './contract';
 /** An append from its call until its result. */
 export interface Append extends NamedLog {
   /** The number of its call in its client: 1, 2, 3, … */
-  readonly place: number;
+  readonly sequence: number;
   since: string | undefined;
   /** Whether the caller gave `since`. Otherwise each try gets a fresh one, until a try may have stored the log. */
   readonly keepsSince: boolean;

@@ -32,7 +32,7 @@ export function contentOf<T extends object>(answer: NodeAnswer, isOne: (content:
 /** Makes the error of an answer with an error status. */
 export function refusalOf(answer: NodeAnswer, content = parse(answer.text)): RequestError | Fault {
   const { status } = answer;
-  const error = toldError(content, 'detail');
+  const error = reportedError(content, 'detail');
   if (error !== null && status === TOO_SLOW) return new Fault(unreachable(answer.url, error.message), false);
   if (error !== null) return TRIED_AGAIN.includes(status) ? new Fault(error, status === MAY_BE_DONE) : error;
   // The status of a proxy that lost its node, perhaps after it sent the request. So even 503 does not promise here
@@ -43,7 +43,10 @@ export function refusalOf(answer: NodeAnswer, content = parse(answer.text)): Req
 }
 
 /** The error that a node sent, with its code and message; null: the content is no such error. */
-export function toldError(content: object | null, messageField: 'detail' | 'message'): RequestError | null {
+export function reportedError(
+  content: object | null,
+  messageField: 'detail' | 'message',
+): RequestError | null {
   const { code, lastIndex, floor, [messageField]: message } = (content ?? {}) as Record<string, unknown>;
   if (!isCode(code) || typeof message !== 'string') return null;
   if (code === 'CONDITION_FAILED' && typeof lastIndex === 'number')

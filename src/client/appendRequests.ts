@@ -1,4 +1,4 @@
-import { contentOf, noAnswer, parse, refusalOf, toldError, type NodeAnswer } from './answers';
+import { contentOf, noAnswer, parse, refusalOf, reportedError, type NodeAnswer } from './answers';
 import { Fault, type RequestError } from './clientErrors';
 import type { LogEntry } from './contract';
 import type { RequestContent } from './NodeRequests';
@@ -46,7 +46,7 @@ export const NO_APPENDS: RequestContent = { ...POST, headers: NDJSON, body: '' }
 /**
  * The request for one log, which nodes of all releases accept.
  *
- * @param knowsPrefer an earlier node does not allow a browser to send that header
+ * For earlier releases: their nodes do not allow a browser to send Prefer, so it is only sent if `knowsPrefer`.
  */
 export async function requestForOne(
   log: NamedLog,
@@ -117,11 +117,11 @@ export function outcomeOfMany(logs: readonly NamedLog[], answer: NodeAnswer): Ou
       stored.push(entryOf(log, result));
       continue;
     }
-    const told = toldError(error ?? null, 'message');
-    if (told === null) return { stored, failure: noAnswer(answer), mayHaveStoredMore: true };
-    const isUnknown = told.code === 'UNKNOWN_OUTCOME';
-    const failure = TRIED_AGAIN.includes(told.code) ? new Fault(told, isUnknown) : told;
-    return { stored, failure, mayHaveStoredMore: isUnknown || told.code === 'INTERNAL' };
+    const reported = reportedError(error ?? null, 'message');
+    if (reported === null) return { stored, failure: noAnswer(answer), mayHaveStoredMore: true };
+    const isUnknown = reported.code === 'UNKNOWN_OUTCOME';
+    const failure = TRIED_AGAIN.includes(reported.code) ? new Fault(reported, isUnknown) : reported;
+    return { stored, failure, mayHaveStoredMore: isUnknown || reported.code === 'INTERNAL' };
   }
   return { stored, failure: null, mayHaveStoredMore: false };
 }

@@ -23,7 +23,7 @@ export const CLIENT_PAUSE_MS_MAX = 2_000;
  * Requests other than appends that are in flight at once, unless `connect` gets another number. Further requests wait. A
  * quarter of what one node accepts.
  */
-export const CLIENT_UNDER_WAY_MAX = 64;
+export const CLIENT_IN_FLIGHT_MAX = 64;
 
 /** Calls that may wait for their turn. Further calls fail with BUSY: the program does not await its calls. */
 export const CLIENT_WAITING_MAX = 16_384;
@@ -55,7 +55,7 @@ export const CLIENT_BATCH_LOGS_AFTER_REFUSAL = 16;
  */
 export const CLIENT_GATHER_STEPS = 16;
 
-/** While appends go to a follower, the other endpoints are asked for their roles this often, ms. */
+/** While appends go to a follower, the roles of the other endpoints are requested this often, ms. */
 export const CLIENT_FIND_LEADER_MS = 2_000;
 
 /** The time limit of a request that no call waits for, ms. It may keep a process from ending for that long. */

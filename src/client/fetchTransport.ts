@@ -10,8 +10,8 @@ const NOT_CONNECTED: readonly unknown[] = [
 const NOT_CONNECTED_IN_DENO = /client error \(Connect\)|error trying to connect/;
 
 /**
- * The cache mode for browsers. Nodes of release 0.2.0 let browsers keep a log for a year, even after a restore. So
- * the browser must check with the node each time.
+ * For earlier releases: nodes of 0.2.0 let browsers keep a log for a year, even after a restore. This cache mode makes
+ * the browser check with the node each time.
  */
 const CACHE = { GET: { cache: 'no-cache' }, POST: { cache: 'no-store' } } as const;
 

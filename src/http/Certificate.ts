@@ -4,7 +4,7 @@ import type { Server } from 'node:https';
 import { createSecureContext } from 'node:tls';
 import { StartError, toError } from '../errors';
 import { escapeControls } from '../text/escapeControls';
-import { CERTIFICATE_SOON_MS, TOKENS_LOOK_MS } from '../limits/http';
+import { CERTIFICATE_SOON_MS, TOKENS_POLL_MS } from '../limits/http';
 import { WatchedFiles } from './access/WatchedFiles';
 
 /** Paths of two PEM files: a certificate with the chain to its issuer, and its key. */
@@ -89,20 +89,20 @@ export class Certificate {
 
   /** Gives the server each new certificate, until {@link close}. */
   watch(server: Server): void {
-    this.timer = setInterval(() => void this.look(server), TOKENS_LOOK_MS).unref();
+    this.timer = setInterval(() => void this.poll(server), TOKENS_POLL_MS).unref();
   }
 
   close(): void {
     if (this.timer !== null) clearInterval(this.timer);
   }
 
-  private async look(server: Server): Promise<void> {
+  private async poll(server: Server): Promise<void> {
     const renew = (): void => {
       this.pair = readPair(this.files);
       this.current = new X509Certificate(this.pair.cert);
       server.setSecureContext({ ...this.pair, minVersion: TLS_VERSION_MIN });
     };
-    await this.watched.look(renew, (error) => this.listener.unusable(error));
+    await this.watched.poll(renew, (error) => this.listener.unusable(error));
     const { problem } = this;
     if (problem !== null && problem !== this.reported) this.listener.expires(problem);
     this.reported = problem;
@@ -131,7 +131,7 @@ function readPair({ cert, key }: TlsFiles): TlsPair {
   }
 }
 
-/** What to do about files that OpenSSL refuses; '' if only its message says what is wrong. */
+/** Advice for files that OpenSSL refuses; '' if only its message says what is wrong. */
 function adviceFor({ cert, key }: TlsPair, message: string): string {
   if (!/-----BEGIN ([A-Z0-9]+ )?CERTIFICATE-----/.test(cert.toString('latin1')))
     return '; the first file has no certificate in PEM, which is text with a line -----BEGIN CERTIFICATE-----';

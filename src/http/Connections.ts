@@ -1,7 +1,7 @@
 import type { Server } from 'node:http';
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { HTTP_HALF_CLOSED_LOOK_MS, HTTP_PIPELINED_MAX } from '../limits/http';
+import { HTTP_HALF_CLOSED_PROBE_MS, HTTP_PIPELINED_MAX } from '../limits/http';
 import type { HttpExchange } from './answers/HttpExchange';
 
 /** How a connection is used. */
@@ -37,7 +37,7 @@ export class Connections {
       socket.once('end', () => watchReader(socket, use));
       socket.once('close', () => {
         this.open.delete(socket);
-        closeThoseBehind(use);
+        closePipelined(use);
       });
     });
   }
@@ -90,21 +90,21 @@ export class Connections {
  * of a client that is gone refuses the first bytes. That closes the connection, at the latest with the next bytes.
  */
 function watchReader(socket: Socket, { unanswered }: Use): void {
-  let pause = HTTP_HALF_CLOSED_LOOK_MS;
-  const look = (): void => {
-    unanswered[0]?.tryReader();
+  let pause = HTTP_HALF_CLOSED_PROBE_MS;
+  const probe = (): void => {
+    unanswered[0]?.probeClient();
     pause *= 2;
-    timer = setTimeout(look, pause);
+    timer = setTimeout(probe, pause);
   };
-  let timer = setTimeout(look, pause);
+  let timer = setTimeout(probe, pause);
   socket.once('close', () => clearTimeout(timer));
 }
 
 /**
  * Node reports a closed connection only to its first answer. The other answers are closed here, because they would keep
- * their places for ever.
+ * their slots for ever.
  */
-function closeThoseBehind({ unanswered }: Use): void {
+function closePipelined({ unanswered }: Use): void {
   for (const { outgoing } of [...unanswered])
     if (outgoing.socket === null) {
       outgoing.destroy();

@@ -17,25 +17,25 @@ import {
   HTTP_HEAD_BYTES_MAX,
   HTTP_HEAD_MS,
   HTTP_IDLE_MS,
-  HTTP_LOOK_MS,
+  HTTP_POLL_MS,
   HTTP_REQUESTS_MAX,
   HTTPS_HANDSHAKES_MAX,
 } from '../limits/http';
 import type { StoredLogs } from '../api';
 import { endsOf } from '../system/endsOf';
-import { Authority } from './access/Authorizer';
+import { Authorizer } from './access/Authorizer';
 import type { Allowed, Origins } from './access/Origins';
 import type { Tokens } from './access/Tokens';
 import { HttpExchange } from './answers/HttpExchange';
 import { problemAnswer, StatusError } from './answers/problemAnswer';
 import { Connections } from './Connections';
-import { allowedBy, RouteTable, type Asked } from './RouteTable';
-import { refuseUnread } from './requests/requestBody';
-import type { DoorParts, Route } from './contract/Route';
+import { allowedBy, RouteTable, type RouteMatch } from './RouteTable';
+import { refuseUnsupported } from './requests/requestBody';
+import type { RouteContext, Route } from './contract/Route';
 import { type Certificate, TLS_VERSION_MIN } from './Certificate';
 
 /** Where the server listens, and who may use it. */
-export interface DoorAccess {
+export interface HttpServerOptions {
   readonly host: string;
   readonly port: number;
   readonly tls: Certificate | null;
@@ -46,37 +46,37 @@ export interface DoorAccess {
 }
 
 /** The HTTP server of one node. It admits requests, counts them, and lets their routes answer them. */
-export class HttpDoor {
+export class HttpServer {
   private readonly table: RouteTable;
   private readonly allowed: Allowed;
   private readonly server: Server;
   private readonly connections: Connections;
-  private readonly underWay = {
-    changes: new ExchangesUnderWay(HTTP_REQUESTS_MAX),
-    reads: new ExchangesUnderWay(HTTP_REQUESTS_MAX),
-    /** ReaderPlaces limits these. */
-    live: new ExchangesUnderWay(Infinity),
-    withoutToken: new ExchangesUnderWay(HTTP_REQUESTS_MAX),
+  private readonly active = {
+    changes: new ActiveRequests(HTTP_REQUESTS_MAX),
+    reads: new ActiveRequests(HTTP_REQUESTS_MAX),
+    /** ReaderSlots limits these. */
+    live: new ActiveRequests(Infinity),
+    withoutToken: new ActiveRequests(HTTP_REQUESTS_MAX),
   };
-  private readonly readers: ReaderPlaces;
-  private readonly authority: Authority;
+  private readonly readers: ReaderSlots;
+  private readonly authorizer: Authorizer;
   private stopping = false;
   private onIdle: () => void = () => undefined;
 
   constructor(
     routes: readonly Route[],
-    private readonly parts: DoorParts,
-    private readonly access: DoorAccess,
+    private readonly context: RouteContext,
+    private readonly options: HttpServerOptions,
   ) {
     this.table = new RouteTable(routes);
     this.allowed = allowedBy(routes);
-    this.readers = new ReaderPlaces(parts.node.storedLogs);
-    this.authority = new Authority(access.tokens);
+    this.readers = new ReaderSlots(context.node.storedLogs);
+    this.authorizer = new Authorizer(options.tokens);
     this.server = this.createServer((incoming, outgoing) => void this.serve(incoming, outgoing));
-    this.connections = new Connections(this.server, () => HTTP_CONNECTIONS_MAX + this.underWay.live.size);
-    this.connections.watch(access.tls === null ? 'connection' : 'secureConnection');
-    refuseNoRequests(this.server, this.connections);
-    if (access.tls !== null) new TlsHandshakes(HTTPS_HANDSHAKES_MAX).watch(this.server);
+    this.connections = new Connections(this.server, () => HTTP_CONNECTIONS_MAX + this.active.live.size);
+    this.connections.watch(options.tls === null ? 'connection' : 'secureConnection');
+    refuseMalformed(this.server, this.connections);
+    if (options.tls !== null) new TlsHandshakes(HTTPS_HANDSHAKES_MAX).watch(this.server);
   }
 
   /** The port that it listens on. */
@@ -87,7 +87,7 @@ export class HttpDoor {
   /** @throws StartError PORT_TAKEN or CANNOT_LISTEN */
   listen(): Promise<void> {
     const { server } = this;
-    const { host, port } = this.access;
+    const { host, port } = this.options;
     return new Promise((resolve, reject) => {
       const onError = (error: Error): void =>
         reject(
@@ -105,7 +105,7 @@ export class HttpDoor {
         server.off('error', onError);
         // From now on an error means that a connection could not be accepted, because too many files are open. The
         // other connections continue.
-        server.on('error', this.access.unexpected);
+        server.on('error', this.options.unexpected);
         resolve();
       });
     });
@@ -120,16 +120,16 @@ export class HttpDoor {
     const again = this.stopping;
     this.stopping = true;
     this.server.close();
-    this.access.tokens.close();
-    this.access.tls?.close();
+    this.options.tokens.close();
+    this.options.tls?.close();
     this.connections.closeIdle();
-    for (const kind of Object.values(this.underWay)) kind.endAll();
+    for (const kind of Object.values(this.active)) kind.endAll();
     if (!this.isIdle) await this.idle(deadline);
     if (again || this.isIdle) this.connections.closeAll();
   }
 
   private get isIdle(): boolean {
-    return Object.values(this.underWay).every(({ size }) => size === 0);
+    return Object.values(this.active).every(({ size }) => size === 0);
   }
 
   private idle(deadline: number): Promise<void> {
@@ -143,11 +143,11 @@ export class HttpDoor {
   }
 
   private createServer(listener: (incoming: IncomingMessage, outgoing: ServerResponse) => void): Server {
-    const options = {
+    const serverOptions = {
       headersTimeout: HTTP_HEAD_MS,
       // A request may take any time, as long as its connection is not idle.
       requestTimeout: 0,
-      connectionsCheckingInterval: HTTP_LOOK_MS,
+      connectionsCheckingInterval: HTTP_POLL_MS,
       keepAliveTimeout: HTTP_IDLE_MS,
       maxHeaderSize: HTTP_HEAD_BYTES_MAX,
       noDelay: true,
@@ -159,8 +159,9 @@ export class HttpDoor {
       // Only TLS needs this. Without TLS, Node sets it itself.
       allowHalfOpen: true,
     };
-    const { tls } = this.access;
-    const server = tls === null ? createServer(options, listener) : createTlsServer(options, tls, listener);
+    const { tls } = this.options;
+    const server =
+      tls === null ? createServer(serverOptions, listener) : createTlsServer(serverOptions, tls, listener);
     server.timeout = HTTP_IDLE_MS;
     // A client may close its half of the connection after its last request, and still gets its answer.
     Object.assign(server, { httpAllowHalfOpen: true });
@@ -173,51 +174,51 @@ export class HttpDoor {
 
   private async serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
     const { socket } = incoming;
-    const asked = this.table.find(incoming.method ?? '', incoming.url ?? '');
-    const exchange = new HttpExchange(incoming, outgoing, asked.path, asked.query, this.parts.node);
+    const match = this.table.find(incoming.method ?? '', incoming.url ?? '');
+    const exchange = new HttpExchange(incoming, outgoing, match.path, match.query, this.context.node);
     if (!this.connections.begin(socket, exchange)) return;
     try {
-      const { origins } = this.access;
+      const { origins } = this.options;
       origins.checkHost(incoming);
       if (origins.admit(incoming, outgoing, this.allowed)) outgoing.writeHead(204).end();
-      else await this.serveAdmitted(exchange, asked);
+      else await this.serveAdmitted(exchange, match);
     } catch (thrown) {
-      this.tell(exchange, thrown);
+      this.sendError(exchange, thrown);
     }
   }
 
-  private serveAdmitted(exchange: HttpExchange, { route }: Asked): Promise<void> | void {
+  private serveAdmitted(exchange: HttpExchange, { route }: RouteMatch): Promise<void> | void {
     if (route.scope !== null) {
-      this.authority.check(exchange.incoming, route.scope);
+      this.authorizer.check(exchange.incoming, route.scope);
       exchange.isAuthorized = true;
-      refuseUnread(exchange.incoming);
+      refuseUnsupported(exchange.incoming);
     }
     const isLive = route.isLive?.(exchange.query) === true;
-    this.begin(exchange, isLive ? this.underWay.live : this.kindOf(route, exchange.incoming));
+    this.begin(exchange, isLive ? this.active.live : this.kindOf(route, exchange.incoming));
     if (isLive) this.readers.take(exchange);
-    return route.serve(exchange, this.parts);
+    return route.serve(exchange, this.context);
   }
 
-  private kindOf({ scope }: Asked['route'], { method }: IncomingMessage): ExchangesUnderWay {
-    const { changes, reads, withoutToken } = this.underWay;
+  private kindOf({ scope }: RouteMatch['route'], { method }: IncomingMessage): ActiveRequests {
+    const { changes, reads, withoutToken } = this.active;
     return scope === null ? withoutToken : method === 'GET' || method === 'HEAD' ? reads : changes;
   }
 
   /** Counts a request until its answer is sent, or its client is gone. @throws RequestError BUSY, NODE_UNREACHABLE */
-  private begin(exchange: HttpExchange, underWay: ExchangesUnderWay): void {
+  private begin(exchange: HttpExchange, active: ActiveRequests): void {
     const { incoming, outgoing } = exchange;
     if (this.stopping) {
       outgoing.setHeader('connection', 'close');
       throw new RequestError('NODE_UNREACHABLE', 'this node stops: ask another');
     }
-    if (underWay.isFull)
+    if (active.isFull)
       throw new RequestError(
         'BUSY',
         `${HTTP_REQUESTS_MAX} requests are under way at this node; nothing was done: try again when some are answered`,
       );
-    const place = underWay.add(exchange);
+    const slot = active.add(exchange);
     outgoing.once('close', () => {
-      underWay.remove(place);
+      active.remove(slot);
       if (!this.stopping) return;
       // The client would keep the connection for a next request, which nobody would answer.
       incoming.socket.destroySoon();
@@ -225,21 +226,21 @@ export class HttpDoor {
     });
   }
 
-  private tell(exchange: HttpExchange, thrown: unknown): void {
+  private sendError(exchange: HttpExchange, thrown: unknown): void {
     const answer = problemAnswer(thrown);
-    if (answer.status === 500) this.access.unexpected(toError(thrown));
+    if (answer.status === 500) this.options.unexpected(toError(thrown));
     if (exchange.outgoing.headersSent) exchange.outgoing.destroy();
     else exchange.answer(answer);
   }
 }
 
 /**
- * The requests in progress. Each has a place in an array. A Set would keep finished requests in memory: after a number
+ * The requests in progress. Each has a slot in an array. A Set would keep finished requests in memory: after a number
  * of removals V8 gives the Set a new table, and links the old table to it. Once one of these tables is in the old
  * generation, each finished request lives on, and is copied, until V8 collects the whole heap.
  */
-export class ExchangesUnderWay {
-  private readonly places: (HttpExchange | null)[] = [];
+class ActiveRequests {
+  private readonly slots: (HttpExchange | null)[] = [];
   private readonly free: number[] = [];
 
   constructor(private readonly max: number) {}
@@ -250,45 +251,45 @@ export class ExchangesUnderWay {
 
   /** The number of requests in progress. */
   get size(): number {
-    return this.places.length - this.free.length;
+    return this.slots.length - this.free.length;
   }
 
-  /** Returns the request's place, for {@link remove}. */
+  /** Returns the request's slot, for {@link remove}. */
   add(exchange: HttpExchange): number {
-    const place = this.free.pop() ?? this.places.length;
-    this.places[place] = exchange;
-    return place;
+    const slot = this.free.pop() ?? this.slots.length;
+    this.slots[slot] = exchange;
+    return slot;
   }
 
   /** Removes a request. Call it once for each added request. */
-  remove(place: number): void {
-    this.places[place] = null;
-    this.free.push(place);
+  remove(slot: number): void {
+    this.slots[slot] = null;
+    this.free.push(slot);
   }
 
   /** Ends the requests that wait or follow. */
   endAll(): void {
-    for (const exchange of this.places) exchange?.end();
+    for (const exchange of this.slots) exchange?.end();
   }
 }
 
 /**
- * The places of streams and long polls among the readers of a node. A client that has closed its half of the connection is
- * mostly gone, but it takes a second or more to find that out. So if all places are taken, such a reader gives up its own.
+ * The slots of streams and long polls among the readers of a node. A client that has closed its half of the connection is
+ * mostly gone, but it takes a second or more to find that out. So if all slots are taken, such a reader gives up its own.
  */
-export class ReaderPlaces {
-  /** The function that releases each place. */
+export class ReaderSlots {
+  /** The function that releases each slot. */
   private readonly taken = new Map<HttpExchange, () => void>();
 
   constructor(private readonly logs: Pick<StoredLogs, 'takePlace'>) {}
 
-  /** Takes a place until the answer is sent, or the client is gone. @throws RequestError BUSY */
+  /** Takes a slot until the answer is sent, or the client is gone. @throws RequestError BUSY */
   take(exchange: HttpExchange): void {
-    this.taken.set(exchange, this.freePlace());
+    this.taken.set(exchange, this.acquire());
     exchange.holdUntilClosed(() => this.release(exchange));
   }
 
-  private freePlace(): () => void {
+  private acquire(): () => void {
     try {
       return this.logs.takePlace();
     } catch (busy) {
@@ -307,13 +308,13 @@ export class ReaderPlaces {
 }
 
 /** A server over TLS that always uses the current certificate. */
-export function createTlsServer(
-  options: ServerOptions,
+function createTlsServer(
+  serverOptions: ServerOptions,
   certificate: Certificate,
   listener: (incoming: IncomingMessage, outgoing: ServerResponse) => void,
 ): Server {
   const server = createHttpsServer(
-    { ...options, ...certificate.options, handshakeTimeout: HTTP_HEAD_MS, minVersion: TLS_VERSION_MIN },
+    { ...serverOptions, ...certificate.options, handshakeTimeout: HTTP_HEAD_MS, minVersion: TLS_VERSION_MIN },
     listener,
   );
   // The client speaks no TLS, or does not trust the certificate. Its connection is closed, and nothing is logged.
@@ -353,7 +354,7 @@ export class TlsHandshakes {
  * The client gets a problem, as with every refusal. Then the connection is closed, since nobody knows where the next
  * request would begin.
  */
-export function refuseNoRequests(server: Server, connections: Connections): void {
+function refuseMalformed(server: Server, connections: Connections): void {
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
     // Another answer may be half sent, and the refusal would end up inside it.
     if (!socket.writable || error.code === 'ECONNRESET' || connections.isAnswering(socket)) socket.destroy();

@@ -4,7 +4,7 @@ import type { Route } from './contract/Route';
 import type { Allowed } from './access/Origins';
 
 /** The route of a request, with the values from its URL. */
-export interface Asked {
+export interface RouteMatch {
   readonly route: Pick<Route, 'scope' | 'isLive' | 'serve'>;
   /** The value for the name in the route's path, such as `index`. */
   readonly path: Readonly<Record<string, string>>;
@@ -13,7 +13,7 @@ export interface Asked {
 }
 
 /** The routes of one path. */
-class Place {
+class PathRoutes {
   private readonly byMethod = new Map<string, Route>();
 
   /** `name`: the name in braces in the path; '' if there is none. */
@@ -27,11 +27,11 @@ class Place {
   }
 
   /** HEAD is handled as GET: Node sends no body for it. */
-  routeFor(method: string): Asked['route'] {
+  routeFor(method: string): RouteMatch['route'] {
     return this.byMethod.get(method === 'HEAD' ? 'GET' : method) ?? this.wrongMethod;
   }
 
-  private readonly wrongMethod: Asked['route'] = refusing(() => {
+  private readonly wrongMethod: RouteMatch['route'] = refusing(() => {
     const allow = servedMethods(this.byMethod.keys());
     return new StatusError(405, 'BAD_COMMAND', `${this.path} takes ${allow}`, { allow });
   });
@@ -60,22 +60,22 @@ const NO_SUCH_PATH = refusing(
  * reading a log.
  */
 export class RouteTable {
-  private readonly plain = new Map<string, Place>();
-  private readonly named = new Map<string, Place>();
+  private readonly plain = new Map<string, PathRoutes>();
+  private readonly named = new Map<string, PathRoutes>();
 
   constructor(routes: readonly Route[]) {
     for (const route of routes) {
       const [, start = '', name = '', end = ''] = NAMED.exec(route.path) ?? [];
-      const places = name === '' ? this.plain : this.named;
+      const paths = name === '' ? this.plain : this.named;
       const key = name === '' ? route.path : namedKey(start, end);
-      const place = places.get(key) ?? new Place(route.path, name);
-      place.add(route);
-      places.set(key, place);
+      const pathRoutes = paths.get(key) ?? new PathRoutes(route.path, name);
+      pathRoutes.add(route);
+      paths.set(key, pathRoutes);
     }
   }
 
   /** `target`: the request target as it came. If nothing serves the request, the returned route throws the refusal. */
-  find(method: string, target: string): Asked {
+  find(method: string, target: string): RouteMatch {
     const local = target.startsWith('/') ? target : target.replace(ORIGIN, '') || '/';
     const mark = local.indexOf('?');
     const path = mark === -1 ? local : local.slice(0, mark);
@@ -96,14 +96,14 @@ export class RouteTable {
 
   private findNamed(
     method: string,
-    query: Asked['query'],
+    query: RouteMatch['query'],
     [start, name, end]: readonly [string, string, string],
-  ): Asked | null {
-    const place = name === '' ? undefined : this.named.get(namedKey(decoded(start), decoded(end)));
-    if (place === undefined) return null;
+  ): RouteMatch | null {
+    const pathRoutes = name === '' ? undefined : this.named.get(namedKey(decoded(start), decoded(end)));
+    if (pathRoutes === undefined) return null;
     const text = decoded(name);
     if (text === null) return { route: NO_TEXT, path: NOTHING, query };
-    return { route: place.routeFor(method), path: { [place.name]: text }, query };
+    return { route: pathRoutes.routeFor(method), path: { [pathRoutes.name]: text }, query };
   }
 }
 
@@ -128,7 +128,7 @@ function readQuery(text: string): Readonly<Record<string, string>> {
   return query;
 }
 
-function refusing(makeError: () => RequestError): Asked['route'] {
+function refusing(makeError: () => RequestError): RouteMatch['route'] {
   return {
     scope: null,
     serve: () => {
@@ -141,7 +141,7 @@ function refusing(makeError: () => RequestError): Asked['route'] {
 const ALWAYS = ['Authorization', 'Content-Type'];
 
 /** The methods that are served if routes have these methods. HEAD is served with GET: Node sends no body for it. */
-export function servedMethods(methods: Iterable<string>): string {
+function servedMethods(methods: Iterable<string>): string {
   return [...methods].flatMap((method) => (method === 'GET' ? [method, 'HEAD'] : [method])).join(', ');
 }
 

@@ -8,7 +8,7 @@ import { doorAddress } from '../config/httpConfig';
 import type { Certificate } from './Certificate';
 import { sharedToken } from './access/tokenFile';
 import type { HttpMetrics, HttpNode } from './contract/Route';
-import type { HttpDoor } from './HttpServer';
+import type { HttpServer } from './HttpServer';
 
 /** Options of the HTTP server that are not settings. */
 export interface HttpOptions {
@@ -60,7 +60,7 @@ export async function openHttp(
       `HTTP on ${host}, which other machines reach, needs TLS (settings.http.tls), or "plain": true behind a proxy or in a container`,
     );
   // Loaded only for a node that serves HTTP.
-  const [{ HttpDoor }, { Origins }, { Tokens }, { BytesUnderWay }, { allRoutes }, { Certificate }] =
+  const [{ HttpServer }, { Origins }, { Tokens }, { MemoryBudget }, { allRoutes }, { Certificate }] =
     await Promise.all([
       import('./HttpServer'),
       import('./access/Origins'),
@@ -73,27 +73,27 @@ export async function openHttp(
   const token = sharedTokenFile === null ? null : sharedToken(sharedTokenFile);
   const tokens = new Tokens(tokensFile, token, unexpected);
   await tokens.open();
-  const parts = {
+  const context = {
     node: node.served ?? node,
-    bytes: new BytesUnderWay(),
-    readBytes: new BytesUnderWay(),
-    unread: new BytesUnderWay(HTTP_UNREAD_BYTES_MAX),
+    bytes: new MemoryBudget(),
+    readBytes: new MemoryBudget(),
+    unread: new MemoryBudget(HTTP_UNREAD_BYTES_MAX),
     metrics: metrics ?? null,
-    doors,
+    memberUrls: doors,
   };
   const certificate = tls === null ? null : await Certificate.open(tls, { unusable: unexpected, expires });
-  const access = { host, port, tls: certificate, tokens, origins: new Origins(host, origins), unexpected };
-  const door = new HttpDoor(allRoutes(metrics !== undefined), parts, access);
-  const endOffer = await takePort(door, settings, portLeft);
+  const options = { host, port, tls: certificate, tokens, origins: new Origins(host, origins), unexpected };
+  const server = new HttpServer(allRoutes(metrics !== undefined), context, options);
+  const endOffer = await takePort(server, settings, portLeft);
   const endWarnings = warnOf(node, [() => tokens.problem, () => certificate?.filesProblem ?? null]);
   return {
-    address: addressOf({ ...settings, port: door.port }),
+    address: addressOf({ ...settings, port: server.port }),
     token,
     certificate,
     stop: (deadline = STOP_ANSWERS_MS_MAX) => {
       endWarnings();
       endOffer();
-      return door.stop(deadline);
+      return server.stop(deadline);
     },
   };
 }
@@ -114,40 +114,40 @@ function warnOf(node: HttpNode, warnings: readonly (() => string | null)[]): () 
  *
  * @throws StartError PORT_TAKEN or CANNOT_LISTEN
  */
-export function takePort(
-  door: HttpDoor,
+function takePort(
+  server: HttpServer,
   { port, isDefaultPort = false }: HttpSettings,
   portLeft: () => void,
 ): Promise<() => void> {
-  return isDefaultPort ? takeOffered(door, port, portLeft) : takeClaimed(door, port);
+  return isDefaultPort ? takeOffered(server, port, portLeft) : takeClaimed(server, port);
 }
 
-async function takeClaimed(door: HttpDoor, port: number): Promise<() => void> {
+async function takeClaimed(server: HttpServer, port: number): Promise<() => void> {
   try {
-    await door.listen();
+    await server.listen();
     return () => undefined;
   } catch (thrown) {
     const isTaken = thrown instanceof StartError && thrown.code === 'PORT_TAKEN';
-    if (isTaken && (await claimPort(port))) return takeClaimed(door, port);
+    if (isTaken && (await claimPort(port))) return takeClaimed(server, port);
     throw thrown;
   }
 }
 
-async function takeOffered(door: HttpDoor, port: number, portLeft: () => void): Promise<() => void> {
+async function takeOffered(server: HttpServer, port: number, portLeft: () => void): Promise<() => void> {
   let listening: Promise<void> | null = null;
   // The offer comes first, so that a process which finds the port taken also finds the offer.
   const endOffer = await offerPort(port, async () => {
     await listening;
     // The first call frees the port before it returns. The second one ends requests that were not answered in time.
-    void door.stop(STOP_ANSWERS_MS_MAX).then(() => door.stop(0));
+    void server.stop(STOP_ANSWERS_MS_MAX).then(() => server.stop(0));
     portLeft();
   });
   try {
-    listening = door.listen();
+    listening = server.listen();
     await listening;
   } catch (thrown) {
     endOffer();
-    await door.stop(0);
+    await server.stop(0);
     throw thrown;
   }
   return endOffer;
@@ -161,6 +161,6 @@ export function pageLine(settings: HttpSettings): string {
 }
 
 /** `http://127.0.0.1:2100`, or with https. */
-export function addressOf({ host = '127.0.0.1', port, tls = null }: HttpSettings): string {
+function addressOf({ host = '127.0.0.1', port, tls = null }: HttpSettings): string {
   return doorAddress(tls !== null, host, port);
 }

@@ -14,11 +14,11 @@ export const HTTP_REQUESTS_MAX = 256;
 
 /**
  * Unanswered requests of one connection; their answers must be sent in order. One more closes the connection. Otherwise
- * one client that reads nothing could take all places.
+ * one client that reads nothing could take all slots.
  */
 export const HTTP_PIPELINED_MAX = 32;
 
-/** One body of JSON, or one line of NDJSON, bytes: the largest log, with room for the characters that JSON escapes. */
+/** One body of JSON, or one line of NDJSON, bytes: the largest log, with a margin for the characters that JSON escapes. */
 export const HTTP_BODY_BYTES_MAX = 2 * MiB;
 
 /**
@@ -27,7 +27,7 @@ export const HTTP_BODY_BYTES_MAX = 2 * MiB;
  */
 export const NDJSON_WINDOW_BYTES_MAX = 4 * MiB;
 
-/** A request reserves room for its unanswered lines in steps of this size, bytes. */
+/** A request reserves memory for its unanswered lines in steps of this size, bytes. */
 export const NDJSON_WINDOW_STEP_BYTES = 128 * KiB;
 
 /** Bytes that a line counts as in addition to its own: the node's notes on it, and its answer. */
@@ -35,7 +35,7 @@ export const NDJSON_LINE_BYTES_OWN = 384;
 
 /**
  * Bytes of request bodies that all connections together may hold. Answers and followed logs may hold as many again. A request
- * that finds no room waits, and fails with BUSY after HTTP_ROOM_MS_MAX. NDJSON requests and followers wait for as long as it takes.
+ * that finds none free waits, and fails with BUSY after HTTP_MEMORY_WAIT_MS_MAX. NDJSON requests and followers wait for as long as it takes.
  */
 export const HTTP_BYTES_MAX = 12 * MiB;
 
@@ -45,7 +45,7 @@ export const HTTP_BYTES_MAX = 12 * MiB;
  */
 export const HTTP_UNREAD_BYTES_MAX = 64 * MiB;
 
-/** A request reserves room for its unread answers in steps of this size, bytes. */
+/** A request reserves memory for its unread answers in steps of this size, bytes. */
 export const HTTP_UNREAD_STEP_BYTES = MiB;
 
 /**
@@ -54,8 +54,8 @@ export const HTTP_UNREAD_STEP_BYTES = MiB;
  */
 export const HTTP_BYTES_OWN = 64 * KiB;
 
-/** How long a request waits for room for its bytes, ms: less than clients wait for an answer. */
-export const HTTP_ROOM_MS_MAX = 10_000;
+/** How long a request waits for memory, ms: less than clients wait for an answer. */
+export const HTTP_MEMORY_WAIT_MS_MAX = 10_000;
 
 /** Logs on one page if the request names no limit. */
 export const HTTP_PAGE_DEFAULT = 100;
@@ -73,28 +73,28 @@ export const FOLLOW_COMMENT_MS = 10_000;
  * Each time, the node also checks whether it knows a leader. After this number of checks in a row without one, it ends
  * the stream. An election takes a fraction of the time between two checks, and another node may have newer logs.
  */
-export const FOLLOW_LOOKS_WITHOUT_LEADER_MAX = 2;
+export const FOLLOW_CHECKS_WITHOUT_LEADER_MAX = 2;
 
 /**
  * The head of an answer to a follower waits until a leader confirms the follower's position, but at most this long, ms.
  */
 export const FOLLOW_POSITION_MS = 1000;
 
-/** A connection on which nothing is sent or received for this time, ms, is closed, since it occupies a place. */
+/** A connection on which nothing is sent or received for this time, ms, is closed, since it occupies a slot. */
 export const HTTP_IDLE_MS = 60_000;
 
 /**
  * A client that closes its half of the connection while it waits or follows may be gone. The node tests that by sending
  * something. This is the pause before the first test, ms; each next pause is twice as long. A client that is gone gives
- * up its place by the second test. A client that still reads gets little extra data.
+ * up its slot by the second test. A client that still reads gets little extra data.
  */
-export const HTTP_HALF_CLOSED_LOOK_MS = 500;
+export const HTTP_HALF_CLOSED_PROBE_MS = 500;
 
 /** How long the head of a request may take, ms, counted from its first byte or from connecting. */
 export const HTTP_HEAD_MS = 10_000;
 
 /** How often connections are checked for that, ms. */
-export const HTTP_LOOK_MS = 2000;
+export const HTTP_POLL_MS = 2000;
 
 /** Size of a request's head, bytes: many times what a token, an Idempotency-Key and a browser's headers take. */
 export const HTTP_HEAD_BYTES_MAX = 16 * KiB;
@@ -139,7 +139,7 @@ export const AUTHORIZATION_KEPT_LENGTH_MAX = 256;
  * How often the files of tokens and certificates are checked for changes, ms. To a person, a new or removed token takes
  * effect at once.
  */
-export const TOKENS_LOOK_MS = 1000;
+export const TOKENS_POLL_MS = 1000;
 
 /**
  * A certificate that expires within this time, ms, is reported. Programs that renew certificates 30 days before their

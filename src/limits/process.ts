@@ -15,10 +15,10 @@ export const STOP_ANSWERS_MS_MAX = 1500;
 export const PORT_LEFT_MS_MAX = 1000;
 
 /**
- * How often `npm start` in a terminal asks for its nodes' states, ms: soon for a person, and next to no work for the
+ * How often `npm start` in a terminal polls its nodes' states, ms: soon for a person, and next to no work for the
  * nodes.
  */
-export const STATUS_LOOK_MS = 250;
+export const STATUS_POLL_MS = 250;
 
 /** A node that does not answer that for this time, ms, is shown as silent. Longer than a slow sync. */
 export const STATUS_SILENT_MS = 1500;

@@ -48,12 +48,12 @@ export const HISTORY_LINE_LENGTH_MAX = 4096;
 export const RECENT_KEYS_MAX = 100;
 
 /**
- * How often a `tail` that follows looks for new logs, ms: immediate for a person, and next to no work for the node.
+ * How often a `tail` that follows polls for new logs, ms: immediate for a person, and next to no work for the node.
  */
-export const FOLLOW_LOOK_MS = 100;
+export const FOLLOW_POLL_MS = 100;
 
 /** When an add has no answer after this time, ms, its user is shown why. */
-export const ADD_WAIT_TOLD_MS = 1000;
+export const ADD_WAIT_NOTICE_MS = 1000;
 
 /**
  * How often a `tail` that follows tries to reach a lost node, ms: soon for a person, and next to no work while the
@@ -66,7 +66,7 @@ export const SOCKET_CLIENTS_MAX = 32;
 
 /**
  * A program that sends nothing to the socket for this time, ms, is disconnected: it occupies one of the
- * SOCKET_CLIENTS_MAX places.
+ * SOCKET_CLIENTS_MAX slots.
  */
 export const SOCKET_IDLE_MS_MAX = 60_000;
 
@@ -83,7 +83,7 @@ export const CLIENT_SILENT_MS = 1500;
 export const CLIENT_PROBE_MS_MAX = 3000;
 
 /** The number of steps in which that check waits: see answersAnything. */
-export const CLIENT_PROBE_LOOKS = 12;
+export const CLIENT_PROBE_STEPS = 12;
 
 /** On Windows, how long each end of a named pipe waits for the other's secret, ms: as long as that check waits. */
 export const PIPE_SECRET_MS_MAX = CLIENT_PROBE_MS_MAX;

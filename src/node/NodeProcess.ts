@@ -2,7 +2,7 @@ import type Logger from 'bunyan';
 import NodeStates from 'mokka/dist/consensus/constants/NodeStates';
 import { CommandLoad } from '../cli/answers/CommandLoad';
 import { askCommand } from '../cli/askCommand';
-import { tellSupervisor } from '../cli/cluster/supervision';
+import { notifySupervisor } from '../cli/cluster/supervision';
 import type { Prompt } from '../cli/lines/Prompt';
 import { ConversionLog } from '../cli/process/ConversionLog';
 import type { ProcessLife } from '../cli/process/ProcessLife';
@@ -15,7 +15,7 @@ import { openStore } from '../storage/durable/openStore';
 import type { LogStore } from '../storage/LogStore';
 import { limitNameLookups } from '../transport/nameLookup';
 import { watchedStore } from '../storage/watch/watchedStore';
-import { openDoors } from './openServers';
+import { openServers } from './openServers';
 import { tuneForLoad } from './tuneForLoad';
 
 /** The parts around a node that runs in its own process: its logger, its store, and its inputs for commands. */
@@ -52,18 +52,18 @@ export class NodeProcess {
     const { config, logger, life } = this;
     const { index, members, dataDirectory } = config;
     mokka.on('state', () => {
-      if (mokka.state === NodeStates.LEADER) tellSupervisor({ event: 'leads' });
+      if (mokka.state === NodeStates.LEADER) notifySupervisor({ event: 'leads' });
     });
     const context = { node: mokka.served, load: new CommandLoad() };
     const unexpected = (err: Error): void => logger.error({ event: 'command_failed', err }, err.message);
-    const doors = await openDoors(mokka, config, logger, { load: context.load, unexpected });
+    const servers = await openServers(mokka, config, logger, { load: context.load, unexpected });
     const prompt = askCommand(context, { dataDirectory, logger, stderr: life.stderr, unexpected });
-    life.beforeExit(() => leave(mokka, [prompt, doors]));
+    life.beforeExit(() => leave(mokka, [prompt, servers]));
     prompt.notify(`node ${index} of a cluster of ${members.length}: help lists the commands`);
-    if (doors.page !== null) prompt.notify(doors.page);
-    tellSupervisor({ event: 'serves', page: doors.page });
+    if (servers.page !== null) prompt.notify(servers.page);
+    notifySupervisor({ event: 'serves', page: servers.page });
     if ((await prompt.ended) === 'exit') await life.stop();
-    else tellSupervisor({ event: 'input-ended' });
+    else notifySupervisor({ event: 'input-ended' });
   }
 }
 

@@ -11,7 +11,7 @@ import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
 const ADVICE = 'HTTP_PORT chooses other ports';
 
 /** The servers of a node: its command socket and HTTP. */
-export interface OpenDoors extends Pick<Prompt, 'stop'> {
+export interface OpenServers extends Pick<Prompt, 'stop'> {
   /** A line for a terminal with the address for a browser; null if the node serves no HTTP. */
   readonly page: string | null;
 }
@@ -22,57 +22,57 @@ export interface OpenDoors extends Pick<Prompt, 'stop'> {
  *
  * @throws StartError when the socket, or HTTP that a user configured, cannot be opened.
  */
-export async function openDoors(
+export async function openServers(
   mokka: ReplicatedMokka,
   { dataDirectory, http, whyNoHttp }: NodeConfig,
   logger: Logger,
   options: Omit<CommandSocketOptions, 'dataDirectory'>,
-): Promise<OpenDoors> {
-  if (whyNoHttp !== undefined) sayNoHttp(logger, `${whyNoHttp}; ${ADVICE}`);
-  const door = http === null ? null : await openDoor(mokka, http, dataDirectory, logger);
+): Promise<OpenServers> {
+  if (whyNoHttp !== undefined) warnNoHttp(logger, `${whyNoHttp}; ${ADVICE}`);
+  const server = http === null ? null : await openHttpServer(mokka, http, dataDirectory, logger);
   // Opened last, so that `npm start` shows the address of the page before the node answers commands.
   const socket = await openCommandSocket(mokka, { ...options, dataDirectory });
   return {
-    page: door?.page ?? null,
+    page: server?.page ?? null,
     stop: async (deadline) => {
-      await Promise.all([socket.stop(deadline), door?.stop(deadline)]);
+      await Promise.all([socket.stop(deadline), server?.stop(deadline)]);
     },
   };
 }
 
 /** Opens HTTP. Returns null when HTTP on a default port cannot be opened. */
-async function openDoor(
+async function openHttpServer(
   mokka: ReplicatedMokka,
   http: HttpSettings,
   dataDirectory: string,
   logger: Logger,
-): Promise<OpenDoors | null> {
+): Promise<OpenServers | null> {
   const unexpected = (err: Error): void => logger.error({ event: 'http_failed', err }, err.message);
-  const portLeft = (): void => sayNoHttp(logger, `another process was given port ${http.port}; ${ADVICE}`);
+  const portLeft = (): void => warnNoHttp(logger, `another process was given port ${http.port}; ${ADVICE}`);
   const expires = (problem: string): void => logger.warn({ event: 'certificate_expires' }, problem);
   let certificate: OpenHttp['certificate'] = null;
   const certificateExpiresAt = (): number | null => certificate?.expiresAt ?? null;
   const metrics = new NodeMetrics(mokka, { dataDirectory, certificateExpiresAt });
   try {
-    const door = await openHttp(mokka, http, { unexpected, metrics, expires, portLeft });
-    ({ certificate } = door);
+    const server = await openHttp(mokka, http, { unexpected, metrics, expires, portLeft });
+    ({ certificate } = server);
     mokka.addWarning(() => certificate?.problem ?? null);
-    logger.info({ event: 'http' }, `HTTP on ${door.address}`);
+    logger.info({ event: 'http' }, `HTTP on ${server.address}`);
     return {
       page: pageLine(http),
       stop: async (deadline) => {
-        await door.stop(deadline);
+        await server.stop(deadline);
         metrics.close();
       },
     };
   } catch (thrown) {
     metrics.close();
     if (http.isDefaultPort !== true || !(thrown instanceof StartError)) throw thrown;
-    sayNoHttp(logger, thrown.message);
+    warnNoHttp(logger, thrown.message);
     return null;
   }
 }
 
-function sayNoHttp(logger: Logger, why: string): void {
+function warnNoHttp(logger: Logger, why: string): void {
   logger.warn({ event: 'no_http' }, `no HTTP: ${why}`);
 }

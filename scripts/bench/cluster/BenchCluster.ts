@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { writeCluster } from '../../../src/config/writeCluster';
-import { drawToken, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
+import { randomToken, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import type { NodeInfo } from '../../../src/api';
 import { BenchNode } from './BenchNode';
 import { freePorts } from './freePorts';
@@ -41,7 +41,7 @@ export class BenchCluster {
   ) {}
 
   /** A token with all scopes of the nodes that serve HTTP. */
-  readonly token = drawToken();
+  readonly token = randomToken();
 
   /** Starts all nodes and waits until they serve. */
   static async start(shape: ClusterShape, life: RunLife): Promise<BenchCluster> {

@@ -3,7 +3,7 @@
  * cluster. It uses the socket in the node's data directory. The answer comes as soon as the cluster has saved the change.
  */
 import { checkChange } from '../../cli/commands/memberCommands';
-import { tell } from '../../cli/shell/fileScript';
+import { printResult } from '../../cli/shell/fileScript';
 import { shellStyle } from '../../cli/render/render';
 import { RequestError } from '../../errors';
 import { OPTIONS_HELP, runMemberProgram, type MemberProgram } from './memberProgram';
@@ -46,7 +46,7 @@ export type ChangeName = keyof typeof CHANGES;
 
 export async function run(name: ChangeName, args: readonly string[]): Promise<void> {
   const { env, stdout } = process;
-  tell(await runMemberProgram(changeProgram(name), args, { env, style: shellStyle(stdout, env) }));
+  printResult(await runMemberProgram(changeProgram(name), args, { env, style: shellStyle(stdout, env) }));
 }
 
 export function changeProgram(name: ChangeName): MemberProgram {

@@ -17,7 +17,7 @@ export const OPTIONS_HELP = `  --node N      the number in DATA_DIR of the node 
   --json        one line of JSON, errors too`;
 
 /** The environment of a program. */
-export interface Surroundings {
+export interface ProgramEnvironment {
   readonly env: NodeJS.ProcessEnv;
   readonly style: Style;
 }
@@ -29,7 +29,7 @@ export interface MemberProgram {
   readonly usage: string;
   /** Its own options. */
   readonly options?: Readonly<Record<string, { readonly type: 'string' }>>;
-  /** The change that these words ask for; null: none. @throws RequestError BAD_ARGUMENT for wrong words */
+  /** The change that these words request; null: none. @throws RequestError BAD_ARGUMENT for wrong words */
   readonly changeOf: (words: readonly string[]) => MemberChange | null;
   /** Uses the answer. Returns fields for the JSON, and a text for people. */
   readonly use?: (
@@ -43,7 +43,7 @@ export interface MemberProgram {
 export async function runMemberProgram(
   { name, usage, options = {}, changeOf, use }: MemberProgram,
   args: readonly string[],
-  { env, style }: Surroundings,
+  { env, style }: ProgramEnvironment,
 ): Promise<ScriptResult> {
   const json = args.includes('--json');
   try {
@@ -53,7 +53,7 @@ export async function runMemberProgram(
     const { values, positionals } = parseOptions({ args, options: all, allowPositionals: true });
     if (values.help === true) return { status: 0, stdout: usage };
     const change = changeOf(positionals);
-    const members = await ask(directoryOf(values.node, env), change);
+    const members = await requestMembers(directoryOf(values.node, env), change);
     const used = use?.(members, values, env) ?? null;
     if (json)
       return {
@@ -76,12 +76,13 @@ function directoryOf(node: string | undefined, env: NodeJS.ProcessEnv): string {
 }
 
 /** Has a node make the change, if there is one, and resolves with the members. */
-async function ask(directory: string, change: MemberChange | null): Promise<ClusterMembers> {
+async function requestMembers(directory: string, change: MemberChange | null): Promise<ClusterMembers> {
   const client = await NodeClient.connect(directory);
   try {
     const line = change === null ? SHOW : `${CHANGE} ${JSON.stringify(change)}`;
     return (await client.request(line)) as ClusterMembers;
   } catch (thrown) {
+    // For earlier releases: their nodes do not know these commands.
     if (thrown instanceof RequestError && thrown.code === 'BAD_COMMAND')
       throw new RequestError(
         'BAD_COMMAND',

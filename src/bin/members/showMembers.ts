@@ -1,6 +1,6 @@
 /** `mokka-cluster members`: shows the members of the cluster, as a running node of this machine knows them. */
 import type { ClusterMembers } from '../../api';
-import { tell } from '../../cli/shell/fileScript';
+import { printResult } from '../../cli/shell/fileScript';
 import { shellStyle } from '../../cli/render/render';
 import { RequestError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
@@ -44,5 +44,5 @@ function nextStep({ members, version }: ClusterMembers): string {
 
 export async function run(args: readonly string[]): Promise<void> {
   const { env, stdout } = process;
-  tell(await runMemberProgram(showMembers, args, { env, style: shellStyle(stdout, env) }));
+  printResult(await runMemberProgram(showMembers, args, { env, style: shellStyle(stdout, env) }));
 }

@@ -5,8 +5,8 @@ import type { PromptTurns } from './CommandLoad';
 
 /** The environment of a writer. */
 export interface WriterEnvironment {
-  /** Called when there is room again. */
-  readonly onRoom: () => void;
+  /** Called when the writer is writable again. */
+  readonly onDrain: () => void;
   /** Called once, when nobody reads the output any more. */
   readonly onClosed: () => void;
   readonly turns: PromptTurns;
@@ -15,7 +15,7 @@ export interface WriterEnvironment {
 /**
  * Writes answers. Short answers of one turn of the event loop are joined to one write. A long answer is written piece
  * by piece, and each piece is only made when the reader has taken the ones before. While the reader is slow or a long
- * answer is being written, `hasRoom` is false; `onRoom` is called afterwards. When the reader is gone (EPIPE),
+ * answer is being written, `isWritable` is false; `onDrain` is called afterwards. When the reader is gone (EPIPE),
  * `onClosed` is called, and later answers are dropped.
  */
 export class AnswerWriter {
@@ -30,7 +30,7 @@ export class AnswerWriter {
   /** The rest of a long answer. */
   private pieces: Iterator<string> | null = null;
   /** Whether the long answer will be continued in a later turn. */
-  private goesOn = false;
+  private isResumeScheduled = false;
   private closed = false;
   private onIdle: () => void = () => undefined;
 
@@ -38,18 +38,18 @@ export class AnswerWriter {
     private readonly output: Writable,
     private readonly environment: WriterEnvironment,
   ) {
-    output.on('drain', () => this.goOn());
+    output.on('drain', () => this.resume());
     // The listener must stay, since a closed stdout reports an error for each write.
     output.on('error', () => this.close());
     output.on('close', () => this.close());
   }
 
   /** Whether an answer may be written now. */
-  get hasRoom(): boolean {
+  get isWritable(): boolean {
     return this.closed || (this.pieces === null && !this.output.writableNeedDrain);
   }
 
-  /** Writes an answer soon. Only call this when there is room. */
+  /** Writes an answer soon. Only call this while `isWritable`. */
   write(answer: TextPieces): void {
     if (this.closed) return;
     if (typeof answer === 'string') this.texts.add(answer);
@@ -77,7 +77,7 @@ export class AnswerWriter {
     if (this.pieces === null) return;
     while (!this.output.writableNeedDrain) {
       if (this.environment.turns.over) {
-        this.goOnSoon();
+        this.resumeSoon();
         return;
       }
       const piece = this.pieces.next();
@@ -90,18 +90,18 @@ export class AnswerWriter {
     }
   }
 
-  private goOnSoon(): void {
-    if (this.goesOn) return;
-    this.goesOn = true;
+  private resumeSoon(): void {
+    if (this.isResumeScheduled) return;
+    this.isResumeScheduled = true;
     this.environment.turns.soon(() => {
-      this.goesOn = false;
-      this.goOn();
+      this.isResumeScheduled = false;
+      this.resume();
     });
   }
 
-  private goOn(): void {
+  private resume(): void {
     this.writePieces();
-    if (this.hasRoom) this.environment.onRoom();
+    if (this.isWritable) this.environment.onDrain();
   }
 
   private endPieces(): void {

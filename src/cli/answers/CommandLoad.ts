@@ -15,11 +15,11 @@ export class AnswerBudget {
   private shared = 0;
   private readonly waiting = new Set<() => void>();
 
-  /** Makes a prompt's part of the budget. After a refusal, `onRoom` is called once when there may be room again. */
-  open(onRoom: () => void): BudgetPart {
+  /** Makes a prompt's part of the budget. After a refusal, `onDrain` is called once when bytes are released. */
+  open(onDrain: () => void): BudgetPart {
     return new BudgetPart(
       (bytes) => this.take(bytes),
-      () => this.waiting.add(onRoom),
+      () => this.waiting.add(onDrain),
     );
   }
 
@@ -37,7 +37,7 @@ export class AnswerBudget {
   private wake(): void {
     const waiting = [...this.waiting];
     this.waiting.clear();
-    for (const onRoom of waiting) onRoom();
+    for (const onDrain of waiting) onDrain();
   }
 }
 
@@ -72,8 +72,8 @@ export class BudgetPart {
     this.forced += bytes;
   }
 
-  /** Gives bytes back. */
-  give(bytes: number): void {
+  /** Releases bytes. */
+  release(bytes: number): void {
     const before = this.sharedAt(this.held);
     this.held -= bytes;
     this.forced = Math.max(0, this.forced - bytes);

@@ -23,7 +23,7 @@ interface Position {
 export class FollowedNode implements TailedLog {
   private client: NodeClient | null = null;
   private hasAnswered = false;
-  private told = false;
+  private hasNotified = false;
   /** The cluster that the logs are read from; null until a node has named it. */
   private identity: string | null;
   /** Whether the user named the cluster. */
@@ -32,12 +32,12 @@ export class FollowedNode implements TailedLog {
   private last: { readonly index: number; readonly hash: string | null };
 
   /**
-   * `tell` is called once each time the node is lost, and also if it is not running at the start. When `signal` is
+   * `notify` is called once each time the node is lost, and also if it is not running at the start. When `signal` is
    * aborted, requests reject.
    */
   constructor(
     private readonly directory: string,
-    private readonly tell: (text: string) => void,
+    private readonly notify: (text: string) => void,
     private readonly signal: AbortSignal,
     { from, identity }: Position = { from: null, identity: null },
   ) {
@@ -48,7 +48,7 @@ export class FollowedNode implements TailedLog {
   }
 
   async committedIndex(): Promise<number> {
-    return ((await this.ask('info')) as NodeInfo).committedIndex;
+    return ((await this.request('info')) as NodeInfo).committedIndex;
   }
 
   list(from: number, count: number): Promise<LogList> {
@@ -57,7 +57,7 @@ export class FollowedNode implements TailedLog {
 
   /** The result of a command that lists logs. */
   async logsOf(line: string): Promise<LogList> {
-    const list = (await this.ask(line)) as LogList;
+    const list = (await this.request(line)) as LogList;
     const last = list.logs.at(-1);
     if (last !== undefined) this.last = { index: last.index, hash: last.hash };
     return list;
@@ -68,20 +68,20 @@ export class FollowedNode implements TailedLog {
   }
 
   /** The result of a reading command. Waits until the node answers. */
-  private async ask(line: string): Promise<unknown> {
+  private async request(line: string): Promise<unknown> {
     for (;;) {
       try {
         this.client ??= await this.connect();
         const result = await this.client.request(line);
         this.hasAnswered = true;
-        this.told = false;
+        this.hasNotified = false;
         return result;
       } catch (thrown) {
-        if (this.signal.aborted || !isPassing(thrown)) throw thrown;
+        if (this.signal.aborted || !isTransient(thrown)) throw thrown;
         this.client?.close();
         this.client = null;
-        if (!this.told) this.tell(this.whyWaiting(thrown));
-        this.told = true;
+        if (!this.hasNotified) this.notify(this.whyWaiting(thrown));
+        this.hasNotified = true;
         await pause(FOLLOW_RETRY_MS, undefined, { signal: this.signal });
       }
     }
@@ -113,8 +113,8 @@ export class FollowedNode implements TailedLog {
     // If the last log was not read here, its hash is unknown. Then only the cluster's identity shows whether it is
     // the same log.
     const isWrong = isOther && (isNamed || (index > 0 && hash === null));
-    const isLookedFor = index > 0 && (isNamed || hash !== null);
-    if (isWrong || (isLookedFor && !(await this.hasLast(client, isOther)))) throw this.foreign(identity);
+    const checksLast = index > 0 && (isNamed || hash !== null);
+    if (isWrong || (checksLast && !(await this.hasLast(client, isOther)))) throw this.foreign(identity);
     this.identity = identity;
   }
 
@@ -145,7 +145,7 @@ export class FollowedNode implements TailedLog {
   }
 }
 
-function isPassing(thrown: unknown): thrown is Error {
+function isTransient(thrown: unknown): thrown is Error {
   return (
     thrown instanceof NodeUnreachableError || (thrown instanceof RequestError && thrown.code === 'NO_LEADER')
   );

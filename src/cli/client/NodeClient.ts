@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { ConditionFailedError, RequestError, StartError, toError, TrimmedError } from '../../errors';
 import {
   CLIENT_ANSWER_MS_MAX,
-  CLIENT_PROBE_LOOKS,
+  CLIENT_PROBE_STEPS,
   CLIENT_PROBE_MS_MAX,
   CLIENT_SILENT_MS,
 } from '../../limits';
@@ -100,7 +100,7 @@ export class NodeClient {
    *
    * @throws NodeUnreachableError when the node ends first, or does not answer in time.
    */
-  async ask(line: string): Promise<ClientAnswer> {
+  async send(line: string): Promise<ClientAnswer> {
     const json = await new Promise<string>((resolve, reject) => {
       const timer = setTimeout(() => this.close(), CLIENT_ANSWER_MS_MAX);
       this.waiting.push({ resolve, reject, timer });
@@ -114,12 +114,12 @@ export class NodeClient {
   }
 
   /**
-   * As {@link ask}, but resolves with the result only.
+   * As {@link send}, but resolves with the result only.
    *
-   * @throws RequestError the error in the node's answer; NodeUnreachableError as `ask`.
+   * @throws RequestError the error in the node's answer; NodeUnreachableError as `send`.
    */
   async request(line: string): Promise<unknown> {
-    const answer = await this.ask(line);
+    const answer = await this.send(line);
     if (answer.ok) return answer.result;
     const { code, message, lastIndex, floor } = answer.error;
     if (floor !== undefined) throw new TrimmedError(floor, message);
@@ -151,7 +151,7 @@ export class NodeClient {
 
   /**
    * Checks the node when it is silent. The waiting commands may only be waiting for a leader or a quorum. So this
-   * asks on a second connection whether the node answers anything.
+   * tests on a second connection whether the node answers anything.
    */
   private async probe(): Promise<void> {
     const [oldest] = this.waiting;
@@ -197,22 +197,22 @@ function whySilent(directory: string): string {
  */
 async function answersAnything(directory: string): Promise<boolean> {
   let socket: Socket | undefined;
-  let looks: NodeJS.Timeout | undefined;
+  let timer: NodeJS.Timeout | undefined;
   try {
     socket = await localSockets.connect(directory, SOCKET_NAME);
     socket.on('error', () => undefined).write('info\n');
     return await new Promise((resolve) => {
       for (const event of ['data', 'end', 'error']) socket?.once(event, () => resolve(true));
-      let left = CLIENT_PROBE_LOOKS;
-      looks = setInterval(() => {
+      let left = CLIENT_PROBE_STEPS;
+      timer = setInterval(() => {
         if (--left === 0) resolve(false);
-      }, CLIENT_PROBE_MS_MAX / CLIENT_PROBE_LOOKS);
+      }, CLIENT_PROBE_MS_MAX / CLIENT_PROBE_STEPS);
     });
   } catch (thrown) {
     const { code }: NodeJS.ErrnoException = toError(thrown);
     return code !== 'ETIMEDOUT';
   } finally {
-    clearInterval(looks);
+    clearInterval(timer);
     socket?.destroy();
   }
 }

@@ -33,6 +33,7 @@ export function backupSourceOf(client: NodeClient, extent: BackupExtent): Backup
       const answer = await client
         .request(extent === 'confirmed' ? HEAD : `${HEAD}${ending} ${UNCONFIRMED}`)
         .catch((error: unknown) => {
+          // For earlier releases: their nodes do not know the commands for the whole log.
           if (extent !== 'all' || !isUnknownCommand(error)) throw error;
           throw new RequestError(
             'BAD_COMMAND',
@@ -54,7 +55,7 @@ export function backupSourceOf(client: NodeClient, extent: BackupExtent): Backup
   };
 }
 
-/** Nodes of release 0.2.0 have no receipts, and do not know the command. */
+/** For earlier releases: nodes of 0.2.0 have no receipts, and do not know the command. */
 function noneOfEarlier(error: unknown): z.infer<typeof receiptsSchema> {
   if (isUnknownCommand(error)) return { receipts: null };
   throw error;

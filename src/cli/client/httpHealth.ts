@@ -24,7 +24,7 @@ const answerSchema = z.union([readinessSchema, livenessSchema, problemSchema]);
  *
  * @throws NodeUnreachableError when nobody answers in time, or the answer does not come from a node.
  */
-export async function doorHealth(
+export async function httpHealth(
   { host = '127.0.0.1', port, tls = null }: Pick<HttpSettings, 'host' | 'port' | 'tls'>,
   live: boolean,
 ): Promise<Health> {
@@ -41,16 +41,17 @@ export async function doorHealth(
       { cause: thrown },
     );
   }
-  const told = answerSchema.safeParse(jsonOf(body)).data;
-  if (told === undefined)
+  const answer = answerSchema.safeParse(jsonOf(body)).data;
+  if (answer === undefined)
     throw new NodeUnreachableError(
       `what answers on ${own}:${port} is no node: see that HTTP_PORT, or the port in cluster.json, is the node's, and no other program's`,
       false,
     );
-  if ('code' in told) return { ok: false, checks: [{ name: 'answers', ok: false }], problem: told.detail };
-  if ('checks' in told)
-    return { ok: told.status === 'ready', checks: told.checks ?? [], problem: told.problem ?? null };
-  const ok = told.status === 'live' || told.status === 'ready';
+  if ('code' in answer)
+    return { ok: false, checks: [{ name: 'answers', ok: false }], problem: answer.detail };
+  if ('checks' in answer)
+    return { ok: answer.status === 'ready', checks: answer.checks ?? [], problem: answer.problem ?? null };
+  const ok = answer.status === 'live' || answer.status === 'ready';
   return { ok, checks: [{ name: 'answers', ok }], problem: null };
 }
 
@@ -58,18 +59,18 @@ export async function doorHealth(
 function answerOf(request: typeof httpRequest, options: RequestOptions): Promise<string> {
   const late = AbortSignal.timeout(HEALTH_MS_MAX);
   return new Promise((resolve, reject) => {
-    const asked = request({ ...options, agent: false, signal: late }, (answer) => {
+    const outgoing = request({ ...options, agent: false, signal: late }, (answer) => {
       let body = '';
       answer.setEncoding('utf8').on('data', (text: string) => {
         body += text;
-        if (body.length > HEALTH_LENGTH_MAX) asked.destroy(new Error('it answers without end'));
+        if (body.length > HEALTH_LENGTH_MAX) outgoing.destroy(new Error('it answers without end'));
       });
       answer.once('end', () => resolve(body)).once('error', reject);
     });
-    asked.once('error', (error) =>
+    outgoing.once('error', (error) =>
       reject(late.aborted ? new Error(`no answer within ${HEALTH_MS_MAX} ms`) : error),
     );
-    asked.end();
+    outgoing.end();
   });
 }
 

@@ -60,8 +60,8 @@ export class ClusterPrompt {
       node: nodeInUse(() => this.node(this.inUse)),
       commands: clusterCommands({ ...control, use: (node) => (this.inUse = node) }),
     };
-    const look = (): NodeInfo | null => this.watch.infoOf(this.inUse);
-    const environment = { input: stdin, output: stdout, history, color, unexpected, look };
+    const currentInfo = (): NodeInfo | null => this.watch.infoOf(this.inUse);
+    const environment = { input: stdin, output: stdout, history, color, unexpected, currentInfo };
     this.prompt = new TerminalPrompt(context, environment);
     this.ended = this.prompt.ended;
     if (stderr.stream.isTTY)

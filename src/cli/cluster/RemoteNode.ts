@@ -33,7 +33,7 @@ export class RemoteNode implements ClusterNode, WatchedNode {
    */
   private readonly writes: Connection;
   private readonly reads: Connection;
-  private readonly looks: Connection;
+  private readonly polls: Connection;
 
   /** While the node starts, commands wait for it, but at most `startMsMax`. */
   constructor(
@@ -43,7 +43,7 @@ export class RemoteNode implements ClusterNode, WatchedNode {
   ) {
     this.writes = new Connection(directory, life, startMsMax);
     this.reads = new Connection(directory, life, startMsMax);
-    this.looks = new Connection(directory, life, startMsMax);
+    this.polls = new Connection(directory, life, startMsMax);
   }
 
   isRunning(): boolean {
@@ -53,11 +53,11 @@ export class RemoteNode implements ClusterNode, WatchedNode {
   /** The node picks the nonce of each push. A given nonce is not sent. */
   readonly logApi: PushApi = {
     push: async (key, { value }, condition = {}) =>
-      (await this.writes.ask(exactAddLine({ key, value, condition }), { writes: true })) as LogEntry,
+      (await this.writes.request(exactAddLine({ key, value, condition }), { writes: true })) as LogEntry,
   };
 
   async trim(index: number): Promise<Trimmed> {
-    return (await this.writes.ask(`trim ${index} --yes`, { writes: true })) as Trimmed;
+    return (await this.writes.request(`trim ${index} --yes`, { writes: true })) as Trimmed;
   }
 
   getDb(): Db {
@@ -66,30 +66,30 @@ export class RemoteNode implements ClusterNode, WatchedNode {
         get: (index) => this.read(`get_log ${index}`),
         latest: (key) => this.read(exactGetLine(key)),
         history: async (key, { limit = LIST_ENTRIES_MAX, before = null } = {}) =>
-          (await this.reads.ask(exactHistoryLine({ key, count: limit, before }))) as LogHistory,
+          (await this.reads.request(exactHistoryLine({ key, count: limit, before }))) as LogHistory,
       }),
       getState: () => ({
-        getInfo: async () => (await this.looks.ask('info')) as NodeInfo,
+        getInfo: async () => (await this.polls.request('info')) as NodeInfo,
         getStatus: async () =>
-          ((await this.looks.ask('status')) as { members: readonly MemberStatus[] }).members,
+          ((await this.polls.request('status')) as { members: readonly MemberStatus[] }).members,
       }),
     };
   }
 
   /** As `getInfo`, but does not wait for a node that is starting. */
-  async lookAtInfo(): Promise<NodeInfo> {
-    return (await this.looks.ask('info', { waits: false })) as NodeInfo;
+  async pollInfo(): Promise<NodeInfo> {
+    return (await this.polls.request('info', { waits: false })) as NodeInfo;
   }
 
   close(): void {
     this.writes.close();
     this.reads.close();
-    this.looks.close();
+    this.polls.close();
   }
 
   private async read(line: string): Promise<LogEntry | null> {
     try {
-      return (await this.reads.ask(line)) as LogEntry;
+      return (await this.reads.request(line)) as LogEntry;
     } catch (thrown) {
       if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
       throw thrown;
@@ -107,7 +107,7 @@ class Connection {
     private readonly startMsMax: number,
   ) {}
 
-  async ask(line: string, { writes = false, waits = true } = {}): Promise<unknown> {
+  async request(line: string, { writes = false, waits = true } = {}): Promise<unknown> {
     try {
       return await (await this.connected(waits)).request(line);
     } catch (thrown) {

@@ -9,7 +9,7 @@ import { askToStop } from '../../system/signals';
 const PROGRAM = join(__dirname, '..', '..', 'cluster_node.js');
 
 /** The number of stderr lines that are shown when a node has died. */
-const LAST_WORDS_MAX = 5;
+const LAST_ERRORS_MAX = 5;
 
 /** A node that has not ended this long after SIGTERM is killed, ms. It should cut its own stop short before that. */
 const KILL_MS = STOP_MS_MAX - 500;
@@ -34,7 +34,7 @@ interface Listeners {
 export class StartedNode {
   readonly process: ChildProcess;
   readonly ended: Promise<void>;
-  readonly lastWords: string[] = [];
+  readonly lastErrors: string[] = [];
   /** Whether the node has reported that it accepts commands. */
   serves = false;
 
@@ -78,8 +78,8 @@ export class StartedNode {
 
   private onStderr(line: string): void {
     const record = parseRecord(line);
-    if (record === null || record.level >= ERROR) this.lastWords.push(escapeControls(record?.msg ?? line));
-    if (this.lastWords.length > LAST_WORDS_MAX) this.lastWords.shift();
+    if (record === null || record.level >= ERROR) this.lastErrors.push(escapeControls(record?.msg ?? line));
+    if (this.lastErrors.length > LAST_ERRORS_MAX) this.lastErrors.shift();
     this.listeners.onStderr(line, record);
   }
 }

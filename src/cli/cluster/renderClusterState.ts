@@ -15,7 +15,7 @@ interface Part {
   readonly color: Color;
 }
 
-interface Form {
+interface Layout {
   readonly parts: readonly Part[];
   readonly gap: string;
 }
@@ -26,20 +26,20 @@ interface Form {
  */
 export function renderClusterState(state: ClusterState, style: Style): string {
   // The last column stays free, since writing to it may move the cursor to the next row.
-  const room = style.columns - 1;
+  const width = style.columns - 1;
   const short = nodes(state, '');
-  const forms: readonly Form[] = [
+  const layouts: readonly Layout[] = [
     { parts: [...nodes(state, 'node '), term(state), logs(state)], gap: '  ' },
     { parts: [...short, term(state), logs(state)], gap: '  ' },
     { parts: [...short, term(state)], gap: ' ' },
     { parts: short, gap: ' ' },
   ];
-  const fitting = forms.find((form) => plain(form).length <= room);
-  if (fitting === undefined) return fitColumns(plain({ parts: short, gap: ' ' }), room);
+  const fitting = layouts.find((layout) => plain(layout).length <= width);
+  if (fitting === undefined) return fitColumns(plain({ parts: short, gap: ' ' }), width);
   return fitting.parts.map(({ text, color }) => paint(text, color, style)).join(fitting.gap);
 }
 
-function plain({ parts, gap }: Form): string {
+function plain({ parts, gap }: Layout): string {
   return parts.map(({ text }) => text).join(gap);
 }
 

@@ -23,7 +23,7 @@ export function parseNodeMessage(message: unknown): NodeMessage | null {
 }
 
 /** Sends a message to this node's supervisor, if it has one. */
-export function tellSupervisor(message: NodeMessage): void {
+export function notifySupervisor(message: NodeMessage): void {
   // The callback takes the error when the supervisor has just ended, which 'disconnect' reports as well.
   process.send?.(message, undefined, undefined, () => undefined);
 }

@@ -1,3 +1,4 @@
+/** The contract of a command, which every prompt, pipe and socket runs. */
 import type { ClusterNode } from '../../api';
 import type { TextPieces } from '../answers/AnswerWriter';
 import type { CommandLoad } from '../answers/CommandLoad';
@@ -17,10 +18,10 @@ export interface CommandContext {
  * order of the lines.
  * - `write`: waits until all earlier writes have started, so that adds overlap.
  * - `read`: waits until all earlier writes are answered, so that it sees their logs.
- * - `look`: waits until its own answer is due, since it shows the current state. Nothing waits for it.
+ * - `inspect`: waits until its own answer is due, since it shows the current state. Nothing waits for it.
  * - `control` and `exit`: wait for all earlier commands, and all later ones wait for them.
  */
-export type Effect = 'write' | 'read' | 'look' | 'control' | 'exit';
+export type Effect = 'write' | 'read' | 'inspect' | 'control' | 'exit';
 
 /** One row of the table. To add a command, add a row. */
 export interface Command<Arguments = unknown, Result = unknown> {

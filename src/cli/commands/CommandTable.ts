@@ -1,3 +1,4 @@
+/** The commands of a node, and the functions that find one for a line and parse its arguments. */
 import { RequestError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
 import { LIST_ENTRIES_DEFAULT, LIST_ENTRIES_MAX } from '../../limits';
@@ -124,7 +125,7 @@ const info: Command<undefined, NodeInfo> = {
   summary: 'show this node, its leader and its peers',
   details:
     'Where the log was trimmed, floor is the last log that is forgotten. Where nothing can be committed, its last lines say why and what to do.',
-  effect: 'look',
+  effect: 'inspect',
   parse: parseNothing,
   run: ({ node }) => node.getDb().getState().getInfo(),
   render: renderInfo,
@@ -136,7 +137,7 @@ const status: Command<undefined, { members: readonly MemberStatus[]; level?: num
   summary: 'show all members, a line each, as this node sees them',
   details:
     'Of each its role, whether it is reachable and if not why, how many entries it is behind the leader, and how its clock differs from this node’s.',
-  effect: 'look',
+  effect: 'inspect',
   parse: parseNothing,
   run: async ({ node }) => {
     const state = node.getDb().getState();
@@ -151,7 +152,7 @@ const help: Command<string, HelpResult> = {
   synonyms: ['?'],
   usage: 'help [NAME]',
   summary: 'show the commands, or explain a command or the code of an error; help errors: all codes',
-  effect: 'look',
+  effect: 'inspect',
   parse: (text) => text.trim(),
   run: ({ commands = COMMANDS }, word) => Promise.resolve(helpOf(word, commands)),
   render: renderHelp,

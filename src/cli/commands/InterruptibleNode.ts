@@ -1,7 +1,7 @@
 import { RequestError, toError } from '../../errors';
 import type { ClusterNode, Db, PushApi, NodeInfo, Trimmed } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import { ADD_WAIT_TOLD_MS } from '../../limits';
+import { ADD_WAIT_NOTICE_MS } from '../../limits';
 
 /** The error of an add when its user has ended the wait. */
 export const endedWait = (): RequestError =>
@@ -13,12 +13,12 @@ export const endedWait = (): RequestError =>
 /** A node for a prompt with a person. The person sees why an add waits, and can end the wait. */
 export class InterruptibleNode implements ClusterNode {
   private readonly waiting = new Set<(error: RequestError) => void>();
-  private endTelling: () => void = () => undefined;
+  private stopWatching: () => void = () => undefined;
 
   constructor(
     private readonly node: ClusterNode,
-    private readonly look: () => Promise<NodeInfo>,
-    private readonly tell: (text: string) => void,
+    private readonly getInfo: () => Promise<NodeInfo>,
+    private readonly notify: (text: string) => void,
   ) {}
 
   readonly logApi: PushApi = {
@@ -42,9 +42,9 @@ export class InterruptibleNode implements ClusterNode {
 
   private wait(push: Promise<LogEntry>): Promise<LogEntry> {
     return new Promise((resolve, reject) => {
-      if (this.waiting.size === 0) this.endTelling = tellWhyWaiting(this.look, this.tell);
+      if (this.waiting.size === 0) this.stopWatching = reportWhyWaiting(this.getInfo, this.notify);
       const end = (act: () => void): void => {
-        if (this.waiting.delete(interrupted) && this.waiting.size === 0) this.endTelling();
+        if (this.waiting.delete(interrupted) && this.waiting.size === 0) this.stopWatching();
         act();
       };
       const interrupted = (error: RequestError): void => end(() => reject(error));
@@ -58,31 +58,31 @@ export class InterruptibleNode implements ClusterNode {
 }
 
 /**
- * Checks every ADD_WAIT_TOLD_MS whether `info` reports a problem, which is mostly why nothing can be committed.
+ * Checks every ADD_WAIT_NOTICE_MS whether `info` reports a problem, which is mostly why nothing can be committed.
  * Reports the first problem, once. A failed check is repeated. Returns a function that ends the checks.
  */
-export function tellWhyWaiting(
-  look: () => Promise<Pick<NodeInfo, 'problem'>>,
-  tell: (text: string) => void,
+export function reportWhyWaiting(
+  getInfo: () => Promise<Pick<NodeInfo, 'problem'>>,
+  notify: (text: string) => void,
 ): () => void {
-  let looking = false;
+  let polling = false;
   let ended = false;
   const end = (): void => {
     ended = true;
     clearInterval(timer);
   };
-  const lookOnce = async (): Promise<void> => {
-    if (looking) return;
-    looking = true;
-    const problem = await look().then(
+  const poll = async (): Promise<void> => {
+    if (polling) return;
+    polling = true;
+    const problem = await getInfo().then(
       (info) => info.problem,
       () => null,
     );
-    looking = false;
+    polling = false;
     if (problem === null || ended) return;
     end();
-    tell(`the add waits; info says: ${problem} Ctrl-C ends the wait.`);
+    notify(`the add waits; info says: ${problem} Ctrl-C ends the wait.`);
   };
-  const timer = setInterval(() => void lookOnce(), ADD_WAIT_TOLD_MS);
+  const timer = setInterval(() => void poll(), ADD_WAIT_NOTICE_MS);
   return end;
 }

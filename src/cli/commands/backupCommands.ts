@@ -7,7 +7,7 @@ import { encodePoint, HASH_BYTES, IDENTITY_BYTES, POINT_BYTES } from '../../entr
 import type { Command } from './Command';
 
 /**
- * The names of the commands. UNCONFIRMED after the first one asks for a head that needs no confirmation by a quorum.
+ * The names of the commands. UNCONFIRMED after the first one requests a head that needs no confirmation by a quorum.
  */
 export const HEAD = 'backup_head';
 export const PAGE = 'backup_page';

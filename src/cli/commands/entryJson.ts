@@ -3,30 +3,6 @@ import type { LogHistory } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import type { LogList } from '../render/renderTables';
 import { piecesOf, type TextPieces } from '../answers/AnswerWriter';
-const LAST_DIGITS = Array.from({ length: 1000 }, (_, number) => String(number).padStart(3, '0'));
-
-/**
- * Formats whole numbers of which each is near the one before, such as the indexes or nonces of logs.
- *
- * V8 caches the text of each number that it formats, and so allocates it in the old generation. Under load that is
- * megabytes a second, which only a full collection frees. Here V8 formats one number in a thousand.
- */
-export class NumberTexts {
-  private thousands = 0;
-  private thousandsText = '';
-
-  of(number: number): string {
-    const thousands = Math.floor(number / 1000);
-    const lastDigits = LAST_DIGITS[number - 1000 * thousands];
-    if (thousands <= 0 || lastDigits === undefined) return String(number);
-    if (thousands !== this.thousands) {
-      this.thousands = thousands;
-      this.thousandsText = String(thousands);
-    }
-    return this.thousandsText + lastDigits;
-  }
-}
-
 /**
  * The same JSON as JSON.stringify makes of a log, in half the time. It knows the fields, and which of them need no
  * escaping. Every line from a program may be answered with a log. A long one is made in pieces, since its JSON may
@@ -56,6 +32,30 @@ function* longEntryJson(entry: LogEntry): Generator<string> {
   yield afterValue(entry);
 }
 
+const LAST_DIGITS = Array.from({ length: 1000 }, (_, number) => String(number).padStart(3, '0'));
+
+/**
+ * Formats whole numbers of which each is near the one before, such as the indexes or nonces of logs.
+ *
+ * V8 caches the text of each number that it formats, and so allocates it in the old generation. Under load that is
+ * megabytes a second, which only a full collection frees. Here V8 formats one number in a thousand.
+ */
+class NumberTexts {
+  private thousands = 0;
+  private thousandsText = '';
+
+  of(number: number): string {
+    const thousands = Math.floor(number / 1000);
+    const lastDigits = LAST_DIGITS[number - 1000 * thousands];
+    if (thousands <= 0 || lastDigits === undefined) return String(number);
+    if (thousands !== this.thousands) {
+      this.thousands = thousands;
+      this.thousandsText = String(thousands);
+    }
+    return this.thousandsText + lastDigits;
+  }
+}
+
 const indexes = new NumberTexts();
 const nonces = new NumberTexts();
 
@@ -82,7 +82,7 @@ function sharedTextsOf({ term, createdAt }: LogEntry): typeof shared {
 /** A text without control characters, quotes, backslashes and surrogates. It needs no escaping in JSON. */
 const PLAIN = /^[ !#-[\]-\ud7ff\ue000-\uffff]*$/;
 
-/** A text as it stands between the quotes of JSON. */
+/** A text as it is written between the quotes of JSON. */
 function escaped(text: string): string {
   return PLAIN.test(text) ? text : JSON.stringify(text).slice(1, -1);
 }

@@ -1,3 +1,4 @@
+/** The commands that read by key, `get` and `history`, and the syntax of their lines. */
 import type { LogHistory } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
@@ -69,7 +70,7 @@ export interface HistoryWords {
 }
 
 /** Parses the text after `get`: a key, which may be in double quotes. @throws RequestError BAD_ARGUMENT */
-export function parseGet(text: string): string {
+function parseGet(text: string): string {
   const { key, rest } = keyAndRest(text, 'get KEY');
   if (rest !== '')
     throw new RequestError(
@@ -83,7 +84,7 @@ export function parseGet(text: string): string {
  * Parses the text after `history`: a key, an optional count, and an optional `--before` with an index. @throws
  * RequestError BAD_ARGUMENT
  */
-export function parseHistory(text: string): HistoryWords {
+function parseHistory(text: string): HistoryWords {
   const { key, rest } = keyAndRest(text, HISTORY_USAGE);
   const [, count, before] = /^(?:(\d+) *)?(?:--before[ =]+(\d+))?$/.exec(rest) ?? [];
   if (rest !== '' && count === undefined && before === undefined)
@@ -111,12 +112,12 @@ export function exactHistoryLine({ key, count, before }: HistoryWords): string {
 }
 
 /** Parses the text after `get_base64`. @throws RequestError BAD_ARGUMENT */
-export function parseExactGet(text: string): string {
+function parseExactGet(text: string): string {
   return decoded(parseGet(text));
 }
 
 /** Parses the text after `history_base64`. @throws RequestError BAD_ARGUMENT */
-export function parseExactHistory(text: string): HistoryWords {
+function parseExactHistory(text: string): HistoryWords {
   const words = parseHistory(text);
   return { ...words, key: decoded(words.key) };
 }

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { FOLLOW_LOOK_MS, LIST_BYTES_MAX, LIST_ENTRIES_MAX } from '../../limits';
+import { FOLLOW_POLL_MS, LIST_BYTES_MAX, LIST_ENTRIES_MAX } from '../../limits';
 import { RequestError } from '../../errors';
 import type { LogEntry } from '../../entry/Entry';
 import type { ClusterNode } from '../../api';
@@ -51,9 +51,9 @@ export async function followLogs(
   let next = from;
   while (!ended()) {
     const committed = await source.committedIndex();
-    if (committed < next) await pause(FOLLOW_LOOK_MS);
+    if (committed < next) await pause(FOLLOW_POLL_MS);
     else {
-      // Only asks for existing logs. Otherwise a leader would have to confirm the end of the log.
+      // Only requests existing logs. Otherwise a leader would have to confirm the end of the log.
       const list = await source.list(next, Math.min(LIST_ENTRIES_MAX, committed - next + 1));
       if (ended()) return;
       show(list.logs);

@@ -25,7 +25,7 @@ const changeSchema = z.discriminatedUnion('type', [
 export function memberCommands(api: MemberApi): readonly Command[] {
   const show = {
     name: SHOW,
-    effect: 'look',
+    effect: 'inspect',
     parse: parseNothing,
     run: () => api.getMembers(),
     ...internal(SHOW),

@@ -1,13 +1,18 @@
+/**
+ * Guesses what a user meant: a mistyped name, a program of the shell typed at a prompt, or several commands in one line.
+ * The guesses only go into messages.
+ */
+
 /** The shortest beginning of a name that is completed, in letters. */
 const BEGINNING_MIN = 3;
 
 /** The name that a word most likely means; null when none is similar. */
 export function nearestName(word: string, names: readonly string[]): string | null {
   const plain = word.toLowerCase().replaceAll('-', '_');
-  const slipsMax = Math.max(1, Math.floor(plain.length / 3));
+  const distanceMax = Math.max(1, Math.floor(plain.length / 3));
   const near = names
-    .map((name) => ({ name, slips: slipsBetween(plain, name) }))
-    .filter(({ slips }) => slips <= slipsMax && slips < plain.length)
+    .map((name) => ({ name, slips: editDistance(plain, name) }))
+    .filter(({ slips }) => slips <= distanceMax && slips < plain.length)
     .sort((one, other) => one.slips - other.slips)[0];
   if (near !== undefined) return near.name;
   const begun = plain.length < BEGINNING_MIN ? [] : names.filter((name) => name.startsWith(plain));
@@ -18,9 +23,9 @@ export function nearestName(word: string, names: readonly string[]): string | nu
  * The number of letters that are missing, surplus, wrong, or swapped with the next one (optimal string alignment
  * distance).
  */
-function slipsBetween(one: string, other: string): number {
+function editDistance(one: string, other: string): number {
   const rows = [Array.from({ length: other.length + 1 }, (_, at) => at)];
-  const slips = (row: number, column: number): number => rows[row]?.[column] ?? Infinity;
+  const distance = (row: number, column: number): number => rows[row]?.[column] ?? Infinity;
   for (let row = 1; row <= one.length; row++) {
     const costs = [row];
     rows.push(costs);
@@ -29,15 +34,15 @@ function slipsBetween(one: string, other: string): number {
       const swapped = row > 1 && one[row - 1] === other[column - 2] && one[row - 2] === other[column - 1];
       costs.push(
         Math.min(
-          slips(row - 1, column) + 1,
-          slips(row, column - 1) + 1,
-          slips(row - 1, column - 1) + (same ? 0 : 1),
-          swapped ? slips(row - 2, column - 2) + 1 : Infinity,
+          distance(row - 1, column) + 1,
+          distance(row, column - 1) + 1,
+          distance(row - 1, column - 1) + (same ? 0 : 1),
+          swapped ? distance(row - 2, column - 2) + 1 : Infinity,
         ),
       );
     }
   }
-  return slips(one.length, other.length);
+  return distance(one.length, other.length);
 }
 
 /** The programs of `mokka-cluster`. They run at a shell; a prompt only knows their names, to say so. */
@@ -73,7 +78,7 @@ export function isProgram(word: string): boolean {
 export function shellAdvice(word: string, commands: readonly string[]): string | null {
   if (SHELL_WORDS.includes(word)) return 'type this line at a shell, not at the prompt of a node';
   if (word.length > NAME_LENGTH_MAX) return null;
-  // A slip in a command is more likely than one in a program.
+  // A typo in a command is more likely than one in a program.
   if (!isProgram(word) && nearestName(word, commands) !== null) return null;
   const program = nearestName(word, PROGRAM_NAMES);
   return program === null ? null : `${program} is a program: run npx mokka-cluster ${program} at a shell`;

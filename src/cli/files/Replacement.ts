@@ -53,7 +53,7 @@ export class Replacement {
     this.file = openSync(this.draft, 'wx', mode);
   }
 
-  /** Puts the text in the file's place, and on disk. Returns false, and changes nothing, if the draft was removed. */
+  /** Replaces the file by this text, durably. Returns false, and changes nothing, if the draft was removed. */
   commit(text: string): boolean {
     const { file, target } = this;
     if (file === null) return false;

@@ -26,7 +26,7 @@ export interface QueueEnvironment {
 }
 
 /** A line whose answer is not delivered yet. */
-class Line implements OrderedLine {
+class Line {
   /** Bytes that the line takes from the budget. */
   bytes = 0;
   started = false;
@@ -73,7 +73,7 @@ export class CommandQueue {
   }
 
   /** Whether a line can be offered now. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return !this.exiting && !this.lacksBytes && this.lines.length < COMMANDS_IN_FLIGHT_MAX;
   }
 
@@ -87,7 +87,7 @@ export class CommandQueue {
     return this.exiting && this.idle;
   }
 
-  /** Takes a line. Only call this when there is room. An empty line is skipped. */
+  /** Takes a line. Only call this while `hasCapacity`. An empty line is skipped. */
   offer(line: InputLine): void {
     const refused = typeof line !== 'string';
     const split = splitLine(refused ? line.head : line);
@@ -149,7 +149,7 @@ export class CommandQueue {
     const { task } = line;
     if (task === null) return true;
     const { effect } = task.command;
-    if (effect === 'read' || effect === 'look') {
+    if (effect === 'read' || effect === 'inspect') {
       // No more reads for a program that does not read its answers.
       if (this.environment.mayDeliver?.() === false) return false;
       if (this.load.turns.over) {
@@ -197,7 +197,7 @@ export class CommandQueue {
     if (line.effect === 'read') {
       const reserved = line.bytes;
       line.bytes = Math.min(reserved, 'result' in answer ? heldBytes(answer.result) : 0);
-      this.budget.give(reserved - line.bytes);
+      this.budget.release(reserved - line.bytes);
     }
     this.environment.progress();
   }
@@ -213,7 +213,7 @@ export class CommandQueue {
     if (this.deliveredBytes === 0 || !mayDeliver()) return;
     const bytes = this.deliveredBytes;
     this.deliveredBytes = 0;
-    this.budget.give(bytes);
+    this.budget.release(bytes);
   }
 
   private requestError(thrown: unknown): RequestError {
@@ -224,16 +224,8 @@ export class CommandQueue {
   }
 }
 
-/** The properties of a line that decide whether later lines may start. */
-export interface OrderedLine {
-  /** null: the line contains no valid command. */
-  readonly effect: Effect | null;
-  readonly started: boolean;
-  readonly answered: boolean;
-}
-
 /** Counts the lines before a line, by their kinds and states. */
-export class LinesBefore {
+class LinesBefore {
   private lines = 0;
   private openWrites = 0;
   private unstartedWrites = 0;
@@ -248,7 +240,7 @@ export class LinesBefore {
   }
 
   /** Adds a line, or removes it (-1). */
-  count({ effect, started, answered }: OrderedLine, by: 1 | -1 = 1): void {
+  count({ effect, started, answered }: Line, by: 1 | -1 = 1): void {
     this.lines += by;
     if (answered || effect === null) return;
     if (effect === 'write') {
@@ -265,7 +257,7 @@ const CHARACTER_BYTES = 2;
 const VALUE_BYTES = 16;
 
 /** The approximate memory of a result, bytes. In a log it is nearly all text. */
-export function heldBytes(result: unknown): number {
+function heldBytes(result: unknown): number {
   if (typeof result === 'string') return VALUE_BYTES + CHARACTER_BYTES * result.length;
   if (typeof result !== 'object' || result === null) return VALUE_BYTES;
   let bytes = VALUE_BYTES;

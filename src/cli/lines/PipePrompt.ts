@@ -52,14 +52,14 @@ export class PipePrompt implements Prompt {
     this.turns = load.turns;
     this.writer = new AnswerWriter(output, {
       turns: load.turns,
-      onRoom: () => this.pumpSoon(),
+      onDrain: () => this.pumpSoon(),
       onClosed: () => this.takeNoMore('output-closed'),
     });
     this.queue = new CommandQueue(
       { ...context, load },
       {
         deliver: (answer) => this.writer.write(answerJson(answer)),
-        mayDeliver: () => this.writer.hasRoom,
+        mayDeliver: () => this.writer.isWritable,
         progress: () => this.pumpSoon(),
         unexpected,
       },
@@ -114,7 +114,7 @@ export class PipePrompt implements Prompt {
     else process.nextTick(pump);
   }
 
-  /** Advances the queue, and takes more lines while there is room. Without room the input is paused. */
+  /** Advances the queue, and takes more lines while the queue and the writer accept them. Otherwise the input is paused. */
   private pump(): void {
     this.queue.advance();
     const more = this.offerLines();
@@ -126,7 +126,7 @@ export class PipePrompt implements Prompt {
   /** Takes lines. Returns whether the reader may have more. */
   private offerLines(): boolean {
     while (this.state === 'reading' || this.state === 'input-ended') {
-      if (!this.queue.hasRoom || !this.writer.hasRoom) return true;
+      if (!this.queue.hasCapacity || !this.writer.isWritable) return true;
       if (this.turns.over) {
         this.pumpSoon();
         return true;

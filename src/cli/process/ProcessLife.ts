@@ -85,7 +85,7 @@ export class ProcessLife {
 }
 
 /** How often the node checks whether npm still runs, ms. */
-const LOOK_MS = 500;
+const NPM_POLL_MS = 500;
 
 /**
  * Calls `onGone` when the npm that runs this process as a script has ended. npm passes a signal only to the shell
@@ -98,7 +98,7 @@ export function watchNpm(onGone: () => void): void {
   const chain = chainToNpm();
   setInterval(() => {
     if (!isUnbroken(chain)) onGone();
-  }, LOOK_MS).unref();
+  }, NPM_POLL_MS).unref();
 }
 
 /** The pids of this process, its parent and so on, up to npm. If they cannot be read, only the first two. */

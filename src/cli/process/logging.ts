@@ -25,7 +25,7 @@ export function createNodeLogger({ level, node }: LoggerOptions, stderr: Stderr)
   return createLogger({ name: 'mokka.logger', node, streams: [stream] });
 }
 
-/** Writes JSON lines. While a slow reader leaves no room, lines are dropped. A later record reports their number. */
+/** Writes JSON lines. While too many wait for a slow reader, lines are dropped. A later record reports their number. */
 export function boundedStream(stderr: Writable): Writable {
   let dropped = 0;
   const write = (line: string): void => {

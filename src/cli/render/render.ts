@@ -1,3 +1,4 @@
+/** Formats logs, info, help and errors for people, and fits texts into the columns of a terminal. */
 import type { WriteStream } from 'node:tty';
 import type { NodeInfo, PeerInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
@@ -81,7 +82,7 @@ export function renderInfo(info: NodeInfo, style: Style): string {
   return [fields, ...peers, ...problem].join('\n');
 }
 
-/** A node of 0.2.0 does not report versions. */
+/** For earlier releases: a node of 0.2.0 does not report versions. */
 function versionField({ version }: NodeInfo): [string, string][] {
   return version === undefined ? [] : [['version', version ?? 'unknown']];
 }
@@ -212,28 +213,28 @@ function wrapLine(text: string, columns: number, indent: string): string {
 
 function renderFields(fields: readonly (readonly [string, string])[], style: Style): string {
   const labelWidth = Math.max(...fields.map(([label]) => label.length)) + LABEL_GAP;
-  const room = Math.max(style.columns, COLUMNS_MIN) - labelWidth;
+  const available = Math.max(style.columns, COLUMNS_MIN) - labelWidth;
   const indent = ' '.repeat(labelWidth);
   return fields
     .map(([label, value]) => {
-      const lines = foldValue(value, room, label === 'hash' ? 1 : VALUE_LINES_MAX);
+      const lines = foldValue(value, available, label === 'hash' ? 1 : VALUE_LINES_MAX);
       return paint(label.padEnd(labelWidth), 'dim', style) + lines.join(`\n${indent}`);
     })
     .join('\n');
 }
 
 /**
- * Folds a value into at most `linesMax` lines of `room` columns. If it does not fit, it is cut, and its length is
+ * Folds a value into at most `linesMax` lines of `available` columns. If it does not fit, it is cut, and its length is
  * shown at the end.
  */
-function foldValue(value: string, room: number, linesMax: number): string[] {
+function foldValue(value: string, available: number, linesMax: number): string[] {
   const note = `… (${value.length} characters)`;
   // Only the part that may be shown is processed: a value may have a million characters.
-  const start = value.slice(0, room * linesMax + 1);
+  const start = value.slice(0, available * linesMax + 1);
   const characters = splitCharacters(escapeControls(start));
-  const whole = fold(characters, room, linesMax, 0);
+  const whole = fold(characters, available, linesMax, 0);
   if (start === value && whole.used === characters.length) return whole.lines;
-  const cut = fold(characters, room, linesMax, note.length);
+  const cut = fold(characters, available, linesMax, note.length);
   return [...cut.lines.slice(0, -1), (cut.lines.at(-1) ?? '') + note];
 }
 
@@ -243,7 +244,7 @@ function foldValue(value: string, room: number, linesMax: number): string[] {
  */
 function fold(
   characters: readonly string[],
-  room: number,
+  available: number,
   linesMax: number,
   reserved: number,
 ): { lines: string[]; used: number } {
@@ -254,7 +255,7 @@ function fold(
   for (const character of characters) {
     const wide = columnsOf(character);
     const last = lines.length === linesMax - 1;
-    if (width + wide > (last ? room - reserved : room)) {
+    if (width + wide > (last ? available - reserved : available)) {
       if (last) break;
       lines.push(line);
       line = '';
@@ -269,11 +270,11 @@ function fold(
 
 /** Cuts a text to a number of columns. A cut text ends with "…". */
 export function fitColumns(text: string, columns: number): string {
-  const room = Math.max(columns, 1);
-  const characters = splitCharacters(text.slice(0, room * 4));
-  const whole = fold(characters, room, 1, 0);
-  if (whole.used === characters.length && text.length <= room * 4) return text;
-  return `${fold(characters, room, 1, 1).lines[0] ?? ''}…`;
+  const available = Math.max(columns, 1);
+  const characters = splitCharacters(text.slice(0, available * 4));
+  const whole = fold(characters, available, 1, 0);
+  if (whole.used === characters.length && text.length <= available * 4) return text;
+  return `${fold(characters, available, 1, 1).lines[0] ?? ''}…`;
 }
 
 /**

@@ -1,3 +1,4 @@
+/** Formats tables for people: lists of logs, and the members of a cluster. */
 import { escapeControls } from '../../text/escapeControls';
 import type { MemberStatus, ClusterMember, ClusterMembers } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
@@ -36,7 +37,7 @@ function renderLog({ index, createdAt, log }: LogEntry, width: number, style: St
 }
 
 /** One line of a table of members. */
-export interface MemberRow {
+interface MemberRow {
   /** The last one is the address. */
   readonly cells: readonly string[];
   readonly reachable: boolean;
@@ -54,7 +55,7 @@ export function renderStatus(members: readonly MemberStatus[], style: Style, lev
       member.reachable ? 'reachable' : 'unreachable',
       describeBehind(member),
       describeClock(member),
-      // A node of 0.2.0 does not report versions.
+      // For earlier releases: a node of 0.2.0 does not report versions.
       ...(member.version === undefined ? [] : [member.version ?? 'unknown']),
       hostAndPort(member.address),
     ],
@@ -64,10 +65,10 @@ export function renderStatus(members: readonly MemberStatus[], style: Style, lev
 }
 
 /**
- * Formats rows in columns. If there is no room for the address, or for the reason why a member is unreachable, that is in
- * the next line.
+ * Formats rows in columns. If the address, or the reason why a member is unreachable, does not fit, it is in the next
+ * line.
  */
-export function renderRows(rows: readonly MemberRow[], style: Style): string {
+function renderRows(rows: readonly MemberRow[], style: Style): string {
   const widths = (rows[0]?.cells ?? []).map((_, at) =>
     Math.max(...rows.map(({ cells }) => cells[at]?.length ?? 0)),
   );
@@ -91,7 +92,7 @@ function fitMember(cells: readonly string[], reason: string, columns: number): s
 }
 
 /** How many entries a member lacks, in words. */
-export function describeBehind({ behind }: Pick<MemberStatus, 'behind'>): string {
+function describeBehind({ behind }: Pick<MemberStatus, 'behind'>): string {
   if (behind === null) return 'lag unknown';
   return behind === 0 ? 'up to date' : `${behind} behind`;
 }
@@ -101,7 +102,7 @@ function describeClock({ clockOffset }: MemberStatus): string {
   return `clock ${clockOffset < 0 ? '' : '+'}${clockOffset} ms`;
 }
 
-/** Formats the members of a cluster, with one line for each, and what the change under way waits for. */
+/** Formats the members of a cluster, with one line for each, and what the change in progress waits for. */
 export function renderMembers({ members, waitsFor }: ClusterMembers, style: Style): string {
   const rows = members.map((member) => ({
     reachable: member.reachable,

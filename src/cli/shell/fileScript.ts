@@ -1,3 +1,4 @@
+/** The frame of the programs that work on a backup file: their options, progress and output. */
 import type { BackupHead } from '../../storage/backup/BackupHead';
 import type { OnProgress } from '../../storage/backup/takeBackup';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
@@ -94,7 +95,7 @@ function resultOf({ entries, logs, floor, clusterId, headHash }: BackupHead, mad
 }
 
 /** Writes the output, and sets the exit status for the end of the process. */
-export function tell({ status, stdout, stderr }: ScriptResult): void {
+export function printResult({ status, stdout, stderr }: ScriptResult): void {
   if (stdout !== undefined) process.stdout.write(`${stdout}\n`);
   if (stderr !== undefined) process.stderr.write(`${stderr}\n`);
   process.exitCode = status;

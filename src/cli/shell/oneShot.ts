@@ -11,7 +11,7 @@ import { NodeClient, NodeUnreachableError, type ClientAnswer } from '../client/N
 import { paint, renderError, type CommandHelp, type HelpResult, type Style } from '../render/render';
 import { renderLogs } from '../render/renderTables';
 import { FollowedNode } from '../client/FollowedNode';
-import { endedWait, tellWhyWaiting } from '../commands/InterruptibleNode';
+import { endedWait, reportWhyWaiting } from '../commands/InterruptibleNode';
 import {
   exactAddLine,
   isConditionalAdd,
@@ -30,7 +30,7 @@ const ENDED_READ = 'you ended the wait for the node’s answer';
 const NO_PUSH = { session: '0'.repeat(16), nonce: 0 };
 
 /** The environment of a command. */
-export interface OneShotSurroundings {
+export interface OneShotEnvironment {
   readonly directory: string;
   readonly style: Style;
   /** The input for a value of `-`. */
@@ -44,33 +44,37 @@ export interface OneShotSurroundings {
 }
 
 /** A command, and the line that is sent to the node. */
-interface Asked {
+interface ParsedCommand {
   readonly command: Command;
   readonly line: string;
 }
 
 /** Runs one command on a running node. Resolves with the exit status. */
-export async function runOneShot(shot: OneShot, around: OneShotSurroundings): Promise<number> {
+export async function runOneShot(shot: OneShot, environment: OneShotEnvironment): Promise<number> {
   let client: NodeClient | null = null;
   try {
     if (shot.help) {
-      around.out(shellHelp(shot.words, around));
+      environment.out(shellHelp(shot.words, environment));
       return 0;
     }
-    const asked = storesItsWords(shot.words[0]) ? await askedAdd(shot.words, around) : askedOf(shot.words);
-    if (asked.command.name === 'help') {
-      around.out(helpHere(asked, shot, around));
+    const parsed = storesItsWords(shot.words[0])
+      ? await parseAdd(shot.words, environment)
+      : parseCommand(shot.words);
+    if (parsed.command.name === 'help') {
+      environment.out(helpHere(parsed, shot, environment));
       return 0;
     }
-    if (shot.follow) return await follow(asked, shot, around);
-    client = await NodeClient.connect(around.directory);
-    const answer = await ask(client, asked, around);
-    if (!answer.ok) return fail(answer, shot, around);
-    const { command } = asked;
-    around.out(shot.json ? jsonOf(shot.words, answer) : command.render(answer.result, around.style));
+    if (shot.follow) return await follow(parsed, shot, environment);
+    client = await NodeClient.connect(environment.directory);
+    const answer = await send(client, parsed, environment);
+    if (!answer.ok) return fail(answer, shot, environment);
+    const { command } = parsed;
+    environment.out(
+      shot.json ? jsonOf(shot.words, answer) : command.render(answer.result, environment.style),
+    );
     return 0;
   } catch (thrown) {
-    return fail(failureOf(toError(thrown)), shot, around);
+    return fail(failureOf(toError(thrown)), shot, environment);
   } finally {
     client?.close();
   }
@@ -78,16 +82,16 @@ export async function runOneShot(shot: OneShot, around: OneShotSurroundings): Pr
 
 /** `help` works without a node. The user may need it to find out why no node runs. */
 function helpHere(
-  { command, line }: Asked,
+  { command, line }: ParsedCommand,
   { json, words }: Pick<OneShot, 'json' | 'words'>,
-  around: Pick<OneShotSurroundings, 'style' | 'programs'>,
+  environment: Pick<OneShotEnvironment, 'style' | 'programs'>,
 ): string {
   const word = splitLine(line)?.text.trim() ?? '';
-  const program = around.programs.find(({ name }) => name === word);
+  const program = environment.programs.find(({ name }) => name === word);
   const result: HelpResult = program === undefined ? helpOf(word) : { commands: [rowOf(program)] };
   if (json) return jsonOf(words, { ok: true, result });
   // At a shell, a command has more options than at a prompt, so its help is longer.
-  return isCommand(word) ? shellHelp([word], around) : command.render(result, around.style);
+  return isCommand(word) ? shellHelp([word], environment) : command.render(result, environment.style);
 }
 
 function rowOf({ name, usage, summary }: HelpRow): CommandHelp {
@@ -104,7 +108,7 @@ export function failureOf(thrown: Error): Failure {
 export function fail(
   failure: Failure,
   { json, words }: Pick<OneShot, 'json' | 'words'>,
-  { out, err, style }: Pick<OneShotSurroundings, 'out' | 'err' | 'style'>,
+  { out, err, style }: Pick<OneShotEnvironment, 'out' | 'err' | 'style'>,
 ): number {
   const { error } = failure;
   if (json) out(jsonOf(words, failure));
@@ -124,7 +128,7 @@ function jsonOf([name = '']: readonly string[], answer: Success | Failure): stri
 }
 
 /** Also checks the command on this side. So a wrong command has its own exit status, even if no node runs. */
-function askedOf(words: readonly string[]): Asked {
+function parseCommand(words: readonly string[]): ParsedCommand {
   const line = lineOf(words);
   const split = splitLine(line);
   if (split === null) throw new RequestError('BAD_COMMAND', 'a command is missing: --help lists them');
@@ -149,10 +153,10 @@ function lineOf([name = '', key, ...rest]: readonly string[]): string {
 }
 
 /** Makes an add of the words from the shell. The first word is the key. The others, or stdin, are the value. */
-async function askedAdd(
+async function parseAdd(
   [name = '', ...words]: readonly string[],
-  { input, signal }: OneShotSurroundings,
-): Promise<Asked> {
+  { input, signal }: OneShotEnvironment,
+): Promise<ParsedCommand> {
   const command = findCommand(name);
   const condition = isConditionalAdd(name) ? parseCondition(name, words.shift() ?? '') : {};
   const [key, ...rest] = words;
@@ -167,25 +171,25 @@ async function askedAdd(
   return { command, line: exactAddLine({ key, value, condition }) };
 }
 
-async function ask(
+async function send(
   client: NodeClient,
-  { command, line }: Asked,
-  { directory, err, signal }: OneShotSurroundings,
+  { command, line }: ParsedCommand,
+  { directory, err, signal }: OneShotEnvironment,
 ): Promise<ClientAnswer> {
   const writes = command.effect === 'write';
   const interrupted = new Promise<never>((_resolve, reject) => {
     const end = (): void => reject(writes ? endedWait() : new NodeUnreachableError(ENDED_READ, true));
     signal.addEventListener('abort', end, { once: true });
   });
-  const endTelling = writes ? tellWhyWaiting(() => infoOf(directory), err) : () => undefined;
+  const stopWatching = writes ? reportWhyWaiting(() => infoOf(directory), err) : () => undefined;
   try {
-    return await Promise.race([client.ask(line), interrupted]);
+    return await Promise.race([client.send(line), interrupted]);
   } catch (thrown) {
     if (writes && thrown instanceof NodeUnreachableError && thrown.sent)
       throw new RequestError('UNKNOWN_OUTCOME', `${thrown.message}; it may or may not be committed`);
     throw thrown;
   } finally {
-    endTelling();
+    stopWatching();
   }
 }
 
@@ -201,9 +205,9 @@ async function infoOf(directory: string): Promise<NodeInfo> {
 
 /** Shows existing and new logs, one line for each, until the signal ends it. Waits for the node. */
 async function follow(
-  asked: Asked,
+  parsed: ParsedCommand,
   shot: OneShot,
-  { directory, out, err, signal, style }: OneShotSurroundings,
+  { directory, out, err, signal, style }: OneShotEnvironment,
 ): Promise<number> {
   const show = (logs: readonly LogEntry[]): void => {
     for (const entry of logs) out(shot.json ? JSON.stringify(entry) : renderLogs([entry], style));
@@ -212,7 +216,7 @@ async function follow(
   try {
     let next = shot.from;
     if (next === null) {
-      const { logs, next: after } = await node.logsOf(asked.line);
+      const { logs, next: after } = await node.logsOf(parsed.line);
       show(logs);
       next = after;
     }

@@ -1,3 +1,4 @@
+/** Parses a program's options, and finds those that npm has taken for itself. */
 import { parseArgs, type ParseArgsConfig } from 'node:util';
 import { RequestError, toError } from '../../errors';
 import { nearestName } from '../commands/suggestions';

@@ -35,7 +35,7 @@ const OPTIONS = {
  * settings.
  */
 export function optionNames(given: readonly string[]): readonly string[] {
-  const lacksYes = given[placeOfCommand(given)] === 'trim' && !given.includes('--yes');
+  const lacksYes = given[commandIndex(given)] === 'trim' && !given.includes('--yes');
   return Object.keys(OPTIONS).filter((name) => name !== 'yes' || lacksYes);
 }
 
@@ -46,20 +46,20 @@ export function optionNames(given: readonly string[]): readonly string[] {
  * @throws RequestError BAD_ARGUMENT
  */
 export function parseOneShot(given: readonly string[], env: NodeJS.ProcessEnv): OneShot {
-  const place = placeOfCommand(given);
-  const stores = storesItsWords(given[place]);
+  const commandAt = commandIndex(given);
+  const stores = storesItsWords(given[commandAt]);
   const { values, positionals } = parseOptions({
-    args: stores ? given.slice(0, place) : given,
+    args: stores ? given.slice(0, commandAt) : given,
     options: OPTIONS,
     allowPositionals: true,
   });
   const before = values.before === undefined ? [] : ['--before', values.before];
   const yes = values.yes === true ? ['--yes'] : [];
-  const words = stores ? given.slice(place) : [...positionals, ...before, ...yes];
+  const words = stores ? given.slice(commandAt) : [...positionals, ...before, ...yes];
   const { json = false, follow = false } = values;
   // A key without a value cannot be stored, so `add_log --help` asks for help.
   const help = values.help === true || (stores && words.length === 2 && words[1] === '--help');
-  checkPlaces({ ...values, follow }, words);
+  checkOptionsFitCommand({ ...values, follow }, words);
   const from = values.from === undefined ? null : indexOf(values.from);
   const identity = values.identity === undefined ? null : identityOf(values.identity);
   return { node: nodeNumber(values.node ?? env['INDEX'] ?? '0'), json, follow, from, identity, help, words };
@@ -71,11 +71,11 @@ export function parseOneShot(given: readonly string[], env: NodeJS.ProcessEnv): 
  * @throws RequestError BAD_ARGUMENT
  */
 export function checkLeadingOptions(given: readonly string[]): void {
-  parseOptions({ args: given.slice(0, placeOfCommand(given)), options: OPTIONS });
+  parseOptions({ args: given.slice(0, commandIndex(given)), options: OPTIONS });
 }
 
 /** Checks that these options are used with their own commands. @throws RequestError BAD_ARGUMENT */
-function checkPlaces(
+function checkOptionsFitCommand(
   {
     follow,
     from,
@@ -108,9 +108,9 @@ function checkPlaces(
 
 /** Finds the command's name and --json in arguments that may be wrong, to report the error. */
 export function shapeOf(given: readonly string[]): { words: readonly string[]; json: boolean } {
-  const place = placeOfCommand(given);
-  const options = storesItsWords(given[place]) ? given.slice(0, place) : given;
-  return { words: given.slice(place), json: options.includes('--json') };
+  const commandAt = commandIndex(given);
+  const options = storesItsWords(given[commandAt]) ? given.slice(0, commandAt) : given;
+  return { words: given.slice(commandAt), json: options.includes('--json') };
 }
 
 /** Parses the number of a node of this machine, with any spaces around it. @throws RequestError BAD_ARGUMENT */
@@ -119,7 +119,7 @@ export function nodeNumber(text: string): number {
   throw new RequestError('BAD_ARGUMENT', '--node (or INDEX) is a number of a node: 0, 1, …');
 }
 
-function placeOfCommand(given: readonly string[]): number {
+function commandIndex(given: readonly string[]): number {
   const { tokens } = parseArgs({
     args: [...given],
     options: OPTIONS,

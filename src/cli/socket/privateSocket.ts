@@ -27,8 +27,8 @@ export async function listenPrivately(
   const folderName = `${name}.new`;
   const folder = join(directory, folderName);
   try {
-    const there = look(path);
-    if (there !== null && !localSockets.isSocket(there)) throw inTheWay(path, there);
+    const stats = statsOf(path);
+    if (stats !== null && !localSockets.isSocket(stats)) throw inTheWay(path, stats);
     clearLeftover(folder, name);
     mkdirSync(folder, { mode: DIRECTORY_MODE });
     try {
@@ -52,8 +52,8 @@ export async function listenPrivately(
 
 /** Removes a socket, if there is one. Removes nothing else. */
 export function removeSocket(path: string): void {
-  const there = look(path);
-  if (there !== null && localSockets.isSocket(there)) unlinkSync(path);
+  const stats = statsOf(path);
+  if (stats !== null && localSockets.isSocket(stats)) unlinkSync(path);
 }
 
 /**
@@ -61,23 +61,23 @@ export function removeSocket(path: string): void {
  * contain only that socket or nothing.
  */
 function clearLeftover(folder: string, name: string): void {
-  const there = look(folder);
-  if (there === null) return;
-  if (!there.isDirectory() || !isPrivate(there)) throw inTheWay(folder, there);
+  const stats = statsOf(folder);
+  if (stats === null) return;
+  if (!stats.isDirectory() || !isPrivate(stats)) throw inTheWay(folder, stats);
   removeSocket(join(folder, name));
   try {
     rmdirSync(folder);
   } catch (cause) {
-    throw inTheWay(folder, there, { cause });
+    throw inTheWay(folder, stats, { cause });
   }
 }
 
-function look(path: string): Stats | null {
+function statsOf(path: string): Stats | null {
   return lstatSync(path, { throwIfNoEntry: false }) ?? null;
 }
 
-function inTheWay(path: string, there: Stats, options?: ErrorOptions): StartError {
-  const kind = there.isDirectory() ? 'directory' : there.isSymbolicLink() ? 'symbolic link' : 'file';
+function inTheWay(path: string, stats: Stats, options?: ErrorOptions): StartError {
+  const kind = stats.isDirectory() ? 'directory' : stats.isSymbolicLink() ? 'symbolic link' : 'file';
   return new StartError(
     'STORE_FAILED',
     `${path} is a ${kind} in the place of the node's socket for commands: move it away, then start again`,

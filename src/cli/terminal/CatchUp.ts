@@ -3,7 +3,7 @@ import { CATCH_UP_SHOWN_ENTRIES } from '../../limits';
 import { describeProgress } from '../process/ProgressLine';
 
 /** Time between two checks, ms. */
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 /** Describes the progress of a node that is getting missing entries from its leader. */
 export class CatchUp {
@@ -28,10 +28,10 @@ export class CatchUp {
 /** Calls `show` with that description while the node lacks many entries. The returned function ends this. */
 export function watchCatchUp(node: ClusterNode, show: (line: string) => void): () => void {
   const catchUp = new CatchUp();
-  let looking = false;
-  const look = async (): Promise<void> => {
-    if (looking) return;
-    looking = true;
+  let polling = false;
+  const poll = async (): Promise<void> => {
+    if (polling) return;
+    polling = true;
     try {
       const state = node.getDb().getState();
       const [info, members] = await Promise.all([state.getInfo(), state.getStatus()]);
@@ -40,8 +40,8 @@ export function watchCatchUp(node: ClusterNode, show: (line: string) => void): (
     } catch {
       show('');
     }
-    looking = false;
+    polling = false;
   };
-  const timer = setInterval(() => void look(), LOOK_MS).unref();
+  const timer = setInterval(() => void poll(), POLL_MS).unref();
   return () => clearInterval(timer);
 }

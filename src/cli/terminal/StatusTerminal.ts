@@ -4,8 +4,8 @@ import { Writable } from 'node:stream';
 /** The output of a terminal, such as process.stdout. */
 export type TerminalOutput = Writable & { readonly columns?: number };
 
-/** The cursor's place in the text that was written last. */
-export interface CursorPlace {
+/** The cursor's position in the text that was written last. */
+export interface CursorPosition {
   /** The number of rows of that text below the cursor. */
   readonly rowsBelow: number;
   /** 0 is the leftmost. */
@@ -27,7 +27,7 @@ export class StatusTerminal extends Writable {
   /** `cursor` is called after each turn in which something was written. */
   constructor(
     private readonly terminal: TerminalOutput,
-    private readonly cursor: () => CursorPlace,
+    private readonly cursor: () => CursorPosition,
   ) {
     super({ decodeStrings: false });
     terminal.on('resize', this.onResize);
@@ -92,7 +92,7 @@ export class StatusTerminal extends Writable {
   }
 
   /**
-   * The terminal may have wrapped the status line, so its place is unknown. readline clears everything below the
+   * The terminal may have wrapped the status line, so its position is unknown. readline clears everything below the
    * prompt.
    */
   private resize(): void {

@@ -9,7 +9,7 @@ import { CommandQueue, type CommandAnswer } from '../lines/CommandQueue';
 import type { CommandContext } from '../commands/Command';
 import { complete, RecentKeys } from './completion';
 import { followLogs, sourceOf } from '../commands/logLists';
-import { doubtAboutKey } from './quotedKey';
+import { keyWarning } from './quotedKey';
 import { RefusedLine, type InputLine } from '../../text/LineReader';
 import type { Prompt, PromptEnd } from '../lines/Prompt';
 import type { PromptHistory } from './PromptHistory';
@@ -17,12 +17,12 @@ import { paint, renderError, wrap, type Style } from '../render/render';
 import { renderLogs } from '../render/renderTables';
 import { InterruptibleNode } from '../commands/InterruptibleNode';
 import { interceptKeys, repairPaste, rowsAboveCursor, rowsBelowCursor, type Key } from './readlineInternals';
-import { StatusTerminal, type CursorPlace, type TerminalOutput } from './StatusTerminal';
+import { StatusTerminal, type CursorPosition, type TerminalOutput } from './StatusTerminal';
 
 const PROMPT = 'enter command > ';
 
 /** How often the terminal checks which node leads, ms. */
-const LEADER_LOOK_MS = 250;
+const LEADER_POLL_MS = 250;
 
 /**
  * After a stop by Ctrl-Z, the terminal is set up again after this time, ms of the process's time. By then the process
@@ -43,7 +43,7 @@ export interface TerminalEnvironment {
    * The node's current info, or null when it does not answer. It is used to show the leader. If left out, the node's
    * `info` is used.
    */
-  readonly look?: () => NodeInfo | null;
+  readonly currentInfo?: () => NodeInfo | null;
   /** Stops the terminal's current job until the shell continues it. If left out, SIGTSTP is sent. */
   readonly stopJob?: () => void;
 }
@@ -74,11 +74,11 @@ export class TerminalPrompt implements Prompt {
   private readonly adds: InterruptibleNode;
   private readonly queue: CommandQueue;
   private readonly keys = new RecentKeys();
-  /** Typed lines that wait for room in the queue, as after pasting many lines. */
+  /** Typed lines that the queue cannot take yet, as after pasting many lines. */
   private readonly lines: InputLine[] = [];
-  /** The last line, if it was not run because of a doubt. If the user enters it again, it is run. */
-  private doubtedLine: string | null = null;
-  private readonly leaderLook: NodeJS.Timeout;
+  /** The last line, if it was not run because of a warning. If the user enters it again, it is run. */
+  private warnedLine: string | null = null;
+  private readonly leaderTimer: NodeJS.Timeout;
   private resolveEnded: (end: PromptEnd) => void = () => undefined;
   private leader: string | null = null;
   private state: State = { is: 'typing' };
@@ -87,8 +87,8 @@ export class TerminalPrompt implements Prompt {
     this.ended = new Promise((resolve) => (this.resolveEnded = resolve));
     this.environment = environment;
     this.node = context.node;
-    const tell = (text: string): void => this.notify(text);
-    this.adds = new InterruptibleNode(context.node, () => this.info(), tell);
+    const notify = (text: string): void => this.notify(text);
+    this.adds = new InterruptibleNode(context.node, () => this.info(), notify);
     this.queue = new CommandQueue(
       { ...context, node: this.adds },
       {
@@ -97,7 +97,7 @@ export class TerminalPrompt implements Prompt {
         unexpected: environment.unexpected,
       },
     );
-    this.terminal = new StatusTerminal(environment.output, () => this.cursorPlace());
+    this.terminal = new StatusTerminal(environment.output, () => this.cursorPosition());
     const history = environment.history.load();
     for (const line of [...history].reverse()) this.keys.note(line);
     this.interface = createInterface({
@@ -111,7 +111,7 @@ export class TerminalPrompt implements Prompt {
     });
     interceptKeys(this.interface, (key) => this.endsFollowing(key));
     this.listen();
-    this.leaderLook = setInterval(() => void this.lookForLeader(), LEADER_LOOK_MS).unref();
+    this.leaderTimer = setInterval(() => void this.pollLeader(), LEADER_POLL_MS).unref();
     this.interface.prompt();
   }
 
@@ -153,10 +153,10 @@ export class TerminalPrompt implements Prompt {
     this.interface.on('line', (line) => {
       this.keys.note(line);
       if (line.trim() !== '') history.add(line);
-      const doubt = line === this.doubtedLine ? null : doubtAboutKey(line);
-      this.doubtedLine = doubt === null ? null : line;
-      if (doubt === null) this.lines.push(checkLength(line));
-      else this.notify(escapeControls(doubt));
+      const warning = line === this.warnedLine ? null : keyWarning(line);
+      this.warnedLine = warning === null ? null : line;
+      if (warning === null) this.lines.push(checkLength(line));
+      else this.notify(escapeControls(warning));
       this.interface.prompt();
       this.pump();
     });
@@ -186,7 +186,7 @@ export class TerminalPrompt implements Prompt {
 
   private pump(): void {
     this.queue.advance();
-    while (this.state.is !== 'stopped' && this.queue.hasRoom) {
+    while (this.state.is !== 'stopped' && this.queue.hasCapacity) {
       const line = this.lines.shift();
       if (line === undefined) break;
       this.queue.offer(line);
@@ -275,7 +275,7 @@ export class TerminalPrompt implements Prompt {
    */
   private onClose(): void {
     if (this.open) this.enter({ is: 'closing' });
-    clearInterval(this.leaderLook);
+    clearInterval(this.leaderTimer);
     this.terminal.hideStatus();
     // Removes an empty prompt. A line being typed stays visible.
     if (this.interface.line === '') this.eraseLine();
@@ -298,13 +298,13 @@ export class TerminalPrompt implements Prompt {
     clearScreenDown(this.terminal);
   }
 
-  /** The cursor's place in the prompt and the line being typed. */
-  private cursorPlace(): CursorPlace {
+  /** The cursor's position in the prompt and the line being typed. */
+  private cursorPosition(): CursorPosition {
     return { rowsBelow: rowsBelowCursor(this.interface), column: this.interface.getCursorPos().cols };
   }
 
-  private async lookForLeader(): Promise<void> {
-    const info = await this.look();
+  private async pollLeader(): Promise<void> {
+    const info = await this.currentInfo();
     if (info === null) return;
     const text = info.leader === null ? 'no leader' : `node ${info.leader} leads, term ${info.currentTerm}`;
     if (text === this.leader || !this.open) return;
@@ -314,8 +314,8 @@ export class TerminalPrompt implements Prompt {
     if (!(first && info.leader === null)) this.notify(text);
   }
 
-  private async look(): Promise<NodeInfo | null> {
-    if (this.environment.look !== undefined) return this.environment.look();
+  private async currentInfo(): Promise<NodeInfo | null> {
+    if (this.environment.currentInfo !== undefined) return this.environment.currentInfo();
     try {
       return await this.info();
     } catch {

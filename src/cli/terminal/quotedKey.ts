@@ -20,7 +20,7 @@ const VALUE_SHOWN_MAX = 40;
  * stores the log. The mark would be part of the key, the key would end at the first space, and a log cannot be
  * changed.
  */
-export function doubtAboutKey(line: string): string | null {
+export function keyWarning(line: string): string | null {
   const split = splitLine(line);
   if (split === null || !storesItsWords(split.name)) return null;
   const added = addedBy(split.name, split.text);

@@ -9,10 +9,10 @@ import type { Tokens } from './Tokens';
 const BEARER = /^bearer +([\w.~+/-]+=*) *$/i;
 const CHALLENGE = 'Bearer realm="mokka-cluster"';
 
-type Asking = Pick<IncomingMessage, 'headers' | 'socket'>;
+type RequestHead = Pick<IncomingMessage, 'headers' | 'socket'>;
 
 /** A valid Authorization header, and what it allows. */
-interface LetIn {
+interface Grant {
   readonly authorization: Buffer;
   readonly scopes: readonly Scope[];
   /** See {@link Tokens.edition}. */
@@ -23,8 +23,8 @@ interface LetIn {
  * Checks what a request may do. The requests of one connection mostly have the same Authorization header. So the last
  * valid one is remembered, and recognised without hashing its token, until the tokens change.
  */
-export class Authority {
-  private readonly lastLetIn = new WeakMap<Socket, LetIn>();
+export class Authorizer {
+  private readonly lastGrants = new WeakMap<Socket, Grant>();
 
   constructor(private readonly tokens: Tokens) {}
 
@@ -33,7 +33,7 @@ export class Authority {
    *
    * @throws StatusError UNAUTHENTICATED or FORBIDDEN, with the header that RFC 6750 requires.
    */
-  check({ headers: { authorization }, socket }: Asking, scope: Scope): void {
+  check({ headers: { authorization }, socket }: RequestHead, scope: Scope): void {
     const scopes = this.scopesOf(authorization, socket);
     if (!allows(scopes, scope))
       throw new StatusError(403, 'FORBIDDEN', `the token has no scope ${scope}, only ${scopes.join(', ')}`, {
@@ -43,12 +43,12 @@ export class Authority {
 
   private scopesOf(authorization: string | undefined, socket: Socket): readonly Scope[] {
     const { edition } = this.tokens;
-    const last = this.lastLetIn.get(socket);
+    const last = this.lastGrants.get(socket);
     const bytes = Buffer.from(authorization ?? '', 'latin1');
     if (last?.edition === edition && isSame(last.authorization, bytes)) return last.scopes;
     const scopes = this.knownScopes(authorization);
     if (bytes.length <= AUTHORIZATION_KEPT_LENGTH_MAX)
-      this.lastLetIn.set(socket, { authorization: bytes, scopes, edition });
+      this.lastGrants.set(socket, { authorization: bytes, scopes, edition });
     return scopes;
   }
 

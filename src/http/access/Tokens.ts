@@ -1,5 +1,5 @@
 import { timingSafeEqual } from 'node:crypto';
-import { TOKENS_LOOK_MS } from '../../limits/http';
+import { TOKENS_POLL_MS } from '../../limits/http';
 import { SCOPES, type Scope, hashToken, readTokenFile } from './tokenFile';
 import { WatchedFiles } from './WatchedFiles';
 
@@ -33,7 +33,7 @@ export class Tokens {
     this.given = token === null ? [] : [{ hash: hashToken(token), scopes: SCOPES }];
     this.known = this.given;
     this.file = new WatchedFiles(path === null ? [] : [path]);
-    this.timer = path === null ? null : setInterval(() => void this.look(), TOKENS_LOOK_MS).unref();
+    this.timer = path === null ? null : setInterval(() => void this.poll(), TOKENS_POLL_MS).unref();
   }
 
   /** Reads the file, if there is one. @throws StartError BAD_KEY */
@@ -68,8 +68,8 @@ export class Tokens {
     return scopes;
   }
 
-  private look(): Promise<void> {
-    return this.file.look((exists) => this.read(exists), this.unreadable);
+  private poll(): Promise<void> {
+    return this.file.poll((exists) => this.read(exists), this.unreadable);
   }
 
   private read(exists: boolean): void {

@@ -9,7 +9,7 @@ export class WatchedFiles {
 
   constructor(private readonly paths: readonly string[]) {}
 
-  /** Why the last look could not read them; null if it could. */
+  /** Why the last poll could not read them; null if it could. */
   get failure(): Error | null {
     return this.lastError;
   }
@@ -26,7 +26,7 @@ export class WatchedFiles {
    * Reads them if they have changed. A failed read is repeated at each call, because its cause may pass while the files stay
    * the same. It is reported once for each change.
    */
-  async look(read: (exists: boolean) => void, report: (error: Error) => void): Promise<void> {
+  async poll(read: (exists: boolean) => void, report: (error: Error) => void): Promise<void> {
     const version = await this.version();
     if (version === this.readVersion) return;
     try {

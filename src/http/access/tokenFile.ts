@@ -1,3 +1,4 @@
+/** Tokens and their scopes, and the two files that store them: a cluster's hashed tokens, and the demo's shared one. */
 import { createHash, randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import { linkSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -20,7 +21,7 @@ export interface StoredToken {
   /** sha256 of the token, 64 hex digits. */
   readonly sha256: string;
   readonly scopes: readonly Scope[];
-  /** What the token is for, as its maker described it. */
+  /** The purpose of the token, as its maker described it. */
   readonly name?: string | undefined;
 }
 
@@ -40,7 +41,7 @@ const fileSchema = z.strictObject({
 });
 
 /** A new random token: 256 bits in base64url. */
-export function drawToken(): string {
+export function randomToken(): string {
   return randomBytes(TOKEN_BYTES).toString('base64url');
 }
 
@@ -98,7 +99,7 @@ export function sharedToken(path: string): string {
 function makeToken(path: string): void {
   const temporary = `${path}.${process.pid}.new`;
   try {
-    writeFileSync(temporary, `${drawToken()}\n`, { mode: 0o600, flush: true });
+    writeFileSync(temporary, `${randomToken()}\n`, { mode: 0o600, flush: true });
     linkSync(temporary, path);
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code === 'EEXIST') return;

@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { PushMarks } from '../../api';
 import { HTTP_BYTES_OWN } from '../../limits/http';
 import type { HttpAnswer } from './problemAnswer';
-import type { Release, BytesUnderWay } from './MemoryBudget';
+import type { Release, MemoryBudget } from './MemoryBudget';
 
 /** Statuses of answers that have neither a body nor its length. */
 const NO_CONTENT = 204;
@@ -21,10 +21,10 @@ export class HttpExchange {
   /** Whether the request had a token that allows it. */
   isAuthorized = false;
   /**
-   * Called by {@link tryReader}, if set. It is needed when the answer has begun, or when nothing may be sent before the
+   * Called by {@link probeClient}, if set. It is needed when the answer has begun, or when nothing may be sent before the
    * answer.
    */
-  trial: (() => void) | null = null;
+  onProbe: (() => void) | null = null;
   private ending: AbortController | null = null;
 
   constructor(
@@ -62,15 +62,15 @@ export class HttpExchange {
     return this.incoming.httpVersion === '1.0';
   }
 
-  /** Asks the client for the body, if the client waits for that. */
-  askForBody(): void {
+  /** Sends 100 Continue, if the client waits for that before it sends the body. */
+  sendContinue(): void {
     const { expect = '' } = this.incoming.headers;
     if (WAITS.test(expect) && !this.isHttp10) this.outgoing.writeContinue();
   }
 
   /** Sends a client something without a meaning, to find out whether it is gone. */
-  tryReader(): void {
-    if (this.trial !== null) this.trial();
+  probeClient(): void {
+    if (this.onProbe !== null) this.onProbe();
     // HTTP/1.0 allows nothing before an answer.
     else if (!this.outgoing.headersSent && !this.isHttp10) this.outgoing.writeContinue();
   }
@@ -80,7 +80,7 @@ export class HttpExchange {
     return this.outgoing.destroyed || this.outgoing.closed;
   }
 
-  /** Keeps reserved room until the answer is sent or the client is gone. */
+  /** Keeps reserved memory until the answer is sent or the client is gone. */
   holdUntilClosed(release: Release): void {
     if (this.gone) release();
     else this.outgoing.once('close', release);
@@ -125,7 +125,7 @@ let due: { readonly outgoing: ServerResponse; readonly body: string | Buffer }[]
  * Ends an answer whose head is written, together with all others of this turn of the event loop. So a client that waits
  * for several answers wakes up once. To wake it takes longer than to write an answer.
  */
-export function endTogether(outgoing: ServerResponse, body: string | Buffer): void {
+function endTogether(outgoing: ServerResponse, body: string | Buffer): void {
   if (due.length === 0) setImmediate(endDue);
   due.push({ outgoing, body });
 }
@@ -138,14 +138,14 @@ function endDue(): void {
 }
 
 /**
- * Sends the answer that `read` returns, once there is room for it. An answer may have a megabyte, and many requests may
- * wait for room. So a request that has to wait drops its answer, and reads it again when there is room.
+ * Sends the answer that `read` returns, once the budget has memory for it. An answer may have a megabyte, and many requests may
+ * wait for memory. So a request that has to wait drops its answer, and reads it again when it has the memory.
  *
  * @throws RequestError BUSY
  */
-export async function answerWithRoom(
+export async function respondWithinBudget(
   exchange: HttpExchange,
-  bytes: BytesUnderWay,
+  bytes: MemoryBudget,
   read: () => Promise<HttpAnswer>,
 ): Promise<void> {
   let answer: HttpAnswer | null = await read();

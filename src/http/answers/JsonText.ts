@@ -45,7 +45,7 @@ class EscapedBytes {
   }
 }
 
-/** JSON to be sent, in pieces. Its length is known before it is built, so that room can be reserved first. */
+/** JSON to be sent, in pieces. Its length is known before it is built, so that memory can be reserved first. */
 export class JsonText {
   private readonly pieces: (string | EscapedBytes)[] = [];
   /** The text after the pieces. */

@@ -1,7 +1,7 @@
 import { RequestError } from '../../errors';
-import { HTTP_BYTES_MAX, HTTP_BYTES_OWN, HTTP_ROOM_MS_MAX } from '../../limits/http';
+import { HTTP_BYTES_MAX, HTTP_BYTES_OWN, HTTP_MEMORY_WAIT_MS_MAX } from '../../limits/http';
 
-/** Releases reserved room. A second call does nothing. */
+/** Releases reserved memory. A second call does nothing. */
 export type Release = () => void;
 
 interface Waiting {
@@ -13,14 +13,14 @@ interface Waiting {
  * Limits the memory that bodies and answers take over all connections together. A request may hold up to HTTP_BYTES_OWN
  * without a reservation. For more, it waits for its turn.
  */
-export class BytesUnderWay {
+export class MemoryBudget {
   private held = 0;
   private readonly waiting = new Set<Waiting>();
 
   /** `max`: tests set a small one. */
   constructor(private readonly max = HTTP_BYTES_MAX) {}
 
-  /** Reserves room for this number of bytes. Returns null if there is none now. */
+  /** Reserves this number of bytes. Returns null if they are not free now. */
   tryTake(bytes: number): Release | null {
     if (bytes <= HTTP_BYTES_OWN) return () => undefined;
     if (this.waiting.size > 0 || !this.fits(bytes)) return null;
@@ -28,9 +28,9 @@ export class BytesUnderWay {
   }
 
   /**
-   * Reserves the room as soon as there is some.
+   * Reserves the bytes as soon as they are free.
    *
-   * @throws RequestError BUSY after HTTP_ROOM_MS_MAX.
+   * @throws RequestError BUSY after HTTP_MEMORY_WAIT_MS_MAX.
    */
   take(bytes: number): Promise<Release> {
     const release = this.tryTake(bytes);
@@ -52,13 +52,13 @@ export class BytesUnderWay {
           ),
         );
         this.serveWaiting();
-      }, HTTP_ROOM_MS_MAX);
+      }, HTTP_MEMORY_WAIT_MS_MAX);
       this.waiting.add(waiting);
     });
   }
 
   /** The same for a caller that must not fail: it waits for as long as `wants` returns true. */
-  async takeInTime(bytes: number, wants: () => boolean): Promise<Release> {
+  async takeWhile(bytes: number, wants: () => boolean): Promise<Release> {
     while (wants()) {
       try {
         return await this.take(bytes);
@@ -69,7 +69,7 @@ export class BytesUnderWay {
     return () => undefined;
   }
 
-  /** A request for more than the whole room gets it when nothing else is reserved. */
+  /** A request for more than the whole budget is granted when nothing else is reserved. */
   private fits(bytes: number): boolean {
     return this.held === 0 || this.held + bytes <= this.max;
   }

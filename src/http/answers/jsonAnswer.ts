@@ -1,3 +1,4 @@
+/** Builds answers of JSON, with their media type and their headers for caches. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { HttpAnswer } from './problemAnswer';
 import type { JsonText } from './JsonText';
@@ -9,6 +10,15 @@ export const NDJSON_TYPE = 'application/x-ndjson';
 
 /** The media type of server-sent events. */
 export const SSE_TYPE = 'text/event-stream';
+
+/** For answers that may differ the next time. */
+export const NOT_STORED = { 'cache-control': 'no-store' } as const;
+
+/**
+ * For answers that are sent little by little. Without this header, nginx holds back an answer, with its head, until it
+ * has some KiB.
+ */
+export const STREAMED = { ...NOT_STORED, 'x-accel-buffering': 'no' } as const;
 
 /** An answer of JSON that may differ the next time. `headers`: additional ones. */
 export function jsonAnswer(
@@ -22,15 +32,6 @@ export function jsonAnswer(
     body: JSON.stringify(content),
   };
 }
-
-/** For answers that may differ the next time. */
-export const NOT_STORED = { 'cache-control': 'no-store' } as const;
-
-/**
- * For answers that are sent little by little. Without this header, nginx holds back an answer, with its head, until it
- * has some KiB.
- */
-export const STREAMED = { ...NOT_STORED, 'x-accel-buffering': 'no' } as const;
 
 /** The ETag of an answer that a log's hash identifies. */
 export function etagOf(hash: string): string {

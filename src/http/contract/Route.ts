@@ -1,21 +1,22 @@
+/** The contract between the server and its routes, and the part of a node that they use. */
 import type { z } from 'zod';
 import type { ServedNode } from '../../api';
-import type { BytesUnderWay } from '../answers/MemoryBudget';
+import type { MemoryBudget } from '../answers/MemoryBudget';
 import type { Scope } from '../access/tokenFile';
 import type { HttpExchange } from '../answers/HttpExchange';
 
 /** The parts that all routes share. */
-export interface DoorParts {
+export interface RouteContext {
   readonly node: HttpNode;
-  /** Room for the bodies of requests. */
-  readonly bytes: BytesUnderWay;
-  /** Room for the answers to reads. */
-  readonly readBytes: BytesUnderWay;
-  /** Room for answers to NDJSON lines that clients have not read yet. */
-  readonly unread: BytesUnderWay;
+  /** Memory for the bodies of requests. */
+  readonly bytes: MemoryBudget;
+  /** Memory for the answers to reads. */
+  readonly readBytes: MemoryBudget;
+  /** Memory for answers to NDJSON lines that clients have not read yet. */
+  readonly unread: MemoryBudget;
   readonly metrics: HttpMetrics | null;
   /** The address of each member's HTTP server, by the member's number; null if none is known. */
-  readonly doors: readonly (string | null)[];
+  readonly memberUrls: readonly (string | null)[];
 }
 
 /** One kind of answer of a route. */
@@ -44,10 +45,10 @@ export interface Route {
   /** The schema for each media type. */
   readonly body?: Readonly<Record<string, z.ZodType>>;
   readonly answers: Readonly<Record<number, DocumentedAnswer>>;
-  /** Whether a request with this query waits for new logs. It then has a place among the node's readers. */
+  /** Whether a request with this query waits for new logs. It then has a slot among the node's readers. */
   readonly isLive?: (query: HttpExchange['query']) => boolean;
   /** Answers the request. An error that it throws is answered as a problem. */
-  readonly serve: (exchange: HttpExchange, parts: DoorParts) => Promise<void> | void;
+  readonly serve: (exchange: HttpExchange, context: RouteContext) => Promise<void> | void;
 }
 
 /** The part of a node that the HTTP server needs. A TCPMokka has it. */

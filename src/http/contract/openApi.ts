@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { invariant } from '../../errors';
 import { NDJSON_TYPE, SSE_TYPE } from '../answers/jsonAnswer';
-import { membersSchema, newMemberSchema } from './schemas';
 import type { DocumentedAnswer, Route } from './Route';
 import * as schemas from './schemas';
 
@@ -21,8 +20,8 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   Trimmed: schemas.trimmedSchema,
   NodeInfo: schemas.infoSchema,
   ClusterStatus: schemas.statusSchema,
-  ClusterMembers: membersSchema,
-  NewMember: newMemberSchema,
+  ClusterMembers: schemas.membersSchema,
+  NewMember: schemas.newMemberSchema,
   Liveness: schemas.livenessSchema,
   Readiness: schemas.readinessSchema,
   Problem: schemas.problemSchema,
@@ -109,14 +108,14 @@ function parameters({ pathSchema, querySchema, headers = {} }: Route): Json[] {
   ];
 }
 
-function parametersIn(place: 'path' | 'query', schema: z.ZodObject | undefined): Json[] {
+function parametersIn(location: 'path' | 'query', schema: z.ZodObject | undefined): Json[] {
   if (schema === undefined) return [];
   return Object.entries(schema.shape).map(([name, field]) => {
     const { description, ...fieldSchema } = jsonSchema(field as z.ZodType);
     return {
       name,
-      in: place,
-      required: place === 'path',
+      in: location,
+      required: location === 'path',
       ...(description === undefined ? {} : { description }),
       schema: fieldSchema,
     };

@@ -104,7 +104,7 @@ const level = z
   .describe('the cluster’s level: 0 until it first uses a feature that earlier releases do not know');
 
 /** The program of a member. `info` and `status` have these fields for each member. */
-export const program = {
+const program = {
   version: z
     .string()
     .nullable()
@@ -263,8 +263,6 @@ export const readyQuerySchema = z.strictObject({
 });
 
 export const noQuerySchema = z.strictObject({});
-
-/** The schemas of the routes for a cluster's members. */
 
 export const memberPathSchema = z.strictObject({ node: numberIn(0, MEMBER_NUMBER_MAX) });
 

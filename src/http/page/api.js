@@ -56,7 +56,7 @@ let since = null;
  * @param {RequestInit} [options]
  * @throws Refusal; TypeError or DOMException when no answer comes
  */
-async function ask(path, options = {}) {
+async function request(path, options = {}) {
   const headers = new Headers(options.headers);
   headers.set('Authorization', `Bearer ${keptToken() ?? ''}`);
   const answer = await fetch(path, { ...options, headers, cache: 'no-store', credentials: 'omit' });
@@ -67,23 +67,23 @@ async function ask(path, options = {}) {
 }
 
 /** @param {string} path @param {RequestInit} [options] */
-async function askJson(path, options) {
-  return (await ask(path, { signal: AbortSignal.timeout(ANSWER_MS_MAX), ...options })).json();
+async function requestJson(path, options) {
+  return (await request(path, { signal: AbortSignal.timeout(ANSWER_MS_MAX), ...options })).json();
 }
 
 /** @returns {Promise<import('./words.js').Info>} */
 export function info() {
-  return askJson('/v1/info');
+  return requestJson('/v1/info');
 }
 
 /** @returns {Promise<import('./words.js').Member[]>} */
 export async function members() {
-  return (await askJson('/v1/status')).members;
+  return (await requestJson('/v1/status')).members;
 }
 
 /** @param {string} index @returns {Promise<import('./words.js').Entry>} */
 export function entry(index) {
-  return askJson(`/v1/log/${encodeURIComponent(index)}`);
+  return requestJson(`/v1/log/${encodeURIComponent(index)}`);
 }
 
 /**
@@ -92,7 +92,7 @@ export function entry(index) {
  *
  * @param {string} key
  */
-export function canAskFor(key) {
+export function fitsInPath(key) {
   return key !== '.' && key !== '..' && !/\p{Surrogate}/u.test(key);
 }
 
@@ -105,7 +105,7 @@ export function canAskFor(key) {
  */
 export function keyPage(key, before) {
   const range = before === null ? '' : `&before=${before}`;
-  return askJson(`/v1/keys/${encodeURIComponent(key)}/log?limit=${KEY_LOGS_MAX}${range}`);
+  return requestJson(`/v1/keys/${encodeURIComponent(key)}/log?limit=${KEY_LOGS_MAX}${range}`);
 }
 
 /**
@@ -129,7 +129,7 @@ export async function mayAppend() {
   try {
     const headers = { 'Content-Type': 'application/x-ndjson' };
     const signal = AbortSignal.timeout(ANSWER_MS_MAX);
-    await (await ask('/v1/log', { method: 'POST', headers, body: '\n', signal })).text();
+    await (await request('/v1/log', { method: 'POST', headers, body: '\n', signal })).text();
     return true;
   } catch (thrown) {
     if (thrown instanceof Refusal && thrown.status === 403) return false;
@@ -155,7 +155,7 @@ export class Push {
     // As long as no try can have stored the log, the next one sends the newest `since`.
     if (!this.mayBeStored) this.since = since;
     try {
-      return await askJson('/v1/log', {
+      return await requestJson('/v1/log', {
         method: 'POST',
         headers: {
           'Content-Type': 'application/json',
@@ -165,7 +165,7 @@ export class Push {
         body: JSON.stringify({ key: this.key, value: this.value }),
       });
     } catch (thrown) {
-      if (!isNodesPromise(thrown)) this.mayBeStored = true;
+      if (!storedNothing(thrown)) this.mayBeStored = true;
       throw thrown;
     }
   }
@@ -175,7 +175,7 @@ export class Push {
  * Whether the failed try certainly stored nothing. An answer without a code comes from a proxy, which may have lost the
  * node after it passed the push on.
  */
-function isNodesPromise(/** @type {unknown} */ thrown) {
+function storedNothing(/** @type {unknown} */ thrown) {
   return thrown instanceof Refusal && thrown.status !== 504 && (thrown.status < 500 || thrown.code !== '');
 }
 
@@ -195,7 +195,7 @@ export async function* follow(from, signal) {
   silence.signal.addEventListener('abort', end);
   try {
     if (signal.aborted) return;
-    const { body } = await ask(`/v1/log?from=${from}&follow=ndjson`, { signal: either.signal });
+    const { body } = await request(`/v1/log?from=${from}&follow=ndjson`, { signal: either.signal });
     if (body === null) return;
     const reader = body.pipeThrough(new TextDecoderStream()).getReader();
     let rest = '';
@@ -208,10 +208,10 @@ export async function* follow(from, signal) {
       rest = lines.pop() ?? '';
       for (const line of lines) {
         if (line === '') continue;
-        const told = JSON.parse(line);
-        if (told.error !== undefined)
-          throw new Refusal(503, told.error.message, told.error.code, told.error.floor);
-        yield told;
+        const parsed = JSON.parse(line);
+        if (parsed.error !== undefined)
+          throw new Refusal(503, parsed.error.message, parsed.error.code, parsed.error.floor);
+        yield parsed;
       }
     }
   } finally {

@@ -1,5 +1,5 @@
 /** Looks up a key: shows its latest log whole, and its logs page by page. */
-import * as door from './api.js';
+import * as api from './api.js';
 import { field, part, say, shortKey, showEntry, showKeyLogs } from './show.js';
 import { keyPageSentence, noneBefore, noneOfKey, timeOfDay, visible } from './words.js';
 
@@ -10,7 +10,7 @@ let shown = {
   next: /** @type {number | null} */ (null),
 };
 /** Changes with each look-up, and when the section is closed. Answers to earlier look-ups are not shown. */
-let asked = 0;
+let generation = 0;
 /** Shows a log whole. @type {(index: number) => void} */
 let whole = () => undefined;
 
@@ -27,7 +27,7 @@ export function listenForKeys(showWhole) {
 
 /** Closes the section. Answers that still come are not shown. */
 export function closeKey() {
-  asked++;
+  generation++;
   part('key-section').hidden = true;
   showEntry('key-entry', null);
   showKeyLogs([], whole);
@@ -42,19 +42,19 @@ function leave() {
 /** Shows the latest logs of a key, or says why not. @param {string} key */
 export async function lookUpKey(key) {
   closeKey();
-  const mine = asked;
+  const mine = generation;
   const input = field('key');
   input.value = key;
   // An input field drops line ends. What remains would be another key, so the field is left empty.
   if (input.value !== key) input.value = '';
-  if (!door.canAskFor(key)) {
+  if (!api.fitsInPath(key)) {
     failed('a browser cannot ask for this key: get and history of the command line can');
     return;
   }
   say('key-result', 'Looking…');
   try {
     const [page, floor] = await pageOf(key, null);
-    if (mine !== asked) return;
+    if (mine !== generation) return;
     const [latest = null] = page.logs;
     if (latest === null) {
       say('key-result', noneOfKey(floor), 'bad');
@@ -69,7 +69,7 @@ export async function lookUpKey(key) {
     part('key-section').scrollIntoView();
     part('key-shown').focus();
   } catch (thrown) {
-    if (mine === asked) failed(reason(thrown));
+    if (mine === generation) failed(reason(thrown));
   }
 }
 
@@ -86,11 +86,11 @@ function failed(why) {
  */
 async function turn(befores) {
   const { key } = shown;
-  const mine = ++asked;
+  const mine = ++generation;
   say('key-note', 'Looking…', 'hint');
   try {
     const [page, floor] = await pageOf(key, befores.at(-1) ?? null);
-    if (mine !== asked) return;
+    if (mine !== generation) return;
     if (page.logs.length > 0) show(key, befores, page, floor);
     else {
       say('key-note', noneBefore(floor), 'bad');
@@ -98,7 +98,7 @@ async function turn(befores) {
     }
     keepFocus();
   } catch (thrown) {
-    if (mine === asked) say('key-note', `Not shown: ${reason(thrown)}.`, 'bad');
+    if (mine === generation) say('key-note', `Not shown: ${reason(thrown)}.`, 'bad');
   }
 }
 
@@ -111,10 +111,10 @@ async function turn(befores) {
  */
 async function pageOf(key, before) {
   try {
-    const page = await door.keyPage(key, before);
-    return [page, page.next === null ? await door.floor(key) : 0];
+    const page = await api.keyPage(key, before);
+    return [page, page.next === null ? await api.floor(key) : 0];
   } catch (thrown) {
-    if (thrown instanceof door.Refusal && thrown.floor > 0) return [{ logs: [], next: null }, thrown.floor];
+    if (thrown instanceof api.Refusal && thrown.floor > 0) return [{ logs: [], next: null }, thrown.floor];
     throw thrown;
   }
 }
@@ -147,5 +147,5 @@ function button(id) {
 
 /** @param {unknown} thrown */
 function reason(thrown) {
-  return thrown instanceof door.Refusal ? visible(thrown.message) : 'this node does not answer';
+  return thrown instanceof api.Refusal ? visible(thrown.message) : 'this node does not answer';
 }

@@ -1,5 +1,5 @@
 /** Follows the node that served the page, and handles the page's forms and buttons. */
-import * as door from './api.js';
+import * as api from './api.js';
 import { closeKey, listenForKeys, lookUpKey } from './keyHistory.js';
 import {
   field,
@@ -23,8 +23,8 @@ import {
   visible,
 } from './words.js';
 
-/** How often the node is asked for its state, ms. */
-const LOOK_EVERY_MS = 1000;
+/** How often the node's state is polled, ms. */
+const POLL_MS = 1000;
 /**
  * Pause before a lost node is tried again, ms. It starts with the first value and doubles each time, up to the second.
  */
@@ -48,7 +48,7 @@ let cluster;
 let paused = false;
 /** Ends the current stream of logs. The next one may begin at another index. */
 let following = new AbortController();
-/** A push whose outcome is not known. @type {door.Push | null} */
+/** A push whose outcome is not known. @type {api.Push | null} */
 let pending = null;
 
 /** @param {number} ms */
@@ -69,7 +69,7 @@ function askForToken(why) {
 function start() {
   session.abort();
   session = new AbortController();
-  if (door.keptToken() === null) {
+  if (api.keptToken() === null) {
     askForToken('The page needs a token to read the log.');
     return;
   }
@@ -77,7 +77,7 @@ function start() {
   closeKey();
   part('cluster').hidden = false;
   const { signal } = session;
-  void look(signal);
+  void pollState(signal);
   void followLogs(signal);
   void showAdding(signal);
 }
@@ -88,7 +88,7 @@ function start() {
  * @param {unknown} thrown
  */
 function refused(thrown) {
-  if (!(thrown instanceof door.Refusal) || ![401, 403].includes(thrown.status)) return false;
+  if (!(thrown instanceof api.Refusal) || ![401, 403].includes(thrown.status)) return false;
   askForToken(`${visible(thrown.message)}.`);
   return true;
 }
@@ -98,19 +98,19 @@ function refused(thrown) {
  *
  * @param {AbortSignal} signal
  * @param {() => Promise<void>} once
- * @param {(why: string) => void} tell
+ * @param {(why: string) => void} onFailure
  */
-async function forever(signal, once, tell) {
+async function forever(signal, once, onFailure) {
   let wait = PAUSE_MS_MIN;
   while (!signal.aborted) {
     try {
       await once();
       wait = PAUSE_MS_MIN;
-      await pause(LOOK_EVERY_MS);
+      await pause(POLL_MS);
     } catch (thrown) {
       if (signal.aborted || refused(thrown)) return;
-      const why = thrown instanceof door.Refusal ? visible(thrown.message) : 'it does not answer';
-      tell(why);
+      const why = thrown instanceof api.Refusal ? visible(thrown.message) : 'it does not answer';
+      onFailure(why);
       await pause(wait);
       wait = Math.min(2 * wait, PAUSE_MS_MAX);
     }
@@ -118,11 +118,11 @@ async function forever(signal, once, tell) {
 }
 
 /** @param {AbortSignal} signal */
-function look(signal) {
+function pollState(signal) {
   committed = { index: 0, at: 0 };
   const once = async () => {
     if (document.hidden) return;
-    const [info, members] = await Promise.all([door.info(), door.members()]);
+    const [info, members] = await Promise.all([api.info(), api.members()]);
     if (signal.aborted) return;
     document.title = `node ${info.node} – mokka-cluster`;
     say('connection', `connected to node ${info.node}`, 'well');
@@ -160,7 +160,7 @@ async function followLogs(signal) {
   signal.addEventListener('abort', () => following.abort());
   const once = async () => {
     if (paused || document.hidden) return;
-    const { committedIndex, floor, identity } = await door.info();
+    const { committedIndex, floor, identity } = await api.info();
     if (part('logs-note').className === 'bad') say('logs-note', '');
     // After a restore, or after the data were removed, this is another cluster with other logs.
     if (identity !== cluster || next > committedIndex + 1) {
@@ -180,7 +180,7 @@ async function followLogs(signal) {
       await showComing(stopped);
     } catch (thrown) {
       if (stopped.aborted) return;
-      if (!(thrown instanceof door.Refusal) || thrown.floor < next) throw thrown;
+      if (!(thrown instanceof api.Refusal) || thrown.floor < next) throw thrown;
       // The logs before this one are trimmed.
       next = thrown.floor + 1;
     }
@@ -198,7 +198,7 @@ async function showComing(signal) {
     showLogs(coming, { whole, ofKey: (key) => void lookUpKey(key) });
     coming = [];
   };
-  for await (const entry of door.follow(next, signal)) {
+  for await (const entry of api.follow(next, signal)) {
     if (signal.aborted) return;
     next = entry.index + 1;
     coming.push(entry);
@@ -214,7 +214,7 @@ async function showAdding(signal) {
   part('add-form').hidden = true;
   for (let wait = PAUSE_MS_MIN; !signal.aborted; wait = Math.min(2 * wait, PAUSE_MS_MAX)) {
     try {
-      const may = await door.mayAppend();
+      const may = await api.mayAppend();
       if (!signal.aborted) part('add-form').hidden = !may;
       return;
     } catch {
@@ -226,7 +226,7 @@ async function showAdding(signal) {
 async function add() {
   const key = field('add-key').value;
   const value = field('add-value').value;
-  if (pending?.key !== key || pending.value !== value) pending = new door.Push(key, value);
+  if (pending?.key !== key || pending.value !== value) pending = new api.Push(key, value);
   const push = pending;
   say('add-result', 'Adding…');
   for (let tries = 1, wait = PAUSE_MS_MIN; ; tries++, wait *= 2) {
@@ -239,7 +239,7 @@ async function add() {
       field('add-key').focus();
       return;
     } catch (thrown) {
-      const why = thrown instanceof door.Refusal ? visible(thrown.message) : 'this node does not answer';
+      const why = thrown instanceof api.Refusal ? visible(thrown.message) : 'this node does not answer';
       if (tries === PUSH_TRIES_MAX || !isTriedAgain(thrown, push)) {
         notAdded(push, thrown, why);
         return;
@@ -250,24 +250,24 @@ async function add() {
   }
 }
 
-/** @param {unknown} thrown @param {door.Push} push */
+/** @param {unknown} thrown @param {api.Push} push */
 function isTriedAgain(thrown, push) {
-  if (!(thrown instanceof door.Refusal) || [502, 503, 504].includes(thrown.status)) return true;
+  if (!(thrown instanceof api.Refusal) || [502, 503, 504].includes(thrown.status)) return true;
   return thrown.code === 'STALE_NONCE' && !push.mayBeStored;
 }
 
 /**
  * Reports the outcome of a push that the page does not try again, as far as it is known.
  *
- * @param {door.Push} push
+ * @param {api.Push} push
  * @param {unknown} thrown
  * @param {string} why
  */
 function notAdded(push, thrown, why) {
-  const isForgotten = thrown instanceof door.Refusal && thrown.code === 'STALE_NONCE';
-  if (!push.mayBeStored || isForgotten) pending = null;
+  const isStale = thrown instanceof api.Refusal && thrown.code === 'STALE_NONCE';
+  if (!push.mayBeStored || isStale) pending = null;
   const what = push.mayBeStored ? 'Not known to be added, as a try had no answer. The last one' : 'Not added';
-  const advice = push.mayBeStored && !isForgotten ? ' Add again: it is stored once.' : '';
+  const advice = push.mayBeStored && !isStale ? ' Add again: it is stored once.' : '';
   say('add-result', `${what}: ${why}.${advice}`, 'bad');
 }
 
@@ -276,12 +276,12 @@ async function lookUp(index) {
   field('look-index').value = index;
   say('look-result', 'Looking…');
   try {
-    showEntry('look-entry', await door.entry(index));
+    showEntry('look-entry', await api.entry(index));
     say('look-result', `Log #${index}:`);
     part('look-entry').focus();
   } catch (thrown) {
     showEntry('look-entry', null);
-    const why = thrown instanceof door.Refusal ? visible(thrown.message) : 'this node does not answer';
+    const why = thrown instanceof api.Refusal ? visible(thrown.message) : 'this node does not answer';
     say('look-result', `Not shown: ${why}.`, 'bad');
   }
 }
@@ -307,9 +307,9 @@ function onSubmit(id, submit) {
 }
 
 onSubmit('token-form', () => {
-  door.keepToken(field('token').value);
+  api.keepToken(field('token').value);
   field('token').value = '';
-  if (door.keptToken() === null) say('token-why', 'That is no token: it has letters, digits, - and _ only.');
+  if (api.keptToken() === null) say('token-why', 'That is no token: it has letters, digits, - and _ only.');
   else start();
 });
 onSubmit('add-form', add);
@@ -327,7 +327,7 @@ document.addEventListener('visibilitychange', () => {
   if (document.hidden) following.abort();
 });
 addEventListener('hashchange', () => {
-  if (door.takeTokenFromAddress()) start();
+  if (api.takeTokenFromAddress()) start();
 });
-door.takeTokenFromAddress();
+api.takeTokenFromAddress();
 start();

@@ -40,10 +40,10 @@ export function field(id) {
  * @param {string} id
  * @param {string} text
  */
-export function say(id, text, manner = '') {
-  const place = part(id);
-  if (place.textContent !== text) place.textContent = text;
-  if (place.className !== manner) place.className = manner;
+export function say(id, text, className = '') {
+  const element = part(id);
+  if (element.textContent !== text) element.textContent = text;
+  if (element.className !== className) element.className = className;
 }
 
 /**
@@ -51,17 +51,17 @@ export function say(id, text, manner = '') {
  * @param {Name} name
  * @param {string} text
  */
-function made(name, text, manner = '') {
+function newElement(name, text, className = '') {
   const element = document.createElement(name);
   element.textContent = text;
-  if (manner !== '') element.className = manner;
+  if (className !== '') element.className = className;
   return element;
 }
 
 /** The rows that are shown. Unchanged rows are not drawn again, so that a selection or a click is not lost. */
 let rowsShown = '';
 
-/** @param {readonly import('./words.js').Member[]} members @param {number} own the node that is asked */
+/** @param {readonly import('./words.js').Member[]} members @param {number} own the node that served the page */
 export function showMembers(members, own) {
   const rows = JSON.stringify(members.map((member) => ({ ...member, clockOffset: clockCell(member, own) })));
   if (rows === rowsShown) return;
@@ -70,13 +70,13 @@ export function showMembers(members, own) {
   part('members').replaceChildren(
     ...members.map((member) => {
       const row = document.createElement('tr');
-      row.append(nameCell(member, own), made('td', member.role), reachableCell(member));
-      row.append(made('td', behindWords(member.behind)), made('td', clockCell(member, own)));
+      row.append(nameCell(member, own), newElement('td', member.role), reachableCell(member));
+      row.append(newElement('td', behindWords(member.behind)), newElement('td', clockCell(member, own)));
       return row;
     }),
   );
   // If the focus was on a link, it returns to that link in the new row.
-  if (focused.startsWith('door-')) document.getElementById(focused)?.focus();
+  if (focused.startsWith('member-link-')) document.getElementById(focused)?.focus();
 }
 
 /** @param {import('./words.js').Member} member @param {number} own */
@@ -88,11 +88,11 @@ function clockCell({ node, clockOffset }, own) {
 function nameCell({ node, address, version, http }, own) {
   const cell = document.createElement('td');
   const name = `node ${node}`;
-  if (node === own) cell.append(made('strong', name), made('small', 'this page'));
+  if (node === own) cell.append(newElement('strong', name), newElement('small', 'this page'));
   else if (http === null || !/^https?:\/\//.test(http)) cell.append(name);
-  else cell.append(doorLink(name, node, http));
-  cell.append(made('small', visible(address.replace(/^tcp:\/\//, ''))));
-  cell.append(made('small', `version ${visible(version ?? 'unknown')}`));
+  else cell.append(memberLink(name, node, http));
+  cell.append(newElement('small', visible(address.replace(/^tcp:\/\//, ''))));
+  cell.append(newElement('small', `version ${visible(version ?? 'unknown')}`));
   return cell;
 }
 
@@ -104,9 +104,9 @@ function nameCell({ node, address, version, http }, own) {
  * @param {number} node
  * @param {string} http
  */
-function doorLink(name, node, http) {
-  const link = made('a', name);
-  link.id = `door-${node}`;
+function memberLink(name, node, http) {
+  const link = newElement('a', name);
+  link.id = `member-link-${node}`;
   link.href = `${http}/`;
   link.rel = 'noreferrer';
   link.addEventListener('click', () => {
@@ -118,8 +118,8 @@ function doorLink(name, node, http) {
 
 /** @param {import('./words.js').Member} member */
 function reachableCell({ reachable, reason }) {
-  const cell = made('td', reachable ? 'yes' : 'no', reachable ? 'well' : 'bad');
-  if (!reachable && reason !== undefined) cell.append(made('small', visible(reason)));
+  const cell = newElement('td', reachable ? 'yes' : 'no', reachable ? 'well' : 'bad');
+  if (!reachable && reason !== undefined) cell.append(newElement('small', visible(reason)));
   return cell;
 }
 
@@ -139,18 +139,18 @@ export function showRates(rates) {
   );
 }
 
-/** @typedef {{ whole: (index: number) => void, ofKey: (key: string) => void }} Wishes what a log's buttons ask for */
+/** @typedef {{ whole: (index: number) => void, ofKey: (key: string) => void }} LogActions the actions of a log's buttons */
 
 /**
  * Adds logs to the list, the latest on top.
  *
  * @param {readonly import('./words.js').Entry[]} entries in their order
- * @param {Wishes} wishes
+ * @param {LogActions} actions
  */
-export function showLogs(entries, wishes) {
+export function showLogs(entries, actions) {
   const list = part('logs');
   for (const entry of entries.slice(-LOGS_SHOWN_MAX))
-    list.prepend(logItem(entry, timeOfDay(entry.createdAt), keyButton(entry, wishes), wishes.whole));
+    list.prepend(logItem(entry, timeOfDay(entry.createdAt), keyButton(entry, actions), actions.whole));
   while (list.childElementCount > LOGS_SHOWN_MAX) list.lastElementChild?.remove();
 }
 
@@ -171,9 +171,9 @@ export function shortKey(key) {
   return keyWords(key, KEY_LENGTH_MAX);
 }
 
-/** @param {import('./words.js').Entry} entry @param {Wishes} wishes */
+/** @param {import('./words.js').Entry} entry @param {LogActions} actions */
 function keyButton({ log: { key } }, { ofKey }) {
-  const button = made('button', shortKey(key), 'key');
+  const button = newElement('button', shortKey(key), 'key');
   button.type = 'button';
   button.title = 'Look up this key';
   button.addEventListener('click', () => ofKey(key));
@@ -190,15 +190,20 @@ function logItem({ index, log: { key, value } }, time, ofKey, whole) {
   const item = document.createElement('li');
   const isCut = (ofKey !== null && key.length > KEY_LENGTH_MAX) || value.value.length > VALUE_LENGTH_MAX;
   const mark = value.value.length > VALUE_LENGTH_MAX ? '…' : '';
-  const shown = made('span', visible(beginning(value.value, VALUE_LENGTH_MAX)) + mark, 'value');
+  const shown = newElement('span', visible(beginning(value.value, VALUE_LENGTH_MAX)) + mark, 'value');
   if (isCut) {
-    const button = made('button', `whole (${counted(value.value.length, 'character')})`, 'quiet');
+    const button = newElement('button', `whole (${counted(value.value.length, 'character')})`, 'quiet');
     button.type = 'button';
     button.setAttribute('aria-label', `See log ${index} whole`);
     button.addEventListener('click', () => whole(index));
     shown.append(' ', button);
   }
-  item.append(made('span', `#${index}`), made('span', time, 'at'), ...(ofKey === null ? [] : [ofKey]), shown);
+  item.append(
+    newElement('span', `#${index}`),
+    newElement('span', time, 'at'),
+    ...(ofKey === null ? [] : [ofKey]),
+    shown,
+  );
   return item;
 }
 
@@ -220,9 +225,9 @@ export function showEntry(id, entry) {
     ['hash', hash],
   ];
   for (const [name = '', text = ''] of rows) {
-    const shown = made('dd', text);
+    const shown = newElement('dd', text);
     // A long value scrolls, so the keyboard must be able to reach it.
     if (name === 'value') shown.tabIndex = 0;
-    list.append(made('dt', name), shown);
+    list.append(newElement('dt', name), shown);
   }
 }

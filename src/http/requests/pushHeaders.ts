@@ -1,3 +1,4 @@
+/** Reads the headers of an append: the name that makes a retry safe, the conditions, and the preferences. */
 import { createHash } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { SESSION } from '../../entry/Entry';
@@ -24,7 +25,7 @@ export const PUSH_HEADERS = [
 ] as const;
 
 /** The values that identify a push and its conditions, from headers or from a line of NDJSON. */
-export interface PushWords {
+export interface PushFields {
   /** As the bytes of a header: a character for each. */
   readonly idempotencyKey?: string | undefined;
   readonly session?: string | undefined;
@@ -106,7 +107,7 @@ export function pushNameOf(headers: IncomingHttpHeaders): PushName {
  * @param shared the session of lines with a nonce, and the `since` of lines with a name, if they have none of their own
  * @throws RequestError BAD_ARGUMENT
  */
-export function lineNameOf(line: PushWords, shared: Pick<PushWords, 'session' | 'since'>): PushName {
+export function lineNameOf(line: PushFields, shared: Pick<PushFields, 'session' | 'since'>): PushName {
   const { idempotencyKey: key, nonce, ifLast, ifKeyLast } = line;
   const session = line.session ?? (nonce === undefined ? undefined : shared.session);
   const since = line.since ?? ((session ?? key) === undefined ? undefined : shared.since);
@@ -115,7 +116,7 @@ export function lineNameOf(line: PushWords, shared: Pick<PushWords, 'session' | 
   return namedBy({ idempotencyKey, session, nonce, since, ifLast, ifKeyLast });
 }
 
-function namedBy({ idempotencyKey, session, nonce, since, ifLast, ifKeyLast }: PushWords): PushName {
+function namedBy({ idempotencyKey, session, nonce, since, ifLast, ifKeyLast }: PushFields): PushName {
   const options: { -readonly [Name in keyof PushOptions]: PushOptions[Name] } = {};
   if (ifLast !== undefined) options.ifLast = ifLast;
   if (ifKeyLast !== undefined) options.ifKeyLast = ifKeyLast;

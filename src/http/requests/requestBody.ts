@@ -1,9 +1,10 @@
+/** Checks, reads and parses the body of a request. */
 import { isUtf8 } from 'node:buffer';
 import type { z } from 'zod';
 import type { IncomingMessage } from 'node:http';
 import { RequestError, toError } from '../../errors';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN } from '../../limits/http';
-import type { BytesUnderWay, Release } from '../answers/MemoryBudget';
+import type { MemoryBudget, Release } from '../answers/MemoryBudget';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { JSON_TYPE, tagsOf } from '../answers/jsonAnswer';
 import { StatusError } from '../answers/problemAnswer';
@@ -29,21 +30,21 @@ export function requireJson({ incoming }: HttpExchange, what: string, also = '')
 }
 
 /**
- * Reads the whole body of a request. The room for it stays reserved until the exchange ends, because parts of the body
+ * Reads the whole body of a request. The memory for it stays reserved until the exchange ends, because parts of the body
  * are in use until then.
  *
  * @throws RequestError TOO_LARGE, BUSY, or BAD_ARGUMENT when the body is cut short or not UTF-8.
  */
-export async function readBody(exchange: HttpExchange, bytes: BytesUnderWay): Promise<string> {
+export async function readBody(exchange: HttpExchange, bytes: MemoryBudget): Promise<string> {
   const { incoming } = exchange;
   const header = incoming.headers['content-length'];
   const declared = header === undefined ? null : Number(header);
   if (declared !== null && declared > HTTP_BODY_BYTES_MAX) throw tooLarge();
   if (declared !== null && declared > HTTP_BYTES_OWN) exchange.holdUntilClosed(await bytes.take(declared));
-  exchange.askForBody();
+  exchange.sendContinue();
   const chunks: Buffer[] = [];
   let length = 0;
-  let asked = declared !== null;
+  let isReserved = declared !== null;
   await new Promise<void>((resolve, reject) => {
     incoming.on('data', (chunk: Buffer) => {
       length += chunk.length;
@@ -53,15 +54,15 @@ export async function readBody(exchange: HttpExchange, bytes: BytesUnderWay): Pr
         return;
       }
       chunks.push(chunk);
-      if (asked || length <= HTTP_BYTES_OWN) return;
+      if (isReserved || length <= HTTP_BYTES_OWN) return;
       // The client did not announce the length, so the body may reach the maximum.
-      asked = true;
+      isReserved = true;
       incoming.pause();
-      const goOn = (release: Release): void => {
+      const resume = (release: Release): void => {
         exchange.holdUntilClosed(release);
         incoming.resume();
       };
-      bytes.take(HTTP_BODY_BYTES_MAX).then(goOn, (thrown: unknown) => reject(toError(thrown)));
+      bytes.take(HTTP_BODY_BYTES_MAX).then(resume, (thrown: unknown) => reject(toError(thrown)));
     });
     incoming.once('end', resolve);
     // An error means that the client is gone, or that it sent malformed HTTP.
@@ -129,7 +130,7 @@ const COMPRESSED = /\b(gzip|deflate|br|zstd|compress)\b/i;
  *
  * @throws StatusError 412, 415
  */
-export function refuseUnread({ method, headers }: IncomingMessage): void {
+export function refuseUnsupported({ method, headers }: IncomingMessage): void {
   if (method === 'GET' || method === 'HEAD') return;
   const coding = headers['content-encoding'] ?? '';
   if (COMPRESSED.test(coding))

@@ -2,17 +2,17 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { RecentValues } from '../../collections/RecentValues';
 import type { Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
-import { FOLLOW_COMMENT_MS, FOLLOW_LOOKS_WITHOUT_LEADER_MAX, FOLLOW_POSITION_MS } from '../../limits/http';
+import { FOLLOW_COMMENT_MS, FOLLOW_CHECKS_WITHOUT_LEADER_MAX, FOLLOW_POSITION_MS } from '../../limits/http';
 import { FOLLOW_SHARED_BYTES_MAX, FOLLOW_SHARED_PAGES_MAX } from '../../limits';
 import type { Release } from '../answers/MemoryBudget';
 import { STREAMED, NDJSON_TYPE, SSE_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { JsonText } from '../answers/JsonText';
 import { problemOf, type Problem } from '../answers/problemAnswer';
-import type { DoorParts } from '../contract/Route';
+import type { RouteContext } from '../contract/Route';
 import { checkSeen } from '../requests/position';
 
-/** The text of a page in one format. Its bytes are made when the first reader has room for them. */
+/** The text of a page in one format. Its bytes are made when the first reader has memory for them. */
 interface PageText {
   readonly json: JsonText;
   bytes: Buffer | null;
@@ -65,11 +65,11 @@ export const NDJSON: StreamFormat = {
  */
 export class FollowStream {
   private release: Release | null = null;
-  /** Length of a page's text for which there was no room, bytes; otherwise 0. */
+  /** Length of a page's text for which there was no memory, bytes; otherwise 0. */
   private wanted = 0;
   private wroteAt = performance.now();
   /** The number of checks in a row at which the node knew no leader. */
-  private looksWithoutLeader = 0;
+  private checksWithoutLeader = 0;
   /** Index of a log that the reader has seen, until it is known to be in this log. 0: there is nothing to check. */
   private seen = 0;
   /** The error if the reader's position belongs to another cluster. */
@@ -77,7 +77,7 @@ export class FollowStream {
 
   constructor(
     private readonly exchange: HttpExchange,
-    private readonly parts: Pick<DoorParts, 'node' | 'readBytes'>,
+    private readonly context: Pick<RouteContext, 'node' | 'readBytes'>,
     private readonly format: StreamFormat,
   ) {}
 
@@ -92,14 +92,14 @@ export class FollowStream {
     this.seen = seen;
     let next = from;
     const comments = setInterval(() => void this.comment(), FOLLOW_COMMENT_MS);
-    this.exchange.trial = () => this.tryReader();
+    this.exchange.onProbe = () => this.probeClient();
     try {
       while (!signal.aborted) {
         next = await this.follow(next);
-        await this.goOn();
+        await this.waitUntilWritable();
       }
       if (this.foreign !== null) throw this.foreign;
-      if (this.looksWithoutLeader >= FOLLOW_LOOKS_WITHOUT_LEADER_MAX) throw cutOff();
+      if (this.checksWithoutLeader >= FOLLOW_CHECKS_WITHOUT_LEADER_MAX) throw cutOff();
       if (!this.exchange.gone && !this.exchange.isHead) throw stops();
     } catch (thrown) {
       if (!outgoing.headersSent) throw thrown;
@@ -112,16 +112,16 @@ export class FollowStream {
   }
 
   /**
-   * Sends logs until the reader must take them first, or until there is no room for the next one. Returns the index to continue from.
+   * Sends logs until the reader must take them first, or until there is no memory for the next one. Returns the index to continue from.
    */
   private async follow(from: number): Promise<number> {
     const { signal, outgoing } = this.exchange;
-    const pages = this.parts.node.storedLogs.follow({ from, signal, hasPlace: true });
+    const pages = this.context.node.storedLogs.follow({ from, signal, hasPlace: true });
     let next = from;
     try {
-      for (let told = await this.begin(pages.next()); told.done !== true; told = await pages.next()) {
-        if (signal.aborted || !this.send(told.value)) break;
-        next += told.value.length;
+      for (let page = await this.begin(pages.next()); page.done !== true; page = await pages.next()) {
+        if (signal.aborted || !this.send(page.value)) break;
+        next += page.value.length;
         // The page is dropped while the reader takes its text.
         if (outgoing.writableNeedDrain) break;
       }
@@ -138,7 +138,7 @@ export class FollowStream {
   private async begin<Page>(first: Promise<Page>): Promise<Page> {
     const { outgoing } = this.exchange;
     if (outgoing.headersSent) return first;
-    const isSeen = this.seen === 0 ? nextTurns() : this.lookForSeen();
+    const isSeen = this.seen === 0 ? nextTurns() : this.verifySeen();
     await Promise.race([first, isSeen, pause(FOLLOW_POSITION_MS, undefined, { ref: false })]);
     if (this.foreign !== null) throw this.foreign;
     const since = this.exchange.sinceHeader();
@@ -149,10 +149,10 @@ export class FollowStream {
     return first;
   }
 
-  /** Sends a page. Returns false if there is no room for it. */
+  /** Sends a page. Returns false if there is no memory for it. */
   private send(page: readonly Entry[]): boolean {
     const text = textOf(page, this.format);
-    const release = this.release ?? this.parts.readBytes.tryTake(text.json.length);
+    const release = this.release ?? this.context.readBytes.tryTake(text.json.length);
     this.release = null;
     if (release === null) {
       this.wanted = text.json.length;
@@ -165,18 +165,18 @@ export class FollowStream {
 
   private write(text: string | Buffer, written?: () => void): void {
     this.wroteAt = performance.now();
-    this.looksWithoutLeader = 0;
+    this.checksWithoutLeader = 0;
     // The log goes on after the one that the reader has seen, so there is nothing left to check.
     this.seen = 0;
     this.exchange.outgoing.write(text, written);
   }
 
-  /** Waits until the reader has taken all that was sent, and until there is room for the next log. */
-  private async goOn(): Promise<void> {
+  /** Waits until the reader has taken all that was sent, and until there is memory for the next log. */
+  private async waitUntilWritable(): Promise<void> {
     const { outgoing, signal } = this.exchange;
     if (outgoing.writableNeedDrain && !signal.aborted) await this.drained();
     if (this.wanted === 0) return;
-    this.release = await this.parts.readBytes.takeInTime(this.wanted, () => !signal.aborted);
+    this.release = await this.context.readBytes.takeWhile(this.wanted, () => !signal.aborted);
     this.wanted = 0;
   }
 
@@ -197,9 +197,9 @@ export class FollowStream {
    * Ends the stream if the log that the reader has seen does not exist. As long as no leader can confirm that, the
    * stream continues.
    */
-  private async lookForSeen(): Promise<void> {
+  private async verifySeen(): Promise<void> {
     try {
-      await checkSeen(this.parts.node, this.seen);
+      await checkSeen(this.context.node, this.seen);
       this.seen = 0;
     } catch (thrown) {
       if (!(thrown instanceof RequestError) || thrown.code !== 'POSITION_FOREIGN') return;
@@ -214,25 +214,25 @@ export class FollowStream {
     return outgoing.headersSent && !outgoing.writableNeedDrain && !outgoing.writableEnded && !gone;
   }
 
-  private tryReader(): void {
+  private probeClient(): void {
     if (this.takesComments) this.exchange.outgoing.write(this.format.comment);
   }
 
   private async comment(): Promise<void> {
-    if (this.seen > 0) void this.lookForSeen();
+    if (this.seen > 0) void this.verifySeen();
     const { outgoing } = this.exchange;
     const isQuiet = (): boolean =>
       this.takesComments && performance.now() - this.wroteAt >= FOLLOW_COMMENT_MS / 2;
     if (!isQuiet()) return;
-    const info = await this.parts.node
+    const info = await this.context.node
       .getDb()
       .getState()
       .getInfo()
       .catch(() => null);
     if (!isQuiet()) return;
-    this.looksWithoutLeader = info?.leader === null ? this.looksWithoutLeader + 1 : 0;
-    if (this.looksWithoutLeader >= FOLLOW_LOOKS_WITHOUT_LEADER_MAX) this.exchange.end();
-    else outgoing.write(this.looksWithoutLeader > 0 ? this.format.noLeader : this.format.comment);
+    this.checksWithoutLeader = info?.leader === null ? this.checksWithoutLeader + 1 : 0;
+    if (this.checksWithoutLeader >= FOLLOW_CHECKS_WITHOUT_LEADER_MAX) this.exchange.end();
+    else outgoing.write(this.checksWithoutLeader > 0 ? this.format.noLeader : this.format.comment);
   }
 }
 

@@ -14,11 +14,11 @@ import {
   HTTP_UNREAD_STEP_BYTES,
 } from '../../limits/http';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
-import type { Release, BytesUnderWay } from '../answers/MemoryBudget';
+import type { Release, MemoryBudget } from '../answers/MemoryBudget';
 import { STREAMED, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { problemOf } from '../answers/problemAnswer';
-import type { DoorParts } from '../contract/Route';
+import type { RouteContext } from '../contract/Route';
 import { appendLineSchema } from '../contract/schemas';
 import { lineNameOf, type Preferences } from '../requests/pushHeaders';
 import { notJson, parseBody } from '../requests/requestBody';
@@ -49,16 +49,16 @@ const SKIPPED = failed(
 
 /**
  * A request in which each line is a log. Lines are pushed as they come, and answered in their order as they are
- * committed. No more lines are read while too many are unanswered, or while there is no room for answers that the
+ * committed. No more lines are read while too many are unanswered, or while there is no memory for answers that the
  * client has not read. If the client still reads nothing, the remaining lines are refused.
  */
 export class NdjsonAppends {
   private readonly reader = new LineReader(HTTP_BODY_BYTES_MAX);
   private readonly slots = new Deque<Slot>();
   private readonly window: LineWindow;
-  /** The reserved room of a long line that is not complete yet. */
+  /** The reserved memory of a long line that is not complete yet. */
   private unfinished: Release | null = null;
-  private tellSoon = false;
+  private isSendScheduled = false;
   /** Whether all lines are accepted. */
   private hasAll = false;
   /** Whether a line of an ordered request has failed. No later one is pushed then. */
@@ -71,26 +71,26 @@ export class NdjsonAppends {
 
   constructor(
     private readonly exchange: HttpExchange,
-    private readonly parts: Pick<DoorParts, 'node' | 'bytes' | 'unread'>,
+    private readonly context: Pick<RouteContext, 'node' | 'bytes' | 'unread'>,
     private readonly request: LinesRequest,
   ) {
-    this.window = new LineWindow(parts.bytes);
-    this.unread = new UnreadAnswers(exchange.outgoing, parts.unread, () => this.wake());
+    this.window = new LineWindow(context.bytes);
+    this.unread = new UnreadAnswers(exchange.outgoing, context.unread, () => this.wake());
   }
 
   /** Resolves when the request has ended and all its lines are answered, or when its client is gone. */
   async run(): Promise<void> {
     const { incoming, outgoing } = this.exchange;
     const since = this.exchange.sinceHeader();
-    this.exchange.askForBody();
+    this.exchange.sendContinue();
     outgoing.writeHead(200, { ...STREAMED, 'content-type': NDJSON_TYPE, ...since, ...this.request.headers });
     // A client that streams its lines may wait for the head. One that has sent a batch gets it with the first answers.
     if (!this.request.ordered || incoming.headers['content-length'] === undefined) outgoing.flushHeaders();
-    const goOn = (): void => this.wake();
-    this.exchange.signal.addEventListener('abort', goOn);
+    const wake = (): void => this.wake();
+    this.exchange.signal.addEventListener('abort', wake);
     // Nothing was sent or received for long: once the accepted lines are answered, the request ends.
     outgoing.on('timeout', () => this.idle());
-    incoming.on('readable', goOn).once('end', goOn);
+    incoming.on('readable', wake).once('end', wake);
     await this.takeChunks();
     this.hasAll = true;
     while (this.slots.length > 0 && !this.exchange.gone) await this.progress();
@@ -123,10 +123,10 @@ export class NdjsonAppends {
 
   private async takeLines(): Promise<void> {
     for (;;) {
-      while (!this.hasRoom && !this.ended) await this.progress();
+      while (!this.hasCapacity && !this.ended) await this.progress();
       const line = this.ended ? null : this.reader.next();
       if (line === null) return;
-      // The line reserves its own room. If it kept this room meanwhile, several requests could wait for each other.
+      // The line reserves its own memory. If it kept this memory meanwhile, several requests could wait for each other.
       this.releaseUnfinished();
       if (typeof line === 'string' && line.trim() === '') continue;
       const bytes = NDJSON_LINE_BYTES_OWN + (typeof line === 'string' ? line.length : 0);
@@ -136,12 +136,12 @@ export class NdjsonAppends {
   }
 
   /**
-   * Reserves room for a long line that is not complete yet, before more of it is read. The line may reach the maximum
-   * length, so this is the room that it gets.
+   * Reserves memory for a long line that is not complete yet, before more of it is read. The line may reach the maximum
+   * length, so this is the memory that it gets.
    */
   private async holdUnfinished(): Promise<void> {
     if (this.unfinished !== null || this.reader.unfinishedBytes <= HTTP_BYTES_OWN) return;
-    this.unfinished = await this.parts.bytes.takeInTime(HTTP_BODY_BYTES_MAX, () => !this.ended);
+    this.unfinished = await this.context.bytes.takeWhile(HTTP_BODY_BYTES_MAX, () => !this.ended);
   }
 
   private releaseUnfinished(): void {
@@ -149,7 +149,7 @@ export class NdjsonAppends {
     this.unfinished = null;
   }
 
-  private get hasRoom(): boolean {
+  private get hasCapacity(): boolean {
     return this.refusesRest || this.unread.mayGrow();
   }
 
@@ -161,7 +161,7 @@ export class NdjsonAppends {
     }
     if (this.refusesRest) this.refuseRest();
     if (this.refusesRest || this.exchange.gone) return false;
-    await this.window.addInTime(bytes, () => !this.ended);
+    await this.window.addWhenFree(bytes, () => !this.ended);
     return true;
   }
 
@@ -174,9 +174,9 @@ export class NdjsonAppends {
     }
     try {
       if (line instanceof RefusedLine) throw reasonOf(line);
-      const words = parseBody(line, lineSchema);
-      const { key, value } = words;
-      const { nonce, options } = lineNameOf(words, this.request);
+      const fields = parseBody(line, lineSchema);
+      const { key, value } = fields;
+      const { nonce, options } = lineNameOf(fields, this.request);
       this.request.api.push(key, nonce === undefined ? { value } : { value, nonce }, options).then(
         (entry) => this.answer(slot, this.succeeded(entry, options.session !== undefined)),
         (thrown: unknown) => this.fail(slot, thrown),
@@ -195,14 +195,14 @@ export class NdjsonAppends {
       `no answer was read for ${HTTP_IDLE_MS} ms, and there is no room for more: this line and all behind it were not stored; read answers while lines are sent, or send fewer lines at once`,
     );
     this.slots.push({ answer: failed(error), bytes: 0 });
-    this.tellNext();
+    this.scheduleSend();
   }
 
   private succeeded(entry: LogEntry, isNamed: boolean): string {
     const { index, term, hash, createdAt } = entry;
     if (this.request.minimal)
       return `{"command":"add_log","ok":true,"result":{"index":${index},"term":${term},"hash":"${hash}","createdAt":${createdAt}}}\n`;
-    const since = isNamed ? this.parts.node.logApi.since : null;
+    const since = isNamed ? this.context.node.logApi.since : null;
     const tail = since === null ? '' : `,"since":${JSON.stringify(since)}`;
     return `{"command":"add_log","ok":true,"result":${JSON.stringify(entry)}${tail}}\n`;
   }
@@ -214,20 +214,20 @@ export class NdjsonAppends {
 
   private answer(slot: Slot, answer: string): void {
     slot.answer = answer;
-    this.tellNext();
+    this.scheduleSend();
   }
 
   /** Sends the next answers soon. Those of logs that are committed together go out in one write. */
-  private tellNext(): void {
-    if (this.tellSoon || (this.slots.at(0)?.answer ?? null) === null) return;
-    this.tellSoon = true;
+  private scheduleSend(): void {
+    if (this.isSendScheduled || (this.slots.at(0)?.answer ?? null) === null) return;
+    this.isSendScheduled = true;
     setImmediate(() => {
-      this.tellSoon = false;
-      this.tell();
+      this.isSendScheduled = false;
+      this.sendAnswers();
     });
   }
 
-  private tell(): void {
+  private sendAnswers(): void {
     let text = '';
     let bytes = 0;
     for (
@@ -250,7 +250,7 @@ export class NdjsonAppends {
       outgoing.end(text);
       release();
     } else this.unread.send(text, release);
-    this.tellNext();
+    this.scheduleSend();
     this.wake();
   }
 
@@ -289,7 +289,7 @@ export class LineWindow {
   private reserved = 0;
   private readonly steps: { readonly bytes: number; readonly release: Release }[] = [];
 
-  constructor(private readonly shared: BytesUnderWay) {}
+  constructor(private readonly shared: MemoryBudget) {}
 
   get isEmpty(): boolean {
     return this.used === 0;
@@ -309,11 +309,11 @@ export class LineWindow {
   }
 
   /**
-   * Takes a line that does not fit into the empty window, once other requests have made room. It waits while `wants` returns
+   * Takes a line that does not fit into the empty window, once other requests have released memory. It waits while `wants` returns
    * true. A request that waits holds nothing, so requests cannot wait for each other.
    */
-  async addInTime(bytes: number, wants: () => boolean): Promise<void> {
-    this.keep(bytes, await this.shared.takeInTime(bytes, wants));
+  async addWhenFree(bytes: number, wants: () => boolean): Promise<void> {
+    this.keep(bytes, await this.shared.takeWhile(bytes, wants));
     this.used += bytes;
   }
 
@@ -336,30 +336,30 @@ export class LineWindow {
 
 /**
  * The answers of one request that its client has not read yet. Some clients send everything before they read. So there
- * may be many such answers, as long as there is room for them. The room is reserved step by step.
+ * may be many such answers, as long as there is memory for them. The memory is reserved step by step.
  */
-export class UnreadAnswers {
-  /** The reserved room, one for each step. */
+class UnreadAnswers {
+  /** The reserved memory, one for each step. */
   private readonly steps: Release[] = [];
-  /** The room of the answered lines. It is released when the answers have room of their own. */
+  /** The memory of the answered lines. It is released when the answers have memory of their own. */
   private readonly answered: Release[] = [];
   private waits = false;
 
-  /** `onRoom`: called when more answers may be sent. */
+  /** `onDrain`: called when more answers may be sent. */
   constructor(
     private readonly outgoing: ServerResponse,
-    private readonly bytes: BytesUnderWay,
-    private readonly onRoom: () => void,
+    private readonly bytes: MemoryBudget,
+    private readonly onDrain: () => void,
   ) {
     const read = (): void => {
       releaseAll(this.steps);
       releaseAll(this.answered);
-      onRoom();
+      onDrain();
     };
     outgoing.on('drain', read).once('close', read);
   }
 
-  /** Sends answers. `release` is called when they have room of their own, or are read. */
+  /** Sends answers. `release` is called when they have memory of their own, or are read. */
   send(text: string, release: Release): void {
     // Until the client reads it, a string would be in memory twice: as text, and as the bytes to send.
     this.outgoing.write(this.outgoing.writableNeedDrain ? Buffer.from(text) : text);
@@ -381,11 +381,11 @@ export class UnreadAnswers {
   private async takeStep(): Promise<void> {
     const isUnread = (): boolean => this.outgoing.writableNeedDrain;
     this.waits = true;
-    const release = await this.bytes.takeInTime(HTTP_UNREAD_STEP_BYTES, isUnread);
+    const release = await this.bytes.takeWhile(HTTP_UNREAD_STEP_BYTES, isUnread);
     this.waits = false;
     if (isUnread()) this.steps.push(release);
     else release();
-    if (this.mayGrow()) this.onRoom();
+    if (this.mayGrow()) this.onDrain();
   }
 }
 

@@ -1,6 +1,6 @@
 import { RequestError } from '../../errors';
 import { HTTP_PAGE_DEFAULT } from '../../limits/http';
-import { answerWithRoom } from '../answers/HttpExchange';
+import { respondWithinBudget } from '../answers/HttpExchange';
 import { NOT_STORED, JSON_TYPE } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
 import type { HttpAnswer } from '../answers/problemAnswer';
@@ -27,7 +27,7 @@ export const keyRoute: Route = {
   answers: { 200: { description: 'The log', content: { [JSON_TYPE]: entrySchema } } },
   serve: (exchange, { node, readBytes }) => {
     const { key } = checked(exchange.path, keyPathSchema);
-    return answerWithRoom(exchange, readBytes, async () => {
+    return respondWithinBudget(exchange, readBytes, async () => {
       const entry = await node.storedLogs.latest(key);
       if (entry === null) throw new RequestError('NOT_FOUND', 'there is no log of this key yet');
       return found(new JsonText().addLog(entry));
@@ -49,7 +49,7 @@ export const keyHistoryRoute: Route = {
   serve: (exchange, { node, readBytes }) => {
     const { key } = checked(exchange.path, keyPathSchema);
     const { limit = HTTP_PAGE_DEFAULT, before } = checked(exchange.query, historyQuerySchema);
-    return answerWithRoom(exchange, readBytes, async () => {
+    return respondWithinBudget(exchange, readBytes, async () => {
       const range = { limit, ...(before === undefined ? {} : { before }) };
       const { entries, next } = await node.storedLogs.history(key, range);
       return found(logsJson(entries, `"next":${next ?? 'null'}`));

@@ -3,7 +3,7 @@ import { RequestError } from '../../errors';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
 import { memberPathSchema, membersSchema, newMemberSchema, noQuerySchema } from '../contract/schemas';
-import type { DoorParts, Route } from '../contract/Route';
+import type { RouteContext, Route } from '../contract/Route';
 import { checked, parseBody, readBody, requireJson } from '../requests/requestBody';
 
 const CHANGED = {
@@ -35,8 +35,8 @@ const addRoute: Route = {
   querySchema: noQuerySchema,
   body: { [JSON_TYPE]: newMemberSchema },
   answers: CHANGED,
-  serve: async (exchange, parts) =>
-    change(exchange, parts, { type: 'add', address: await newAddress(exchange, parts) }),
+  serve: async (exchange, context) =>
+    change(exchange, context, { type: 'add', address: await newAddress(exchange, context) }),
 };
 
 /** `PUT /v1/members/3`. */
@@ -51,9 +51,9 @@ const replaceRoute: Route = {
   querySchema: noQuerySchema,
   body: { [JSON_TYPE]: newMemberSchema },
   answers: CHANGED,
-  serve: async (exchange, parts) => {
+  serve: async (exchange, context) => {
     const { node } = checked(exchange.path, memberPathSchema);
-    await change(exchange, parts, { type: 'replace', node, address: await newAddress(exchange, parts) });
+    await change(exchange, context, { type: 'replace', node, address: await newAddress(exchange, context) });
   },
 };
 
@@ -67,26 +67,26 @@ const removeRoute: Route = {
   pathSchema: memberPathSchema,
   querySchema: noQuerySchema,
   answers: CHANGED,
-  serve: (exchange, parts) => {
+  serve: (exchange, context) => {
     const { node } = checked(exchange.path, memberPathSchema);
-    return change(exchange, parts, { type: 'remove', node });
+    return change(exchange, context, { type: 'remove', node });
   },
 };
 
 /** Shows and changes the members of the cluster. */
 export const memberRoutes: readonly Route[] = [showRoute, addRoute, replaceRoute, removeRoute];
 
-async function change(exchange: HttpExchange, { node }: DoorParts, wanted: MemberChange): Promise<void> {
+async function change(exchange: HttpExchange, { node }: RouteContext, wanted: MemberChange): Promise<void> {
   checked(exchange.query, noQuerySchema);
   exchange.answer(jsonAnswer(200, await memberApiOf(node).changeMembers(wanted)));
 }
 
-async function newAddress(exchange: HttpExchange, { bytes }: DoorParts): Promise<string> {
+async function newAddress(exchange: HttpExchange, { bytes }: RouteContext): Promise<string> {
   requireJson(exchange, 'a member');
   return parseBody(await readBody(exchange, bytes), newMemberSchema).address;
 }
 
-function memberApiOf({ memberApi }: DoorParts['node']): MemberApi {
+function memberApiOf({ memberApi }: RouteContext['node']): MemberApi {
   if (memberApi !== undefined) return memberApi;
   throw new RequestError(
     'BAD_COMMAND',

@@ -3,7 +3,7 @@ import type { MemberStatus, NodeInfo } from '../../api';
 import { PROBE_MS_MAX, READY_BEHIND_ENTRIES } from '../../limits/http';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
-import type { DoorParts, Route } from '../contract/Route';
+import type { RouteContext, Route } from '../contract/Route';
 import { livenessSchema, noQuerySchema, readinessSchema, readyQuerySchema } from '../contract/schemas';
 import { checked } from '../requests/requestBody';
 
@@ -21,7 +21,7 @@ export const liveRoute: Route = {
   },
   serve: async (exchange, { node }) => {
     const live = (await inTime(node.getDb().getState().getInfo())) !== null;
-    tell(exchange, live, { status: live ? 'live' : 'not live' });
+    sendResult(exchange, live, { status: live ? 'live' : 'not live' });
   },
 };
 
@@ -47,7 +47,7 @@ export const readyRoute: Route = {
     const { verbose } = checked(exchange.query, readyQuerySchema);
     const { checks, problem } = await readiness(node);
     const ready = checks.every(({ ok }) => ok);
-    tell(exchange, ready, {
+    sendResult(exchange, ready, {
       status: ready ? 'ready' : 'not ready',
       ...(verbose === undefined ? {} : { checks, problem }),
     });
@@ -55,7 +55,7 @@ export const readyRoute: Route = {
 };
 
 /** The checks of a node, and its problem if it has one. */
-async function readiness(node: DoorParts['node']): Promise<{ checks: Check[]; problem: string | null }> {
+async function readiness(node: RouteContext['node']): Promise<{ checks: Check[]; problem: string | null }> {
   const state = node.getDb().getState();
   const [info, members] = await Promise.all([inTime(state.getInfo()), inTime(state.getStatus())]);
   return { checks: readyChecks(info, members), problem: info?.problem ?? null };
@@ -74,12 +74,12 @@ export function readyChecks(info: NodeInfo | null, members: readonly MemberStatu
   ];
 }
 
-function tell(exchange: HttpExchange, well: boolean, content: object): void {
-  exchange.answer(jsonAnswer(well ? 200 : 503, content));
+function sendResult(exchange: HttpExchange, ok: boolean, content: object): void {
+  exchange.answer(jsonAnswer(ok ? 200 : 503, content));
 }
 
 /** The result of a call to the node; null if the call fails or takes too long. */
-function inTime<T>(told: Promise<T>): Promise<T | null> {
+function inTime<T>(call: Promise<T>): Promise<T | null> {
   const late = pause(PROBE_MS_MAX, null, { ref: false });
-  return Promise.race([told.catch(() => null), late]);
+  return Promise.race([call.catch(() => null), late]);
 }

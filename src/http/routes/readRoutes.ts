@@ -1,11 +1,11 @@
 import { entryHashHex, type Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
 import { HTTP_IDLE_MS, HTTP_PAGE_DEFAULT } from '../../limits/http';
-import { answerWithRoom, type HttpExchange } from '../answers/HttpExchange';
+import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
 import { NOT_STORED, revalidated, JSON_TYPE } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
 import type { HttpAnswer } from '../answers/problemAnswer';
-import type { DoorParts, Route } from '../contract/Route';
+import type { RouteContext, Route } from '../contract/Route';
 import {
   entryPathSchema,
   entrySchema,
@@ -34,7 +34,7 @@ export const entryRoute: Route = {
   },
   serve: (exchange, { node, readBytes }) => {
     const index = indexIn(exchange.path);
-    return answerWithRoom(exchange, readBytes, async () => {
+    return respondWithinBudget(exchange, readBytes, async () => {
       const entry = await node.storedLogs.get(index);
       if (entry === null)
         throw new RequestError('NOT_FOUND', `there is no log ${index} yet: /v1/info has the last index`);
@@ -74,25 +74,25 @@ export const logRoute: Route = {
     304: { description: 'The page is what the ETag names' },
   },
   isLive: ({ follow, wait = '0' }) => follow !== undefined || wait !== '0',
-  serve: async (exchange, parts) => {
+  serve: async (exchange, context) => {
     const { from = 1, limit, wait, follow, identity } = checked(exchange.query, readQuerySchema);
     if (follow !== undefined && (limit !== undefined || wait !== undefined))
       throw new RequestError('BAD_ARGUMENT', 'follow takes neither limit nor wait');
     const resumed = follow === undefined ? null : seenIn(exchange);
-    if (identity !== undefined) await checkIdentity(parts.node, identity);
+    if (identity !== undefined) await checkIdentity(context.node, identity);
     // A client that names the cluster of its position has seen the log before that position.
     const seen = resumed ?? (identity === undefined ? 0 : from - 1);
     if (follow === undefined)
-      await readPage(exchange, parts, { from, limit: limit ?? HTTP_PAGE_DEFAULT, wait, seen });
+      await readPage(exchange, context, { from, limit: limit ?? HTTP_PAGE_DEFAULT, wait, seen });
     else
-      await new FollowStream(exchange, parts, follow === 'sse' ? SSE : NDJSON).run(
+      await new FollowStream(exchange, context, follow === 'sse' ? SSE : NDJSON).run(
         resumed === null ? from : resumed + 1,
         seen,
       );
   },
 };
 
-interface PageQuestion {
+interface PageRequest {
   readonly from: number;
   readonly limit: number;
   readonly wait: number | undefined;
@@ -102,11 +102,11 @@ interface PageQuestion {
 
 async function readPage(
   exchange: HttpExchange,
-  { node, readBytes }: DoorParts,
-  { from, limit, wait, seen }: PageQuestion,
+  { node, readBytes }: RouteContext,
+  { from, limit, wait, seen }: PageRequest,
 ): Promise<void> {
   if (wait !== undefined && wait > 0 && !exchange.isHead) await committed(exchange, node, from, wait);
-  await answerWithRoom(exchange, readBytes, async (): Promise<HttpAnswer> => {
+  await respondWithinBudget(exchange, readBytes, async (): Promise<HttpAnswer> => {
     const { entries, next, upToDate } = await node.storedLogs.page({ from, limit });
     const last = entries.at(-1);
     if (last === undefined && seen > 0) await checkSeen(node, seen);
@@ -138,7 +138,7 @@ export function logsJson(entries: readonly Entry[], fields: string): JsonText {
  */
 async function committed(
   exchange: HttpExchange,
-  node: DoorParts['node'],
+  node: RouteContext['node'],
   from: number,
   seconds: number,
 ): Promise<void> {
@@ -150,7 +150,7 @@ async function committed(
   const timer = setTimeout(end, 1000 * seconds);
   // With HTTP/1.0, only the answer itself can show whether the client is gone. So the wait ends early for a client that
   // may be.
-  if (exchange.isHttp10) exchange.trial = end;
+  if (exchange.isHttp10) exchange.onProbe = end;
   try {
     await logs.next();
   } finally {

@@ -24,12 +24,12 @@ export const statusRoute: Route = {
   summary: 'A row a member: role, whether it is reachable, how far it is behind, its clock, its own door.',
   querySchema: noQuerySchema,
   answers: { 200: { description: 'As status at the prompt', content: { [JSON_TYPE]: statusSchema } } },
-  serve: async (exchange, { node, doors }) => {
+  serve: async (exchange, { node, memberUrls }) => {
     const state = node.getDb().getState();
     const [members, { level = 0 }] = await Promise.all([state.getStatus(), state.getInfo()]);
     exchange.answer(
       jsonAnswer(200, {
-        members: members.map((member) => ({ ...member, http: doors[member.node] ?? null })),
+        members: members.map((member) => ({ ...member, http: memberUrls[member.node] ?? null })),
         level,
       }),
     );

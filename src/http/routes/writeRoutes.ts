@@ -1,7 +1,7 @@
 import { etagOf, jsonAnswer, JSON_TYPE, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { StatusError } from '../answers/problemAnswer';
-import type { DoorParts, Route } from '../contract/Route';
+import type { RouteContext, Route } from '../contract/Route';
 import {
   answerLineSchema,
   appendLineSchema,
@@ -94,11 +94,12 @@ export const trimRoute: Route = {
   },
 };
 
-async function append(exchange: HttpExchange, parts: DoorParts): Promise<void> {
-  const { node, bytes } = parts;
+async function append(exchange: HttpExchange, context: RouteContext): Promise<void> {
+  const { node, bytes } = context;
   const { incoming } = exchange;
   refuseIgnored(incoming, exchange.query);
-  if (NDJSON_TYPES.includes(mediaType(incoming.headers['content-type']))) return appendLines(exchange, parts);
+  if (NDJSON_TYPES.includes(mediaType(incoming.headers['content-type'])))
+    return appendLines(exchange, context);
   requireJson(exchange, 'a log', `, or lines of them as ${NDJSON_TYPE}`);
   const preferences = preferencesOf(incoming.headers, false);
   const { nonce, options } = pushNameOf(withoutRepeats(incoming));
@@ -109,8 +110,8 @@ async function append(exchange: HttpExchange, parts: DoorParts): Promise<void> {
   exchange.answer(jsonAnswer(201, preferences.minimal ? { index, term, hash, createdAt } : entry, headers));
 }
 
-function appendLines(exchange: HttpExchange, parts: DoorParts): Promise<void> {
-  const { node } = parts;
+function appendLines(exchange: HttpExchange, context: RouteContext): Promise<void> {
+  const { node } = context;
   const preferences = preferencesOf(exchange.incoming.headers, node.orderedApi !== undefined);
   const headers = withoutRepeats(exchange.incoming);
   const allowed = preferences.ordered ? SHARED_HEADERS : [];
@@ -125,12 +126,12 @@ function appendLines(exchange: HttpExchange, parts: DoorParts): Promise<void> {
   const [session, since] = SHARED_HEADERS.map((name) => headerOf(headers, name));
   const api = (preferences.ordered ? node.orderedApi?.sequence() : undefined) ?? node.logApi;
   const request = { ...preferences, api, session, since, headers: headersOf(node, preferences) };
-  return new NdjsonAppends(exchange, parts, request).run();
+  return new NdjsonAppends(exchange, context, request).run();
 }
 
 /** The role lets a client find the leader. It also shows that the node knows the preferences. */
 function headersOf(
-  { orderedApi }: DoorParts['node'],
+  { orderedApi }: RouteContext['node'],
   preferences: Preferences,
 ): Readonly<Record<string, string>> {
   const applied = appliedHeader(preferences);

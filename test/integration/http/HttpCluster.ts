@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME, TOKENS_FILE_NAME } from '../../../src/config/httpConfig';
 import type { LogEntry } from '../../../src/entry/Entry';
-import { SCOPES, drawToken, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
+import { SCOPES, randomToken, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import { CALM, Cluster, type FileSettings } from '../cluster/Cluster';
 import type { NodeProcess } from '../cluster/NodeProcess';
 
@@ -20,7 +20,7 @@ export class HttpCluster {
    */
   static async calm(settings: FileSettings = {}, program?: readonly string[]): Promise<HttpCluster> {
     const cluster = await Cluster.createWithOwnKeys({}, { ...CALM, ...settings });
-    const http = new HttpCluster(cluster, drawToken());
+    const http = new HttpCluster(cluster, randomToken());
     const tokens = [{ sha256: hashToken(http.token).toString('hex'), scopes: SCOPES }];
     writeFileSync(join(cluster.configDirectory, TOKENS_FILE_NAME), formatTokenFile(tokens), { mode: 0o600 });
     for (const index of cluster.members.keys()) http.start(index, program);

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runToEnd } from '../../StartedProgram';
-import { OpenedDoor } from '../../unit/http/FakeHttpNode';
+import { TestServer } from '../../unit/http/FakeHttpNode';
 
 const MODULES = join(__dirname, '..', '..', '..', 'node_modules');
 
@@ -23,7 +23,7 @@ console.log(index, logs.map(({ log }) => log.value.value).join(), missing.error?
 `;
 
 test('a client that openapi-typescript and openapi-fetch make of the document compiles, appends and reads', async () => {
-  const opened = await OpenedDoor.open();
+  const opened = await TestServer.open();
   const directory = mkdtempSync(join(tmpdir(), 'mokka-generated-'));
   const at = (name: string) => join(directory, name);
   const run = (...args: string[]) => runToEnd([process.execPath, ...args]);
@@ -48,7 +48,7 @@ test('a client that openapi-typescript and openapi-fetch make of the document co
     );
     expect(made).toMatchObject({ status: 0 });
     expect(await run(join(MODULES, '.bin', 'tsc'), '-p', directory)).toMatchObject({ status: 0, stdout: '' });
-    expect(await run(at('program.js'), opened.door.address)).toMatchObject({
+    expect(await run(at('program.js'), opened.server.address)).toMatchObject({
       status: 0,
       stdout: '1 1 NOT_FOUND\n',
     });

@@ -5,7 +5,7 @@ import { request, type ClientRequest, type IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FOLLOW_COMMENT_MS, HTTP_WAIT_S_MAX } from '../../../src/limits/http';
-import { OpenedDoor } from '../../unit/http/FakeHttpNode';
+import { TestServer } from '../../unit/http/FakeHttpNode';
 import { unless } from '../cluster/disturbances';
 import { REPOSITORY } from '../cluster/NodeProcess';
 
@@ -21,14 +21,14 @@ test('our file waits longer than a node is silent', () => {
 const installed = spawnSync('nginx', ['-v']).status === 0;
 const behindNginx = unless(installed ? null : 'nginx is not installed');
 
-let opened: OpenedDoor;
+let opened: TestServer;
 let directory: string;
 let nginx: ChildProcess;
 beforeEach(async () => {
   if (!installed) return;
-  opened = await OpenedDoor.open();
+  opened = await TestServer.open();
   directory = mkdtempSync(join(tmpdir(), 'mokka-nginx-'));
-  const { host } = new URL(opened.door.address);
+  const { host } = new URL(opened.server.address);
   const ours = FILE.replace(/listen .*;/, `listen unix:${directory}/ours;`).replace(
     /127\.0\.0\.1:21\d\d/g,
     host,

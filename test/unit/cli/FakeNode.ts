@@ -3,12 +3,12 @@ import type { ClusterNode, MemberStatus, NodeInfo, PushOptions, Trimmed } from '
 import type { LogEntry } from '../../../src/entry/Entry';
 import { CALM_INFO } from '../calmInfo';
 
-/** A node that answers at once, or, while it is `holding`, when it is let go. */
+/** A node that answers at once, or, while it is `holding`, when it is released. */
 export class FakeNode implements ClusterNode {
   readonly entries: LogEntry[] = [];
-  /** What was called, in order: `push KEY`, `get INDEX`, `info`. */
+  /** The calls, in order: `push KEY`, `get INDEX`, `info`. */
   readonly calls: string[] = [];
-  /** What each push was made with. */
+  /** The options of each push. */
   readonly options: PushOptions[] = [];
   info: NodeInfo = CALM_INFO;
   status: readonly MemberStatus[] = [];
@@ -17,13 +17,13 @@ export class FakeNode implements ClusterNode {
   #holding = false;
   #held: (() => void)[] = [];
 
-  /** From now on calls wait for {@link letGo}. */
+  /** From now on calls wait for {@link release}. */
   hold(): void {
     this.#holding = true;
   }
 
   /** Answers the calls that wait, in this order of their numbers (all, oldest first, when none is given). */
-  letGo(order: readonly number[] = this.#held.map((_, at) => at)): void {
+  release(order: readonly number[] = this.#held.map((_, at) => at)): void {
     const held = this.#held;
     this.#held = held.filter((_, at) => !order.includes(at));
     for (const at of order) held[at]?.();
@@ -103,5 +103,5 @@ export class FakeNode implements ClusterNode {
   }
 }
 
-/** What a node without a leader throws. */
+/** The error of a node without a leader. */
 export const noLeader = (): RequestError => new RequestError('NO_LEADER', 'no leader was found: try again');

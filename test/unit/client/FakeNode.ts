@@ -4,17 +4,17 @@ import type { AddressInfo } from 'node:net';
 
 type Serve = (request: IncomingMessage, answer: ServerResponse, body: string) => void;
 
-/** What a fake node was asked for. */
-export interface Asked {
+/** A request that a fake node has received. */
+export interface ReceivedRequest {
   readonly method: string;
   readonly url: string;
   readonly headers: IncomingMessage['headers'];
   readonly body: string;
 }
 
-/** A server that answers as a test wants it to; the empty NDJSON request, by which since is asked for, by itself. */
+/** A server whose answers a test chooses. It answers the empty NDJSON request, which fetches a since, by itself. */
 export class FakeNode {
-  readonly asked: Asked[] = [];
+  readonly requests: ReceivedRequest[] = [];
 
   private constructor(
     private readonly server: Server,
@@ -35,7 +35,7 @@ export class FakeNode {
           return;
         }
         const { method = '', url = '', headers } = request;
-        node.asked.push({ method, url, headers, body });
+        node.requests.push({ method, url, headers, body });
         serve(request, answer, body);
       });
     });
@@ -48,7 +48,7 @@ export class FakeNode {
   }
 }
 
-/** The log with an index, as a node tells it. */
+/** The log with an index, as a node sends it. */
 export function entry(index: number): object {
   const log = { key: 'key', value: { value: `value ${index}`, nonce: index } };
   return { index, term: 1, hash: 'ab'.repeat(32), createdAt: 1795797269912, log };
@@ -60,8 +60,8 @@ export function refuse(answer: ServerResponse, status: number, code: string, mor
   answer.end(JSON.stringify({ code, detail: `${code} it is`, status, ...more }));
 }
 
-/** Answers with what was done. */
-export function tell(answer: ServerResponse, status: number, content: object): void {
+/** Answers with a result. */
+export function respond(answer: ServerResponse, status: number, content: object): void {
   answer.writeHead(status, { 'content-type': 'application/json', 'mokka-since': 'mark-2' });
   answer.end(JSON.stringify(content));
 }

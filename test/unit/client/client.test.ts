@@ -14,7 +14,7 @@ import {
   TrimmedError,
 } from '../../../src/client';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
-import { entry, FakeNode, refuse, tell } from './FakeNode';
+import { entry, FakeNode, refuse, respond } from './FakeNode';
 
 afterEach(stopFakes);
 
@@ -25,23 +25,27 @@ const cutAfterSending: typeof fetch = () =>
   );
 
 test('the client’s types accept the entries, info and error codes of a node', () => {
-  const told = (value: CoreEntry): LogEntry => value;
+  const log = (value: CoreEntry): LogEntry => value;
   const info = (value: CoreInfo): NodeInfo => value;
   const code = (value: CoreCode): RequestErrorCode => value;
   const codeBack = (value: RequestErrorCode): CoreCode => value;
-  expect([told, info, code, codeBack]).toHaveLength(4);
+  expect([log, info, code, codeBack]).toHaveLength(4);
 });
 
 describe('a key', () => {
   test('is percent-encoded in the paths of latest and history', async () => {
-    const node = await fake((asked, answer) =>
-      tell(answer, 200, asked.url?.includes('/log?') === true ? { logs: [entry(7)], next: 7 } : entry(9)),
+    const node = await fake((request, answer) =>
+      respond(
+        answer,
+        200,
+        request.url?.includes('/log?') === true ? { logs: [entry(7)], next: 7 } : entry(9),
+      ),
     );
     const log = clientOf([node]);
     expect((await log.latest('a/b ключ?'))?.index).toBe(9);
     expect(await log.history('a/b')).toEqual({ logs: [entry(7)], next: 7 });
     await log.history('a', { limit: 3, before: 7 });
-    expect(node.asked.map(({ url }) => url)).toEqual([
+    expect(node.requests.map(({ url }) => url)).toEqual([
       `/v1/keys/${encodeURIComponent('a/b ключ?')}`,
       '/v1/keys/a%2Fb/log?limit=100',
       '/v1/keys/a/log?limit=3&before=7',
@@ -51,35 +55,35 @@ describe('a key', () => {
   test.each(['', '.', '..', '\ud800'])(
     '%p is refused by latest and history, without a request',
     async (key) => {
-      const node = await fake((_, answer) => tell(answer, 200, entry(9)));
+      const node = await fake((_, answer) => respond(answer, 200, entry(9)));
       const log = clientOf([node]);
       expect(await errorOf(log.latest(key))).toMatchObject({ code: 'BAD_ARGUMENT' });
       expect(await errorOf(log.history(key))).toMatchObject({ code: 'BAD_ARGUMENT' });
-      expect(node.asked).toEqual([]);
+      expect(node.requests).toEqual([]);
     },
   );
 
   test('without a log makes latest return null', async () => {
     const problem = { code: 'NOT_FOUND', detail: 'there is no log of this key yet', status: 404 };
-    const node = await fake((_, answer) => tell(answer, 404, problem));
+    const node = await fake((_, answer) => respond(answer, 404, problem));
     expect(await clientOf([node]).latest('none')).toBeNull();
   });
 
   test('has its ifKeyLast sent as Mokka-If-Key-Last', async () => {
-    const node = await fake((_, answer) => tell(answer, 201, entry(42)));
+    const node = await fake((_, answer) => respond(answer, 201, entry(42)));
     await clientOf([node]).append('order', 'b', { ifKeyLast: 41 });
-    expect(node.asked[0]?.headers).toMatchObject({ 'mokka-if-key-last': '41' });
+    expect(node.requests[0]?.headers).toMatchObject({ 'mokka-if-key-last': '41' });
   });
 });
 
 describe('append', () => {
   test('sends the token, its session, a new nonce, since and the condition', async () => {
-    const node = await fake((_, answer) => tell(answer, 201, entry(42)));
+    const node = await fake((_, answer) => respond(answer, 201, entry(42)));
     const log = clientOf([node]);
     expect((await log.append('order', '{"a":1}', { ifLast: 41 })).index).toBe(42);
     await log.append('order', 'b');
-    const [first, second] = node.asked.map(({ headers }) => headers);
-    expect(JSON.parse(node.asked[0]?.body ?? '')).toEqual({ key: 'order', value: '{"a":1}' });
+    const [first, second] = node.requests.map(({ headers }) => headers);
+    expect(JSON.parse(node.requests[0]?.body ?? '')).toEqual({ key: 'order', value: '{"a":1}' });
     expect(first).toMatchObject({
       authorization: 'Bearer secret',
       'content-type': 'application/json',
@@ -99,17 +103,17 @@ describe('append', () => {
       (answer) => refuse(answer, 504, 'UNKNOWN_OUTCOME'),
       (answer) => answer.destroy(),
       (answer) => answer.writeHead(502).end('<h1>Bad gateway</h1>'),
-      (answer) => tell(answer, 201, entry(7)),
+      (answer) => respond(answer, 201, entry(7)),
     );
     const both = [await fake(serve), await fake(serve)];
     expect((await clientOf(both).append('key', 'value')).index).toBe(7);
-    const tries = both.flatMap(({ asked }) => asked);
+    const tries = both.flatMap(({ requests }) => requests);
     const names = tries.map(({ headers }) =>
       ['mokka-session', 'mokka-nonce', 'mokka-since'].map((name) => headers[name]).join(),
     );
     expect(tries).toHaveLength(5);
     expect(new Set(names).size).toBe(1);
-    for (const { asked } of both) expect(asked.length).toBeGreaterThan(1);
+    for (const { requests } of both) expect(requests.length).toBeGreaterThan(1);
   });
 
   test('renews its since for a retry only while no try can have stored it', async () => {
@@ -119,10 +123,11 @@ describe('append', () => {
       (_, answer) => {
         const [status, code] = codes.shift() ?? [201, ''];
         answer.setHeader('mokka-since', `mark of try ${++marks}`);
-        if (status === 201) tell(answer, status, entry(marks));
+        if (status === 201) respond(answer, status, entry(marks));
         else refuse(answer, status, code);
       };
-    const sinces = ({ asked }: FakeNode): unknown[] => asked.map(({ headers }) => headers['mokka-since']);
+    const sinces = ({ requests }: FakeNode): unknown[] =>
+      requests.map(({ headers }) => headers['mokka-since']);
     const refused = await fake(serve([503, 'NO_LEADER'], [503, 'BUSY']));
     await clientOf([refused]).append('key', 'value');
     expect(sinces(refused)).toEqual(['mark-1', 'mark of try 1', 'mark of try 2']);
@@ -152,7 +157,7 @@ describe('append', () => {
   ])('is not retried after %i', async (status, code) => {
     const node = await fake((_, answer) => refuse(answer, status, code));
     expect(await errorOf(clientOf([node]).append('key', 'value'))).toMatchObject({ code });
-    expect(node.asked).toHaveLength(1);
+    expect(node.requests).toHaveLength(1);
   });
 
   test('throws a ConditionFailedError with the last index for 412', async () => {
@@ -187,10 +192,10 @@ describe('append', () => {
     );
     const gone = await fake(() => undefined);
     gone.stop();
-    const asked = [busy, lost, gone].map((node) =>
+    const request = [busy, lost, gone].map((node) =>
       errorOf(clientOf([node], { deadline: 3000 }).append('key', 'value')),
     );
-    expect((await Promise.all(asked)).map(({ code }) => code)).toEqual([
+    expect((await Promise.all(request)).map(({ code }) => code)).toEqual([
       'NO_LEADER',
       'UNKNOWN_OUTCOME',
       'NODE_UNREACHABLE',
@@ -200,17 +205,17 @@ describe('append', () => {
 
   test('moves on to the next node when one is silent', async () => {
     const silent = await fake(() => undefined);
-    const well = await fake((_, answer) => tell(answer, 201, entry(1)));
+    const well = await fake((_, answer) => respond(answer, 201, entry(1)));
     const cut = await fake((_, answer) => void answer.writeHead(201).write('{'));
     // It begins with the first.
     const random = jest.spyOn(Math, 'random').mockReturnValue(0);
     for (const dead of [silent, cut]) {
       const log = clientOf([dead, well], { idle: 200 });
       expect((await log.append('key', 'value')).index).toBe(1);
-      expect(dead.asked).toHaveLength(1);
+      expect(dead.requests).toHaveLength(1);
       // It stays with the one that answered.
       await log.append('key', 'value');
-      expect(dead.asked).toHaveLength(1);
+      expect(dead.requests).toHaveLength(1);
     }
     random.mockRestore();
   });
@@ -222,36 +227,37 @@ describe('append', () => {
     const reason = new Error('enough');
     const both = [log.append('a', '', { signal: stop.signal }), log.append('b', '', { signal: stop.signal })];
     stop.abort(reason);
-    for (const asked of both) await expect(asked).rejects.toBe(reason);
+    for (const request of both) await expect(request).rejects.toBe(reason);
     await expect(log.append('c', '', { signal: stop.signal })).rejects.toBe(reason);
   });
 
   test('as many reads as underWay are in flight, and no more', async () => {
     const held: ServerResponse[] = [];
-    let told: () => void = () => undefined;
+    let onRequest: () => void = () => undefined;
     const node = await fake((_, answer) => {
       held.push(answer);
-      told();
+      onRequest();
     });
     const log = clientOf([node], { underWay: 2 });
     const all = [1, 2, 3, 4, 5].map((index) => log.get(index));
     let most = 0;
     for (let answered = 0; answered < all.length; answered++) {
-      while (held.length < Math.min(2, all.length - answered)) await new Promise<void>((go) => (told = go));
+      while (held.length < Math.min(2, all.length - answered))
+        await new Promise<void>((go) => (onRequest = go));
       most = Math.max(most, held.length);
       const answer = held.shift();
-      if (answer !== undefined) tell(answer, 201, entry(answered + 1));
+      if (answer !== undefined) respond(answer, 201, entry(answered + 1));
     }
     await Promise.all(all);
     expect(most).toBe(2);
   });
 
   test('in a named session sends the hash of the name, and requires nonce and since', async () => {
-    const node = await fake((_, answer) => tell(answer, 201, entry(1)));
+    const node = await fake((_, answer) => respond(answer, 201, entry(1)));
     const log = clientOf([node], { session: 'billing' });
     const since = await log.since();
     await log.append('key', 'value', { nonce: 17, since });
-    expect(node.asked[0]?.headers).toMatchObject({
+    expect(node.requests[0]?.headers).toMatchObject({
       'mokka-session': createHash('sha256').update('billing').digest('hex').slice(0, 16),
       'mokka-nonce': '17',
       'mokka-since': 'mark-1',
@@ -267,7 +273,7 @@ describe('append', () => {
 describe('reads', () => {
   test('get returns null for NOT_FOUND', async () => {
     const node = await fake(({ url }, answer) =>
-      url === '/v1/log/1' ? tell(answer, 200, entry(1)) : refuse(answer, 404, 'NOT_FOUND'),
+      url === '/v1/log/1' ? respond(answer, 200, entry(1)) : refuse(answer, 404, 'NOT_FOUND'),
     );
     const log = clientOf([node]);
     expect(await log.get(1)).toEqual(entry(1));
@@ -277,12 +283,12 @@ describe('reads', () => {
   test('entries and info request their paths, and return the content', async () => {
     const page = { logs: [entry(5)], next: 6 };
     const node = await fake(({ url }, answer) =>
-      tell(answer, 200, url === '/v1/info' ? { committedIndex: 9 } : page),
+      respond(answer, 200, url === '/v1/info' ? { committedIndex: 9 } : page),
     );
     const log = clientOf([node]);
     expect(await log.entries({ from: 5, limit: 1 })).toEqual({ ...page, upToDate: false });
     expect((await log.info()).committedIndex).toBe(9);
-    expect(node.asked.map(({ url }) => url)).toEqual(['/v1/log?from=5&limit=1', '/v1/info']);
+    expect(node.requests.map(({ url }) => url)).toEqual(['/v1/log?from=5&limit=1', '/v1/info']);
   });
 
   test('a 404 from a server that is no node fails at once with BAD_ARGUMENT', async () => {
@@ -330,7 +336,7 @@ describe('follow', () => {
       ),
     );
     expect(await take(clientOf([node]), 5, { from: 3 })).toEqual([3, 4, 5, 6, 7]);
-    const from = node.asked.map(({ url }) => Number(/from=(\d+)/.exec(url)?.[1]));
+    const from = node.requests.map(({ url }) => Number(/from=(\d+)/.exec(url)?.[1]));
     expect(from).toEqual([3, 5, 5, 6, 7, 7, 7]);
   });
 
@@ -349,21 +355,21 @@ describe('follow', () => {
       ),
     );
     expect(await take(clientOf([silent], { idle: 400 }), 2)).toEqual([1, 2]);
-    expect(silent.asked).toHaveLength(2);
+    expect(silent.requests).toHaveLength(2);
   });
 
   test('decodes characters that are split between chunks', async () => {
-    const told = { ...entry(1), log: { key: 'ключ', value: { value: '🙂\u2028', nonce: 1 } } };
+    const sent = { ...entry(1), log: { key: 'ключ', value: { value: '🙂\u2028', nonce: 1 } } };
     const node = await fake((_, answer) => {
       answer.writeHead(200);
-      const bytes = Buffer.from(`\n${JSON.stringify(told)}\n`);
+      const bytes = Buffer.from(`\n${JSON.stringify(sent)}\n`);
       const send = (at: number): void => {
         if (at < bytes.length) answer.write(bytes.subarray(at, at + 1), () => setImmediate(send, at + 1));
       };
       send(0);
     });
     for await (const seen of clientOf([node]).follow()) {
-      expect(seen).toEqual(told);
+      expect(seen).toEqual(sent);
       break;
     }
   });

@@ -21,9 +21,9 @@ export function clientOf(endpoints: readonly FakeNode[], options: Partial<Connec
   return connect({ endpoints: endpoints.map(({ url }) => url), token: 'secret', ...options });
 }
 
-/** What a call is rejected with. */
-export async function errorOf(asked: Promise<unknown>): Promise<RequestError> {
-  const thrown = await asked.then(
+/** The error of a call that is rejected. */
+export async function errorOf(request: Promise<unknown>): Promise<RequestError> {
+  const thrown = await request.then(
     () => null,
     (error: unknown) => error,
   );

@@ -1,7 +1,7 @@
 import { connect, type LogClient } from '../../../src/client';
 import { lineNameOf, pushNameOf } from '../../../src/http/requests/pushHeaders';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
-import { entry, refuse, tell } from './FakeNode';
+import { entry, refuse, respond } from './FakeNode';
 
 afterEach(stopFakes);
 
@@ -9,7 +9,7 @@ afterEach(stopFakes);
 type Untyped = Record<keyof LogClient, (...args: unknown[]) => Promise<unknown> & AsyncGenerator>;
 
 async function untyped() {
-  const node = await fake((_, answer) => tell(answer, 200, { ...entry(1), logs: [], next: 1 }));
+  const node = await fake((_, answer) => respond(answer, 200, { ...entry(1), logs: [], next: 1 }));
   return { node, log: clientOf([node]) as unknown as Untyped };
 }
 
@@ -49,7 +49,7 @@ test.each<[keyof LogClient, unknown[], string]>([
   const { node, log } = await untyped();
   const error = await errorOf(call === 'follow' ? log.follow(...args).next() : log[call](...args));
   expect([error.code, error.message]).toEqual(['BAD_ARGUMENT', expect.stringContaining(words)]);
-  expect(node.asked).toEqual([]);
+  expect(node.requests).toEqual([]);
 });
 
 test.each<[keyof LogClient, unknown[]]>([
@@ -66,14 +66,17 @@ test.each<[keyof LogClient, unknown[]]>([
 ])('%s with harmless arguments of earlier programs works: case %#', async (call, args) => {
   const { node, log } = await untyped();
   await log[call](...args);
-  expect(node.asked).toHaveLength(1);
+  expect(node.requests).toHaveLength(1);
 });
 
 test('connect takes one text as endpoints, and a token with a line end', async () => {
-  const node = await fake((_, answer) => tell(answer, 200, entry(1)));
+  const node = await fake((_, answer) => respond(answer, 200, entry(1)));
   for (const endpoints of [node.url, `${node.url}, ${node.url}`])
     await connect({ endpoints, token: 'secret\n' }).get(1);
-  expect(node.asked.map(({ headers }) => headers.authorization)).toEqual(['Bearer secret', 'Bearer secret']);
+  expect(node.requests.map(({ headers }) => headers.authorization)).toEqual([
+    'Bearer secret',
+    'Bearer secret',
+  ]);
 });
 
 test.each([
@@ -111,31 +114,31 @@ test.each([
 });
 
 test('a redirect is followed, and the token does not reach another origin', async () => {
-  const other = await fake((_, answer) => tell(answer, 200, entry(2)));
+  const other = await fake((_, answer) => respond(answer, 200, entry(2)));
   const node = await fake(({ url }, answer) => {
-    if (url === '/moved') tell(answer, 200, entry(1));
+    if (url === '/moved') respond(answer, 200, entry(1));
     else answer.writeHead(307, { location: url === '/v1/log/1' ? '/moved' : other.url }).end();
   });
   const log = clientOf([node]);
   expect([await log.get(1), await log.get(2)]).toEqual([entry(1), entry(2)]);
-  expect(other.asked.map(({ headers }) => headers.authorization)).toEqual([undefined]);
+  expect(other.requests.map(({ headers }) => headers.authorization)).toEqual([undefined]);
 });
 
 test('under Node.js the client does not call fetch', async () => {
-  const node = await fake((_, answer) => tell(answer, 201, entry(1)));
+  const node = await fake((_, answer) => respond(answer, 201, entry(1)));
   const fetched = jest.spyOn(globalThis, 'fetch');
   await clientOf([node]).append('k', 'ü');
   expect(fetched.mock.calls.length > 0).toBe(!('getBuiltinModule' in process));
-  expect(node.asked[0]?.body).toBe('{"key":"k","value":"ü"}');
+  expect(node.requests[0]?.body).toBe('{"key":"k","value":"ü"}');
   fetched.mockRestore();
 });
 
 test.each(['a1', 'é🙂', '"é"'])(
   'the idempotency key %s names the same push alone as in a line, by headers in ASCII',
   async (idempotencyKey) => {
-    const node = await fake((_, answer) => tell(answer, 201, entry(1)));
+    const node = await fake((_, answer) => respond(answer, 201, entry(1)));
     await clientOf([node]).append('k', 'v', { idempotencyKey });
-    const headers = node.asked[0]?.headers ?? {};
+    const headers = node.requests[0]?.headers ?? {};
     expect(pushNameOf(headers)).toEqual(lineNameOf({ idempotencyKey, since: 'mark-1' }, {}));
     expect(JSON.stringify(headers)).toMatch(/^[ -~]*$/);
   },

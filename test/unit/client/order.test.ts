@@ -148,15 +148,15 @@ describe('append', () => {
   });
 
   test('goes to the leader among the endpoints, once a follower has answered', async () => {
-    const asked: string[] = [];
+    const request: string[] = [];
     const fetch = (url: string, init: RequestInit) => {
-      if (init.body !== '') asked.push(new URL(url).origin);
+      if (init.body !== '') request.push(new URL(url).origin);
       return cluster.fetch(url, init);
     };
     const { cluster, log } = setUp(1, 0, { fetch });
     cluster.leader = 2;
     for (const value of values(3)) await ended(log.append('k', value));
-    expect([asked[0], asked[2]]).toEqual([ENDPOINTS[0], ENDPOINTS[2]]);
+    expect([request[0], request[2]]).toEqual([ENDPOINTS[0], ENDPOINTS[2]]);
   });
 
   test.each([

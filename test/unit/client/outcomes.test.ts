@@ -1,9 +1,9 @@
 import type { ServerResponse } from 'node:http';
 import { connect, type AppendOptions } from '../../../src/client';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
-import { entry, refuse, tell } from './FakeNode';
+import { entry, refuse, respond } from './FakeNode';
 
-/** What an append ends with: a success, "nothing was stored", or UNKNOWN_OUTCOME. */
+/** The outcomes of an append: a success, "nothing was stored", or UNKNOWN_OUTCOME. */
 
 afterEach(stopFakes);
 
@@ -33,7 +33,7 @@ describe('after a try whose outcome is not known', () => {
       const error = await errorOf(clientOf([node]).append('key', 'value'));
       expect(error).toMatchObject({ code: 'UNKNOWN_OUTCOME', cause: { code } });
       expect(error.message).toContain('look for it in the log');
-      expect(node.asked).toHaveLength(2);
+      expect(node.requests).toHaveLength(2);
     }
   });
 
@@ -51,9 +51,11 @@ describe('after a try whose outcome is not known', () => {
     ['may yet begin there', { ifKeyLast: 41 }, 410, 'TRIMMED', { floor: 40 }, 'UNKNOWN_OUTCOME'],
   ])(
     'a failed condition is final only if the log has passed its index: the log %s',
-    async (_, options, status, code, numbers, told) => {
+    async (_, options, status, code, numbers, expected) => {
       const node = await fake(inOrder(cut, (answer) => refuse(answer, status, code, numbers)));
-      expect(await errorOf(clientOf([node]).append('key', 'value', options))).toMatchObject({ code: told });
+      expect(await errorOf(clientOf([node]).append('key', 'value', options))).toMatchObject({
+        code: expected,
+      });
     },
   );
 
@@ -132,8 +134,8 @@ describe('a since that is too old', () => {
   test('fails the append with STALE_NONCE if the caller gave it', async () => {
     const { fetch, sinces } = clusterWith(() => true);
     const log = connect({ endpoints: ['http://well'], fetch, session: 'billing' });
-    const asked = log.append('key', 'value', { nonce: 1, since: sinceOf(5) });
-    expect(await errorOf(asked)).toMatchObject({ code: 'STALE_NONCE' });
+    const request = log.append('key', 'value', { nonce: 1, since: sinceOf(5) });
+    expect(await errorOf(request)).toMatchObject({ code: 'STALE_NONCE' });
     expect(sinces).toEqual([sinceOf(5)]);
   });
 });
@@ -141,7 +143,7 @@ describe('a since that is too old', () => {
 test('an append that no node accepted does not fail with UNKNOWN_OUTCOME', async () => {
   const random = jest.spyOn(Math, 'random').mockReturnValue(0.999);
   const busy = await fake((_, answer) => refuse(answer, 503, 'BUSY'));
-  const well = await fake((_, answer) => tell(answer, 201, entry(1)));
+  const well = await fake((_, answer) => respond(answer, 201, entry(1)));
   well.stop();
   const log = clientOf([busy, well], { deadline: 1000 });
   expect((await errorOf(log.append('key', 'value'))).code).not.toBe('UNKNOWN_OUTCOME');

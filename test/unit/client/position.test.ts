@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { connect, type FollowOptions, type LogClient } from '../../../src/client';
 import { clientOf, errorOf, fake, stopFakes } from './clientFixture';
-import { refuse, tell, type FakeNode } from './FakeNode';
+import { refuse, respond, type FakeNode } from './FakeNode';
 
 /** A follower's position is one of a cluster: after a restore the logs before it may be others. */
 
@@ -13,7 +13,7 @@ const RESTORED = 'cd'.repeat(16);
 /** A node whose log can be replaced, as by a restore. */
 class Restorable {
   private readonly followers = new Set<ServerResponse>();
-  /** What stands in the log, in order. */
+  /** The values in the log, in order. */
   private logs: string[] = [];
   /** Which cluster it says it is; null: it does not. */
   identity: string | null = FIRST;
@@ -38,7 +38,7 @@ class Restorable {
     if (Number.isNaN(from)) {
       const index = Number(url.split('/').at(-1));
       if (index > this.logs.length) refuse(answer, 404, 'NOT_FOUND');
-      else tell(answer, 200, this.entryAt(index));
+      else respond(answer, 200, this.entryAt(index));
       return;
     }
     answer.writeHead(200, this.identity === null ? {} : { 'mokka-since': `${this.identity}-7` });
@@ -91,7 +91,7 @@ test('a follower that names its cluster waits for a node that knows its own', as
   const [node, served] = await Restorable.start([]);
   node.identity = null;
   const following = follow(clientOf([served]), { from: 2, identity: FIRST }, 0);
-  while (served.asked.length < 2) await new Promise(setImmediate);
+  while (served.requests.length < 2) await new Promise(setImmediate);
   node.restore(FIRST, ['one', 'end']);
   expect(await following).toEqual(['end']);
 });
@@ -122,14 +122,14 @@ test('a follower that reconnects sends its last index as Last-Event-ID', async (
   const [node, served] = await Restorable.start(logsTo(3));
   const restored = [...logsTo(3), 'end'];
   await follow(clientOf([served]), { from: 2 }, 2, () => node.restore(FIRST, restored));
-  expect(served.asked.map(({ headers }) => headers['last-event-id'])).toEqual([undefined, '3']);
+  expect(served.requests.map(({ headers }) => headers['last-event-id'])).toEqual([undefined, '3']);
 });
 
 test('entries sends the given identity, and throws POSITION_FOREIGN from the node', async () => {
   const node = await fake((_, answer) => refuse(answer, 409, 'POSITION_FOREIGN'));
-  const asked = clientOf([node]).entries({ from: 5, identity: FIRST });
-  expect(await errorOf(asked)).toMatchObject({ code: 'POSITION_FOREIGN' });
-  expect(node.asked[0]?.url).toContain(`&identity=${FIRST}`);
+  const request = clientOf([node]).entries({ from: 5, identity: FIRST });
+  expect(await errorOf(request)).toMatchObject({ code: 'POSITION_FOREIGN' });
+  expect(node.requests[0]?.url).toContain(`&identity=${FIRST}`);
 });
 
 test('a read makes a browser revalidate its cached answer', async () => {

@@ -4,18 +4,18 @@ import {
   CLIENT_STREAM_LENGTH_MAX,
   CLIENT_STREAM_MS_MAX,
 } from '../../../src/client/clientLimits';
-import { OpenedDoor } from '../http/FakeHttpNode';
+import { TestServer } from '../http/FakeHttpNode';
 import { fake, stopFakes } from './clientFixture';
 import { entry } from './FakeNode';
 
 /** Appends that follow each other without a pause share a request. Before Node.js 20.16 the client cannot do that. */
 
-let opened: OpenedDoor;
+let opened: TestServer;
 /** The number of pushes in each ordered request. */
 let streams: number[];
 let now: number;
 beforeEach(async () => {
-  opened = await OpenedDoor.open();
+  opened = await TestServer.open();
   streams = [];
   now = performance.now();
   jest.spyOn(performance, 'now').mockImplementation(() => now);
@@ -41,7 +41,7 @@ const withStreams = 'getBuiltinModule' in process ? describe : describe.skip;
 
 /** Appends until one has gone in a stream, and continues without a pause. */
 async function inStream(more: (log: ReturnType<typeof connect>) => Promise<unknown>): Promise<void> {
-  const log = connect({ endpoints: opened.door.address, token: 'token-of-admin' });
+  const log = connect({ endpoints: opened.server.address, token: 'token-of-admin' });
   while (streams.length === 0) await log.append('k', 'v');
   await more(log);
 }
@@ -104,7 +104,7 @@ withStreams('a stream of appends', () => {
     );
     const log = connect({ endpoints: node.url });
     for (let at = 0; at < 5 * CLIENT_STREAM_AFTER_BATCHES; at++) await log.append('k', 'v');
-    expect(new Set(node.asked.map(({ headers }) => headers['content-type']))).toEqual(
+    expect(new Set(node.requests.map(({ headers }) => headers['content-type']))).toEqual(
       new Set(['application/json']),
     );
   });

@@ -1,15 +1,15 @@
 import type { ServerResponse } from 'node:http';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
-import { refuse, tell } from './FakeNode';
+import { refuse, respond } from './FakeNode';
 
 afterEach(stopFakes);
 
 describe('trim', () => {
   test('sends its index, and returns the floor', async () => {
-    const node = await fake((_, answer) => tell(answer, 200, { floor: 17 }));
+    const node = await fake((_, answer) => respond(answer, 200, { floor: 17 }));
     expect(await clientOf([node]).trim(17)).toEqual({ floor: 17 });
     const headers = { authorization: 'Bearer secret', 'content-type': 'application/json' };
-    expect(node.asked).toMatchObject([{ method: 'POST', url: '/v1/trim', body: '{"index":17}', headers }]);
+    expect(node.requests).toMatchObject([{ method: 'POST', url: '/v1/trim', body: '{"index":17}', headers }]);
   });
 
   test('is retried after 503, 504 and a cut connection, at any node', async () => {
@@ -17,18 +17,18 @@ describe('trim', () => {
       (answer) => refuse(answer, 503, 'NO_LEADER'),
       (answer) => refuse(answer, 504, 'UNKNOWN_OUTCOME'),
       (answer) => answer.destroy(),
-      (answer) => tell(answer, 200, { floor: 20 }),
+      (answer) => respond(answer, 200, { floor: 20 }),
     );
     const both = [await fake(serve), await fake(serve)];
     expect(await clientOf(both).trim(17)).toEqual({ floor: 20 });
-    const bodies = both.flatMap(({ asked }) => asked.map(({ body }) => body));
+    const bodies = both.flatMap(({ requests }) => requests.map(({ body }) => body));
     expect(bodies).toEqual(Array.from({ length: 4 }, () => '{"index":17}'));
   });
 
   test('is not retried after a refusal', async () => {
     const node = await fake((_, answer) => refuse(answer, 403, 'FORBIDDEN'));
     expect(await errorOf(clientOf([node]).trim(17))).toMatchObject({ code: 'FORBIDDEN' });
-    expect(node.asked).toHaveLength(1);
+    expect(node.requests).toHaveLength(1);
   });
 
   test('beyond the log fails with NOT_FOUND, or with UNKNOWN_OUTCOME after a lost try', async () => {
@@ -51,8 +51,8 @@ describe('trim', () => {
         (answer) => refuse(answer, 503, 'NO_LEADER'),
       ),
     );
-    const asked = [busy, lost].map((node) => errorOf(clientOf([node], { deadline: 3000 }).trim(17)));
-    const [refused, unknown] = await Promise.all(asked);
+    const request = [busy, lost].map((node) => errorOf(clientOf([node], { deadline: 3000 }).trim(17)));
+    const [refused, unknown] = await Promise.all(request);
     expect(refused).toMatchObject({ code: 'NO_LEADER' });
     expect(unknown).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
     expect(unknown?.message).toContain('an earlier try may have trimmed the log');

@@ -35,9 +35,9 @@ import { CALM_INFO } from '../calmInfo';
 export class FakeHttpNode implements HttpNode {
   readonly stored: Entry[] = [];
   readonly pushes: { key: string; options: PushOptions }[] = [];
-  /** How many have asked to follow. */
+  /** The number of calls of `follow`. */
   follows = 0;
-  /** What the next pushes are refused with. */
+  /** The code with which the next pushes are refused. */
   fails: RequestErrorCode | null = null;
   /** While set, pushes wait for it. */
   held: Promise<void> | null = null;
@@ -52,7 +52,7 @@ export class FakeHttpNode implements HttpNode {
   };
   memberApi?: MemberApi;
   orderedApi?: NonNullable<HttpNode['orderedApi']>;
-  /** Index of the last log that is forgotten. */
+  /** Index of the last trimmed log. */
   floor = 0;
   private readonly known = new Map<string, LogEntry>();
   private readonly followers = new Subscriptions({
@@ -64,7 +64,7 @@ export class FakeHttpNode implements HttpNode {
     },
   });
 
-  /** Tells what it was asked to forget. */
+  /** Returns the index as the floor, and trims nothing. */
   readonly trim = (index: number): Promise<Trimmed> => Promise.resolve({ floor: index });
 
   readonly logApi = {
@@ -104,9 +104,9 @@ export class FakeHttpNode implements HttpNode {
     return toLogEntry(entry);
   }
 
-  /** Takes all places for readers but this many. */
-  leavePlaces(count: number): void {
-    for (let place = count; place < FOLLOWERS_MAX; place++) this.followers.reserve();
+  /** Takes all slots for readers but this many. */
+  leaveSlots(count: number): void {
+    for (let slot = count; slot < FOLLOWERS_MAX; slot++) this.followers.reserve();
   }
 
   private checkFloor(index: number): void {
@@ -121,8 +121,8 @@ export class FakeHttpNode implements HttpNode {
     return {
       getEntry: () => ({
         get: (index) => Promise.resolve(this.log[index - 1] ?? null),
-        latest: () => Promise.reject(new Error('the door asks for stored logs')),
-        history: () => Promise.reject(new Error('the door asks for stored logs')),
+        latest: () => Promise.reject(new Error('the server must use storedLogs')),
+        history: () => Promise.reject(new Error('the server must use storedLogs')),
       }),
       getState: () => ({
         getInfo: () => Promise.resolve(this.info),
@@ -165,31 +165,31 @@ export class FakeHttpNode implements HttpNode {
   };
 }
 
-/** A door of its own for a fake node, with a token for each scope, whose text is `token-of-` and the scope. */
-export class OpenedDoor {
+/** An HTTP server for a fake node, with a token for each scope, whose text is `token-of-` and the scope. */
+export class TestServer {
   private constructor(
     readonly node: FakeHttpNode,
-    readonly door: OpenHttp,
+    readonly server: OpenHttp,
     readonly directory: string,
     readonly tokensFile: string,
   ) {}
 
-  static async open(settings: Partial<HttpSettings> = {}, options: HttpOptions = {}): Promise<OpenedDoor> {
+  static async open(settings: Partial<HttpSettings> = {}, options: HttpOptions = {}): Promise<TestServer> {
     const node = new FakeHttpNode();
     const directory = mkdtempSync(join(tmpdir(), 'mokka-http-'));
     const tokensFile = join(directory, 'tokens.json');
     writeTokens(tokensFile, ['read', 'append', 'admin']);
-    const door = await openHttp(node, { port: 0, tokensFile, ...settings }, options);
-    return new OpenedDoor(node, door, directory, tokensFile);
+    const server = await openHttp(node, { port: 0, tokensFile, ...settings }, options);
+    return new TestServer(node, server, directory, tokensFile);
   }
 
-  /** Asks with the token that has all scopes, unless `headers` say otherwise. */
+  /** Sends a request with the token that has all scopes, unless `headers` say otherwise. */
   fetch(path: string, { headers, ...init }: RequestInit = {}): Promise<Response> {
     const all = {
       authorization: 'Bearer token-of-admin',
       ...(headers as Record<string, string> | undefined),
     };
-    return fetch(`${this.door.address}${path}`, { ...init, headers: all });
+    return fetch(`${this.server.address}${path}`, { ...init, headers: all });
   }
 
   post(body: unknown, headers: Record<string, string> = {}): Promise<Response> {
@@ -200,14 +200,14 @@ export class OpenedDoor {
     });
   }
 
-  /** Resolves when so many have asked to follow. */
+  /** Resolves when `follow` was called this many times. */
   async followed(times: number): Promise<void> {
     while (this.node.follows < times) await new Promise(setImmediate);
   }
 
   async close(): Promise<void> {
-    await this.door.stop(0);
-    await this.door.stop(0);
+    await this.server.stop(0);
+    await this.server.stop(0);
     rmSync(this.directory, { recursive: true });
   }
 }

@@ -2,7 +2,7 @@ import { createServer } from 'node:http';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { FOLLOW_COMMENT_MS, HTTP_BYTES_OWN } from '../../../src/limits/http';
-import { BytesUnderWay } from '../../../src/http/answers/MemoryBudget';
+import { MemoryBudget } from '../../../src/http/answers/MemoryBudget';
 import { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { FollowStream, NDJSON, SSE } from '../../../src/http/routes/FollowStream';
 import { FakeHttpNode } from './FakeHttpNode';
@@ -11,7 +11,7 @@ const MAX = 4 * HTTP_BYTES_OWN;
 
 test('a log waits for memory, is sent once, and then releases the memory', async () => {
   const node = new FakeHttpNode();
-  const bytes = new BytesUnderWay(MAX);
+  const bytes = new MemoryBudget(MAX);
   for (const length of [1, 2 * HTTP_BYTES_OWN, 1]) node.add('key', 'v'.repeat(length));
   const server = createServer((incoming, outgoing) => {
     const exchange = new HttpExchange(incoming, outgoing, {}, {}, node);
@@ -47,13 +47,13 @@ test.each([
   'an idle %s stream gets keep-alives, and ends with NO_LEADER if its node stays without a leader',
   async (_, format, whole, noLeader, end) => {
     const node = new FakeHttpNode();
-    let look: () => void = () => undefined;
+    let tick: () => void = () => undefined;
     const every = jest.spyOn(globalThis, 'setInterval');
     every.mockImplementation((call) => {
-      look = call;
+      tick = call;
       return setTimeout(() => undefined, 0);
     });
-    const parts = { node, readBytes: new BytesUnderWay(MAX) };
+    const parts = { node, readBytes: new MemoryBudget(MAX) };
     const server = createServer((incoming, outgoing) => {
       void new FollowStream(new HttpExchange(incoming, outgoing, {}, {}, node), parts, format).run(1);
       every.mockRestore();
@@ -67,16 +67,16 @@ test.each([
     expect(await next()).toBe(whole);
     const later = performance.now() + FOLLOW_COMMENT_MS;
     const clock = jest.spyOn(performance, 'now').mockReturnValue(later);
-    const lookAt = async (leader: number | null): Promise<string> => {
+    const tickWith = async (leader: number | null): Promise<string> => {
       node.info = { ...node.info, leader };
-      look();
+      tick();
       return next();
     };
-    expect(await lookAt(0)).toBe(whole);
-    expect(await lookAt(null)).toBe(noLeader);
-    expect(await lookAt(0)).toBe(whole);
-    expect(await lookAt(null)).toBe(noLeader);
-    expect(await lookAt(null)).toMatch(end);
+    expect(await tickWith(0)).toBe(whole);
+    expect(await tickWith(null)).toBe(noLeader);
+    expect(await tickWith(0)).toBe(whole);
+    expect(await tickWith(null)).toBe(noLeader);
+    expect(await tickWith(null)).toMatch(end);
     expect((await reader?.read())?.done).toBe(true);
     clock.mockRestore();
     server.close();

@@ -3,19 +3,19 @@ import { once } from 'node:events';
 import { createServer, request } from 'node:https';
 import { HTTP_PIPELINED_MAX, HTTP_REQUESTS_MAX } from '../../../src/limits/http';
 import type { HttpExchange } from '../../../src/http/answers/HttpExchange';
-import { ReaderPlaces, TlsHandshakes } from '../../../src/http/HttpServer';
+import { ReaderSlots, TlsHandshakes } from '../../../src/http/HttpServer';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { inBatches } from '../../portability/inBatches';
-import { OpenedDoor } from './FakeHttpNode';
+import { TestServer } from './FakeHttpNode';
 
 describe('the slots for requests', () => {
-  let opened: OpenedDoor;
+  let opened: TestServer;
   let faults: Error[];
   let release: () => void;
   beforeEach(async () => {
     faults = [];
-    opened = await OpenedDoor.open({}, { unexpected: (error) => faults.push(error) });
+    opened = await TestServer.open({}, { unexpected: (error) => faults.push(error) });
     opened.node.held = new Promise((resolve) => (release = resolve));
   });
   afterEach(async () => {
@@ -30,7 +30,7 @@ describe('the slots for requests', () => {
   }
 
   function send(text: string): Socket {
-    const socket = connect(Number(new URL(opened.door.address).port), '127.0.0.1');
+    const socket = connect(Number(new URL(opened.server.address).port), '127.0.0.1');
     socket.on('error', () => undefined).resume();
     socket.write(text);
     return socket;
@@ -40,8 +40,8 @@ describe('the slots for requests', () => {
     while (opened.node.pushes.length < times) await new Promise(setImmediate);
   }
 
-  /** Gives the answers to come, once the node holds a push in each place. */
-  function takeAllPlaces(): Promise<Promise<Response>[]> {
+  /** Gives the answers to come, once the node holds a push in each slot. */
+  function takeAllSlots(): Promise<Promise<Response>[]> {
     const before = opened.node.pushes.length;
     return inBatches(
       HTTP_REQUESTS_MAX,
@@ -51,7 +51,7 @@ describe('the slots for requests', () => {
   }
 
   test('when appends fill all slots, one more is BUSY, while probes and reads are answered', async () => {
-    const pushes = await takeAllPlaces();
+    const pushes = await takeAllSlots();
     const more = await opened.post(BODY);
     expect([more.status, ((await more.json()) as { code: string }).code]).toEqual([503, 'BUSY']);
     for (const path of ['/livez', '/readyz', '/v1/info']) expect((await opened.fetch(path)).status).toBe(200);
@@ -76,7 +76,7 @@ describe('the slots for requests', () => {
     expect((await opened.post('no JSON')).status).toBe(503);
     for (const socket of sockets) socket.destroy();
     while ((await opened.post('no JSON')).status === 503);
-    const more = await takeAllPlaces();
+    const more = await takeAllSlots();
     release();
     for (const answer of await Promise.all(more)) expect(answer.status).toBe(201);
   });
@@ -96,16 +96,16 @@ describe('the slots for requests', () => {
 
   test.each(['wait=50', 'follow=ndjson'])(
     'readers with %s take no slot of an append, even if they outnumber the slots',
-    async (asked) => {
+    async (query) => {
       const readers = HTTP_REQUESTS_MAX + 1;
-      opened.node.leavePlaces(readers);
-      const head = `GET /v1/log?${asked} HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer token-of-admin\r\n\r\n`;
+      opened.node.leaveSlots(readers);
+      const head = `GET /v1/log?${query} HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer token-of-admin\r\n\r\n`;
       const sockets = await inBatches(
         readers,
         () => send(head),
         (count) => opened.followed(count),
       );
-      expect((await opened.fetch(`/v1/log?${asked}`)).status).toBe(503);
+      expect((await opened.fetch(`/v1/log?${query}`)).status).toBe(503);
       expect((await opened.fetch('/v1/log?wait=0')).status).toBe(200);
       release();
       expect((await opened.post(BODY)).status).toBe(201);
@@ -127,21 +127,21 @@ describe('ReaderSlots', () => {
 
   test('a new reader gets the slot of a half-closed one, also after an earlier reader has left', () => {
     let holder: object | null = null;
-    const places = new ReaderPlaces({
+    const slots = new ReaderSlots({
       takePlace: () => {
         if (holder !== null) throw new Error('busy');
-        const place = (holder = {});
+        const slot = (holder = {});
         return () => {
-          if (holder === place) holder = null;
+          if (holder === slot) holder = null;
         };
       },
     });
     const [gone, halfClosed, next] = [reader(), reader(), reader()];
-    places.take(gone.exchange);
+    slots.take(gone.exchange);
     gone.close();
-    places.take(halfClosed.exchange);
+    slots.take(halfClosed.exchange);
     halfClosed.socket.readable = false;
-    places.take(next.exchange);
+    slots.take(next.exchange);
     expect(halfClosed.socket.destroy).toHaveBeenCalledTimes(1);
   });
 });
@@ -157,8 +157,8 @@ describe('TlsHandshakes', () => {
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
-    const asked = request({ port, host: '127.0.0.1', rejectUnauthorized: false, agent: false }).end();
-    const [answer] = (await once(asked, 'response')) as [Socket];
+    const outgoing = request({ port, host: '127.0.0.1', rejectUnauthorized: false, agent: false }).end();
+    const [answer] = (await once(outgoing, 'response')) as [Socket];
     const silent: Socket[] = [];
     for (let count = 0; count <= MAX; count++) {
       const socket = connect(port, '127.0.0.1').on('error', () => undefined);
@@ -171,7 +171,7 @@ describe('TlsHandshakes', () => {
     expect(others.map(({ closed }) => closed)).toEqual(others.map(() => false));
     expect(answer.destroyed).toBe(false);
     for (const socket of silent) socket.destroy();
-    asked.destroy();
+    outgoing.destroy();
     server.close();
   });
 });

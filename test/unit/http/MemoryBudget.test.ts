@@ -1,24 +1,24 @@
-import { HTTP_BYTES_OWN, HTTP_ROOM_MS_MAX } from '../../../src/limits/http';
-import { BytesUnderWay, type Release } from '../../../src/http/answers/MemoryBudget';
+import { HTTP_BYTES_OWN, HTTP_MEMORY_WAIT_MS_MAX } from '../../../src/limits/http';
+import { MemoryBudget, type Release } from '../../../src/http/answers/MemoryBudget';
 
 const MAX = 10 * HTTP_BYTES_OWN;
 const HALF = MAX / 2;
 
-let bytes: BytesUnderWay;
+let bytes: MemoryBudget;
 beforeEach(() => {
   jest.useFakeTimers();
-  bytes = new BytesUnderWay(MAX);
+  bytes = new MemoryBudget(MAX);
 });
 afterEach(() => void jest.useRealTimers());
 
-/** Takes what there is room for. */
+/** Reserves bytes that must be free. */
 function taken(size: number): Release {
   const release = bytes.tryTake(size);
-  if (release === null) throw new Error(`no room for ${size}`);
+  if (release === null) throw new Error(`${size} bytes are not free`);
   return release;
 }
 
-/** Notes in `order` when it has its room. */
+/** Notes in `order` when it has its bytes. */
 function takeLater(order: string[], name: string, size: number): Promise<Release> {
   return bytes.take(size).then((release) => {
     order.push(name);
@@ -74,25 +74,25 @@ test('serves waiting requests in order, even if a later one would fit first', as
 test('fails a request that waits too long with BUSY, and then serves the next one', async () => {
   taken(HALF);
   const large = expect(bytes.take(MAX)).rejects.toMatchObject({ code: 'BUSY' });
-  await jest.advanceTimersByTimeAsync(HTTP_ROOM_MS_MAX / 2);
+  await jest.advanceTimersByTimeAsync(HTTP_MEMORY_WAIT_MS_MAX / 2);
   const small = bytes.take(HALF);
-  await jest.advanceTimersByTimeAsync(HTTP_ROOM_MS_MAX / 2);
+  await jest.advanceTimersByTimeAsync(HTTP_MEMORY_WAIT_MS_MAX / 2);
   await large;
   const release = await small;
   release();
   taken(HALF);
 });
 
-test('takeInTime waits beyond the timeout for as long as its caller wants the bytes', async () => {
+test('takeWhile waits beyond the timeout for as long as its caller wants the bytes', async () => {
   const release = taken(MAX);
-  const waits = bytes.takeInTime(HALF, () => true);
-  await jest.advanceTimersByTimeAsync(1.5 * HTTP_ROOM_MS_MAX);
+  const waits = bytes.takeWhile(HALF, () => true);
+  await jest.advanceTimersByTimeAsync(1.5 * HTTP_MEMORY_WAIT_MS_MAX);
   release();
   await waits;
   let wanted = true;
-  const inVain = bytes.takeInTime(MAX, () => wanted);
+  const inVain = bytes.takeWhile(MAX, () => wanted);
   wanted = false;
-  await jest.advanceTimersByTimeAsync(HTTP_ROOM_MS_MAX);
+  await jest.advanceTimersByTimeAsync(HTTP_MEMORY_WAIT_MS_MAX);
   await inVain;
   taken(HALF);
 });

@@ -16,25 +16,25 @@ import {
   NDJSON_WINDOW_BYTES_MAX,
   NDJSON_WINDOW_STEP_BYTES as STEP,
 } from '../../../src/limits/http';
-import { BytesUnderWay } from '../../../src/http/answers/MemoryBudget';
+import { MemoryBudget } from '../../../src/http/answers/MemoryBudget';
 import { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { NdjsonAppends, LineWindow } from '../../../src/http/routes/NdjsonAppends';
 import { FakeHttpNode } from './FakeHttpNode';
 
-/** Room for one long line. */
+/** Memory for one long line. */
 const MAX = HTTP_BODY_BYTES_MAX;
 /** Several times what the system keeps of a connection. */
 const UNREAD_MAX = 32 * HTTP_UNREAD_STEP_BYTES;
 
 let node: FakeHttpNode;
-let bytes: BytesUnderWay;
-let unread: BytesUnderWay;
+let bytes: MemoryBudget;
+let unread: MemoryBudget;
 let server: Server;
 let answering: ServerResponse;
 beforeEach(async () => {
   node = new FakeHttpNode();
-  bytes = new BytesUnderWay(MAX);
-  unread = new BytesUnderWay(UNREAD_MAX);
+  bytes = new MemoryBudget(MAX);
+  unread = new MemoryBudget(UNREAD_MAX);
   server = createServer((incoming, outgoing) => {
     answering = outgoing;
     const request = {
@@ -68,7 +68,7 @@ async function begun(): Promise<{ lines: ClientRequest; answer: IncomingMessage 
   return { lines, answer: answer.setEncoding('utf8') };
 }
 
-const hasRoom = (): boolean => {
+const isFree = (): boolean => {
   const release = bytes.tryTake(MAX);
   release?.();
   return release !== null;
@@ -81,30 +81,30 @@ const START = `{"key":"long","value":"${'v'.repeat(4 * HTTP_BYTES_OWN)}`;
 test('a long line reserves memory while it is incomplete, and releases it when it is answered', async () => {
   const { lines, answer } = await begun();
   lines.write(START);
-  await until(() => !hasRoom());
+  await until(() => !isFree());
   expect(node.pushes).toEqual([]);
   lines.end('"}\n');
-  const [told] = (await once(answer, 'data')) as [string];
-  expect(told).toContain('"ok":true');
-  await until(hasRoom);
+  const [text] = (await once(answer, 'data')) as [string];
+  expect(text).toContain('"ok":true');
+  await until(isFree);
 });
 
 test('long lines that together exceed the budget wait for each other, and all are stored', async () => {
   const all = await Promise.all(Array.from({ length: 4 }, begun));
   for (const { lines } of all) lines.write(START);
-  await until(() => !hasRoom());
+  await until(() => !isFree());
   for (const { lines } of all) lines.end('"}\n');
   await Promise.all(all.map(({ answer }) => once(answer, 'data')));
   expect(node.log).toHaveLength(4);
-  await until(hasRoom);
+  await until(isFree);
 });
 
 test('a long line releases its memory when its client disconnects', async () => {
   const { lines } = await begun();
   lines.write(START);
-  await until(() => !hasRoom());
+  await until(() => !isFree());
   lines.destroy();
-  await until(hasRoom);
+  await until(isFree);
 });
 
 describe('the window of unanswered lines', () => {
@@ -112,10 +112,10 @@ describe('the window of unanswered lines', () => {
   const LINE_BYTES = LINE.length + NDJSON_LINE_BYTES_OWN;
 
   test.each([
-    ['without shared room has a request’s own bytes', 0, HTTP_BYTES_OWN],
-    ['with shared room has its maximum', 2 * NDJSON_WINDOW_BYTES_MAX, NDJSON_WINDOW_BYTES_MAX],
-  ])('%s, and releases it afterwards', async (_, room, windowBytes) => {
-    bytes = new BytesUnderWay(room + MAX);
+    ['without shared memory holds a request’s own bytes', 0, HTTP_BYTES_OWN],
+    ['with shared memory holds its maximum', 2 * NDJSON_WINDOW_BYTES_MAX, NDJSON_WINDOW_BYTES_MAX],
+  ])('%s, and releases it afterwards', async (_, sharedBytes, windowBytes) => {
+    bytes = new MemoryBudget(sharedBytes + MAX);
     const others = bytes.tryTake(MAX);
     let release: () => void = () => undefined;
     node.held = new Promise((resolve) => (release = resolve));
@@ -129,7 +129,7 @@ describe('the window of unanswered lines', () => {
     await once(answer.resume(), 'end');
     expect(node.stored).toHaveLength(fitting + 50);
     others?.();
-    expect(bytes.tryTake(room + MAX)).not.toBeNull();
+    expect(bytes.tryTake(sharedBytes + MAX)).not.toBeNull();
   });
 });
 
@@ -139,7 +139,7 @@ describe('a client that sends all before it reads', () => {
   const isWhole = (): boolean => {
     const release = unread.tryTake(UNREAD_MAX);
     release?.();
-    return release !== null && hasRoom();
+    return release !== null && isFree();
   };
 
   async function read(answer: IncomingMessage): Promise<string[]> {
@@ -161,7 +161,7 @@ describe('a client that sends all before it reads', () => {
     const count = linesOf(2 * UNREAD_MAX);
     const { lines, answer } = await begun();
     lines.end(LINE.repeat(count));
-    // It waits for room that there is none of.
+    // Until the budget for unread answers is used up.
     await until(() => {
       const release = unread.tryTake(HTTP_UNREAD_STEP_BYTES);
       release?.();
@@ -179,7 +179,7 @@ describe('a client that sends all before it reads', () => {
 });
 
 test('a window keeps its reserved memory until the lines that need it are answered', () => {
-  const shared = new BytesUnderWay(STEP);
+  const shared = new MemoryBudget(STEP);
   const window = new LineWindow(shared);
   expect(window.tryAdd(STEP)).toBe(true);
   window.remove(1);

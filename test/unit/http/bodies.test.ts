@@ -2,26 +2,27 @@ import { request } from 'node:http';
 import { entryHashHex, type LogEntry } from '../../../src/entry/Entry';
 import { RequestError } from '../../../src/errors';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN } from '../../../src/limits/http';
-import { OpenedDoor } from './FakeHttpNode';
+import { TestServer } from './FakeHttpNode';
 
-let opened: OpenedDoor;
-beforeEach(async () => (opened = await OpenedDoor.open()));
+let opened: TestServer;
+beforeEach(async () => (opened = await TestServer.open()));
 afterEach(() => opened.close());
 
 const LOG = { key: 'super', value: 'test' };
 const NDJSON = { 'content-type': 'application/x-ndjson' };
 
-/** The status of a push whose length its request does not tell. */
+/** The status of a push without Content-Length. */
 function pushChunked(body: string): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     const headers = { 'content-type': 'application/json', authorization: 'Bearer token-of-admin' };
-    const asked = request(`${opened.door.address}/v1/log`, { method: 'POST', headers }, (answer) => {
+    const outgoing = request(`${opened.server.address}/v1/log`, { method: 'POST', headers }, (answer) => {
       answer.resume();
       resolve(answer.statusCode);
     });
-    asked.once('error', reject);
-    for (let at = 0; at < body.length; at += HTTP_BYTES_OWN) asked.write(body.slice(at, at + HTTP_BYTES_OWN));
-    asked.end();
+    outgoing.once('error', reject);
+    for (let at = 0; at < body.length; at += HTTP_BYTES_OWN)
+      outgoing.write(body.slice(at, at + HTTP_BYTES_OWN));
+    outgoing.end();
   });
 }
 
@@ -102,7 +103,7 @@ describe('a body', () => {
 describe('answers to lines', () => {
   const post = (lines: string): Promise<Response> =>
     opened.post(lines, { 'content-type': 'application/x-ndjson' });
-  const told = async (answer: Response): Promise<unknown[]> =>
+  const outcomes = async (answer: Response): Promise<unknown[]> =>
     (await answer.text())
       .trim()
       .split('\n')
@@ -115,7 +116,7 @@ describe('answers to lines', () => {
     while (opened.node.pushes.length < 2) await new Promise(setImmediate);
     for (let turn = 0; turn < 5; turn++) await new Promise(setImmediate);
     release();
-    expect(await told(answer)).toEqual([true, false, true]);
+    expect(await outcomes(answer)).toEqual([true, false, true]);
   });
 
   test('keep their order when a line in the middle is slow', async () => {
@@ -131,12 +132,14 @@ describe('answers to lines', () => {
     while (opened.node.log.length < 1) await new Promise(setImmediate);
     for (let turn = 0; turn < 5; turn++) await new Promise(setImmediate);
     release();
-    expect(await told(answer)).toEqual([true, true, false]);
+    expect(await outcomes(answer)).toEqual([true, true, false]);
   });
 
   test('all arrive when they take more than one write', async () => {
     const line = JSON.stringify({ ...LOG, value: 'v'.repeat(HTTP_BYTES_OWN) });
-    expect(await told(await post(`${line}\n`.repeat(40)))).toEqual(Array.from({ length: 40 }, () => true));
+    expect(await outcomes(await post(`${line}\n`.repeat(40)))).toEqual(
+      Array.from({ length: 40 }, () => true),
+    );
     expect(opened.node.log).toHaveLength(40);
   });
 });

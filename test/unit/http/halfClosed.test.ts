@@ -6,7 +6,7 @@ import { connect as connectTls } from 'node:tls';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { until } from '../../integration/cluster/until';
-import { OpenedDoor } from './FakeHttpNode';
+import { TestServer } from './FakeHttpNode';
 
 /** Clients that close their half of the connection behind the request and read on, and those that have gone. */
 
@@ -16,7 +16,7 @@ const certificates = mkdtempSync(join(tmpdir(), 'mokka-half-'));
 const tls = { cert: join(certificates, 'cert.pem'), key: join(certificates, 'key.pem') };
 afterAll(() => rmSync(certificates, { recursive: true }));
 
-let opened: OpenedDoor;
+let opened: TestServer;
 let clients: Socket[];
 beforeEach(() => (clients = []));
 afterEach(async () => {
@@ -36,7 +36,7 @@ class Client {
 
   /** Sends this, and no more. */
   constructor(request: string) {
-    const { port, protocol } = new URL(opened.door.address);
+    const { port, protocol } = new URL(opened.server.address);
     const options = { port: Number(port), host: '127.0.0.1', allowHalfOpen: true };
     const isTls = protocol === 'https:';
     this.socket = isTls ? connectTls({ ...options, rejectUnauthorized: false }) : connect(options);
@@ -50,7 +50,7 @@ class Client {
     return this.text;
   }
 
-  /** All, when the door has closed the connection. */
+  /** The whole answer, once the server has closed the connection. */
   async whole(): Promise<string> {
     if (!this.socket.closed) await new Promise((resolve) => this.socket.once('close', resolve));
     return this.text;
@@ -64,7 +64,7 @@ describe.each(['http', 'https'])('over %s a client that closes its half', (proto
     const { cert, key } = makeNodeCertificate(generateKeyPair().secretKey).tlsOptions;
     writeFileSync(tls.cert, cert as string);
     writeFileSync(tls.key, key as string);
-    opened = await OpenedDoor.open(protocol === 'https' ? { tls } : {});
+    opened = await TestServer.open(protocol === 'https' ? { tls } : {});
   });
 
   test('gets its answers, and then the connection is closed', async () => {
@@ -78,7 +78,7 @@ describe.each(['http', 'https'])('over %s a client that closes its half', (proto
   test('can still long-poll and follow', async () => {
     const waiting = new Client(get('/v1/log?from=1&wait=50'));
     const following = new Client(get('/v1/log?from=1&follow=ndjson'));
-    // They are asked whether they still read.
+    // The server probes whether they still read.
     await waiting.reads('100 Continue');
     await following.reads('1\r\n\n\r\n'.repeat(2));
     opened.node.add('a', 'comes later');
@@ -90,13 +90,13 @@ describe.each(['http', 'https'])('over %s a client that closes its half', (proto
 
   test.each(['wait=50', 'follow=sse', 'follow=ndjson'])(
     'and then disconnects releases its slot for %s',
-    async (asked) => {
-      opened.node.leavePlaces(1);
-      const client = new Client(get(`/v1/log?from=2&${asked}`));
+    async (query) => {
+      opened.node.leaveSlots(1);
+      const client = new Client(get(`/v1/log?from=2&${query}`));
       await opened.followed(1);
       expect(() => opened.node.storedLogs.takePlace()).toThrow('readers follow');
       client.socket.destroy();
-      await until(WITHIN_MS, 'its place is free', () => {
+      await until(WITHIN_MS, 'its slot is free', () => {
         try {
           return Promise.resolve(opened.node.storedLogs.takePlace());
         } catch {
@@ -108,11 +108,11 @@ describe.each(['http', 'https'])('over %s a client that closes its half', (proto
 
   test.each(['wait=50', 'follow=ndjson'])(
     'loses its slot for %s to a new reader if all are taken',
-    async (asked) => {
-      opened.node.leavePlaces(1);
-      const first = new Client(get(`/v1/log?from=2&${asked}`));
+    async (query) => {
+      opened.node.leaveSlots(1);
+      const first = new Client(get(`/v1/log?from=2&${query}`));
       // The node tests a client only after it has seen the end of its request.
-      await first.reads(asked === 'wait=50' ? '100 Continue' : '1\r\n\n\r\n1\r\n\n');
+      await first.reads(query === 'wait=50' ? '100 Continue' : '1\r\n\n\r\n1\r\n\n');
       const second = new Client(get('/v1/log?from=1&wait=50'));
       await opened.followed(2);
       opened.node.add('a', 'for the second');
@@ -123,7 +123,7 @@ describe.each(['http', 'https'])('over %s a client that closes its half', (proto
 });
 
 test('a long poll of a half-closed HTTP/1.0 client ends early with an empty page', async () => {
-  opened = await OpenedDoor.open();
+  opened = await TestServer.open();
   const answer = await new Client(get('/v1/log?from=1&wait=50', '1.0')).whole();
   expect(answer).toMatch(/^HTTP\/1.1 200 [^]*\{"logs":\[\],"next":1,"upToDate":true\}$/);
 });

@@ -1,15 +1,15 @@
 import { connect } from 'node:net';
-import { OpenedDoor } from './FakeHttpNode';
+import { TestServer } from './FakeHttpNode';
 
-let opened: OpenedDoor;
-beforeAll(async () => (opened = await OpenedDoor.open()));
+let opened: TestServer;
+beforeAll(async () => (opened = await TestServer.open()));
 afterAll(() => opened.close());
 
-/** All that the door answers to these bytes until it closes the connection, or an answer is whole. */
+/** All that the server answers to these bytes until it closes the connection, or an answer is whole. */
 function answersTo(sent: string): Promise<string> {
   return new Promise((resolve, reject) => {
     let text = '';
-    const socket = connect(Number(new URL(opened.door.address).port), '127.0.0.1', () =>
+    const socket = connect(Number(new URL(opened.server.address).port), '127.0.0.1', () =>
       socket.write(sent, 'latin1'),
     );
     socket.setEncoding('latin1').on('data', (piece: string) => {
@@ -37,7 +37,7 @@ test.each([
   ['two Hosts', get('/livez', `${HOST}Host: example.org\r\n`), 400, 'BAD_ARGUMENT'],
   ['two tokens', get('/v1/info', `${HOST}${TOKEN}Authorization: Bearer x\r\n`), 401, 'UNAUTHENTICATED'],
   [
-    'two ways to tell a length',
+    'both Transfer-Encoding and Content-Length',
     post('Transfer-Encoding: chunked\r\nContent-Length: 23\r\n', '0\r\n\r\n'),
     400,
     'BAD_ARGUMENT',
@@ -45,7 +45,7 @@ test.each([
   ['two lengths', post('Content-Length: 23\r\nContent-Length: 23\r\n', JSON_LOG), 400, 'BAD_ARGUMENT'],
   ['a head that is too long', get(`/${'a'.repeat(20_000)}`), 431, 'TOO_LARGE'],
   [
-    'a name that stands twice',
+    'two different Idempotency-Keys',
     post('Idempotency-Key: a\r\nIdempotency-Key: b\r\nContent-Length: 23\r\n', JSON_LOG),
     400,
     'BAD_ARGUMENT',
@@ -63,12 +63,7 @@ test.each([
     'BAD_ARGUMENT',
   ],
   ['a condition of HTTP', post('If-Match: "x"\r\nContent-Length: 23\r\n', JSON_LOG), 412, 'BAD_ARGUMENT'],
-  [
-    'to store only the first',
-    post('If-None-Match: *\r\nContent-Length: 23\r\n', JSON_LOG),
-    412,
-    'BAD_ARGUMENT',
-  ],
+  ['If-None-Match: *', post('If-None-Match: *\r\nContent-Length: 23\r\n', JSON_LOG), 412, 'BAD_ARGUMENT'],
   [
     'a compressed body',
     post('Content-Encoding: gzip\r\nContent-Length: 23\r\n', JSON_LOG),
@@ -112,12 +107,12 @@ test.each([
 });
 
 describe('a request with Expect: 100-continue', () => {
-  const asks = 'Expect: 100-continue\r\n';
+  const expects = 'Expect: 100-continue\r\n';
 
   test.each([
-    ['without a token', post(`${asks}Content-Length: 23\r\n`, '').replace(TOKEN, ''), 401],
-    ['that is too long', post(`${asks}Content-Length: 3000000\r\n`, ''), 413],
-    ['of another type', post(`${asks}Content-Length: 23\r\n`, '').replace('/json', '/xml'), 415],
+    ['without a token', post(`${expects}Content-Length: 23\r\n`, '').replace(TOKEN, ''), 401],
+    ['that is too long', post(`${expects}Content-Length: 3000000\r\n`, ''), 413],
+    ['of another type', post(`${expects}Content-Length: 23\r\n`, '').replace('/json', '/xml'), 415],
   ])('%s is refused without 100 Continue, and its connection closed', async (_, sent, status) => {
     expect(await answersTo(sent)).toMatch(
       new RegExp(`^HTTP/1.1 ${status} [^]*\r\nconnection: close\r\n`, 'i'),
@@ -125,8 +120,8 @@ describe('a request with Expect: 100-continue', () => {
   });
 
   test.each(['json', 'x-ndjson'])('of the type %s gets 100 Continue once', async (type) => {
-    const head = post(`${asks}Content-Length: 23\r\n`, '').replace('/json', `/${type}`);
-    const socket = connect(Number(new URL(opened.door.address).port), '127.0.0.1');
+    const head = post(`${expects}Content-Length: 23\r\n`, '').replace('/json', `/${type}`);
+    const socket = connect(Number(new URL(opened.server.address).port), '127.0.0.1');
     socket.setEncoding('latin1').write(head);
     let text = '';
     for await (const piece of socket) {

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { allRoutes } from '../../../src/http/routes/allRoutes';
 import { inlined } from '../../face/http';
-import { OpenedDoor } from './FakeHttpNode';
+import { TestServer } from './FakeHttpNode';
 
 interface Content {
   readonly headers?: object;
@@ -21,11 +21,11 @@ interface Document {
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
 }
 
-let opened: OpenedDoor;
+let opened: TestServer;
 let document: Document;
 beforeAll(async () => {
   const metrics = { contentType: 'text/plain; version=0.0.4', text: () => Promise.resolve('mokka_term 1\n') };
-  opened = await OpenedDoor.open({}, { metrics });
+  opened = await TestServer.open({}, { metrics });
   opened.node.add('a', '1');
   document = inlined((await (await opened.fetch('/openapi.json')).json()) as object) as Document;
 });
@@ -39,7 +39,7 @@ function closed(schema: unknown): unknown {
   return 'properties' in schema ? { ...parts, additionalProperties: false } : parts;
 }
 
-/** What the document says of an answer; fails where it says nothing. */
+/** Checks an answer against its schema in the document. Fails if there is none. */
 function checkBody(path: string, method: string, status: string, type: string, body: string): void {
   const answer = document.paths[path]?.[method]?.responses[status];
   const schema = answer?.content?.[type]?.schema;
@@ -122,8 +122,8 @@ test.each([
   ['/readyz', '/readyz'],
   ['/readyz', '/readyz?verbose'],
   ['/openapi.json', '/openapi.json'],
-])('the documented schema of %s matches the answer to %s', async (path, asked) => {
-  const answer = await opened.fetch(asked);
+])('the documented schema of %s matches the answer to %s', async (path, target) => {
+  const answer = await opened.fetch(target);
   const type = answer.headers.get('content-type')?.split(';')[0] ?? '';
   checkBody(path, 'get', String(answer.status), type, await answer.text());
 });

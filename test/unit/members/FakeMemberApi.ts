@@ -23,9 +23,9 @@ function memberOf(node: number, more: Partial<ClusterMember> = {}): ClusterMembe
 
 /** A cluster of three members that never gets on with a change. */
 export class FakeMemberApi implements MemberApi {
-  /** What was asked for, in order. */
+  /** The requested changes, in order. */
   readonly changes: MemberChange[] = [];
-  /** What every call is refused with. */
+  /** The error with which every call is refused. */
   failure: Error | null = null;
   private members: ClusterMembers = {
     members: [memberOf(0), memberOf(1), memberOf(2)],

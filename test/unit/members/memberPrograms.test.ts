@@ -61,11 +61,11 @@ function openNode(node: number, knowsMembers: boolean): Promise<CommandSocket> {
 
 function run(name: ChangeName | 'members', ...args: string[]): Promise<ScriptResult> {
   const program = name === 'members' ? showMembers : changeProgram(name);
-  const around = { env: environment, style: { columns: 200, color: false } };
-  return runMemberProgram(program, args, around);
+  const programEnvironment = { env: environment, style: { columns: 200, color: false } };
+  return runMemberProgram(program, args, programEnvironment);
 }
 
-test('members shows a line for each, and that nothing is under way', async () => {
+test('members shows a line for each member, and that no change is in progress', async () => {
   expect(await run('members')).toEqual({
     status: 0,
     stdout: [
@@ -77,7 +77,7 @@ test('members shows a line for each, and that nothing is under way', async () =>
   });
 });
 
-test('a node that knows no leader does not say that nothing is under way', async () => {
+test('a node that knows no leader warns that its list of members may be old', async () => {
   api.loseLeader();
   expect((await run('members')).stdout).toMatch(/2002\nthis node knows no leader: the list may be old/);
 });

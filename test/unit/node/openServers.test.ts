@@ -8,7 +8,7 @@ import type { NodeConfig } from '../../../src/config/ClusterConfig';
 import type { HttpSettings } from '../../../src/config/HttpSettings';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
-import { openDoors, type OpenDoors } from '../../../src/node/openServers';
+import { openServers, type OpenServers } from '../../../src/node/openServers';
 import { Listener } from '../../../src/transport/Listener';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { LoneNode } from '../mokka/LoneNode';
@@ -16,22 +16,22 @@ import { LoneNode } from '../mokka/LoneNode';
 const warn = jest.fn();
 const logger = { info: () => undefined, warn } as unknown as Logger;
 const directories: string[] = [];
-const opened: OpenDoors[] = [];
+const opened: OpenServers[] = [];
 beforeEach(() => warn.mockClear());
 afterEach(async () => {
-  for (const deadline of [0, 0]) await Promise.all(opened.map((doors) => doors.stop(deadline)));
+  for (const deadline of [0, 0]) await Promise.all(opened.map((servers) => servers.stop(deadline)));
   opened.length = 0;
   for (const directory of directories.splice(0)) rmSync(directory, { recursive: true });
 });
 
-/** The doors of a node with a directory of its own. */
-async function open(http: HttpSettings | null, more: Partial<NodeConfig> = {}): Promise<OpenDoors> {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'mokka-doors-'));
+/** The servers of a node with a directory of its own. */
+async function open(http: HttpSettings | null, more: Partial<NodeConfig> = {}): Promise<OpenServers> {
+  const dataDirectory = mkdtempSync(join(tmpdir(), 'mokka-servers-'));
   directories.push(dataDirectory);
   const config = { dataDirectory, http, ...more } as unknown as NodeConfig;
-  const doors = await openDoors(new LoneNode(), config, logger, {});
-  opened.push(doors);
-  return doors;
+  const servers = await openServers(new LoneNode(), config, logger, {});
+  opened.push(servers);
+  return servers;
 }
 
 async function freePort(): Promise<number> {
@@ -42,16 +42,16 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-/** What was said of HTTP that is not served. */
+/** The logged warnings. */
 function notices(): unknown[] {
   return warn.mock.calls.map(([{ event }, text]: [{ event: string }, string]) => `${event}: ${text}`);
 }
 
 test('stopping the servers closes the node’s metrics', async () => {
   const close = jest.spyOn(NodeMetrics.prototype, 'close');
-  const doors = await open({ port: 0 });
+  const servers = await open({ port: 0 });
   expect(close).not.toHaveBeenCalled();
-  for (const deadline of [0, 0]) await doors.stop(deadline);
+  for (const deadline of [0, 0]) await servers.stop(deadline);
   expect(close).toHaveBeenCalled();
 });
 

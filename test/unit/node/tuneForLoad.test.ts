@@ -35,7 +35,7 @@ const KEEP_OBJECTS = `
 
 type How = 'tuned' | 'as usual';
 
-/** What it prints; V8 says on stderr which flags it does not know. */
+/** Runs code, and returns its stdout. V8 says on stderr which flags it does not know. */
 function output(flags: readonly string[], code: string, how: How): string {
   const { stdout, stderr, status } = spawnSync(process.execPath, [...flags, '-e', code, how], {
     cwd: ROOT,

@@ -55,7 +55,7 @@ export class LeaderWatch {
 
   private async askUntilItEnds(client: NodeClient, index: number): Promise<void> {
     while (!this.stopped && !client.closed) {
-      const answer = await client.ask('info').catch(() => null);
+      const answer = await client.send('info').catch(() => null);
       if (answer?.ok === true) this.note(index, answer.result as NodeInfo);
       await delay(LOOK_EVERY_MS);
     }

@@ -25,14 +25,14 @@ describe('AnswerBudget', () => {
     const modest = open('modest');
     expect(modest.tryTake(COMMAND_BYTES_OWN)).toBe(true);
     expect(modest.tryTake(1)).toBe(false);
-    modest.give(COMMAND_BYTES_OWN);
+    modest.release(COMMAND_BYTES_OWN);
     expect(modest.tryTake(COMMAND_BYTES_OWN)).toBe(true);
   });
 
   test('a refused request takes no bytes from the budget', () => {
     const greedy = openGreedy();
     expect(greedy.tryTake(1)).toBe(false);
-    greedy.give(1);
+    greedy.release(1);
     expect(greedy.tryTake(1)).toBe(true);
   });
 
@@ -42,19 +42,19 @@ describe('AnswerBudget', () => {
     waiting.tryTake(COMMAND_BYTES_OWN + 10);
     waiting.tryTake(COMMAND_BYTES_OWN + 10);
     expect(woken).toEqual([]);
-    greedy.give(10);
+    greedy.release(10);
     expect(woken).toEqual(['waiting']);
     expect(waiting.tryTake(COMMAND_BYTES_OWN + 10)).toBe(true);
-    greedy.give(10);
+    greedy.release(10);
     expect(woken).toEqual(['waiting']);
   });
 
   test('an overdraft frees no shared bytes when it is released, and none are lost', () => {
     const greedy = openGreedy();
     greedy.take(1000);
-    greedy.give(1000);
+    greedy.release(1000);
     expect(greedy.tryTake(1)).toBe(false);
-    greedy.give(COMMAND_BYTES_OWN + COMMAND_BYTES_IN_FLIGHT_MAX);
+    greedy.release(COMMAND_BYTES_OWN + COMMAND_BYTES_IN_FLIGHT_MAX);
     const next = open('next');
     expect(next.tryTake(COMMAND_BYTES_OWN + COMMAND_BYTES_IN_FLIGHT_MAX)).toBe(true);
     expect(next.tryTake(1)).toBe(false);
@@ -64,10 +64,10 @@ describe('AnswerBudget', () => {
     const greedy = openGreedy();
     const late = open('late');
     late.take(COMMAND_BYTES_OWN + 1000);
-    late.give(COMMAND_BYTES_OWN + 1000);
+    late.release(COMMAND_BYTES_OWN + 1000);
     expect(late.tryTake(COMMAND_BYTES_OWN)).toBe(true);
     expect(late.tryTake(1)).toBe(false);
-    greedy.give(1);
+    greedy.release(1);
     expect(late.tryTake(2)).toBe(false);
   });
 });

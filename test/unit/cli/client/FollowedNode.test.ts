@@ -12,22 +12,22 @@ beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'mokka-followed-'))));
 afterEach(() => rmSync(directory, { recursive: true }));
 
 test('waits for a node that does not run yet, and reports that once, with its directory', async () => {
-  const told: string[] = [];
+  const notices: string[] = [];
   const server = createServer((socket) => {
     socket.on('data', () => socket.write('{"command":"info","ok":true,"result":{"committedIndex":7}}\n'));
   });
   const listen = (text: string): void => {
-    told.push(text);
+    notices.push(text);
     server.listen(join(directory, SOCKET_NAME));
   };
   const node = new FollowedNode(directory, listen, new AbortController().signal);
   expect(await node.committedIndex()).toBe(7);
-  expect(told).toEqual([
+  expect(notices).toEqual([
     expect.stringMatching(
       /^no node runs on .*; when it answers, its logs are shown here \(Ctrl-C ends this\)$/,
     ),
   ]);
-  expect(told[0]).toContain(directory);
+  expect(notices[0]).toContain(directory);
   node.close();
   await new Promise((resolve) => server.close(resolve));
 });
@@ -80,10 +80,10 @@ describe('when a node’s data are replaced while it is down, following', () => 
   const FOREIGN = { code: 'POSITION_FOREIGN' };
 
   test.each([
-    ['another in its place', RESTORED, ['1', '2', 'x', '4'], false],
-    ['another in its place, though the backup was restored before', FIRST, ['1', '2', 'x', '4'], false],
-    ['fewer logs', RESTORED, ['1', '2'], false],
-    ['all that was read', RESTORED, ['1', '2', '3', '4'], true],
+    ['it is another', RESTORED, ['1', '2', 'x', '4'], false],
+    ['it is another, in a cluster with the same identity', FIRST, ['1', '2', 'x', '4'], false],
+    ['it is gone', RESTORED, ['1', '2'], false],
+    ['it is the same', RESTORED, ['1', '2', '3', '4'], true],
   ])('continues only if the last read log is unchanged: %s', async (_, to, restored, goesOn) => {
     const node = follow();
     await node.list(1, 10);
@@ -108,10 +108,10 @@ describe('when a node’s data are replaced while it is down, following', () => 
     const node = follow();
     await node.list(1, 10);
     restore(null, []);
-    const asked = node.committedIndex();
+    const request = node.committedIndex();
     await once(server, 'connection');
     restore(FIRST, ['1', '2', '3', '4']);
-    expect(await asked).toBe(4);
+    expect(await request).toBe(4);
     node.close();
   });
 });

@@ -14,7 +14,7 @@ let answer: (socket: Socket) => void;
 
 beforeEach((done) => {
   directory = mkdtempSync(join(tmpdir(), 'mokka-client-'));
-  // A client that has gone resets what is still under way to it.
+  // A client that has gone resets the connection if data are still in flight.
   server = createServer((socket) => socket.on('error', () => undefined).on('data', () => answer(socket)));
   server.listen(join(directory, SOCKET_NAME), done);
 });
@@ -49,16 +49,16 @@ test.each([0, 41])('CONDITION_FAILED is thrown with the last index %d', async (l
 });
 
 test('a request succeeds although the machine was suspended during the probe of its node', async () => {
-  let asked: Socket | undefined;
+  let first: Socket | undefined;
   const done = `${JSON.stringify({ command: 'add_log', ok: true, result: 1 })}\n`;
   answer = (socket) => {
-    asked ??= socket;
-    if (socket === asked) return;
+    first ??= socket;
+    if (socket === first) return;
     // Both processes are held, longer than a silent node has.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, CLIENT_PROBE_MS_MAX + 100);
     setTimeout(() => {
       socket.write(done);
-      asked?.write(done);
+      first?.write(done);
     });
   };
   const client = await NodeClient.connect(directory);

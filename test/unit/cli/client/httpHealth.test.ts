@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { createServer as createHttpServer, type RequestListener } from 'node:http';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { doorHealth, healthText } from '../../../../src/cli/client/httpHealth';
+import { httpHealth, healthText } from '../../../../src/cli/client/httpHealth';
 import { HEALTH_LENGTH_MAX } from '../../../../src/limits/http';
-import { OpenedDoor } from '../../http/FakeHttpNode';
+import { TestServer } from '../../http/FakeHttpNode';
 
 let servers: Server[];
 let sockets: Socket[];
@@ -21,7 +21,7 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-const says =
+const answering =
   (status: number, text: string): RequestListener =>
   (_request, answer) =>
     answer.writeHead(status).end(text);
@@ -32,14 +32,14 @@ const NO_NODE = {
 };
 
 test.each([
-  ['text', says(200, 'hello')],
-  ['HTML', says(200, '<html></html>')],
-  ['nothing', says(204, '')],
-  ['other JSON', says(200, '{"checks": 5}')],
-  ['that it has no such page', says(404, 'not found')],
+  ['text', answering(200, 'hello')],
+  ['HTML', answering(200, '<html></html>')],
+  ['nothing', answering(204, '')],
+  ['other JSON', answering(200, '{"checks": 5}')],
+  ['that it has no such page', answering(404, 'not found')],
 ])('a server that answers %s is reported as no node, by both checks', async (_name, listener) => {
   const port = await listen(createHttpServer(listener));
-  for (const live of [false, true]) await expect(doorHealth({ port }, live)).rejects.toMatchObject(NO_NODE);
+  for (const live of [false, true]) await expect(httpHealth({ port }, live)).rejects.toMatchObject(NO_NODE);
 });
 
 test.each<[string, Server, RegExp]>([
@@ -62,17 +62,17 @@ test.each<[string, Server, RegExp]>([
 ])('a server that %s is NODE_UNREACHABLE, with the cause', async (_name, server, words) => {
   const port = await listen(server);
   const error = { code: 'NODE_UNREACHABLE', message: expect.stringMatching(words) as string };
-  await expect(doorHealth({ port }, false)).rejects.toMatchObject(error);
+  await expect(httpHealth({ port }, false)).rejects.toMatchObject(error);
 });
 
 test('returns the health of a node, and the problem of one that has no leader or is busy', async () => {
-  const opened = await OpenedDoor.open();
-  const { node, door } = opened;
-  const { port } = new URL(door.address);
-  expect(await doorHealth({ port: Number(port) }, true)).toMatchObject({ ok: true });
-  expect(await doorHealth({ port: Number(port) }, false)).toMatchObject({ ok: true, problem: null });
+  const opened = await TestServer.open();
+  const { node, server } = opened;
+  const { port } = new URL(server.address);
+  expect(await httpHealth({ port: Number(port) }, true)).toMatchObject({ ok: true });
+  expect(await httpHealth({ port: Number(port) }, false)).toMatchObject({ ok: true, problem: null });
   node.info = { ...node.info, leader: null, problem: 'nobody leads' };
-  expect(await doorHealth({ port: Number(port) }, false)).toMatchObject({
+  expect(await httpHealth({ port: Number(port) }, false)).toMatchObject({
     ok: false,
     problem: 'nobody leads',
   });
@@ -85,8 +85,8 @@ test('returns the health of a node, and the problem of one that has no leader or
     code: 'BUSY',
     advice: '',
   });
-  const busy = await listen(createHttpServer(says(503, problem)));
-  expect(await doorHealth({ port: busy }, false)).toEqual({
+  const busy = await listen(createHttpServer(answering(503, problem)));
+  expect(await httpHealth({ port: busy }, false)).toEqual({
     ok: false,
     checks: [{ name: 'answers', ok: false }],
     problem: 'too much',
@@ -94,8 +94,8 @@ test('returns the health of a node, and the problem of one that has no leader or
 });
 
 test('ignores unknown fields in the answer of a later version', async () => {
-  const port = await listen(createHttpServer(says(200, '{"status":"ready","checks":[],"since":7}')));
-  expect(await doorHealth({ port }, false)).toMatchObject({ ok: true });
+  const port = await listen(createHttpServer(answering(200, '{"status":"ready","checks":[],"since":7}')));
+  expect(await httpHealth({ port }, false)).toMatchObject({ ok: true });
 });
 
 test('healthText prints the failed checks and the problem on a line each, with controls escaped', () => {

@@ -41,16 +41,16 @@ async function start(): Promise<void> {
 const state = () => remote.getDb().getState();
 
 /** Each command, typed at once. */
-const askAll = (): readonly Promise<unknown>[] => [
+const sendAll = (): readonly Promise<unknown>[] => [
   state().getInfo(),
   state().getStatus(),
   remote.getDb().getEntry().get(1),
   remote.logApi.push('key', { value: 'value' }),
 ];
 
-async function expectAllFail(asked: readonly Promise<unknown>[], message: string): Promise<void> {
+async function expectAllFail(requests: readonly Promise<unknown>[], message: string): Promise<void> {
   const failure = { status: 'rejected', reason: { code: 'NODE_UNREACHABLE', message } };
-  expect(await Promise.allSettled(asked)).toMatchObject(asked.map(() => failure));
+  expect(await Promise.allSettled(requests)).toMatchObject(requests.map(() => failure));
 }
 
 test('push passes its condition on to the node', async () => {
@@ -74,19 +74,19 @@ test('latest and history return the logs of a key with any characters', async ()
 });
 
 test('commands wait for a node that starts', async () => {
-  const asked = askAll();
+  const requests = sendAll();
   let answered = 0;
-  for (const answer of asked) void answer.finally(() => answered++);
+  for (const answer of requests) void answer.finally(() => answered++);
   await pause(STARTS_MS);
   expect(answered).toBe(0);
   await start();
-  expect((await Promise.all(asked))[0]).toMatchObject({ state: 'leader' });
+  expect((await Promise.all(requests))[0]).toMatchObject({ state: 'leader' });
 });
 
 test('commands fail when the node has not started in time', async () => {
   const since = performance.now();
   await expectAllFail(
-    askAll(),
+    sendAll(),
     `the node of this prompt has not started within ${START_MS_MAX} ms: wait, or use another`,
   );
   expect(performance.now() - since).toBeGreaterThan(START_MS_MAX);
@@ -94,21 +94,21 @@ test('commands fail when the node has not started in time', async () => {
 
 test('commands fail at once when the node ends during its start, or does not run', async () => {
   const message = 'the node of this prompt does not answer: start it, or use another';
-  const asked = askAll();
+  const requests = sendAll();
   await pause(STARTS_MS);
   running = false;
-  await expectAllFail(asked, message);
-  await expectAllFail(askAll(), message);
+  await expectAllFail(requests, message);
+  await expectAllFail(sendAll(), message);
 });
 
 test('pollInfo fails at once while the node starts, whereas a command waits', async () => {
-  const look = expect(remote.lookAtInfo()).rejects.toMatchObject({ code: 'NODE_UNREACHABLE' });
+  const poll = expect(remote.pollInfo()).rejects.toMatchObject({ code: 'NODE_UNREACHABLE' });
   const command = state().getInfo();
-  expect(await Promise.race([look.then(() => 'the look'), command.then(() => 'the command')])).toBe(
-    'the look',
+  expect(await Promise.race([poll.then(() => 'the poll'), command.then(() => 'the command')])).toBe(
+    'the poll',
   );
   await start();
-  expect(await remote.lookAtInfo()).toMatchObject({ state: 'leader' });
+  expect(await remote.pollInfo()).toMatchObject({ state: 'leader' });
   await command;
 });
 
@@ -116,23 +116,23 @@ test('polls and reads do not wait for an earlier push', async () => {
   const node = new FakeNode();
   socket = await CommandSocket.open(directory, { node }, () => undefined);
   node.hold();
-  const asked = [
+  const requests = [
     remote.logApi.push('key', { value: 'value' }),
     remote.getDb().getEntry().get(1),
-    remote.lookAtInfo(),
+    remote.pollInfo(),
   ];
   await until(30_000, 'all three are at work', () => (node.waiting === 3 ? true : undefined));
-  node.letGo();
-  await Promise.all(asked);
+  node.release();
+  await Promise.all(requests);
 });
 
 test('commands are held back until a listening node serves', async () => {
   serving = false;
   await start();
-  const asked = Promise.all(askAll());
-  expect(await Promise.race([asked, pause(STARTS_MS, 'waiting')])).toBe('waiting');
+  const requests = Promise.all(sendAll());
+  expect(await Promise.race([requests, pause(STARTS_MS, 'waiting')])).toBe('waiting');
   expect(node.options).toEqual([]);
   serving = true;
-  await asked;
+  await requests;
   expect(node.options).toHaveLength(1);
 });

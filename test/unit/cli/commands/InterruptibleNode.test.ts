@@ -1,27 +1,27 @@
 import { InterruptibleNode } from '../../../../src/cli/commands/InterruptibleNode';
-import { ADD_WAIT_TOLD_MS } from '../../../../src/limits';
+import { ADD_WAIT_NOTICE_MS } from '../../../../src/limits';
 import { FakeNode } from '../FakeNode';
 
 const PROBLEM = '1 of 3 members are reachable and 2 are needed; not reachable: node 1, node 2. Start them.';
 
 let node: FakeNode;
-let told: string[];
+let notices: string[];
 let adds: InterruptibleNode;
 
 beforeEach(() => {
   jest.useFakeTimers();
   node = new FakeNode();
   node.info = { ...node.info, problem: PROBLEM };
-  told = [];
+  notices = [];
   adds = new InterruptibleNode(
     node,
     () => Promise.resolve(node.info),
-    (text) => told.push(text),
+    (text) => notices.push(text),
   );
   node.hold();
 });
 afterEach(() => {
-  node.letGo();
+  node.release();
   jest.useRealTimers();
 });
 
@@ -30,23 +30,23 @@ const after = (ms: number): Promise<void> => jest.advanceTimersByTimeAsync(ms);
 
 test('an add that waits for a second reports the node’s problem once', async () => {
   const added = add();
-  await after(ADD_WAIT_TOLD_MS - 1);
-  expect(told).toEqual([]);
-  await after(10 * ADD_WAIT_TOLD_MS);
-  expect(told).toEqual([`the add waits; info says: ${PROBLEM} Ctrl-C ends the wait.`]);
-  node.letGo();
+  await after(ADD_WAIT_NOTICE_MS - 1);
+  expect(notices).toEqual([]);
+  await after(10 * ADD_WAIT_NOTICE_MS);
+  expect(notices).toEqual([`the add waits; info says: ${PROBLEM} Ctrl-C ends the wait.`]);
+  node.release();
   expect(await added).toMatchObject({ index: 1 });
 });
 
 test('nothing is reported while the node has no problem, or after the add is answered', async () => {
   node.info = { ...node.info, problem: null };
   const added = add();
-  await after(3 * ADD_WAIT_TOLD_MS);
-  node.letGo();
+  await after(3 * ADD_WAIT_NOTICE_MS);
+  node.release();
   await added;
   node.info = { ...node.info, problem: PROBLEM };
-  await after(3 * ADD_WAIT_TOLD_MS);
-  expect(told).toEqual([]);
+  await after(3 * ADD_WAIT_NOTICE_MS);
+  expect(notices).toEqual([]);
 });
 
 test('interrupt fails the waiting adds with UNKNOWN_OUTCOME, and they may still be stored', async () => {
@@ -57,8 +57,8 @@ test('interrupt fails the waiting adds with UNKNOWN_OUTCOME, and they may still 
   expect(adds.interrupt()).toBe(true);
   await Promise.all(ended);
   expect(adds.interrupt()).toBe(false);
-  node.letGo();
-  await after(3 * ADD_WAIT_TOLD_MS);
+  node.release();
+  await after(3 * ADD_WAIT_NOTICE_MS);
   expect(node.entries).toHaveLength(2);
-  expect(told).toEqual([]);
+  expect(notices).toEqual([]);
 });

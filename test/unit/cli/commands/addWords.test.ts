@@ -41,9 +41,9 @@ describe('a line of add_log', () => {
     ['k ', 'npx mokka-cluster add_log KEY ""'],
     ['', 'needs a key and a value'],
   ])('%j is refused, with what to do', (text, advice) => {
-    const told = refusal(parseAddLine, text);
-    expect(told).toMatch(/^BAD_ARGUMENT: [^\n]+$/);
-    expect(told).toContain(advice);
+    const message = refusal(parseAddLine, text);
+    expect(message).toMatch(/^BAD_ARGUMENT: [^\n]+$/);
+    expect(message).toContain(advice);
   });
 });
 
@@ -59,8 +59,8 @@ describe.each([
   test.each(['01', '-1', '1.5', '9007199254740993', '99999999999999999', 'key'])(
     'is refused with the index %s',
     (index) => {
-      const told = refusal((text) => parseConditionalAdd(name, text), `${index} key value`);
-      expect(told).toContain(`BAD_ARGUMENT: ${name} needs ${needed}, 0 for none`);
+      const message = refusal((text) => parseConditionalAdd(name, text), `${index} key value`);
+      expect(message).toContain(`BAD_ARGUMENT: ${name} needs ${needed}, 0 for none`);
     },
   );
 });

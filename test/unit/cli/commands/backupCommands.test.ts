@@ -43,7 +43,7 @@ function logOf(
 
 /** A client of a node with this log, over the lines and answers of a real one. */
 function clientOf(log: CommittedLog): NodeClient {
-  const ask = (line: string): Promise<ClientAnswer> =>
+  const send = (line: string): Promise<ClientAnswer> =>
     new Promise((resolve) => {
       const commands = [...COMMANDS, ...backupCommands(log, CLUSTER_ID)];
       const queue = new CommandQueue(
@@ -62,7 +62,7 @@ function clientOf(log: CommittedLog): NodeClient {
       );
       queue.offer(line);
     });
-  return Object.assign(Object.create(NodeClient.prototype) as NodeClient, { ask });
+  return Object.assign(Object.create(NodeClient.prototype) as NodeClient, { send });
 }
 
 test('a backup source returns the head and the entries of a node’s log unchanged', async () => {
@@ -94,7 +94,7 @@ test('the head of a node without a committed entry fails with NOT_FOUND', async 
 test.each(['backup_page', 'backup_page 0', 'backup_page 1 2', 'backup_page x', 'backup_head please'])(
   '%s is refused',
   async (line) => {
-    const answer = await clientOf(logOf(entries)).ask(line);
+    const answer = await clientOf(logOf(entries)).send(line);
     expect(answer).toMatchObject({ ok: false, error: { code: 'BAD_ARGUMENT' } });
   },
 );
@@ -102,10 +102,10 @@ test.each(['backup_page', 'backup_page 0', 'backup_page 1 2', 'backup_page x', '
 test('no prompt has these commands, and no list shows them', async () => {
   expect(() => findCommand('backup_head')).toThrow(/there is no command/);
   const client = clientOf(logOf(entries));
-  const help = await client.ask('help');
+  const help = await client.send('help');
   const { commands } = (help.ok ? help.result : {}) as HelpResult;
   expect(commands?.map(({ name }) => name)).toEqual(COMMANDS.map(({ name }) => name));
-  const unknown = await client.ask('nonsense');
+  const unknown = await client.send('nonsense');
   expect(JSON.stringify(unknown)).not.toContain('backup_');
 });
 

@@ -3,7 +3,7 @@ import { entryJson, listJson } from '../../../../src/cli/commands/entryJson';
 import { ANSWER_PIECE_LENGTH } from '../../../../src/limits';
 
 const text = fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom('"\\\n\u2028', '\ud800', '\u0000'));
-/** Around the length from which a value comes in pieces, with all that may stand at their edges. */
+/** Around the length from which a value comes in pieces, with any character at their edges. */
 const longText = fc
   .tuple(fc.integer({ min: -2, max: 2 }), text, fc.constantFrom('\u0001', 'x', '🦊', '\ud83e'))
   .map(([more, start, filler]) => start + filler.repeat(ANSWER_PIECE_LENGTH / filler.length + more) + start);

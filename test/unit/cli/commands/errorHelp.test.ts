@@ -12,7 +12,7 @@ import {
 } from '../../../../src/errors';
 
 describe('errors', () => {
-  const told = parseErrorHelp('errors') ?? [];
+  const listed = parseErrorHelp('errors') ?? [];
 
   /** The compiler sees to it that none is missing; null: no program sends a nonce of its own. */
   const requestCodes: Record<RequestErrorCode, number | null> = {
@@ -62,9 +62,9 @@ describe('errors', () => {
   ]);
 
   test('help errors lists exactly the known codes, each with its exit status', () => {
-    expect(new Map(told.map(({ code, status }) => [code, status]))).toEqual(statuses);
+    expect(new Map(listed.map(({ code, status }) => [code, status]))).toEqual(statuses);
     for (const [code, status] of statuses) expect(statusOfCode(code)).toBe(status ?? 1);
-    for (const { happened, advice } of told) expect(happened.length * advice.length).toBeGreaterThan(0);
+    for (const { happened, advice } of listed) expect(happened.length * advice.length).toBeGreaterThan(0);
   });
 
   test('errors.ts has no other code than these and the internal PROTOCOL', () => {

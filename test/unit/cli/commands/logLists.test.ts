@@ -53,7 +53,7 @@ test('list and tail return at most LIST_BYTES_MAX, but at least one log', async 
   expect(await tailLogs(huge, 10)).toMatchObject({ logs: [{ index: 2 }], next: 3 });
 });
 
-/** Lets a node forget what stands up to an index. */
+/** Makes the logs up to an index fail as trimmed. */
 function trimTo(node: FakeNode, floor: number): void {
   const db = node.getDb();
   const entries = db.getEntry();

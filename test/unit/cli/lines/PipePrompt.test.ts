@@ -105,11 +105,11 @@ describe('PipePrompt', () => {
     pipe.node.hold();
     pipe.input.write('add_log a 1\nadd_log b 2\nnonsense\nadd_log c 3\n');
     await settle();
-    pipe.node.letGo([2]);
-    pipe.node.letGo([1]);
+    pipe.node.release([2]);
+    pipe.node.release([1]);
     await settle();
     expect(pipe.text).toBe('');
-    pipe.node.letGo();
+    pipe.node.release();
     await settle();
     expect(pipe.short).toEqual(['add_log a', 'add_log b', 'nonsense BAD_COMMAND', 'add_log c']);
   });
@@ -120,15 +120,15 @@ describe('PipePrompt', () => {
     pipe.input.write('add_log a 1\nget_log 1\nadd_log b 2\nlist 1 1\nadd_log c 3\n');
     await settle();
     expect(pipe.node.calls).toEqual(['push a', 'push b', 'push c']);
-    pipe.node.letGo([1]);
+    pipe.node.release([1]);
     await settle();
     expect(pipe.node.calls).toHaveLength(3);
-    pipe.node.letGo([0]);
+    pipe.node.release([0]);
     await settle();
     // The list waits for no add that comes after it.
     expect(pipe.node.calls.slice(3)).toEqual(['get 1', 'get 1']);
     expect(pipe.short).toEqual(['add_log a']);
-    pipe.node.letGo();
+    pipe.node.release();
     await settle();
     expect(pipe.short).toEqual(['add_log a', 'get_log b', 'add_log b', 'list', 'add_log c']);
   });
@@ -139,15 +139,15 @@ describe('PipePrompt', () => {
     pipe.input.write('add_log a 1\ninfo\nadd_log b 2\nstatus\nadd_log c 3\n');
     await settle();
     expect(pipe.node.calls).toEqual(['push a', 'push b', 'push c']);
-    pipe.node.letGo([1, 2]);
+    pipe.node.release([1, 2]);
     await settle();
     expect(pipe.node.calls).toHaveLength(3);
-    pipe.node.letGo();
+    pipe.node.release();
     await settle();
     expect(pipe.node.calls.slice(3)).toEqual(['info']);
-    pipe.node.letGo();
+    pipe.node.release();
     await settle();
-    pipe.node.letGo();
+    pipe.node.release();
     await settle();
     expect(pipe.node.calls.slice(4)).toEqual(['status', 'info']);
     expect(pipe.short).toEqual(['add_log a', 'info', 'add_log b', 'status', 'add_log c']);
@@ -160,10 +160,10 @@ describe('PipePrompt', () => {
     pipe.input.write('add_log first v\nget_log 1\n');
     for (let count = 0; count < 20; count++) pipe.input.write(`add_log k ${'v'.repeat(VALUE_BYTES_MAX)}\n`);
     await settle();
-    pipe.node.letGo(Array.from({ length: pipe.node.waiting - 1 }, (_, at) => at + 1));
+    pipe.node.release(Array.from({ length: pipe.node.waiting - 1 }, (_, at) => at + 1));
     await settle();
     while (pipe.node.waiting > 0) {
-      pipe.node.letGo();
+      pipe.node.release();
       await settle();
     }
     expect(pipe.answers).toHaveLength(22);
@@ -176,11 +176,11 @@ describe('PipePrompt', () => {
     await settle();
     expect(pipe.node.waiting).toBe(COMMANDS_IN_FLIGHT_MAX);
     expect(pipe.input.isPaused()).toBe(true);
-    pipe.node.letGo([0]);
+    pipe.node.release([0]);
     await settle();
     expect(pipe.node.calls).toHaveLength(COMMANDS_IN_FLIGHT_MAX + 1);
     while (pipe.node.waiting > 0) {
-      pipe.node.letGo();
+      pipe.node.release();
       await settle();
     }
     expect(pipe.answers.map(({ result }) => result?.log?.key)).toEqual(
@@ -283,7 +283,7 @@ describe('PipePrompt', () => {
     pipe.node.hold();
     pipe.input.write('add_log k v\n'.repeat(100));
     await settle();
-    pipe.node.letGo();
+    pipe.node.release();
     await settle();
     expect(pipe.answers).toHaveLength(100);
     expect(pipe.writes).toBe(1);
@@ -295,7 +295,7 @@ describe('PipePrompt', () => {
     pipe.input.write('add_log a 1\nexit\nadd_log b 2\n');
     await settle();
     expect(pipe.text).toBe('');
-    pipe.node.letGo();
+    pipe.node.release();
     await expect(pipe.prompt.ended).resolves.toBe('exit');
     expect(pipe.short).toEqual(['add_log a', 'exit']);
     expect(pipe.text).toContain('{"command":"exit","ok":true,"result":{}}\n');
@@ -340,7 +340,7 @@ describe('PipePrompt', () => {
     pipe.input.write('add_log a 1\n');
     await settle();
     const stopped = pipe.prompt.stop(60_000);
-    pipe.node.letGo();
+    pipe.node.release();
     await stopped;
     expect(pipe.short).toEqual(['add_log a']);
 

@@ -9,8 +9,8 @@ import { NodeUnreachableError } from '../../../../src/cli/client/NodeClient';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { BackupError, InvariantError, RequestError, StartError } from '../../../../src/errors';
 
-const told = { entries: 1234, logs: 1230, clusterId: 'c0'.repeat(32), headHash: 'ab'.repeat(32) };
-const head = { ...told, floor: { ...GENESIS, index: 9, logNumber: 7 }, identity: null };
+const fields = { entries: 1234, logs: 1230, clusterId: 'c0'.repeat(32), headHash: 'ab'.repeat(32) };
+const head = { ...fields, floor: { ...GENESIS, index: 9, logNumber: 7 }, identity: null };
 
 /** Runs a script with an option `--far-off`, whose work is `run`. */
 function run(
@@ -42,7 +42,7 @@ test('with --json a script prints one line, in the format of a command’s answe
   const { status, stdout } = await run(['a', '--json']);
   expect(status).toBe(0);
   const parsed: unknown = JSON.parse(stdout ?? '');
-  expect(parsed).toEqual({ command: 'copy', ok: true, result: { ...told, floor: 7, made: '/made' } });
+  expect(parsed).toEqual({ command: 'copy', ok: true, result: { ...fields, floor: 7, made: '/made' } });
 });
 
 test.each([[[]], [['']], [['a', 'b']], [['--nonsense', 'a']], [['--far-off=1', 'a']]])(

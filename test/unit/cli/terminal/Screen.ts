@@ -25,7 +25,7 @@ export class Screen extends PassThrough {
     return texts;
   }
 
-  /** Another width, for what is written from now on: what stands there is not wrapped anew. */
+  /** Changes the width for later writes. Existing rows are not wrapped again. */
   resize(columns: number): void {
     this.columns = columns;
     this.emit('resize');
@@ -33,8 +33,8 @@ export class Screen extends PassThrough {
 
   #take(text: string): void {
     this.written += text;
-    const told = new RegExp(String.raw`${'\x1b'}\[([0-9;]*)([A-Za-z])|([^])`, 'gu');
-    for (const [, given = '', command, character = ''] of text.matchAll(told))
+    const tokens = new RegExp(String.raw`${'\x1b'}\[([0-9;]*)([A-Za-z])|([^])`, 'gu');
+    for (const [, given = '', command, character = ''] of text.matchAll(tokens))
       if (command === undefined) this.#put(character);
       else this.#do(command, given);
   }

@@ -30,7 +30,7 @@ beforeEach(() => {
   });
   prompt = new TerminalPrompt(
     { node },
-    { input, output: screen, history, color: false, unexpected: () => undefined, look: () => null },
+    { input, output: screen, history, color: false, unexpected: () => undefined, currentInfo: () => null },
   );
   status('the status');
 });

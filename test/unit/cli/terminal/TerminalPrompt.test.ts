@@ -5,7 +5,7 @@ import { PassThrough } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { PromptHistory } from '../../../../src/cli/terminal/PromptHistory';
 import { TerminalPrompt } from '../../../../src/cli/terminal/TerminalPrompt';
-import { FOLLOW_LOOK_MS } from '../../../../src/limits';
+import { FOLLOW_POLL_MS } from '../../../../src/limits';
 import { FakeNode, noLeader } from '../FakeNode';
 
 const CTRL_C = '\x03';
@@ -15,7 +15,7 @@ const CTRL_Z = '\x1a';
 /** A prompt at a terminal of 80 columns that remembers what was written to it. */
 class Terminal {
   readonly node = new FakeNode();
-  /** What became of the terminal's mode and of the job in it. */
+  /** The changes of the terminal's mode and of its job. */
   readonly job: string[] = [];
   readonly input = Object.assign(new PassThrough(), {
     setRawMode: (raw: boolean) => this.job.push(raw ? 'raw' : 'cooked'),
@@ -51,8 +51,8 @@ class Terminal {
   }
 }
 
-async function until(look: () => Promise<string>, found: (text: string) => boolean): Promise<string> {
-  for (let text = ''; ; text += await look()) if (found(text)) return text;
+async function until(poll: () => Promise<string>, found: (text: string) => boolean): Promise<string> {
+  for (let text = ''; ; text += await poll()) if (found(text)) return text;
 }
 
 describe('TerminalPrompt', () => {
@@ -63,7 +63,7 @@ describe('TerminalPrompt', () => {
     terminal = new Terminal(directory);
   });
   afterEach(async () => {
-    terminal.node.letGo();
+    terminal.node.release();
     await terminal.prompt.stop(0);
     rmSync(directory, { recursive: true });
   });
@@ -86,7 +86,7 @@ describe('TerminalPrompt', () => {
     await terminal.type('get_log 7');
     terminal.job.length = 0;
     await terminal.type(CTRL_Z);
-    // What comes after it is on a timer of the prompt's.
+    // The prompt restores the line after a timer.
     expect(terminal.job.slice(0, 2)).toEqual(['cooked', 'stopped']);
     await until(
       () => terminal.type(''),
@@ -98,7 +98,7 @@ describe('TerminalPrompt', () => {
   test('an answer, a notice and a log record leave the line being typed as it was', async () => {
     terminal.node.hold();
     await terminal.type('add_log a 1\rget_log 7');
-    terminal.node.letGo();
+    terminal.node.release();
     const text = await terminal.type('');
     expect(text).toContain('index      1\n');
     expect(text.endsWith('enter command > get_log 7\x1b[26G')).toBe(true);
@@ -125,16 +125,16 @@ describe('TerminalPrompt', () => {
     jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] });
     try {
       const watched = new Terminal(directory);
-      const look = async (): Promise<string> => {
+      const poll = async (): Promise<string> => {
         jest.advanceTimersByTime(300);
         return watched.type('');
       };
-      expect(await look()).toContain('node 0 leads, term 1\n');
-      expect(await look()).toBe('');
+      expect(await poll()).toContain('node 0 leads, term 1\n');
+      expect(await poll()).toBe('');
       watched.node.info = { ...watched.node.info, leader: null };
-      expect(await look()).toContain('no leader\n');
+      expect(await poll()).toContain('no leader\n');
       watched.node.info = { ...watched.node.info, leader: 2, currentTerm: 5 };
-      expect(await look()).toContain('node 2 leads, term 5\n');
+      expect(await poll()).toContain('node 2 leads, term 5\n');
       watched.input.end();
       await watched.prompt.ended;
     } finally {
@@ -163,7 +163,7 @@ describe('TerminalPrompt', () => {
     expect(await shown('second')).toMatch(/3 {2}.*second {2}v\n/);
     await terminal.type('g');
     await terminal.node.logApi.push('third', { value: 'v' });
-    await new Promise((done) => setTimeout(done, 3 * FOLLOW_LOOK_MS));
+    await new Promise((done) => setTimeout(done, 3 * FOLLOW_POLL_MS));
     const text = await terminal.type('get_log 1\r');
     expect(text).not.toContain('third');
     expect(text).toContain('key        old\n');
@@ -204,9 +204,9 @@ describe('TerminalPrompt', () => {
     terminal.node.hold();
     await terminal.type('add_log a 1\r');
     expect(await terminal.type(CTRL_C)).toContain('UNKNOWN_OUTCOME: you ended the wait');
-    terminal.node.letGo();
+    terminal.node.release();
     await terminal.type('get_log 1\r');
-    terminal.node.letGo();
+    terminal.node.release();
     expect(await terminal.type('')).toContain('value      1\n');
     await terminal.type(CTRL_C);
     await terminal.type(CTRL_C);
@@ -232,7 +232,7 @@ describe('TerminalPrompt', () => {
     void terminal.prompt.ended.then(() => (ended = true));
     await terminal.type(`add_log a 1\r${keys}`);
     expect(ended).toBe(false);
-    terminal.node.letGo();
+    terminal.node.release();
     expect(await terminal.type('')).toContain('index      1\n');
     await expect(terminal.prompt.ended).resolves.toBe('exit');
   });

@@ -1,4 +1,4 @@
-import { doubtAboutKey } from '../../../../src/cli/terminal/quotedKey';
+import { keyWarning } from '../../../../src/cli/terminal/quotedKey';
 
 test.each([
   ['add_log “my key” hello there', '“my', 'add_log "my key" hello there'],
@@ -9,9 +9,9 @@ test.each([
   ["add_log 'tis true", "'tis", 'add_log "KEY" VALUE'],
   [`add_log 'k' ${'v'.repeat(1000)}`, "'k'", `add_log "k" ${'v'.repeat(40)}…`],
 ])('%j gets a warning that shows the right spelling', (line, key, right) => {
-  const doubt = doubtAboutKey(line);
-  expect(doubt).toContain(`the key would be  ${key}  `);
-  expect(doubt).toContain(`:  ${right}  `);
+  const warning = keyWarning(line);
+  expect(warning).toContain(`the key would be  ${key}  `);
+  expect(warning).toContain(`:  ${right}  `);
 });
 
 test.each([
@@ -23,5 +23,5 @@ test.each([
   'get “my key”',
   '',
 ])('%j gets no warning', (line) => {
-  expect(doubtAboutKey(line)).toBeNull();
+  expect(keyWarning(line)).toBeNull();
 });

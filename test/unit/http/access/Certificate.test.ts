@@ -14,7 +14,7 @@ const WITHIN_MS = 20_000;
 
 let directory: string;
 let files: { cert: string; key: string };
-let door: OpenHttp;
+let server: OpenHttp;
 let errors: Error[];
 let problems: string[];
 
@@ -24,7 +24,7 @@ beforeEach(() => {
   [errors, problems] = [[], []];
 });
 afterEach(async () => {
-  await door.stop(0);
+  await server.stop(0);
   rmSync(directory, { recursive: true });
 });
 
@@ -40,7 +40,7 @@ function renew(name: string, days: number): void {
 }
 
 async function open(): Promise<void> {
-  door = await openHttp(
+  server = await openHttp(
     new FakeHttpNode(),
     { port: 0, tls: files },
     { unexpected: (error) => errors.push(error), expires: (problem) => problems.push(problem) },
@@ -50,7 +50,7 @@ async function open(): Promise<void> {
 /** Whose certificate a new connection is given. */
 function served(): Promise<string> {
   return new Promise((resolve, reject) => {
-    get(`${door.address}/livez`, { rejectUnauthorized: false, agent: false }, (answer) => {
+    get(`${server.address}/livez`, { rejectUnauthorized: false, agent: false }, (answer) => {
       const { socket } = answer;
       resolve(socket instanceof TLSSocket ? String(socket.getPeerCertificate().subject.CN) : 'none');
       answer.resume();
@@ -62,7 +62,7 @@ test('a renewed certificate is served without a restart; files that do not fit t
   renew('first', 365);
   await open();
   expect(await served()).toBe('first');
-  expect(door.certificate?.problem).toBeNull();
+  expect(server.certificate?.problem).toBeNull();
   writeFileSync(files.cert, 'half of a certificate');
   await until(WITHIN_MS, 'the fault is reported', () => Promise.resolve(errors[0]));
   expect(errors[0]).toMatchObject({ code: 'BAD_CONFIG' });
@@ -105,16 +105,16 @@ test('a certificate that expires soon, or has expired, is reported as a problem'
   const now = Date.now();
   const clock = jest.spyOn(Date, 'now').mockReturnValue(now + 360 * 86_400_000);
   try {
-    expect(door.certificate?.problem).toMatch(
+    expect(server.certificate?.problem).toMatch(
       /^The certificate of HTTP, .*http\.pem, expires in 4 days: renew it/,
     );
     await until(WITHIN_MS, 'it is reported', () => Promise.resolve(problems[0]));
     clock.mockReturnValue(now + 370 * 86_400_000);
-    expect(door.certificate?.problem).toMatch(/ expired 5 days ago: renew it/);
+    expect(server.certificate?.problem).toMatch(/ expired 5 days ago: renew it/);
   } finally {
     clock.mockRestore();
   }
-  expect(door.certificate?.problem).toBeNull();
+  expect(server.certificate?.problem).toBeNull();
 });
 
 test('files that change and cannot be used are a warning for info, until they can', async () => {
@@ -123,7 +123,7 @@ test('files that change and cannot be used are a warning for info, until they ca
   const node = Object.assign(new FakeHttpNode(), {
     addWarning: (warning: () => string | null) => void warnings.push(warning),
   });
-  door = await openHttp(node, { port: 0, tls: files });
+  server = await openHttp(node, { port: 0, tls: files });
   const shown = (): string => warnings.map((warning) => warning() ?? '').join('');
   writeFileSync(files.key, 'no key');
   await until(WITHIN_MS, 'the warning', () => shown().includes('still serves the certificate') || undefined);

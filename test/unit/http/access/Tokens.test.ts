@@ -3,10 +3,10 @@ import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TOKENS_MAX } from '../../../../src/limits/http';
-import { Authority } from '../../../../src/http/access/Authorizer';
+import { Authorizer } from '../../../../src/http/access/Authorizer';
 import {
   type Scope,
-  drawToken,
+  randomToken,
   formatTokenFile,
   hashToken,
   readTokenFile,
@@ -35,7 +35,7 @@ describe('a token file that a node polls', () => {
     await tokens.open();
     expect(tokens.scopesOf('given')).toContain('admin');
     writeTokens(path, ['read']);
-    await tokens['look']();
+    await tokens['poll']();
     expect(tokens.scopesOf('token-of-read')).toEqual(['read']);
     expect(tokens.scopesOf('given')).toContain('admin');
   });
@@ -44,7 +44,7 @@ describe('a token file that a node polls', () => {
     writeTokens(path, ['read']);
     await tokens.open();
     rmSync(path);
-    await tokens['look']();
+    await tokens['poll']();
     expect(tokens.scopesOf('token-of-read')).toBeNull();
     expect(tokens.scopesOf('given')).toContain('admin');
     expect(unreadable).toEqual([]);
@@ -54,12 +54,12 @@ describe('a token file that a node polls', () => {
     writeTokens(path, ['read']);
     await tokens.open();
     writeFileSync(path, 'half of a fi');
-    await tokens['look']();
-    await tokens['look']();
+    await tokens['poll']();
+    await tokens['poll']();
     expect(tokens.scopesOf('token-of-read')).toEqual(['read']);
     expect(unreadable).toMatchObject([{ code: 'BAD_KEY' }]);
     writeTokens(path, ['append']);
-    await tokens['look']();
+    await tokens['poll']();
     expect(tokens.scopesOf('token-of-read')).toBeNull();
     expect(tokens.scopesOf('token-of-append')).toEqual(['append']);
   });
@@ -71,7 +71,7 @@ test('a token file that is replaced by one of the same length is read again', as
   const sha256 = hashToken('another').toString('hex');
   writeFileSync(`${path}.new`, formatTokenFile([{ sha256, scopes: ['read'] }]), { mode: 0o600 });
   renameSync(`${path}.new`, path);
-  await tokens['look']();
+  await tokens['poll']();
   expect([tokens.scopesOf('token-of-read'), tokens.scopesOf('another')]).toEqual([null, ['read']]);
 });
 
@@ -83,7 +83,7 @@ test('a token file whose stat fails keeps its last tokens, and that is reported 
   await deeper.open();
   rmSync(inside, { recursive: true });
   writeFileSync(inside, 'no directory');
-  for (let look = 0; look < 3; look++) await deeper['look']();
+  for (let poll = 0; poll < 3; poll++) await deeper['poll']();
   expect(deeper.scopesOf('token-of-read')).toEqual(['read']);
   expect(unreadable).toMatchObject([{ code: 'BAD_KEY' }]);
   await expect(deeper.open()).rejects.toMatchObject({ code: 'BAD_KEY' });
@@ -94,8 +94,8 @@ describe('readTokenFile', () => {
   const stored = { sha256: hashToken('a').toString('hex'), scopes: ['read'] as const };
   test.each<[string, object[]]>([
     ['a token without a scope', [{ ...stored, scopes: [] }]],
-    ['a scope that there is not', [{ ...stored, scopes: ['write'] }]],
-    ['a field that there is not', [{ ...stored, expires: 1 }]],
+    ['an unknown scope', [{ ...stored, scopes: ['write'] }]],
+    ['an unknown field', [{ ...stored, expires: 1 }]],
     ['too many tokens', Array.from({ length: TOKENS_MAX + 1 }, () => stored)],
   ])('refuses %s with BAD_KEY', (_, list) => {
     writeFileSync(path, JSON.stringify({ tokens: list }), { mode: 0o600 });
@@ -108,18 +108,18 @@ describe('readTokenFile', () => {
   });
 });
 
-/** Asks on a connection of its own. */
-function ask(known: Tokens, authorization: string, scope: Scope): void {
-  new Authority(known).check({ headers: { authorization }, socket: new Socket() }, scope);
+/** Checks a request on a new connection. */
+function authorize(known: Tokens, authorization: string, scope: Scope): void {
+  new Authorizer(known).check({ headers: { authorization }, socket: new Socket() }, scope);
 }
 
 test('a new token has 256 bits, and Bearer is accepted in any case and with extra spaces', () => {
-  const token = drawToken();
+  const token = randomToken();
   expect(Buffer.from(token, 'base64url')).toHaveLength(32);
   for (const drawn of [token, 'a.b~c+d/e-f==']) {
     const known = new Tokens(null, drawn, () => undefined);
     for (const authorization of [`Bearer ${drawn}`, `bearer   ${drawn} `])
-      expect(() => ask(known, authorization, 'read')).not.toThrow();
+      expect(() => authorize(known, authorization, 'read')).not.toThrow();
   }
 });
 
@@ -130,7 +130,7 @@ test.each([
 ])('%s is refused with its status and a challenge', async (authorization, status, challenge) => {
   writeTokens(path, ['read']);
   await tokens.open();
-  expect(() => ask(tokens, authorization, 'append')).toThrow(
+  expect(() => authorize(tokens, authorization, 'append')).toThrow(
     expect.objectContaining({
       status,
       headers: { 'www-authenticate': expect.stringContaining(challenge) as string },
@@ -140,10 +140,10 @@ test.each([
 
 describe('the cached authorization of a connection', () => {
   const socket = new Socket();
-  let authority: Authority;
-  const asked = (authorization: string, scope: Scope = 'read'): string => {
+  let authorizer: Authorizer;
+  const outcomeOf = (authorization: string, scope: Scope = 'read'): string => {
     try {
-      authority.check({ headers: { authorization }, socket }, scope);
+      authorizer.check({ headers: { authorization }, socket }, scope);
       return 'let in';
     } catch (thrown) {
       return (thrown as { code: string }).code;
@@ -152,30 +152,30 @@ describe('the cached authorization of a connection', () => {
   beforeEach(async () => {
     writeTokens(path, ['read', 'append']);
     await tokens.open();
-    authority = new Authority(tokens);
+    authorizer = new Authorizer(tokens);
   });
 
   test('is reused without hashing, and grants only its own scopes', () => {
     const hashed = jest.spyOn(tokens, 'scopesOf');
-    for (let request = 0; request < 3; request++) expect(asked('Bearer token-of-read')).toBe('let in');
-    expect(asked('Bearer token-of-read', 'append')).toBe('FORBIDDEN');
+    for (let request = 0; request < 3; request++) expect(outcomeOf('Bearer token-of-read')).toBe('let in');
+    expect(outcomeOf('Bearer token-of-read', 'append')).toBe('FORBIDDEN');
     expect(hashed).toHaveBeenCalledTimes(1);
-    expect(asked('Bearer token-of-append', 'append')).toBe('let in');
-    expect(asked('Bearer token-of-rea')).toBe('UNAUTHENTICATED');
-    expect(asked('Bearer token-of-reax')).toBe('UNAUTHENTICATED');
-    expect(asked('')).toBe('UNAUTHENTICATED');
+    expect(outcomeOf('Bearer token-of-append', 'append')).toBe('let in');
+    expect(outcomeOf('Bearer token-of-rea')).toBe('UNAUTHENTICATED');
+    expect(outcomeOf('Bearer token-of-reax')).toBe('UNAUTHENTICATED');
+    expect(outcomeOf('')).toBe('UNAUTHENTICATED');
   });
 
   test('is dropped when its token is revoked', async () => {
-    expect(asked('Bearer token-of-read')).toBe('let in');
+    expect(outcomeOf('Bearer token-of-read')).toBe('let in');
     writeTokens(path, ['append']);
-    await tokens['look']();
-    expect(asked('Bearer token-of-read')).toBe('UNAUTHENTICATED');
+    await tokens['poll']();
+    expect(outcomeOf('Bearer token-of-read')).toBe('UNAUTHENTICATED');
     writeTokens(path, ['append', 'read']);
-    await tokens['look']();
-    expect(asked('Bearer token-of-read')).toBe('let in');
+    await tokens['poll']();
+    expect(outcomeOf('Bearer token-of-read')).toBe('let in');
     rmSync(path);
-    await tokens['look']();
-    expect(asked('Bearer token-of-read')).toBe('UNAUTHENTICATED');
+    await tokens['poll']();
+    expect(outcomeOf('Bearer token-of-read')).toBe('UNAUTHENTICATED');
   });
 });

@@ -6,17 +6,17 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { sharedToken } from '../../../../src/http/access/tokenFile';
 import { allRoutes } from '../../../../src/http/routes/allRoutes';
 import { PUSH_HEADERS } from '../../../../src/http/requests/pushHeaders';
-import { OpenedDoor, writeTokens } from '../FakeHttpNode';
+import { TestServer, writeTokens } from '../FakeHttpNode';
 
-let opened: OpenedDoor;
+let opened: TestServer;
 afterEach(() => opened.close());
 
 const ORIGIN = 'https://page.example';
 
-/** The status of what is asked with headers that fetch does not let through. */
+/** The status of a request with headers that fetch does not let through. */
 function statusOf(path: string, headers: Record<string, string>): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
-    request(`${opened.door.address}${path}`, { headers }, (answer) => {
+    request(`${opened.server.address}${path}`, { headers }, (answer) => {
       answer.resume();
       resolve(answer.statusCode);
     })
@@ -26,7 +26,7 @@ function statusOf(path: string, headers: Record<string, string>): Promise<number
 }
 
 describe('tokens', () => {
-  beforeEach(async () => (opened = await OpenedDoor.open()));
+  beforeEach(async () => (opened = await TestServer.open()));
 
   test.each([
     ['read', { '/v1/log': 200, '/v1/info': 200, '/v1/status': 200 }, 403],
@@ -72,16 +72,16 @@ describe('tokens', () => {
 });
 
 describe('a file of tokens', () => {
-  beforeEach(async () => (opened = await OpenedDoor.open()));
+  beforeEach(async () => (opened = await TestServer.open()));
 
   test('fails the start if others can read it, or if it is malformed', async () => {
     chmodSync(opened.tokensFile, 0o644);
-    await expect(OpenedDoor.open({ tokensFile: opened.tokensFile })).rejects.toMatchObject({
+    await expect(TestServer.open({ tokensFile: opened.tokensFile })).rejects.toMatchObject({
       code: 'BAD_KEY',
     });
     chmodSync(opened.tokensFile, 0o600);
     writeFileSync(opened.tokensFile, '{"tokens":[{"sha256":"00","scopes":["read"]}]}');
-    await expect(OpenedDoor.open({ tokensFile: opened.tokensFile })).rejects.toThrow(/64 hex digits/);
+    await expect(TestServer.open({ tokensFile: opened.tokensFile })).rejects.toThrow(/64 hex digits/);
   });
 
   test('for the demo’s shared token is made once, and only its owner can read it', () => {
@@ -98,7 +98,7 @@ describe('a file of tokens', () => {
 });
 
 describe('where a request comes from', () => {
-  beforeEach(async () => (opened = await OpenedDoor.open({ origins: [ORIGIN] })));
+  beforeEach(async () => (opened = await TestServer.open({ origins: [ORIGIN] })));
 
   test.each([
     ['localhost:2100', 200],
@@ -121,8 +121,8 @@ describe('where a request comes from', () => {
   });
 
   test('a preflight request gets the allowed methods and headers without a token', async () => {
-    const ask = { origin: ORIGIN, 'access-control-request-method': 'POST', authorization: '' };
-    const answer = await opened.fetch('/v1/log', { method: 'OPTIONS', headers: ask });
+    const preflight = { origin: ORIGIN, 'access-control-request-method': 'POST', authorization: '' };
+    const answer = await opened.fetch('/v1/log', { method: 'OPTIONS', headers: preflight });
     expect(answer.status).toBe(204);
     const allowed = answer.headers.get('access-control-allow-headers')?.split(', ');
     const read = allRoutes(true).flatMap(({ headers = {} }) => Object.keys(headers));
@@ -133,14 +133,14 @@ describe('where a request comes from', () => {
     );
     expect(allowed).toEqual(expect.arrayContaining(['Authorization', 'Content-Type', ...read]));
     expect(answer.headers.get('access-control-allow-methods')).toContain('POST');
-    expect((await opened.fetch('/v1/log', { headers: { ...ask, origin: ORIGIN } })).status).toBe(401);
-    const asksNothing = { origin: ORIGIN };
-    expect((await opened.fetch('/v1/log', { method: 'OPTIONS', headers: asksNothing })).status).toBe(405);
+    expect((await opened.fetch('/v1/log', { headers: { ...preflight, origin: ORIGIN } })).status).toBe(401);
+    const noPreflight = { origin: ORIGIN };
+    expect((await opened.fetch('/v1/log', { method: 'OPTIONS', headers: noPreflight })).status).toBe(405);
   });
 });
 
 describe('paths and methods', () => {
-  beforeEach(async () => (opened = await OpenedDoor.open()));
+  beforeEach(async () => (opened = await TestServer.open()));
 
   test('another path is 404, another method 405 with those there are', async () => {
     expect((await opened.fetch('/v2')).status).toBe(404);
@@ -150,14 +150,14 @@ describe('paths and methods', () => {
   });
 
   test('a public address without TLS is refused, unless plain is set', async () => {
-    await expect(OpenedDoor.open({ host: '0.0.0.0' })).rejects.toMatchObject({ code: 'BAD_CONFIG' });
-    const plain = await OpenedDoor.open({ host: '0.0.0.0', plain: true });
+    await expect(TestServer.open({ host: '0.0.0.0' })).rejects.toMatchObject({ code: 'BAD_CONFIG' });
+    const plain = await TestServer.open({ host: '0.0.0.0', plain: true });
     await plain.close();
   });
 
   test('a taken port fails the start with PORT_TAKEN', async () => {
-    const port = Number(new URL(opened.door.address).port);
-    await expect(OpenedDoor.open({ port })).rejects.toMatchObject({
+    const port = Number(new URL(opened.server.address).port);
+    await expect(TestServer.open({ port })).rejects.toMatchObject({
       code: 'PORT_TAKEN',
       message: expect.stringContaining('HTTP_PORT') as string,
     });

@@ -2,7 +2,7 @@ import { get } from 'node:http';
 import type { Route } from '../../../../src/http/contract/Route';
 import { noQuerySchema } from '../../../../src/http/contract/schemas';
 import { RouteTable } from '../../../../src/http/RouteTable';
-import { OpenedDoor } from '../FakeHttpNode';
+import { TestServer } from '../FakeHttpNode';
 
 function routeOf(method: 'get' | 'post', path: string): Route {
   const served = {
@@ -44,9 +44,9 @@ test.each([
   ['GET', '/', root, {}, {}],
   ['GET', 'http://10.0.0.1:2100', root, {}, {}],
 ])('%s %s finds its route, path values and query', (method, target, route, path, query) => {
-  const asked = table.find(method, target);
-  expect(asked.route).toBe(route);
-  expect([asked.path, { ...asked.query }]).toEqual([path, query]);
+  const match = table.find(method, target);
+  expect(match.route).toBe(route);
+  expect([match.path, { ...match.query }]).toEqual([path, query]);
 });
 
 test.each([
@@ -99,11 +99,11 @@ test('__proto__ and constructor are ordinary names in a query', () => {
 });
 
 test('HEAD is answered as GET is, without a body', async () => {
-  const opened = await OpenedDoor.open();
+  const opened = await TestServer.open();
   opened.node.add('key', 'value');
   const headers = { authorization: 'Bearer token-of-read' };
   const length = await new Promise((resolve, reject) => {
-    get(`${opened.door.address}/v1/log/1`, { method: 'HEAD', headers }, (answer) => {
+    get(`${opened.server.address}/v1/log/1`, { method: 'HEAD', headers }, (answer) => {
       let bytes = 0;
       answer.on('data', (chunk: Buffer) => (bytes += chunk.length));
       answer.once('end', () =>

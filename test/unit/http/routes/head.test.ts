@@ -1,7 +1,7 @@
-import { OpenedDoor } from '../FakeHttpNode';
+import { TestServer } from '../FakeHttpNode';
 
-let opened: OpenedDoor;
-beforeEach(async () => (opened = await OpenedDoor.open()));
+let opened: TestServer;
+beforeEach(async () => (opened = await TestServer.open()));
 afterEach(() => opened.close());
 
 const head = (path: string): Promise<Response> => opened.fetch(path, { method: 'HEAD' });
@@ -10,10 +10,10 @@ test.each([
   ['wait=50', 'application/json'],
   ['follow=sse', 'text/event-stream'],
   ['follow=ndjson', 'application/x-ndjson'],
-])('HEAD with %s is answered at once, and keeps no slot', async (asked, type) => {
-  opened.node.leavePlaces(2);
+])('HEAD with %s is answered at once, and keeps no slot', async (query, type) => {
+  opened.node.leaveSlots(2);
   for (let times = 0; times < 5; times++) {
-    const answer = await head(`/v1/log?from=1&${asked}`);
+    const answer = await head(`/v1/log?from=1&${query}`);
     expect([answer.status, answer.headers.get('content-type')]).toEqual([200, type]);
     expect(await answer.text()).toBe('');
   }

@@ -1,8 +1,8 @@
 import { KEYS } from '../../storage/logFixture';
-import { OpenedDoor } from '../FakeHttpNode';
+import { TestServer } from '../FakeHttpNode';
 
-let opened: OpenedDoor;
-beforeEach(async () => (opened = await OpenedDoor.open()));
+let opened: TestServer;
+beforeEach(async () => (opened = await TestServer.open()));
 afterEach(() => opened.close());
 
 async function bodyOf(answer: Response): Promise<Record<string, unknown>> {

@@ -1,8 +1,8 @@
 import { RequestError } from '../../../../src/errors';
-import { OpenedDoor } from '../FakeHttpNode';
+import { TestServer } from '../FakeHttpNode';
 
-let opened: OpenedDoor;
-beforeEach(async () => (opened = await OpenedDoor.open()));
+let opened: TestServer;
+beforeEach(async () => (opened = await TestServer.open()));
 afterEach(() => opened.close());
 
 const LOG = { key: 'super', value: 'test' };
@@ -79,14 +79,14 @@ describe('a push', () => {
     ['a since without a session', { 'mokka-since': 'x' }, LOG],
     ['a nonce without a session', { 'mokka-nonce': '1' }, LOG],
     ['a session without a nonce', { 'mokka-session': '00000000000000aa' }, LOG],
-    ['a session that is none', { ...SESSION, 'mokka-session': 'x' }, LOG],
-    ['a nonce that is none', { ...SESSION, 'mokka-nonce': '-1' }, LOG],
-    ['both names', { ...SESSION, 'idempotency-key': 'x' }, LOG],
-    ['a condition that is none', { 'mokka-if-last': '01' }, LOG],
+    ['a malformed session', { ...SESSION, 'mokka-session': 'x' }, LOG],
+    ['a malformed nonce', { ...SESSION, 'mokka-nonce': '-1' }, LOG],
+    ['both a session and an Idempotency-Key', { ...SESSION, 'idempotency-key': 'x' }, LOG],
+    ['a malformed condition', { 'mokka-if-last': '01' }, LOG],
     ['a value that is no text', {}, { key: 'a', value: 1 }],
-    ['a field that there is not', {}, { ...LOG, ttl: 1 }],
-    ['what is no JSON', {}, '{'],
-    ['what is not UTF-8', {}, null],
+    ['an unknown field', {}, { ...LOG, ttl: 1 }],
+    ['a body that is no JSON', {}, '{'],
+    ['a body that is not UTF-8', {}, null],
   ])('with %s is 400', async (_name, headers, body) => {
     const answer = await opened.fetch('/v1/log', {
       method: 'POST',
@@ -141,12 +141,12 @@ describe('lines of pushes', () => {
     const answer = await post(
       `${line}\nnonsense\n\n${line}\n{"key":"b","value":"2","ifLast":9}\n{"key":"c","value":"3"}`,
     );
-    const told = (await answer.text())
+    const answers = (await answer.text())
       .trim()
       .split('\n')
       .map((text) => JSON.parse(text) as Record<string, unknown>);
     const [first, second] = opened.node.log;
-    expect(told).toEqual([
+    expect(answers).toEqual([
       { command: 'add_log', ok: true, result: first, since: 'mark-1' },
       {
         command: 'add_log',
@@ -257,7 +257,7 @@ describe('reading', () => {
     const events = await opened.fetch('/v1/log?follow=sse&from=9');
     const waits = opened.fetch('/v1/log?from=9&wait=50');
     await opened.followed(3);
-    await opened.door.stop(5000);
+    await opened.server.stop(5000);
     expect(await lines.text()).toMatch(/^\n\{"error":\{"code":"NODE_UNREACHABLE",.*\}\}\n$/);
     expect(await events.text()).toMatch(/^:\n\nevent: problem\ndata: \{.*"code":"NODE_UNREACHABLE".*\}\n\n$/);
     expect((await waits).status).toBe(200);

@@ -2,19 +2,19 @@ import { z } from 'zod';
 import { RequestError } from '../../../../src/errors';
 import { membersSchema } from '../../../../src/http/contract/schemas';
 import { FakeMemberApi, NEW_KEY } from '../../members/FakeMemberApi';
-import { OpenedDoor } from '../FakeHttpNode';
+import { TestServer } from '../FakeHttpNode';
 
 /** The routes for the members of the cluster. */
 
 const ADDRESS = `tcp://10.0.0.4:2000/${NEW_KEY}`;
 
-let opened: OpenedDoor;
+let opened: TestServer;
 let api: FakeMemberApi;
-beforeAll(async () => (opened = await OpenedDoor.open()));
+beforeAll(async () => (opened = await TestServer.open()));
 afterAll(() => opened.close());
 beforeEach(() => (opened.node.memberApi = api = new FakeMemberApi()));
 
-function ask(
+function send(
   method: string,
   path: string,
   body?: unknown,
@@ -33,7 +33,7 @@ test.each([
   ['PUT', '/v1/members/0', { address: ADDRESS }, [{ type: 'replace', node: 0, address: ADDRESS }]],
   ['DELETE', '/v1/members/2', undefined, [{ type: 'remove', node: 2 }]],
 ])('%s %s answers with the members, as the document says', async (method, path, body, changes) => {
-  const answer = await ask(method, path, body);
+  const answer = await send(method, path, body);
   expect([answer.status, api.changes]).toEqual([200, changes]);
   const members: unknown = await answer.json();
   expect(members).toEqual(await api.getMembers());
@@ -50,7 +50,7 @@ test.each([
   ['DELETE', '/v1/members/100000', undefined, 400, /^node is a whole number/],
   ['DELETE', '/v1/members', undefined, 405, /GET, HEAD, POST/],
 ])('%s %s %j is refused, and changes nothing', async (method, path, body, status, detail) => {
-  const answer = await ask(method, path, body);
+  const answer = await send(method, path, body);
   expect([answer.status, ((await answer.json()) as { detail: string }).detail]).toEqual([
     status,
     expect.stringMatching(detail),
@@ -59,8 +59,8 @@ test.each([
 });
 
 test('a change with If-Match is 412, and one with a body that is not JSON 415', async () => {
-  const conditional = await ask('DELETE', '/v1/members/2', undefined, { 'if-match': '"3"' });
-  const typed = await ask('PUT', '/v1/members/2', { address: ADDRESS }, { 'content-type': 'text/plain' });
+  const conditional = await send('DELETE', '/v1/members/2', undefined, { 'if-match': '"3"' });
+  const typed = await send('PUT', '/v1/members/2', { address: ADDRESS }, { 'content-type': 'text/plain' });
   expect([conditional.status, typed.status, api.changes]).toEqual([412, 415, []]);
 });
 
@@ -69,7 +69,7 @@ test.each(['read', 'append'])('a token with the scope %s alone is refused', asyn
     ['GET', '/v1/members'],
     ['DELETE', '/v1/members/2'],
   ] as const)
-    expect((await ask(method, path, undefined, { authorization: `Bearer token-of-${scope}` })).status).toBe(
+    expect((await send(method, path, undefined, { authorization: `Bearer token-of-${scope}` })).status).toBe(
       403,
     );
   expect(api.changes).toEqual([]);
@@ -77,7 +77,7 @@ test.each(['read', 'append'])('a token with the scope %s alone is refused', asyn
 
 test('a change that the cluster refuses is 409', async () => {
   api.failure = new RequestError('CHANGE_REFUSED', 'another change is under way');
-  const answer = await ask('DELETE', '/v1/members/2');
+  const answer = await send('DELETE', '/v1/members/2');
   expect([answer.status, await answer.json()]).toEqual([
     409,
     expect.objectContaining({ code: 'CHANGE_REFUSED', detail: 'another change is under way' }),
@@ -86,12 +86,12 @@ test('a change that the cluster refuses is 409', async () => {
 
 test('the texts of errors fit members too, not only logs', async () => {
   api.failure = new RequestError('NOT_FOUND', 'there is no node 7');
-  const missing = await ask('DELETE', '/v1/members/7');
+  const missing = await send('DELETE', '/v1/members/7');
   expect([missing.status, await missing.json()]).toEqual([
     404,
     expect.objectContaining({ title: 'There is no such log or member' }),
   ]);
-  const large = await ask('POST', '/v1/members', { address: 'a'.repeat(2 ** 22) });
+  const large = await send('POST', '/v1/members', { address: 'a'.repeat(2 ** 22) });
   expect([large.status, await large.json()]).toEqual([
     413,
     expect.objectContaining({ advice: expect.stringMatching(/^send less;/) as string }),
@@ -100,7 +100,7 @@ test('the texts of errors fit members too, not only logs', async () => {
 
 test('a program’s own node without a member API answers 404, with the reason', async () => {
   delete opened.node.memberApi;
-  for (const answer of [await ask('GET', '/v1/members'), await ask('DELETE', '/v1/members/2')])
+  for (const answer of [await send('GET', '/v1/members'), await send('DELETE', '/v1/members/2')])
     expect([answer.status, await answer.json()]).toEqual([
       404,
       expect.objectContaining({ detail: expect.stringContaining('cannot show or change') as string }),

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Entry } from '../../../../src/entry/Entry';
 import { FOLLOW_POSITION_MS } from '../../../../src/limits/http';
 import { RequestError } from '../../../../src/errors';
-import { OpenedDoor } from '../FakeHttpNode';
+import { TestServer } from '../FakeHttpNode';
 
 /** From where a reader goes on, and of which cluster that is. */
 
@@ -10,9 +10,9 @@ const OURS = 'ab'.repeat(16);
 const OTHER = 'cd'.repeat(16);
 const WAYS = ['', '&limit=2', '&wait=1', '&follow=sse', '&follow=ndjson'];
 
-let opened: OpenedDoor;
+let opened: TestServer;
 beforeEach(async () => {
-  opened = await OpenedDoor.open();
+  opened = await TestServer.open();
   opened.node.info = { ...opened.node.info, identity: OURS };
   for (const value of ['1', '2', '3']) opened.node.add('a', value);
 });
@@ -24,7 +24,7 @@ async function refusalOf(answer: Response): Promise<unknown[]> {
   return [answer.status, code];
 }
 
-/** What comes first of an answer that goes on. */
+/** The beginning of a stream, up to a pattern. */
 async function beginningOf(answer: Response, until: RegExp): Promise<string> {
   const reader = answer.body?.getReader();
   const decoder = new TextDecoder();
@@ -82,9 +82,9 @@ describe.each(['sse', 'ndjson'])('Last-Event-ID, %s,', (follow) => {
   });
 
   test('of the last log, trimmed or not, resumes with the next one', async () => {
-    for (const isForgotten of [false, true]) {
+    for (const isTrimmed of [false, true]) {
       const last = opened.node.stored.length;
-      opened.node.floor = isForgotten ? last : 0;
+      opened.node.floor = isTrimmed ? last : 0;
       const answer = await resume(last);
       opened.node.add('b', 'next');
       expect(await beginningOf(answer, /"index":\d/)).toContain(`"index":${last + 1}`);
@@ -120,7 +120,7 @@ describe.each(['sse', 'ndjson'])('Last-Event-ID, %s,', (follow) => {
     expect(answer.status).toBe(200);
     const ends = answer.text().then(() => 'it ended');
     expect(await Promise.race([ends, pause(100, 'it goes on')])).toBe('it goes on');
-    await opened.door.stop(1000);
+    await opened.server.stop(1000);
     await ends;
   });
 });

@@ -1,12 +1,12 @@
-import { OpenedDoor } from '../FakeHttpNode';
+import { TestServer } from '../FakeHttpNode';
 
 const SESSION = '00000000000000aa';
 const NDJSON = { 'content-type': 'application/x-ndjson' };
 
-let opened: OpenedDoor;
+let opened: TestServer;
 let sequences: number;
 beforeEach(async () => {
-  opened = await OpenedDoor.open();
+  opened = await TestServer.open();
   sequences = 0;
   opened.node.orderedApi = { leads: true, sequence: () => (sequences++, opened.node.logApi) };
 });

@@ -2,7 +2,7 @@ import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../../../src/limits/http';
 import { lineNameOf, pushNameOf, type PushName } from '../../../../src/http/requests/pushHeaders';
 
 const SESSION = '00000000000000aa';
-/** What the first node that took this key made of it. */
+/** The session that the first release with idempotency keys derived from this key. */
 const SESSION_OF_A1B2 = 'c31aa32083ba6a80';
 const NAMED = { 'mokka-session': SESSION, 'mokka-nonce': '3' };
 
