@@ -33,7 +33,7 @@ const layers = [
   ...within('mokka', ['messages', 'context.ts', 'members', 'log', 'replication', 'pushes', 'election']),
   ...within('mokka', ['status', 'requests', 'changes', '']),
   'metrics',
-  ...within('cli', ['process', 'files', 'answers', 'render', 'commands', 'lines', 'members', 'terminal']),
+  ...within('cli', ['files', 'answers', 'render', 'process', 'commands', 'lines', 'terminal']),
   ...within('cli', ['socket', 'client', 'shell', 'cluster', '']),
   ...['TCPMokka.ts', 'node', 'cluster_node.ts', 'index.ts'],
   ...within('bin', ['members', '']),
