@@ -1,6 +1,5 @@
 /** The library: everything that a program needs to run a node in its own process. */
-import type { Db, MemberStatus, NodeInfo as ExactInfo } from './api';
-import type { TCPMokkaSettings as ExactSettings } from './TCPMokka';
+import type { Db, MemberStatus } from './api';
 
 export { openCommandSocket, type CommandSocketOptions } from './cli/socket/openCommandSocket';
 export type { CommandSocket } from './cli/socket/CommandSocket';
@@ -53,6 +52,9 @@ export { TCPMokka } from './TCPMokka';
 
 export type { PushApi as LogApiFace } from './api';
 export { DurableLogStore as LmdbLogStore } from './storage/durable/DurableLogStore';
+
+type ExactInfo = import('./api').NodeInfo;
+type ExactSettings = import('./TCPMokka').TCPMokkaSettings;
 
 /**
  * The same fields, which an object may leave out. Unlike with `Partial`, a read of one is not `undefined` to the compiler, so programs

@@ -161,7 +161,7 @@ export const statusSchema = z.object({
       reason: z.string().optional(),
       behind: z.int().nullable().describe('entries that it lacks; null: unknown'),
       clockOffset: z.number().nullable().describe('its clock less this node’s, ms'),
-      http: z.string().nullable().describe('where its own door is, as far as the configuration tells'),
+      http: z.string().nullable().describe('the address of its HTTP server, if the configuration has it'),
       ...program,
     }),
   ),
