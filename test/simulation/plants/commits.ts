@@ -1,7 +1,7 @@
 import type { Plant } from '../simulator/Plant';
 import { localLogOf, plantInContacts } from './inside';
 
-export const confirmRoundUnderWay: Plant = {
+export const confirmRoundInFlight: Plant = {
   name: 'confirm-round-under-way',
   story:
     'A read is confirmed by a round of heartbeats that began before it was asked (Raft dissertation, 6.4).',

@@ -51,7 +51,7 @@ export const skipSync: Plant = {
 export const countUntold: Plant = {
   name: 'count-untold',
   story:
-    'A node counts and acknowledges what it gave to its store, before the store tells that it is on disk.',
+    'A node counts and acknowledges what it gave to its store, before the store reports that it is on disk.',
   onStart(mokka) {
     const log = localLogOf(mokka);
     const name: keyof typeof log = 'savedIndex';
@@ -63,9 +63,9 @@ export const countUntold: Plant = {
   },
 };
 
-export const toldOfReplaced: Plant = {
+export const lateSaveOfReplaced: Plant = {
   name: 'told-of-replaced',
-  story: 'What the store tells of entries that were replaced is taken for the entries in their place.',
+  story: 'A late report of entries that were replaced marks their replacements as saved.',
   scenario: 'told-of-replaced',
   onStart(mokka) {
     const log = localLogOf(mokka);

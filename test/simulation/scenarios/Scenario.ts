@@ -52,7 +52,7 @@ export interface Pushed {
  */
 export function story(
   size: number,
-  tell: (it: Scenario) => void,
+  play: (it: Scenario) => void,
   options: ScenarioOptions = {},
 ): Promise<void> {
   return inMacrotask(() => {
@@ -73,7 +73,7 @@ export function story(
     const scenario = new Scenario(cluster);
     inSimulatedWorld(cluster, { realArithmetic: false }, () => {
       for (const node of cluster.nodes) if (options.notStarted?.includes(node) !== true) cluster.start(node);
-      tell(scenario);
+      play(scenario);
       scenario.end();
     });
   });
@@ -117,9 +117,9 @@ export class Scenario {
       Object.assign(this.cluster.machine(node), { diskDelay: ms * MS, diskDelayMin: ms * MS });
   }
 
-  /** From now on the disks of these nodes tell of an append so long after it. */
-  tellLate(ms: number, nodes: readonly number[]): void {
-    for (const node of nodes) this.cluster.machine(node).tellTimes = [ms * MS];
+  /** From now on the disks of these nodes report an append so long after it. */
+  reportLate(ms: number, nodes: readonly number[]): void {
+    for (const node of nodes) this.cluster.machine(node).reportDelays = [ms * MS];
   }
 
   /** These nodes do not get to run for so long; their links stay. */

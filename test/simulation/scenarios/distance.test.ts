@@ -10,14 +10,14 @@ describe.each([160, 220, 400])('members with a round trip of %i ms', (roundTrip)
     network: distantNetwork(roundTrip),
     settings: { heartbeat: 500, electionTimeout: 2000 },
   };
-  const play = (tell: (it: Scenario, follower: number) => void) =>
+  const play = (steps: (it: Scenario, follower: number) => void) =>
     story(
       3,
       (it) => {
         it.wait(10_000);
         const follower = it.leader(FOUNDERS) === 0 ? 1 : 0;
         it.push(follower);
-        tell(it, follower);
+        steps(it, follower);
       },
       options,
     );

@@ -135,7 +135,7 @@ test('a disk that was slow for a time changes no timeout later', () =>
     it.pushMany(it.leader(), 3);
     it.slowDisks(0);
     for (let count = 0; count < 10; count++) it.push(it.leader());
-    // Heartbeats tell it.
+    // Heartbeats report it.
     it.wait(200);
     const old = it.leader();
     it.freeze(old);

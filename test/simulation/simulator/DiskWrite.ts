@@ -5,7 +5,7 @@ import type { Membership } from '../../../src/api';
 import type { HardState, LogStore } from '../../../src/storage/LogStore';
 import type { MemberRegister } from '../../../src/storage/MemberRegister';
 
-/** One write, as it stands in the journal. */
+/** One write, as it is in the journal. */
 export type DiskWrite =
   | { readonly kind: 'membership'; readonly membership: Membership }
   | { readonly kind: 'identity'; readonly identity: string }

@@ -25,8 +25,8 @@ export interface Machine {
   /** Until when the disk hangs, µs. */
   diskHangsUntil: number;
   failsNextWrite: boolean;
-  /** What it takes until an append is told, µs: one of these each time. */
-  tellTimes: readonly number[];
+  /** What it takes until an append is reported, µs: one of these each time. */
+  reportDelays: readonly number[];
   /** What happens as soon as its process has voted; null: nothing. */
   afterVote: (() => void) | null;
   /** What happens when its place in the cluster, as its disk has it, is another; null: nothing. */
@@ -39,8 +39,8 @@ export interface Machine {
 /** Bounds of what a sync beside the thread takes, µs: one of them each time. */
 const SYNC_TIMES = [1000, 20_000, 300_000, 3_000_000];
 
-/** Of a disk that tells of some appends later than in their calls: see {@link Machine.tellTimes}. */
-export const LATE_TELL_TIMES: readonly number[] = [0, 0, 0, 200, 5000, 60_000, 400_000];
+/** Of a disk that reports some appends later than in their calls: see {@link Machine.reportDelays}. */
+export const LATE_REPORT_DELAYS: readonly number[] = [0, 0, 0, 200, 5000, 60_000, 400_000];
 
 /** Where the simulated wall clocks start: a day in 2025, ms since 1970. */
 export const WALL_START = 1_750_000_000_000;
@@ -62,7 +62,7 @@ export function newMachine(
         );
       },
       syncTime: () => hang() + machine.diskDelay + syncTimes.below(syncTimes.pick(SYNC_TIMES)),
-      tellTime: () => (machine.tellTimes.length > 0 ? syncTimes.pick(machine.tellTimes) : 0),
+      reportDelay: () => (machine.reportDelays.length > 0 ? syncTimes.pick(machine.reportDelays) : 0),
       undoneOf: (count) => syncTimes.below(count + 1),
       failsNext: () => {
         const fails = machine.failsNextWrite;
@@ -84,7 +84,7 @@ export function newMachine(
     diskDelayMin: 0,
     diskHangsUntil: 0,
     failsNextWrite: false,
-    tellTimes: [],
+    reportDelays: [],
     afterVote: null,
     onMembership: null,
     lastMembership: 'none',

@@ -5,7 +5,7 @@ import { inSimulatedWorld } from './world/inSimulatedWorld';
 import { inMacrotask } from './world/microtasks';
 import type { ClientStep } from './clients/clientSteps';
 import { ListClients } from './clients/ListClients';
-import { LATE_TELL_TIMES, WALL_START } from './Machine';
+import { LATE_REPORT_DELAYS, WALL_START } from './Machine';
 import { DISTANT_PACE, errorsOf, planOf, type SchedulePlan } from './plan';
 import type { Plant } from './Plant';
 import { Random } from './world/Random';
@@ -147,7 +147,7 @@ class Schedule {
   private prepare(): void {
     const { plan, cluster, options } = this;
     plan.wallOffsets.forEach((offset, node) => (cluster.machine(node).wallOffset += offset));
-    for (const machine of cluster.machines) machine.tellTimes = LATE_TELL_TIMES;
+    for (const machine of cluster.machines) machine.reportDelays = LATE_REPORT_DELAYS;
     plan.starts.forEach((at, node) => cluster.at(at, () => cluster.start(node)));
     if (plan.settings.rolls) {
       const random = new Random(options.seed, 'uses');
@@ -392,7 +392,7 @@ class Schedule {
     this.reach('no more of the log than is retained', keepsNoMore, RETAINS_WITHIN);
   }
 
-  /** Whether the others show which clock is wrong: of two nobody can tell, and one that is near them dates logs as it goes. */
+  /** Whether the others show which clock is wrong: of two nobody can know, and one that is near them dates logs as it goes. */
   private get showsWrongClock(): boolean {
     const { cluster } = this;
     const offset = cluster.machine(cluster.settings.wrongClock ?? 0).wallOffset - WALL_START;

@@ -342,7 +342,7 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
 
   /**
    * Whether no disk holds an entry, and with a member fewer than a majority have lost theirs as voters and are none again
-   * yet. The cluster then forms anew; or it refuses to go on, when an entry on its way reaches one of its voters.
+   * yet. The cluster then forms again; or it refuses to go on, when an entry on its way reaches one of its voters.
    */
   isEmptyWithout(victim: number): boolean {
     const isLost = (node: number): boolean => {

@@ -3,14 +3,7 @@ import { StartError } from '../../../src/errors';
 import type { Entry } from '../../../src/entry/Entry';
 import type { LogPoint } from '../../../src/entry/LogPoint';
 import type { Membership } from '../../../src/api';
-import type {
-  HardState,
-  LogPart,
-  LogStore,
-  Room,
-  StoredReceipts,
-  Told,
-} from '../../../src/storage/LogStore';
+import type { HardState, LogPart, LogStore, Room, StoredReceipts, Told } from '../../../src/storage/LogStore';
 import type { MemberRegister } from '../../../src/storage/MemberRegister';
 import type { Receipts } from '../../../src/entry/Receipts';
 import { MemoryLogStore, type StoreSnapshot } from '../../../src/storage/MemoryLogStore';
@@ -24,19 +17,19 @@ export interface DiskHealth {
   writeTime(): number;
   /** µs that a sync beside the thread takes. */
   syncTime(): number;
-  /** µs after which an append is told to be on disk; 0: in its call. */
-  tellTime(): number;
-  /** How many of the last so many appends that were not told a crash undoes. */
+  /** µs after which an append is reported to be on disk; 0: in its call. */
+  reportDelay(): number;
+  /** How many of the last so many appends that were not reported a crash undoes. */
   undoneOf(count: number): number;
   /** Whether the next write fails. */
   failsNext(): boolean;
-  /** Told when a crash has left what none may leave. */
+  /** Called when a crash has left what none may leave. */
   violated(message: string): void;
 }
 
 /**
  * The disk of a node: a MemoryLogStore that outlives processes, and a journal of the writes that a crash may undo.
- * What a process writes counts as done when its call returns, an append when it is told; a crash in the middle of an event
+ * What a process writes counts as done when its call returns, an append when it is reported; a crash in the middle of an event
  * cuts the journal.
  *
  * With a {@link SimulatedStore} the process has the store that users run. The one in memory is then the model that it
@@ -60,12 +53,12 @@ export class SimulatedDisk implements LogStore {
   private certain = 0;
   /** The first write that threw since the last crash. */
   private failed: DiskWrite | null = null;
-  /** Appends that are not told yet, in their order. */
-  private untold: { readonly write: DiskWrite; readonly told: Told }[] = [];
-  /** Told of each write and the µs that it takes, before it is done. */
+  /** Appends that are not reported yet, in their order. */
+  private unreported: { readonly write: DiskWrite; readonly onDurable: Told }[] = [];
+  /** Called with each write and the µs that it takes, before it is done. */
   onWrite: (write: DiskWrite, takes: number) => void = () => undefined;
-  /** Lets the process handle what the disk tells, so many µs after what it does now. */
-  onTell: (after: number, tell: () => void) => void = () => undefined;
+  /** Lets the process handle the disk’s report, so many µs after what it does now. */
+  onReport: (after: number, report: () => void) => void = () => undefined;
 
   /** For planted bugs: how many of the writes in the journal a crash keeps in truth. */
   keptInCrash: (kept: number) => number = (kept) => kept;
@@ -76,35 +69,35 @@ export class SimulatedDisk implements LogStore {
   ) {}
 
   get hardState(): HardState {
-    return this.told.hardState;
+    return this.visible.hardState;
   }
 
   get membership(): Membership {
-    return this.told.membership;
+    return this.visible.membership;
   }
 
   get identity(): string | null {
-    return this.told.identity;
+    return this.visible.identity;
   }
 
   get level(): number {
-    return this.told.level ?? 0;
+    return this.visible.level ?? 0;
   }
 
   get memberRegister(): MemberRegister | null {
-    return this.told.memberRegister ?? null;
+    return this.visible.memberRegister ?? null;
   }
 
   get commitIndex(): number {
-    return this.told.commitIndex;
+    return this.visible.commitIndex;
   }
 
   get floor(): LogPoint {
-    return this.told.floor;
+    return this.visible.floor;
   }
 
   get last(): Entry | null {
-    return this.told.last;
+    return this.visible.last;
   }
 
   /** As it was set, or less, where its logs take all that they may. */
@@ -142,14 +135,14 @@ export class SimulatedDisk implements LogStore {
     this.write({ kind: 'hardState', hardState });
   }
 
-  append(entries: readonly Entry[], commitIndex: number, told: Told = () => undefined): void {
+  append(entries: readonly Entry[], commitIndex: number, onDurable: Told = () => undefined): void {
     const write = { kind: 'append', entries: [...entries], commitIndex } as const;
-    const after = this.health.tellTime();
-    const isLate = after > 0 || this.untold.length > 0;
-    if (isLate) this.untold.push({ write, told });
+    const after = this.health.reportDelay();
+    const isLate = after > 0 || this.unreported.length > 0;
+    if (isLate) this.unreported.push({ write, onDurable });
     this.write(write);
-    if (isLate) this.onTell(after, () => this.tell(write));
-    else told(null);
+    if (isLate) this.onReport(after, () => this.report(write));
+    else onDurable(null);
   }
 
   seal(): void {
@@ -165,16 +158,16 @@ export class SimulatedDisk implements LogStore {
   }
 
   get receipts(): StoredReceipts | undefined {
-    return this.told.receipts;
+    return this.visible.receipts;
   }
 
   trimmable(): readonly LogPart[] {
-    return this.told.trimmable();
+    return this.visible.trimmable();
   }
 
   entryAt(index: number): Entry | null {
     const readsModel = this.isInspected && this.durable?.hasFailed === true;
-    return (readsModel ? this.store : this.told).entryAt(index);
+    return (readsModel ? this.store : this.visible).entryAt(index);
   }
 
   /**
@@ -191,15 +184,15 @@ export class SimulatedDisk implements LogStore {
   }
 
   read(from: number, maxBytes: number, maxCount: number): Entry[] {
-    return this.told.read(from, maxBytes, maxCount);
+    return this.visible.read(from, maxBytes, maxCount);
   }
 
   indexOfLog(index: number): number | null {
-    return this.told.indexOfLog(index);
+    return this.visible.indexOfLog(index);
   }
 
   lastOfKey(key: Buffer, below: number): Entry | number {
-    return this.told.lastOfKey(key, below);
+    return this.visible.lastOfKey(key, below);
   }
 
   /** µs that the next sync beside the thread takes. */
@@ -274,30 +267,30 @@ export class SimulatedDisk implements LogStore {
     this.restart();
   }
 
-  /** Whoever was to be told is gone, and what the disk holds it holds for certain. */
+  /** The process that waited for the reports is gone, and what the disk holds it holds for certain. */
   private restart(): void {
-    this.untold = [];
+    this.unreported = [];
     this.failed = null;
     this.logBytes = null;
     this.certain = this.journal.length;
     this.sync();
   }
 
-  /** The disk tells of an append, and of those before it. */
-  private tell(write: DiskWrite): void {
-    while (this.untold.some((each) => each.write === write)) {
-      const next = this.untold.shift();
+  /** The disk reports an append, and of those before it. */
+  private report(write: DiskWrite): void {
+    while (this.unreported.some((each) => each.write === write)) {
+      const next = this.unreported.shift();
       if (next === undefined) return;
       this.certain = Math.max(this.certain, this.journal.indexOf(next.write) + 1);
-      next.told(null);
+      next.onDurable(null);
     }
   }
 
   /** How many of the last of the first `kept` writes in the journal may be undone though their event is over. */
   private uncertainOf(kept: number): number {
-    const untold = this.untold.map(({ write }) => write);
+    const unreported = this.unreported.map(({ write }) => write);
     const written = this.journal.slice(0, kept);
-    return written.length - 1 - written.findLastIndex((write) => !untold.includes(write));
+    return written.length - 1 - written.findLastIndex((write) => !unreported.includes(write));
   }
 
   /** What the crash has left takes the model's place, if it may be that. */
@@ -319,7 +312,7 @@ export class SimulatedDisk implements LogStore {
   }
 
   /** The store that a process is answered by. */
-  private get told(): LogStore {
+  private get visible(): LogStore {
     return this.durable?.store ?? this.store;
   }
 
@@ -337,8 +330,8 @@ export class SimulatedDisk implements LogStore {
     }
     applyWrite(this.store, write);
     this.logBytes = null;
-    // A store that users run has it on disk, told or not.
-    const isUntold = this.durable === null && this.untold.some((each) => each.write === write);
+    // A store that users run has it on disk, reported or not.
+    const isUntold = this.durable === null && this.unreported.some((each) => each.write === write);
     if (!isUntold) this.certain = this.journal.length;
   }
 }

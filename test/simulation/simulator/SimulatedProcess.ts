@@ -54,7 +54,7 @@ export class SimulatedProcess implements Host {
   /** Set once the node is built. */
   mokka!: SimulatedMokka;
   private paused = false;
-  /** Until when the event under way lasts: its disk is slow. */
+  /** Until when the running event lasts: its disk is slow. */
   private busyUntil = 0;
   private localTime = 0;
   private running = false;
@@ -80,8 +80,8 @@ export class SimulatedProcess implements Host {
       this.localTime += takes;
       this.effects.push({ kind: 'write', at: this.localTime, write });
     };
-    disk.onTell = (after, tell) => {
-      world.at(Math.max(this.localTime, world.now) + after, () => this.handle(tell));
+    disk.onReport = (after, report) => {
+      world.at(Math.max(this.localTime, world.now) + after, () => this.handle(report));
     };
     if (disk.durable !== null)
       disk.durable.onLater = (end) => {
@@ -211,7 +211,7 @@ export class SimulatedProcess implements Host {
     this.diesInEvent = dies;
   }
 
-  /** kill -9. Of an event under way what is done by now stays done. */
+  /** kill -9. Of a running event what is done by now stays done. */
   kill(random: Random): void {
     if (!this.alive) return;
     const done = this.effects.filter(({ at }) => at <= this.world.now).length;

@@ -55,8 +55,8 @@ test.each([
   { what: 'one in the past is as old as the next, too', days: [1, -60, 4, 5], parts: 1 },
   { what: 'of many in the past none goes early', days: [1, -60, -59, -58, 4], parts: 1 },
   { what: 'nor before there is a next one', days: [1, -60, -59], parts: 1 },
-  { what: 'where those before are forgotten the floor tells', floorDay: 1, days: [-60, -59, 4], parts: 0 },
-  { what: 'a floor of the future tells nothing', floorDay: 99, days: [1, 2, 3], parts: 2 },
+  { what: 'the floor dates the first part', floorDay: 1, days: [-60, -59, 4], parts: 0 },
+  { what: 'a floor of the future does not count', floorDay: 99, days: [1, 2, 3], parts: 2 },
 ])('on day 10, the parts made before day 3 are found: $what', ({ days, parts, ...floor }) => {
   expect(madeBefore({ now: 10, time: 3, ...floor }, days)).toBe(parts);
 });

@@ -78,16 +78,16 @@ test('a listener of state runs after the step, and an error that it throws is un
   alone.on('fatal', failed);
   alone.connect();
   alone['store'].setMembership('voter');
-  const told: unknown[] = [];
-  alone.on('state', () => told.push(alone['replicatedLog'].leads, alone.term));
+  const emitted: unknown[] = [];
+  alone.on('state', () => emitted.push(alone['replicatedLog'].leads, alone.term));
   alone.on('state', throwOfListener);
   alone['step'](() => alone['node'].becomeCandidate(1));
-  // It became a candidate and the leader in one step, which is told once.
-  expect(told).toEqual([]);
-  const tell = uncaught.mock.calls.map(([work]) => work);
-  expect(tell).toHaveLength(1);
-  expect(tell[0]).toThrow('of the listener');
-  expect(told).toEqual([true, 1]);
+  // It became a candidate and the leader in one step, which is emitted once.
+  expect(emitted).toEqual([]);
+  const emits = uncaught.mock.calls.map(([work]) => work);
+  expect(emits).toHaveLength(1);
+  expect(emits[0]).toThrow('of the listener');
+  expect(emitted).toEqual([true, 1]);
   expect([failed.mock.calls, alone['election']['leadership']]).toEqual([[], expect.anything()]);
   await alone.disconnect();
 });
@@ -96,27 +96,27 @@ test('state is emitted again at the next change', async () => {
   const alone = new LoneNode();
   alone['store'].setMembership('voter');
   alone.connect();
-  const told: number[] = [];
-  alone.on('state', () => told.push(alone.term));
+  const emitted: number[] = [];
+  alone.on('state', () => emitted.push(alone.term));
   for (const term of [3, 4]) {
     alone['node'].becomeFollower(term);
     await Promise.resolve();
   }
-  expect(told).toEqual([3, 4]);
+  expect(emitted).toEqual([3, 4]);
   await alone.disconnect();
 });
 
 test('commit is emitted for logs, and not for a leader’s empty entry', () => {
-  const told = jest.fn();
-  node.on('commit', told);
+  const emitted = jest.fn();
+  node.on('commit', emitted);
   const { localLog } = node['replicatedLog'];
   localLog.commitIndex = 1;
   node['emitCommit']();
-  expect(told).not.toHaveBeenCalled();
+  expect(emitted).not.toHaveBeenCalled();
   Object.assign(localLog, { commitIndex: 2, committedLogNumber: 1 });
   node['emitCommit']();
   node['emitCommit']();
-  expect(told.mock.calls).toEqual([[1]]);
+  expect(emitted.mock.calls).toEqual([[1]]);
   localLog.commitIndex = 0;
 });
 

@@ -12,7 +12,7 @@ export const skipJournalSync: Plant = {
 
 export const skipSegmentSync: Plant = {
   name: 'skip-segment-sync',
-  story: 'A segment is told to be on disk, and is not synced.',
+  story: 'A segment is reported to be on disk, and is not synced.',
   onStore(_store, files) {
     files.skipsSync = (name) => name.endsWith('.seg');
   },

@@ -1,18 +1,18 @@
 import type { Scenario } from '../Scenario';
 
-/** How long after an append these disks tell that they have it, ms: longer than what the story does meanwhile. */
-const TOLD_AFTER = 5000;
+/** How long after an append these disks report that they have it, ms: longer than what the story does meanwhile. */
+const REPORTED_AFTER = 5000;
 
 /**
- * A follower's disk has entries of a leader, and has not told of them. The next leader puts its own in their place. What the
- * disk tells then of the first ones is nothing of those, which a crash may still undo.
+ * A follower's disk has entries of a leader, and has not reported them. The next leader puts its own in their place. What the
+ * disk then reports of the first ones is nothing of those, which a crash may still undo.
  */
-export function toldOfReplaced(it: Scenario): boolean {
+export function lateSaveOfReplaced(it: Scenario): boolean {
   const leader = it.leader();
   it.push(leader);
   it.expectEqualLogs();
   const [late = 0, other = 0] = it.followers();
-  it.tellLate(TOLD_AFTER, [leader, late]);
+  it.reportLate(REPORTED_AFTER, [leader, late]);
   it.intercept((from, to, words) =>
     from === leader && to === other && words.startsWith('append') ? [] : null,
   );
@@ -21,10 +21,10 @@ export function toldOfReplaced(it: Scenario): boolean {
     it.wait(5);
   }
   it.cut([late]);
-  // Its own disk has not told of them either, so that they may be gone.
+  // Its own disk has not reported them either, so that they may be gone.
   it.crash(leader);
   it.intercept(() => null);
-  it.tellLate(0, [leader]);
+  it.reportLate(0, [leader]);
   it.start(leader);
   const next = it.leader([leader, other]);
   const lastOf = (node: number): number => it.cluster.machine(node).disk.last?.index ?? 0;

@@ -3,7 +3,7 @@ import type { Scenario } from '../Scenario';
 /**
  * The first leader has its first entries on two disks of five, its own and a helper's. The helper loses its disk, and
  * asks all for their entries: a third member has none yet, the leader's answer is late. Then the third one gets the
- * entries, which commits them, and the leader loses its disk too. It answers that it has none: the helper has been told
+ * entries, which commits them, and the leader loses its disk too. It answers that it has none: the helper has heard
  * so by all, and must not form the cluster, as it would elect a leader without the entries.
  */
 export function formedOnAnswersOfDifferentMoments(it: Scenario): boolean {
@@ -25,7 +25,7 @@ export function formedOnAnswersOfDifferentMoments(it: Scenario): boolean {
   const pushed = it.beginPush(first);
   it.until('the helper has it', () => heldBy(helper) >= 2);
   it.wait(5);
-  // The leader does not notice: what the helper told of itself still counts.
+  // The leader does not notice: what the helper reported of itself still counts.
   it.cut([first], [helper]);
   it.wipe(helper);
   it.start(helper);

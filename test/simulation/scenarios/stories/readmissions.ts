@@ -54,8 +54,8 @@ export function standingFence(it: Scenario): boolean {
   const { leader, voter } = parties;
   let isFirst = true;
   const overthrow = new Overthrow(it, parties, (from, to, words) => {
-    const tells = from === voter && to === leader && words.startsWith('appended');
-    return isFirst && tells && words.includes('voter true') ? [] : null;
+    const isAnswer = from === voter && to === leader && words.startsWith('appended');
+    return isFirst && isAnswer && words.includes('voter true') ? [] : null;
   });
   it.wipe(voter);
   it.start(voter);

@@ -45,7 +45,7 @@ function asksOldLeader(it: Scenario, lateness: number): boolean {
  * A voter answers a round of heartbeats and then elects another leader, which commits an entry. Who asks the old leader for
  * it now must not be answered by that round, whose answer is still on its way.
  */
-export function roundUnderWay(it: Scenario): boolean {
+export function roundInFlight(it: Scenario): boolean {
   it.push(0);
   it.expectEqualLogs();
   const leader = it.leader();

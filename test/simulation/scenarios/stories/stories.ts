@@ -11,10 +11,10 @@ import {
   retryAfterTrim,
   retryWithSince,
 } from './conditions';
-import { toldOfReplaced } from './disks';
+import { lateSaveOfReplaced } from './disks';
 import { formedOnAnswersOfDifferentMoments } from './forming';
 import { lateWords, standingFence, wipedVoter } from './readmissions';
-import { lateAnswers, roundUnderWay, staleMiss } from './reads';
+import { lateAnswers, roundInFlight, staleMiss } from './reads';
 import { lostForward, refusedInSequence } from './sequences';
 import { story, type Scenario, type ScenarioOptions } from '../Scenario';
 
@@ -22,34 +22,34 @@ import { story, type Scenario, type ScenarioOptions } from '../Scenario';
 interface NamedStory extends ScenarioOptions {
   readonly size: number;
   /** Returns whether it came to what it is about; what happens before is left to chance. */
-  readonly tell: (it: Scenario) => boolean;
+  readonly play: (it: Scenario) => boolean;
 }
 
 /** Links that are made at once, so that who comes back with an empty disk is met while the old leader still leads. */
 const QUICK_LINKS: NetworkSettings = { ...QUIET_NETWORK, connectMax: 10_000, reorders: true };
 
 const stories = {
-  'wiped-voter': { size: 3, tell: wipedVoter },
-  'late-words': { size: 3, tell: lateWords },
-  'standing-fence': { size: 3, tell: standingFence },
-  'stale-miss': { size: 3, tell: staleMiss },
-  'late-answers': { size: 3, tell: lateAnswers },
-  'round-under-way': { size: 3, tell: roundUnderWay },
-  'judged-by-a-lost-tail': { size: 3, tell: judgedByALostTail },
-  'judged-by-an-old-leader': { size: 3, tell: judgedByAnOldLeader },
-  'late-refusal': { size: 3, tell: lateRefusal },
-  'retry-with-since': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, tell: retryWithSince },
-  'retry-after-trim': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, tell: retryAfterTrim },
-  'resent-after-trim': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, tell: resentAfterTrim },
-  'lost-forward': { size: 3, limits: { FORWARD_PUSHES_MAX: 2 }, tell: lostForward },
-  'refused-in-sequence': { size: 3, tell: refusedInSequence },
-  'retry-after-start': { size: 3, limits: { REMEMBER_STEP_ENTRIES: 1 }, tell: retryAfterStart },
-  'told-of-replaced': { size: 3, tell: toldOfReplaced },
-  'older-register': { size: 5, tell: olderRegister },
-  'wiped-during-replacement': { size: 3, spares: 1, tell: wipedDuringReplacement },
-  'wiped-founders': { size: 3, spares: 2, tell: wipedFounders },
-  'clocks-jump': { size: 3, ...RETAINING, tell: clocksJump },
-  forming: { size: 5, tell: formedOnAnswersOfDifferentMoments },
+  'wiped-voter': { size: 3, play: wipedVoter },
+  'late-words': { size: 3, play: lateWords },
+  'standing-fence': { size: 3, play: standingFence },
+  'stale-miss': { size: 3, play: staleMiss },
+  'late-answers': { size: 3, play: lateAnswers },
+  'round-under-way': { size: 3, play: roundInFlight },
+  'judged-by-a-lost-tail': { size: 3, play: judgedByALostTail },
+  'judged-by-an-old-leader': { size: 3, play: judgedByAnOldLeader },
+  'late-refusal': { size: 3, play: lateRefusal },
+  'retry-with-since': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: retryWithSince },
+  'retry-after-trim': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: retryAfterTrim },
+  'resent-after-trim': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: resentAfterTrim },
+  'lost-forward': { size: 3, limits: { FORWARD_PUSHES_MAX: 2 }, play: lostForward },
+  'refused-in-sequence': { size: 3, play: refusedInSequence },
+  'retry-after-start': { size: 3, limits: { REMEMBER_STEP_ENTRIES: 1 }, play: retryAfterStart },
+  'told-of-replaced': { size: 3, play: lateSaveOfReplaced },
+  'older-register': { size: 5, play: olderRegister },
+  'wiped-during-replacement': { size: 3, spares: 1, play: wipedDuringReplacement },
+  'wiped-founders': { size: 3, spares: 2, play: wipedFounders },
+  'clocks-jump': { size: 3, ...RETAINING, play: clocksJump },
+  forming: { size: 5, play: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;
 
 /** Their names, for tests and plants. */
@@ -63,9 +63,9 @@ export const storyNames = Object.keys(stories) as readonly (keyof typeof stories
 export async function playStory(name: string, seed: number, plant?: Plant): Promise<boolean> {
   const named = storyNames.find((known) => known === name);
   if (named === undefined) throw new Error(`there is no story '${name}'`);
-  const { size, tell, ...own }: NamedStory = stories[named];
+  const { size, play, ...own }: NamedStory = stories[named];
   let came = false;
   const options = { ...own, seed, network: QUICK_LINKS, ...(plant === undefined ? {} : { plant }) };
-  await story(size, (it) => (came = tell(it)), options);
+  await story(size, (it) => (came = play(it)), options);
   return came;
 }

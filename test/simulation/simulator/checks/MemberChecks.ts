@@ -16,7 +16,7 @@ export interface CheckedMembers {
   /** How many of these nodes hold the committed entry at an index. */
   holdersOf(index: number, nodes: readonly number[]): number;
   /** A node has another register: for people. */
-  told(node: number, words: () => string): void;
+  trace(node: number, words: () => string): void;
   violated(message: string): void;
 }
 
@@ -106,7 +106,7 @@ export class MemberChecks {
     const after = electorates.by(register);
     this.last.set(node, after);
     const name = nameOf(register);
-    this.world.told(node, () => `node ${node} has the register ${name}: ${membersOf(register)}`);
+    this.world.trace(node, () => `node ${node} has the register ${name}: ${membersOf(register)}`);
     const content = JSON.stringify(register.members);
     if ((this.contents.get(name) ?? content) !== content) this.fail(`there are two registers ${name}`);
     this.contents.set(name, content);

@@ -77,7 +77,7 @@ export class SafetyChecks {
   private readonly hardStates = new Map<number, HardState>();
   /** What each disk holds: hashes by index - 1. */
   private readonly held = new Map<number, string[]>();
-  /** Index up to which a process that died in the middle of an event may have told of commits before it was checked. */
+  /** Index up to which a process that died in the middle of an event may have reported commits before it was checked. */
   private unseenCommit = 0;
   private readonly seen = new WeakMap<SimulatedProcess, Seen>();
 
@@ -93,7 +93,7 @@ export class SafetyChecks {
         const entry = this.committed[index - 1];
         return entry === undefined ? nodes.length : this.holders(index, entry.hash, nodes);
       },
-      told: (node, words) => world.trace.add(world.now, 'register', node, 0, words),
+      trace: (node, words) => world.trace.add(world.now, 'register', node, 0, words),
       violated: (message) => this.fail(message),
     });
   }
@@ -186,7 +186,7 @@ export class SafetyChecks {
   }
 
   private voted(node: number, term: number, candidate: string): void {
-    // A wiped disk takes its votes with it: a readmitted node may vote anew (Replication).
+    // A wiped disk takes its votes with it: a readmitted node may vote again (see Leader).
     const key = `${node}/${this.world.machine(node).lostDisks.length}/${term}`;
     const before = this.votes.get(key);
     this.votes.set(key, candidate);

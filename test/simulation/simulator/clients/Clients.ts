@@ -32,7 +32,7 @@ export interface SequencePlan extends Pick<PushPlan, 'nodes' | 'deadline' | 'pat
 }
 
 /**
- * A push under way, with what its first node gave for its `since`, and since when each process has tried it: a second try
+ * A push in flight, with what its first node gave for its `since`, and since when each process has tried it: a second try
  * at the same one joins the first, and gets its answer.
  */
 type BegunPush = PushPlan & { since: string | null; readonly triedSince: Map<SimulatedProcess, number> };
@@ -121,17 +121,17 @@ export class Clients {
     const { cluster } = this;
     const process = cluster.processAt(node);
     if (process === null) return;
-    const told = (at: number, words: string): void =>
+    const trace = (at: number, words: string): void =>
       cluster.trace.add(at, 'trim', node, index, () => `a trim to ${index} on node ${node}: ${words}`);
-    told(cluster.now, 'asked');
+    trace(cluster.now, 'asked');
     process.handle(() => {
       void process.mokka.trim(index).then(
         ({ floor }) =>
           process.answer((at) => {
-            told(at, `done, floor ${floor}`);
+            trace(at, `done, floor ${floor}`);
             this.checkFloor(node, index, floor);
           }),
-        (thrown: unknown) => process.answer((at) => told(at, toError(thrown).message)),
+        (thrown: unknown) => process.answer((at) => trace(at, toError(thrown).message)),
       );
     });
   }

@@ -42,9 +42,9 @@ export class Operators {
       return;
     }
     const what = 'node' in change ? `${change.type} member ${change.node}` : change.type;
-    const told = (at: number, words: string): void =>
+    const trace = (at: number, words: string): void =>
       cluster.trace.add(at, 'members', node, 0, () => `node ${node} is asked to ${what}: ${words}`);
-    told(cluster.now, 'asked');
+    trace(cluster.now, 'asked');
     this.asked.push(process);
     const answered = (): void => void this.asked.splice(this.asked.indexOf(process), 1);
     process.handle(() => {
@@ -52,14 +52,14 @@ export class Operators {
         () =>
           process.answer((at) => {
             answered();
-            told(at, 'done');
+            trace(at, 'done');
             this.startNew(change);
             done(true);
           }),
         (thrown: unknown) =>
           process.answer((at) => {
             answered();
-            told(at, toError(thrown).message);
+            trace(at, toError(thrown).message);
             if (!(thrown instanceof RequestError) || !FAILURES.includes(thrown.code))
               cluster.violated(`a change of members fails with ${String(thrown)}`);
             done(false);

@@ -9,7 +9,7 @@ const PAYLOAD = encodePayload(ID, 'key', 'value');
 const PUSH = { id: ID, since: 4, ifLast: null, ifKeyLast: null, payload: PAYLOAD };
 const TERM = 3;
 
-/** Entries up to here are under way to the peer. */
+/** Entries up to here are in flight to the peer. */
 const SENT_TO = 9;
 
 function leaderAnswers(): {

@@ -119,9 +119,9 @@ test('each add is counted once, by its result, and a committed one with its dura
   pass(PUSH_RETRY_MS);
   api.close();
   await settled;
-  const told = await refusals(refused);
-  expect(Object.keys(told).sort()).toEqual(['BAD_ARGUMENT', 'BUSY', 'NODE_UNREACHABLE', 'UNKNOWN_OUTCOME']);
-  expect(Object.fromEntries(counts.codes.map((code) => [code, counts.refusedWith(code)]))).toEqual(told);
+  const result = await refusals(refused);
+  expect(Object.keys(result).sort()).toEqual(['BAD_ARGUMENT', 'BUSY', 'NODE_UNREACHABLE', 'UNKNOWN_OUTCOME']);
+  expect(Object.fromEntries(counts.codes.map((code) => [code, counts.refusedWith(code)]))).toEqual(result);
   expect(counts.committed.cumulative.at(-1)).toBe(2);
 });
 
@@ -228,7 +228,7 @@ test('a follower limits its bytes in flight and per message, and sends more as a
   const total = (): number => bytesSent().reduce((sum, bytes) => sum + bytes, 0);
   for (let nonce = 1; nonce <= 2 * inFlight; nonce++) {
     const answered = (nonce - 1) * value.length;
-    // What is under way may exceed the limit by one message.
+    // What is in flight may exceed the limit by one message.
     expect(total() - answered).toBeGreaterThan(FORWARD_BYTES_IN_FLIGHT_MAX - FORWARD_BYTES_MAX);
     expect(total() - answered).toBeLessThan(FORWARD_BYTES_IN_FLIGHT_MAX + 2 * FORWARD_BYTES_MAX);
     commit(entryOf({ session: SESSION, nonce }, value));

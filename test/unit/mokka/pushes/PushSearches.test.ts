@@ -82,7 +82,7 @@ test.each([[0], [3]])(
 
 test.each([
   ['the same since continues', 0, 80],
-  ['another since begins anew', 1, 99],
+  ['another since begins again', 1, 99],
 ])('the repeat of a push that ended during its search with %s', (_, since, reads) => {
   const { log, searches, add, finish } = searched(100);
   const first = add(999, 0);

@@ -119,24 +119,24 @@ afterEach(() => leader.api.close());
 describe('a condition that failed', () => {
   test('is answered at once if the entry at which it was checked is committed', async () => {
     leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED };
-    const told = leader.push({ ifLast: 41 });
+    const result = leader.push({ ifLast: 41 });
     expect(leader.api.idle).toBe(true);
-    expect(await told).toBe('CONDITION_FAILED');
+    expect(await result).toBe('CONDITION_FAILED');
   });
 
   test('is answered only once that entry is committed, since another leader may not have it', async () => {
     leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED + 2 };
-    const told = leader.push({ ifLast: 41 });
+    const result = leader.push({ ifLast: 41 });
     leader.commitTo(COMMITTED + 1);
     expect(leader.api.idle).toBe(false);
     leader.commitTo(COMMITTED + 2);
     expect(leader.api.idle).toBe(true);
-    expect(await told).toBe('CONDITION_FAILED');
+    expect(await result).toBe('CONDITION_FAILED');
   });
 
   test('is not answered by an earlier leader’s check: the push is tried with the next leader', async () => {
     leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED + 2 };
-    const told = leader.push({ ifLast: 41 });
+    const result = leader.push({ ifLast: 41 });
     leader.leadAgain();
     leader.result = buildEntry(
       { index: COMMITTED, ...HEADER },
@@ -146,33 +146,33 @@ describe('a condition that failed', () => {
     leader.commitTo(COMMITTED + 2);
     expect(leader.api.idle).toBe(false);
     leader.proposeAll();
-    expect(await told).toBe('8');
+    expect(await result).toBe('8');
   });
 
   test('on a log beyond the end is answered once a quorum confirms, after the commit, that this node leads', async () => {
     leader.result = { lastLogNumber: 40, checkedAtIndex: COMMITTED + 2, needsQuorum: true };
-    const told = leader.push({ ifLast: 41 });
+    const result = leader.push({ ifLast: 41 });
     expect(leader.confirmations).toHaveLength(0);
     leader.commitTo(COMMITTED + 2);
     expect([leader.confirmations.length, leader.api.idle]).toEqual([1, false]);
     leader.confirm(true);
-    expect(await told).toBe('CONDITION_FAILED');
+    expect(await result).toBe('CONDITION_FAILED');
   });
 
   test('is not answered by a leader that was replaced meanwhile', async () => {
     leader.result = { lastLogNumber: 40, checkedAtIndex: COMMITTED, needsQuorum: true };
-    const told = leader.push({ ifLast: 41 });
+    const result = leader.push({ ifLast: 41 });
     leader.confirm(false);
     expect(leader.api.idle).toBe(false);
     leader.api.close();
-    expect(await told).toBe('UNKNOWN_OUTCOME');
+    expect(await result).toBe('UNKNOWN_OUTCOME');
   });
 
   test('is not reported to a caller whose deadline has passed', async () => {
     leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED + 2 };
-    const told = leader.push({ ifLast: 41, deadline: 10 });
+    const result = leader.push({ ifLast: 41, deadline: 10 });
     leader.pass(PUSH_RETRY_MS);
-    expect(await told).toBe('UNKNOWN_OUTCOME');
+    expect(await result).toBe('UNKNOWN_OUTCOME');
     leader.commitTo(COMMITTED + 2);
     expect(leader.api.waitingCount).toBe(0);
     expect(leader.counts.refusedWith('CONDITION_FAILED')).toBe(0);
@@ -202,24 +202,24 @@ describe('since', () => {
 });
 
 test('a leader that cannot say yet whether a push is in its log is asked again', async () => {
-  const told = leader.push();
+  const result = leader.push();
   expect(leader.api.idle).toBe(false);
   leader.result = { lastLogNumber: 45, checkedAtIndex: COMMITTED };
   leader.pass(PUSH_RETRY_MS);
   expect(leader.proposed).toHaveLength(2);
   leader.api.close();
-  expect(await told).toBe('UNKNOWN_OUTCOME');
+  expect(await result).toBe('UNKNOWN_OUTCOME');
 });
 
 test('a retried push that is refused as stale is not reported as not stored, since an earlier try may be', async () => {
-  const told = leader.push();
+  const result = leader.push();
   leader.result = 'STALE_NONCE';
   leader.log.clusterCommitIndex += 5;
   leader.pass(PUSH_RETRY_MS);
   expect(leader.proposed.map(({ since }) => since)).toEqual([CLUSTER_COMMITTED, CLUSTER_COMMITTED]);
   expect(leader.api.idle).toBe(false);
   leader.api.close();
-  expect(await told).toBe('UNKNOWN_OUTCOME');
+  expect(await result).toBe('UNKNOWN_OUTCOME');
 });
 
 test('a first try that is refused as stale is sent again with the leader’s commitIndex as its since', () => {

@@ -98,7 +98,7 @@ export class LogBus {
     }
   }
 
-  /** Flushes the leader and delivers until all is quiet; ticks once, so that commitIndex is told. */
+  /** Flushes the leader and delivers until all is quiet; ticks once, so that commitIndex is sent. */
   settle(leader: string): void {
     for (let round = 0; round < 3; round++) {
       this.log(leader).flush(this.now);
@@ -112,7 +112,7 @@ export class LogBus {
     while (this.deliverOne());
   }
 
-  /** Delivers the oldest message under way; false when there is none. */
+  /** Delivers the oldest message in flight; false when there is none. */
   deliverOne(): boolean {
     const next = this.queue.shift();
     if (next === undefined) return false;

@@ -2,7 +2,7 @@ import { APPEND_RESEND_MS } from '../../../../src/limits';
 import type { Room } from '../../../../src/storage/LogStore';
 import { LogBus, run } from './LogBus';
 
-/** Nodes a (the leader), b and c with these rooms, which a was told of. */
+/** Nodes a (the leader), b and c with these rooms, which they have reported to a. */
 function fullBus(rooms: Readonly<Record<string, Room>>): LogBus {
   const bus = new LogBus(['a', 'b', 'c']);
   bus.elect('a', 1);
@@ -10,7 +10,7 @@ function fullBus(rooms: Readonly<Record<string, Room>>): LogBus {
   return bus;
 }
 
-/** A node's disk has this room now, and a is told. */
+/** A node's disk has this room now, and reports that to a. */
 function fill(bus: LogBus, name: string, room: Room): void {
   bus.store(name).room = room;
   for (const each of bus.names) bus.log(each).tick(bus.now);

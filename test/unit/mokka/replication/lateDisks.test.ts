@@ -7,25 +7,25 @@ import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { buildLog, logs } from '../../storage/logFixture';
 import { LogBus, run } from './LogBus';
 
-/** Stores that tell later than at once what is on disk: until then it counts for nothing. */
+/** Stores that report an append after its call: until then it counts for nothing. */
 
 class LateStore extends MemoryLogStore {
   isLate = false;
-  private untold: Told[] = [];
+  private unreported: Told[] = [];
 
   constructor() {
     super();
     this.setMembership('voter');
   }
 
-  override append(entries: readonly Entry[], commitIndex: number, told: Told = () => undefined): void {
-    super.append(entries, commitIndex, this.isLate ? undefined : told);
-    if (this.isLate) this.untold.push(told);
+  override append(entries: readonly Entry[], commitIndex: number, onDurable: Told = () => undefined): void {
+    super.append(entries, commitIndex, this.isLate ? undefined : onDurable);
+    if (this.isLate) this.unreported.push(onDurable);
   }
 
   /** Tells of the first so many appends. */
-  tell(count = Infinity, failure: StartError | null = null): void {
-    for (const told of this.untold.splice(0, count)) told(failure);
+  report(count = Infinity, failure: StartError | null = null): void {
+    for (const onDurable of this.unreported.splice(0, count)) onDurable(failure);
   }
 }
 
@@ -45,18 +45,18 @@ function storeOf(stores: Map<string, LateStore>, name: string): LateStore {
   return store;
 }
 
-/** The log of a node with a late disk, and what it was told by that. */
-function lateLog(): { store: LateStore; log: LocalLog; told: (StartError | null)[] } {
+/** The log of a node with a late disk, and the reports of that disk. */
+function lateLog(): { store: LateStore; log: LocalLog; reports: (StartError | null)[] } {
   const store = new LateStore();
   store.isLate = true;
-  const told: (StartError | null)[] = [];
+  const reports: (StartError | null)[] = [];
   const log = new LocalLog(
     store,
     () => '1d'.repeat(16),
     LOG_LIMITS,
-    (failure) => told.push(failure),
+    (failure) => reports.push(failure),
   );
-  return { store, log, told };
+  return { store, log, reports };
 }
 
 const answersOf = (bus: LogBus, name: string): number[] =>
@@ -70,7 +70,7 @@ test('a leader counts its own entries once they are on its disk', () => {
   const { committed } = bus.propose('a', 1);
   bus.settle('a');
   expect([committed.length, bus.log('a').localLog.commitIndex]).toEqual([0, 1]);
-  storeOf(stores, 'a').tell();
+  storeOf(stores, 'a').report();
   expect([committed.length, bus.log('a').localLog.commitIndex]).toEqual([1, 2]);
 });
 
@@ -86,7 +86,7 @@ test('a commitIndex that a leader of release 0.2.0 sends ahead of time counts on
     return localLog.commitIndex;
   };
   expect([localLog.last?.index, hearCommit()]).toEqual([2, 1]);
-  storeOf(stores, 'c').tell();
+  storeOf(stores, 'c').report();
   expect(hearCommit()).toBe(2);
 });
 
@@ -108,18 +108,18 @@ test('a follower acknowledges entries as they reach its disk', () => {
   bus.log('a').flush(bus.now);
   bus.deliver();
   expect(answersOf(bus, 'b').slice(before)).toEqual([]);
-  storeOf(stores, 'b').tell(1);
+  storeOf(stores, 'b').report(1);
   bus.deliver();
   expect([answersOf(bus, 'b').slice(before), first.committed.length, second.committed.length]).toEqual([
     [2],
     1,
     0,
   ]);
-  storeOf(stores, 'b').tell();
+  storeOf(stores, 'b').report();
   bus.deliver();
   expect([answersOf(bus, 'b').slice(before), second.committed.length]).toEqual([[2, 3], 1]);
   // All is said.
-  storeOf(stores, 'b').tell();
+  storeOf(stores, 'b').report();
   bus.log('b').saved();
   expect(answersOf(bus, 'b').slice(before)).toEqual([2, 3]);
 });
@@ -131,7 +131,7 @@ test('an answer that waits for the disk is not sent to the next leader', () => {
   expect(bus.log('c').localLog.writtenIndex).toBe(2);
   bus.log('c').follow(2, 'b');
   const before = bus.sent.length;
-  storeOf(stores, 'c').tell();
+  storeOf(stores, 'c').report();
   expect(bus.sent.slice(before)).toEqual([]);
 });
 
@@ -155,21 +155,21 @@ test('a follower is readmitted once its log is on its disk up to the fence', () 
   const readmit = { type: 'readmit', term: 1, incarnation: run(1), index: 2, identity } as const;
   bus.log('c').receive('a', readmit, bus.now);
   expect(store.membership).toBe('rejoining');
-  store.tell();
+  store.report();
   bus.log('c').receive('a', readmit, bus.now);
   expect(store.membership).toBe('voter');
 });
 
 test('a late save of replaced entries does not mark their replacements as saved', () => {
-  const { store, log, told } = lateLog();
+  const { store, log, reports } = lateLog();
   const old = buildLog(logs(5, 1));
   log.replaceFrom(old, 0);
   const next = buildLog(logs(3, 2), old[2]);
   log.replaceFrom(next, 0);
-  store.tell(1);
-  expect([log.savedIndex, log.writtenIndex, told]).toEqual([0, 6, [null]]);
-  store.tell(1);
-  expect([log.savedIndex, told]).toEqual([6, [null, null]]);
+  store.report(1);
+  expect([log.savedIndex, log.writtenIndex, reports]).toEqual([0, 6, [null]]);
+  store.report(1);
+  expect([log.savedIndex, reports]).toEqual([6, [null, null]]);
   log.replaceFrom(buildLog(logs(1, 3), old[1]), 0);
   expect([log.savedIndex, log.writtenIndex]).toEqual([2, 3]);
 });
@@ -183,16 +183,16 @@ test('a late save of entries that a leader’s floor replaced does not mark the 
   expect(log.beginAt({ ...floor, bytes: entryHash(floor) }, next.slice(5, 7))).toBe(true);
   log.replaceFrom(next.slice(7), 0);
   expect([log.savedIndex, log.writtenIndex]).toEqual([7, 9]);
-  store.tell(1);
+  store.report(1);
   expect(log.savedIndex).toBe(7);
-  store.tell(1);
+  store.report(1);
   expect(log.savedIndex).toBe(9);
 });
 
 test('a write that fails later is reported, and its entries do not count', () => {
-  const { store, log, told } = lateLog();
+  const { store, log, reports } = lateLog();
   log.replaceFrom(buildLog(logs(2, 1)), 0);
   const failure = new StartError('STORE_FAILED', 'a simulated write failed');
-  store.tell(1, failure);
-  expect([log.savedIndex, told]).toEqual([0, [failure]]);
+  store.report(1, failure);
+  expect([log.savedIndex, reports]).toEqual([0, [failure]]);
 });

@@ -149,7 +149,7 @@ describe('a node that has stopped', () => {
     const state = node.served.getDb().getState();
     expect(await state.getInfo()).toMatchObject({ index: 1 });
     await node.disconnect();
-    for (const told of [state.getInfo(), state.getStatus()])
-      await expect(told).rejects.toMatchObject({ code: 'NODE_UNREACHABLE' });
+    for (const result of [state.getInfo(), state.getStatus()])
+      await expect(result).rejects.toMatchObject({ code: 'NODE_UNREACHABLE' });
   });
 });

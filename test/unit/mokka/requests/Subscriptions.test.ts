@@ -15,14 +15,14 @@ import { type FollowedLogs, Subscriptions } from '../../../../src/mokka/requests
 class CountedLogs implements FollowedLogs {
   last = 0;
   reads = 0;
-  told = 0;
+  returned = 0;
   stopped = false;
 
   readFrom(index: number, _maxBytes: number, maxCount: number): Entry[] {
     if (this.stopped) throw new RequestError('NODE_UNREACHABLE', 'this node has stopped');
     const count = Math.max(0, Math.min(maxCount, this.last - index + 1));
     this.reads++;
-    this.told += count;
+    this.returned += count;
     return Array.from({ length: count }, (_, at) => logOf(index + at));
   }
 }
@@ -85,7 +85,7 @@ test('a subscriber that stops taking logs holds one page, and not the log', asyn
   expect((await stalled.next()).value).toEqual(toLogEntry(logOf(1)));
   commit(100_000);
   await nextTurn();
-  expect(logs.told).toBe(FOLLOW_PAGE_ENTRIES_MAX);
+  expect(logs.returned).toBe(FOLLOW_PAGE_ENTRIES_MAX);
   await stalled.return();
 });
 
