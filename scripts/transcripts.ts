@@ -7,8 +7,7 @@ import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { takeNoArguments } from '../src/cli/shell/scriptUsage';
 import { toError } from '../src/errors';
-import { transcriptsOf, withTranscripts } from './transcripts/blocks';
-import { readPages } from './transcripts/pages';
+import { transcriptsOf, withTranscripts, readPages } from './transcripts/pages';
 import { record } from './transcripts/record';
 import { hasTerminals } from './transcripts/Terminal';
 

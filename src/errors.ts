@@ -150,3 +150,9 @@ export function invariant(holds: boolean, describe: () => string): asserts holds
 export function toError(thrown: unknown): Error {
   return isNativeError(thrown) ? thrown : new Error(String(thrown));
 }
+
+/** Bytes that are not a well-formed entry or payload. */
+export class MalformedEntryError extends Error {
+  override readonly name = 'MalformedEntryError';
+  readonly code = 'MALFORMED_ENTRY';
+}

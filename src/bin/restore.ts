@@ -15,8 +15,8 @@ import {
 import { readConfig, type NodeConfig } from '../config/ClusterConfig';
 import { StartError } from '../errors';
 import { MEMBERS_MAX } from '../limits';
-import { foundersOf } from '../config/members/foundersOf';
-import { memberNumbers } from '../config/members/memberNumbers';
+import { foundersOf } from '../config/members/clusterFingerprint';
+import { memberNumbers } from '../config/members/Member';
 
 const USAGE = `npx mokka-cluster restore [--same-cluster] [--json] FILE
 

@@ -17,13 +17,13 @@ import { takeNoArguments } from '../cli/shell/scriptUsage';
 import { readConfig } from '../config/ClusterConfig';
 import { DEMO_KEYS_NOTICE } from '../config/members/demoCluster';
 import { readListenVariable } from '../config/members/listenAddress';
-import { memberNumbers } from '../config/members/memberNumbers';
+import { memberNumbers } from '../config/members/Member';
 import { badConfig } from '../config/input/faults';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { escapeControls } from '../text/escapeControls';
 import { DirectoryLock } from '../storage/directory/DirectoryLock';
-import { asStoreFailed } from '../storage/unusable';
-import { requireFreePort } from '../transport/requireFreePort';
+import { asStoreFailed } from '../storage/storeErrors';
+import { requireFreePort } from '../transport/Listener';
 import { type LogRecord, StartedNode } from '../cli/cluster/StartedNode';
 
 const USAGE = `npx mokka-cluster start, or in a clone npm start

@@ -11,8 +11,7 @@ import type { HttpSettings } from './HttpSettings';
 import { keyFileName, readKeyFile } from './members/keyFile';
 import { shareAKey, type NodeKeys } from './members/keyPair';
 import { readListenVariable } from './members/listenAddress';
-import { memberNumbers } from './members/memberNumbers';
-import { type Member, PORT_MAX } from './members/Member';
+import { memberNumbers, type Member, PORT_MAX } from './members/Member';
 import { requireWorkingDirectory } from './input/workingDirectory';
 
 /** The validated configuration of a node. */

@@ -8,20 +8,13 @@ import {
   HEARTBEAT_MS_MIN,
   MEMBERS_LISTED_MAX,
   MEMBERS_MAX,
+  MEMBER_NUMBER_MAX,
 } from '../limits';
-import { clusterSchema, noNumberSchema, numberSchema, orderFaults } from './changedCluster';
 import { httpFileSchema, httpPortSchema, type HttpFileSettings } from './httpConfig';
 import { isDemoKey } from './members/demoCluster';
 import { type Fault, badConfig, strictFields, toFaults } from './input/faults';
 import { isPublicKey, PUBLIC_KEY_HEX_LENGTH, shareAKey } from './members/keyPair';
 import { buildMember, isLoopback, type Member, parseAddress } from './members/Member';
-import {
-  leavesRoomToTrim,
-  RETAIN_BELOW_MAX,
-  retainOf,
-  retainSchema,
-  storeBytesMaxSchema,
-} from './retainSettings';
 import { parseJson, readTextFile } from './input/textFile';
 
 /** The cluster's timing, ms. It is the same on every node. */
@@ -74,6 +67,33 @@ const memberFields = {
   httpPort: httpPortSchema.optional(),
 };
 
+const FOUNDERS_ALLOWED = `must be the number of members that founded the cluster, 1 to ${MEMBERS_MAX}`;
+const FINGERPRINT_ALLOWED = 'must be the fingerprint of the founders, 64 hex digits';
+const VERSION_ALLOWED = 'must be a whole number of at least 1';
+
+/** `cluster` of a cluster.json that was written after the members have changed. */
+export const clusterSchema = strictFields({
+  founders: z.int(FOUNDERS_ALLOWED).min(1, FOUNDERS_ALLOWED).max(MEMBERS_MAX, FOUNDERS_ALLOWED),
+  fingerprint: z
+    .string(FINGERPRINT_ALLOWED)
+    .toLowerCase()
+    .regex(/^[0-9a-f]{64}$/, FINGERPRINT_ALLOWED),
+  version: z.int(VERSION_ALLOWED).min(1, VERSION_ALLOWED),
+});
+
+const NUMBER_ALLOWED = `must be the member's number, 0 to ${MEMBER_NUMBER_MAX}, in a file with cluster`;
+
+/** `members[].number` in a file with `cluster`. */
+export const numberSchema: z.ZodType<number | undefined> = z
+  .int(NUMBER_ALLOWED)
+  .min(0, NUMBER_ALLOWED)
+  .max(MEMBER_NUMBER_MAX, NUMBER_ALLOWED);
+
+/** `members[].number` in a file without `cluster`. */
+export const noNumberSchema: z.ZodType<number | undefined> = z
+  .undefined('needs cluster: copy the whole file that npx mokka-cluster members --write has written')
+  .optional();
+
 const MEMBERS_ALLOWED = 'must be a list of members, each with address and publicKey';
 const MEMBERS_LEAST = 'must have at least one member';
 
@@ -92,6 +112,27 @@ const electionTimeoutSchema = wholeMilliseconds(
   HEARTBEAT_MS_MIN * ELECTION_TIMEOUT_HEARTBEATS_MIN,
   ELECTION_TIMEOUT_MS_MAX,
 );
+
+/** The smallest allowed `bytes` and `storeBytesMax`: the growing file, the one before it, and the same again. */
+const RETAIN_BYTES_MIN = 64 * 1024 * 1024;
+
+/** `settings.retain` of a cluster.json. */
+export const retainSchema = strictFields({
+  logs: atLeast(1).optional(),
+  bytes: atLeast(RETAIN_BYTES_MIN).optional(),
+  days: z.number('must be a number of days').positive('must be more than 0 days').optional(),
+}).refine((retain) => Object.values(retain).some((value) => value !== undefined), {
+  error: 'must have logs, bytes or days, or more of them; without settings.retain every log is kept',
+});
+
+/** `settings.storeBytesMax` of a cluster.json. */
+export const storeBytesMaxSchema = atLeast(RETAIN_BYTES_MIN);
+
+/** The fault when {@link leavesRoomToTrim} is false. */
+export const RETAIN_BELOW_MAX = {
+  path: ['retain', 'bytes'],
+  error: 'must be less than settings.storeBytesMax: else adds are refused before anything is trimmed',
+};
 
 const ARCHIVE_ALLOWED = 'must be the name of a directory';
 
@@ -241,4 +282,39 @@ function demoKeyFaults(members: ReadableMembers): Fault[] {
       'whose secret is public: make keys with npx mokka-cluster gen-keys';
     return [{ path: `members[${at}].address`, message }];
   });
+}
+
+/** The faults of numbers that do not rise. null: a number that cannot be read. */
+export function orderFaults(numbers: readonly (number | null)[]): Fault[] {
+  return numbers.flatMap((number, at) => {
+    const before = numbers[at - 1] ?? null;
+    if (number === null || before === null || number > before) return [];
+    const message = `must be more than members[${at - 1}].number: numbers rise, and none stands twice`;
+    return [{ path: `members[${at}].number`, message }];
+  });
+}
+
+/** Whether `retain.bytes` is below the limit of the store. */
+export function leavesRoomToTrim({
+  retain,
+  storeBytesMax = Infinity,
+}: {
+  readonly retain?: z.infer<typeof retainSchema> | undefined;
+  readonly storeBytesMax?: number | undefined;
+}): boolean {
+  return (retain?.bytes ?? 0) < storeBytesMax;
+}
+
+/** Removes the fields that are undefined. */
+export function retainOf({ logs, bytes, days }: z.infer<typeof retainSchema>): Retain {
+  return {
+    ...(logs === undefined ? {} : { logs }),
+    ...(bytes === undefined ? {} : { bytes }),
+    ...(days === undefined ? {} : { days }),
+  };
+}
+
+function atLeast(min: number): z.ZodType<number> {
+  const allowed = `must be a whole number of at least ${min}`;
+  return z.int(allowed).min(min, allowed);
 }

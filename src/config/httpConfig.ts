@@ -5,8 +5,7 @@ import type { ChangedCluster } from '../api';
 import type { Environment } from './environment';
 import { badConfig, strictFields } from './input/faults';
 import type { HttpSettings } from './HttpSettings';
-import { isLoopback, type Member, parseHost, PORT_MAX } from './members/Member';
-import { listByNumber, memberNumbers } from './members/memberNumbers';
+import { isLoopback, type Member, parseHost, PORT_MAX, listByNumber, memberNumbers } from './members/Member';
 
 /** In the demo cluster node i serves HTTP on START_PORT + this + i. */
 export const HTTP_PORT_OFFSET = 100;

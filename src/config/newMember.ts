@@ -6,8 +6,7 @@ import { quote } from './input/faults';
 import { isDemoKey } from './members/demoCluster';
 import { formatKeyFile, KEY_FILE_MODE } from './members/keyFile';
 import { generateKeyPair } from './members/keyPair';
-import { buildMember, isLoopback, parseAddress } from './members/Member';
-import { memberNumbers } from './members/memberNumbers';
+import { buildMember, isLoopback, parseAddress, memberNumbers } from './members/Member';
 import { writeNewFiles } from './newFiles';
 
 /** How many digits of its public key name the key file of a new member, which has no number yet. */

@@ -2,7 +2,7 @@ import type { ClusterMembers } from '../api';
 import { parseClusterFile } from './clusterFile';
 import { badConfig } from './input/faults';
 import { keyOf, placeOf } from './members/Member';
-import { foundersOf } from './members/foundersOf';
+import { foundersOf } from './members/clusterFingerprint';
 
 const SOURCE = 'the cluster.json in use';
 

@@ -1,8 +1,6 @@
-import { RequestError } from '../errors';
+import { RequestError, MalformedEntryError } from '../errors';
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../limits/log';
-import { readNumber, writeNumber } from './headerNumbers';
 import { GENESIS_HASH, HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES, type LogPoint } from './LogPoint';
-import { MalformedEntryError } from './MalformedEntryError';
 import { sha256 } from './sha256';
 import { decodeTrim, type Trim } from './trim';
 
@@ -363,4 +361,31 @@ export function toLogEntry(entry: Entry): LogEntry {
       },
     },
   };
+}
+
+/** Reads and writes the numbers of an entry's header. The caller checks that they lie within the buffer. */
+
+const HALF = 0x1000000;
+
+/** Reads a number of 6 bytes, big-endian. Unlike readUIntBE, it gives V8 an integer, which needs no object of its own. */
+export function readNumber(bytes: Buffer, at: number): number {
+  return readHalf(bytes, at) * HALF + readHalf(bytes, at + 3);
+}
+
+/** Writes a number of 6 bytes, big-endian. @throws RangeError when it does not fit. */
+export function writeNumber(number: number, into: Buffer, at: number): void {
+  if (!(number >= 0 && number < HALF * HALF)) throw new RangeError(`${number} does not fit into an entry`);
+  writeHalf(number / HALF, into, at);
+  writeHalf(number, into, at + 3);
+}
+
+function readHalf(bytes: Buffer, at: number): number {
+  return ((bytes[at] ?? 0) << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
+}
+
+/** Writes the lowest 3 bytes of a number's whole part. */
+function writeHalf(number: number, into: Buffer, at: number): void {
+  into[at] = number >>> 16;
+  into[at + 1] = number >>> 8;
+  into[at + 2] = number;
 }

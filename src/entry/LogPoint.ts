@@ -1,4 +1,4 @@
-import { MalformedEntryError } from './MalformedEntryError';
+import { MalformedEntryError } from '../errors';
 
 /** Length of an entry's hash, bytes. */
 export const HASH_BYTES = 32;

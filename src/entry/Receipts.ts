@@ -8,7 +8,7 @@ import {
   type PushId,
 } from './Entry';
 import { HASH_BYTES, NUMBER_BYTES, type PushedEntry } from './LogPoint';
-import { MalformedEntryError } from './MalformedEntryError';
+import { MalformedEntryError } from '../errors';
 
 /**
  * The data that are kept of a trimmed entry. With them the leader recognises a retry of the push that made the entry,

@@ -1,5 +1,5 @@
 import { ENTRY_BYTES_MAX, ENTRY_BYTES_MIN, parseEntry, type Entry } from './Entry';
-import { MalformedEntryError } from './MalformedEntryError';
+import { MalformedEntryError } from '../errors';
 
 /** Bytes of the length before each entry. */
 export const LENGTH_BYTES = 4;

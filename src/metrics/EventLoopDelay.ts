@@ -1,5 +1,5 @@
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
-import type { Sample } from './ReadMetric';
+import type { Sample } from './SnapshotMetrics';
 
 /** How often the delay of the event loop is measured, ms: well below a heartbeat, and next to no work. */
 export const EVENT_LOOP_LOOK_MS = 10;

@@ -1,4 +1,4 @@
-import type { ClusterOfFile } from '../config/members/foundersOf';
+import type { ClusterOfFile } from '../config/members/clusterFingerprint';
 import type { Entry } from '../entry/Entry';
 import type { LogPoint } from '../entry/LogPoint';
 import type { Receipts } from '../entry/Receipts';

@@ -20,7 +20,7 @@ import type { Hello } from './hello';
 import { hostAndPort, lookUpName, type NameLookup } from './nameLookup';
 import { signingPart } from './tls/NodeCertificate';
 import { PeerAddresses } from './PeerAddresses';
-import { SealedConnection, type ConnectionOwner, type ConnectionEnding } from './SealedConnection';
+import { SealedConnection, type ConnectionOwner, type ConnectionEnding } from './TlsConnection';
 
 /** Whether packets can be sent to a peer now. If not, `reason` says why, as the end of a sentence. */
 export interface LinkState {

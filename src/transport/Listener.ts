@@ -1,17 +1,18 @@
-import type { Server, Socket } from 'node:net';
+import { type Server, type Socket, createServer } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
-import { RepSocket } from './axonSockets';
+import { once } from 'node:events';
 import type { ListenAddress } from '../config/members/listenAddress';
 import { formatAddress } from '../config/members/Member';
 import { type StartError, toError } from '../errors';
 import { ANSWER_PACKETS_MAX, HANDSHAKES_MAX, PACKET_BYTES_MAX } from '../limits';
 import { cannotListen, notBound, type ListenAdvice } from '../system/systemErrors';
 import { claimPort } from '../system/offeredPorts';
+import { RepSocket } from './axonSockets';
 import { decodeRequest, encodeAnswer } from './frames';
 import { identityMismatch, type Hello } from './hello';
 import { hostAndPort, lookUpName, type NameLookup } from './nameLookup';
-import { SealedConnection, type ConnectionOwner, type ConnectionEnding } from './SealedConnection';
-import { TlsAcceptor } from './tls/TlsAcceptor';
+import { SealedConnection, type ConnectionOwner, type ConnectionEnding } from './TlsConnection';
+import { TlsAcceptor } from './tls/handshake';
 
 /** Packets for the answer to the request that is being handled now. */
 interface PendingReply {
@@ -270,4 +271,25 @@ function isElsewhere({ where, setting }: ListenAdvice, hosts: readonly string[],
 /** Whether the address belongs to another machine, or its family is not supported here. */
 function isNotOfThisMachine({ code }: NodeJS.ErrnoException): boolean {
   return code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT';
+}
+
+/**
+ * Checks before a node's start that it can listen on an address. A process that uses the port only by default gives
+ * it up.
+ *
+ * @param isListenAddress whether LISTEN_ADDRESS has chosen the host
+ * @throws StartError PORT_TAKEN or CANNOT_LISTEN, as the node would.
+ */
+export async function requireFreePort(host: string, port: number, isListenAddress = false): Promise<void> {
+  const server = createServer();
+  try {
+    await once(server.listen(port, host), 'listening');
+  } catch (thrown) {
+    const error = thrown as NodeJS.ErrnoException;
+    if (error.code === 'EADDRINUSE' && (await claimPort(port)))
+      return requireFreePort(host, port, isListenAddress);
+    throw notBound(adviceFor(formatAddress(host, port), isListenAddress), error);
+  }
+  server.close();
+  await once(server, 'close');
 }

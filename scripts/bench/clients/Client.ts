@@ -1,3 +1,5 @@
+import { z } from 'zod';
+import { loadSchema } from '../cluster/libraryMessages';
 /** What the bench needs of a system's npm client. */
 export interface Client {
   /** Resolves when the system has acknowledged the log. */
@@ -8,3 +10,16 @@ export interface Client {
 
 /** All servers of the bench listen here. */
 export const HOST = '127.0.0.1';
+
+/** What the bench and a client's process ({@link file://./clientMain.ts}) tell each other. */
+
+/** Which client talks to which server. */
+const targetSchema = z.union([
+  z.object({ client: z.literal('mokka'), port: z.number(), token: z.string() }),
+  z.object({ client: z.enum(['etcd', 'nats', 'postgres']), port: z.number(), peersDirectory: z.string() }),
+]);
+export type Target = z.infer<typeof targetSchema>;
+
+/** To the process: run this load. It answers as a library node does. The first target holds for all loads. */
+export const toClient = z.object({ target: targetSchema, load: loadSchema });
+export type ToClient = z.infer<typeof toClient>;

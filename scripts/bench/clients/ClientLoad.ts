@@ -1,7 +1,6 @@
-import { closedLoop } from '../load/closedLoop';
+import { closedLoop, Window } from '../load/Window';
 import { PROGRESS_MS, type Load, type LoadResult, type OnProgress } from '../load/load';
 import { Payloads } from '../load/requests';
-import { Window } from '../load/Window';
 import { rounded } from '../report/percentiles';
 import { until } from '../until';
 import type { Client } from './Client';

@@ -1,10 +1,10 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { ROOT } from '../cluster/BenchNode';
-import { askForLoad } from '../load/askForLoad';
+import { askForLoad } from '../load/runLoad';
 import { SILENCE_MS_MAX, type Load, type LoadResult, type OnProgress } from '../load/load';
 import type { RunLife } from '../RunLife';
-import type { Target, ToClient } from './messages';
+import type { Target, ToClient } from './Client';
 
 const PROGRAM = ['-r', 'ts-node/register', join(__dirname, 'clientMain.ts')];
 

@@ -1,10 +1,9 @@
 /** The process of one system's client. It runs the loads that the bench asks for over IPC, and ends with the bench. */
 import { toError } from '../../../src/errors';
 import type { FromLibraryNode } from '../cluster/libraryMessages';
-import type { Client } from './Client';
+import { type Client, toClient, type Target, type ToClient } from './Client';
 import { ClientLoad } from './ClientLoad';
 import { etcdClient } from './etcd';
-import { toClient, type Target, type ToClient } from './messages';
 import { mokkaClient } from './mokka';
 import { natsClient } from './nats';
 import { postgresClient } from './postgres';

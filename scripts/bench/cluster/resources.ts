@@ -1,9 +1,12 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { processFile } from '../../../src/system/processes';
-import { RESERVE_NAME } from '../../../src/storage/room/ReserveFile';
+import { RESERVE_NAME } from '../../../src/storage/room/DiskSpaceMonitor';
 import { rounded } from '../report/percentiles';
+import type { Row } from '../Run';
+import type { BenchCluster } from './BenchCluster';
 
 const KIB_PER_MB = 1000_000 / 1024;
 const BLOCK_BYTES = 512;
@@ -39,4 +42,34 @@ export function diskBytes(directory: string): number {
 function fieldMb(status: string, name: string): number | null {
   const kib = new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1];
   return kib === undefined ? null : rounded(Number(kib) / KIB_PER_MB, 1);
+}
+
+/** How long a cluster does nothing before its idle memory is taken, ms. */
+const IDLE_MS = 1000;
+
+const BYTES_PER_MB = 1_000_000;
+
+/** The memory of each node of a cluster that has just started. */
+export async function idleMemories(cluster: BenchCluster): Promise<Memory[]> {
+  await delay(IDLE_MS);
+  return cluster.running.map((node) => memoryOf(node.process.pid));
+}
+
+/** What each node takes of memory and disk now, beside its idle memory. */
+export async function nodeRows(cluster: BenchCluster, idle: readonly Memory[]): Promise<Row[]> {
+  const { entries } = await cluster.settled();
+  const leader = await cluster.leader();
+  return cluster.running.map((node, at) => {
+    const { rss_mb, file_pages_mb } = memoryOf(node.process.pid);
+    const disk = diskBytes(cluster.dataDirectoryOf(node.index));
+    return {
+      measure: 'nodes',
+      node: node.index,
+      role: node === leader ? 'leader' : 'follower',
+      idle_rss_mb: idle[at]?.rss_mb ?? null,
+      ...{ rss_mb, file_pages_mb, entries },
+      disk_mb: rounded(disk / BYTES_PER_MB, 1),
+      disk_bytes_per_entry: entries === 0 ? null : Math.round(disk / entries),
+    };
+  });
 }

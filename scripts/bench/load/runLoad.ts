@@ -1,5 +1,6 @@
+import type { ChildProcess } from 'node:child_process';
 import type { BenchNode } from '../cluster/BenchNode';
-import { askForLoad } from './askForLoad';
+import { fromLibraryNode, type ToLibraryNode } from '../cluster/libraryMessages';
 import type { Load, LoadResult, OnProgress } from './load';
 import { PipeLoad } from './PipeLoad';
 
@@ -12,4 +13,39 @@ export function runLoad(node: BenchNode, load: Load, onProgress: OnProgress): Pr
   return node.options.mode === 'library'
     ? askForLoad(node, `node ${node.index}`, { load }, onProgress)
     : new PipeLoad(node, load, onProgress).result;
+}
+
+/** A process that runs loads by itself. */
+interface Loader {
+  readonly process: ChildProcess;
+  readonly ended: Promise<void>;
+}
+
+/**
+ * Asks a process over IPC to run a load.
+ *
+ * @param name of the process, for errors.
+ * @throws Error when the load fails, or the process ends.
+ */
+export async function askForLoad(
+  loader: Loader,
+  name: string,
+  message: ToLibraryNode,
+  onProgress: OnProgress,
+): Promise<LoadResult> {
+  let onMessage: (message: unknown) => void = () => undefined;
+  const result = new Promise<LoadResult>((resolve, reject) => {
+    onMessage = (received) => {
+      const { data } = fromLibraryNode.safeParse(received);
+      // Nodes also tell what only `npm start` wants to know.
+      if (data === undefined) return;
+      if ('progress' in data) onProgress(data.progress);
+      else if ('result' in data) resolve(data.result);
+      else reject(new Error(`${name}: ${data.failed}`));
+    };
+    loader.process.on('message', onMessage);
+    void loader.ended.then(() => reject(new Error(`${name} ended under load`)));
+    loader.process.send(message);
+  });
+  return result.finally(() => loader.process.off('message', onMessage));
 }

@@ -1,6 +1,6 @@
 import { BenchCluster } from '../cluster/BenchCluster';
 import type { BenchNode } from '../cluster/BenchNode';
-import { idleMemories, nodeRows } from '../cluster/nodeRows';
+import { idleMemories, nodeRows } from '../cluster/resources';
 import { addLoad, fillTo, levelLength } from '../load/fill';
 import type { Load, LoadResult, SampledEntry } from '../load/load';
 import { OURS, type Row, type Run } from '../Run';

@@ -2,8 +2,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../cluster/freePorts';
 import type { Run } from '../Run';
-import { GrpcClient } from './grpc';
-import { bytesField, fieldOf } from './protobuf';
+import { GrpcClient, bytesField, fieldOf } from './grpc';
 import { ServerProcess } from './ServerProcess';
 
 const SIZE = 3;

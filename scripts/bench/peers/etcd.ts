@@ -1,11 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { rounded } from '../report/percentiles';
 import type { PeerLevel } from './PeerLevel';
-import { closedLoop } from '../load/closedLoop';
+import { closedLoop, Window } from '../load/Window';
 import { levelLength } from '../load/fill';
 import { Payloads } from '../load/requests';
 import type { Run } from '../Run';
-import { Window } from '../load/Window';
 import { EtcdCluster, type EtcdMember } from './EtcdCluster';
 
 /** One key of so many is read again after the load. */

@@ -1,4 +1,4 @@
-import type { Target } from '../clients/messages';
+import type { Target } from '../clients/Client';
 import type { Role } from '../options';
 import type { Row, Run } from '../Run';
 

@@ -1,6 +1,6 @@
 import { BenchCluster } from '../cluster/BenchCluster';
 import { ROOT } from '../cluster/BenchNode';
-import { idleMemories, nodeRows } from '../cluster/nodeRows';
+import { idleMemories, nodeRows } from '../cluster/resources';
 import { manifestVersion } from '../peers/installed';
 import { OURS, type Run } from '../Run';
 import { MAJORITY_SYNCED, type Servers, type System } from './System';

@@ -6,7 +6,7 @@ import { badConfig, type Fault } from '../../config/input/faults';
 import { readTextFile } from '../../config/input/textFile';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
 import { isDemoCluster } from '../../config/members/demoCluster';
-import { foundersOf } from '../../config/members/foundersOf';
+import { foundersOf } from '../../config/members/clusterFingerprint';
 import { updatedClusterFile } from '../../config/updatedClusterFile';
 import type { StartError } from '../../errors';
 

@@ -2,7 +2,7 @@ import { join, resolve } from 'node:path';
 import { escapeControls } from '../../text/escapeControls';
 import type { NodeInfo } from '../../api';
 import { makeDirectory } from '../../storage/directory/durableFile';
-import { asStoreFailed } from '../../storage/unusable';
+import { asStoreFailed } from '../../storage/storeErrors';
 import { clusterCommands, nodeInUse, type ClusterControl } from './clusterCommands';
 import { ClusterWatch } from './ClusterWatch';
 import type { PromptEnd } from '../lines/Prompt';

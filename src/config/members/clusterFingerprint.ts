@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { ClusterName } from '../../api';
+import type { ClusterName, ChangedCluster } from '../../api';
 
 /**
  * Identifies a cluster by its members: sha256, in hex, over their public keys in any order. Addresses are not
@@ -15,4 +15,18 @@ export function clusterFingerprint(publicKeys: readonly string[]): string {
 /** The name of a cluster that these members found. */
 export function clusterNameOf(publicKeys: readonly string[]): ClusterName {
   return { size: publicKeys.length, fingerprint: clusterFingerprint(publicKeys) };
+}
+
+/** The part of a cluster.json that says which cluster it describes. */
+export interface ClusterOfFile {
+  readonly members: readonly { readonly publicKey: string }[];
+  readonly changed?: ChangedCluster | null;
+}
+
+/**
+ * The name of the cluster that a configuration or a cluster.json describes. Its fingerprint is the `clusterId` of a store.
+ * Without `changed` the members are the founders.
+ */
+export function foundersOf({ members, changed = null }: ClusterOfFile): ClusterName {
+  return changed?.founders ?? clusterNameOf(members.map(({ publicKey }) => publicKey));
 }

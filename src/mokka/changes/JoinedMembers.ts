@@ -1,10 +1,9 @@
 import type { NodeApi } from 'mokka/dist/consensus/api/NodeApi';
 import type { ChangedCluster, ClusterName } from '../../api';
-import { clusterNameOf } from '../../config/members/clusterFingerprint';
+import { clusterNameOf, type ClusterOfFile } from '../../config/members/clusterFingerprint';
 import { StartError } from '../../errors';
 import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
 import { keyOf, placeOf } from '../../config/members/Member';
-import type { ClusterOfFile } from '../../config/members/foundersOf';
 import type { Members } from '../members/Members';
 import type { MemberNumbers, PresentMembers } from '../status/NodeView';
 

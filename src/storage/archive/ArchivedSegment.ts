@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { entryHashHex, parseEntry, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
-import { MalformedEntryError } from '../../entry/MalformedEntryError';
+import { MalformedEntryError } from '../../errors';
 import { entryBounds, LENGTH_BYTES } from '../../entry/entryFrames';
 import { readWhole } from '../directory/durableFile';
 import { Segment } from '../segments/Segment';
@@ -10,8 +10,8 @@ import { knownFault } from '../storeRules';
 import { BLOCK_BYTES } from '../StoreLimits';
 import type { ReadableFile } from '../StoreDisk';
 import type { ArchivedFile } from './archivedFiles';
-import { damagedArchive } from './damagedArchive';
-import type { ArchiveSource } from './ArchiveSource';
+import { damagedArchive } from '../storeErrors';
+import type { ArchiveSource } from './joinedLog';
 
 /**
  * A closed segment that is only read; its disk may be read-only. Between its first entry and its end it uses memory

@@ -4,10 +4,10 @@ import { dirname, join } from 'node:path';
 import { badConfig } from '../../config/input/faults';
 import { toError, type StartError } from '../../errors';
 import { DIRECTORY_MODE, makeDirectory } from '../directory/durableFile';
-import type { SegmentArchive } from '../segments/ForgottenSegments';
+import type { SegmentArchive } from '../segments/TrimmedSegments';
 import { ARCHIVE_RETRY_MS, ARCHIVE_SLOW_MS } from '../StoreLimits';
 import { ArchiveMark, MissingMarkError } from './ArchiveMark';
-import { nodeFolder, PART_NAME } from './archiveNames';
+import { nodeFolder, PART_NAME } from './archivedFiles';
 import { syncDirectoryLater } from '../../system/files';
 import { moveFile, type Rename } from './moveFile';
 

@@ -5,7 +5,7 @@ import { toError } from '../../errors';
 import { syncDirectoryLater, syncFileLater } from '../../system/files';
 import { sizeOf } from '../directory/durableFile';
 import { ARCHIVE_COMPARE_BYTES } from '../StoreLimits';
-import { partName } from './archiveNames';
+import { partName } from './archivedFiles';
 
 /** Renames a file as the system does. It fails with EXDEV when the new name is on another file system. */
 export type Rename = (from: string, to: string) => Promise<void>;

@@ -1,4 +1,4 @@
-import { BackupError } from '../../errors';
+import { BackupError, MalformedEntryError } from '../../errors';
 import { RELEASE_BYTES, releaseIn, writtenLater } from '../laterVersion';
 import { RECEIPTS_MAX } from '../StoreLimits';
 import {
@@ -13,7 +13,6 @@ import {
 } from '../../entry/LogPoint';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
 import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
-import { MalformedEntryError } from '../../entry/MalformedEntryError';
 
 /**
  * The beginning of a backup file. Layout of the file:

@@ -15,11 +15,14 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { BackupError, StartError, toError } from '../../errors';
+import { syncDirectory } from '../../system/files';
 import { DirectoryLock } from '../directory/DirectoryLock';
 import { FILE_MODE, makeDirectory, writeWhole } from '../directory/durableFile';
-import { syncDirectory } from '../../system/files';
-import { isStoreName } from '../durable/isStoreName';
 import { MARKER_NAME } from '../directory/MarkerFile';
+import { JOURNAL_NAME } from '../journal/Journal';
+import { RESERVE_NAME } from '../room/DiskSpaceMonitor';
+import { RECEIPTS_FOLDER } from '../receipts/ReceiptFiles';
+import { SEGMENTS_FOLDER } from '../segments/Segments';
 
 /** Names in the folder in which a restore builds: a mark that shows that a restore made the folder, and the data. */
 const MARK_NAME = 'restore.mark';
@@ -254,4 +257,9 @@ function targetExists(directory: string): BackupError {
     `${directory} is not empty, and a restore overwrites nothing: name another DATA_DIR or, if nothing needs ` +
       'what it holds, stop its node, remove the directory, and restore again',
   );
+}
+
+/** Whether a file or folder in a data directory belongs to its store. The marker and the lock do not count. */
+export function isStoreName(name: string): boolean {
+  return [SEGMENTS_FOLDER, RECEIPTS_FOLDER, RESERVE_NAME].includes(name) || JOURNAL_NAME.test(name);
 }

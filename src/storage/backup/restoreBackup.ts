@@ -7,7 +7,7 @@ import { restoredEnd } from '../../entry/RestoredEnd';
 import { DurableLogStore } from '../durable/DurableLogStore';
 import type { StoreOwner } from '../directory/MarkerFile';
 import { REGISTER_LEVEL, type MemberRegister, type RegisteredMember } from '../MemberRegister';
-import { asStoreFailed } from '../unusable';
+import { asStoreFailed } from '../storeErrors';
 import { lastIndexOf, type BackupHead } from './BackupHead';
 import { BackupReader } from './BackupReader';
 import { RestoreSite } from './RestoreSite';

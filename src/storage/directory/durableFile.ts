@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { toError } from '../../errors';
 import { syncDirectory } from '../../system/files';
+import type { StoreDisk } from '../StoreDisk';
 
 /** Mode of the files in a data directory: only for their owner. */
 export const FILE_MODE = 0o600;
@@ -76,4 +77,22 @@ function makeOne(directory: string): void {
     // Another process may have made it in the meantime.
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || !isThere(directory)) throw error;
   }
+}
+
+/**
+ * Replaces the content of a file next to the marker. After a crash at any moment the file has the old or the new
+ * content, complete.
+ */
+export function replaceFile(disk: StoreDisk, name: string, content: string): void {
+  const bytes = Buffer.from(content);
+  const temporary = `${name}.new`;
+  const file = disk.create(temporary);
+  try {
+    file.write(bytes, 0, bytes.length);
+    file.sync();
+  } finally {
+    file.close();
+  }
+  disk.rename(temporary, name);
+  disk.syncNames('');
 }

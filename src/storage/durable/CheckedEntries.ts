@@ -1,7 +1,7 @@
 import { parseEntry, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
-import { MalformedEntryError } from '../../entry/MalformedEntryError';
-import { damagedSegment } from '../segments/damagedSegment';
+import { MalformedEntryError } from '../../errors';
+import { damagedSegment } from '../storeErrors';
 import type { Segments } from '../segments/Segments';
 import { knownFault } from '../storeRules';
 import type { LogTail } from './LogTail';

@@ -1,12 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
-import type { ClusterOfFile } from '../../config/members/foundersOf';
+import type { ClusterOfFile } from '../../config/members/clusterFingerprint';
 import { invariant, type StartError } from '../../errors';
-import { EntryKind, type Entry } from '../../entry/Entry';
+import { EntryKind, type Entry, hasKey } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { splitEntries } from '../../entry/entryFrames';
 import type { Receipts } from '../../entry/Receipts';
 import type { RestoredEnd } from '../../entry/RestoredEnd';
+import type { Membership } from '../../api';
 import { DirectoryDisk } from '../directory/DirectoryDisk';
 import { DirectoryLock } from '../directory/DirectoryLock';
 import { SpareDescriptors } from '../directory/SpareDescriptors';
@@ -14,15 +15,14 @@ import { makeDirectory } from '../directory/durableFile';
 import type { Marked, StoreOwner } from '../directory/MarkerFile';
 import { convertEarlier, type ConversionListener } from '../earlier/convertEarlier';
 import { entryRoomOf, type JournalState } from '../journal/Journal';
-import type { Membership } from '../../api';
 import type { HardState, LogPart, LogStore, Room, Told } from '../LogStore';
 import type { MemberRegister } from '../MemberRegister';
 import { KeptReceipts } from '../receipts/KeptReceipts';
 import { ReceiptFiles } from '../receipts/ReceiptFiles';
-import type { SegmentArchive } from '../segments/ForgottenSegments';
-import { freeBytes, giveUpReserveIfFull, RoomWatch } from '../room/RoomWatch';
+import type { SegmentArchive } from '../segments/TrimmedSegments';
+import { freeBytes, giveUpReserveIfFull, RoomWatch } from '../room/DiskSpaceMonitor';
 import { StoreRoom, type DiskLook } from '../room/StoreRoom';
-import { SEGMENTS_FOLDER } from '../segments/Segments';
+import { SEGMENTS_FOLDER, type Segments } from '../segments/Segments';
 import type { StoreDisk } from '../StoreDisk';
 import { SPARE_DESCRIPTORS, STORE_LIMITS, type StoreLimits } from '../StoreLimits';
 import {
@@ -37,11 +37,9 @@ import {
   checkTrim,
   lastIndex,
 } from '../storeRules';
-import { asStoreFailed, writeFailed } from '../unusable';
+import { asStoreFailed, writeFailed } from '../storeErrors';
 import { CheckedEntries } from './CheckedEntries';
-import { KeySearch } from './KeySearch';
-import type { Loaded } from './loadedLog';
-import { openParts, type Parts } from './openParts';
+import { type Loaded, openParts, type Parts } from './openParts';
 
 /** The directory of a node's data, and its owner. */
 export interface DurableLogStoreOptions extends StoreOwner {
@@ -556,5 +554,27 @@ export class DurableLogStore implements LogStore {
   private checkUsable(): void {
     if (this.failure !== null) throw this.failure;
     invariant(!this.closed, () => 'call to a closed store');
+  }
+}
+
+/** Finds logs by key, from the end of a store backwards. */
+export class KeySearch {
+  constructor(
+    private readonly segments: Segments,
+    private readonly entries: CheckedEntries,
+    /** Has the log's current floor. */
+    private readonly start: { readonly floor: LogPoint },
+  ) {}
+
+  /**
+   * See {@link LogStore.lastOfKey}. A step searches one closed segment, or all entries that no closed segment has.
+   */
+  step(key: Buffer, below: number): Entry | number {
+    const { index, searchedTo } = this.segments.lastOfKey(key, below);
+    const first = this.start.floor.index + 1;
+    if (index < first) return Math.max(searchedTo, first);
+    const entry = this.entries.entryAt(index);
+    // Otherwise it has another key with the same hash.
+    return hasKey(entry, key) ? entry : index;
   }
 }

@@ -1,13 +1,21 @@
-import { GENESIS } from '../../entry/LogPoint';
-import { damaged } from '../damage';
+import { GENESIS, type LogPoint } from '../../entry/LogPoint';
+import { EntryKind, type Entry, entryHash } from '../../entry/Entry';
+import type { RestoredEnd } from '../../entry/RestoredEnd';
+import type { Membership } from '../../api';
+import { damaged, damagedSegment } from '../storeErrors';
 import { MarkerFile, type Marked, type StoreOwner } from '../directory/MarkerFile';
 import { Journal, type JournalContent } from '../journal/Journal';
-import type { SegmentArchive } from '../segments/ForgottenSegments';
+import type { SegmentArchive } from '../segments/TrimmedSegments';
 import { Segments, SEGMENTS_FOLDER } from '../segments/Segments';
-import { NOTHING_STORED } from '../segments/StoredExtent';
+import { NOTHING_STORED } from '../segments/Segment';
 import type { StoreDisk } from '../StoreDisk';
 import type { StoreLimits } from '../StoreLimits';
-import { load, type Loaded } from './loadedLog';
+import { EmptyEntries } from '../EmptyEntries';
+import type { HardState } from '../LogStore';
+import type { MemberRegister } from '../MemberRegister';
+import { knownFault } from '../storeRules';
+import { CheckedEntries } from './CheckedEntries';
+import { LogTail } from './LogTail';
 
 /** The open parts of a store. */
 export interface Parts {
@@ -76,4 +84,106 @@ function checkMarker(
   const isUsed = content !== null && (content.hardState.term > 0 || content.appends.length > 0);
   if (isUsed || disk.names(SEGMENTS_FOLDER).length > 0)
     throw damaged(marker.path, `is missing, but ${disk.place} holds data`);
+}
+
+/**
+ * The part of a store's content that is in memory. It is read at the start, and changes only after the same change on
+ * disk.
+ */
+export interface Loaded {
+  membership: Membership;
+  identity: string | null;
+  restored: RestoredEnd | null;
+  level: number;
+  memberRegister: MemberRegister | null;
+  hardState: HardState;
+  commitIndex: number;
+  floor: LogPoint;
+  /** The last entry in the segments; null when they have none after the floor. */
+  lastWritten: Entry | null;
+  readonly empties: EmptyEntries;
+  readonly tail: LogTail;
+}
+
+/**
+ * Loads the content of a store from its files.
+ *
+ * @throws StartError DATA_DAMAGED when they contradict each other.
+ */
+export function load(segments: Segments, marked: Marked, content: JournalContent): Loaded {
+  const { hardState, commitIndex, floor } = content;
+  const { lastIndex: index } = segments;
+  const tail = new LogTail(index + 1);
+  const stored = new CheckedEntries(segments, tail, { floor });
+  const lastWritten = index > floor.index ? stored.entryAt(index) : null;
+  tail.append(replayedEntries(content, index, lastWritten));
+  tail.commitTo(commitIndex);
+  const empties = new EmptyEntries(segments.empties());
+  empties.trimTo(floor);
+  if (lastWritten !== null && empties.count !== index - lastWritten.logNumber)
+    throw damagedSegment(
+      segments.pathOf(index),
+      `holds ${index} entries, ${empties.count} empty, up to log ${lastWritten.logNumber}`,
+    );
+  for (const entry of tail.entries) {
+    segments.recentKeys.add(entry);
+    if (entry.kind !== EntryKind.Log && entry.index > floor.index) empties.append(entry.index);
+  }
+  return { ...marked, hardState, commitIndex, floor, lastWritten, empties, tail };
+}
+
+/**
+ * Replays the appends of a journal, and returns the entries after the last one in segments, whose index is
+ * `storedIndex`.
+ *
+ * An append may follow entries that are missing here, if a later append replaces both. The generation with the
+ * missing entries was no longer needed. Example: the file with the entries 101 to 110 has been reused. An append of
+ * 111 follows them here, and then the 101 of a new leader replaces all.
+ *
+ * @throws StartError DATA_DAMAGED when the entries do not follow each other, or a committed one is missing.
+ */
+export function replayedEntries(
+  content: JournalContent,
+  storedIndex: number,
+  lastStored: Entry | null,
+): Entry[] {
+  const { appends, floor, path } = content;
+  let list: Entry[] = [];
+  let from = 0;
+  for (const entries of appends) {
+    const index = entries[0]?.index ?? 0;
+    if (index < from || index > from + list.length) list = [];
+    if (list.length === 0) from = index;
+    list.length = index - from;
+    for (const entry of entries) list.push(entry);
+  }
+  const tail = list.slice(Math.max(0, storedIndex + 1 - from));
+  // null when the entry before the first one is trimmed and unknown.
+  let previous: LogPoint | null = lastStored ?? (storedIndex === floor.index ? floor : null);
+  for (const entry of tail) {
+    const fault = knownFault(entry, storedIndex + 1, previous);
+    if (fault !== null)
+      throw damaged(path, `does not fit what stands before it, at position ${entry.index}: ${fault}`);
+    previous = entry;
+  }
+  checkEnds(content, storedIndex, tail);
+  return tail;
+}
+
+function checkEnds(
+  { commitIndex, floor, path }: JournalContent,
+  storedIndex: number,
+  tail: readonly Entry[],
+): void {
+  const last = storedIndex + tail.length;
+  if (commitIndex > last || commitIndex < storedIndex)
+    throw damaged(
+      path,
+      `ends at position ${last}, segments at ${storedIndex}, but ${commitIndex} was committed`,
+    );
+  const atFloor = tail[floor.index - storedIndex - 1];
+  if (atFloor !== undefined && !entryHash(atFloor).equals(floor.bytes))
+    throw damaged(path, `begins behind another entry ${floor.index} than the log has`);
+  if (floor.index > 0 && last <= floor.index)
+    throw damaged(path, `ends at position ${last}, and the log begins behind ${floor.index}`);
 }

@@ -1,7 +1,7 @@
 import { isAbsolute, relative, resolve, sep } from 'node:path';
 import type { NodeConfig } from '../../config/ClusterConfig';
-import { foundersOf } from '../../config/members/foundersOf';
-import { listByNumber, memberNumbers } from '../../config/members/memberNumbers';
+import { foundersOf } from '../../config/members/clusterFingerprint';
+import { listByNumber, memberNumbers } from '../../config/members/Member';
 import { DirectoryArchive, unusable } from '../archive/DirectoryArchive';
 import type { ConversionListener } from '../earlier/convertEarlier';
 import type { LogStore } from '../LogStore';

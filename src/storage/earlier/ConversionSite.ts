@@ -2,13 +2,12 @@ import { join } from 'node:path';
 import { StartError, toError } from '../../errors';
 import { MARKER_NAME } from '../directory/MarkerFile';
 import { JOURNAL_NAME } from '../journal/Journal';
-import { replaceFile } from '../directory/replaceFile';
+import { replaceFile } from '../directory/durableFile';
 import { SEGMENTS_FOLDER } from '../segments/Segments';
-import type { StoreDisk } from '../StoreDisk';
+import { type StoreDisk, readContent } from '../StoreDisk';
 import { EARLIER_JOURNAL_NAME } from './EarlierJournal';
 import { LMDB_NAME } from './EarlierLog';
 import { parseEarlierMarker, type EarlierMarker } from './EarlierMarker';
-import { readContent } from './readContent';
 
 /** A copy of the earlier marker. It exists from the beginning of a conversion to its end. */
 const COPY_NAME = 'marker.earlier.json';

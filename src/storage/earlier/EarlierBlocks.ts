@@ -1,8 +1,8 @@
 import { ENTRY_BYTES_MAX, type Entry } from '../../entry/Entry';
 import { NUMBER_BYTES } from '../../entry/LogPoint';
-import { MalformedEntryError } from '../../entry/MalformedEntryError';
+import { MalformedEntryError } from '../../errors';
 import { decodeEntries, LENGTH_BYTES } from '../../entry/entryFrames';
-import { damagedEarlier } from './damagedEarlier';
+import { damagedEarlier } from '../storeErrors';
 import type { LmdbFile, LmdbRecord, LmdbTable } from './LmdbFile';
 
 /** A block has at most 16 KiB of entries, or one entry that is longer. */

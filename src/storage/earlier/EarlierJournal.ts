@@ -1,13 +1,12 @@
 import { join } from 'node:path';
 import type { Entry } from '../../entry/Entry';
 import { HASH_BYTES, NUMBER_BYTES } from '../../entry/LogPoint';
-import { MalformedEntryError } from '../../entry/MalformedEntryError';
+import { MalformedEntryError } from '../../errors';
 import { decodeEntries } from '../../entry/entryFrames';
 import { sha256 } from '../../entry/sha256';
-import { SECTOR_BYTES, type StoreDisk } from '../StoreDisk';
-import { damagedEarlier } from './damagedEarlier';
+import { SECTOR_BYTES, type StoreDisk, readContent } from '../StoreDisk';
+import { damagedEarlier } from '../storeErrors';
 import type { EarlierState } from './EarlierState';
-import { readContent } from './readContent';
 
 /** The name of the journal in a directory of formats 3 and 4. */
 export const EARLIER_JOURNAL_NAME = 'journal';

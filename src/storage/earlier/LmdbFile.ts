@@ -1,6 +1,6 @@
 import type { StartError } from '../../errors';
 import type { ReadableFile } from '../StoreDisk';
-import { damagedEarlier } from './damagedEarlier';
+import { damagedEarlier } from '../storeErrors';
 
 /** A table of LMDB: a tree of records, in the order of their keys. */
 export interface LmdbTable {

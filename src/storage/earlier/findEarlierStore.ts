@@ -1,14 +1,13 @@
 import { join } from 'node:path';
 import { StartError } from '../../errors';
 import { MARKER_NAME, readStoreOwner } from '../directory/MarkerFile';
-import type { StoreDisk } from '../StoreDisk';
-import { damagedEarlier } from './damagedEarlier';
+import { type StoreDisk, readContent } from '../StoreDisk';
+import { damagedEarlier } from '../storeErrors';
 import { EARLIER_JOURNAL_NAME, holdsAppends } from './EarlierJournal';
 import { LMDB_NAME } from './EarlierLog';
 import { parseEarlierMarker, type EarlierMarker } from './EarlierMarker';
 import { decodeEarlierState } from './EarlierState';
 import { LmdbFile } from './LmdbFile';
-import { readContent } from './readContent';
 
 /**
  * The marker of the store of format 3 or 4 that a directory holds; null when it holds none.

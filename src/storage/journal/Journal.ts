@@ -1,13 +1,12 @@
 import { join } from 'node:path';
-import { invariant, StartError } from '../../errors';
+import { invariant, StartError, MalformedEntryError } from '../../errors';
 import type { Entry } from '../../entry/Entry';
 import { decodePoint, encodePoint, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
-import { MalformedEntryError } from '../../entry/MalformedEntryError';
 import { decodeEntries, encodeEntries, LENGTH_BYTES } from '../../entry/entryFrames';
-import { damaged } from '../damage';
+import { damaged } from '../storeErrors';
 import { laterVersion } from '../laterVersion';
 import type { HardState } from '../LogStore';
-import type { StoredExtent } from '../segments/StoredExtent';
+import type { StoredExtent } from '../segments/Segment';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
 import type { StoreLimits } from '../StoreLimits';
 import { JournalFile, type FoundGeneration, type NeededGeneration } from './JournalFile';

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { invariant } from '../../errors';
 import type { Entry } from '../../entry/Entry';
 import { encodePoint, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
-import { damaged } from '../damage';
+import { damaged } from '../storeErrors';
 import { readProven, refuseStamped } from '../laterVersion';
 import type { HardState } from '../LogStore';
 import { SECTOR_BYTES, type StoreFile } from '../StoreDisk';

@@ -3,7 +3,7 @@ import { HASH_BYTES, NUMBER_BYTES } from '../../entry/LogPoint';
 import { framedBytes, writeEntries } from '../../entry/entryFrames';
 import { sha256 } from '../../entry/sha256';
 import { laterVersion } from '../laterVersion';
-import type { StoredExtent } from '../segments/StoredExtent';
+import type { StoredExtent } from '../segments/Segment';
 import { SECTOR_BYTES } from '../StoreDisk';
 
 /**

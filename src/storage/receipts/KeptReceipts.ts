@@ -4,7 +4,7 @@ import { Receipts } from '../../entry/Receipts';
 import type { Room, StoredReceipts } from '../LogStore';
 import type { Segments } from '../segments/Segments';
 import { RECEIPT_STEP_BYTES, RECEIPTS_MAX } from '../StoreLimits';
-import { isDiskFull } from '../unusable';
+import { isDiskFull } from '../storeErrors';
 import type { ReceiptFiles } from './ReceiptFiles';
 
 /** The entries in segments, trimmed or not. */

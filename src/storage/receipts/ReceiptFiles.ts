@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
-import { MalformedEntryError } from '../../entry/MalformedEntryError';
+import { MalformedEntryError, toError } from '../../errors';
 import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
-import { toError } from '../../errors';
-import { damaged } from '../damage';
+import { damaged } from '../storeErrors';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
 
 /** The folder of the receipts in a data directory. */

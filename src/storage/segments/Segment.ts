@@ -1,16 +1,15 @@
-import { invariant } from '../../errors';
+import { invariant, MalformedEntryError } from '../../errors';
 import { EntryKind, entryHashHex, parseEntry, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
-import { MalformedEntryError } from '../../entry/MalformedEntryError';
-import { encodeEntries, LENGTH_BYTES, readEntryLength } from '../../entry/entryFrames';
+import { encodeEntries, LENGTH_BYTES, readEntryLength, entryBounds } from '../../entry/entryFrames';
 import { countLeading } from '../countLeading';
 import { keyPagesBytes, type KeyPagesInfo } from '../keys/KeyPages';
 import type { RecentKeys } from '../keys/RecentKeys';
 import { refuseStamped, STAMP_BYTES } from '../laterVersion';
 import { knownFault } from '../storeRules';
-import { damagedSegment } from './damagedSegment';
+import { damagedSegment } from '../storeErrors';
 import type { ReadableFile, StoreFile } from '../StoreDisk';
-import type { StoredExtent } from './StoredExtent';
+import { KeyPagesWriter } from '../keys/KeyPagesWriter';
 import { decodeFooter, encodeFooter, footerBytes, TRAILER_BYTES, type SegmentFooter } from './SegmentFooter';
 
 /** The place of a block of entries in a segment. A whole block is read for one entry. */
@@ -204,3 +203,86 @@ export class Segment {
 export function segmentName(first: number): string {
   return `${String(first).padStart(20, '0')}.seg`;
 }
+
+/**
+ * Closes a full segment. Its index by key is made in steps, and written with the footer at the end. Until then its
+ * keys are found through the recent keys.
+ */
+export class SegmentClosing {
+  private readonly pages: KeyPagesWriter;
+
+  constructor(
+    readonly segment: Segment,
+    private readonly keys: RecentKeys,
+  ) {
+    invariant(keys.first === segment.first, () => `keys from ${keys.first} in ${segment.name}`);
+    this.pages = new KeyPagesWriter(keys.hashesTo(segment.last), keys.hash.seed);
+  }
+
+  /** Does a part of the work, from 0 to 1 (all). Returns whether {@link end} only has to write. */
+  step(part: number): boolean {
+    return this.pages.step(part);
+  }
+
+  /** Does the rest of the work, and closes the segment. */
+  end(file: StoreFile): void {
+    const { bytes, info } = this.pages.end();
+    this.segment.close(file, bytes, info);
+    this.keys.forgetTo(this.segment.last);
+  }
+}
+
+/** Consecutive entries of a segment that were read together. The next block reuses the memory. */
+export class EntryBlock {
+  private first = 0;
+  /** Grows to the size of the largest block. `bytes` is the part with the current block. */
+  private memory = Buffer.alloc(0);
+  private bytes = Buffer.alloc(0);
+  /** See {@link entryBounds}. */
+  private bounds: number[] = [];
+
+  /** The index of the first entry; 0 when nothing is loaded. */
+  get firstIndex(): number {
+    return this.first;
+  }
+
+  /** The index of the last entry; negative when nothing is loaded. */
+  get lastIndex(): number {
+    return this.first + this.bounds.length - 2;
+  }
+
+  /**
+   * Reads a block of `length` bytes whose first entry has the index `first`. @throws MalformedEntryError; then
+   * nothing is loaded.
+   */
+  load(first: number, length: number, read: (into: Buffer) => number): void {
+    this.first = 0;
+    this.bounds = [];
+    if (this.memory.length < length) this.memory = Buffer.allocUnsafeSlow(length);
+    this.bytes = this.memory.subarray(0, length);
+    if (read(this.bytes) < length) throw new MalformedEntryError('the file ends before');
+    this.bounds = entryBounds(this.bytes);
+    this.first = first;
+  }
+
+  /** A copy of an entry's bytes; undefined when the entry is after the block. */
+  bytesAt(index: number): Buffer | undefined {
+    const start = this.bounds[index - this.first];
+    const end = this.bounds[index - this.first + 1];
+    if (start === undefined || end === undefined) return undefined;
+    return Buffer.from(this.bytes.subarray(start + LENGTH_BYTES, end));
+  }
+}
+
+/** The part of a store's segments that is known to be on disk. Data after it may be lost in a crash. */
+export interface StoredExtent {
+  /** The last index in it; 0 when it is empty. */
+  readonly index: number;
+  /** The first index of its last segment. All segments before that one are closed. */
+  readonly first: number;
+  /** The stored bytes of entries in that segment. */
+  readonly bytes: number;
+}
+
+/** The extent of a store without entries. */
+export const NOTHING_STORED: StoredExtent = { index: 0, first: 1, bytes: 0 };

@@ -4,7 +4,7 @@ import { KeyHash } from '../keys/KeyHash';
 import { KeyPagesWriter } from '../keys/KeyPagesWriter';
 import { NO_KEY } from '../keys/RecentKeys';
 import type { ReadableFile } from '../StoreDisk';
-import { damagedSegment, type DamagedAs } from './damagedSegment';
+import { damagedSegment, type DamagedAs } from '../storeErrors';
 import type { Segment } from './Segment';
 
 /** Seeds whose factors are cached, 4 KiB each. A process uses one seed for all segments that it closes. */

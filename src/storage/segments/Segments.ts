@@ -1,21 +1,17 @@
 import { basename, join } from 'node:path';
-import { invariant, StartError } from '../../errors';
+import { invariant, StartError, MalformedEntryError } from '../../errors';
 import { parseEntry, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
-import { MalformedEntryError } from '../../entry/MalformedEntryError';
 import { countLeading } from '../countLeading';
 import { KeyHash } from '../keys/KeyHash';
 import { RecentKeys } from '../keys/RecentKeys';
-import { damagedSegment } from './damagedSegment';
-import { EntryBlock } from './EntryBlock';
-import { ForgottenSegments, type SegmentArchive } from './ForgottenSegments';
+import { damagedSegment } from '../storeErrors';
+import { EntryBlock, Segment, segmentName, SegmentClosing, type StoredExtent } from './Segment';
+import { ForgottenSegments, type SegmentArchive } from './TrimmedSegments';
 import type { LogPart } from '../LogStore';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
 import { RECEIPTS_MAX, SEGMENT_FILES_OPEN_MAX, type StoreLimits } from '../StoreLimits';
-import { Segment, segmentName } from './Segment';
-import { SegmentClosing } from './SegmentClosing';
 import { SegmentKeys } from './SegmentKeys';
-import type { StoredExtent } from './StoredExtent';
 
 /** The folder of the segments in a data directory. */
 export const SEGMENTS_FOLDER = 'log';

@@ -1,5 +1,14 @@
 import type { Socket } from 'node:net';
-import { connect, type SecureContext, type TLSSocket } from 'node:tls';
+import {
+  connect,
+  type SecureContext,
+  type TLSSocket,
+  createServer,
+  type SecureContextOptions,
+  type Server,
+} from 'node:tls';
+import { endsOf } from '../../system/endsOf';
+import { HANDSHAKE_MS_MAX } from '../../limits';
 
 /** The result of a handshake. At most one of the two is called, and only once. */
 export interface HandshakeEnd {
@@ -22,4 +31,50 @@ export function connectTls(secureContext: SecureContext): Handshake {
       end.secured(tls);
     });
   };
+}
+
+/**
+ * The accepting side of TLS. It uses Node's tls.Server, which does not listen here, but gets connections through its
+ * 'connection' event, as documented. A TLSSocket made directly on an accepted socket reports no errors after the
+ * handshake, and keeps reading (docs/consensus.md, tls 1).
+ */
+export class TlsAcceptor {
+  private readonly server: Server;
+  /**
+   * Handshakes in progress, by the two addresses of their connections. The server's events identify a connection by
+   * nothing else.
+   */
+  private readonly underWay = new Map<string, HandshakeEnd>();
+
+  constructor(options: SecureContextOptions) {
+    this.server = createServer({
+      ...options,
+      // The caller compares the certificate's key. The issuer does not matter.
+      requestCert: true,
+      rejectUnauthorized: false,
+      handshakeTimeout: HANDSHAKE_MS_MAX,
+    });
+    this.server.on('secureConnection', (tls) => {
+      const end = this.take(tls);
+      if (end === undefined) tls.destroy();
+      else end.secured(tls);
+    });
+    this.server.on('tlsClientError', (error, tls) => this.take(tls)?.failed(error));
+  }
+
+  readonly accept: Handshake = (raw, end) => {
+    const ends = endsOf(raw);
+    this.underWay.set(ends, end);
+    raw.once('close', () => {
+      if (this.underWay.get(ends) === end) this.underWay.delete(ends);
+    });
+    this.server.emit('connection', raw);
+  };
+
+  private take(tls: TLSSocket): HandshakeEnd | undefined {
+    const ends = endsOf(tls);
+    const end = this.underWay.get(ends);
+    this.underWay.delete(ends);
+    return end;
+  }
 }

@@ -1,6 +1,5 @@
 import { record, type Transcripts } from '../../../scripts/transcripts/record';
-import { transcriptsOf } from '../../../scripts/transcripts/blocks';
-import { readPages } from '../../../scripts/transcripts/pages';
+import { transcriptsOf, readPages } from '../../../scripts/transcripts/pages';
 import { hasTerminals } from '../../../scripts/transcripts/Terminal';
 import { freeStartPort } from '../cluster/Cluster';
 import { withoutNotices } from '../cluster/notices';

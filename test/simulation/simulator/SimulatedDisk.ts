@@ -1,4 +1,4 @@
-import type { ClusterOfFile } from '../../../src/config/members/foundersOf';
+import type { ClusterOfFile } from '../../../src/config/members/clusterFingerprint';
 import { StartError } from '../../../src/errors';
 import type { Entry } from '../../../src/entry/Entry';
 import type { LogPoint } from '../../../src/entry/LogPoint';

@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { readClusterFile } from '../../../src/config/clusterFile';
 import { demoMembers } from '../../../src/config/members/demoCluster';
-import { findRepeatedName } from '../../../src/config/input/textFile';
-import { describeSyntaxFault } from '../../../src/config/input/jsonFault';
+import { findRepeatedName, describeSyntaxFault } from '../../../src/config/input/textFile';
 import { StartError } from '../../../src/errors';
 
 /** What an editor or a hand makes of a cluster.json. */

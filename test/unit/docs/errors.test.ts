@@ -9,7 +9,7 @@ import { readKeyFile } from '../../../src/config/members/keyFile';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { toError, type StartError } from '../../../src/errors';
 import { describeProblem } from '../../../src/mokka/status/problem';
-import { damagedSegment } from '../../../src/storage/segments/damagedSegment';
+import { damagedSegment } from '../../../src/storage/storeErrors';
 import { DirectoryLock } from '../../../src/storage/directory/DirectoryLock';
 import { helloMismatch } from '../../../src/transport/hello';
 import { Listener } from '../../../src/transport/Listener';

@@ -1,13 +1,13 @@
 import { chmodSync, mkdirSync, mkdtempSync, rmdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { diskUse } from '../../../src/metrics/diskUse';
+import { diskUse } from '../../../src/metrics/NodeMetrics';
 import { LIBRARY } from '../../programs';
 import { runToEnd } from '../../StartedProgram';
 
 /** Root may read everything, so it becomes nobody first. */
 const AS_PLAIN_USER = `
-const { diskUse } = require(${JSON.stringify(join(dirname(LIBRARY), 'metrics', 'diskUse.js'))});
+const { diskUse } = require(${JSON.stringify(join(dirname(LIBRARY), 'metrics', 'NodeMetrics.js'))});
 if (process.getuid() === 0) process.setuid(65534);
 diskUse('.').then(({ storeBytes }) => console.log(String(storeBytes)));`;
 

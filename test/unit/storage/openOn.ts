@@ -1,6 +1,6 @@
 import { encodePoint } from '../../../src/entry/LogPoint';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
-import type { SegmentArchive } from '../../../src/storage/segments/ForgottenSegments';
+import type { SegmentArchive } from '../../../src/storage/segments/TrimmedSegments';
 import type { StoreDisk } from '../../../src/storage/StoreDisk';
 import { STORE_LIMITS, type StoreLimits } from '../../../src/storage/StoreLimits';
 import { indexesOfKey, KEYS } from './logFixture';

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { decodeEntries } from '../../../../src/entry/entryFrames';
 import type { Entry } from '../../../../src/entry/Entry';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import type { SegmentArchive } from '../../../../src/storage/segments/ForgottenSegments';
+import type { SegmentArchive } from '../../../../src/storage/segments/TrimmedSegments';
 import { Segment } from '../../../../src/storage/segments/Segment';
 import { CrashingDisk } from '../../../CrashingDisk';
 import { runs } from '../../../runs';

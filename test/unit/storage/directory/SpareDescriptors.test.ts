@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { DirectoryDisk } from '../../../../src/storage/directory/DirectoryDisk';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { SPARE_DESCRIPTORS } from '../../../../src/storage/StoreLimits';
-import { writeFailed } from '../../../../src/storage/unusable';
+import { writeFailed } from '../../../../src/storage/storeErrors';
 import { LIBRARY } from '../../../programs';
 import { runToEnd } from '../../../StartedProgram';
 import { newDirectory } from '../durable/directories';

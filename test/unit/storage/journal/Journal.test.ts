@@ -3,7 +3,7 @@ import { StartError } from '../../../../src/errors';
 import type { Entry } from '../../../../src/entry/Entry';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { Journal, type JournalState } from '../../../../src/storage/journal/Journal';
-import { NOTHING_STORED } from '../../../../src/storage/segments/StoredExtent';
+import { NOTHING_STORED } from '../../../../src/storage/segments/Segment';
 import { SECTOR_BYTES } from '../../../../src/storage/StoreDisk';
 import { runs } from '../../../runs';
 import { CrashingDisk } from '../../../CrashingDisk';

@@ -3,9 +3,9 @@ import fs from 'node:fs';
 import promises from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { diskUse } from '../../../../src/metrics/diskUse';
+import { diskUse } from '../../../../src/metrics/NodeMetrics';
 import { diskSpaceNow } from '../../../../src/storage/room/diskSpace';
-import { freeBytes, RoomWatch } from '../../../../src/storage/room/RoomWatch';
+import { freeBytes, RoomWatch } from '../../../../src/storage/room/DiskSpaceMonitor';
 import type { DiskLook } from '../../../../src/storage/room/StoreRoom';
 import { withLinuxFile } from '../../../portability/linuxOnly';
 

@@ -1,4 +1,4 @@
-import { bytesField, fieldOf } from '../../../scripts/bench/peers/protobuf';
+import { bytesField, fieldOf } from '../../../scripts/bench/peers/grpc';
 
 test('fields of bytes are found again, and so are numbers between them', () => {
   const long = Buffer.alloc(300, 'v');

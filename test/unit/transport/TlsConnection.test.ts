@@ -1,5 +1,5 @@
 import { UNDECRYPTED_BYTES_MAX, UNDECRYPTED_RATIO_MAX } from '../../../src/limits';
-import { PlaintextWatch } from '../../../src/transport/tls/PlaintextWatch';
+import { PlaintextWatch } from '../../../src/transport/TlsConnection';
 
 let raw: { bytesRead: number };
 let tls: { bytesRead: number } | null;

@@ -1,8 +1,7 @@
 import Counter from 'prom-client/lib/counter';
 import Gauge from 'prom-client/lib/gauge';
 import Registry from 'prom-client/lib/registry';
-import { type CountedDurations, durationSamples } from './durationSamples';
-import { ReadMetric, type Sample } from './ReadMetric';
+import { DURATION_BOUNDS_MS, type DurationCounts } from '../collections/DurationCounts';
 
 /** A value and its labels. */
 export interface Labelled {
@@ -91,5 +90,62 @@ export class LookMetrics<Look> {
 
   private read<T>(read: (look: Look) => readonly T[]): readonly T[] {
     return this.look === null ? [] : read(this.look);
+  }
+}
+
+const MS_PER_S = 1000;
+
+/** The data of a histogram. */
+export type CountedDurations = Pick<DurationCounts, 'cumulative' | 'totalMs'>;
+
+/** The lines of a histogram, in seconds. */
+export function durationSamples({ cumulative, totalMs }: CountedDurations): Sample[] {
+  const bounds = [...DURATION_BOUNDS_MS.map((ms) => String(ms / MS_PER_S)), '+Inf'];
+  return [
+    ...bounds.map((le, at) => ({ suffix: '_bucket' as const, labels: { le }, value: cumulative[at] ?? 0 })),
+    { suffix: '_sum', labels: {}, value: totalMs / MS_PER_S },
+    { suffix: '_count', labels: {}, value: cumulative.at(-1) ?? 0 },
+  ];
+}
+
+/** One line of a metric. `suffix` follows the metric's name. */
+export interface Sample {
+  readonly suffix: '' | '_bucket' | '_sum' | '_count';
+  readonly labels: Readonly<Record<string, string>>;
+  readonly value: number;
+}
+
+export interface ReadMetricOptions {
+  readonly name: string;
+  readonly help: string;
+  readonly type: 'histogram' | 'summary';
+  readonly registry: Registry;
+}
+
+/**
+ * A histogram or summary that is counted elsewhere, and only read on request. prom-client's own classes must be
+ * called for each value, which takes many times as long as counting it. This class extends Gauge, because that adds
+ * nothing to the values.
+ */
+export class ReadMetric extends Gauge {
+  /** The type that prom-client writes after `# TYPE`. */
+  readonly type: ReadMetricOptions['type'];
+
+  constructor(
+    private readonly options: ReadMetricOptions,
+    private readonly read: () => readonly Sample[],
+  ) {
+    const { name, help, type, registry } = options;
+    super({ name, help, registers: [registry] });
+    this.type = type;
+  }
+
+  override async get(): ReturnType<Gauge['get']> {
+    const values = this.read().map(({ suffix, labels, value }) => ({
+      metricName: this.options.name + suffix,
+      labels,
+      value,
+    }));
+    return { ...(await super.get()), values };
   }
 }

@@ -1,5 +1,42 @@
-import { BackupError, InvariantError, StartError, toError } from '../errors';
+import { dirname } from 'node:path';
+import { StartError, BackupError, InvariantError, toError } from '../errors';
 import { lacksDescriptors } from '../system/systemErrors';
+
+/**
+ * DATA_DAMAGED for a file of a data directory, or of one of its folders. `reason` continues the file's name: "is
+ * empty".
+ */
+export function damaged(
+  file: string,
+  reason: string,
+  cause?: unknown,
+  directory = dirname(file),
+): StartError {
+  return new StartError('DATA_DAMAGED', `${file} ${reason}; ${howToRejoin(directory)}`, { cause });
+}
+
+function howToRejoin(directory: string): string {
+  return (
+    `to rejoin the cluster, stop this node, remove the directory ${directory} and start it again: ` +
+    'it gets the log from the other members, of which a majority must run without it'
+  );
+}
+
+/** Makes the error for a damaged file. `reason` continues the file's name. */
+export type DamagedAs = (path: string, reason: string, cause?: unknown) => StartError;
+
+/** DATA_DAMAGED for a segment. The data directory is the parent of the segment's folder. */
+export function damagedSegment(path: string, reason: string, cause?: unknown): StartError {
+  return damaged(path, reason, cause, dirname(dirname(path)));
+}
+
+/** DATA_DAMAGED for a file in an archive. `reason` continues the file's name. */
+export const damagedArchive: DamagedAs = (path, reason, cause) =>
+  new StartError(
+    'DATA_DAMAGED',
+    `${path} ${reason}; take it away, and check again with a copy of it, or with the archive of another node, which has the same logs`,
+    { cause },
+  );
 
 /** Advice for errors of the system, which follows the system's message. */
 const ADVICE: Readonly<Record<string, string>> = {
@@ -42,4 +79,18 @@ export function writeFailed(thrown: unknown, place: string): StartError {
   const ofFiles = lacksDescriptors(thrown) ? ADVICE[code] : undefined;
   const advice = ofFiles ?? 'see that the disk works and has space, then start again';
   return new StartError('STORE_FAILED', `cannot write to ${place}: ${message}; ${advice}`, { cause: thrown });
+}
+
+/**
+ * DATA_DAMAGED for a file of an earlier format. `reason` continues after the file's name, as in "is empty". The
+ * directory may hold the only copy of the log, so the advice is to keep it.
+ */
+export function damagedEarlier(file: string, reason: string, cause?: unknown): StartError {
+  return new StartError(
+    'DATA_DAMAGED',
+    `${file} ${reason}; the log was not converted. Keep ${dirname(file)}, whose files are as they were. If it is a copy, copy it ` +
+      'again, from a node that is stopped. Else, where other members hold the log, start this node with another DATA_DIR, and it ' +
+      'gets the log from them; or restore a backup there',
+    { cause },
+  );
 }

@@ -2,9 +2,13 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Room } from '../../../../src/storage/LogStore';
-import { giveUpReserveIfFull, RoomWatch } from '../../../../src/storage/room/RoomWatch';
+import {
+  giveUpReserveIfFull,
+  RoomWatch,
+  RESERVE_NAME,
+  ReserveFile,
+} from '../../../../src/storage/room/DiskSpaceMonitor';
 import { RESERVE_AFTER_MS } from '../../../../src/storage/StoreLimits';
-import { RESERVE_NAME, ReserveFile } from '../../../../src/storage/room/ReserveFile';
 import type { DiskLook } from '../../../../src/storage/room/StoreRoom';
 import { until } from '../../../integration/cluster/until';
 

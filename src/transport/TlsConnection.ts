@@ -2,8 +2,17 @@ import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
 import { ProtocolError, toError } from '../errors';
-import { ANSWER_BYTES_WAITING_MAX, ANSWERS_WAITING_MAX, FRAME_BYTES_MAX, FRAME_MS_MAX } from '../limits';
-import { HANDSHAKE_MS_MAX, HELLO_FRAME_BYTES_MAX, UNDECRYPTED_LOOK_MS } from '../limits';
+import {
+  ANSWER_BYTES_WAITING_MAX,
+  ANSWERS_WAITING_MAX,
+  FRAME_BYTES_MAX,
+  FRAME_MS_MAX,
+  HANDSHAKE_MS_MAX,
+  HELLO_FRAME_BYTES_MAX,
+  UNDECRYPTED_LOOK_MS,
+  UNDECRYPTED_BYTES_MAX,
+  UNDECRYPTED_RATIO_MAX,
+} from '../limits';
 import { FrameParser } from './FrameParser';
 import { encodeFrame } from './frames';
 import type { Handshake } from './tls/handshake';
@@ -18,7 +27,6 @@ import {
   type Hello,
 } from './hello';
 import { signingKeyOf } from './tls/NodeCertificate';
-import { PlaintextWatch } from './tls/PlaintextWatch';
 
 /**
  * How a connection ended. `refused`: the configurations differ. `foreign`: the data belong to different clusters.
@@ -248,4 +256,32 @@ function isOfTls(error: Error & { code?: string }): boolean {
 /** OpenSSL's messages contain file names and thread numbers. Their `reason` is the readable part. */
 function describe(error: Error & { code?: string; reason?: string }): string {
   return error.reason ?? error.code ?? error.message;
+}
+
+/**
+ * Checks that the incoming bytes of a connection also come out of TLS as data. Other bytes are held in memory by TLS,
+ * or are messages of TLS itself, which cost this node work and answers (key updates, tickets, empty records). TLS
+ * reports real errors itself; this class finds the rest.
+ */
+export class PlaintextWatch {
+  private rawBytes = 0;
+  private plainBytes = 0;
+  private excessBytes = 0;
+
+  /** @param raw the connection from which `tls` reads */
+  constructor(
+    private readonly raw: Pick<Socket, 'bytesRead'>,
+    private readonly tls: () => Pick<Socket, 'bytesRead'> | null,
+  ) {}
+
+  /** Compares both counts. Returns false when too many bytes came in for the data that came out. */
+  look(): boolean {
+    const rawBytes = this.raw.bytesRead;
+    const plainBytes = this.tls()?.bytesRead ?? 0;
+    const excess = rawBytes - this.rawBytes - UNDECRYPTED_RATIO_MAX * (plainBytes - this.plainBytes);
+    this.excessBytes = Math.max(0, this.excessBytes + excess);
+    this.rawBytes = rawBytes;
+    this.plainBytes = plainBytes;
+    return this.excessBytes <= UNDECRYPTED_BYTES_MAX;
+  }
 }

@@ -1,0 +1,33 @@
+import {
+  buildEntry,
+  encodePayload,
+  parseEntry,
+  toLogEntry,
+  readNumber,
+  writeNumber,
+} from '../../../src/entry/Entry';
+
+const TEXTS = ['plain', 'café', 'ключ', '🦊'];
+
+test.each(TEXTS)('the key %s is read back with any value, ASCII or not', (key) => {
+  for (const value of ['', ...TEXTS]) {
+    const payload = encodePayload({ session: '00000000000000aa', nonce: 1 }, key, value);
+    const { bytes } = buildEntry({ index: 1, term: 1, logNumber: 1, createdAt: 1 }, payload, null);
+    expect(toLogEntry(parseEntry(bytes)).log).toEqual({ key, value: { value, nonce: 1 } });
+  }
+});
+
+test.each([0, 2 ** 24 - 1, 2 ** 24, 2 ** 31, 2 ** 32, 0x8192a3b4c5d6, 2 ** 48 - 1])(
+  '%d is written as Buffer writes it, and read back',
+  (number) => {
+    const [bytes, expected] = [Buffer.alloc(8, 0xee), Buffer.alloc(8, 0xee)];
+    writeNumber(number, bytes, 1);
+    expected.writeUIntBE(number, 1, 6);
+    expect(bytes).toEqual(expected);
+    expect(readNumber(bytes, 1)).toBe(number);
+  },
+);
+
+test.each([-1, 2 ** 48, NaN])('%d is refused', (number) => {
+  expect(() => writeNumber(number, Buffer.alloc(6), 0)).toThrow(RangeError);
+});
