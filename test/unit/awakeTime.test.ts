@@ -4,7 +4,7 @@ const HELD_MS = 300;
 /** Of which a look counts no more than this. */
 const COUNTED_MS_MAX = 50;
 
-test('goes on while the process runs, and not while it is held up', async () => {
+test('AwakeTime advances while the process runs, and not while its event loop is blocked', async () => {
   const time = new AwakeTime();
   const until = performance.now() + HELD_MS;
   while (performance.now() < until);

@@ -13,7 +13,7 @@ jest.mock('node:fs', () => {
 const NOBODY = 2 ** 22 + 1;
 const withProc = withLinuxFile('/proc/self', 'reading the data of processes');
 
-withProc('what Linux tells of a process: its parent, its environment, its own command line', () => {
+withProc('on Linux the parent, the environment and the command line of a process are read', () => {
   expect(parentOf(process.pid)).toBe(process.ppid);
   expect(parentOf(process.ppid)).toBeGreaterThanOrEqual(0);
   expect(environmentOf(process.pid)?.some((variable) => variable.startsWith('PATH='))).toBe(true);
@@ -21,7 +21,7 @@ withProc('what Linux tells of a process: its parent, its environment, its own co
   expect([parentOf(NOBODY), environmentOf(NOBODY)]).toEqual([0, null]);
 });
 
-test('another system has no such files, and nothing is known', () => {
+test('without /proc, only the parent of this process is known', () => {
   const files = jest.requireMock<typeof import('node:fs')>('node:fs');
   jest.mocked(files.existsSync).mockReturnValue(false);
   jest.mocked(files.readFileSync).mockImplementation(() => {

@@ -31,7 +31,7 @@ class FakeClient implements Client {
 const run = (loads: ClientLoad): Promise<unknown> => loads.run(LOAD, () => undefined);
 
 describe('ClientLoad', () => {
-  test('keeps the asked number in flight, and repeats no key in a second load', async () => {
+  test('keeps the requested number in flight, and repeats no key in a second load', async () => {
     const client = new FakeClient();
     const loads = new ClientLoad(client, 0);
     await run(loads);

@@ -12,7 +12,7 @@ class FakeClient extends EventEmitter implements Follows {
 }
 
 describe('LiveReaders', () => {
-  test('tells of a log only when the last of two readers has it', async () => {
+  test('reports a log only when the last of two readers has it', async () => {
     const [first, last] = [new FakeClient(), new FakeClient()];
     const readers = new LiveReaders([first, last], 7);
     for (const index of [7, 8]) {

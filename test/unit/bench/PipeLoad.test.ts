@@ -17,7 +17,7 @@ function cutAt(bytes: Buffer, cuts: readonly number[]): Buffer[] {
 }
 
 describe('AnswerScanner', () => {
-  test('tells each answer, however the bytes are cut', () => {
+  test('reports each answer, however the bytes are split', () => {
     fc.assert(
       fc.property(
         fc.array(fc.boolean(), { minLength: 1, maxLength: 20 }),
@@ -30,12 +30,12 @@ describe('AnswerScanner', () => {
     );
   });
 
-  test('is not misled by what a value says', () => {
+  test('ignores "ok":false inside a value', () => {
     const odd = '{"command":"add_log","ok":true,"result":{"value":"\\"ok\\":false"}}\n';
     expect(scan([Buffer.from(odd)])[0]?.ok).toBe(true);
   });
 
-  test('gives the first answer, and one in many after it, whole', () => {
+  test('returns the whole line of the first answer and of every 1024th', () => {
     const bytes = Buffer.from(OK.repeat(3000));
     const kept = scan(cutAt(bytes, [5, 70, 100_000])).flatMap(({ line }, at) =>
       line === null ? [] : [[at, line]],
@@ -43,7 +43,7 @@ describe('AnswerScanner', () => {
     expect(kept).toEqual([0, 1024, 2048].map((at) => [at, OK.trim()]));
   });
 
-  test('gives the code and message of a refusal', () => {
+  test('returns the code and message of a refusal', () => {
     const [, refused] = scan([Buffer.from(OK + REFUSED)]);
     expect(refused?.ok).toBe(false);
     expect(refused?.line).toContain('NO_LEADER');

@@ -25,7 +25,7 @@ describe('a timed window', () => {
 });
 
 describe('a counted window', () => {
-  test('takes so many requests, and lasts until the last answer', () => {
+  test('admits the given number of requests, and lasts until the last answer', () => {
     const window = new Window({ requests: 10 }, 1000);
     expect([window.take(8, 1000), window.take(8, 1001), window.take(8, 1002)]).toEqual([8, 2, 0]);
     for (let nth = 1; nth <= 10; nth++) window.answered(1000 + nth * 200, 1000);

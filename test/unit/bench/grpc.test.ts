@@ -1,6 +1,6 @@
 import { bytesField, fieldOf } from '../../../scripts/bench/peers/grpc';
 
-test('fields of bytes are found again, and so are numbers between them', () => {
+test('protobuf fields of bytes and of numbers are read back from a message', () => {
   const long = Buffer.alloc(300, 'v');
   const number = Buffer.from([0x18, 0xac, 0x02]);
   const message = Buffer.concat([bytesField(1, Buffer.from('key')), number, bytesField(2, long)]);

@@ -22,7 +22,7 @@ function installPackage(name: string, version: string): void {
 }
 
 describe('installedPeers', () => {
-  test('gives a peer with its versions when its server and its client are there', () => {
+  test('returns a peer with its versions when its server and its client are installed', () => {
     installServer('etcd', 'etcd Version: 3.5.1');
     installPackage('etcd3', '1.1.2');
     expect(installedPeers(directory, directory).peers).toMatchObject([
@@ -40,7 +40,7 @@ describe('installedPeers', () => {
   test.each([
     ['2.9.25', ['nats']],
     ['2.10.0', ['nats-sync', 'nats']],
-  ])('gives of nats-server %s the peers %j', (version, names) => {
+  ])('with nats-server %s, returns the peers %j', (version, names) => {
     installServer('nats-server', `nats-server: v${version}`);
     installPackage('@nats-io/jetstream', '3.0.0');
     installPackage('@nats-io/transport-node', '3.0.0');

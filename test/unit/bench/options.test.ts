@@ -13,7 +13,7 @@ function refusal(line: string, env: NodeJS.ProcessEnv = {}): string {
 }
 
 describe('readOptions', () => {
-  test('gives the defaults for an empty command line', () => {
+  test('returns the defaults for an empty command line', () => {
     expect(readOptions([], {})).toMatchObject({
       inflight: [1, 64, 256],
       seconds: 5,
@@ -32,7 +32,7 @@ describe('readOptions', () => {
     });
   });
 
-  test('reads what is given', () => {
+  test('reads the given options', () => {
     const line =
       '--inflight 8,16 --seconds 0.5 --warmup 0 --size 5 --node follower --mode library --catch-up 9';
     expect(readOptions(line.split(' '), {})).toMatchObject({
@@ -62,7 +62,7 @@ describe('readOptions', () => {
     expect(scriptOf('--peers')).toBeUndefined();
   });
 
-  test('knows a wish for help', () => {
+  test('recognises --help', () => {
     expect(readOptions(['--help'], {})).toBe('help');
   });
 

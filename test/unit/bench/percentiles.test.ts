@@ -10,7 +10,7 @@ describe('percentile', () => {
     expect(percentile([], 0.5)).toBeNull();
   });
 
-  test('is exceeded by no more than its share of the values', () => {
+  test('returns a value that at most the remaining share of the values exceeds', () => {
     const values = fc.array(fc.integer({ min: 0, max: 1000 }), { minLength: 1 });
     fc.assert(
       fc.property(values, fc.constantFrom(0.5, 0.9, 0.99, 1), (unsorted, p) => {
@@ -29,14 +29,14 @@ test('the median is the middle, or between the two in the middle', () => {
 });
 
 describe('Latencies', () => {
-  test('hold more than their first buffer', () => {
+  test('grow beyond their first buffer without losing values', () => {
     const latencies = new Latencies();
     for (let ms = 10_000; ms > 0; ms--) latencies.add(ms);
     expect(latencies.length).toBe(10_000);
     expect(latencies.summary()).toEqual({ p50_ms: 5000, p99_ms: 9900, max_ms: 10_000 });
   });
 
-  test('have no percentiles while there are none', () => {
+  test('have no percentiles while empty', () => {
     expect(new Latencies().summary()).toEqual({ p50_ms: null, p99_ms: null, max_ms: null });
   });
 });

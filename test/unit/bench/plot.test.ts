@@ -6,7 +6,7 @@ function add(system: string, inflight: number, rate: number): Row {
 }
 
 describe('panelsOf', () => {
-  test('has a line for each system, of the mean of its rounds', () => {
+  test('has a line for each system, with the mean of its rounds', () => {
     const [rates] = panelsOf([add('a', 64, 10), add('a', 1, 4), add('a', 1, 6), add('b', 1, 7)]);
     expect(rates?.series).toEqual([
       {
@@ -20,14 +20,14 @@ describe('panelsOf', () => {
     ]);
   });
 
-  test('shows what grows by its own axis', () => {
+  test('puts the growing quantity of --grow on the x axis', () => {
     const grow: Row = { measure: 'grow', growing: 'value', size: 3, value_bytes: 1024, rate: 9, rss_mb: 80 };
     const panels = panelsOf([grow]);
     expect(panels.map(({ xLabel }) => xLabel)).toEqual(['bytes of a value', 'bytes of a value']);
     expect(panels[0]?.series[0]?.points).toEqual([[1024, 9]]);
   });
 
-  test('leaves out rows of which there is no picture', () => {
+  test('leaves out measures that have no chart', () => {
     expect(panelsOf([{ measure: 'failover', median_ms: 3 }])).toEqual([]);
   });
 });
@@ -60,7 +60,7 @@ describe('plotSvg', () => {
     for (const y of ys ?? []) expect(y > 0 && y < 300).toBe(true);
   });
 
-  test('has an axis from 0, and of powers of ten where values differ much', () => {
+  test('starts the axis at 0, or makes it logarithmic when values differ much', () => {
     const marks = (small: number): string[] =>
       textsOf(plotSvg(panelsOf([add('a', 1, small), add('a', 64, 9000)]).slice(0, 1)));
     expect(marks(8000)).toEqual(expect.arrayContaining(['0', '10K']));
@@ -69,11 +69,11 @@ describe('plotSvg', () => {
     expect(marks(0)).toContain('0');
   });
 
-  test('stands still', () => {
+  test('contains no animation', () => {
     expect(plotSvg(panelsOf([add('a', 1, 5), add('a', 64, 10)]))).not.toMatch(/animat|keyframes/);
   });
 
-  test('of no panels is an image still', () => {
+  test('returns a valid image when there are no panels', () => {
     expect(plotSvg([])).toMatch(/^<svg [^]*<\/svg>\n$/);
   });
 });

@@ -6,7 +6,7 @@ describe('AddRequests', () => {
     [8, 1],
     [8, 3],
     [40, 5000],
-  ])('has keys of %i and values of %i bytes, as Payloads say', (keyBytes, valueBytes) => {
+  ])('makes keys of %i and values of %i bytes, the same as Payloads', (keyBytes, valueBytes) => {
     const payloads = new Payloads(keyBytes, valueBytes);
     const lines = new AddRequests(payloads, 1000).lines(5, 3).toString('latin1').split('\n');
     expect(lines).toEqual([
@@ -17,7 +17,7 @@ describe('AddRequests', () => {
     expect(payloads.value(1005)).toHaveLength(valueBytes);
   });
 
-  test('tells keys and values of different numbers apart', () => {
+  test('makes different keys and values for different numbers', () => {
     const payloads = new Payloads(16, 100);
     const numbers = [0, 1, 9, 10, 123_456_789];
     expect(new Set(numbers.map((number) => payloads.key(number))).size).toBe(numbers.length);
@@ -29,7 +29,7 @@ describe('AddRequests', () => {
   });
 });
 
-test('GetRequests asks only for entries that are there', () => {
+test('GetRequests requests only entries that exist', () => {
   const lines = new GetRequests(3).lines(0, 200).toString('latin1').trim().split('\n');
   expect(lines).toHaveLength(200);
   expect([...new Set(lines)].sort()).toEqual(['get_log 1', 'get_log 2', 'get_log 3']);

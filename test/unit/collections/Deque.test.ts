@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { Deque } from '../../../src/collections/Deque';
 
-test('holds what an array holds, after any calls', () => {
+test('a Deque has the same content as an array after any sequence of calls', () => {
   const call = fc.constantFrom('push', 'push', 'push', 'push', 'insert', 'shift', 'pop', 'remove', 'cut');
   const check = fc.property(fc.array(fc.tuple(call, fc.nat()), { size: '+1' }), (calls) => {
     const deque = new Deque<number>();

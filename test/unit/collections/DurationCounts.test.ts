@@ -10,7 +10,7 @@ test('the bounds are a quarter of a millisecond, doubled up to eight seconds', (
 /** Around each bound, and what no clock should say. */
 const edges = [0, -1, 1e-9, 1e15, ...DURATION_BOUNDS_MS.flatMap((bound) => [bound, bound * 1.0001])];
 
-test('what took as long as a bound or less counts for it and for all above', () => {
+test('a duration counts in the bucket of each bound that it does not exceed', () => {
   const duration = fc.oneof(fc.constantFrom(...edges), fc.double({ min: 0, max: 20_000, noNaN: true }));
   fc.assert(
     fc.property(fc.array(duration), (durations) => {

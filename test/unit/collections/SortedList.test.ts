@@ -15,7 +15,7 @@ function listOf(numbers: readonly number[]): { list: SortedList<Value>; values: 
 const sorted = (values: readonly Value[]): number[] =>
   values.map(({ number }) => number).sort((a, b) => a - b);
 
-test('has what an array has, whatever comes and goes', () => {
+test('a SortedList has the same content as an array after any additions and deletions', () => {
   const steps = fc.array(fc.record({ number: fc.nat(700), removes: fc.nat(3) }), {
     minLength: 2000,
     maxLength: 4000,
@@ -47,7 +47,7 @@ test.each([
   ['up', (at: number) => at],
   ['down', (at: number, count: number) => count - at],
   ['mixed', (at: number, count: number) => (at * 7919) % count],
-])('however many come, in any order, none moves more than a few hundred others: %s', (_, numberOf) => {
+])('a SortedList of 20,000 values keeps its pieces at 512 values or fewer: %s', (_, numberOf) => {
   const count = 20_000;
   const { list, values } = listOf(Array.from({ length: count }, (_value, at) => numberOf(at, count)));
   const lengths = list['pieces'].map((piece) => piece.length);
@@ -57,7 +57,7 @@ test.each([
   expect([list.length, list['pieces'].length]).toEqual([0, 1]);
 });
 
-test('finds the lowest and the highest number, and none beside them', () => {
+test('a SortedList finds its lowest and highest number, and no absent one', () => {
   const list = new SortedList<number>((number) => number);
   for (const number of [4, 2]) list.add(number);
   expect([1, 2, 3, 4, 5].map((number) => list.find(number))).toEqual([undefined, 2, undefined, 4, undefined]);

@@ -108,7 +108,7 @@ describe('the environment', () => {
     '99999999999999999999',
   ])('INDEX=%j is refused', (INDEX) => expect(refusalOf({ INDEX })).toMatch(/^environment: INDEX must be /));
 
-  test('INDEX out of range is answered with the range, and a missing one with what to do', () => {
+  test('INDEX out of range is refused with the range, and a missing one with advice', () => {
     expect(refusalOf({ INDEX: '3' })).toContain('INDEX must be 0 to 2: the cluster has 3 members (it is 3)');
     expect(refusalOf({})).toContain('INDEX is not set');
     expect(refusalOf({})).toContain('npm run node:0');
@@ -130,12 +130,12 @@ describe('the environment', () => {
     expect(refusalOf({ INDEX: '0', [name]: '' })).toContain(`${name} is set but empty`);
   });
 
-  test('all faults stand in one message', () => {
+  test('all faults are reported in one message', () => {
     const message = refusalOf({ INDEX: 'x', START_PORT: 'y\nz', LOG_LEVEL: 'w', DATA_DIR: '' });
     for (const name of ['INDEX', 'START_PORT', 'LOG_LEVEL', 'DATA_DIR']) expect(message).toContain(name);
   });
 
-  test('what would have no effect is refused: a key file for the demo, a port beside a cluster file', () => {
+  test('settings without effect are refused: a key file for the demo, START_PORT with a cluster file', () => {
     expect(refusalOf({ INDEX: '0', NODE_KEY_FILE: 'x.key' })).toContain('NODE_KEY_FILE needs CLUSTER_CONFIG');
     const env = { ...environmentOf({ members: threeMembers() }), START_PORT: '3000' };
     expect(refusalOf(env)).toContain('START_PORT must be unset');
@@ -143,7 +143,7 @@ describe('the environment', () => {
 });
 
 describe('a cluster file', () => {
-  test('gives members, timing and, beside it, the node’s key', () => {
+  test('gives the members, the timing, and the node’s key from the file next to it', () => {
     const config = readConfig(
       environmentOf({
         members: [member(0), member(1, 'tcp://[2001:DB8::0:1]:2001'), member(2, 'tcp://DB.example.com:2002')],
@@ -179,7 +179,7 @@ describe('a cluster file', () => {
     expect(readConfig(environmentOf({ members: [upper] })).members[0]?.publicKey).toBe(keysAt(0).publicKey);
   });
 
-  test('INDEX is held against its members', () => {
+  test('an INDEX beyond its members is refused with the allowed range', () => {
     const env = environmentOf({ members: [member(0)] });
     expect(refusalOf({ ...env, INDEX: '1' })).toMatch(
       /INDEX must be 0: the cluster has one member \(it is 1\); for a member that was added later, .* members --write FILE/,
@@ -309,12 +309,12 @@ describe('a cluster file', () => {
     expect(refusalOf(environmentOf(content()))).toContain(message);
   });
 
-  test('at three heartbeats the timeout is accepted', () => {
+  test('an election timeout of exactly three heartbeats is accepted', () => {
     const settings = { heartbeat: 50, electionTimeout: 150 };
     expect(readConfig(environmentOf({ members: threeMembers(), settings }))).toMatchObject(settings);
   });
 
-  test('all faults stand in one message, those between fields too', () => {
+  test('all faults are reported in one message, including those between fields', () => {
     const message = refusalOf(
       environmentOf({
         members: [
@@ -344,7 +344,7 @@ describe('a cluster file', () => {
     expect(refusalOf(environmentOf({ members: threeMembers(), ...unknown }))).toMatch(/; and 80 more$/);
   });
 
-  test('odd field names stay in one line, cut', () => {
+  test('odd field names are reported on one line, and shortened', () => {
     const message = refusalOf(
       environmentOf({ members: threeMembers(), 'a\nb\u2028': 0, ['k'.repeat(5000)]: 0 }),
     );
@@ -365,7 +365,7 @@ describe('a cluster file', () => {
     expect(refusalOf(environmentOf(''))).toContain('is empty');
   });
 
-  test('a path that is no readable file is refused by its reason', () => {
+  test('a path that is no readable file is refused with the reason', () => {
     const env = { INDEX: '0', CLUSTER_CONFIG: join(directory, 'none\n.json') };
     expect(refusalOf(env)).toContain('does not exist');
     expect(refusalOf({ ...env, CLUSTER_CONFIG: directory })).toContain('is not a file');
@@ -383,7 +383,7 @@ describe('a cluster file', () => {
 describe('demo keys in a cluster file', () => {
   const demo = { address: 'tcp://127.0.0.1:2000', publicKey: demoKeys()[0]?.publicKey ?? '' };
 
-  test('are fine on loopback, and the node knows', () => {
+  test('are accepted on loopback, and the configuration says that they are demo keys', () => {
     const members = [demo, member(1, 'tcp://[::1]:2001'), member(2, 'tcp://localhost:2002')];
     const CLUSTER_CONFIG = write('cluster.json', { members });
     const NODE_KEY_FILE = write('demo.key', demoKeys()[0]?.secretKey);
@@ -399,7 +399,7 @@ describe('demo keys in a cluster file', () => {
     );
   });
 
-  test('are refused as well when only another member’s address is open: their secret opens that one', () => {
+  test('are refused when only another member has an address that other machines reach', () => {
     expect(refusalOf(environmentOf({ members: [demo, member(1)] }))).toContain(
       'members[1].address must be 127.0.0.1, ::1 or localhost while members[0].publicKey is a demo key',
     );
@@ -420,7 +420,7 @@ describe('the key file', () => {
     expect(readConfig(environmentWithKey(content())).keys.publicKey).toBe(keysAt(1).publicKey);
   });
 
-  test('is looked for beside the cluster file, under the node’s name', () => {
+  test('is by default next to the cluster file, under the node’s name', () => {
     const env = { INDEX: '1', CLUSTER_CONFIG: environmentWithKey('').CLUSTER_CONFIG };
     expect(refusalOf(env, 'BAD_KEY')).toContain(`${join(directory, 'node-1.key')}" does not exist`);
     write('node-1.key', keysAt(1).secretKey);
@@ -428,7 +428,7 @@ describe('the key file', () => {
   });
 
   test.each([0o644, 0o660, 0o604, 0o620, 0o602, 0o610, 0o777])(
-    'of mode %o is refused with the command that mends it',
+    'of mode %o is refused with the command that corrects the mode',
     (mode) => {
       const env = environmentWithKey(keysAt(1).secretKey, mode);
       const message = refusalOf(env, 'BAD_KEY');
@@ -439,7 +439,7 @@ describe('the key file', () => {
     },
   );
 
-  test('the command mends a name with spaces and quotes too, and a link’s target', () => {
+  test('the advised command works for a name with spaces and quotes, and for a link’s target', () => {
     const target = write("it's a $(key).key", keysAt(1).secretKey, 0o644);
     const link = join(directory, 'a link');
     symlinkSync(target, link);
@@ -476,7 +476,7 @@ describe('the key file', () => {
     expect(refusalOf(environmentWithKey(content()), 'BAD_KEY')).toMatch(message);
   });
 
-  test('of another member, or of none, is refused and says whose it is', () => {
+  test('of another member, or of no member, is refused with a message that says whose it is', () => {
     expect(refusalOf(environmentWithKey(keysAt(2).secretKey))).toMatch(
       /my\.key" holds the secret of member 2 of cluster file .*, not that of member 1:/,
     );

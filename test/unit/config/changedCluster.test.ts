@@ -66,7 +66,7 @@ test.each([
   expect(readConfig({ INDEX: '5', CLUSTER_CONFIG }).http).toMatchObject({ port: 2100, doors });
 });
 
-test('the founders name the cluster, whoever its members are', () => {
+test('the founders identify the cluster, whoever its current members are', () => {
   write({ cluster: { ...cluster, fingerprint: FINGERPRINT.toUpperCase() }, members: [member(3), member(4)] });
   const changed = readConfig({ INDEX: '3', CLUSTER_CONFIG });
   expect(foundersOf(changed)).toEqual({ size: 3, fingerprint: FINGERPRINT });
@@ -76,7 +76,7 @@ test('the founders name the cluster, whoever its members are', () => {
   expect(foundersOf(founded)).toEqual({ size: 3, fingerprint: FINGERPRINT });
 });
 
-test('an INDEX that is no member’s number is refused, and a key of another member', () => {
+test('an INDEX that is no member’s number is refused, and so is the key of another member', () => {
   const members = [member(0), member(3)];
   expect(refusalOf({ cluster, members }, '1')).toBe(
     'environment: INDEX must be the number of a member in cluster.json, 0, 3 (it is 1)',
@@ -86,7 +86,7 @@ test('an INDEX that is no member’s number is refused, and a key of another mem
   );
 });
 
-test('it may list the members of the largest cluster, and as many that replace them', () => {
+test('a file may list the members of the largest cluster, and as many that replace them', () => {
   const members = Array.from({ length: MEMBERS_LISTED_MAX }, (_, place) => member(place));
   write({ cluster, members });
   expect(readConfig({ INDEX: '9', CLUSTER_CONFIG }).members).toHaveLength(MEMBERS_LISTED_MAX);
@@ -148,7 +148,7 @@ test.each<[string, object, string]>([
   expect(refusalOf(content)).toContain(message);
 });
 
-test('all faults stand in one message', () => {
+test('all faults are reported in one message', () => {
   const content = { cluster: {}, members: [{ ...member(4), address: 'x' }, member(4, 5)], other: 1 };
   const refusal = refusalOf(content);
   for (const fault of [

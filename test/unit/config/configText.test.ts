@@ -29,7 +29,7 @@ function refusalOf(text: string | Buffer): string {
   throw new Error('it was taken');
 }
 
-test('a byte order mark at the beginning is taken', () => {
+test('a byte order mark at the beginning of a cluster.json is accepted', () => {
   writeFileSync(
     path,
     `\uFEFF${JSON.stringify({ members, settings: { heartbeat: 70, electionTimeout: 300 } })}`,
@@ -67,21 +67,21 @@ test.each([
   ['a fault after CRs', '{\r"a": 1,\r\n"b": x\r}', 'is not valid JSON: see line 3'],
   ['a no-break space', '{\n"a":\u00a01}', 'is not valid JSON: see line 2'],
   ['a text that quotes a position', '[\n\nx JSON at position 99', 'is not valid JSON: see line 3'],
-])('%s is refused by its cause', (_what, text, reason) => {
+])('%s is refused with its cause', (_what, text, reason) => {
   expect(refusalOf(text)).toBe(`cluster file ${JSON.stringify(path)}: ${reason}`);
 });
 
 test.each([
   ['settings', `"settings":\n{"heartbeat":70},"settings"\n:{"heartbeat":90}`, 3],
   ['heartbeat', `"settings":{"heartbeat":70,\n\n"electionTimeout":300,"heart\\u0062eat":90}`, 4],
-])('a field that stands twice is refused by its name, %s, and its line', (name, fields, line) => {
+])('a duplicate field is refused with its name, %s, and its line', (name, fields, line) => {
   const refusal = refusalOf(`{"members":${JSON.stringify(members)},\n${fields}}`);
   expect(refusal).toBe(
     `cluster file ${JSON.stringify(path)}: has "${name}" twice in one object: see line ${line}, and remove one of them`,
   );
 });
 
-test('no JSON that an object makes has a name twice, and one that is given another is found', () => {
+test('findRepeatedName finds nothing in JSON without duplicates, and finds an added duplicate', () => {
   fc.assert(
     fc.property(fc.json(), (text) => {
       expect(findRepeatedName(text)).toBeNull();

@@ -23,7 +23,7 @@ test.each([
     { cluster: { founders: 1, fingerprint: clusterFingerprint([OTHER]), version: 2 } },
     'Use remove_member 1, then add_member with this key',
   ],
-])('%s is refused with its right key, and with what to do', (_who, cluster, advice) => {
+])('%s with a mistyped publicKey is refused with the right key and with advice', (_who, cluster, advice) => {
   const members = [OTHER, MISTYPED].map((publicKey, number) => ({
     ...('cluster' in cluster ? { number } : {}),
     address: `tcp://127.0.0.1:${2000 + number}`,

@@ -40,7 +40,7 @@ test.each([
   ['LF', (text: string) => text],
   ['CRLF', (text: string) => text.replaceAll('\n', '\r\n')],
   ['a byte-order mark', (text: string) => `\uFEFF${text}`],
-])('has a key of its own, beside a cluster.json with %s', (_form, form) => {
+])('each new member gets its own key file, next to a cluster.json with %s', (_form, form) => {
   writeFileSync(clusterFile, form(JSON.stringify({ members }, null, 2)));
   const made = [
     makeNewMember(clusterFile, 'tcp://HOST-C:2000'),
@@ -61,7 +61,7 @@ test.each(['host-c', 'host-c:2000', 'tcp://host-c', 'tcp://0.0.0.0:1', 'tcp://a:
   (address) => expect(refusalOf(address)).toContain('--address must be tcp://HOST:PORT'),
 );
 
-test('whoever has the address of a member replaces it', () => {
+test('a new member with the address of an existing one replaces it', () => {
   expect(makeNewMember(clusterFile, 'tcp://host-c:2000').replaces).toBeNull();
   expect(makeNewMember(clusterFile, 'tcp://[2001:DB8:0::1]:2001').replaces).toBe(1);
   const cluster = { founders: 2, fingerprint: clusterFingerprint([first, second]), version: 1 };

@@ -27,11 +27,11 @@ function configOf(settings: object): NodeConfig {
   return readConfig({ INDEX: '0', CLUSTER_CONFIG: path });
 }
 
-test('without any, all is kept, for ever, as long as the disk has room', () => {
+test('without store settings, every log is kept as long as the disk has room', () => {
   expect(configOf({})).toMatchObject({ retain: null, storeBytesMax: null, archive: null });
 });
 
-test('what is retained, and what a store may have, are taken as they are', () => {
+test('retain and storeBytesMax are read unchanged', () => {
   const settings = {
     storeBytesMax: RETAIN_BYTES_MIN + 1,
     retain: { bytes: RETAIN_BYTES_MIN, days: 0.5, logs: 1 },
@@ -39,7 +39,7 @@ test('what is retained, and what a store may have, are taken as they are', () =>
   expect(configOf(settings)).toMatchObject(settings);
 });
 
-test('an archive is named from the directory of the file on', () => {
+test('a relative archive path is resolved from the directory of the cluster file', () => {
   expect(configOf({ archive: '../old' }).archive).toBe(join(directory, '..', 'old'));
   expect(configOf({ archive: '/mnt/old' }).archive).toBe('/mnt/old');
 });

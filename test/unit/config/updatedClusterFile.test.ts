@@ -34,7 +34,7 @@ const written = {
   })),
 };
 
-test('lists the present members in the order of their numbers, and names the founders', () => {
+test('the updated file lists the current members by number, and names the founders', () => {
   const text = updatedClusterFile(null, membersOf(4, 3, 0));
   expect(JSON.parse(text)).toEqual({
     cluster: { founders: 3, fingerprint: FOUNDERS.fingerprint, version: 4 },
@@ -47,7 +47,7 @@ test.each([
   ['LF', (text: string) => text],
   ['CRLF', (text: string) => text.replaceAll('\n', '\r\n')],
   ['a byte-order mark', (text: string) => `\uFEFF${text}`],
-])('keeps the settings and a member’s httpPort, from a file with %s', (_form, form) => {
+])('the updated file keeps the settings and a member’s httpPort, from a file with %s', (_form, form) => {
   const previous = form(JSON.stringify(written, null, 2));
   const updated = JSON.parse(updatedClusterFile(previous, membersOf(1, 1, 2, 3))) as typeof written;
   expect(updated.settings).toEqual(settings);
@@ -58,13 +58,13 @@ test.each([
   ]);
 });
 
-test('writes a file of founders while the members have never changed', () => {
+test('the updated file lists only founders while the members have never changed', () => {
   const updated = updatedClusterFile(JSON.stringify(written), membersOf(0, 0, 1, 2));
   expect(Object.keys(JSON.parse(updated) as object)).toEqual(['members', 'settings']);
   expect(parseClusterFile(updated, 'it')).toEqual(parseClusterFile(JSON.stringify(written), 'it'));
 });
 
-test('refuses a file of another cluster, and one with faults', () => {
+test('a file of another cluster, or one with faults, is not updated', () => {
   const other = JSON.stringify({ members: written.members.slice(1) });
   expect(() => updatedClusterFile(other, membersOf(1, 0, 1))).toThrow(
     'the cluster.json in use: is of another cluster: name the file of this one',

@@ -5,7 +5,7 @@ import { readEnvironment } from '../../../src/config/environment';
 /** Where the nodes of the demo cluster serve HTTP. */
 const at = (env: NodeJS.ProcessEnv): NodeConfig => readConfig({ INDEX: '2', ...env });
 
-test('by default on START_PORT + 100 + i, and nowhere where that leaves the ports that there are', () => {
+test('demo node i serves HTTP on START_PORT + 100 + i by default, and none when that exceeds the port range', () => {
   expect(at({}).http).toMatchObject({ port: 2102, isDefaultPort: true });
   expect(at({ START_PORT: '65433' }).http).toMatchObject({ port: 65_535, isDefaultPort: true });
   for (const START_PORT of ['65434', '65500', '65533'])
@@ -16,7 +16,7 @@ test('by default on START_PORT + 100 + i, and nowhere where that leaves the port
   expect(() => at({ START_PORT: '65534' })).toThrow('START_PORT must be 1 to 65533');
 });
 
-test('on ports that somebody chose, or nowhere', () => {
+test('HTTP_PORT chooses the HTTP ports of the demo cluster, or turns HTTP off', () => {
   expect(at({ START_PORT: '65500', HTTP_PORT: '3000' }).http).toMatchObject({
     port: 3002,
     isDefaultPort: false,
@@ -31,7 +31,7 @@ test.each([
   ['', ' '],
   [' ', ''],
   ['\t', '\r'],
-])('numbers and fixed words between %j and %j are read without these', (before, after) => {
+])('numbers and fixed words between %j and %j are read without that white space', (before, after) => {
   const spaced = (text: string): string => `${before}${text}${after}`;
   const env = { INDEX: spaced('1'), START_PORT: spaced('3000'), LOG_LEVEL: spaced('warn') };
   expect(readEnvironment({ ...env, HTTP_PORT: spaced('4000') })).toMatchObject({

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { writeCluster } from '../../../src/config/writeCluster';
 
-test('a directory whose parent is missing is refused, with what to create', () => {
+test('a directory whose parent is missing is refused, naming the directory to create', () => {
   const directory = mkdtempSync(join(tmpdir(), 'write-cluster-'));
   const member = { host: '127.0.0.1', port: 2000, keys: generateKeyPair() };
   const parent = join(directory, 'a');

@@ -18,7 +18,7 @@ test.each(TEXTS)('the key %s is read back with any value, ASCII or not', (key) =
 });
 
 test.each([0, 2 ** 24 - 1, 2 ** 24, 2 ** 31, 2 ** 32, 0x8192a3b4c5d6, 2 ** 48 - 1])(
-  '%d is written as Buffer writes it, and read back',
+  'the header number %d is written as Buffer writes it, and read back',
   (number) => {
     const [bytes, expected] = [Buffer.alloc(8, 0xee), Buffer.alloc(8, 0xee)];
     writeNumber(number, bytes, 1);
@@ -28,6 +28,6 @@ test.each([0, 2 ** 24 - 1, 2 ** 24, 2 ** 31, 2 ** 32, 0x8192a3b4c5d6, 2 ** 48 - 
   },
 );
 
-test.each([-1, 2 ** 48, NaN])('%d is refused', (number) => {
+test.each([-1, 2 ** 48, NaN])('the header number %d is refused', (number) => {
   expect(() => writeNumber(number, Buffer.alloc(6), 0)).toThrow(RangeError);
 });

@@ -43,13 +43,13 @@ function block(): void {
   while (passedMs() < end);
 }
 
-test('before the first look all is 0', () => {
+test('all values are 0 before the first sample', () => {
   const unused = new EventLoopDelay();
   expect(read(unused)).toEqual({ 0.5: 0, 0.99: 0, 1: 0, _sum: 0, _count: 0 });
   unused.close();
 });
 
-test('who holds the event loop is seen, by as much as it was late', async () => {
+test('a blocked event loop is reported with the length of its delay', async () => {
   await looked();
   block();
   await looked();
@@ -60,7 +60,7 @@ test('who holds the event loop is seen, by as much as it was late', async () => 
   expect(sum).toBeLessThan(passedMs() / 1000);
 });
 
-test('what was told is forgotten when its window is over, and sum and count go on', async () => {
+test('quantiles are reset after their window, while sum and count keep growing', async () => {
   await looked();
   block();
   await looked();

@@ -105,12 +105,12 @@ function valuesOf(metrics: ReadonlyMap<string, Exposed>, name: string): Record<s
   );
 }
 
-test('there are these metrics, each with its type, and no others', async () => {
+test('the text has exactly the expected metrics, each with its type', async () => {
   const metrics = await exposed(LEADER);
   expect(Object.fromEntries([...metrics].map(([name, { type }]) => [name, type]))).toEqual(TYPES);
 });
 
-test('names, units and help are as promtool wants them', async () => {
+test('names, units and help texts follow the rules of promtool', async () => {
   for (const [name, { type, help }] of await exposed(LEADER)) {
     expect([name, name.endsWith('_total')]).toEqual([name, type === 'counter']);
     expect(name).not.toMatch(
@@ -126,11 +126,11 @@ test('names, units and help are as promtool wants them', async () => {
   }
 });
 
-test('the text is of the type that Prometheus asks for', () => {
+test('the content type is that of the Prometheus text format', () => {
   expect(metricsOf(() => LEADER).contentType).toBe('text/plain; version=0.0.4; charset=utf-8');
 });
 
-test('a leader tells of itself and of its peers', async () => {
+test('a leader reports its own state and that of its peers', async () => {
   const metrics = await exposed(LEADER);
   const plain = [...metrics.keys()].filter((name) => Object.keys(valuesOf(metrics, name)).join() === '');
   const told = Object.fromEntries(plain.map((name) => [name, valuesOf(metrics, name)['']]));
@@ -157,7 +157,7 @@ test('a leader tells of itself and of its peers', async () => {
   });
 });
 
-test('what a node that knows no leader does not know is not told', async () => {
+test('a node without a leader omits the values that it does not know', async () => {
   const info = { ...LEADER.info, state: 'candidate', leader: null, problem: 'No leader.' } as const;
   const metrics = await exposed({ ...LEADER, info, members: [memberOf(0, { reachable: false })] });
   expect(valuesOf(metrics, 'mokka_has_leader')).toEqual({ '': 0 });
@@ -167,7 +167,7 @@ test('what a node that knows no leader does not know is not told', async () => {
   expect(valuesOf(metrics, 'mokka_peer_behind_entries')).toEqual({});
 });
 
-test('a peer of which something is not known any more is not told of as it was', async () => {
+test('a value of a peer that is no longer known is omitted, not repeated', async () => {
   let { members } = LEADER;
   const metrics = metricsOf(() => ({ ...LEADER, members }));
   await metrics.text();
@@ -177,7 +177,7 @@ test('a peer of which something is not known any more is not told of as it was',
   expect(valuesOf(now, 'mokka_peer_clock_offset_seconds')).toEqual({});
 });
 
-test('adds are told by their results, with 0 for errors that there were none of, and never by their keys', async () => {
+test('adds are counted by result, with 0 for errors that never occurred, and without labels for keys', async () => {
   const adds = new AddCounts();
   for (const ms of [0.1, 0.25, 0.3, 20_000]) adds.committed.took(ms);
   adds.refused(new RequestError('BUSY', ''));
@@ -208,7 +208,7 @@ test('adds are told by their results, with 0 for errors that there were none of,
   expect([...new Set(labels)].sort()).toEqual(['le', 'node', 'peer', 'quantile', 'result', 'version']);
 });
 
-test('times of writes are told in buckets of a quarter of a millisecond, doubled up to eight seconds', async () => {
+test('write times are reported in buckets from a quarter of a millisecond, doubled up to eight seconds', async () => {
   const writes = new DurationCounts();
   for (const bound of DURATION_BOUNDS_MS) writes.took(bound);
   const metrics = await exposed({ ...LEADER, writes });
@@ -221,7 +221,7 @@ test('times of writes are told in buckets of a quarter of a millisecond, doubled
   expect(buckets?.map(({ value }) => value)).toEqual([...DURATION_BOUNDS_MS.map((_, at) => at + 1), 16]);
 });
 
-test('the store is as large as its files, and its disk is looked at', async () => {
+test('the store’s size is the sum of its files, and its disk’s free space is reported', async () => {
   writeFileSync(join(directory, 'journal-0'), 'x'.repeat(1000));
   mkdirSync(join(directory, 'log'));
   writeFileSync(join(directory, 'log', '00000000000000000001.seg'), 'x'.repeat(100));
@@ -230,7 +230,7 @@ test('the store is as large as its files, and its disk is looked at', async () =
   expect(valuesOf(metrics, 'mokka_disk_free_bytes')['']).toBeGreaterThan(0);
 });
 
-test('a store in memory has no files and no disk', async () => {
+test('a store in memory reports no size and no free space', async () => {
   const metrics = await exposed(LEADER, null);
   expect(valuesOf(metrics, 'mokka_store_bytes')).toEqual({});
   expect(valuesOf(metrics, 'mokka_disk_free_bytes')).toEqual({});
@@ -244,14 +244,14 @@ test('the versions are those of package.json and of Node.js', async () => {
   ]);
 });
 
-test('two that look at once are told the same', async () => {
+test('two concurrent scrapes return the same values', async () => {
   const metrics = metricsOf(() => LEADER, null);
   const [one, other] = await Promise.all([metrics.text(), metrics.text()]);
   const withoutDelays = (text: string): string => text.replaceAll(/^mokka_event_loop.*$/gm, '');
   expect(withoutDelays(one)).toBe(withoutDelays(other));
 });
 
-test('a node that has stopped tells nothing', async () => {
+test('a scrape of a stopped node rejects with the node’s error', async () => {
   const stopped = new RequestError('NODE_UNREACHABLE', 'this node has stopped');
   const metrics = metricsOf(() => {
     throw stopped;
@@ -270,7 +270,7 @@ test('a node can be measured before it is connected, and not after it has stoppe
   await expect(metrics.text()).rejects.toMatchObject({ code: 'NODE_UNREACHABLE' });
 });
 
-test('a node counts its leaders, its adds and its writes, and those who follow its log', async () => {
+test('a running node counts its leaders, adds, writes and subscribers', async () => {
   const node = new LoneNode();
   const elected = new Promise<void>((resolve) =>
     node.on('state', () => node.vitals().info.state === 'leader' && resolve()),

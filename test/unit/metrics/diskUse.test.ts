@@ -27,7 +27,7 @@ test('a lost+found that the user may not read counts as empty', async () => {
   expect(ended).toMatchObject({ stdout: '1000\n', stderr: '' });
 });
 
-test('links that lead nowhere, or in a circle, add nothing', async () => {
+test('dangling and circular links add nothing to the store’s size', async () => {
   symlinkSync('gone', join(directory, 'dangling'));
   symlinkSync('itself', join(directory, 'itself'));
   symlinkSync('.', join(directory, 'here'));

@@ -15,7 +15,7 @@ const indexes = fc
   .uniqueArray(fc.integer({ min: 1, max: 60 }), { maxLength: 40 })
   .map((all) => all.sort((a, b) => a - b));
 
-test('a log number becomes the index that counting through the log gives', () => {
+test('indexOfLog returns the same index as counting through the log', () => {
   fc.assert(
     fc.property(indexes, fc.integer({ min: 1, max: 80 }), (empties, logNumber) => {
       expect(new EmptyEntries(empties).indexOfLog(logNumber)).toBe(naiveIndexOf(logNumber, new Set(empties)));
@@ -24,7 +24,7 @@ test('a log number becomes the index that counting through the log gives', () =>
   );
 });
 
-test('a cut forgets its index and all after it', () => {
+test('cutFrom removes the empty entries from its index on', () => {
   fc.assert(
     fc.property(
       indexes,
@@ -42,7 +42,7 @@ test('a cut forgets its index and all after it', () => {
   );
 });
 
-test('of a log that begins behind an entry, the logs behind that are found where they were', () => {
+test('after trimTo, logs after the floor keep their indexes', () => {
   fc.assert(
     fc.property(indexes, fc.integer({ min: 0, max: 70 }), (empties, floor) => {
       const list = new EmptyEntries(empties);
@@ -56,7 +56,7 @@ test('of a log that begins behind an entry, the logs behind that are found where
   );
 });
 
-test('positions only ascend', () => {
+test('an index that does not ascend is refused', () => {
   const list = new EmptyEntries([3]);
   expect(() => list.append(3)).toThrow(InvariantError);
 });

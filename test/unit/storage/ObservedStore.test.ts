@@ -33,7 +33,7 @@ test('a store that cannot save the level has it as long as the node runs', () =>
   expect(node.level).toBe(1);
 });
 
-test('a store that cannot save members does not seem to when it is observed', () => {
+test('a store without setMemberRegister has none when it is observed either', () => {
   expect(observed(store).setMemberRegister).toBeDefined();
   Object.defineProperty(store, 'setMemberRegister', { value: undefined });
   expect(observed(store).setMemberRegister).toBeUndefined();

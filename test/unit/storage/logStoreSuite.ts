@@ -107,7 +107,7 @@ export function logStoreSuite(name: string, makeDisk: () => Disk): void {
       expect(store.membership).toBe('voter');
     });
 
-    test('keeps its cluster’s identity for ever', async () => {
+    test('never changes its cluster’s identity', async () => {
       const identity = '0123456789abcdef'.repeat(2);
       expect(store.identity).toBeNull();
       expect(() => store.setIdentity(identity)).toThrow(InvariantError);
@@ -169,7 +169,7 @@ export function logStoreSuite(name: string, makeDisk: () => Disk): void {
       expect(store.indexOfLog(1)).toBeNull();
     });
 
-    test('read gives as many as fit, and one at least', () => {
+    test('read returns as many entries as fit, and at least one', () => {
       const entries = buildLog(logs(10));
       const size = entries[0]?.bytes.length ?? 0;
       store.setMembership('voter');
@@ -218,7 +218,7 @@ export function logStoreSuite(name: string, makeDisk: () => Disk): void {
       }
     });
 
-    test('entries of the largest size, and what was read stays valid after more is read and written', async () => {
+    test('stores entries of the largest size, and entries that were read stay valid after more reads and writes', async () => {
       const entries = buildLog([...logs(2, 1, VALUE_BYTES_MAX), ...logs(3), ...logs(1, 1, 40_000)]);
       store.setMembership('voter');
       store.append(entries, 0);
@@ -229,7 +229,7 @@ export function logStoreSuite(name: string, makeDisk: () => Disk): void {
       expect(bytesOf(read)).toEqual(bytesOf([0, 1, 2, 5].map((at) => entries[at] ?? null)));
     });
 
-    test('what a call wrote is there when the process is killed right after it', async () => {
+    test('keeps the data of a call when the process is killed right after it', async () => {
       const entries = buildLog([empty(4), ...logs(300, 4), empty(5)]);
       await crashAfter(asVoter, saveTerm(5, 'abc'), append(entries, 200));
       expect(store.membership).toBe('voter');
@@ -243,7 +243,7 @@ export function logStoreSuite(name: string, makeDisk: () => Disk): void {
       expectLog([...entries.slice(0, 201), ...fresh]);
     });
 
-    test('forgets what stands up to a floor, and keeps all behind it', async () => {
+    test('trimTo drops the entries up to the floor, and keeps all after it', async () => {
       const entries = buildLog([empty(1), ...logs(3), empty(2), ...logs(60, 2, 300)]);
       store.setMembership('voter');
       store.append(entries, 40);
@@ -265,7 +265,7 @@ export function logStoreSuite(name: string, makeDisk: () => Disk): void {
       expect(store.indexOfLog(40)).toBe(42);
     });
 
-    test('begins behind a floor above all that it holds for committed, and goes on from there', async () => {
+    test('beginAt replaces the log with one after a floor above commitIndex, and appends continue from there', async () => {
       const old = buildLog([empty(1), ...logs(30)]);
       const whole = buildLog([...logs(60, 2), empty(3), ...logs(3, 3)]);
       store.setMembership('rejoining');
@@ -329,7 +329,7 @@ export function logStoreSuite(name: string, makeDisk: () => Disk): void {
       expect(store.commitIndex).toBe(2);
     });
 
-    test('after close no call is taken, and closing again does nothing', () => {
+    test('refuses every call after close, and closing again does nothing', () => {
       store.close();
       store.close();
       expect(() => store.entryAt(1)).toThrow(InvariantError);

@@ -30,7 +30,7 @@ test('a snapshot does not change with its store', () => {
   expect(restarted.commitIndex).toBe(1);
 });
 
-test('a snapshot cut to a prefix is a disk that lost its last writes', () => {
+test('a snapshot cut to a prefix gives a store that has lost its last writes', () => {
   const store = new MemoryLogStore();
   make(store, asVoter);
   make(store, append(buildLog(logs(5)), 1));
@@ -62,7 +62,7 @@ describe('a snapshot of 0.1.0', () => {
     ]);
   });
 
-  test('is the log of a node that goes on, and can be trimmed', async () => {
+  test('serves a node that appends to it and trims it', async () => {
     const node = new LoneNode(1, MemoryLogStore.from(snapshot));
     node.connect();
     expect(await node.logApi.push('key', { value: 'five' })).toMatchObject({ index: 5, term: 3 });

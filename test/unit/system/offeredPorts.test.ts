@@ -19,7 +19,7 @@ afterEach(() => {
   rmSync(home, { recursive: true });
 });
 
-test('who claims a port that is offered has it left, once for all who claim it', async () => {
+test('an offered port is released once, however many claim it', async () => {
   const leave = jest.fn(() => Promise.resolve());
   await offerPort(4000, leave);
   expect(await claimPort(400)).toBe(false);
@@ -29,7 +29,7 @@ test('who claims a port that is offered has it left, once for all who claim it',
   expect(await claimPort(4000)).toBe(false);
 });
 
-test('the offer of a dead process is removed; one that does not answer costs a second', async () => {
+test('the offer of a dead process is removed; one that does not answer delays a claim by a second', async () => {
   // Makes the folder.
   (await offerPort(4000, () => Promise.resolve()))();
   const dieOffering = (): string => {

@@ -67,7 +67,7 @@ describe('a named pipe', () => {
     expect(statSync(join(directory, NAME)).mode & 0o077).toBe(0);
   });
 
-  test('is known by its file, also when a crash has emptied it, and other files are not taken for it', () => {
+  test('is recognised by its file, even one that a crash has emptied, and no other file is mistaken for it', () => {
     const path = join(directory, NAME);
     expect(pipes.isSocket(statSync(path))).toBe(true);
     writeFileSync(path, '');
@@ -84,7 +84,7 @@ describe('a named pipe', () => {
     expect([await answer, served]).toEqual(['', 0]);
   });
 
-  test('that a stranger has taken is refused, also when the stranger repeats the secret', async () => {
+  test('that another process has taken over is refused, even if that process repeats the secret', async () => {
     await replaceServer(echo);
     await expect(pipes.connect(directory, NAME)).rejects.toMatchObject({ code: 'ECONNRESET' });
   });

@@ -12,7 +12,7 @@ test.each([
   ['ENFILE', 'CANNOT_LISTEN', /ENFILE; too many files are open/],
   ['EACCES', 'CANNOT_LISTEN', /EACCES; this user may not use the port: choose one from 1024 on/],
   ['EADDRNOTAVAIL', 'CANNOT_LISTEN', /EADDRNOTAVAIL; check settings\.http\.host$/],
-])('of %s it is told what to do', (code, told, words) => {
+])('a failure to listen with %s gets its code and advice', (code, told, words) => {
   const cause = Object.assign(new Error('it failed'), { code });
   const error = notBound(ADVICE, cause);
   expect(error).toMatchObject({ code: told, cause });

@@ -44,7 +44,7 @@ describe('on Windows', () => {
     expect(() => requireOwnersAlone('key', stats, (why) => new StartError('BAD_KEY', why))).not.toThrow();
   });
 
-  test('a child that is asked to stop is not killed, and stops at that message alone', () => {
+  test('a child is not killed by requestStop, and stops only at that message', () => {
     const on = jest.spyOn(process, 'on').mockReturnThis();
     const stop = jest.fn();
     onStopSignal(stop);

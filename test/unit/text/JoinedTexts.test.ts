@@ -14,7 +14,7 @@ test('short texts of one turn are written together', async () => {
   expect(written).toEqual(['ab', 'c']);
 });
 
-test('a long text is written at once, behind those before it', async () => {
+test('a long text is written at once, after the earlier ones', async () => {
   const written: string[] = [];
   const texts = new JoinedTexts((text) => written.push(text));
   const long = 'x'.repeat(65_536);

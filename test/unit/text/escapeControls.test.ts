@@ -4,7 +4,7 @@ const hex = (code: number): string => `U+${code.toString(16).padStart(4, '0')}`;
 const range = (first: number, last = first): number[] =>
   Array.from({ length: last - first + 1 }, (_, at) => first + at);
 
-describe('escaped', () => {
+describe('escapeControls', () => {
   test.each([
     ['control characters', range(0x00, 0x1f)],
     ['DEL and the controls above it', range(0x7f, 0x9f)],

@@ -45,7 +45,7 @@ function bytesTaken(declared: Buffer): number {
   }
 }
 
-test('encodes as axon does', () => {
+test('a frame is encoded as axon encodes it', () => {
   fc.assert(
     fc.property(frame, (args) => {
       expect(encodeFrame(args).equals(amp.encode(args))).toBe(true);
@@ -53,7 +53,7 @@ test('encodes as axon does', () => {
   );
 });
 
-test('gives back frames that arrive whole, byte by byte, and cut anywhere', () => {
+test('the parser returns frames that arrive whole, byte by byte, or split anywhere', () => {
   fc.assert(
     fc.property(fc.array(frame, { maxLength: 4 }), fc.array(fc.nat()), (frames, cuts) => {
       const bytes = Buffer.concat(frames.map((args) => encodeFrame(args)));
@@ -64,7 +64,7 @@ test('gives back frames that arrive whole, byte by byte, and cut anywhere', () =
   );
 });
 
-test('knows whether it is within a frame', () => {
+test('the parser knows whether it is within a frame', () => {
   const bytes = encodeFrame([Buffer.from('one'), Buffer.from('two')]);
   for (let length = 0; length <= bytes.length; length++) {
     const { parser, frames } = parse([bytes.subarray(0, length)]);
@@ -73,25 +73,25 @@ test('knows whether it is within a frame', () => {
   }
 });
 
-test('takes a frame of just the limit, and refuses one more byte as soon as it is declared', () => {
+test('the parser accepts a frame of exactly the limit, and refuses one more byte as soon as it is declared', () => {
   const fits = encodeFrame([Buffer.alloc(BYTES_MAX - 5)]);
   expect(parse([fits]).frames).toHaveLength(1);
   const tooLong = encodeFrame([Buffer.alloc(BYTES_MAX - 4)]);
   expect(bytesTaken(tooLong.subarray(0, 5))).toBe(4);
 });
 
-test('refuses 4 GiB when its length is declared, in the first argument and in the last', () => {
+test('the parser refuses a declared length of 4 GiB, in the first argument and in the last', () => {
   expect(bytesTaken(Buffer.from('11ffffffff', 'hex'))).toBe(4);
   expect(bytesTaken(Buffer.from('120000000161ffffffff', 'hex'))).toBe(9);
 });
 
-test('refuses a sum of arguments over the limit', () => {
+test('the parser refuses arguments whose sum is over the limit', () => {
   const args = Array.from({ length: 15 }, () => Buffer.alloc(BYTES_MAX / 10));
   expect(() => parse([encodeFrame(args)])).toThrow(ProtocolError);
 });
 
 test.each(['00', '10', '21', 'ff', Buffer.from('GET / HTTP/1.1').toString('hex')])(
-  'refuses the beginning %s',
+  'the parser refuses the beginning %s',
   (hex) => {
     expect(() => parse([Buffer.from(hex, 'hex')])).toThrow(ProtocolError);
   },
@@ -127,7 +127,7 @@ test('a frame that comes byte by byte takes no more memory than its bytes', () =
   expect(heapUsed + arrayBuffers - before.heapUsed - before.arrayBuffers).toBeLessThan(20 * bytesMax);
 });
 
-test('a limit set anew counts from the next frame', () => {
+test('a changed limit applies from the next frame on', () => {
   const frames: Buffer[][] = [];
   const parser: FrameParser = new FrameParser(16, (args) => {
     frames.push(args);

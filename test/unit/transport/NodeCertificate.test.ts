@@ -51,7 +51,7 @@ test('the certificate is well-formed, signed by its own key, and TLS 1.3 takes i
 });
 
 test.each(['', 'ab', secretKey.slice(1), `${secretKey}0`, 'g'.repeat(128)])(
-  'what is no secret key is refused by code, and not shown',
+  'an invalid secret key is refused with BAD_KEY, and not shown',
   (wrong) => {
     const make = (): unknown => makeNodeCertificate(wrong);
     expect(codeOf(make)).toBe('BAD_KEY');

@@ -38,7 +38,7 @@ async function resolvedTo(...found: string[]): Promise<void> {
   for (const address of found) expect(addresses.next()).toBe(address);
 }
 
-test('an address is its own, and is never looked up', () => {
+test('an IP address is used as it is, and never looked up', () => {
   for (const host of ['10.0.0.1', 'fd00::1']) {
     const known = new PeerAddresses(host, resolver.lookUp, () => now);
     expect([known.next(), known.next(), known.isName, known.problem]).toEqual([host, host, false, null]);
@@ -55,7 +55,7 @@ test('all addresses of a name are tried in turn, each once in a round', async ()
   expect(addresses.next()).toBe('fd00::1');
 });
 
-test('however often it is tried, one look-up is under way', async () => {
+test('at most one look-up is in flight, however often an address is needed', async () => {
   for (let i = 0; i < 100; i++) {
     expect(addresses.next()).toBeNull();
     now += 2000;
@@ -83,7 +83,7 @@ test('the address that worked is tried first, and needs no look-up', async () =>
   expect(resolver.asked).toBe(asked);
 });
 
-test('what is known is tried again while the look-up hangs, and after it has failed', async () => {
+test('known addresses are tried again while the look-up hangs, and after it has failed', async () => {
   await resolvedTo('10.0.0.1');
   now += NAME_LOOKUP_PAUSE_MS;
   for (let i = 0; i < 5; i++) expect(addresses.next()).toBe('10.0.0.1');
@@ -93,7 +93,7 @@ test('what is known is tried again while the look-up hangs, and after it has fai
   expect(addresses.next()).toBe('10.0.0.1');
 });
 
-test('the address that worked stays first when the name resolves anew, wherever it stands in the answer', async () => {
+test('the address that worked stays first when the name resolves again, wherever it is in the answer', async () => {
   await resolvedTo('10.0.0.1', '10.0.0.2');
   addresses.worked('10.0.0.2');
   addresses.next();
@@ -117,7 +117,7 @@ test('a name that moves is followed; the address that worked before stays the la
   expect([addresses.next(), addresses.next()]).toEqual(['10.0.0.2', '10.0.0.1']);
 });
 
-test('the problem names the name, since when and why, until it resolves', async () => {
+test('the problem says which name does not resolve, since when and why, until it resolves', async () => {
   addresses.next();
   expect(addresses.problem).toBeNull();
   now += 3000;

@@ -11,7 +11,7 @@ function setUp(): { log: RefusalLog; lines: string[]; pass: (ms: number) => void
   return { log, lines, pass: (ms) => (now += ms) };
 }
 
-test('each member is told of once a minute, with the number of tries between', () => {
+test('each refused member is logged once a minute, with the number of tries in between', () => {
   const { log, lines, pass } = setUp();
   for (let i = 0; i < 200; i++) {
     log.member('a', 'a refused');
@@ -26,7 +26,7 @@ test('each member is told of once a minute, with the number of tries between', (
   ]);
 });
 
-test('all strangers together are told of once a minute', () => {
+test('all refused strangers together are logged once a minute', () => {
   const { log, lines, pass } = setUp();
   for (let i = 0; i < 1000; i++) log.stranger(`stranger ${i} refused`);
   pass(REFUSAL_LOG_MS);

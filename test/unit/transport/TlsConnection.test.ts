@@ -18,34 +18,34 @@ function comes(inBytes: number, outBytes: number): boolean {
   return watch.look();
 }
 
-test('what comes in may stay within TLS up to a limit, and no byte more', () => {
+test('PlaintextWatch allows undecrypted bytes up to the limit, and not one more', () => {
   expect(comes(UNDECRYPTED_BYTES_MAX, 0)).toBe(true);
   expect(comes(1, 0)).toBe(false);
 });
 
-test('it counts before TLS is there too', () => {
+test('PlaintextWatch counts bytes before the handshake has ended', () => {
   tls = null;
   expect(comes(UNDECRYPTED_BYTES_MAX + 1, 0)).toBe(false);
 });
 
-test('little by little is as much', () => {
+test('PlaintextWatch adds up undecrypted bytes across checks', () => {
   let looks = 0;
   while (comes(1000, 0)) looks++;
   expect(looks).toBe(Math.floor(UNDECRYPTED_BYTES_MAX / 1000));
 });
 
-test('a connection whose bytes come out may go on for ever', () => {
+test('PlaintextWatch never fails a connection whose bytes are decrypted', () => {
   for (let look = 0; look < 1000; look++)
     expect(comes(UNDECRYPTED_RATIO_MAX * 1_000_000, 1_000_000)).toBe(true);
 });
 
-test('what came out earlier is no credit for what does not come out later', () => {
+test('PlaintextWatch gives no credit for earlier plaintext', () => {
   comes(1_000_000_000, 1_000_000_000);
   expect(comes(UNDECRYPTED_BYTES_MAX, 0)).toBe(true);
   expect(comes(1, 0)).toBe(false);
 });
 
-test('what comes out late makes up for what came in', () => {
+test('PlaintextWatch subtracts bytes that are decrypted late', () => {
   comes(UNDECRYPTED_BYTES_MAX, 0);
   comes(0, UNDECRYPTED_BYTES_MAX);
   expect(comes(UNDECRYPTED_BYTES_MAX, 0)).toBe(true);

@@ -23,7 +23,7 @@ function argsOf(frame: Buffer): Buffer[] {
 const bytes = fc.uint8Array({ maxLength: 100 }).map((array) => Buffer.from(array));
 const requestId = fc.nat().map(String);
 
-test('a request comes back as it was', () => {
+test('a request is decoded as it was encoded', () => {
   fc.assert(
     fc.property(bytes, requestId, (packet, id) => {
       expect(decodeRequest(argsOf(encodeRequest(packet, id)))).toEqual({ id, packets: [packet] });
@@ -31,7 +31,7 @@ test('a request comes back as it was', () => {
   );
 });
 
-test('an answer comes back as it was', () => {
+test('an answer is decoded as it was encoded', () => {
   fc.assert(
     fc.property(fc.array(bytes, { maxLength: ANSWER_PACKETS_MAX }), requestId, (packets, id) => {
       expect(decodeAnswer(argsOf(encodeAnswer(packets, id)))).toEqual({ id, packets });
@@ -79,11 +79,11 @@ test('an answer with an error, or with nothing but null, is refused', () => {
   expect(() => decodeRequest([])).toThrow(ProtocolError);
 });
 
-test('a request without a packet asks for no more than an answer', () => {
+test('a keep-alive is a request without packets', () => {
   expect(decodeRequest(argsOf(encodeKeepAlive('7')))).toEqual({ id: '7', packets: [] });
 });
 
-test('whatever the arguments are, only a ProtocolError comes of them', () => {
+test('decoding any arguments throws nothing but ProtocolError', () => {
   fc.assert(
     fc.property(fc.array(bytes, { maxLength: 15 }), (args) => {
       for (const decode of [decodeRequest, decodeAnswer]) {

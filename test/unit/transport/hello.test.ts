@@ -18,7 +18,7 @@ import {
 
 const own = helloOf(clusterNameOf(['aa', 'bb', 'cc']), null);
 
-test('a hello comes back as it was, within the limit of the first frame', () => {
+test('a hello is decoded as it was encoded, and fits the limit of the first frame', () => {
   expect(decodeHello([encodeHello(own)])).toEqual(own);
   expect(encodeFrame([encodeHello(own)]).length).toBeLessThanOrEqual(HELLO_FRAME_BYTES_MAX);
 });
@@ -62,14 +62,17 @@ test.each([
   [4, 9, 5, 6, 6],
   [4, 5, 6, 9, null],
   [6, 9, 4, 5, null],
-])('of versions %i to %i and %i to %i a link speaks %p', (ownLowest, ownHighest, lowest, highest, spoken) => {
-  const here = { ...own, lowestVersion: ownLowest, protocolVersion: ownHighest };
-  const there = { ...own, lowestVersion: lowest, protocolVersion: highest };
-  expect(commonVersion(here, there)).toBe(spoken);
-  expect(helloMismatch(here, there) === null).toBe(spoken !== null);
-});
+])(
+  'with versions %i to %i at one end and %i to %i at the other, a link uses %p',
+  (ownLowest, ownHighest, lowest, highest, spoken) => {
+    const here = { ...own, lowestVersion: ownLowest, protocolVersion: ownHighest };
+    const there = { ...own, lowestVersion: lowest, protocolVersion: highest };
+    expect(commonVersion(here, there)).toBe(spoken);
+    expect(helloMismatch(here, there) === null).toBe(spoken !== null);
+  },
+);
 
-test('clusters that had the same keys are told apart by their identities, once both are known', () => {
+test('clusters that had the same keys are distinguished by their identities, once both are known', () => {
   const [one, other] = ['1a'.repeat(16), '2b'.repeat(16)] as const;
   const of = (identity: string | null): Hello => decodeHello([encodeHello({ ...own, identity })]);
   expect(identityMismatch(of(one), of(one))).toBeNull();
@@ -99,7 +102,7 @@ test('two clusters of one backup refuse each other', () => {
   expect(identityMismatch(of(one), of(two))).toContain('2b2b2b2b2b2b2b2b there, 1a1a1a1a1a1a1a1a here');
 });
 
-test('whatever else comes first is refused', () => {
+test('a first frame that is no whole hello is refused', () => {
   const hello = encodeHello(own);
   for (let length = 0; length < hello.length; length++) {
     if (length === 41) continue; // The whole hello of an earlier release.

@@ -3,7 +3,7 @@ import { requireWorkingDirectory } from '../../../../src/config/input/workingDir
 
 afterEach(() => jest.restoreAllMocks());
 
-test('a working directory that was removed is named where a path needs it, and nowhere else', () => {
+test('a removed working directory is reported only where a relative path needs it', () => {
   expect(() => requireWorkingDirectory('data')).not.toThrow();
   jest.spyOn(process, 'cwd').mockImplementation(() => {
     throw Object.assign(new Error('ENOENT: no such file or directory, uv_cwd'), { code: 'ENOENT' });

@@ -2,7 +2,7 @@ import { clusterFingerprint } from '../../../../src/config/members/clusterFinger
 
 const keys = ['02aa', '03bb', '02cc'];
 
-test('is the same for the same members in any order and case, and leaves the list as it is', () => {
+test('the fingerprint ignores the order and case of the keys, and does not change the list', () => {
   const reversed = [...keys].reverse();
   const fingerprint = clusterFingerprint(keys);
   expect(fingerprint).toMatch(/^[0-9a-f]{64}$/);
@@ -12,12 +12,12 @@ test('is the same for the same members in any order and case, and leaves the lis
 });
 
 test.each([[['02aa', '03bb']], [['02aa', '03bb', '02cd']], [['02aa03bb', '02cc']], [[]]])(
-  'differs for other members: %j',
+  'the fingerprint differs for other members: %j',
   (others) => {
     expect(clusterFingerprint(others)).not.toBe(clusterFingerprint(keys));
   },
 );
 
-test('is what it always was: stores on disk carry it', () => {
+test('the fingerprint of known keys is unchanged, since stores on disk contain it', () => {
   expect(clusterFingerprint(keys)).toBe('6ed6af4e77191ea840efc8308cf7126ccffebc1181d77b92b5c65c35c77b6c65');
 });

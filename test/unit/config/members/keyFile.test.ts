@@ -23,7 +23,7 @@ test.each([
   expect(check(uid, mode)).toThrow(`is open to other users (mode ${mode})`);
 });
 
-test('a plain user with an open file of root is not advised a mode that only root can read', () => {
+test('a plain user with a readable file of root is not advised a mode that only root can read', () => {
   const getuid = jest.spyOn(process, 'getuid').mockReturnValue(1000);
   try {
     expect(check(0, '0644')).toThrow(/0640 or 0440.*fsGroup/);

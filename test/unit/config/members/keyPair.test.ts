@@ -73,7 +73,7 @@ describe('identity from a secret', () => {
     );
   });
 
-  test('leading zeros stay, of X and of the voting key, and mokka verifies its votes', () => {
+  test('leading zeros of X and of the voting key are kept, and mokka verifies the votes', () => {
     const shortX = keysOfSeed(numberedSeed(SEED_WITH_SHORT_X));
     const shortVotingKey = keysOfSeed(numberedSeed(SEED_WITH_SHORT_VOTING_KEY));
     expect(shortX.publicKey).toMatch(/^0[23]00[0-9a-f]{126}$/);
@@ -115,7 +115,7 @@ describe('identity from a secret', () => {
   });
 });
 
-describe('a secret that is none', () => {
+describe('an invalid secret', () => {
   const good = keysOfSeed(numberedSeed(1)).secretKey;
   const otherHalf = keysOfSeed(numberedSeed(2)).secretKey.slice(64);
   const flippedFirstDigit = (good.startsWith('f') ? '0' : 'f') + good.slice(1);
@@ -139,7 +139,7 @@ describe('a secret that is none', () => {
   });
 });
 
-describe('secrets stay hidden', () => {
+describe('the secret stays hidden', () => {
   const keys = keysOfSeed(numberedSeed(3));
   const node = { index: 0, keys };
 
@@ -168,7 +168,7 @@ describe('secrets stay hidden', () => {
     expect(text).not.toContain(keys.votingKey.slice(0, 32));
   });
 
-  test('while the public key is shown', () => {
+  test('and the public key is shown', () => {
     expect(inspect(node)).toContain(keys.publicKey);
     expect(JSON.stringify(node)).toContain(keys.publicKey);
   });

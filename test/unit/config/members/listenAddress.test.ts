@@ -44,7 +44,7 @@ test.each(['0.0.0.0', '[::]:2000', 'a.example'])(
   },
 );
 
-test('demo keys with a loopback address are accepted, and HTTP stays where it was', () => {
+test('demo keys with a loopback address are accepted, and the HTTP address does not change', () => {
   const plain = readConfig({ INDEX: '0' });
   expect(readConfig({ INDEX: '0', LISTEN_ADDRESS: '[::1]:7' })).toEqual({
     ...plain,

@@ -67,19 +67,22 @@ function refusalOf(directory: string): StartError {
 test.each([
   ['the same file system', {}],
   ['another one', { rename: elsewhere }],
-])('on %s a file is moved into a folder of its cluster and node, for its owner alone', async (_, options) => {
-  const to = DirectoryArchive.open(archive, 2, options);
-  await taken(to);
-  expect([existsSync(file), contentOf(folder, NAME), to.problem]).toEqual([false, 'entries', null]);
-  expect(readdirSync(folder)).toEqual([NAME]);
-  for (const at of [archive, folder]) expect((statSync(at).mode & 0o777).toString(8)).toBe('700');
-  expect((statSync(join(folder, NAME)).mode & 0o777).toString(8)).toBe('600');
-});
+])(
+  'on %s a file is moved into the folder of its cluster and node, readable only by its owner',
+  async (_, options) => {
+    const to = DirectoryArchive.open(archive, 2, options);
+    await taken(to);
+    expect([existsSync(file), contentOf(folder, NAME), to.problem]).toEqual([false, 'entries', null]);
+    expect(readdirSync(folder)).toEqual([NAME]);
+    for (const at of [archive, folder]) expect((statSync(at).mode & 0o777).toString(8)).toBe('700');
+    expect((statSync(join(folder, NAME)).mode & 0o777).toString(8)).toBe('600');
+  },
+);
 
 const OTHER = '/dev/shm';
 const hasOther = existsSync(OTHER) && statSync(OTHER).dev !== statSync(tmpdir()).dev;
 const withOther = unless(hasOther ? null : `an archive on another file system, since ${OTHER} is none`);
-withOther('truly on another file system', async () => {
+withOther('a file is archived on a real second file system', async () => {
   const place = mkdtempSync(join(OTHER, 'archive-'));
   try {
     await expect(rename(file, join(place, NAME))).rejects.toThrow('EXDEV');
@@ -92,7 +95,7 @@ withOther('truly on another file system', async () => {
   }
 });
 
-test('a crash before the file was removed: it is moved again, once, and half a copy goes', async () => {
+test('after a crash during a move, the file is archived once and the partial copy is removed', async () => {
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, NAME), 'entries');
   writeFileSync(join(folder, `${NAME}.0badcafe.part`), 'entr');
@@ -101,7 +104,7 @@ test('a crash before the file was removed: it is moved again, once, and half a c
   expect(readdirSync(folder)).toEqual([NAME]);
 });
 
-test('what others keep in the folder is left alone, also where it ends as half a copy does', async () => {
+test('files of others in the folder are left alone, even with names like that of a partial copy', async () => {
   mkdirSync(folder, { recursive: true });
   const others = ['download.part', `${NAME}.part`, `${NAME}.0badcafe.part.bak`, 'notes.seg'];
   for (const name of others) writeFileSync(join(folder, name), 'mine');
@@ -109,14 +112,14 @@ test('what others keep in the folder is left alone, also where it ends as half a
   expect(readdirSync(folder).sort()).toEqual([...others, NAME].sort());
 });
 
-test('a file that is gone was moved before', async () => {
+test('a file that no longer exists counts as archived', async () => {
   renameSync(file, join(home, NAME));
   const to = DirectoryArchive.open(archive, 2);
   await taken(to);
   expect(to.problem).toBeNull();
 });
 
-test('another file of the same name is never overwritten, be it as long', async () => {
+test('another file of the same name is never overwritten, even if it has the same length', async () => {
   const to = DirectoryArchive.open(archive, 2);
   for (const content of ['entries', 'ENTRIES', 'others', 'ENTRIES']) {
     writeFileSync(file, content);
@@ -127,7 +130,7 @@ test('another file of the same name is never overwritten, be it as long', async 
   expect(found.map((name) => contentOf(folder, name))).toEqual(['ENTRIES', 'others', 'entries']);
 });
 
-test('what fails is tried again, and told meanwhile: the file stays, and no half of it appears', async () => {
+test('a failed move is reported and retried; meanwhile the file stays, and no partial copy appears', async () => {
   let isFull = true;
   const full: Rename = (from, to) =>
     isFull
@@ -145,7 +148,7 @@ test('what fails is tried again, and told meanwhile: the file stays, and no half
   expect([to.problem, contentOf(folder, NAME)]).toEqual([null, 'entries']);
 });
 
-test('one that hangs is told, and goes on', async () => {
+test('a move that hangs is reported, and can still finish', async () => {
   const hung: (() => void)[] = [];
   const hanging: Rename = async (from, place) => {
     await new Promise<void>((goOn) => hung.push(goOn));
@@ -163,7 +166,7 @@ test('one that hangs is told, and goes on', async () => {
   expect([to.problem, contentOf(folder, NAME)]).toEqual([null, 'entries']);
 });
 
-test('a directory that was taken away is made again', async () => {
+test('a removed archive directory is made again', async () => {
   const to = DirectoryArchive.open(archive, 2, { retryMs: 20 });
   await taken(to);
   rmSync(archive, { recursive: true });
@@ -198,7 +201,7 @@ describe('an archive that a node knows', () => {
   }
 
   test.each(['while the node runs', 'before its next start'])(
-    'is not mounted any more, %s: that is told, nothing goes below it, and all goes on when it is back',
+    'is unmounted %s: that is reported, nothing is written below it, and archiving resumes when it is back',
     async (when) => {
       let by = opened();
       await taken(by);
@@ -219,7 +222,7 @@ describe('an archive that a node knows', () => {
     },
   );
 
-  test('a person begins a new one by the command that the problem names', async () => {
+  test('can be replaced by a new one with the command that the problem names', async () => {
     archive = join(home, "new's", 'archive');
     const by = opened();
     await until(WITHIN_MS, 'a mark', () =>
@@ -233,7 +236,7 @@ describe('an archive that a node knows', () => {
     by.close();
   });
 
-  test('one of an earlier release, with its files, gets a mark; nodes share it, and another path is another archive', async () => {
+  test('gets a mark if an earlier release made it; nodes share the mark, and another path gets its own', async () => {
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, NAME), 'old');
     const by = opened();
@@ -254,7 +257,7 @@ describe('an archive that a node knows', () => {
   });
 });
 
-test('one that is closed tells of nothing any more', async () => {
+test('a closed archive reports neither the end nor the failure of a pending move', async () => {
   const tries: ((error: Error) => void)[] = [];
   const to = DirectoryArchive.open(archive, 2, { rename: () => new Promise((_, fail) => tries.push(fail)) });
   const done = jest.fn();
@@ -266,7 +269,7 @@ test('one that is closed tells of nothing any more', async () => {
   expect([to.problem, existsSync(file), done.mock.calls.length]).toEqual([null, true, 0]);
 });
 
-test('a directory where no files can be kept is refused at the start, by name', () => {
+test('a directory that cannot hold files is refused at the start, by name', () => {
   expect(refusalOf(file).message).toContain('it is no directory');
   expect(refusalOf(join(file, 'below')).message).toContain('ENOTDIR');
   const readOnly = join(home, 'read-only');

@@ -121,7 +121,7 @@ function expectArchived(disk: CrashingDisk, { files }: FakeArchive): void {
   expect([...archived].sort((one, other) => one - other)).toEqual(wanted);
 }
 
-test('what a trim forgets, and a log that begins anew, is archived when the identity is known, in whole closed segments', () => {
+test('segments that a trim or beginAt drops are archived whole and closed, once the identity is known', () => {
   const disk = new CrashingDisk();
   const archive = new FakeArchive(disk);
   live(openOn(disk, LIMITS, archive), disk, archive);
@@ -129,7 +129,7 @@ test('what a trim forgets, and a log that begins anew, is archived when the iden
   expect(archive.files.size).toBeGreaterThan(10);
 });
 
-test('a crash at any moment: archived as a whole, once or again the same', () => {
+test('after a crash at any moment, each trimmed segment is archived whole, and a repeated copy is identical', () => {
   const count = (): number => {
     let changes = 0;
     const disk = new CrashingDisk();
@@ -162,7 +162,7 @@ test('a crash at any moment: archived as a whole, once or again the same', () =>
   }
 });
 
-test('whoever only looks at a store leaves what waits for the archive where it is', () => {
+test('a store that is opened only for inspection keeps the segments that wait for the archive', () => {
   const disk = new CrashingDisk();
   const store = openOn(disk, LIMITS, new FakeArchive(disk));
   store.setMembership('voter');

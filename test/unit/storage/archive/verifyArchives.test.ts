@@ -113,7 +113,7 @@ test.each([
   expect(found.archived?.lastLog).toBeGreaterThan(100);
 });
 
-test('without archives from the floor on, as ever', async () => {
+test('without archives the log is checked from its floor on', async () => {
   const found = await verify(data);
   expect(found).toMatchObject({
     entries: ENTRIES - FLOOR,
@@ -123,7 +123,7 @@ test('without archives from the floor on, as ever', async () => {
   });
 });
 
-test('archives alone, and an archive that begins late', async () => {
+test('an archive is checked without a store, and from its own first entry if it begins late', async () => {
   const whole = await verify(folderOf(0));
   expect(whole).toMatchObject({ floor: { index: 0 }, archived: { files: filesOf(0).length } });
   expect(whole.archived?.lastLog).toBe(whole.entries - 1);
@@ -137,7 +137,7 @@ test('archives alone, and an archive that begins late', async () => {
   });
 });
 
-test('a file that still waits in the data directory counts, and stays there', async () => {
+test('a trimmed file that still waits in the data directory is checked, and stays there', async () => {
   const waiting = join(data, 'log', '00000000000000000001.seg');
   for (const file of filesOf(0).slice(1)) renameSync(file, join(data, 'log', file.slice(-24)));
   renameSync(fileOf(0, 0), waiting);
@@ -149,7 +149,7 @@ test('a file that still waits in the data directory counts, and stays there', as
   expect(readdirSync(join(data, 'log'))).toEqual(before);
 });
 
-test('what is missing is told, between which files, unless another node’s archive has it', async () => {
+test('missing entries are reported with the neighbouring files, unless another node’s archive has them', async () => {
   const [before, gone, after] = [fileOf(0, 2), fileOf(0, 3), fileOf(0, 4)];
   rmSync(gone);
   expect(await verify(data, archive)).toMatchObject({ entries: ENTRIES, headHash });
@@ -164,7 +164,7 @@ test('what is missing is told, between which files, unless another node’s arch
   expect((await refusal(verify(data, folderOf(0)))).code).toBe('DATA_DAMAGED');
 });
 
-test('a flipped bit anywhere in an archived file is told, with the file', async () => {
+test('a flipped bit anywhere in an archived file is reported with the file', async () => {
   const file = fileOf(0, 1);
   const content = readFileSync(file);
   const footerAt = content.lastIndexOf('{"first":');
@@ -190,7 +190,7 @@ test('a flipped bit anywhere in an archived file is told, with the file', async 
   }
 });
 
-test('a file that is cut, and one under another’s name', async () => {
+test('an archived file that is truncated, or has the name of another, is refused', async () => {
   const file = fileOf(0, 1);
   const content = readFileSync(file);
   writeFileSync(file, content.subarray(0, content.length >> 1));
@@ -199,7 +199,7 @@ test('a file that is cut, and one under another’s name', async () => {
   expect((await refusal(verify(data, folderOf(0)))).message).toContain('its footer is of');
 });
 
-test('an archive of another cluster is told by its folder, and by its hashes where it has none', async () => {
+test('an archive of another cluster is recognised by its folder, or else by its hashes', async () => {
   rmSync(join(archive, `cluster-${IDENTITY}`), { recursive: true });
   const byName = await refusal(verify(data, archive));
   expect(byName.code).toBe('DATA_FOREIGN');
@@ -210,7 +210,7 @@ test('an archive of another cluster is told by its folder, and by its hashes whe
   expect(error.message).toContain(data);
 });
 
-test('two files that hold other entries at the same position are named', async () => {
+test('two files with different entries at the same position are both named', async () => {
   const error = await refusal(verify(data, folderOf(0), folderOf(5, OTHER_IDENTITY)));
   expect(error.message).toMatch(
     /hold other entries at position 2: one of them is of another cluster, or altered/,
@@ -218,7 +218,7 @@ test('two files that hold other entries at the same position are named', async (
   for (const file of [fileOf(0, 0), folderOf(5, OTHER_IDENTITY)]) expect(error.message).toContain(file);
 });
 
-test('of an archive of two clusters, without data, one is to be named; two data directories are refused', async () => {
+test('an archive of two clusters without a data directory is refused, and so are two data directories', async () => {
   expect((await refusal(verify(archive))).code).toBe('DATA_FOREIGN');
   expect((await refusal(verify(data, join(base, 'node-1')))).message).toContain('both data directories');
 });

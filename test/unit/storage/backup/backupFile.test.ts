@@ -90,7 +90,7 @@ describe('a backup', () => {
       );
   });
 
-  test('of a trimmed log begins behind its floor', async () => {
+  test('of a trimmed log begins after its floor', async () => {
     const floor = pointOf(entries, 3);
     const head = await takeBackup(sourceOf(entries.slice(3), { floor }), path);
     expect(head).toMatchObject({ entries: entries.length - 3, logs: 5, floor });
@@ -113,7 +113,7 @@ describe('a backup', () => {
     expect(taken).toMatchObject({ floor: GENESIS, trimsTo: 2 });
   });
 
-  test('of a log that is trimmed while it is copied: refused, and no file is left', async () => {
+  test('of a log that is trimmed while it is copied is refused, and leaves no file', async () => {
     const source = sourceOf(entries);
     const read = (from: number): Promise<readonly Entry[]> =>
       from > 3 ? Promise.reject(new TrimmedError(6)) : source.read(from);
@@ -127,20 +127,20 @@ describe('a backup', () => {
   test.each([
     ['before its floor', 2],
     ['behind the first', 5],
-  ])('of a trimmed log whose node begins with the entry %s: refused', async (_name, from) => {
+  ])('of a trimmed log whose node begins with the entry %s is refused', async (_name, from) => {
     const floor = pointOf(entries, 3);
     const source = { ...sourceOf(entries, { floor }), read: () => Promise.resolve(entries.slice(from - 1)) };
     await expect(takeBackup(source, path)).rejects.toMatchObject({ code: 'INVARIANT' });
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  test('is for its owner alone, and leaves no other file', async () => {
+  test('is readable only by its owner, and leaves no other file', async () => {
     await takeBackup(sourceOf(entries), path);
     expect(statSync(path).mode & 0o777).toBe(0o600);
     expect(readdirSync(directory)).toEqual(['out']);
   });
 
-  test('ends where it was begun, however much is committed meanwhile', async () => {
+  test('ends at the entry that was committed when it began', async () => {
     await takeBackup(sourceOf(entries, { committed: 4 }), path);
     expect(readAll(path).pages.flat()).toEqual(entries.slice(0, 4));
   });
@@ -163,7 +163,7 @@ describe('a backup', () => {
     expect(readdirSync(directory)).toEqual(['out']);
   });
 
-  test('into a directory that is not there: named', async () => {
+  test('into a missing directory fails with FILE_FAILED', async () => {
     await expect(takeBackup(sourceOf(entries), join(directory, 'no', 'out'))).rejects.toMatchObject({
       code: 'FILE_FAILED',
       exitStatus: 11,
@@ -194,7 +194,7 @@ describe('a backup', () => {
 });
 
 describe('a damaged file', () => {
-  test('of a trimmed log, with any byte changed or cut at any length: refused', () => {
+  test('of a trimmed log, with any byte changed or cut at any length, is refused', () => {
     const floor = pointOf(entries, 3);
     const whole = sealed(encodeHead(headOf(entries, floor)), encodeEntries(entries.slice(3)));
     expect(refusal(whole)).toBeNull();
@@ -207,7 +207,7 @@ describe('a damaged file', () => {
     }
   });
 
-  test('cut at any length: named as cut', async () => {
+  test('cut at any length is reported as cut', async () => {
     const whole = await backupOf(entries);
     expect(refusal(whole)).toBeNull();
     for (let length = 0; length < whole.length; length++)
@@ -217,7 +217,7 @@ describe('a damaged file', () => {
       });
   });
 
-  test('with any byte changed: refused', async () => {
+  test('with any byte changed is refused', async () => {
     const whole = await backupOf(buildLog([empty(1), ...logs(2)]));
     for (let at = 0; at < whole.length; at++) {
       const changed = Buffer.from(whole);
@@ -226,7 +226,7 @@ describe('a damaged file', () => {
     }
   });
 
-  test('with anything cut, changed, put in or moved at any place: refused, by a BackupError', async () => {
+  test('with bytes cut, changed, inserted or moved anywhere is refused with a BackupError', async () => {
     const whole = await backupOf(entries);
     const place = fc.nat(whole.length - 1);
     const piece = fc.uint8Array({ minLength: 1, maxLength: 300 });
@@ -246,7 +246,7 @@ describe('a damaged file', () => {
     );
   });
 
-  test('with a length that no entry has: the position is named, and no such memory is taken', async () => {
+  test('with an impossible entry length is refused with the position, before that much is allocated', async () => {
     const whole = await backupOf(entries);
     for (const length of [0, ENTRY_BYTES_MIN - 1, ENTRY_BYTES_MAX + 1, 2 ** 32 - 1]) {
       const changed = Buffer.from(whole);
@@ -263,7 +263,7 @@ describe('a damaged file', () => {
     ['entries of another log', [...entries.slice(0, 3), ...buildLog(logs(9)).slice(3)], /position 4: /],
     ['an entry too few', entries.slice(0, -1), /position 9: an entry of|position 9: .*out of range|is cut/],
     ['an entry too many', [...entries, ...buildLog(logs(1, 3), entries.at(-1))], /checksum is wrong/],
-  ])('with %s, its checksum right: refused', (_name, given, message) => {
+  ])('with %s is refused even if its checksum is right', (_name, given, message) => {
     const log = given as Entry[];
     const bytes = sealed(encodeHead(headOf(entries)), encodeEntries(log));
     expect(refusal(bytes)?.message).toMatch(message);
@@ -278,25 +278,25 @@ describe('a damaged file', () => {
     ['a floor of another hash', { floor: { ...GENESIS, bytes: Buffer.alloc(32, 1) } }],
     ['a floor further on', { floor: pointOf(entries, 1) }],
     ['a floor with more logs than entries', { floor: { ...GENESIS, logNumber: 1 } }],
-  ])('that says in its beginning to have %s, its checksum right: refused', (_name, change) => {
+  ])('whose head claims %s is refused even if its checksum is right', (_name, change) => {
     const bytes = sealed(encodeHead({ ...headOf(entries), ...change }), encodeEntries(entries));
     expect(refusal(bytes)?.code).toBe('BACKUP_DAMAGED');
   });
 
-  test('with bytes after its end: refused', async () => {
+  test('with bytes after its end is refused', async () => {
     const whole = await backupOf(entries);
     expect(refusal(Buffer.concat([whole, Buffer.alloc(1)]))?.message).toContain(
       `bytes follow after its end at ${whole.length}`,
     );
   });
 
-  test('whose checksum alone is wrong: refused', async () => {
+  test('in which only the checksum is wrong is refused', async () => {
     const whole = await backupOf(entries);
     whole.fill(0, whole.length - CHECKSUM_BYTES);
     expect(refusal(whole)?.message).toMatch(/checksum is wrong/);
   });
 
-  test('of version 1 is read: a whole log', async () => {
+  test('of version 1 is read as an untrimmed log', async () => {
     const whole = await backupOf(entries);
     const begin = HEAD_BYTES - POINT_BYTES - IDENTITY_BYTES;
     const older = Buffer.from(whole.subarray(0, begin));
@@ -307,7 +307,7 @@ describe('a damaged file', () => {
     expect(read.pages.flat()).toEqual(entries);
   });
 
-  test('of another version, or none of a backup: named, with what to do', async () => {
+  test('of a later version, or that is no backup, is refused with advice', async () => {
     const later = (await backupOf(longLog)).subarray(0, -CHECKSUM_BYTES);
     later.writeUInt16BE(BACKUP_FORMAT + 1, 8);
     expect(refusal(sealed(later))).toMatchObject({
@@ -322,14 +322,14 @@ describe('a damaged file', () => {
     expect(refusal(Buffer.from('PK\x03\x04 a zip'))?.code).toBe('BACKUP_FOREIGN');
   });
 
-  test('that is none: named', () => {
+  test('that is missing, or is a directory, fails with FILE_FAILED', () => {
     expect(thrownBy(() => readAll(join(directory, 'none')))).toMatchObject({ code: 'FILE_FAILED' });
     mkdirSync(path);
     expect(thrownBy(() => readAll(path))).toMatchObject({ code: 'FILE_FAILED' });
   });
 });
 
-test('an entry stands after its length', () => {
+test('each encoded entry follows its length', () => {
   const [first] = entries;
   expect(encodeEntries(entries).readUInt32BE()).toBe(first?.bytes.length);
   expect(encodeEntries(entries).length).toBe(
@@ -337,7 +337,7 @@ test('an entry stands after its length', () => {
   );
 });
 
-test('tells after each page how much is copied', async () => {
+test('a backup reports its progress after each page', async () => {
   const told: number[][] = [];
   await takeBackup(sourceOf(entries, { pageSize: 3 }), path, (...progress) => told.push(progress));
   expect(told[0]).toEqual([3, entries.length]);

@@ -46,7 +46,7 @@ function damage(fromEnd: number): void {
   writeFileSync(file, bytes);
 }
 
-test('makes a voter of the new cluster that holds the whole log, committed, in a term not below its last', async () => {
+test('a restore makes a voter of the new cluster with the whole log committed, in a term not below the log’s last', async () => {
   expect(await restore()).toEqual(headOf(entries));
   const store = await DurableLogStore.open({ directory, ...OWNER });
   expect(store.membership).toBe('voter');
@@ -58,7 +58,7 @@ test('makes a voter of the new cluster that holds the whole log, committed, in a
   expect(readdirSync(join(data, 'nodes'))).toEqual(['node-0']);
 });
 
-test('of a cluster whose members have changed, brings the members that its cluster.json lists', async () => {
+test('a restore into a cluster whose members have changed saves the members of its cluster.json', async () => {
   const keys = ['ab', 'cd'].map((byte) => byte.repeat(65));
   const listed = keys.map((key, place) => ({
     number: 3 * place,
@@ -82,7 +82,7 @@ test('of a cluster whose members have changed, brings the members that its clust
   store.close();
 });
 
-describe('of a trimmed log', () => {
+describe('a restore of a trimmed log', () => {
   const floor = pointOf(entries, 20);
   const kept = entries.slice(20);
   beforeEach(async () => {
@@ -90,7 +90,7 @@ describe('of a trimmed log', () => {
     await takeBackup(sourceOf(kept, { pageSize: 40, floor }), file);
   });
 
-  test('brings the receipts of what was trimmed, so that a retried push is recognised', async () => {
+  test('keeps the receipts of the trimmed entries, so that a retried push is recognised', async () => {
     const receipts = Receipts.of(entries.slice(0, 25), GENESIS_HASH);
     const source = sourceOf(kept, { floor });
     const asked: number[] = [];
@@ -108,7 +108,7 @@ describe('of a trimmed log', () => {
     expect(asked).toEqual([1, 9, 17]);
   });
 
-  test('makes a store that begins behind the floor, all of it committed', async () => {
+  test('makes a store that begins after the floor, with all entries committed', async () => {
     expect(await restore()).toEqual(headOf(entries, floor));
     const store = await DurableLogStore.open({ directory, ...OWNER });
     expect(store.floor).toEqual(floor);
@@ -120,7 +120,7 @@ describe('of a trimmed log', () => {
     store.close();
   });
 
-  test('in more than one page too', async () => {
+  test('restores a log of more than one page', async () => {
     rmSync(file);
     const log = buildLog(logs(RESTORE_STEP_BYTES / VALUE_BYTES_MAX + 3, 7, VALUE_BYTES_MAX), floor);
     await takeBackup(sourceOf(log, { floor }), file);
@@ -138,7 +138,7 @@ describe('of a trimmed log', () => {
     store.close();
   });
 
-  test('names the same end to each member, that of a restore of the same log before it was trimmed too', async () => {
+  test('gives each member the same restored end as a restore of the log before its trim', async () => {
     const ends: unknown[] = [];
     for (const source of [sourceOf(kept, { floor }), sourceOf(kept, { floor }), sourceOf(entries)]) {
       rmSync(file);
@@ -153,14 +153,14 @@ describe('of a trimmed log', () => {
     expect(ends).toEqual([end, end, end]);
   });
 
-  test.each([1, 33, 3000])('damaged %i bytes before its end leaves nothing', async (fromEnd) => {
+  test.each([1, 33, 3000])('that is damaged %i bytes before its end leaves nothing', async (fromEnd) => {
     damage(fromEnd);
     await expect(restore()).rejects.toMatchObject({ code: 'BACKUP_DAMAGED' });
     expect(readdirSync(data)).not.toContain('nodes');
   });
 });
 
-test('of a long log takes what its log takes, and few journals', async () => {
+test('a restore of a long log writes segments, and at most eight journal files', async () => {
   rmSync(file);
   const log = buildLog(logs(40, 1, VALUE_BYTES_MAX));
   await takeBackup(sourceOf(log), file);
@@ -174,7 +174,7 @@ test('of a long log takes what its log takes, and few journals', async () => {
   store.close();
 });
 
-test('leaves the identity open until the node learns it, over restarts and other changes of the marker', async () => {
+test('a restored store has no identity until the node learns it, across restarts and other changes of the marker', async () => {
   await restore();
   const identity = '5a'.repeat(16);
   const end = { index: entries.length, origin: headOf(entries).headHash.slice(0, 16) };
@@ -197,14 +197,14 @@ test('leaves the identity open until the node learns it, over restarts and other
   ]);
 });
 
-test('tells how much is restored', async () => {
+test('a restore reports its progress', async () => {
   const told: number[][] = [];
   const onProgress = (...progress: number[]): number => told.push(progress);
   await restoreBackup({ file, directory, owner: OWNER, sameCluster: false, onProgress });
   expect(told.at(-1)).toEqual([entries.length, entries.length]);
 });
 
-test('into an empty directory', async () => {
+test('a restore into an empty directory succeeds', async () => {
   mkdirSync(directory, { recursive: true });
   await restore();
   const store = await DurableLogStore.open({ directory, ...OWNER });
@@ -212,23 +212,26 @@ test('into an empty directory', async () => {
   store.close();
 });
 
-test('the data are the node’s whose keys they were restored with, and no other’s', async () => {
+test('restored data are refused by a node of another cluster', async () => {
   await restore();
   const other = DurableLogStore.open({ directory, ...OWNER, clusterId: CLUSTER_ID });
   await expect(other).rejects.toMatchObject({ code: 'DATA_FOREIGN' });
 });
 
-test.each(['a node’s data', 'any file'])('refuses a directory with %s, and touches nothing', async (what) => {
-  mkdirSync(directory, { recursive: true });
-  if (what === 'any file') writeFileSync(join(directory, 'note'), 'precious');
-  else (await DurableLogStore.open({ directory, ...OWNER })).close();
-  const before = readdirSync(directory);
-  await expect(restore()).rejects.toMatchObject({ code: 'TARGET_EXISTS', exitStatus: 7 });
-  expect(readdirSync(directory)).toEqual(before);
-  expect(readdirSync(join(data, 'nodes'))).toEqual(['node-0']);
-});
+test.each(['a node’s data', 'any file'])(
+  'a restore refuses a directory with %s, and touches nothing',
+  async (what) => {
+    mkdirSync(directory, { recursive: true });
+    if (what === 'any file') writeFileSync(join(directory, 'note'), 'precious');
+    else (await DurableLogStore.open({ directory, ...OWNER })).close();
+    const before = readdirSync(directory);
+    await expect(restore()).rejects.toMatchObject({ code: 'TARGET_EXISTS', exitStatus: 7 });
+    expect(readdirSync(directory)).toEqual(before);
+    expect(readdirSync(join(data, 'nodes'))).toEqual(['node-0']);
+  },
+);
 
-test('refuses a directory that a node begins to use while it is restored', async () => {
+test('a restore refuses a directory that a node begins to use meanwhile', async () => {
   const restoring = restore();
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, 'journal-0'), '');
@@ -265,14 +268,14 @@ function leaveHalf(building: string): void {
   writeFileSync(join(building, 'data', 'journal-0'), 'half');
 }
 
-test('what a restore that was killed has left is replaced', async () => {
+test('the staging folder of a killed restore is replaced', async () => {
   leaveHalf(`${directory}.restoring`);
   rmSync(join(`${directory}.restoring`, 'lock-1-0123456789abcdef.sock.new'));
   await restore();
   expect(readdirSync(join(data, 'nodes'))).toEqual(['node-0']);
 });
 
-test('what a restore into a directory has left there is replaced, what it has moved included', async () => {
+test('leftovers of a killed restore inside the target are replaced, including the files that it had moved', async () => {
   leaveHalf(join(directory, 'restoring'));
   writeFileSync(join(directory, 'journal-0'), 'half');
   mkdirSync(join(directory, 'lost+found'));
@@ -283,7 +286,7 @@ test('what a restore into a directory has left there is replaced, what it has mo
 });
 
 test.each(['beside', 'inside'])(
-  'a folder of that name %s it that is not a restore’s is left alone',
+  'a foreign folder with the staging name %s the target is left alone',
   async (where) => {
     const building = where === 'beside' ? `${directory}.restoring` : join(directory, 'restoring');
     mkdirSync(building, { recursive: true });
@@ -296,7 +299,7 @@ test.each(['beside', 'inside'])(
   },
 );
 
-test.each(['a file', 'a link'])('%s where it builds is left alone', async (what) => {
+test.each(['a file', 'a link'])('%s with the name of the staging folder is left alone', async (what) => {
   mkdirSync(join(data, 'nodes'));
   if (what === 'a file') writeFileSync(`${directory}.restoring`, 'precious');
   else symlinkSync(data, `${directory}.restoring`);
@@ -304,7 +307,7 @@ test.each(['a file', 'a link'])('%s where it builds is left alone', async (what)
   expect(readdirSync(join(data, 'nodes'))).toEqual(['node-0.restoring']);
 });
 
-test('one that fails leaves an empty directory empty', async () => {
+test('a failed restore leaves an empty directory empty', async () => {
   mkdirSync(directory, { recursive: true });
   damage(1);
   await expect(restore()).rejects.toMatchObject({ code: 'BACKUP_DAMAGED' });
@@ -312,7 +315,7 @@ test('one that fails leaves an empty directory empty', async () => {
 });
 
 test.each(['missing', 'empty'])(
-  'of many restores into one %s directory one wins, and each other one says why',
+  'of many restores into one %s directory at most one succeeds, and the others say why not',
   async (what) => {
     if (what === 'empty') mkdirSync(directory, { recursive: true });
     leaveHalf(what === 'empty' ? join(directory, 'restoring') : `${directory}.restoring`);
@@ -330,14 +333,14 @@ test.each(['missing', 'empty'])(
   },
 );
 
-test('refuses the empty directory of a node that runs', async () => {
+test('a restore refuses the empty directory of a running node', async () => {
   const node = await DirectoryLock.acquire(makeEmpty(directory));
   await expect(restore()).rejects.toMatchObject({ code: 'DATA_LOCKED' });
   node.release();
   expect(readdirSync(directory)).toEqual([]);
 });
 
-test('into a long path without any temporary directory names TMPDIR, and leaves nothing', async () => {
+test('a restore into a long path without any temporary directory names TMPDIR, and leaves nothing', async () => {
   directory = join(data, 'd'.repeat(120));
   const mkdtemp = jest.spyOn(fs, 'mkdtempSync').mockImplementation(() => {
     throw Object.assign(new Error('no such directory'), { code: 'ENOENT' });
@@ -358,7 +361,7 @@ function makeEmpty(path: string): string {
   return path;
 }
 
-test('into the cluster that it was taken of: only when it is said that no old data will be used', async () => {
+test('a restore into the backup’s own cluster needs sameCluster', async () => {
   const owner = { ...OWNER, clusterId: CLUSTER_ID };
   await expect(restore({ owner })).rejects.toMatchObject({ code: 'SAME_CLUSTER', exitStatus: 10 });
   expect(readdirSync(data)).toEqual(['backup']);

@@ -45,7 +45,7 @@ test.each([
   ['a closed file', 'spares.close(spares.use(open))'],
   ['a file that the work closes itself', 'spares.use(() => closeSync(open()))'],
   ['a missing file', 'try { spares.use(() => openSync("/dev/null/missing")); } catch {}'],
-])('the descriptor of %s is set aside again', async (_file, work) => {
+])('the descriptor of %s is reserved again', async (_file, work) => {
   const counts = await withFree(8, `byOthers(); ${work}; return [byOthers().length, byStore().length]`);
   expect(counts).toEqual([0, 4]);
 });
@@ -85,7 +85,7 @@ test('a write without any descriptor names the limit, not the disk', () => {
   expect(writeFailed(error, 'data').message).toMatch(/^cannot write to data: .*ulimit -n/);
 });
 
-test('a later sync reports a folder that it cannot open to its callback', async () => {
+test('an asynchronous sync reports a folder that it cannot open to its callback', async () => {
   const disk = new DirectoryDisk(newDirectory());
   expect(await new Promise((done) => disk.syncNamesLater('', done))).toMatchObject({ code: 'ENOENT' });
 });

@@ -13,7 +13,7 @@ import { runs } from '../../../runs';
 import { newDirectory, open, filledDirectory, refusal } from '../durable/directories';
 
 describe('the lock', () => {
-  test('a second process is refused, and the first keeps its store', async () => {
+  test('refuses a second process, and the first keeps its store', async () => {
     const directory = newDirectory();
     const first = await open(directory);
     first.setMembership('voter');
@@ -46,7 +46,7 @@ describe('the lock', () => {
     expect(sockets(directory)).toEqual([]);
   });
 
-  test('of many that start at once never two get it', async () => {
+  test('is granted to at most one of many that start at once', async () => {
     const directory = newDirectory();
     for (let round = 0; round < runs(10, 3); round += 1) {
       const stores = await Promise.allSettled(Array.from({ length: 4 }, () => open(directory)));
@@ -74,7 +74,7 @@ describe('the lock', () => {
     store.close();
   });
 
-  test('an open that fails lets go of it', async () => {
+  test('is released by an open that fails', async () => {
     const directory = await filledDirectory();
     await refusal(open(directory, { ...OWNER, publicKey: 'other' }));
     (await open(directory)).close();
@@ -97,9 +97,13 @@ describe('a lock with the pid of a running process, whose probe fails', () => {
   }
 
   test.each([
-    ['with a full backlog, holds', Object.assign(new Error('full'), { code: 'EAGAIN' }), 'DATA_LOCKED'],
     [
-      'for want of TMPDIR, stays and tells that',
+      'with a full backlog, still counts as held',
+      Object.assign(new Error('full'), { code: 'EAGAIN' }),
+      'DATA_LOCKED',
+    ],
+    [
+      'for lack of TMPDIR, is kept and the cause is reported',
       new StartError('STORE_FAILED', 'set TMPDIR'),
       'STORE_FAILED',
     ],

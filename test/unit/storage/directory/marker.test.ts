@@ -51,7 +51,7 @@ describe('the marker', () => {
     (await open(directory, { ...OWNER, members })).close();
   });
 
-  test('of a cluster of its own is refused by the demo cluster, by its name', async () => {
+  test('of a user’s cluster is refused by a node of the demo cluster, with the cluster’s name', async () => {
     const directory = await filledDirectory();
     const { members, keys } = readConfig({ INDEX: '0' });
     const clusterId = clusterFingerprint(members.map(({ publicKey }) => publicKey));
@@ -67,7 +67,7 @@ describe('the marker', () => {
     { format: 3, ...OWNER, membership: 'rejoining' },
     { format: 4, ...OWNER, membership: 'voter', identity: null },
     { format: 4, ...OWNER, membership: 'voter', identity: '0123456789abcdef'.repeat(2) },
-  ])('of format $format is refused, with the way to keep its log', (content) => {
+  ])('of format $format is refused, with advice on how to keep its log', (content) => {
     const disk = new CrashingDisk();
     disk.replace('marker.json', Buffer.from(`${JSON.stringify(content, null, 2)}\n`));
     const { code, message } = thrownBy(() => readStoreOwner(disk));
@@ -84,7 +84,7 @@ describe('the marker', () => {
     await expectRefused(directory, 'DATA_DAMAGED', 'data.mdb is missing', `Keep ${directory}`);
   });
 
-  test('of format 5 is refused, with the way to keep its log', async () => {
+  test('of format 5 is refused, with advice on how to keep its log', async () => {
     const directory = await filledDirectory();
     writeFileSync(join(directory, 'marker.json'), signed({ format: 5, anything: 'else' }));
     await expectRefused(directory, 'DATA_FOREIGN', WAYS[5] ?? '?', 'run npm run backup -- FILE', 'restore');
@@ -116,7 +116,7 @@ describe('the marker', () => {
     store.close();
   });
 
-  test('is signed as this test does it', async () => {
+  test('has the checksum that this test computes', async () => {
     const directory = await filledDirectory();
     const text = readFileSync(join(directory, 'marker.json'), 'utf8');
     const content = JSON.parse(text) as Record<string, unknown>;

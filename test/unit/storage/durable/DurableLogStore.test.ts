@@ -34,7 +34,7 @@ logStoreSuite('DurableLogStore', () => {
 });
 
 describe('the directory', () => {
-  test('is made with those above it, for its owner alone', async () => {
+  test('is made with its parents, accessible only to its owner', async () => {
     const directory = join(newDirectory(), 'data', 'node.0');
     const store = await open(directory);
     store.setMembership('voter');
@@ -47,7 +47,7 @@ describe('the directory', () => {
     store.close();
   });
 
-  test('that cannot be made is named', async () => {
+  test('that cannot be made is named in the error', async () => {
     const file = newDirectory();
     writeFileSync(file, '');
     const error = await refusal(open(join(file, 'node-0')));
@@ -55,7 +55,7 @@ describe('the directory', () => {
     expect(error.message).toContain(file);
   });
 
-  test('a node that stopped before it had a marker starts anew', async () => {
+  test('of a node that stopped before it had a marker opens as empty', async () => {
     const directory = newDirectory();
     (await open(directory)).close();
     const store = await open(directory);
@@ -74,7 +74,7 @@ describe('the directory', () => {
     last.close();
   });
 
-  test('takes what its log takes, and few journals that are used again, over any number of starts', () => {
+  test('holds only the log’s segments and three reused journal files, after any number of starts', () => {
     const directory = newDirectory();
     mkdirSync(directory);
     let store = openSmall(new SteppedDisk(directory));
@@ -104,7 +104,7 @@ describe('the directory', () => {
   });
 });
 
-test('files of a trimmed beginning go beside the thread, without another write, and what is left at the next start', () => {
+test('loses trimmed segments in the background without another write, or else at the next start', () => {
   const limits = {
     JOURNAL_BYTES: 8192,
     JOURNAL_FILES_MAX: 4,
@@ -137,7 +137,7 @@ test('files of a trimmed beginning go beside the thread, without another write, 
   expect(isTrimmed(killed)).toBe(true);
 });
 
-test('what it takes of its disk is counted as it is written and forgotten, as the next start counts it', () => {
+test('has a fill that follows writes and trims, and equals that of the next start', () => {
   const disk = new CrashingDisk();
   const room = new StoreRoom(1_000_000);
   const openRoom = (on: CrashingDisk): DurableLogStore =>
@@ -162,14 +162,14 @@ test('what it takes of its disk is counted as it is written and forgotten, as th
   expect(store.fill).toBeCloseTo(trimmed, 2);
 });
 
-describe('against a store in memory', () => {
+describe('compared with a store in memory', () => {
   const change = fc.oneof(
     fc.record({ name: fc.constant('append' as const), sizes: fc.array(fc.integer({ min: 0, max: 9000 })) }),
     fc.record({ name: fc.constant('replace' as const), back: fc.integer({ min: 1, max: 30 }) }),
     fc.record({ name: fc.constantFrom('vote' as const, 'reopen' as const) }),
   );
 
-  test('any changes give the same log: what is cut in one journal, and over several', async () => {
+  test('any appends and truncations give the same log, within one journal file and across several', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(change, { minLength: 3, maxLength: 20 }), async (changes) => {
         const directory = newDirectory();
@@ -213,7 +213,7 @@ describe('a write that fails', () => {
   test.each([
     ['of a segment', JOURNAL_BYTES + 1_000_000],
     ['of a journal that it begins', JOURNAL_BYTES - SECTOR_BYTES],
-  ])('%s is the last: the store refuses all later calls, and keeps what it had', async (_, bytes) => {
+  ])('%s makes the store refuse all later calls, and keep its earlier content', async (_, bytes) => {
     const directory = newDirectory();
     const store = await open(directory);
     store.setMembership('voter');
@@ -232,7 +232,7 @@ describe('a write that fails', () => {
     }
   });
 
-  test('of the marker is one too', async () => {
+  test('of the marker makes the store refuse later calls too', async () => {
     const directory = newDirectory();
     const store = await open(directory);
     mkdirSync(join(directory, 'marker.json.new'));

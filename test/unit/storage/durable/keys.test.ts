@@ -61,7 +61,7 @@ function indexOf(file: string): { start: number; end: number } {
   return { start: (footer as { bytes: number }).bytes, end };
 }
 
-test('keys with the same hash are told from each other', () => {
+test('keys with the same hash are distinguished', () => {
   const hash = jest
     .spyOn(KeyHash.prototype, 'of')
     .mockImplementation((bytes, from, to) => (bytes.subarray(from, to).readUInt8(4) * 31) % 7);
@@ -78,14 +78,14 @@ test('keys with the same hash are told from each other', () => {
   }
 });
 
-test('an index takes 5 bytes a log, and 1 % more', () => {
+test('the key index takes 5 bytes a log, and at most 1 % more', () => {
   const file = join(base, 'log', segments(base)[0] ?? '');
   const { start, end } = indexOf(file);
   const logs = parseInt(segments(base)[1] ?? '', 10) - 1;
   expect((end - start) / logs).toBeLessThan(5.05);
 });
 
-test('a damaged index is told where it is read, and by a check, and nowhere else', () => {
+test('a damaged key index fails only the searches that read the damage, and checkKeys', () => {
   const directory = newDirectory();
   cpSync(base, directory, { recursive: true });
   const file = join(directory, 'log', segments(directory)[0] ?? '');
@@ -117,7 +117,7 @@ test('a damaged index is told where it is read, and by a check, and nowhere else
   store.close();
 });
 
-test('an index of other entries, whole as it is, is found by a check', () => {
+test('checkKeys finds an intact key index that belongs to other entries', () => {
   const store = open(base);
   const checked: number[] = [];
   for (let next: number | null = 1; next !== null; next = store.checkKeys(next)) checked.push(next);

@@ -51,7 +51,7 @@ function contentsOf(disk: CrashingDisk): [string, string][] {
   return disk.allNames().map((name) => [name, disk.bytesOf(name).toString('base64')]);
 }
 
-describe('a marker', () => {
+describe('a marker is refused as that of a later version', () => {
   function withMarker(change: object): CrashingDisk {
     const disk = usedDisk();
     const { checksum, ...content } = JSON.parse(disk.bytesOf(MARKER).toString()) as Record<string, unknown>;
@@ -107,11 +107,14 @@ describe('a journal', () => {
       .copy(into, 47);
   }
 
-  test.each([7, 255])('with a last record of the unknown kind %i is not torn', (kind) => {
-    expectLater(withRecord(kind, 'new'), JOURNAL);
-  });
+  test.each([7, 255])(
+    'with a last record of the unknown kind %i is refused as that of a later version, not as torn',
+    (kind) => {
+      expectLater(withRecord(kind, 'new'), JOURNAL);
+    },
+  );
 
-  test('with such a record that a crash has torn is as without it', () => {
+  test('with a torn record of an unknown kind is read without that record', () => {
     const disk = withRecord(7, 'new');
     const content = disk.bytesOf(JOURNAL);
     content[content.lastIndexOf('new')] = 0;
@@ -120,21 +123,21 @@ describe('a journal', () => {
     store.close();
   });
 
-  test('with a vote that says more', () => {
+  test('with unknown fields in a vote is refused as that of a later version', () => {
     expectLater(withRecord('hardState', '{"term":2,"votedFor":null,"more":1}'), JOURNAL);
     const needing = '{"term":2,"votedFor":null,"needs":"0.4.1"}';
     expectLater(withRecord('hardState', needing), JOURNAL, 'version 0.4.1');
     expectLater(withRecord('hardState', 'no JSON'), JOURNAL);
   });
 
-  test('with an entry of an unknown kind', () => {
+  test('with an entry of an unknown kind is refused as that of a later version', () => {
     const [, entry] = buildLog([empty(1), empty(1)]);
     if (entry === undefined) throw new Error('no entry');
     entry.bytes[0] = 3;
     expectLater(withRecord('append', encodeEntries([entry])), JOURNAL);
   });
 
-  test('whose beginning says more', () => {
+  test('with unknown fields in its opening is refused as that of a later version', () => {
     const disk = shortDisk();
     const content = disk.bytesOf(JOURNAL);
     const [opening] = recordsOf(content);
@@ -144,21 +147,24 @@ describe('a journal', () => {
     expectLater(disk, JOURNAL, 'version 0.3.0');
   });
 
-  test.each([LIMITS.JOURNAL_BYTES, 100, 100_000])('with a stamp, of %i bytes', (bytes) => {
-    for (const name of [JOURNAL, 'journal-2']) {
-      const disk = usedDisk();
-      const content = Buffer.alloc(bytes, 5);
-      content.write('mokkaNEW0.12.345');
-      disk.replace(name, content);
-      expectLater(disk, name, 'version 0.12.345');
-      content.write('mokkaNEW\0\0\0\0\0\0\0\0');
-      disk.replace(name, content);
-      expectLater(disk, name);
-    }
-  });
+  test.each([LIMITS.JOURNAL_BYTES, 100, 100_000])(
+    'of %i bytes with a version stamp is refused as that of a later version',
+    (bytes) => {
+      for (const name of [JOURNAL, 'journal-2']) {
+        const disk = usedDisk();
+        const content = Buffer.alloc(bytes, 5);
+        content.write('mokkaNEW0.12.345');
+        disk.replace(name, content);
+        expectLater(disk, name, 'version 0.12.345');
+        content.write('mokkaNEW\0\0\0\0\0\0\0\0');
+        disk.replace(name, content);
+        expectLater(disk, name);
+      }
+    },
+  );
 });
 
-describe('a closed segment', () => {
+describe('a closed segment is refused as that of a later version', () => {
   /** The content of a segment with more fields in its footer. */
   function withFooter(more: object): Buffer {
     const content = usedDisk().bytesOf(SEGMENT);

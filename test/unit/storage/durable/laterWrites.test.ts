@@ -17,7 +17,7 @@ async function appended() {
   return { directory, store };
 }
 
-test('the append does not wait for the segment', async () => {
+test('an append returns before its committed entries are written to a segment', async () => {
   const { directory, store } = await appended();
   const segment = join(directory, 'log', '00000000000000000001.seg');
   expect(statSync(segment, { throwIfNoEntry: false })?.size ?? 0).toBe(0);
@@ -26,7 +26,7 @@ test('the append does not wait for the segment', async () => {
   store.close();
 });
 
-test('a store that is closed before that has all entries', async () => {
+test('a store that is closed before the segment is written keeps all entries', async () => {
   const { directory, store } = await appended();
   store.close();
   await nextTurn();

@@ -8,7 +8,7 @@ function configOf(archive: string, dataDirectory: string): NodeConfig {
   return { ...readConfig({ INDEX: '0' }), archive, dataDirectory };
 }
 
-test('the archive is made before the store is, and is none of its directory', async () => {
+test('an archive inside the data directory is refused before the store is made, and one outside it is made', async () => {
   const directory = newDirectory();
   for (const archive of [directory, join(directory, 'log', 'old'), join(directory, '..archive')]) {
     const error = await refusal(openStore(configOf(archive, directory)));
@@ -23,7 +23,7 @@ test('the archive is made before the store is, and is none of its directory', as
   }
 });
 
-test('data stay those of the cluster and of the member’s number when other members have gone', async () => {
+test('data still belong to their cluster and member number after other members have left', async () => {
   const directory = newDirectory();
   const founded = { ...readConfig({ INDEX: '2' }), dataDirectory: directory };
   const store = await openStore(founded);

@@ -51,7 +51,7 @@ function segments(disk: CrashingDisk): number {
   return disk.names('log').length;
 }
 
-test('after trims, wherever they end, a store has the receipts of all that is forgotten; and after the next starts', () => {
+test('a store has the receipts of all trimmed entries, after any trim and after a restart', () => {
   const disk = FILLED.copy();
   let store = openOn(disk, LIMITS);
   expectReceipts(store);
@@ -79,7 +79,7 @@ test('a start that writes the receipts of a trim keeps those of earlier trims', 
   expectReceipts(openOn(killed, LIMITS));
 });
 
-test('the files of receipts count with what the store takes', () => {
+test('the size of the receipts matches that of their files, also after a restart', () => {
   const disk = FILLED.copy();
   const store = openOn(disk, LIMITS);
   const { receipts } = store;
@@ -94,7 +94,7 @@ test('the files of receipts count with what the store takes', () => {
   expect(openOn(disk.copy(), LIMITS).receipts.bytes).toBe(receipts.bytes);
 });
 
-test('a crash at any change of a trim leaves the receipts, in the segments or in their file', () => {
+test('a crash at any step of a trim keeps the receipts, in the segments or in their file', () => {
   for (let changes = 0, isOver = false; !isOver; changes++) {
     const disk = FILLED.copy();
     const store = openOn(disk, LIMITS);
@@ -118,7 +118,7 @@ test('a crash at any change of a trim leaves the receipts, in the segments or in
   }
 });
 
-describe('where one change of the disk fails, and those after it do not, the receipts are there at the next start', () => {
+describe('the receipts are there at the next start when one disk operation fails', () => {
   /** Does something with a disk again and again, each time with another change or sync that fails, until none does. */
   function failingOnce(from: CrashingDisk, work: (disk: CrashingDisk) => void): void {
     for (let failing = 0, isOver = false; !isOver; failing++) {
@@ -137,14 +137,14 @@ describe('where one change of the disk fails, and those after it do not, the rec
     }
   }
 
-  test('of a trim', () => {
+  test('during a trim', () => {
     failingOnce(FILLED, (disk) => {
       openOn(disk, LIMITS).trimTo(at(20));
       disk.endLater();
     });
   });
 
-  test('of a start that ends a trim', () => {
+  test('during a start that completes a trim', () => {
     const trimmed = FILLED.copy();
     openOn(trimmed, LIMITS).trimTo(at(20));
     failingOnce(trimmed, (disk) => {
@@ -154,7 +154,7 @@ describe('where one change of the disk fails, and those after it do not, the rec
   });
 });
 
-test('what a trim forgets stays until its receipts are on disk, also while an earlier trim’s files are removed', () => {
+test('trimmed segments stay until their receipts are on disk, even while those of an earlier trim are removed', () => {
   const disk = FILLED.copy();
   const store = openOn(disk, LIMITS);
   const begun: (() => void)[] = [];
@@ -176,7 +176,7 @@ test('what a trim forgets stays until its receipts are on disk, also while an ea
   expect(segments(disk)).toBeLessThan(segments(FILLED) / 2);
 });
 
-test('receipts count in the order of their trims, whichever are on disk first', () => {
+test('receipts take effect in the order of their trims, whichever reach the disk first', () => {
   const disk = FILLED.copy();
   const store = openOn(disk, LIMITS);
   const begun: (() => void)[] = [];
@@ -192,7 +192,7 @@ test('receipts count in the order of their trims, whichever are on disk first', 
   expect(segments(disk)).toBeLessThan(segments(FILLED) / 2);
 });
 
-test('on a full disk a trim frees its room all the same; the receipts are written when there is some', () => {
+test('on a full disk a trim still frees space, and its receipts are written when there is room', () => {
   const disk = FILLED.copy();
   const store = openOn(disk, LIMITS);
   const before = segments(disk);
@@ -207,7 +207,7 @@ test('on a full disk a trim frees its room all the same; the receipts are writte
   expectReceipts(openOn(disk.copy(), LIMITS));
 });
 
-test('receipts that are written late do not end the removal of what a full disk forgets', () => {
+test('writing receipts late does not stop the removal of segments that were trimmed on a full disk', () => {
   const disk = FILLED.copy();
   const store = openOn(disk, LIMITS);
   disk.isFull = () => true;
@@ -219,7 +219,7 @@ test('receipts that are written late do not end the removal of what a full disk 
   expectReceipts(openOn(disk.copy(), LIMITS));
 });
 
-test('without room no receipts are written before a trim, or a new beginning, has freed some', () => {
+test('without room, no receipts are written until a trim or beginAt has freed some', () => {
   const begun = buildLog(logs(2, 2, 10), at(40));
   const frees: readonly ((store: DurableLogStore) => void)[] = [
     (store) => store.trimTo(at(30)),
@@ -244,7 +244,7 @@ test('without room no receipts are written before a trim, or a new beginning, ha
   }
 });
 
-test('a log that begins anew has the receipts that came with it', () => {
+test('after beginAt a store has the receipts that were passed to it', () => {
   const disk = FILLED.copy();
   const store = openOn(disk, LIMITS);
   const later = buildLog(logs(20, 2, 10), at(40));
@@ -263,7 +263,7 @@ test('a log that begins anew has the receipts that came with it', () => {
   }
 });
 
-test('receipts that were collected for an earlier trim are dropped when the log begins anew', () => {
+test('beginAt drops the receipts that were collected for an earlier trim', () => {
   const disk = FILLED.copy();
   const store = openOn(disk, LIMITS);
   const later = buildLog(logs(40, 2, 700), at(40));
@@ -297,7 +297,7 @@ test('a leader’s receipts replace those of a trim that are still being written
   expect(openOn(disk.copy(), LIMITS).receipts.read(1, Infinity).bytes).toEqual(receipts.bytes);
 });
 
-test('where an earlier release has trimmed, receipts begin with the second entry that is left', () => {
+test('after a trim by an earlier release, receipts begin with the second remaining entry', () => {
   const disk = FILLED.copy();
   const store = openOn(disk, LIMITS);
   store.trimTo(at(20));
@@ -308,7 +308,7 @@ test('where an earlier release has trimmed, receipts begin with the second entry
   expectReceipts(openOn(disk, LIMITS), Math.min(first + 1, 21));
 });
 
-test('a flipped bit in a file of receipts is told, with the file', () => {
+test('a flipped bit in a file of receipts is reported with the file', () => {
   const disk = FILLED.copy();
   const store = openOn(disk, LIMITS);
   store.trimTo(at(20));

@@ -13,7 +13,7 @@ const LIMITS = {
 };
 const LOG = buildLog(logs(40, 1, 900));
 
-test('whatever was written while one was under way counts from the next one on', () => {
+test('entries written during a sync of segments survive a power failure before the next sync', () => {
   // How many appends come between two syncs that end.
   for (const between of [3, 8, 13, 20]) {
     const disk = new CrashingDisk();

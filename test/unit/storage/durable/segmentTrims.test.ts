@@ -50,7 +50,7 @@ function expectLog(store: DurableLogStore, floor: number): void {
 
 const FLOORS = LOG.slice(0, -1).map(({ index }) => index);
 
-test('a file goes with its last entry, and no sooner: at once, or at the next start', () => {
+test('a segment is removed only when its last entry is trimmed: at once, or at the next start', () => {
   const all = firsts(filled().disk);
   expect(all.length).toBeGreaterThan(6);
   for (const floor of FLOORS) {
@@ -79,7 +79,7 @@ test('a file goes with its last entry, and no sooner: at once, or at the next st
   }
 });
 
-test('of a log that begins anew every file goes', () => {
+test('beginAt removes every segment', () => {
   for (const floor of [41, 60]) {
     const { disk, store } = filled();
     const longer = buildLog(logs(floor + 30 - 40, 1, 700), LOG.at(-1));
@@ -106,7 +106,7 @@ test('of a log that begins anew every file goes', () => {
   }
 });
 
-test('no file goes before the trim is on disk, however fast files are removed', () => {
+test('no segment is removed before the trim is on disk, however fast files are removed', () => {
   const { disk, store } = filled();
   const all = firsts(disk);
   const at = store.entryAt(20);

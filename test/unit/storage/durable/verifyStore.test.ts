@@ -23,7 +23,7 @@ beforeEach(async () => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-test('a whole log is read from its first entry on', async () => {
+test('an untrimmed log is checked from its first entry on', async () => {
   const told: VerifyProgress[] = [];
   const found = await verifyStore([directory], (progress) => told.push(progress));
   expect(found).toMatchObject({ entries: 61, logs: 60, headHash, bytes: bytesOf(entries) });
@@ -31,7 +31,7 @@ test('a whole log is read from its first entry on', async () => {
   expect(told.at(-1)).toEqual({ read: 61, entries: 61, bytes: found.bytes });
 });
 
-test('a trimmed log is read from its floor on, and what is told is of what is left', async () => {
+test('a trimmed log is checked from its floor on, and only the remaining entries are counted', async () => {
   const store = await DurableLogStore.open({ directory, ...OWNER });
   const floor = store.entryAt(41);
   if (floor === null) throw new Error('no entry 41');

@@ -71,7 +71,7 @@ const anywhere = (name: string): string[] => [name, `format-3/${name}`, 'marker.
 /** Where release 0.1.0 can go on with them. */
 const together = (name: string): string[] => [`format-3/${name}`];
 
-test('after a crash at any moment the next start has the whole log, and the earlier files are there', async () => {
+test('after a crash at any moment of a conversion, the next start has the whole log, and the earlier files are kept', async () => {
   const expected = await answersOf(before.copy());
   const random = new Random(1, 'conversion');
   // Each change takes ten starts. So a quick run leaves out most of those before the new store takes the earlier one's place.

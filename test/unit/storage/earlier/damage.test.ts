@@ -35,36 +35,40 @@ test.each([
   { name: 'format-3-stopped', node: 0 },
   { name: 'three-killed', node: 1 },
   { name: 'format-4-killed', node: 0 },
-])('one flipped bit in the files of $name', ({ name, node }) => {
-  const disk = onDisk(sample(name, node));
-  const whole = headOf(disk);
-  const journal = disk.bytesOf('journal');
-  const lastAt = lastRecordAt(journal);
-  // Damage to the last record looks as if a crash had torn it. These formats cannot distinguish the two, and leave it out.
-  const torn = disk.copy();
-  torn.bytesOf('journal').fill(0, lastAt);
-  const withoutLast = headOf(torn);
-  const wrong: string[] = [];
-  const seen = new Set<string>();
-  const stride = runs(61, 3301);
-  for (const file of ['data.mdb', 'journal']) {
-    // The rest of the journal is not in use.
-    const bytes = disk.bytesOf(file).subarray(0, file === 'journal' ? lastAt + 4 * SECTOR_BYTES : Infinity);
-    for (let at = 5; at < bytes.length; at += stride) {
-      const kept = bytes[at] ?? 0;
-      bytes[at] = kept ^ (1 << (at % 8));
-      const outcome = outcomeOf(disk);
-      bytes[at] = kept;
-      seen.add(outcome);
-      const isTorn = file === 'journal' && at >= lastAt && outcome === withoutLast;
-      if (outcome !== whole && outcome !== 'DATA_DAMAGED' && !isTorn) wrong.push(`${file} ${at}: ${outcome}`);
+])(
+  'a flipped bit in the files of $name is reported, harmless, or read as a torn last record',
+  ({ name, node }) => {
+    const disk = onDisk(sample(name, node));
+    const whole = headOf(disk);
+    const journal = disk.bytesOf('journal');
+    const lastAt = lastRecordAt(journal);
+    // Damage to the last record looks as if a crash had torn it. These formats cannot distinguish the two, and leave it out.
+    const torn = disk.copy();
+    torn.bytesOf('journal').fill(0, lastAt);
+    const withoutLast = headOf(torn);
+    const wrong: string[] = [];
+    const seen = new Set<string>();
+    const stride = runs(61, 3301);
+    for (const file of ['data.mdb', 'journal']) {
+      // The rest of the journal is not in use.
+      const bytes = disk.bytesOf(file).subarray(0, file === 'journal' ? lastAt + 4 * SECTOR_BYTES : Infinity);
+      for (let at = 5; at < bytes.length; at += stride) {
+        const kept = bytes[at] ?? 0;
+        bytes[at] = kept ^ (1 << (at % 8));
+        const outcome = outcomeOf(disk);
+        bytes[at] = kept;
+        seen.add(outcome);
+        const isTorn = file === 'journal' && at >= lastAt && outcome === withoutLast;
+        if (outcome !== whole && outcome !== 'DATA_DAMAGED' && !isTorn)
+          wrong.push(`${file} ${at}: ${outcome}`);
+      }
     }
-  }
-  expect(wrong).toEqual([]);
-  expect(seen).toContain('DATA_DAMAGED');
-});
+    expect(wrong).toEqual([]);
+    expect(seen).toContain('DATA_DAMAGED');
+  },
+);
 
-test('one wrong byte of the state that decides which appends count', () => {
+test('a wrong digit in the state that selects the valid appends is reported or harmless', () => {
   const disk = onDisk(sample('three-killed', 1));
   const whole = headOf(disk);
   const data = disk.bytesOf('data.mdb');
@@ -88,7 +92,7 @@ test('one wrong byte of the state that decides which appends count', () => {
   expect([...seen].sort()).toEqual([whole, 'DATA_DAMAGED'].sort());
 });
 
-test('a state whose term is below that of its log', () => {
+test('a state whose term is below that of its log is damage', () => {
   const disk = onDisk(sample('format-3-replaced'));
   const data = disk.bytesOf('data.mdb');
   const term = Buffer.from('"term":3');
@@ -105,33 +109,33 @@ test.each([
   ['the journal is cut', 'journal', (bytes: Buffer) => bytes.subarray(0, 20_000)],
   ['the marker is empty', 'marker.json', () => Buffer.alloc(0)],
   ['the marker is cut', 'marker.json', (bytes: Buffer) => bytes.subarray(0, 100)],
-])('%s', (_, name, change) => {
+])('%s: reported as damage', (_, name, change) => {
   const disk = onDisk(sample('three-killed', 1));
   disk.replace(name, change(disk.bytesOf(name)));
   expect(outcomeOf(disk)).toBe('DATA_DAMAGED');
 });
 
-test('a journal of another member, or of another time, is damage where it lacks what LMDB does not hold', () => {
+test('a journal of another member is damage when it lacks entries that LMDB does not hold', () => {
   const disk = onDisk(sample('three-killed', 1));
   const other = onDisk(sample('three-killed', 2));
   disk.replace('journal', other.bytesOf('journal'));
   expect(outcomeOf(disk)).toBe('DATA_DAMAGED');
 });
 
-test.each(['format-3-stopped', 'format-4-killed'])('the marker of %s is missing', (name) => {
+test.each(['format-3-stopped', 'format-4-killed'])('a missing marker of %s is damage', (name) => {
   const disk = onDisk(sample(name));
   disk.replace('marker.json', null);
   expect(outcomeOf(disk)).toBe('DATA_DAMAGED');
 });
 
-test.each([null, Buffer.alloc(0)])('of a copy that ended early only the journal is there', (data) => {
+test.each([null, Buffer.alloc(0)])('an incomplete copy with only the journal is damage', (data) => {
   const disk = onDisk(sample('three-killed', 1));
   for (const name of ['marker.json', 'data.mdb-lock']) disk.replace(name, null);
   disk.replace('data.mdb', data);
   expect(outcomeOf(disk)).toBe('DATA_DAMAGED');
 });
 
-test('a node that never met the other members left no log', () => {
+test('the directory of a node that never met the other members has no store to convert', () => {
   const disk = onDisk(sample('format-3-new'));
   expect(disk.allNames()).toEqual(['data.mdb', 'data.mdb-lock', 'journal']);
   expect(findEarlierStore(disk)).toBeNull();

@@ -61,7 +61,7 @@ test.each([
   }
 });
 
-describe('behind the last record of a log with 328 entries, 320 of them committed,', () => {
+describe('after the last record of a log with 328 entries, 320 of them committed,', () => {
   const before = onDisk(sample('three-killed', 1));
   const { entries } = read(before);
   const journal = before.bytesOf('journal');
@@ -74,7 +74,7 @@ describe('behind the last record of a log with 328 entries, 320 of them committe
     return disk;
   }
 
-  test('a next one counts', () => {
+  test('a valid next record is applied', () => {
     expect(read(withRecord(next, 1, 0, 328)).commitIndex).toBe(328);
     expect(read(withRecord(next, 321, 325, 322))).toEqual({
       entries: entries.slice(0, 325),
@@ -85,7 +85,7 @@ describe('behind the last record of a log with 328 entries, 320 of them committe
   test.each([
     ['an earlier generation', { ...next, generation: Buffer.alloc(16, 1) }],
     ['another number', { ...next, number: next.number + 1 }],
-  ])('one of %s does not count', (_, place) => {
+  ])('a record of %s is ignored', (_, place) => {
     expect(read(withRecord(place, 1, 0, 328))).toEqual({ entries, commitIndex: 320 });
   });
 
@@ -93,7 +93,7 @@ describe('behind the last record of a log with 328 entries, 320 of them committe
     ['replaces what is committed', 320, 328, 320],
     ['takes back a commit', 321, 328, 319],
     ['commits what is not there', 321, 328, 329],
-  ])('one that %s is damage', (_, from, to, commitIndex) => {
+  ])('a record that %s is damage', (_, from, to, commitIndex) => {
     expect(() => read(withRecord(next, from, to, commitIndex))).toThrow('does not fit the entries before it');
   });
 });

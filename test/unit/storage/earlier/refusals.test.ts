@@ -37,7 +37,7 @@ async function expectRefused(
   expect(filesIn(directory)).toEqual(before);
 }
 
-test('of another node or cluster', async () => {
+test('an earlier store of another node or cluster is refused, and not changed', async () => {
   const directory = sample('format-3-stopped');
   const owner = ownerOf(directory);
   for (const other of [{ clusterId: 'c1'.repeat(32) }, { publicKey: 'ab'.repeat(65) }]) {
@@ -47,7 +47,7 @@ test('of another node or cluster', async () => {
   }
 });
 
-test('by a check', async () => {
+test('verify refuses an earlier store, and does not change it', async () => {
   const directory = sample('format-3-stopped');
   const check = (): Promise<unknown> => verifyStore([directory], () => undefined);
   await expectRefused(
@@ -58,14 +58,14 @@ test('by a check', async () => {
   );
 });
 
-test('by a restore', async () => {
+test('a restore refuses a directory with an earlier store, and does not change it', async () => {
   const directory = sample('format-3-stopped');
   const file = resolve(__dirname, '../../../released/b2553cb/whole.backup');
   const options = { file, directory, owner: ownerOf(directory), sameCluster: false };
   await expectRefused(directory, () => restoreBackup(options), 'TARGET_EXISTS');
 });
 
-test('beside a log of this version, as when the earlier files were put back', async () => {
+test('an earlier store next to a log of this version is refused, and converted once that log is removed', async () => {
   const directory = sample('format-3-stopped');
   const owner = ownerOf(directory);
   const open = (): Promise<DurableLogStore> => DurableLogStore.open({ directory, ...owner });
@@ -90,7 +90,7 @@ test('beside a log of this version, as when the earlier files were put back', as
   expect(filesIn(join(directory, 'format-3-2'))).toEqual(first);
 });
 
-test('with a damaged entry in the middle', async () => {
+test('an earlier store with a damaged entry in the middle is refused, and not changed', async () => {
   const directory = sample('format-3-killed', 1);
   const data = join(directory, 'data.mdb');
   const bytes = readFileSync(data);
@@ -102,7 +102,7 @@ test('with a damaged entry in the middle', async () => {
   expect(filesIn(join(directory, 'log'))).toEqual({});
 });
 
-describe('on a disk without room for both logs', () => {
+describe('a conversion on a disk without room for both logs fails, and succeeds later', () => {
   const directory = sample('format-3-stopped');
   const owner = ownerOf(directory);
 
@@ -141,7 +141,7 @@ describe('on a disk without room for both logs', () => {
 test.each([
   ['has lost its last log', 99],
   ['has another log', 101],
-])('whose new store %s when it is read back', async (_, count) => {
+])('a conversion is undone when the new store %s on being read back', async (_, count) => {
   const directory = sample('format-3-stopped');
   const owner = ownerOf(directory);
   const disk = onDisk(directory);
@@ -159,7 +159,7 @@ test.each([
   expect(names.filter((name) => !disk.bytesOf(name).equals(before.bytesOf(name)))).toEqual([]);
 });
 
-test('a member that rejoins goes on to', async () => {
+test('a rejoining member is still rejoining after the conversion', async () => {
   const directory = sample('format-3-stopped');
   const marker = join(directory, 'marker.json');
   writeFileSync(marker, readFileSync(marker, 'utf8').replace('voter', 'rejoining'));

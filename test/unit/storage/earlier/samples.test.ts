@@ -50,40 +50,43 @@ test.each([
     hardState: { term: 1, votedFor: SINGLE },
     hash: '20d29156a258b45528f546b455635eaedbbc3894f345a1409d5e2d0f0b53f48e',
   },
-])('$name', async ({ name, node = 0, format, entries, logs, commitIndex, hardState, hash }) => {
-  const directory = sample(name, node);
-  const owner = ownerOf(directory);
-  const before = filesIn(directory);
-  const told: Conversion[] = [];
-  const steps: ConversionProgress[] = [];
-  const conversion = {
-    onProgress: (progress: ConversionProgress) => steps.push(progress),
-    onConverted: (done: Conversion) => told.push(done),
-  };
-  const store = await DurableLogStore.open({ directory, ...owner, conversion });
-  const { last, membership } = store;
-  expect(last === null ? null : entryHashHex(last)).toBe(hash);
-  expect([last?.index, last?.logNumber]).toEqual([entries, logs]);
-  // Fields alone: a difference of whole stores takes gigabytes to print.
-  expect([store.commitIndex, store.hardState, membership]).toEqual([commitIndex, hardState, 'voter']);
-  // It is read from its first entry on, which checks that each follows on the one before.
-  expect(store.read(1, Infinity, Infinity)).toHaveLength(entries);
-  store.close();
+])(
+  '$name is converted once, with its whole log and state, and its files are kept',
+  async ({ name, node = 0, format, entries, logs, commitIndex, hardState, hash }) => {
+    const directory = sample(name, node);
+    const owner = ownerOf(directory);
+    const before = filesIn(directory);
+    const told: Conversion[] = [];
+    const steps: ConversionProgress[] = [];
+    const conversion = {
+      onProgress: (progress: ConversionProgress) => steps.push(progress),
+      onConverted: (done: Conversion) => told.push(done),
+    };
+    const store = await DurableLogStore.open({ directory, ...owner, conversion });
+    const { last, membership } = store;
+    expect(last === null ? null : entryHashHex(last)).toBe(hash);
+    expect([last?.index, last?.logNumber]).toEqual([entries, logs]);
+    // Fields alone: a difference of whole stores takes gigabytes to print.
+    expect([store.commitIndex, store.hardState, membership]).toEqual([commitIndex, hardState, 'voter']);
+    // It is read from its first entry on, which checks that each follows on the one before.
+    expect(store.read(1, Infinity, Infinity)).toHaveLength(entries);
+    store.close();
 
-  const kept = join(directory, `format-${format}`);
-  expect(told).toEqual([{ directory, format, logs, kept }]);
-  expect(filesIn(kept)).toEqual(before);
-  expect(steps.at(-1)).toEqual({ directory, format, step: 'check', done: entries, entries });
+    const kept = join(directory, `format-${format}`);
+    expect(told).toEqual([{ directory, format, logs, kept }]);
+    expect(filesIn(kept)).toEqual(before);
+    expect(steps.at(-1)).toEqual({ directory, format, step: 'check', done: entries, entries });
 
-  // Once is enough.
-  const again = await DurableLogStore.open({ directory, ...owner, conversion });
-  expect(again.last?.index).toBe(entries);
-  again.close();
-  expect(told).toHaveLength(1);
-});
+    // Once is enough.
+    const again = await DurableLogStore.open({ directory, ...owner, conversion });
+    expect(again.last?.index).toBe(entries);
+    again.close();
+    expect(told).toHaveLength(1);
+  },
+);
 
 test.each(['format-3-stopped', 'format-4-killed'])(
-  'each log of %s is as its node returned it',
+  'each converted log of %s equals what its node returned',
   async (name) => {
     const directory = sample(name);
     const store = await DurableLogStore.open({ directory, ...ownerOf(directory) });
@@ -94,7 +97,7 @@ test.each(['format-3-stopped', 'format-4-killed'])(
 );
 
 // Members may be converted by different releases, so each release derives this same identity.
-test('three members are of one cluster, however their logs end', async () => {
+test('three converted members get the same identity, however their logs end', async () => {
   const found = [];
   for (const node of [0, 1, 2]) {
     const directory = sample('three-killed', node);
@@ -121,7 +124,7 @@ test('a cluster of format 4 keeps its identity', async () => {
 test.each([
   ['a file', (path: string) => writeFileSync(path, 'notes')],
   ['a link that leads nowhere', (path: string) => symlinkSync('/nowhere', path)],
-])('%s has the name of the folder for the earlier files', async (_, make) => {
+])('when %s has the name of the folder for the earlier files, a numbered folder is used', async (_, make) => {
   const directory = sample('format-3-stopped');
   const owner = ownerOf(directory);
   const before = filesIn(directory);

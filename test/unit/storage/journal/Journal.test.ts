@@ -65,7 +65,7 @@ const sizes = fc.array(fc.tuple(fc.integer({ min: 0, max: 4 }), fc.integer({ min
   maxLength: 4,
 });
 
-test('whatever part of the last record a crash left on disk, it is read whole or not at all', () => {
+test('the last record is read whole or not at all, whichever of its sectors a crash left on disk', () => {
   fc.assert(
     fc.property(sizes, fc.infiniteStream(fc.boolean()), (each, coin) => {
       const disk = new CrashingDisk();
@@ -99,7 +99,7 @@ test('whatever part of the last record a crash left on disk, it is read whole or
   );
 });
 
-test('the last record is damaged, not torn, where anything was written behind it', () => {
+test('a broken last record is damage, not a torn write, once it is sealed', () => {
   const disk = new CrashingDisk();
   const journal = begun(disk);
   journal.append(buildLog(logs(2, 1, 300)), STATE);
@@ -126,7 +126,7 @@ test('the last record is damaged, not torn, where anything was written behind it
   expect(length).toBe(LIMITS.JOURNAL_BYTES);
 });
 
-test('what a use of the file before has left is read by nobody', () => {
+test('records from an earlier use of a journal file are never read', () => {
   const disk = new CrashingDisk();
   const journal = begun(disk);
   const first = buildLog(logs(6, 1, 500));
@@ -142,7 +142,7 @@ test('what a use of the file before has left is read by nobody', () => {
   expect(disk.names('')).toEqual(['journal-0', 'journal-1', 'journal-2']);
 });
 
-test('takes as many records as fit, and leaves room for a vote', () => {
+test('a generation takes as many records as fit, and keeps space for a vote', () => {
   const disk = new CrashingDisk();
   const journal = begun(disk);
   let last: Entry | null = null;
@@ -161,7 +161,7 @@ test('takes as many records as fit, and leaves room for a vote', () => {
   expect(disk.names('')).toEqual(['journal-0', 'journal-1', 'journal-2']);
 });
 
-test('of votes alone goes on for ever in three files', () => {
+test('a journal with only votes never needs more than three files', () => {
   const disk = new CrashingDisk();
   const journal = begun(disk);
   for (let term = 2; term <= 200; term++) {
@@ -171,7 +171,7 @@ test('of votes alone goes on for ever in three files', () => {
   expect(disk.names('')).toEqual(['journal-0', 'journal-1', 'journal-2']);
 });
 
-test('keeps each generation that is needed, and removes the files that are not', () => {
+test('a journal keeps each needed generation, and removes the other files', () => {
   const disk = new CrashingDisk();
   const journal = begun(disk);
   const log = buildLog(logs(30, 1, 1000));
@@ -198,7 +198,7 @@ test('keeps each generation that is needed, and removes the files that are not',
   expect(disk.names('')).toHaveLength(3);
 });
 
-test('a generation of another journal, or none, in the place of one is damage', () => {
+test('a generation replaced by zeros, or by one of another journal, is damage', () => {
   const [disk, other] = [new CrashingDisk(), new CrashingDisk()];
   for (const each of [disk, other]) {
     const journal = begun(each);
@@ -216,7 +216,7 @@ test('a generation of another journal, or none, in the place of one is damage', 
     }
 });
 
-test('generations whose entries a later record cut are needed no more', () => {
+test('generations whose entries a later record has replaced are no longer needed', () => {
   const disk = new CrashingDisk();
   const journal = begun(disk);
   const files = (): number => disk.names('').filter((name) => name.startsWith('journal-')).length;
@@ -239,7 +239,7 @@ test('generations whose entries a later record cut are needed no more', () => {
   expect(readAnew(disk)).toEqual({ appends: [], commitIndex: 1, term: 1 });
 });
 
-test('an opening that a crash tore is never made whole by what a later crash leaves of the next one', () => {
+test('a torn opening is never completed by the remains of a later torn one', () => {
   const SECOND = SECTOR_BYTES;
   // So long that openings have a second sector, which is equal in both.
   const state = { ...STATE, hardState: { term: 2, votedFor: 'x'.repeat(600) } };
@@ -270,7 +270,7 @@ test('an opening that a crash tore is never made whole by what a later crash lea
   expect(readAnew(disk)).toEqual({ appends: [], commitIndex: 0, term: 1 });
 });
 
-describe.each([3, 5])('of %i files whose entries segments hold by now', (files) => {
+describe.each([3, 5])('a journal of %i files whose entries are all in segments', (files) => {
   const log = buildLog(logs(files, 1, 1000));
 
   /** The next generation begins in one of them; nothing of that is on disk for certain. */
@@ -292,7 +292,7 @@ describe.each([3, 5])('of %i files whose entries segments hold by now', (files) 
     return disk;
   }
 
-  test('none is used again, or removed, before a record on disk says that it is not needed', () => {
+  test('reuses or removes none before a record on disk says that it is not needed', () => {
     const steps = turned().unsettled;
     for (let made = 0; made <= steps; made++)
       for (let coins = 0; coins < 16; coins++) {

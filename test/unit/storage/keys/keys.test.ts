@@ -24,7 +24,7 @@ const hash = fc.oneof(
   fc.nat(2 ** KEY_HASH_BITS - 1),
 );
 
-describe('an index in pages', () => {
+describe('the paged key index', () => {
   test('finds what a plain search finds, below any ordinal', () => {
     fc.assert(
       fc.property(
@@ -55,7 +55,7 @@ describe('an index in pages', () => {
     );
   });
 
-  test('a page of which a bit is flipped, or that stands in the place of another, is none', () => {
+  test('rejects a page with a flipped bit, another page number or another seed', () => {
     const { bytes, info } = new KeyPagesWriter(
       Int32Array.from({ length: 1000 }, (_, at) => (at * 7919) % 5000),
       HASH_SEED,
@@ -84,14 +84,14 @@ describe('the hash of a key', () => {
     expect(of('key', 'f'.repeat(32))).not.toBe(of('key'));
   });
 
-  test('differs for keys that are alike', () => {
+  test('differs for similar keys', () => {
     const keys = Array.from({ length: 2000 }, (_, at) => `user-${at}`);
     keys.push('', '\0', '\0\0', '\0\0\0', 'user-', 'k'.repeat(KEY_BYTES_MAX), 'k'.repeat(KEY_BYTES_MAX - 1));
     expect(new Set(keys.map((key) => of(key))).size).toBeGreaterThan(keys.length - 10);
   });
 });
 
-test('recent keys are found as a plain list has them, over cuts and what is taken', () => {
+test('RecentKeys finds the same as a plain list, across cuts and trims', () => {
   const step = fc.oneof(
     { weight: 6, arbitrary: fc.record({ add: fc.array(fc.constantFrom('a', 'b', 'c', '')) }) },
     { weight: 2, arbitrary: fc.record({ cut: fc.nat(10) }) },

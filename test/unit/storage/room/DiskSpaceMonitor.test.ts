@@ -37,7 +37,7 @@ class FakeStore {
   }
 }
 
-test('a reserve grows in steps up to what is wanted, of bytes that cannot be compressed', async () => {
+test('the reserve grows in steps up to the wanted size, with bytes that cannot be compressed', async () => {
   const reserve = new ReserveFile(directory);
   expect(await reserve.size()).toBe(0);
   await reserve.grow(1.5 * MiB);
@@ -62,7 +62,7 @@ test('a growing reserve takes the memory of one step, and no two steps have the 
   expect(bytes.subarray(0, MiB).equals(bytes.subarray(MiB, 2 * MiB))).toBe(false);
 });
 
-test('a disk that is full gets its reserve again; while it is not, the look counts the reserve as free', async () => {
+test('the reserve counts as free space, and is removed when the disk is full', async () => {
   writeFileSync(path, Buffer.alloc(2 * MiB));
   const store = new FakeStore(2 * MiB);
   const watch = RoomWatch.start(directory, store);
@@ -74,7 +74,7 @@ test('a disk that is full gets its reserve again; while it is not, the look coun
   watch.stop();
 });
 
-test('a node has been up for some time before it makes a reserve', async () => {
+test('the reserve is made only after the node has run for some time', async () => {
   const store = new FakeStore(MiB);
   const watch = RoomWatch.start(directory, store);
   await until(WITHIN_MS, 'some looks', () => (store.looks.length > 2 ? true : undefined));
@@ -86,7 +86,7 @@ test('a node has been up for some time before it makes a reserve', async () => {
   watch.stop();
 });
 
-test('a start on a disk with room leaves the reserve', () => {
+test('a start on a disk with room keeps the reserve', () => {
   writeFileSync(path, Buffer.alloc(MiB));
   giveUpReserveIfFull(directory);
   expect(existsSync(path)).toBe(true);

@@ -23,7 +23,7 @@ test('a reserve is a tenth of the disk, and no more than 64 MiB', () => {
   expect(new StoreRoom(null).looked({ freeBytes: GiB, sizeBytes: 100 * MiB }, 0)).toBe(10 * MiB);
 });
 
-test('before the disk was looked at there is room, up to the most that is allowed', () => {
+test('before the first check of the disk, only storeBytesMax limits the room', () => {
   expect(new StoreRoom(null).of(Number.MAX_SAFE_INTEGER)).toBe('some');
   expect(new StoreRoom(GiB).of(GiB - 1)).toBe('some');
   expect(new StoreRoom(GiB).of(GiB)).toBe('full');
@@ -35,11 +35,11 @@ test.each([
   { free: 17 * MiB, room: 'full' },
   { free: 16 * MiB, room: 'none' },
   { free: 0, room: 'none' },
-])('with $free bytes free a disk has room: $room', ({ free, room }) => {
+])('with $free bytes free, the room is $room', ({ free, room }) => {
   expect(seenWith(free).of(TAKEN)).toBe(room);
 });
 
-test('what the store writes between two looks counts, and what it removes', () => {
+test('bytes that the store writes or removes between two checks change its room', () => {
   const room = seenWith(100 * MiB);
   expect(room.of(TAKEN + 19 * MiB)).toBe('some');
   expect(room.of(TAKEN + 20 * MiB)).toBe('full');
@@ -47,7 +47,7 @@ test('what the store writes between two looks counts, and what it removes', () =
   expect(seenWith(10 * MiB).of(TAKEN - 71 * MiB)).toBe('some');
 });
 
-test('half of the last quarter is there for what a cluster cannot do without, whatever the settings allow', () => {
+test('the disk is exhausted when half of the reserve’s last quarter is used, whatever storeBytesMax is', () => {
   expect(seenWith(8 * MiB + 1).isExhaustedBy(TAKEN)).toBe(false);
   expect(seenWith(8 * MiB).isExhaustedBy(TAKEN)).toBe(true);
   expect(seenWith(GiB, 64 * MiB).isExhaustedBy(TAKEN)).toBe(false);
@@ -58,7 +58,7 @@ test('half of the last quarter is there for what a cluster cannot do without, wh
   expect([small.isExhaustedBy(TAKEN), small.isExhaustedBy(TAKEN + MiB)]).toEqual([false, true]);
 });
 
-test('of disk and setting the smaller one counts', () => {
+test('the smaller of free disk space and storeBytesMax limits the room', () => {
   const room = seenWith(10 * GiB, 200 * MiB);
   expect(room.of(200 * MiB - 1)).toBe('some');
   expect(room.of(200 * MiB)).toBe('full');
@@ -67,13 +67,13 @@ test('of disk and setting the smaller one counts', () => {
   expect(seenWith(90 * MiB, GiB).of(TAKEN + 10 * MiB)).toBe('full');
 });
 
-test('a store is to stay a file below the most that its settings allow', () => {
+test('the excess counts from one segment below storeBytesMax', () => {
   const room = seenWith(10 * GiB, 100 * MiB);
   expect([80, 84, 90, 101].map((taken) => room.excessOf(taken * MiB) / MiB)).toEqual([0, 0, 6, 17]);
   expect(seenWith(0).excessOf(TAKEN)).toBe(0);
 });
 
-test('the fill is the part of what there is for logs', () => {
+test('the fill is the used share of the space for logs', () => {
   expect(seenWith(10 * GiB, 200 * MiB).fillOf(160 * MiB)).toBe(FILLS_UP_FROM);
   expect(seenWith(180 * MiB).fillOf(TAKEN)).toBe(0.5);
   expect(seenWith(0).fillOf(TAKEN)).toBe(1);

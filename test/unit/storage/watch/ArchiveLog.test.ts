@@ -1,6 +1,6 @@
 import { ArchiveLog } from '../../../../src/storage/watch/ArchiveLog';
 
-test('an archive that fails is told once, and again when it works', () => {
+test('a failing archive is logged once, and again when it recovers', () => {
   const told: string[] = [];
   const store: { archiveProblem: string | null } = { archiveProblem: null };
   const log = new ArchiveLog(store, {

@@ -14,26 +14,29 @@ const lastCalls: [string, (store: DurableLogStore) => void][] = [
 /** Each bit takes a start, so that a run tries one of so many; which ones moves on from file to file. */
 const STRIDE = runs(5, 307);
 
-test.each(lastCalls)('one flipped bit in a store whose last call was %s', (_, lastCall) => {
-  const disk = usedDisk(lastCall);
-  expect(disk.names('log').length).toBeGreaterThan(2);
-  const whole = answersOf(disk.copy());
-  const wrong: string[] = [];
-  let damages = 0;
-  let tried = 0;
-  for (const name of disk.allNames()) {
-    const bits = disk.bytesOf(name).length * 8;
-    for (let bit = tried % STRIDE; bit < bits; bit += STRIDE) {
-      tried++;
-      const flipped = disk.copy();
-      const bytes = flipped.bytesOf(name);
-      const byte = bit >> 3;
-      bytes[byte] = (bytes[byte] ?? 0) ^ (1 << (bit & 7));
-      const answers = answersOf(flipped);
-      if (answers === null) damages++;
-      else if (answers !== whole) wrong.push(`${name}: bit ${bit} changes what is answered`);
+test.each(lastCalls)(
+  'any flipped bit is reported or harmless, in a store whose last call was %s',
+  (_, lastCall) => {
+    const disk = usedDisk(lastCall);
+    expect(disk.names('log').length).toBeGreaterThan(2);
+    const whole = answersOf(disk.copy());
+    const wrong: string[] = [];
+    let damages = 0;
+    let tried = 0;
+    for (const name of disk.allNames()) {
+      const bits = disk.bytesOf(name).length * 8;
+      for (let bit = tried % STRIDE; bit < bits; bit += STRIDE) {
+        tried++;
+        const flipped = disk.copy();
+        const bytes = flipped.bytesOf(name);
+        const byte = bit >> 3;
+        bytes[byte] = (bytes[byte] ?? 0) ^ (1 << (bit & 7));
+        const answers = answersOf(flipped);
+        if (answers === null) damages++;
+        else if (answers !== whole) wrong.push(`${name}: bit ${bit} changes what is answered`);
+      }
     }
-  }
-  expect(wrong).toEqual([]);
-  expect(damages).toBeGreaterThan(tried / 20);
-});
+    expect(wrong).toEqual([]);
+    expect(damages).toBeGreaterThan(tried / 20);
+  },
+);

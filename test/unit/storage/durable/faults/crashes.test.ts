@@ -9,7 +9,7 @@ import { home, newDirectory, open } from '../directories';
 
 /** Processes that are killed (kill -9): what a call wrote is there. */
 
-test('a journal that is full several times over, and replaced in part: a kill after any call loses nothing', async () => {
+test('a kill after any call loses nothing, in a journal that is rotated several times and partly replaced', async () => {
   const file = join(home, 'calls.json');
   const log = buildLog(logs(60, 1, 200_000));
   const calls = [asVoter, saveTerm(1)];
@@ -41,7 +41,7 @@ test('a journal that is full several times over, and replaced in part: a kill af
   }
 });
 
-test('a process that is killed while it appends: what it said is there, time after time', async () => {
+test('a process that is killed repeatedly while it appends keeps all that it acknowledged', async () => {
   const directory = newDirectory();
   const store = await open(directory);
   store.setMembership('voter');

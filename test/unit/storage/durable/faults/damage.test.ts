@@ -100,7 +100,7 @@ describe('a data file', () => {
     expect(message).toContain(`${join(directory, named)} ${words}; to rejoin the cluster`);
   });
 
-  test('longer than what counts in it is what a crash leaves', () => {
+  test('with extra bytes at its end, as a crash leaves them, is truncated and read', () => {
     const directory = smallDirectory();
     const file = join(directory, OPEN);
     const { size } = statSync(file);
@@ -111,7 +111,7 @@ describe('a data file', () => {
     store.close();
   });
 
-  test('with a flipped bit in an entry is found where that is read, and nowhere else', () => {
+  test('with a flipped bit in an entry fails only the reads of that entry', () => {
     const directory = smallDirectory();
     const whole = openSmall(new SteppedDisk(directory));
     const entry = whole.entryAt(30);
@@ -143,7 +143,7 @@ describe('a data file', () => {
     'log/00000000000000000043.seg.seg',
     'log/0000000000000000000x.seg',
     'log/99999999999999999999.seg',
-  ])('that is no store’s is left alone, by a start and by one after a trim: %s', (name) => {
+  ])('that does not belong to the store is left alone by a start, also after a trim: %s', (name) => {
     const directory = smallDirectory();
     writeFileSync(join(directory, name), 'mine');
     const store = openSmall(new SteppedDisk(directory));
@@ -193,7 +193,7 @@ describe('a journal', () => {
     ['damaged in a record', (file) => flipBit(file, 'v'.repeat(300))],
   ];
 
-  test.each(damages)('that goes on, %s: named', (_, damage) => {
+  test.each(damages)('that is the current one is reported when it is %s', (_, damage) => {
     const directory = smallDirectory();
     const [current = '', previous = ''] = generations(directory);
     damage(current);
@@ -209,20 +209,23 @@ describe('a journal', () => {
     });
   });
 
-  test.each(damages)('before it, %s: named where it is needed, and no harm where it is not', (_, damage) => {
-    const outcomes = [1, 2].map((which) => {
-      const directory = smallDirectory();
-      const file = generations(directory)[which] ?? '';
-      damage(file);
-      const outcome = found(directory);
-      if (outcome === 'whole') return outcome;
-      expect(outcome.message.slice(0, file.length)).toBe(file);
-      return outcome.code;
-    });
-    expect(outcomes).toEqual(['DATA_DAMAGED', 'whole']);
-  });
+  test.each(damages)(
+    'that is an older one and %s is reported if needed, and harmless if not',
+    (_, damage) => {
+      const outcomes = [1, 2].map((which) => {
+        const directory = smallDirectory();
+        const file = generations(directory)[which] ?? '';
+        damage(file);
+        const outcome = found(directory);
+        if (outcome === 'whole') return outcome;
+        expect(outcome.message.slice(0, file.length)).toBe(file);
+        return outcome.code;
+      });
+      expect(outcomes).toEqual(['DATA_DAMAGED', 'whole']);
+    },
+  );
 
-  test('damaged in each of its sectors that hold a record: named, or not needed', () => {
+  test('damaged in any sector with a record is reported, except for the final seal', () => {
     const base = smallDirectory();
     const [current = ''] = generations(base);
     const content = readFileSync(current);
@@ -243,7 +246,7 @@ describe('a journal', () => {
     expect(found(base)).toBe('whole');
   });
 
-  test('damaged in what was written last is named, once that is sealed, also where the process was killed', () => {
+  test('damaged in its last record is reported once that is sealed, even without a clean close', () => {
     const disk = new CrashingDisk();
     const store = openOn(disk);
     store.setMembership('voter');
@@ -261,7 +264,7 @@ describe('a journal', () => {
     expect(thrownBy(() => openOn(damaged()))).toMatchObject({ code: 'DATA_DAMAGED' });
   });
 
-  test('in the place of another one: each change of two is told, or does no harm', () => {
+  test('swapped with another one is read without loss', () => {
     const told = new Set<string>();
     for (const [one, other] of [
       [0, 1],
@@ -280,14 +283,14 @@ describe('a journal', () => {
     expect([...told]).toEqual(['whole']);
   });
 
-  test('copied over another one is told', () => {
+  test('copied over another one is reported', () => {
     const directory = smallDirectory();
     const [current = '', needed = ''] = generations(directory);
     copyFileSync(current, needed);
     expect(found(directory)).toMatchObject({ code: 'DATA_DAMAGED' });
   });
 
-  test('of files of the usual size: named by a process that no signal ends', async () => {
+  test('of the default size with damage is reported, and the process ends without a signal', async () => {
     const directories: string[] = [];
     const each: [string, (file: string) => void][] = [
       ...damages,

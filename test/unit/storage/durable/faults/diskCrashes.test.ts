@@ -170,7 +170,7 @@ function goThrough(steps: readonly Step[], disk: CrashingDisk, seen: Seen): void
 const stepsOfARun = fc.array(step, { minLength: 10, maxLength: 120, size: 'max' });
 const RUNS = runs(600, 100);
 
-test('a crash at any write loses nothing of what a call had told to be done', () => {
+test('a crash at any write loses nothing that a call has acknowledged', () => {
   const seen = { crashes: 0, segments: 0, trims: 0 };
   fc.assert(
     fc.property(stepsOfARun, (steps) => goThrough(steps, new CrashingDisk(), seen)),
@@ -189,7 +189,7 @@ const plants: [string, (name: string) => boolean][] = [
   ['the name of a journal’s file, and of the marker, is not synced', (name) => name === ''],
 ];
 
-test.each(plants)('a crash shows it where %s', (_, skips) => {
+test.each(plants)('the crash test fails when %s', (_, skips) => {
   const property = fc.property(stepsOfARun, (steps) => {
     const disk = new CrashingDisk();
     disk.skipsSync = skips;

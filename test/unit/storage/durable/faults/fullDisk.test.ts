@@ -220,7 +220,7 @@ function isTold(thrown: unknown, code: string): boolean {
   return (thrown as NodeJS.ErrnoException).code === code;
 }
 
-test('full at any moment: told, and with room again all that was acknowledged is there', () => {
+test('a disk that is full at any moment is reported, and all acknowledged data are there once it has room', () => {
   let needed = 0;
   expect(
     expectAll((bytes) => {
@@ -239,7 +239,7 @@ test('full at any moment: told, and with room again all that was acknowledged is
   }
 });
 
-test.each(['EIO', 'EROFS'])('any write, sync or change of a name that fails once (%s) is told', (code) => {
+test.each(['EIO', 'EROFS'])('any write, sync or rename that fails once (%s) is reported', (code) => {
   let changes = 0;
   expect(
     expectAll(() => {

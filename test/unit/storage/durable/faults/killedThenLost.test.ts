@@ -52,7 +52,7 @@ function killedAt(disk: CrashingDisk, number: number): boolean {
   }
 }
 
-test('what a start finds after a kill is there after a loss of power too', () => {
+test('the content that a start finds after a kill survives a later power failure', () => {
   let number = 0;
   for (; ; number++) {
     const disk = new CrashingDisk();

@@ -44,7 +44,7 @@ test('a file that is missing, cut, emptied or in place of another is reported, o
   expect([...seen].sort()).toEqual(['damaged', 'same']);
 });
 
-test('an older copy of one file is reported, or changes nothing; but for the journal that goes on and the marker', () => {
+test('an older copy of one file is reported or harmless, except for the current journal and the marker', () => {
   const moments: CrashingDisk[] = [];
   const latest = usedDisk(undefined, moments);
   const now = answersOf(latest.copy());
