@@ -10,7 +10,7 @@ import { REGISTER_LEVEL, type MemberRegister, type RegisteredMember } from '../M
 import { asStoreFailed } from '../storeErrors';
 import { lastIndexOf, type BackupHead } from './BackupHead';
 import { BackupReader } from './BackupReader';
-import { RestoreSite } from './RestoreSite';
+import { RestoreSite } from './RestoreStaging';
 import type { OnProgress } from './takeBackup';
 
 /** The members as a cluster.json lists them that was written after a change. All become voters. */

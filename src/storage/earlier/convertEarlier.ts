@@ -8,7 +8,7 @@ import type { LogStore } from '../LogStore';
 import type { StoreDisk } from '../StoreDisk';
 import { CONVERSION_STEP_BYTES, JOURNAL_BYTES } from '../StoreLimits';
 import { asStoreFailed } from '../storeErrors';
-import { ConversionSite } from './ConversionSite';
+import { ConversionSite } from './ConversionStaging';
 import { EarlierLog } from './EarlierLog';
 import { convertedIdentity, type EarlierMarker } from './EarlierMarker';
 import { findEarlierStore } from './findEarlierStore';
