@@ -38,8 +38,8 @@ function namesOf(which: (plant: Plant) => boolean): string {
 }
 
 /** Failing schedules that are told in words, and their last events. */
-const TOLD_FAILURES_MAX = 3;
-const TOLD_EVENTS_MAX = 60;
+const SHOWN_FAILURES_MAX = 3;
+const SHOWN_EVENTS_MAX = 60;
 
 interface Options {
   readonly schedules: number;
@@ -81,7 +81,7 @@ async function main(): Promise<void> {
     const ended = ` size ${settings.size} ${kind} trace ${result.trace} ${outcome}`;
     console.log(showsProgress ? begun + ended : ended);
     if (result.failure === null) passed++;
-    else if (++failed <= TOLD_FAILURES_MAX) await tell(schedule, options.shrink && failed === 1);
+    else if (++failed <= SHOWN_FAILURES_MAX) await printFailure(schedule, options.shrink && failed === 1);
     if (plant !== null && failed > 0) {
       console.log(`CAUGHT ${plant.name} with seed ${schedule.seed}`);
       return;
@@ -100,7 +100,7 @@ function describeDone({ schedules, seconds }: Options, count: number, elapsed: n
 }
 
 /** Reports a failed schedule: the command that replays it, and its last events in words. */
-async function tell(schedule: Parameters<typeof runSchedule>[0], shorter: boolean): Promise<void> {
+async function printFailure(schedule: Parameters<typeof runSchedule>[0], shorter: boolean): Promise<void> {
   const only = shorter ? new Set(await shrink(schedule)) : schedule.only;
   const { words, failure } = await runSchedule({ ...schedule, only, words: true });
   const { seed, size, plant } = schedule;
@@ -111,7 +111,7 @@ async function tell(schedule: Parameters<typeof runSchedule>[0], shorter: boolea
     only === null ? '' : ` --only ${[...only].join(',') || 'none'}`,
   ].join('');
   console.log(`  last events:`);
-  for (const line of words.slice(-TOLD_EVENTS_MAX)) console.log(`  ${line}`);
+  for (const line of words.slice(-SHOWN_EVENTS_MAX)) console.log(`  ${line}`);
   console.log(`  failure: ${describe(failure)}`);
   console.log(`  replay: ${replay}`);
 }

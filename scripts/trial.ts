@@ -79,11 +79,11 @@ async function statusOf(trial: Trial): Promise<number> {
 async function passed(trial: Trial, amount: number, seed: number): Promise<number> {
   const { name, unit } = trial;
   const progress = new ProgressLine();
-  const tell = (line: string): void => {
+  const print = (line: string): void => {
     progress.clear();
     console.log(line);
   };
-  tell(`${name} --${unit} ${amount} --seed ${seed}`);
+  print(`${name} --${unit} ${amount} --seed ${seed}`);
   const started = performance.now();
   const seconds = (): string => ((performance.now() - started) / 1000).toFixed(1);
   const stop = new AbortController();
@@ -91,20 +91,20 @@ async function passed(trial: Trial, amount: number, seed: number): Promise<numbe
   const { fault, counts, words, folder } = await trial.run({
     amount,
     seed,
-    say: (line) => tell(`${seconds().padStart(7)} s  ${line}`),
+    say: (line) => print(`${seconds().padStart(7)} s  ${line}`),
     onProgress: (done) => progress.count(Math.min(done, amount), amount, unit),
     signal: stop.signal,
   });
-  for (const [counted, count] of counts) tell(`${String(Math.round(count)).padStart(9)}  ${counted}`);
-  tell(words);
+  for (const [counted, count] of counts) print(`${String(Math.round(count)).padStart(9)}  ${counted}`);
+  print(words);
   if (fault === null) {
-    tell(`${seconds()} s, 1 passed, 0 failed`);
+    print(`${seconds()} s, 1 passed, 0 failed`);
     return 0;
   }
-  tell(`FAULT: ${fault}`);
+  print(`FAULT: ${fault}`);
   const kept = folder == null ? '' : `kept in ${folder}; `;
-  tell(`${kept}again: npm run ${name} -- --${unit} ${amount} --seed ${seed}`);
-  tell('0 passed, 1 failed');
+  print(`${kept}again: npm run ${name} -- --${unit} ${amount} --seed ${seed}`);
+  print('0 passed, 1 failed');
   return 1;
 }
 

@@ -177,8 +177,8 @@ export class TCPMokka extends ReplicatedMokka {
 
   /** Sends the identity to the peers that are connected already. */
   protected override identityLearned(): void {
-    this.listener?.tellHello();
-    for (const link of this.sockets.values()) link.tellHello();
+    this.listener?.sendHello();
+    for (const link of this.sockets.values()) link.sendHello();
   }
 
   /** Closes links of nodes that do not know the features of this level. Their next connection is refused. */

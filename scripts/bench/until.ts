@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { toError } from '../../src/errors';
 
 /** Between two questions, ms: short beside the start of a server, and no load for it. */
-const ASK_EVERY_MS = 50;
+const POLL_MS = 50;
 
 /**
  * Asks until there is an answer other than undefined. A question that fails is asked again: its server may be starting.
@@ -12,18 +12,18 @@ const ASK_EVERY_MS = 50;
 export async function until<T>(
   what: string,
   timeoutMs: number,
-  ask: () => Promise<T | undefined>,
+  poll: () => Promise<T | undefined>,
 ): Promise<T> {
   const end = performance.now() + timeoutMs;
   let reason = '';
   for (;;) {
     try {
-      const answer = await ask();
+      const answer = await poll();
       if (answer !== undefined) return answer;
     } catch (thrown) {
       reason = ` (${toError(thrown).message})`;
     }
     if (performance.now() > end) throw new Error(`not within ${timeoutMs} ms: ${what}${reason}`);
-    await delay(ASK_EVERY_MS);
+    await delay(POLL_MS);
   }
 }

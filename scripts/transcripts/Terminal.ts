@@ -27,7 +27,7 @@ const NODE_PROMPT = 'enter command >';
 
 /** How long one command may take, ms: many may run on a slow machine. */
 const COMMAND_MS_MAX = 120_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 /** Whether terminals can be had. */
 export function hasTerminals(): boolean {
@@ -72,7 +72,7 @@ export class Terminal {
       const found = text.exec(screen);
       if (found !== null) return found;
       if (performance.now() > end) throw new Error(`no ${String(text)} in ${COMMAND_MS_MAX} ms:\n${screen}`);
-      await pause(LOOK_MS);
+      await pause(POLL_MS);
     }
   }
 
@@ -85,12 +85,12 @@ export class Terminal {
       const lines = this.screen().split('\n');
       if (lines.at(-1) === SHELL_PROMPT && lines.filter(isShellLine).length > before) return;
       if (performance.now() > end) throw new Error(`${command} takes too long:\n${this.screen()}`);
-      await pause(LOOK_MS);
+      await pause(POLL_MS);
     }
   }
 
   /** Types a command at a node's prompt, and waits until its answer stands below, and `status` under the next prompt. */
-  async ask(command: string, answer: RegExp, status?: RegExp): Promise<void> {
+  async enter(command: string, answer: RegExp, status?: RegExp): Promise<void> {
     this.type(command);
     const end = status === undefined ? '' : `\n${status.source}`;
     await this.shows(

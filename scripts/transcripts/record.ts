@@ -58,9 +58,9 @@ async function threeTerminals(workspace: Workspace, startPort: number): Promise<
   ]);
   await Promise.all(nodes.map((terminal) => terminal.shows(LEADS)));
   const [first, second] = nodes;
-  await first?.ask('add_log super test', ENTRY);
-  await second?.ask('get_log 1', ENTRY);
-  await second?.ask('info', /peer 2 .*/);
+  await first?.enter('add_log super test', ENTRY);
+  await second?.enter('get_log 1', ENTRY);
+  await second?.enter('info', /peer 2 .*/);
   const shown = [
     ['terminal-1', first?.transcript() ?? ''],
     ['first-add', fromFirstCommand(first)],
@@ -92,10 +92,10 @@ async function failover(workspace: Workspace, startPort: number): Promise<Transc
   await terminal.shows(LEADS);
   const leader = Number((await terminal.shows(ALL_THREE)).groups?.['leader']);
   const other = (leader + 1) % NODES.length;
-  await terminal.ask(`use ${other}`, /commands go to .*/, ALL_THREE);
-  await terminal.ask(`kill ${leader}`, /killed node \d\n(?:.*\n)*node \d leads.*/, /.*stopped.*/);
-  await terminal.ask('add_log still here', ENTRY, /.*1 log/);
-  await terminal.ask(`start ${leader}`, /starting node \d/, ALL_THREE);
+  await terminal.enter(`use ${other}`, /commands go to .*/, ALL_THREE);
+  await terminal.enter(`kill ${leader}`, /killed node \d\n(?:.*\n)*node \d leads.*/, /.*stopped.*/);
+  await terminal.enter('add_log still here', ENTRY, /.*1 log/);
+  await terminal.enter(`start ${leader}`, /starting node \d/, ALL_THREE);
   const shown = terminal.transcript();
   await terminal.run('exit');
   return new Map([['failover', shown]]);

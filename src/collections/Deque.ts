@@ -1,5 +1,5 @@
 /** The places of a new ring. Their number is always a power of two. */
-const PLACES_MIN = 4;
+const SLOTS_MIN = 4;
 
 /**
  * Values in order. Most are added at the end and removed at the start, so they are in a ring. Places count from 0.
@@ -12,7 +12,7 @@ const PLACES_MIN = 4;
  * An array that is replaced by a shorter copy has the same fault. So the ring grows, and never shrinks.
  */
 export class Deque<Value> {
-  private ring = new Array<Value | undefined>(PLACES_MIN);
+  private ring = new Array<Value | undefined>(SLOTS_MIN);
   private start = 0;
   private count = 0;
 
@@ -24,8 +24,8 @@ export class Deque<Value> {
     return this.count;
   }
 
-  at(place: number): Value | undefined {
-    return place < 0 || place >= this.count ? undefined : this.ring[this.slotOf(place)];
+  at(index: number): Value | undefined {
+    return index < 0 || index >= this.count ? undefined : this.ring[this.slotOf(index)];
   }
 
   push(value: Value): void {
@@ -34,15 +34,15 @@ export class Deque<Value> {
   }
 
   /** Inserts a value before the one at a place, or at the end. */
-  insert(place: number, value: Value): void {
+  insert(index: number, value: Value): void {
     this.push(value);
-    for (let to = this.count - 1; to > place; to--) this.ring[this.slotOf(to)] = this.at(to - 1);
-    this.ring[this.slotOf(place)] = value;
+    for (let to = this.count - 1; to > index; to--) this.ring[this.slotOf(to)] = this.at(to - 1);
+    this.ring[this.slotOf(index)] = value;
   }
 
   /** Removes the value at a place, which must have one. */
-  remove(place: number): void {
-    for (let to = place; to > 0; to--) this.ring[this.slotOf(to)] = this.at(to - 1);
+  remove(index: number): void {
+    for (let to = index; to > 0; to--) this.ring[this.slotOf(to)] = this.at(to - 1);
     this.shift();
   }
 
@@ -63,32 +63,32 @@ export class Deque<Value> {
   list(): Value[] {
     const values: Value[] = [];
     // Every place below the count has a value.
-    for (let place = 0; place < this.count; place++) values.push(this.at(place) as Value);
+    for (let index = 0; index < this.count; index++) values.push(this.at(index) as Value);
     return values;
   }
 
   /** Removes and returns the values from a place on. */
-  cut(place: number): Deque<Value> {
-    const rest = new Deque(this.list().slice(place));
-    while (this.count > place) this.pop();
+  cut(index: number): Deque<Value> {
+    const rest = new Deque(this.list().slice(index));
+    while (this.count > index) this.pop();
     return rest;
   }
 
-  private take(place: number): Value | undefined {
-    const slot = this.slotOf(place);
+  private take(index: number): Value | undefined {
+    const slot = this.slotOf(index);
     const value = this.ring[slot];
     this.ring[slot] = undefined;
     this.count--;
     return value;
   }
 
-  private slotOf(place: number): number {
-    return (this.start + place) & (this.ring.length - 1);
+  private slotOf(index: number): number {
+    return (this.start + index) & (this.ring.length - 1);
   }
 
   private grow(): void {
     const ring = new Array<Value | undefined>(2 * this.ring.length);
-    for (let place = 0; place < this.count; place++) ring[place] = this.at(place);
+    for (let index = 0; index < this.count; index++) ring[index] = this.at(index);
     this.ring = ring;
     this.start = 0;
   }

@@ -15,8 +15,8 @@ export class RecentValues<Key, Value> {
   ) {}
 
   get(key: Key): Value | undefined {
-    for (let place = this.kept.length - 1; place >= 0; place--) {
-      const each = this.kept.at(place);
+    for (let index = this.kept.length - 1; index >= 0; index--) {
+      const each = this.kept.at(index);
       if (each?.key === key) return each.value;
     }
     return undefined;

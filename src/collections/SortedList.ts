@@ -34,7 +34,7 @@ export class SortedList<Value> {
     if (first === undefined || this.numberOf(first) === number) return first;
     const piece = this.pieces[this.pieceOf(number)];
     if (piece === undefined) return undefined;
-    const value = piece.at(this.placeIn(piece, number));
+    const value = piece.at(this.indexIn(piece, number));
     return value !== undefined && this.numberOf(value) === number ? value : undefined;
   }
 
@@ -51,7 +51,7 @@ export class SortedList<Value> {
       this.addLast(value);
       return;
     }
-    piece.insert(this.placeIn(piece, number), value);
+    piece.insert(this.indexIn(piece, number), value);
     if (piece.length > PIECE_MAX) pieces.splice(at + 1, 0, piece.cut(PIECE_MAX / 2));
   }
 
@@ -64,13 +64,13 @@ export class SortedList<Value> {
     const number = this.numberOf(value);
     let at = this.pieceOf(number);
     let piece = this.pieces[at];
-    let place = piece === undefined ? 0 : this.placeIn(piece, number);
+    let index = piece === undefined ? 0 : this.indexIn(piece, number);
     // Several values may have this number, and it may be a later one of them.
-    for (; piece !== undefined; piece = this.pieces[++at], place = 0)
-      for (; place < piece.length; place++) {
-        const there = piece.at(place);
+    for (; piece !== undefined; piece = this.pieces[++at], index = 0)
+      for (; index < piece.length; index++) {
+        const there = piece.at(index);
         if (there === value) {
-          piece.remove(place);
+          piece.remove(index);
           this.count--;
           if (piece.length === 0 && this.pieces.length > 1) this.pieces.splice(at, 1);
           return true;
@@ -123,7 +123,7 @@ export class SortedList<Value> {
   /**
    * Returns the place of the first value in a piece with this number or a higher one. Mostly that is the first place.
    */
-  private placeIn(piece: Deque<Value>, number: number): number {
+  private indexIn(piece: Deque<Value>, number: number): number {
     let from = 0;
     let to = piece.length;
     while (from < to) {

@@ -185,8 +185,8 @@ function wrongKeyMessage(
         ? 'Correct it in the cluster.json of every node'
         : `Use remove_member ${index}, then add_member with this key`)
     );
-  const place = listed.members.findIndex(({ publicKey }) => publicKey === keys.publicKey);
-  const owner = memberNumbers(listed)[place];
+  const position = listed.members.findIndex(({ publicKey }) => publicKey === keys.publicKey);
+  const owner = memberNumbers(listed)[position];
   const found = owner === undefined ? 'of no member' : `of member ${owner}`;
   return (
     `key file ${JSON.stringify(keyPath)} holds the secret ${found} of cluster file ${JSON.stringify(clusterFile)}, ` +

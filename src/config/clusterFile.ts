@@ -128,7 +128,7 @@ export const retainSchema = strictFields({
 /** `settings.storeBytesMax` of a cluster.json. */
 export const storeBytesMaxSchema = atLeast(RETAIN_BYTES_MIN);
 
-/** The fault when {@link leavesRoomToTrim} is false. */
+/** The fault when {@link isRetainBelowMax} is false. */
 export const RETAIN_BELOW_MAX = {
   path: ['retain', 'bytes'],
   error: 'must be less than settings.storeBytesMax: else adds are refused before anything is trimmed',
@@ -144,7 +144,7 @@ const settingsSchema = strictFields({
   archive: z.string(ARCHIVE_ALLOWED).min(1, ARCHIVE_ALLOWED).optional(),
   storeBytesMax: storeBytesMaxSchema.optional(),
 })
-  .refine(leavesRoomToTrim, RETAIN_BELOW_MAX)
+  .refine(isRetainBelowMax, RETAIN_BELOW_MAX)
   .refine((settings) => settings.electionTimeout >= settings.heartbeat * ELECTION_TIMEOUT_HEARTBEATS_MIN, {
     path: ['electionTimeout'],
     error:
@@ -295,7 +295,7 @@ export function orderFaults(numbers: readonly (number | null)[]): Fault[] {
 }
 
 /** Whether `retain.bytes` is below the limit of the store. */
-export function leavesRoomToTrim({
+export function isRetainBelowMax({
   retain,
   storeBytesMax = Infinity,
 }: {

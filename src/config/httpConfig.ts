@@ -98,7 +98,7 @@ export function demoHttp(
     isDefaultPort,
     tokensFile: resolve(dataDirectory, TOKENS_FILE_NAME),
     sharedTokenFile: resolve(dataDirectory, SHARED_TOKEN_NAME),
-    doors: members.map((_, member) => doorAddress(false, LOOPBACK, first + member)),
+    doors: members.map((_, member) => httpAddress(false, LOOPBACK, first + member)),
   };
   return { http };
 }
@@ -114,12 +114,12 @@ export function fileHttp(
   const given = http ?? httpFileSchema.parse({ port: httpPort });
   const { host, plain, origins, tls = null } = given;
   const numbers = memberNumbers(file);
-  const ownPlace = numbers.indexOf(index);
-  const port = httpPort ?? httpPorts[ownPlace] ?? given.port;
-  const doors = members.map((member, place) => {
-    const memberPort = place === ownPlace ? port : (httpPorts[place] ?? http?.port ?? null);
+  const ownPosition = numbers.indexOf(index);
+  const port = httpPort ?? httpPorts[ownPosition] ?? given.port;
+  const doors = members.map((member, position) => {
+    const memberPort = position === ownPosition ? port : (httpPorts[position] ?? http?.port ?? null);
     if (memberPort === null || (isLoopback(host) && !isLoopback(member.host))) return null;
-    return doorAddress(tls !== null, member.host, memberPort);
+    return httpAddress(tls !== null, member.host, memberPort);
   });
   return {
     host,
@@ -133,7 +133,7 @@ export function fileHttp(
 }
 
 /** The address of an HTTP server: `http://127.0.0.1:2100`, or with https. */
-export function doorAddress(hasTls: boolean, host: string, port: number): string {
+export function httpAddress(hasTls: boolean, host: string, port: number): string {
   return `${hasTls ? 'https' : 'http'}://${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }
 

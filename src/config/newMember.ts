@@ -33,7 +33,7 @@ export function makeNewMember(clusterFile: string, address: string): NewMember {
   const { host, port } = parsed;
   const file = readClusterFile(clusterFile);
   const { members } = file;
-  const place = members.findIndex((other) => other.host === host && other.port === port);
+  const position = members.findIndex((other) => other.host === host && other.port === port);
   if (!isLoopback(host) && members.some(({ publicKey }) => isDemoKey(publicKey)))
     throw refused(
       'must be on 127.0.0.1, ::1 or localhost: the cluster has a demo key, whose secret is public, so no other machine may reach it',
@@ -46,7 +46,7 @@ export function makeNewMember(clusterFile: string, address: string): NewMember {
   } catch (thrown) {
     throw new StartError('BAD_CONFIG', escapeControls(`no key was written: ${toError(thrown).message}`));
   }
-  const replaces = memberNumbers(file)[place] ?? null;
+  const replaces = memberNumbers(file)[position] ?? null;
   return { address: buildMember(host, port, keys.publicKey).address, keyFile, replaces };
 }
 

@@ -1,7 +1,7 @@
 import type { ClusterMembers } from '../api';
 import { parseClusterFile } from './clusterFile';
 import { badConfig } from './input/faults';
-import { keyOf, placeOf } from './members/Member';
+import { keyOf, endpointOf } from './members/Member';
 import { foundersOf } from './members/clusterFingerprint';
 
 const SOURCE = 'the cluster.json in use';
@@ -26,7 +26,7 @@ export function updatedClusterFile(
       const httpPort = httpPorts.get(publicKey);
       return {
         ...(hasChanged ? { number: member.node } : {}),
-        address: placeOf(member),
+        address: endpointOf(member),
         publicKey,
         ...(httpPort === undefined ? {} : { httpPort }),
       };
@@ -57,8 +57,8 @@ function keptOf(previous: string, fingerprint: string): Kept {
   if (foundersOf(file).fingerprint !== fingerprint)
     throw badConfig(SOURCE, [{ path: '', message: 'is of another cluster: name the file of this one' }]);
   const { settings } = JSON.parse(text) as { settings?: unknown };
-  const httpPorts = file.members.flatMap(({ publicKey }, place): [string, number][] => {
-    const port = file.httpPorts[place] ?? null;
+  const httpPorts = file.members.flatMap(({ publicKey }, position): [string, number][] => {
+    const port = file.httpPorts[position] ?? null;
     return port === null ? [] : [[publicKey, port]];
   });
   return { settings, httpPorts: new Map(httpPorts) };

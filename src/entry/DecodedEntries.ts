@@ -17,11 +17,11 @@ export class DecodedEntries {
   logOf(entry: Entry): LogEntry {
     if (entry.bytes.length > KEPT_BYTES_MAX) return toLogEntry(entry);
     const { logNumber } = entry;
-    const place = logNumber % KEPT_MAX;
-    const kept = this.kept[place];
+    const slot = logNumber % KEPT_MAX;
+    const kept = this.kept[slot];
     if (kept?.logNumber === logNumber) return kept.log;
     const log = toLogEntry(entry);
-    this.kept[place] = { logNumber, log };
+    this.kept[slot] = { logNumber, log };
     return log;
   }
 }

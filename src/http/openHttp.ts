@@ -4,7 +4,7 @@ import { StartError } from '../errors';
 import { HTTP_UNREAD_BYTES_MAX } from '../limits/http';
 import { STOP_ANSWERS_MS_MAX } from '../limits';
 import { claimPort, offerPort } from '../system/offeredPorts';
-import { doorAddress } from '../config/httpConfig';
+import { httpAddress } from '../config/httpConfig';
 import type { Certificate } from './Certificate';
 import { sharedToken } from './access/tokenFile';
 import type { HttpMetrics, HttpNode } from './contract/Route';
@@ -162,5 +162,5 @@ export function pageLine(settings: HttpSettings): string {
 
 /** `http://127.0.0.1:2100`, or with https. */
 function addressOf({ host = '127.0.0.1', port, tls = null }: HttpSettings): string {
-  return doorAddress(tls !== null, host, port);
+  return httpAddress(tls !== null, host, port);
 }

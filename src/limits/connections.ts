@@ -65,7 +65,7 @@ export const NAME_LOOKUP_PAUSE_MS = 1000;
  * A look-up that takes longer than this, ms, is reported as the reason why a peer is away. Normal ones take a
  * fraction of it.
  */
-export const NAME_UNRESOLVED_TOLD_MS = 1000;
+export const NAME_UNRESOLVED_REPORT_MS = 1000;
 
 /**
  * How long TLS handshake and hello may take, ms. A connection that never ends them occupies one of the HANDSHAKES_MAX
@@ -86,7 +86,7 @@ export const UNDECRYPTED_BYTES_MAX = 256 * KiB;
 export const UNDECRYPTED_RATIO_MAX = 4;
 
 /** How often that excess is checked for each connection, ms: often enough to save memory, and next to no work. */
-export const UNDECRYPTED_LOOK_MS = 50;
+export const UNDECRYPTED_POLL_MS = 50;
 
 /**
  * Accepted connections that have not yet proven to be a member's. One more closes the oldest, so that strangers

@@ -42,7 +42,7 @@ export const SLOW_WRITE_MS_MAX = 2000;
 export const HUNG_WRITE_MS_MAX = 20_000;
 
 /** How often the watcher of the disk checks it, ms: soon for a person, and next to no work for the node. */
-export const HANG_LOOK_MS = 250;
+export const HANG_POLL_MS = 250;
 
 /**
  * The number of own writes whose duration is remembered, and for how long, ms. A disk that was slow once is soon
@@ -61,4 +61,4 @@ export const BLOCK_BYTES_TRUSTED_MAX = 64 * KiB;
 export const BLOCK_BYTES_ASSUMED = 4 * KiB;
 
 /** How long a node waits, once, for the program `stat` to print a block size, ms. It usually takes a few. */
-export const BLOCK_QUESTION_MS_MAX = 2000;
+export const BLOCK_QUERY_MS_MAX = 2000;

@@ -2,14 +2,14 @@ import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import type { Sample } from './SnapshotMetrics';
 
 /** How often the delay of the event loop is measured, ms: well below a heartbeat, and next to no work. */
-export const EVENT_LOOP_LOOK_MS = 10;
+export const EVENT_LOOP_SAMPLE_MS = 10;
 
 /** The shortest time that quantiles cover, ms, even if they are read more often. */
 export const EVENT_LOOP_WINDOW_MS = 5000;
 
 const QUANTILES = [0.5, 0.99, 1];
 const NS_PER_S = 1e9;
-const LOOK_S = EVENT_LOOP_LOOK_MS / 1000;
+const SAMPLE_S = EVENT_LOOP_SAMPLE_MS / 1000;
 
 /**
  * Measures how late the event loop is. While it is late, no heartbeat is sent or received. Quantiles cover the time
@@ -17,7 +17,7 @@ const LOOK_S = EVENT_LOOP_LOOK_MS / 1000;
  * values. Sum and count cover all the time.
  */
 export class EventLoopDelay {
-  private readonly monitor: IntervalHistogram = monitorEventLoopDelay({ resolution: EVENT_LOOP_LOOK_MS });
+  private readonly monitor: IntervalHistogram = monitorEventLoopDelay({ resolution: EVENT_LOOP_SAMPLE_MS });
   private windowSince = performance.now();
   /** Sum and count of earlier windows. */
   private pastSum = 0;
@@ -61,5 +61,5 @@ export class EventLoopDelay {
 
 /** Node measures the time between two timer ticks, ns. The delay is the excess over the configured interval. */
 function delayOf(ns: number): number {
-  return Math.max(0, ns / NS_PER_S - LOOK_S);
+  return Math.max(0, ns / NS_PER_S - SAMPLE_S);
 }

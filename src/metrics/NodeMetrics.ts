@@ -8,7 +8,7 @@ import { packageVersion } from '../system/packageVersion';
 import { diskSpace } from '../storage/room/diskSpace';
 import { lacksDescriptors } from '../system/systemErrors';
 import { EventLoopDelay } from './EventLoopDelay';
-import { type Labelled, LookMetrics } from './SnapshotMetrics';
+import { type Labelled, SnapshotMetrics } from './SnapshotMetrics';
 
 /** A node whose metrics can be read, such as a TCPMokka. */
 export interface MeasuredNode {
@@ -53,7 +53,7 @@ const ADD_ERRORS = (Object.keys(ENDS_ADDS) as RequestErrorCode[]).filter((code) 
 
 const MS_PER_S = 1000;
 
-type Look = NodeVitals & DiskUse;
+type Snapshot = NodeVitals & DiskUse;
 
 /**
  * The metrics of one node, for Prometheus (docs/metrics.md). Between two readings only the event loop is measured.
@@ -61,7 +61,7 @@ type Look = NodeVitals & DiskUse;
  * the cluster.
  */
 export class NodeMetrics {
-  private readonly metrics = new LookMetrics<Look>();
+  private readonly metrics = new SnapshotMetrics<Snapshot>();
   private readonly eventLoopDelay = new EventLoopDelay();
 
   constructor(

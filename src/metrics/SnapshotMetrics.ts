@@ -23,9 +23,9 @@ interface NamedWithLabels extends Named {
  * Metrics whose values are all read from one object, a `Look`, when they are requested. So they cost nothing in
  * between, and all show the same moment.
  */
-export class LookMetrics<Look> {
+export class SnapshotMetrics<Snapshot> {
   private readonly registry = new Registry();
-  private look: Look | null = null;
+  private snapshot: Snapshot | null = null;
 
   /** The content type of the text. */
   get contentType(): string {
@@ -33,9 +33,9 @@ export class LookMetrics<Look> {
   }
 
   /** All metrics, in Prometheus' text format. */
-  text(look: Look): Promise<string> {
+  text(snapshot: Snapshot): Promise<string> {
     // All values are read before this returns.
-    this.look = look;
+    this.snapshot = snapshot;
     return this.registry.metrics();
   }
 
@@ -45,29 +45,29 @@ export class LookMetrics<Look> {
   }
 
   /** `read` returns null for an unknown value. Then the text has no line for the metric. */
-  gauge(named: Named, read: (look: Look) => number | boolean | null): void {
-    this.gauges({ ...named, labelNames: [] }, (look) => {
-      const value = read(look);
+  gauge(named: Named, read: (snapshot: Snapshot) => number | boolean | null): void {
+    this.gauges({ ...named, labelNames: [] }, (snapshot) => {
+      const value = read(snapshot);
       return value === null ? [] : [{ labels: {}, value: Number(value) }];
     });
   }
 
-  gauges(named: NamedWithLabels, read: (look: Look) => readonly Labelled[]): void {
+  gauges(named: NamedWithLabels, read: (snapshot: Snapshot) => readonly Labelled[]): void {
     const values = (): readonly Labelled[] => this.read(read);
     new Gauge({
       ...named,
       registers: [this.registry],
       collect() {
         this.reset();
-        const told = values();
+        const current = values();
         // For a metric without labels, reset sets the value to 0.
-        if (told.length === 0 && named.labelNames.length === 0) this.remove();
-        for (const { labels, value } of told) this.set(labels, value);
+        if (current.length === 0 && named.labelNames.length === 0) this.remove();
+        for (const { labels, value } of current) this.set(labels, value);
       },
     });
   }
 
-  counters(named: NamedWithLabels, read: (look: Look) => readonly Labelled[]): void {
+  counters(named: NamedWithLabels, read: (snapshot: Snapshot) => readonly Labelled[]): void {
     const values = (): readonly Labelled[] => this.read(read);
     new Counter({
       ...named,
@@ -79,8 +79,8 @@ export class LookMetrics<Look> {
     });
   }
 
-  durations(named: Named, read: (look: Look) => CountedDurations): void {
-    const samples = (): readonly Sample[] => this.read((look) => durationSamples(read(look)));
+  durations(named: Named, read: (snapshot: Snapshot) => CountedDurations): void {
+    const samples = (): readonly Sample[] => this.read((snapshot) => durationSamples(read(snapshot)));
     new ReadMetric({ ...named, type: 'histogram', registry: this.registry }, samples);
   }
 
@@ -88,8 +88,8 @@ export class LookMetrics<Look> {
     new ReadMetric({ ...named, type: 'summary', registry: this.registry }, read);
   }
 
-  private read<T>(read: (look: Look) => readonly T[]): readonly T[] {
-    return this.look === null ? [] : read(this.look);
+  private read<T>(read: (snapshot: Snapshot) => readonly T[]): readonly T[] {
+    return this.snapshot === null ? [] : read(this.snapshot);
   }
 }
 

@@ -157,7 +157,7 @@ export class MemoryLogStore implements LogStore {
     checkAppend(this, entries, commitIndex);
     const first = entries[0]?.index;
     if (first !== undefined && first <= lastIndex(this)) {
-      this.entries.length = this.placeOf(first);
+      this.entries.length = this.slotOf(first);
       this.empties.cutFrom(first);
     }
     this.add(entries);
@@ -174,13 +174,13 @@ export class MemoryLogStore implements LogStore {
     this.checkOpen();
     checkTrim(this, floor);
     const before = this.floor;
-    const forgotten = Receipts.of(this.entries.splice(0, this.placeOf(floor.index + 1)), entryHash(before));
+    const trimmed = Receipts.of(this.entries.splice(0, this.slotOf(floor.index + 1)), entryHash(before));
     const { receipts = null } = this.state;
     this.empties.trimTo(floor);
     this.state = {
       ...this.state,
       floor,
-      receipts: receipts === null ? forgotten : Receipts.join([receipts, forgotten]),
+      receipts: receipts === null ? trimmed : Receipts.join([receipts, trimmed]),
     };
   }
 
@@ -213,7 +213,7 @@ export class MemoryLogStore implements LogStore {
 
   entryAt(index: number): Entry | null {
     this.checkOpen();
-    return this.entries[this.placeOf(index)] ?? null;
+    return this.entries[this.slotOf(index)] ?? null;
   }
 
   read(from: number, maxBytes: number, maxCount: number): Entry[] {
@@ -222,7 +222,7 @@ export class MemoryLogStore implements LogStore {
     const entries: Entry[] = [];
     let bytes = 0;
     for (let index = from; ; index += 1) {
-      const entry = this.entries[this.placeOf(index)];
+      const entry = this.entries[this.slotOf(index)];
       if (entry === undefined) return entries;
       bytes += entry.bytes.length;
       if (entries.length > 0 && (bytes > maxBytes || entries.length >= maxCount)) return entries;
@@ -245,7 +245,7 @@ export class MemoryLogStore implements LogStore {
     this.checkOpen();
     const end = Math.min(below, lastIndex(this) + 1);
     const searchedTo = Math.max(this.floor.index + 1, end - KEY_STEP_ENTRIES);
-    const searched = this.entries.slice(this.placeOf(searchedTo), Math.max(0, this.placeOf(end)));
+    const searched = this.entries.slice(this.slotOf(searchedTo), Math.max(0, this.slotOf(end)));
     return searched.findLast((entry) => hasKey(entry, key)) ?? searchedTo;
   }
 
@@ -260,7 +260,7 @@ export class MemoryLogStore implements LogStore {
     }
   }
 
-  private placeOf(index: number): number {
+  private slotOf(index: number): number {
     return index - this.floor.index - 1;
   }
 

@@ -51,7 +51,7 @@ export const SEGMENT_FILES_OPEN_MAX = 16;
 export const SPARE_DESCRIPTORS = 2 * SEGMENT_FILES_OPEN_MAX;
 
 /** How often a node checks the free space on its disk, ms. If the disk fills up faster, the reserve is used. */
-export const ROOM_LOOK_MS = 1000;
+export const DISK_POLL_MS = 1000;
 
 /** How long after its start a node begins to make its reserve, ms. A start is busy enough. */
 export const RESERVE_AFTER_MS = 10_000;

@@ -5,13 +5,13 @@ import { IS_WINDOWS } from './platform';
 const STOP_MESSAGE = 'stop';
 
 /** Asks a child with an IPC channel for a clean stop. */
-export function askToStop(child: ChildProcess): void {
+export function requestStop(child: ChildProcess): void {
   // The callback takes the error when the child has just ended.
   if (IS_WINDOWS) child.send(STOP_MESSAGE, () => undefined);
   else child.kill('SIGTERM');
 }
 
-/** Calls `listener` at SIGTERM, at Ctrl-C, and after {@link askToStop}. */
+/** Calls `listener` at SIGTERM, at Ctrl-C, and after {@link requestStop}. */
 export function onStopSignal(listener: () => void): void {
   process.on('SIGTERM', listener).on('SIGINT', listener);
   if (IS_WINDOWS)

@@ -6,7 +6,7 @@ const LENGTH_BYTES = 4;
 const NOTHING = Buffer.alloc(0);
 
 /** Room for the id that follows a packet. Without it, a long packet would be copied once more when the id arrives. */
-const ID_ROOM_BYTES = 32;
+const ID_SPARE_BYTES = 32;
 
 /**
  * Cuts a stream of bytes into axon's frames (AMP: one byte with version and argument count, then each argument after
@@ -67,7 +67,7 @@ export class FrameParser {
     const end = this.heldBytes + bytes.length;
     if (end > this.held.length) {
       // The unused part of this memory is only address space.
-      const grown = Buffer.allocUnsafeSlow(Math.max(end, this.neededBytes) + ID_ROOM_BYTES);
+      const grown = Buffer.allocUnsafeSlow(Math.max(end, this.neededBytes) + ID_SPARE_BYTES);
       this.held.copy(grown, 0, 0, this.heldBytes);
       this.held = grown;
     }

@@ -20,7 +20,7 @@ import type { Hello } from './hello';
 import { hostAndPort, lookUpName, type NameLookup } from './nameLookup';
 import { signingPart } from './tls/NodeCertificate';
 import { PeerAddresses } from './PeerAddresses';
-import { SealedConnection, type ConnectionOwner, type ConnectionEnding } from './TlsConnection';
+import { TlsConnection, type ConnectionOwner, type ConnectionEnding } from './TlsConnection';
 
 /** Whether packets can be sent to a peer now. If not, `reason` says why, as the end of a sentence. */
 export interface LinkState {
@@ -59,7 +59,7 @@ export interface LinkPeer {
 export class Link extends ReqSocket implements ConnectionOwner {
   readonly wrongKey = 'its key is not that of the member with this address';
   private raw: Socket | null = null;
-  private connection: SealedConnection | null = null;
+  private connection: TlsConnection | null = null;
   private reason = 'it is not connected yet';
   private isForeign = false;
   /** Whether the last 'link' event said so. */
@@ -111,7 +111,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
     return { connected: false, reason, ...foreign };
   }
 
-  /** See {@link SealedConnection.protocolVersion}; null while the link is down. */
+  /** See {@link TlsConnection.protocolVersion}; null while the link is down. */
   get protocolVersion(): number | null {
     return this.connection?.protocolVersion ?? null;
   }
@@ -133,8 +133,8 @@ export class Link extends ReqSocket implements ConnectionOwner {
   }
 
   /** Sends the peer the identity of this node's cluster, which the node has just learned. */
-  tellHello(): void {
-    this.connection?.tellHello();
+  sendHello(): void {
+    this.connection?.sendHello();
   }
 
   /** Closes the connection. The next one uses the cluster's current members. */
@@ -173,7 +173,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
   override addSocket(raw: Socket): void {
     this.clearTimers();
     const { secureContext, hello } = this.linkIdentity;
-    this.connection = new SealedConnection(raw, connectTls(secureContext), hello, this);
+    this.connection = new TlsConnection(raw, connectTls(secureContext), hello, this);
   }
 
   override id(): string {
@@ -188,7 +188,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
     return signingKey === signingPart(this.peer.publicKey) ? this.peer.publicKey : null;
   }
 
-  opened(_connection: SealedConnection, socket: TLSSocket): void {
+  opened(_connection: TlsConnection, socket: TLSSocket): void {
     this.socks = [socket];
     this.nextRetryMs = RETRY_MS_MIN;
     if (this.tried !== null) this.addresses.worked(this.tried);
@@ -202,7 +202,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
     else this.request(null);
   }
 
-  frame(_connection: SealedConnection, args: Buffer[]): void {
+  frame(_connection: TlsConnection, args: Buffer[]): void {
     const { id, packets } = decodeAnswer(args);
     const callback = this.callbacks[id];
     if (callback === undefined) throw new ProtocolError('an answer to no request');
@@ -214,7 +214,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
     callback(packets);
   }
 
-  closed(_connection: SealedConnection, ending: ConnectionEnding, reason: string): void {
+  closed(_connection: TlsConnection, ending: ConnectionEnding, reason: string): void {
     this.endedUnanswered = ending === 'lost' && this.awaitsFirstAnswer ? this.endedUnanswered + 1 : 0;
     this.awaitsFirstAnswer = false;
     this.socks = [];

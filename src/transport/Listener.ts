@@ -11,7 +11,7 @@ import { RepSocket } from './axonSockets';
 import { decodeRequest, encodeAnswer } from './frames';
 import { identityMismatch, type Hello } from './hello';
 import { hostAndPort, lookUpName, type NameLookup } from './nameLookup';
-import { SealedConnection, type ConnectionOwner, type ConnectionEnding } from './TlsConnection';
+import { TlsConnection, type ConnectionOwner, type ConnectionEnding } from './TlsConnection';
 import { TlsAcceptor } from './tls/handshake';
 
 /** Packets for the answer to the request that is being handled now. */
@@ -46,8 +46,8 @@ export class Listener extends RepSocket implements ConnectionOwner {
     closed: 0,
   };
   /** Connections that have not proven to be a member's, oldest first. */
-  private readonly strangers = new Set<SealedConnection>();
-  private readonly members = new Map<string, SealedConnection>();
+  private readonly strangers = new Set<TlsConnection>();
+  private readonly members = new Map<string, TlsConnection>();
   private answer: PendingReply | null = null;
   private servers: Server[] = [];
   private readonly acceptor: TlsAcceptor;
@@ -134,8 +134,8 @@ export class Listener extends RepSocket implements ConnectionOwner {
   }
 
   /** Sends all peers the identity of this node's cluster, which the node has just learned. */
-  tellHello(): void {
-    for (const connection of [...this.strangers, ...this.members.values()]) connection.tellHello();
+  sendHello(): void {
+    for (const connection of [...this.strangers, ...this.members.values()]) connection.sendHello();
   }
 
   /** Closes all connections. When members reconnect, the cluster's current members are used. */
@@ -152,7 +152,7 @@ export class Listener extends RepSocket implements ConnectionOwner {
   }
 
   override addSocket(raw: Socket): void {
-    this.strangers.add(new SealedConnection(raw, this.acceptor.accept, this.hello, this));
+    this.strangers.add(new TlsConnection(raw, this.acceptor.accept, this.hello, this));
     if (this.strangers.size <= HANDSHAKES_MAX) return;
     const [oldest] = this.strangers;
     oldest?.close('timeout', `${HANDSHAKES_MAX} others have come since`);
@@ -162,7 +162,7 @@ export class Listener extends RepSocket implements ConnectionOwner {
     if (theirs.identity !== null) this.emit('stranger', identityMismatch(this.hello(), theirs) !== null);
   }
 
-  opened(connection: SealedConnection): void {
+  opened(connection: TlsConnection): void {
     const { peer } = connection;
     if (peer === null) return;
     this.strangers.delete(connection);
@@ -171,7 +171,7 @@ export class Listener extends RepSocket implements ConnectionOwner {
     this.members.set(peer, connection);
   }
 
-  frame(connection: SealedConnection, args: Buffer[]): void {
+  frame(connection: TlsConnection, args: Buffer[]): void {
     const { id, packets } = decodeRequest(args);
     const publicKey = connection.peer ?? '';
     const { protocolVersion } = connection;
@@ -185,7 +185,7 @@ export class Listener extends RepSocket implements ConnectionOwner {
     connection.write(encodeAnswer(answer.packets, id));
   }
 
-  closed(connection: SealedConnection, ending: ConnectionEnding, reason: string, peer: string): void {
+  closed(connection: TlsConnection, ending: ConnectionEnding, reason: string, peer: string): void {
     this.endings[ending]++;
     this.strangers.delete(connection);
     if (this.members.get(peer) === connection) this.members.delete(peer);

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { NAME_LOOKUP_PAUSE_MS, NAME_UNRESOLVED_TOLD_MS } from '../limits';
+import { NAME_LOOKUP_PAUSE_MS, NAME_UNRESOLVED_REPORT_MS } from '../limits';
 import { toError } from '../errors';
 import type { NameLookup } from './nameLookup';
 
@@ -15,8 +15,8 @@ export class PeerAddresses {
   private tried = 0;
   /** The address that worked last. */
   private good: string | null = null;
-  private asking: Promise<void> | null = null;
-  private askedAt = -Infinity;
+  private pendingLookup: Promise<void> | null = null;
+  private lookupEndedAt = -Infinity;
   /** Since when the name does not resolve, and the resolver's last error. */
   private unresolved: { since: number; code: string | null } | null = null;
 
@@ -43,14 +43,14 @@ export class PeerAddresses {
   next(): string | null {
     if (!this.hasUntried) {
       this.tried = 0;
-      this.ask();
+      this.startLookup();
     }
     return this.known[this.tried++] ?? null;
   }
 
   /** Resolves when the current look-up has ended, or at once if there is none. Never rejects. */
   answered(): Promise<void> {
-    return this.asking ?? Promise.resolve();
+    return this.pendingLookup ?? Promise.resolve();
   }
 
   /** A connection to this address has succeeded. */
@@ -68,22 +68,23 @@ export class PeerAddresses {
     if (this.unresolved === null) return null;
     const { since, code } = this.unresolved;
     const forMs = this.now() - since;
-    if (code === null && forMs < NAME_UNRESOLVED_TOLD_MS) return null;
+    if (code === null && forMs < NAME_UNRESOLVED_REPORT_MS) return null;
     return `the name ${this.host} does not resolve (for ${Math.round(forMs / 1000)} s: ${code ?? 'no answer'})`;
   }
 
-  private ask(): void {
-    if (!this.isName || this.asking !== null || this.now() - this.askedAt < NAME_LOOKUP_PAUSE_MS) return;
+  private startLookup(): void {
+    if (!this.isName || this.pendingLookup !== null || this.now() - this.lookupEndedAt < NAME_LOOKUP_PAUSE_MS)
+      return;
     this.unresolved ??= { since: this.now(), code: null };
     const { since } = this.unresolved;
-    this.asking = this.lookUp(this.host)
+    this.pendingLookup = this.lookUp(this.host)
       .then(
         (addresses) => this.resolved(addresses),
         (thrown: unknown) => (this.unresolved = { since, code: codeOf(toError(thrown)) }),
       )
       .then(() => {
-        this.askedAt = this.now();
-        this.asking = null;
+        this.lookupEndedAt = this.now();
+        this.pendingLookup = null;
       });
   }
 

@@ -9,7 +9,7 @@ import {
   FRAME_MS_MAX,
   HANDSHAKE_MS_MAX,
   HELLO_FRAME_BYTES_MAX,
-  UNDECRYPTED_LOOK_MS,
+  UNDECRYPTED_POLL_MS,
   UNDECRYPTED_BYTES_MAX,
   UNDECRYPTED_RATIO_MAX,
 } from '../limits';
@@ -44,15 +44,15 @@ export interface ConnectionOwner {
   /** A peer with such a key has named this node's founders. The connection is refused. */
   metStranger?(theirs: Hello): void;
   /** The peer has proven its key, and its hello agrees. `socket` is for axon's `socks`. */
-  opened(connection: SealedConnection, socket: TLSSocket): void;
+  opened(connection: TlsConnection, socket: TLSSocket): void;
   /**
    * Handles a frame after the hello.
    *
    * @throws ProtocolError to close the connection as malformed.
    */
-  frame(connection: SealedConnection, args: Buffer[]): void;
+  frame(connection: TlsConnection, args: Buffer[]): void;
   /** `peer` is the member's public key, or what is known of a stranger. */
-  closed(connection: SealedConnection, ending: ConnectionEnding, reason: string, peer: string): void;
+  closed(connection: TlsConnection, ending: ConnectionEnding, reason: string, peer: string): void;
 }
 
 /**
@@ -63,7 +63,7 @@ export interface ConnectionOwner {
  * turn of the event loop has not ended: Node ends a TLS write in the turn's check phase, just before callbacks of
  * setImmediate. So before a long synchronous step, such as a sync to disk, send urgent data from setImmediate.
  */
-export class SealedConnection {
+export class TlsConnection {
   /** The peer's public key, once the peer has proven it; null before, and for a stranger. */
   peer: string | null = null;
   /** The protocol version that both ends speak; null before the peer's hello. */
@@ -94,8 +94,8 @@ export class SealedConnection {
     this.setDeadline(HANDSHAKE_MS_MAX, 'the handshake was not ended in time');
     const watch = new PlaintextWatch(raw, () => this.tls);
     this.watch = setInterval(() => {
-      if (!watch.look()) this.close('malformed', 'it sent bytes without end that are no frames');
-    }, UNDECRYPTED_LOOK_MS);
+      if (!watch.check()) this.close('malformed', 'it sent bytes without end that are no frames');
+    }, UNDECRYPTED_POLL_MS);
     handshake(raw, {
       secured: (tls) => this.secured(tls),
       failed: (error) => this.close('lost', describe(error)),
@@ -130,7 +130,7 @@ export class SealedConnection {
   }
 
   /** Sends the peer a new hello, after this node has learned its cluster's identity. */
-  tellHello(): void {
+  sendHello(): void {
     if (this.state !== 'hello' && this.state !== 'open') return;
     this.write(encodeFrame([encodeHello(this.hello())]));
     if (this.theirs !== null) this.refusesIdentity(this.theirs);
@@ -275,7 +275,7 @@ export class PlaintextWatch {
   ) {}
 
   /** Compares both counts. Returns false when too many bytes came in for the data that came out. */
-  look(): boolean {
+  check(): boolean {
     const rawBytes = this.raw.bytesRead;
     const plainBytes = this.tls()?.bytesRead ?? 0;
     const excess = rawBytes - this.rawBytes - UNDECRYPTED_RATIO_MAX * (plainBytes - this.plainBytes);

@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 /** Returns all addresses of a host, the best first. Rejects with the resolver's error. */
 export type NameLookup = (host: string) => Promise<string[]>;
 
-const underWay = new Map<string, Promise<string[]>>();
+const inFlight = new Map<string, Promise<string[]>>();
 
 /**
  * Asks the operating system, so that /etc/hosts and nsswitch.conf are used. Such a look-up cannot be cancelled, and
@@ -13,12 +13,12 @@ const underWay = new Map<string, Promise<string[]>>();
  */
 export function lookUpName(host: string): Promise<string[]> {
   if (isIP(host) !== 0) return Promise.resolve([host]);
-  const asked = underWay.get(host);
-  if (asked !== undefined) return asked;
+  const pending = inFlight.get(host);
+  if (pending !== undefined) return pending;
   const answer = lookup(host, { all: true })
     .then((found) => [...new Set(found.map(({ address }) => address))])
-    .finally(() => underWay.delete(host));
-  underWay.set(host, answer);
+    .finally(() => inFlight.delete(host));
+  inFlight.set(host, answer);
   return answer;
 }
 

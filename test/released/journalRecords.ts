@@ -7,7 +7,7 @@ import {
   GENERATION_BYTES,
   NO_HASH,
   type FoundRecord,
-  type RecordPlace,
+  type RecordPosition,
 } from '../../src/storage/journal/JournalRecord';
 import { CrashingDisk } from '../CrashingDisk';
 
@@ -15,7 +15,7 @@ import { CrashingDisk } from '../CrashingDisk';
 export function recordsOf(content: Buffer): FoundRecord[] {
   const generation = content.subarray(0, GENERATION_BYTES);
   const records: FoundRecord[] = [];
-  let place: RecordPlace = { generation, number: 0, hash: NO_HASH };
+  let place: RecordPosition = { generation, number: 0, hash: NO_HASH };
   let at = 0;
   for (;;) {
     const record = decodeRecord(content, at, place, 'a journal');

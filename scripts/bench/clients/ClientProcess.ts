@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { ROOT } from '../cluster/BenchNode';
-import { askForLoad } from '../load/runLoad';
+import { requestLoad } from '../load/runLoad';
 import { SILENCE_MS_MAX, type Load, type LoadResult, type OnProgress } from '../load/load';
 import type { RunLife } from '../RunLife';
 import type { Target, ToClient } from './Client';
@@ -37,7 +37,7 @@ export class ClientProcess {
       const error = new Error(`${name} is not done ${SILENCE_MS_MAX / 1000} s after the end of its load`);
       timer = setTimeout(() => reject(error), plannedMs + SILENCE_MS_MAX);
     });
-    return Promise.race([askForLoad(this, name, message, onProgress), overdue]).finally(() =>
+    return Promise.race([requestLoad(this, name, message, onProgress), overdue]).finally(() =>
       clearTimeout(timer),
     );
   }

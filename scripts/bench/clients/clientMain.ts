@@ -20,13 +20,13 @@ async function open(target: Target): Promise<Client> {
 async function answer({ target, load }: ToClient): Promise<void> {
   try {
     loads ??= new ClientLoad(await open(target));
-    tell({ result: await loads.run(load, (progress) => tell({ progress })) });
+    send({ result: await loads.run(load, (progress) => send({ progress })) });
   } catch (thrown) {
-    tell({ failed: toError(thrown).message });
+    send({ failed: toError(thrown).message });
   }
 }
 
-function tell(message: FromLibraryNode): void {
+function send(message: FromLibraryNode): void {
   // The callback takes the error of a bench that is just gone; 'disconnect' says so too.
   process.send?.(message, undefined, undefined, () => undefined);
 }

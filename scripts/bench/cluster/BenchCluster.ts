@@ -15,7 +15,7 @@ const LOCALHOST = '127.0.0.1';
 /** How long a cluster may take until it serves, ms. Generous: seven nodes on a busy machine. */
 export const SERVES_WITHIN_MS = 60_000;
 
-const LOOK_EVERY_MS = 25;
+const POLL_MS = 25;
 
 /** What a cluster is made of. */
 export interface ClusterShape {
@@ -135,19 +135,19 @@ export class BenchCluster {
 
   async #until<T>(
     what: string,
-    look: (infos: NodeInfo[]) => T | undefined,
+    check: (infos: NodeInfo[]) => T | undefined,
     timeoutMs = SERVES_WITHIN_MS,
   ): Promise<T> {
     const end = performance.now() + timeoutMs;
     for (;;) {
       const infos = await Promise.all(this.running.map((node) => node.info()));
-      const found = look(infos);
+      const found = check(infos);
       if (found !== undefined) return found;
       if (performance.now() > end)
         throw new Error(
           `not within ${timeoutMs} ms: ${what}. ${infos.find(({ problem }) => problem !== null)?.problem ?? ''}`,
         );
-      await delay(LOOK_EVERY_MS);
+      await delay(POLL_MS);
     }
   }
 }

@@ -41,13 +41,13 @@ const main = async (): Promise<void> => {
 
 const runLoad = async (mokka: TCPMokka, load: Load): Promise<void> => {
   try {
-    tell({ result: await new LibraryLoad(mokka, load).run((progress) => tell({ progress })) });
+    send({ result: await new LibraryLoad(mokka, load).run((progress) => send({ progress })) });
   } catch (thrown) {
-    tell({ failed: toError(thrown).message });
+    send({ failed: toError(thrown).message });
   }
 };
 
-const tell = (message: FromLibraryNode): void => {
+const send = (message: FromLibraryNode): void => {
   // The callback takes the error of a bench that is just gone; 'disconnect' says so too.
   process.send?.(message, undefined, undefined, () => undefined);
 };

@@ -11,7 +11,7 @@ import { PipeLoad } from './PipeLoad';
  */
 export function runLoad(node: BenchNode, load: Load, onProgress: OnProgress): Promise<LoadResult> {
   return node.options.mode === 'library'
-    ? askForLoad(node, `node ${node.index}`, { load }, onProgress)
+    ? requestLoad(node, `node ${node.index}`, { load }, onProgress)
     : new PipeLoad(node, load, onProgress).result;
 }
 
@@ -27,7 +27,7 @@ interface Loader {
  * @param name of the process, for errors.
  * @throws Error when the load fails, or the process ends.
  */
-export async function askForLoad(
+export async function requestLoad(
   loader: Loader,
   name: string,
   message: ToLibraryNode,

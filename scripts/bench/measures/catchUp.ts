@@ -13,7 +13,7 @@ const ADDS_PER_SECOND = 1000;
 /** How long they run before the member comes back, ms: what their gaps are without it. */
 const BEFORE_MS = 2000;
 
-const LOOK_EVERY_MS = 20;
+const POLL_MS = 20;
 
 /** A member that is many entries behind: how fast it catches up, and how long commits stand still meanwhile. */
 export async function measureCatchUp(run: Run): Promise<void> {
@@ -57,6 +57,6 @@ async function holds(run: Run, node: BenchNode, entries: number): Promise<number
     const { committedIndex } = await node.info();
     if (committedIndex >= entries) return performance.now();
     run.progress.show(`catching up: ${committedIndex} of ${entries} entries`);
-    await delay(LOOK_EVERY_MS);
+    await delay(POLL_MS);
   }
 }

@@ -158,11 +158,11 @@ async function measureFollowers(run: Run, cluster: BenchCluster): Promise<void> 
   });
 }
 
-function rowOf(way: string, underWay: number, result: Awaited<ReturnType<typeof httpLoad>>): Row {
+function rowOf(way: string, inFlight: number, result: Awaited<ReturnType<typeof httpLoad>>): Row {
   const { seconds, operations, rate, p50_ms, p99_ms, max_ms } = result;
   return {
     measure: 'http',
     system: OURS,
-    ...{ way, under_way: underWay, seconds, operations, rate, p50_ms, p99_ms, max_ms },
+    ...{ way, under_way: inFlight, seconds, operations, rate, p50_ms, p99_ms, max_ms },
   };
 }

@@ -7,7 +7,7 @@ import { ServerProcess } from './ServerProcess';
 
 const SIZE = 3;
 const STARTS_MS = 30_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 const PUT = '/etcdserverpb.KV/Put';
 const RANGE = '/etcdserverpb.KV/Range';
@@ -101,7 +101,7 @@ export class EtcdCluster {
         if (leader !== undefined) return leader;
       }
       if (performance.now() > end) throw new Error(`etcd has no leader within ${STARTS_MS} ms`);
-      await pause(LOOK_MS);
+      await pause(POLL_MS);
     }
   }
 

@@ -57,8 +57,8 @@ function nextEntries(last: Entry | null, payloads: Payloads, count: number): Ent
       payloads.key(index),
       payloads.value(index),
     );
-    const place = { index, term: TERM, logNumber: index, createdAt: Date.now() };
-    entries.push((previous = buildEntry(place, payload, previous)));
+    const header = { index, term: TERM, logNumber: index, createdAt: Date.now() };
+    entries.push((previous = buildEntry(header, payload, previous)));
   }
   return entries;
 }

@@ -73,7 +73,7 @@ export function installedPeers(
   const peers: System[] = [];
   const notes: string[] = [];
   for (const peer of PEERS) {
-    const found = lookFor(peer, peersDirectory, directory);
+    const found = findPeer(peer, peersDirectory, directory);
     if (typeof found === 'string') notes.push(`${peer.name} is skipped: ${found}`);
     else peers.push(found);
   }
@@ -81,7 +81,7 @@ export function installedPeers(
 }
 
 /** @returns the system, or why there is none. */
-function lookFor(peer: Peer, peersDirectory: string, directory: string): System | string {
+function findPeer(peer: Peer, peersDirectory: string, directory: string): System | string {
   const { name, acknowledges, program, npmPackages } = peer;
   const path = serverPath(program, peersDirectory);
   const versions = npmPackages.map((each) => packageVersion(each, peersDirectory));

@@ -13,7 +13,7 @@ import { PEER_SIZE, type Servers } from './System';
 export type NatsSync = 'always' | 'default';
 
 /** A request at the start is repeated after this time, ms. A cluster without a leader does not answer. */
-const QUESTION_MS_MAX = 1000;
+const REQUEST_MS_MAX = 1000;
 
 /** The default of 1 MB has no room for the largest value of the bench and its header. */
 const MESSAGE_BYTES_MAX = 2 * 1024 * 1024;
@@ -63,7 +63,7 @@ export async function startNats(run: Run, server: string, sync: NatsSync): Promi
 /** @returns the port of the stream's leader, when all replicas are up to date. */
 async function createStream(ports: readonly number[], peersDirectory: string): Promise<number> {
   const { connection, streams } = await until('nats-server takes a connection', SERVES_WITHIN_MS, () =>
-    connectNats(ports[0] ?? 0, peersDirectory, QUESTION_MS_MAX),
+    connectNats(ports[0] ?? 0, peersDirectory, REQUEST_MS_MAX),
   );
   await until('NATS creates a stream', SERVES_WITHIN_MS, () =>
     streams.add({ name: STREAM, subjects: [STREAM], storage: 'file', num_replicas: PEER_SIZE }),

@@ -36,16 +36,16 @@ export async function startPostgres(run: Run, server: string): Promise<Servers> 
   const { peersDirectory } = run.options;
   const directory = run.life.temporaryDirectory(run.directory);
   if (isRoot()) chownSync(directory, NOBODY.uid, NOBODY.gid);
-  const place = { cwd: directory, ...(isRoot() ? NOBODY : {}) };
+  const spawnOptions = { cwd: directory, ...(isRoot() ? NOBODY : {}) };
   const dataOf = (port: number): string => `--pgdata=postgres-${port}`;
   const runTool = (name: string, args: readonly string[]): Promise<unknown> => {
-    const running = promisify(execFile)(join(dirname(realpathSync(server)), name), args, place);
+    const running = promisify(execFile)(join(dirname(realpathSync(server)), name), args, spawnOptions);
     run.life.track(running.child, { endSignal: 'SIGTERM' });
     return running;
   };
   const serve = (port: number): ServerProcess => {
     const args = ['-D', `postgres-${port}`, '-p', String(port), ...SETTINGS.flatMap((each) => ['-c', each])];
-    return new ServerProcess(server, args, run.life, { ...place, endSignal: END_SIGNAL });
+    return new ServerProcess(server, args, run.life, { ...spawnOptions, endSignal: END_SIGNAL });
   };
 
   const [port = 0, ...standbyPorts] = await freePorts(PEER_SIZE);

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { eachLine } from '../lines/eachLine';
 import { escapeControls } from '../../text/escapeControls';
 import { LINE_BYTES_MAX, STOP_MS_MAX } from '../../limits';
-import { askToStop } from '../../system/signals';
+import { requestStop } from '../../system/signals';
 
 const PROGRAM = join(__dirname, '..', '..', 'cluster_node.js');
 
@@ -70,7 +70,7 @@ export class StartedNode {
   /** Stops the node cleanly. If that takes too long, kills it. */
   async stop(): Promise<void> {
     if (!this.running) return;
-    askToStop(this.process);
+    requestStop(this.process);
     const timer = setTimeout(() => this.process.kill('SIGKILL'), KILL_MS);
     await this.ended;
     clearTimeout(timer);

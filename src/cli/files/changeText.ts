@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { FILE_LOCK_HELD_MS, FILE_LOCK_LOOK_MS, FILE_LOCK_WAIT_MS_MAX } from '../../limits';
+import { FILE_LOCK_HELD_MS, FILE_LOCK_POLL_MS, FILE_LOCK_WAIT_MS_MAX } from '../../limits';
 import { draftsOf, Replacement, targetOf, writing } from './Replacement';
 
 /**
@@ -34,7 +34,7 @@ export async function changeText(path: string, mode: number, next: () => string)
       }
     }
     // By chance, so that two processes that have met do not meet again.
-    await pause(Math.random() * FILE_LOCK_LOOK_MS);
+    await pause(Math.random() * FILE_LOCK_POLL_MS);
   }
   writing(path, () => {
     throw new Error(`other processes have been changing it for ${FILE_LOCK_WAIT_MS_MAX / 1000} s: try again`);

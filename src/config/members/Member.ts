@@ -36,7 +36,7 @@ export function keyOf({ address }: Pick<Member, 'address'>): string {
 }
 
 /** Where a member listens: its address without the key. */
-export function placeOf({ address }: Pick<Member, 'address'>): string {
+export function endpointOf({ address }: Pick<Member, 'address'>): string {
   return address.slice(0, address.lastIndexOf('/'));
 }
 
@@ -90,14 +90,14 @@ interface ListedMembers {
 
 /** The number of each member, in the order of the list. A founder's number is its place. */
 export function memberNumbers({ members, changed = null }: ListedMembers): readonly number[] {
-  return changed?.numbers ?? members.map((_, place) => place);
+  return changed?.numbers ?? members.map((_, position) => position);
 }
 
 /** Makes a list by number of one by place. Numbers without a member get `missing`. */
 export function listByNumber<T>(numbers: readonly number[], values: readonly T[], missing: T): T[] {
   const list = new Array<T>(Math.max(-1, ...numbers) + 1).fill(missing);
-  values.forEach((value, place) => {
-    const number = numbers[place];
+  values.forEach((value, position) => {
+    const number = numbers[position];
     if (number !== undefined) list[number] = value;
   });
   return list;

@@ -19,16 +19,16 @@ const DEMO_KEY_REFUSED =
  */
 export const memberAddressSchema = z.string(ALLOWED).transform((text, context) => {
   const slash = text.lastIndexOf('/');
-  const place = parseAddress(text.slice(0, Math.max(slash, 0)));
+  const endpoint = parseAddress(text.slice(0, Math.max(slash, 0)));
   const publicKey = text.slice(slash + 1).toLowerCase();
   if (parseAddress(text) !== null)
     context.addIssue(`has no key: it must be tcp://HOST:PORT/KEY, KEY ${KEY_WANTED}`);
-  else if (place === null) context.addIssue(ALLOWED);
+  else if (endpoint === null) context.addIssue(ALLOWED);
   else if (publicKey.length !== PUBLIC_KEY_HEX_LENGTH)
     context.addIssue(`has a wrong key, of ${publicKey.length} characters: it must be ${KEY_WANTED}`);
   else if (!isPublicKey(publicKey))
     context.addIssue(`has a mistyped key, which no node can have: copy ${KEY_WANTED}`);
-  else if (isDemoKey(publicKey) && !isLoopback(place.host)) context.addIssue(DEMO_KEY_REFUSED);
-  else return buildMember(place.host, place.port, publicKey).address;
+  else if (isDemoKey(publicKey) && !isLoopback(endpoint.host)) context.addIssue(DEMO_KEY_REFUSED);
+  else return buildMember(endpoint.host, endpoint.port, publicKey).address;
   return z.NEVER;
 });

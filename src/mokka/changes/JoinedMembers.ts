@@ -3,7 +3,7 @@ import type { ChangedCluster, ClusterName } from '../../api';
 import { clusterNameOf, type ClusterOfFile } from '../../config/members/clusterFingerprint';
 import { StartError } from '../../errors';
 import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
-import { keyOf, placeOf } from '../../config/members/Member';
+import { keyOf, endpointOf } from '../../config/members/Member';
 import type { Members } from '../members/Members';
 import type { MemberNumbers, PresentMembers } from '../status/NodeView';
 
@@ -117,7 +117,7 @@ export class JoinedMembers implements PresentMembers {
   withAddresses<Register extends Pick<MemberRegister, 'members'>>(register: Register): Register {
     const members = register.members.map((member) => {
       const address = this.addressOf(member.address);
-      const isTaken = this.hasMoved || this.reachedAt.get(keyOf(member)) === placeOf({ address });
+      const isTaken = this.hasMoved || this.reachedAt.get(keyOf(member)) === endpointOf({ address });
       return isTaken ? { ...member, address } : member;
     });
     return { ...register, members };
@@ -161,16 +161,16 @@ export class JoinedMembers implements PresentMembers {
     for (const member of register?.members ?? []) {
       const publicKey = keyOf(member);
       const address = this.addressOf(member.address);
-      if (publicKey !== self.publicKey && !successors.includes(placeOf({ address })))
+      if (publicKey !== self.publicKey && !successors.includes(endpointOf({ address })))
         peers.set(publicKey, address);
     }
-    const taken = [...peers.values()].map((address) => placeOf({ address }));
+    const taken = [...peers.values()].map((address) => endpointOf({ address }));
     for (const [publicKey, { address }] of [...nodes]) {
       const member = peers.get(publicKey);
       const stays =
         member === undefined
           ? this.isKnown(publicKey) && !taken.includes(address)
-          : placeOf({ address: member }) === address;
+          : endpointOf({ address: member }) === address;
       if (register !== null && !stays) nodeApi.leave(publicKey);
     }
     for (const [publicKey, address] of peers) if (!nodes.has(publicKey)) this.join(address);

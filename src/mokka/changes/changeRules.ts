@@ -1,7 +1,7 @@
 /** The rules for changes of members: `planChange` records a request, and `nextChange` promotes and removes members. */
 import { LEARNER_BEHIND_MAX, MEMBERS_MAX } from '../../limits';
 import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
-import { keyOf, isLoopback, parseAddress, placeOf } from '../../config/members/Member';
+import { keyOf, isLoopback, parseAddress, endpointOf } from '../../config/members/Member';
 import type { MemberChange } from '../../api';
 import { isDemoKey } from '../../config/members/demoCluster';
 import { shareAKey } from '../../config/members/keyPair';
@@ -132,7 +132,8 @@ export function planChange(
     return refused(
       `node ${old.number} is leaving, and there will be ${MEMBERS_MAX} voters without it, which is the most: replace another one`,
     );
-  if (placeOf(old) === placeOf(change) && old.role !== 'learner') return swap(register, old, learner, view);
+  if (endpointOf(old) === endpointOf(change) && old.role !== 'learner')
+    return swap(register, old, learner, view);
   // A member that does not vote yet is replaced at once.
   if (old.role === 'learner')
     return {
@@ -198,7 +199,7 @@ function swap(
   const others = members.filter((member) => member !== old);
   if (isRunning(old, view))
     return refused(
-      `node ${old.number} still runs at ${placeOf(old)}: stop it first, or give the new one another port`,
+      `node ${old.number} still runs at ${endpointOf(old)}: stop it first, or give the new one another port`,
     );
   const silent = missingVoters(others, view);
   if (silent !== null) return refused(`without node ${old.number} ${noMajority(silent)}`);
@@ -224,7 +225,7 @@ function move(
   const isSingle = voters.length === 1 && votes(known);
   if (isRunning(known, view) && !(isSingle && change.type === 'replace'))
     return refused(
-      `this is the key of node ${known.number}, which runs at ${placeOf(known)}: to move it, ${wayToMove(known, voters.length)}; a new member needs a key of its own`,
+      `this is the key of node ${known.number}, which runs at ${endpointOf(known)}: to move it, ${wayToMove(known, voters.length)}; a new member needs a key of its own`,
     );
   const fault = addressFault(
     { members: members.filter((each) => each !== known) },
@@ -249,10 +250,12 @@ function addressFault(
   change: Extract<MemberChange, { address: string }>,
 ): string | null {
   const replaced = change.type === 'replace' ? change.node : null;
-  const other = members.find((member) => placeOf(member) === placeOf(change) && member.number !== replaced);
+  const other = members.find(
+    (member) => endpointOf(member) === endpointOf(change) && member.number !== replaced,
+  );
   if (other === undefined) return null;
   const { number } = other;
-  return `node ${number} has this address, ${placeOf(change)}, with another key: remove node ${number} first, or choose another address`;
+  return `node ${number} has this address, ${endpointOf(change)}, with another key: remove node ${number} first, or choose another address`;
 }
 
 /** No two members may share a part of their keys, and other machines must not reach a cluster with a demo key. */
@@ -260,7 +263,7 @@ function keyFault({ members }: MemberRegister, change: { readonly address: strin
   const similar = members.find((member) => shareAKey(keyOf(member), keyOf(change)));
   if (similar !== undefined)
     return `node ${similar.number} has another key, which shares a part with this one, so one of the two is mistyped. If it is that of node ${similar.number}, remove node ${similar.number}, then add this one; otherwise copy this key again`;
-  const isLocal = isLoopback(parseAddress(placeOf(change))?.host ?? '');
+  const isLocal = isLoopback(parseAddress(endpointOf(change))?.host ?? '');
   if (isLocal || !members.some((member) => isDemoKey(keyOf(member)))) return null;
   return 'the cluster has a demo key, whose secret is public, so all its members must be on this machine';
 }

@@ -22,7 +22,7 @@ export class MissingMarkError extends Error {}
  * the mark is missing.
  */
 export class ArchiveMark {
-  private looking: Promise<void> | null = null;
+  private pendingCheck: Promise<void> | null = null;
 
   constructor(
     private readonly archive: string,
@@ -35,11 +35,11 @@ export class ArchiveMark {
    * archive lacks its mark
    */
   check(): Promise<void> {
-    this.looking ??= this.look().finally(() => (this.looking = null));
-    return this.looking;
+    this.pendingCheck ??= this.runCheck().finally(() => (this.pendingCheck = null));
+    return this.pendingCheck;
   }
 
-  private async look(): Promise<void> {
+  private async runCheck(): Promise<void> {
     const mark = await this.known();
     if (mark === null) await this.begin();
     else if ((await sizeOf(join(this.archive, mark))) === null)

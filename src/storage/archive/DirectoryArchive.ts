@@ -34,8 +34,8 @@ export class DirectoryArchive implements SegmentArchive {
   private closed = false;
   private readonly mark: ArchiveMark | null;
   /** Why the archive is not the one that this node knows; null while it is. */
-  private strange: string | null = null;
-  private lookTimer: NodeJS.Timeout | undefined;
+  private markProblem: string | null = null;
+  private pollTimer: NodeJS.Timeout | undefined;
   /** The folder that exists for certain and has no partial files of an earlier process. */
   private made: string | null = null;
 
@@ -68,22 +68,22 @@ export class DirectoryArchive implements SegmentArchive {
   }
 
   get problem(): string | null {
-    return this.failure ?? this.strange;
+    return this.failure ?? this.markProblem;
   }
 
   /** Checks regularly whether this is the archive that the node knows. The data directory must exist already. */
   watch(): void {
     const { retryMs = ARCHIVE_RETRY_MS } = this.options;
-    const look = this.mark?.check() ?? Promise.resolve();
-    void look
+    const checked = this.mark?.check() ?? Promise.resolve();
+    void checked
       .then(
-        () => (this.strange = null),
-        (error: unknown) => (this.strange = strangeness(this.directory, toError(error))),
+        () => (this.markProblem = null),
+        (error: unknown) => (this.markProblem = describeMarkError(this.directory, toError(error))),
       )
       .then(() => {
         if (this.closed) return;
-        this.lookTimer = setTimeout(() => this.watch(), retryMs);
-        this.lookTimer.unref();
+        this.pollTimer = setTimeout(() => this.watch(), retryMs);
+        this.pollTimer.unref();
       });
   }
 
@@ -112,7 +112,7 @@ export class DirectoryArchive implements SegmentArchive {
   close(): void {
     this.closed = true;
     clearTimeout(this.timer);
-    clearTimeout(this.lookTimer);
+    clearTimeout(this.pollTimer);
   }
 
   private async move(path: string, folder: string): Promise<void> {
@@ -139,12 +139,12 @@ export function unusable(directory: string, thrown: unknown): StartError {
   return badConfig('cluster file', [{ path: 'settings.archive', message }]);
 }
 
-function strangeness(directory: string, { message }: Error): string {
+function describeMarkError(directory: string, { message }: Error): string {
   return `Files of the log that are trimmed cannot be archived in ${directory}: ${message}. Until then they stay with the log, and nothing is lost.`;
 }
 
 function problemWith(directory: string, place: string, error: Error): string {
-  if (error instanceof MissingMarkError) return strangeness(directory, error);
+  if (error instanceof MissingMarkError) return describeMarkError(directory, error);
   return (
     `Files of the log that was trimmed cannot be archived in ${directory}: ${error.message}. They wait in ${place}, and nothing is ` +
     `lost; see that this user may write there and that there is space. It is tried again every ${ARCHIVE_RETRY_MS / 1000} s.`

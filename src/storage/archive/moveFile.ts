@@ -20,7 +20,7 @@ export type Rename = (from: string, to: string) => Promise<void>;
  */
 export async function moveFile(from: string, folder: string, byName: Rename = rename): Promise<void> {
   const isGone = (await sizeOf(from)) === null;
-  const { to, isThere } = isGone ? { to: '', isThere: false } : await placeFor(from, folder);
+  const { to, isThere } = isGone ? { to: '', isThere: false } : await destinationFor(from, folder);
   if (isGone || (!isThere && (await isRenamed(from, to, byName)))) {
     await syncDirectoryLater(folder);
     return;
@@ -32,7 +32,7 @@ export async function moveFile(from: string, folder: string, byName: Rename = re
 }
 
 /** Finds a free name for a file, or the name of an identical copy that is there already. */
-async function placeFor(from: string, folder: string): Promise<{ to: string; isThere: boolean }> {
+async function destinationFor(from: string, folder: string): Promise<{ to: string; isThere: boolean }> {
   const { name, ext } = parse(from);
   for (let number = 1; ; number++) {
     const to = join(folder, number === 1 ? basename(from) : `${name}-${number}${ext}`);

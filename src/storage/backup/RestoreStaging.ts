@@ -44,7 +44,7 @@ const LOCK = /^lock-.*\.sock(\.new)?$/;
  * It removes only what a restore has made. While it is open, no other restore and no node can use the directory. The
  * caller must close it.
  */
-export class RestoreSite {
+export class RestoreStaging {
   private constructor(
     private readonly directory: string,
     private readonly inside: boolean,
@@ -59,7 +59,7 @@ export class RestoreSite {
    *
    * @throws BackupError TARGET_EXISTS; StartError DATA_LOCKED; the system's errors.
    */
-  static async open(directory: string): Promise<RestoreSite> {
+  static async open(directory: string): Promise<RestoreStaging> {
     const inside = lstatSync(directory, { throwIfNoEntry: false }) !== undefined;
     const building = inside ? join(directory, 'restoring') : `${directory}.restoring`;
     refuseData(directory, building);
@@ -70,20 +70,20 @@ export class RestoreSite {
       if (!(error instanceof StartError && error.code === 'DATA_LOCKED')) removeWhileEmpty(made);
       throw error;
     });
-    const site = new RestoreSite(directory, inside, building, lock, made);
+    const staging = new RestoreStaging(directory, inside, building, lock, made);
     try {
       // Checked again: both may have changed before the lock was taken.
       refuseData(directory, building);
       refuseForeign(building);
     } catch (error) {
-      site.leave();
+      staging.leave();
       throw error;
     }
     try {
-      site.begin();
-      return site;
+      staging.begin();
+      return staging;
     } catch (error) {
-      site.close();
+      staging.close();
       throw error;
     }
   }

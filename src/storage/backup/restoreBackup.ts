@@ -10,7 +10,7 @@ import { REGISTER_LEVEL, type MemberRegister, type RegisteredMember } from '../M
 import { asStoreFailed } from '../storeErrors';
 import { lastIndexOf, type BackupHead } from './BackupHead';
 import { BackupReader } from './BackupReader';
-import { RestoreSite } from './RestoreStaging';
+import { RestoreStaging } from './RestoreStaging';
 import type { OnProgress } from './takeBackup';
 
 /** The members as a cluster.json lists them that was written after a change. All become voters. */
@@ -37,7 +37,7 @@ export interface RestoreOptions {
 
 /**
  * Makes a node's data directory from a backup. The node is a voter, and its log, from the backup's floor on, is
- * entirely committed. The node gets the directory only when everything is checked and on disk ({@link RestoreSite}).
+ * entirely committed. The node gets the directory only when everything is checked and on disk ({@link RestoreStaging}).
  * So a failed restore leaves nothing that a node would use.
  *
  * The node does not remember its earlier votes. So use this only if no member of the cluster has run since the
@@ -61,12 +61,12 @@ export async function restoreBackup(options: RestoreOptions): Promise<BackupHead
 }
 
 async function build(directory: string, options: RestoreOptions, reader: BackupReader): Promise<void> {
-  const site = await RestoreSite.open(directory);
+  const staging = await RestoreStaging.open(directory);
   try {
-    await fill(site.built, options, reader);
-    site.finish();
+    await fill(staging.built, options, reader);
+    staging.finish();
   } finally {
-    site.close();
+    staging.close();
   }
 }
 

@@ -20,7 +20,7 @@ import type { MemberRegister } from '../MemberRegister';
 import { KeptReceipts } from '../receipts/KeptReceipts';
 import { ReceiptFiles } from '../receipts/ReceiptFiles';
 import type { SegmentArchive } from '../segments/TrimmedSegments';
-import { freeBytes, giveUpReserveIfFull, RoomWatch } from '../room/DiskSpaceMonitor';
+import { freeBytes, releaseReserveIfFull, DiskSpaceMonitor } from '../room/DiskSpaceMonitor';
 import { StoreRoom, type DiskLook } from '../room/StoreRoom';
 import { SEGMENTS_FOLDER, type Segments } from '../segments/Segments';
 import type { StoreDisk } from '../StoreDisk';
@@ -119,17 +119,17 @@ export class DurableLogStore implements LogStore {
           listener: conversion,
         });
         if (room === undefined) return DurableLogStore.openOn(disk, owner, lock, STORE_LIMITS, archive);
-        giveUpReserveIfFull(directory);
-        let watch: RoomWatch | null = null;
+        releaseReserveIfFull(directory);
+        let monitor: DiskSpaceMonitor | null = null;
         const release = (): void => {
-          watch?.stop();
+          monitor?.stop();
           spares.release();
           lock.release();
         };
         const storeRoom = new StoreRoom(room.bytesMax);
         const store = DurableLogStore.openOn(disk, owner, { release }, STORE_LIMITS, archive, storeRoom);
         spares.setAside(SPARE_DESCRIPTORS);
-        watch = RoomWatch.start(directory, store);
+        monitor = DiskSpaceMonitor.start(directory, store);
         return store;
       } catch (error) {
         lock.release();
@@ -218,7 +218,7 @@ export class DurableLogStore implements LogStore {
 
   /** Takes the result of a check of the disk. Returns the size that the reserve should have, bytes. */
   lookedAt(disk: DiskLook): number {
-    return this.storeRoom.looked(disk, this.takenBytes);
+    return this.storeRoom.update(disk, this.takenBytes);
   }
 
   setMembership(membership: Membership): void {
@@ -235,7 +235,7 @@ export class DurableLogStore implements LogStore {
     checkIdentity(this, identity);
     if (identity === this.identity) return;
     this.mark({ identity, restored: null });
-    this.removeForgotten();
+    this.removeTrimmed();
   }
 
   /** Saves that the log is that of a backup. Only while the cluster's identity is not known. */
@@ -294,7 +294,7 @@ export class DurableLogStore implements LogStore {
     this.writing(() => this.parts.journal.saveFloor({ ...this.state, floor }));
     this.loaded.floor = floor;
     this.loaded.empties.trimTo(floor);
-    this.forgetSegments(floor);
+    this.trimSegments(floor);
   }
 
   beginAt(floor: LogPoint, entries: readonly Entry[], receipts: Receipts | null = null): void {
@@ -306,10 +306,10 @@ export class DurableLogStore implements LogStore {
       if (segments.isArchived) this.writeCommitted();
       this.receipts.replace(receipts);
       // The longest records of this kind only fit into a file of their own.
-      journal.turn(this.state);
+      journal.rotate(this.state);
       segments.beginAt(floor.index);
       journal.beginAt(first, { ...this.state, floor, commitIndex: floor.index });
-      this.removeForgotten();
+      this.removeTrimmed();
     });
     const { empties, tail } = this.loaded;
     this.loaded.floor = floor;
@@ -422,7 +422,7 @@ export class DurableLogStore implements LogStore {
       this.awaitsSync = true;
       this.writeCommitted();
       if (journal.isLong && segments.lastIndex > segments.stored.index) segments.sync();
-      journal.turn(this.state);
+      journal.rotate(this.state);
     }
     journal.append(entries, { ...this.state, commitIndex });
   }
@@ -466,11 +466,11 @@ export class DurableLogStore implements LogStore {
     while (!this.receipts.prepare(floor));
     this.receipts.saveNow();
     this.parts.segments.removeFound(floor.index);
-    this.removeForgotten();
+    this.removeTrimmed();
   }
 
   /** Removes segments whose entries are all trimmed, after their receipts are on disk. */
-  private forgetSegments(floor: LogPoint): void {
+  private trimSegments(floor: LogPoint): void {
     while (!this.receipts.prepare(floor));
     this.parts.segments.trimTo(floor.index);
     this.receipts.save((error) => this.receiptsSaved(error));
@@ -478,7 +478,7 @@ export class DurableLogStore implements LogStore {
 
   private receiptsSaved(error: Error | null): void {
     if (this.closed || this.failure !== null) return;
-    if (error === null) this.removeForgotten();
+    if (error === null) this.removeTrimmed();
     else this.fail(error);
   }
 
@@ -486,11 +486,11 @@ export class DurableLogStore implements LogStore {
    * Removes one file after the other. It pauses while receipts are being written, since those of the next file may
    * not be on disk yet.
    */
-  private removeForgotten(): void {
+  private removeTrimmed(): void {
     if (this.closed || this.failure !== null || this.receipts.isWriting) return;
-    this.parts.segments.removeForgotten(this.identity, (error) => {
+    this.parts.segments.removeTrimmed(this.identity, (error) => {
       if (this.closed || this.failure !== null) return;
-      if (error === null) this.removeForgotten();
+      if (error === null) this.removeTrimmed();
       else this.fail(error);
     });
   }

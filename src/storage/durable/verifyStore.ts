@@ -12,7 +12,7 @@ import { DirectoryDisk } from '../directory/DirectoryDisk';
 import { earlierFormat } from '../directory/earlierFormats';
 import { MARKER_NAME, readStoreOwner } from '../directory/MarkerFile';
 import { findEarlierStore } from '../earlier/findEarlierStore';
-import { KEEP_FORGOTTEN } from '../segments/TrimmedSegments';
+import { KEEP_TRIMMED } from '../segments/TrimmedSegments';
 import { segmentName } from '../segments/Segment';
 import { SEGMENTS_FOLDER } from '../segments/Segments';
 import { asStoreFailed, damaged } from '../storeErrors';
@@ -95,7 +95,7 @@ async function verifyDirectory(
 ): Promise<VerifiedStore> {
   const owner = readStoreOwner(new DirectoryDisk(directory));
   if (owner === null) throw new StartError('STORE_FAILED', `${directory} holds no node's data`);
-  const store = await DurableLogStore.open({ directory, ...owner, archive: KEEP_FORGOTTEN });
+  const store = await DurableLogStore.open({ directory, ...owner, archive: KEEP_TRIMMED });
   try {
     return await walk(sourcesIn(archives, store), store, onProgress);
   } finally {

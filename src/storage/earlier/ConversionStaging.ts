@@ -44,7 +44,7 @@ export interface KeptFiles {
  *
  * After a crash, the copy and the marker show which step was the last.
  */
-export class ConversionSite {
+export class ConversionStaging {
   constructor(private readonly disk: StoreDisk) {}
 
   /**

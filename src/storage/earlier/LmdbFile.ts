@@ -50,7 +50,7 @@ const META = 0x08;
 
 const PAGE_HEADER_BYTES = 24;
 const NODE_HEADER_BYTES = 8;
-const OVERFLOW_PLACE_BYTES = 24;
+const OVERFLOW_POINTER_BYTES = 24;
 const TABLE_BYTES = 48;
 const NO_PAGE = 0xffff_ffff_ffff_ffffn;
 
@@ -283,5 +283,5 @@ function endOf(page: TreePage, node: number): number {
   if (node + NODE_HEADER_BYTES > page.bytes.length) return Infinity;
   const start = valueAt(page, node);
   if (!page.isLeaf) return start;
-  return start + (flagsOf(page, node) === IN_OVERFLOW ? OVERFLOW_PLACE_BYTES : sizeOf(page, node));
+  return start + (flagsOf(page, node) === IN_OVERFLOW ? OVERFLOW_POINTER_BYTES : sizeOf(page, node));
 }

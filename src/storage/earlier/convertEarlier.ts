@@ -8,7 +8,7 @@ import type { LogStore } from '../LogStore';
 import type { StoreDisk } from '../StoreDisk';
 import { CONVERSION_STEP_BYTES, JOURNAL_BYTES } from '../StoreLimits';
 import { asStoreFailed } from '../storeErrors';
-import { ConversionSite } from './ConversionStaging';
+import { ConversionStaging } from './ConversionStaging';
 import { EarlierLog } from './EarlierLog';
 import { convertedIdentity, type EarlierMarker } from './EarlierMarker';
 import { findEarlierStore } from './findEarlierStore';
@@ -73,10 +73,10 @@ const JOURNAL_FILES_MIN = 3;
  * @throws StartError DATA_FOREIGN, DATA_DAMAGED, STORE_FAILED; and errors of the system
  */
 export async function convertEarlier(disk: StoreDisk, tools: ConversionTools): Promise<void> {
-  const site = new ConversionSite(disk);
+  const staging = new ConversionStaging(disk);
   const marker = findEarlierStore(disk);
-  if (marker !== null) await convert(disk, site, marker, tools);
-  const kept = site.putAway();
+  if (marker !== null) await convert(disk, staging, marker, tools);
+  const kept = staging.putAway();
   if (kept === null || tools.listener?.onConverted === undefined) return;
   const store = tools.openStore(disk);
   const logs = store.last?.logNumber ?? 0;
@@ -86,22 +86,22 @@ export async function convertEarlier(disk: StoreDisk, tools: ConversionTools): P
 
 async function convert(
   disk: StoreDisk,
-  site: ConversionSite,
+  staging: ConversionStaging,
   marker: EarlierMarker,
   tools: ConversionTools,
 ): Promise<void> {
   checkOwner(join(disk.place, MARKER_NAME), marker, tools.owner);
   const earlier = EarlierLog.open(disk, marker);
   try {
-    site.begin();
-    await build(site.built, marker, earlier, tools);
+    staging.begin();
+    await build(staging.built, marker, earlier, tools);
   } catch (error) {
-    site.undo();
+    staging.undo();
     throw notConverted(error, disk.place, marker);
   } finally {
     earlier.close();
   }
-  site.finish();
+  staging.finish();
 }
 
 async function build(

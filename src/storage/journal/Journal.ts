@@ -32,7 +32,7 @@ export interface JournalContent extends JournalState {
 }
 
 /** An earlier generation that is still needed. */
-interface EarlierGeneration {
+interface OlderGeneration {
   readonly file: JournalFile;
   /** The highest index of an entry in it that no later record has replaced. */
   highest: number;
@@ -73,7 +73,7 @@ export class Journal {
   private current: JournalFile | null = null;
   /** The highest index of an entry in the current generation. */
   private highest = 0;
-  private earlier: EarlierGeneration[] = [];
+  private older: OlderGeneration[] = [];
   private spare: SpareFile[] = [];
   /** The previous generation, until a record of the current one is on disk. */
   private unclosed: JournalFile | null = null;
@@ -109,7 +109,7 @@ export class Journal {
     const begun = this.spare.map(({ file }) => file).filter((file) => file.readOpening());
     let newest: JournalFile | null = null;
     for (const file of begun) if (newest === null || file.sequence > newest.sequence) newest = file;
-    return newest === null ? null : this.goOn(newest, begun);
+    return newest === null ? null : this.recover(newest, begun);
   }
 
   /** Makes the first files. So a disk without space for them is reported at the start. */
@@ -121,22 +121,22 @@ export class Journal {
   /** Begins the first generation, which is on disk on return. */
   begin(state: JournalState): void {
     invariant(this.current === null, () => 'a journal begins twice');
-    this.turn(state);
+    this.rotate(state);
     this.sync(state);
   }
 
   /** The disk space of all files, bytes. */
   get bytes(): number {
-    const files = this.earlier.length + this.spare.length + (this.current === null ? 0 : 1);
+    const files = this.older.length + this.spare.length + (this.current === null ? 0 : 1);
     return files * this.limits.JOURNAL_BYTES;
   }
 
-  /** Whether it has too many files. Then the caller must sync the segments before the next {@link turn}. */
+  /** Whether it has too many files. Then the caller must sync the segments before the next {@link rotate}. */
   get isLong(): boolean {
     return this.files().length >= this.limits.JOURNAL_FILES_MAX;
   }
 
-  /** Whether a record of these entries fits into the current generation. If not, call {@link turn} first. */
+  /** Whether a record of these entries fits into the current generation. If not, call {@link rotate} first. */
   hasRoomFor(entries: readonly Entry[]): boolean {
     return this.currentFile().hasRoomFor(entries);
   }
@@ -144,7 +144,7 @@ export class Journal {
   /** Writes entries and commitIndex to disk. */
   append(entries: readonly Entry[], state: JournalState): void {
     this.currentFile().write('append', entries, state);
-    this.holds(entries);
+    this.noteEntries(entries);
     this.sync(state);
   }
 
@@ -152,7 +152,7 @@ export class Journal {
   beginAt(entries: readonly Entry[], state: JournalState): void {
     const body = Buffer.concat([encodePoint(state.floor), encodeEntries(entries)]);
     this.currentFile().write('begin', body, state);
-    this.holds(entries);
+    this.noteEntries(entries);
     this.sync(state);
   }
 
@@ -174,18 +174,18 @@ export class Journal {
   }
 
   /** Begins the next generation, with this state. It is on disk after the next record. */
-  turn(state: JournalState): void {
+  rotate(state: JournalState): void {
     const { current } = this;
     this.retire(state.stored.index);
-    if (current !== null) this.tellSpares(current, state);
+    if (current !== null) this.recordSpares(current, state);
     const next = this.takeSpare();
     // The current generation is always listed as needed. The reader decides by `stored` whether it still is.
-    if (current !== null) this.earlier.push({ file: current, highest: this.highest });
+    if (current !== null) this.older.push({ file: current, highest: this.highest });
     next.begin(
       {
         sequence: (current?.sequence ?? 0) + 1,
         previous: current?.generation ?? null,
-        needed: this.earlier.map(neededOf),
+        needed: this.older.map(neededOf),
         hardState: state.hardState,
         floor: encodePoint(state.floor).toString('hex'),
       },
@@ -199,17 +199,17 @@ export class Journal {
 
   /** Segments have all entries up to this index on disk. Generations without later entries are no longer needed. */
   retire(storedIndex: number): void {
-    const isNeeded = ({ highest }: EarlierGeneration): boolean => highest > storedIndex;
-    for (const { file } of this.earlier.filter((generation) => !isNeeded(generation)))
+    const isNeeded = ({ highest }: OlderGeneration): boolean => highest > storedIndex;
+    for (const { file } of this.older.filter((generation) => !isNeeded(generation)))
       this.spare.push({ file, knownAt: this.current?.records ?? 0 });
-    this.earlier = this.earlier.filter(isNeeded);
+    this.older = this.older.filter(isNeeded);
   }
 
   close(): void {
     for (const file of this.files()) file.release();
   }
 
-  private goOn(newest: JournalFile, files: readonly JournalFile[]): JournalContent {
+  private recover(newest: JournalFile, files: readonly JournalFile[]): JournalContent {
     const { opening, records, next, damagedAt } = newest.read();
     if (damagedAt !== null) throw damaged(newest.path, `is damaged at byte ${damagedAt}`);
     if (next !== null)
@@ -232,7 +232,7 @@ export class Journal {
       const highest = Math.min(needed.highest, firstIndex - 1);
       if (highest <= stored.index) continue;
       const file = this.neededFile(needed, files);
-      this.earlier.push({ file, highest });
+      this.older.push({ file, highest });
       const generation = readNeeded(file, needed);
       found.set(file, generation);
       for (const record of generation.records) appends.push(entriesIn(file, record));
@@ -241,7 +241,7 @@ export class Journal {
     this.isOpenEnded = true;
     this.highest = Math.max(0, ...own.map((entries) => entries.at(-1)?.index ?? 0));
     this.spare = this.spare.filter(
-      ({ file }) => file !== newest && !this.earlier.some((generation) => generation.file === file),
+      ({ file }) => file !== newest && !this.older.some((generation) => generation.file === file),
     );
     const state = { hardState, commitIndex, floor, stored };
     // A crash may have come after the first record of a generation, and before the previous one was closed.
@@ -252,11 +252,11 @@ export class Journal {
   }
 
   /** Notes that the current generation has these entries. They replace all entries from the first one's index on. */
-  private holds(entries: readonly Entry[]): void {
+  private noteEntries(entries: readonly Entry[]): void {
     const [first] = entries;
     const last = entries.at(-1);
     if (first === undefined || last === undefined) return;
-    for (const generation of this.earlier) generation.highest = Math.min(generation.highest, first.index - 1);
+    for (const generation of this.older) generation.highest = Math.min(generation.highest, first.index - 1);
     this.highest = last.index;
   }
 
@@ -274,7 +274,7 @@ export class Journal {
    * state.
    */
   private save(state: JournalState, write: (file: JournalFile) => void): void {
-    if (!this.currentFile().hasRoomFor([])) this.turn(state);
+    if (!this.currentFile().hasRoomFor([])) this.rotate(state);
     else write(this.currentFile());
     this.sync(state);
   }
@@ -291,7 +291,7 @@ export class Journal {
    * Records on disk that the generations of spare files are no longer needed. This must happen before such a file is
    * reused or removed.
    */
-  private tellSpares(current: JournalFile, state: JournalState): void {
+  private recordSpares(current: JournalFile, state: JournalState): void {
     if (this.spare.some(({ knownAt }) => current.records <= knownAt)) {
       current.writeHardState(state.hardState, state);
       current.sync();
@@ -327,7 +327,7 @@ export class Journal {
 
   /** All files, each once. If reading has failed, a file in use may still be listed as spare, too. */
   private files(): JournalFile[] {
-    const files = new Set([...this.earlier, ...this.spare].map(({ file }) => file));
+    const files = new Set([...this.older, ...this.spare].map(({ file }) => file));
     if (this.current !== null) files.add(this.current);
     return [...files];
   }
@@ -356,7 +356,7 @@ function openListed(disk: StoreDisk, name: string): StoreFile {
   );
 }
 
-function neededOf({ file, highest }: EarlierGeneration): NeededGeneration {
+function neededOf({ file, highest }: OlderGeneration): NeededGeneration {
   return { name: file.name, generation: file.generation, hash: file.hash, highest };
 }
 

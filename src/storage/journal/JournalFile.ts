@@ -16,7 +16,7 @@ import {
   type RecordKind,
   type FoundRecord,
   type JournalRecord,
-  type RecordPlace,
+  type RecordPosition,
 } from './JournalRecord';
 
 const hex = (bytes: number): z.ZodString => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`));
@@ -70,7 +70,7 @@ export interface FoundGeneration {
  * are of one generation. Records of earlier uses of the file may remain after them, and are never read.
  */
 export class JournalFile {
-  private place: RecordPlace | null = null;
+  private position: RecordPosition | null = null;
   private end = 0;
   /** The offset of the last record. */
   private lastAt = 0;
@@ -90,7 +90,7 @@ export class JournalFile {
 
   /** The generation's name in hex. The file must have a generation. */
   get generation(): string {
-    return this.placeOf().generation.toString('hex');
+    return this.nextPosition().generation.toString('hex');
   }
 
   get sequence(): number {
@@ -99,12 +99,12 @@ export class JournalFile {
 
   /** The hash of the last record, in hex. */
   get hash(): string {
-    return Buffer.from(this.placeOf().hash, 'latin1').toString('hex');
+    return Buffer.from(this.nextPosition().hash, 'latin1').toString('hex');
   }
 
   /** The number of records in the generation. */
   get records(): number {
-    return this.place?.number ?? 0;
+    return this.position?.number ?? 0;
   }
 
   /** Gives the file its length and its blocks, which are on disk on return. */
@@ -138,25 +138,25 @@ export class JournalFile {
     const begun = this.openingIn(content);
     if (content === null || begun === null) throw damaged(this.path, 'is damaged at byte 0');
     const { first, opening } = begun;
-    const { generation } = this.placeOf();
-    let place = this.placeOf();
+    const { generation } = this.nextPosition();
+    let position = this.nextPosition();
     let at = this.end;
     this.lastAt = 0;
     const records: [FoundRecord, ...FoundRecord[]] = [first];
     let next: string | null = null;
     for (;;) {
-      const found = decodeRecord(content, at, place, this.path);
+      const found = decodeRecord(content, at, position, this.path);
       if (found?.kind === 'closing') next = readProven(this.path, closingSchema, found.body.toString()).next;
       if (found === null || found.kind === 'closing' || found.kind === 'seal') break;
       records.push(found);
       this.lastAt = at;
-      place = { generation, number: place.number + 1, hash: found.hash };
+      position = { generation, number: position.number + 1, hash: found.hash };
       at += found.bytes;
     }
     let damagedAt: number | null = null;
     for (let later = at + SECTOR_BYTES; later < this.bytes; later += SECTOR_BYTES)
       if (generation.equals(content.subarray(later, later + GENERATION_BYTES))) damagedAt = at;
-    this.place = place;
+    this.position = position;
     this.end = at;
     return { opening, records, next, damagedAt };
   }
@@ -181,7 +181,7 @@ export class JournalFile {
   begin(opening: Opening, state: RecordedState): void {
     // The file was cut, or its process was killed before it set the length.
     if (this.file.size !== this.bytes) this.allocate();
-    this.place = { generation: randomBytes(GENERATION_BYTES), number: 0, hash: NO_HASH };
+    this.position = { generation: randomBytes(GENERATION_BYTES), number: 0, hash: NO_HASH };
     this.end = 0;
     this.sequenceNumber = opening.sequence;
     const body = asJson(opening);
@@ -202,10 +202,10 @@ export class JournalFile {
    * an opening.
    */
   write(kind: RecordKind, body: Buffer | readonly Entry[], state: RecordedState): void {
-    const place = this.placeOf();
+    const position = this.nextPosition();
     const hash = this.put(kind, body, state);
     this.end += recordBytes(body);
-    this.place = { generation: place.generation, number: place.number + 1, hash };
+    this.position = { generation: position.generation, number: position.number + 1, hash };
   }
 
   writeHardState(hardState: HardState, state: RecordedState): void {
@@ -253,7 +253,7 @@ export class JournalFile {
     const first = decodeRecord(content, 0, { generation, number: 0, hash: NO_HASH }, this.path);
     if (first?.kind !== 'opening') return null;
     const opening = readProven(this.path, openingSchema, first.body.toString());
-    this.place = { generation, number: 1, hash: first.hash };
+    this.position = { generation, number: 1, hash: first.hash };
     this.end = first.bytes;
     this.sequenceNumber = opening.sequence;
     return { first, opening };
@@ -262,14 +262,14 @@ export class JournalFile {
   private put(kind: RecordKind, body: Buffer | readonly Entry[], state: RecordedState): string {
     const bytes = recordBytes(body);
     invariant(this.end + bytes <= this.bytes, () => `no room for a record of ${bytes} bytes`);
-    const hash = encodeRecord(this.scratch, this.placeOf(), { kind, ...state }, body);
+    const hash = encodeRecord(this.scratch, this.nextPosition(), { kind, ...state }, body);
     this.file.write(this.scratch, this.end, bytes);
     return hash;
   }
 
-  private placeOf(): RecordPlace {
-    invariant(this.place !== null, () => `${this.name} has no generation`);
-    return this.place;
+  private nextPosition(): RecordPosition {
+    invariant(this.position !== null, () => `${this.name} has no generation`);
+    return this.position;
   }
 }
 

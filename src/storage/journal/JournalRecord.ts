@@ -67,7 +67,7 @@ export function recordBytes(body: Buffer | readonly Entry[]): number {
 }
 
 /** The place of a record: its generation, and its number there. `hash`: the previous record's hash, in latin1. */
-export interface RecordPlace {
+export interface RecordPosition {
   readonly generation: Buffer;
   readonly number: number;
   readonly hash: string;
@@ -76,7 +76,7 @@ export interface RecordPlace {
 /** Writes a record into a buffer, which must have room for {@link recordBytes}. Returns its hash, in latin1. */
 export function encodeRecord(
   into: Buffer,
-  { generation, number, hash }: RecordPlace,
+  { generation, number, hash }: RecordPosition,
   { kind, commitIndex, stored }: Omit<JournalRecord, 'body'>,
   body: Buffer | readonly Entry[],
 ): string {
@@ -117,19 +117,19 @@ export interface FoundRecord extends JournalRecord {
 export function decodeRecord(
   content: Buffer,
   at: number,
-  place: RecordPlace,
+  position: RecordPosition,
   path: string,
 ): FoundRecord | null {
   const bytes = content.subarray(at);
   if (bytes.length < BODY_AT) return null;
   const end = BODY_AT + bytes.readUInt32BE(BODY_BYTES_AT);
   if (end > bytes.length) return null;
-  if (!place.generation.equals(bytes.subarray(0, GENERATION_BYTES))) return null;
-  if (bytes.readUInt32BE(NUMBER_AT) !== place.number) return null;
+  if (!position.generation.equals(bytes.subarray(0, GENERATION_BYTES))) return null;
+  if (bytes.readUInt32BE(NUMBER_AT) !== position.number) return null;
   const hash = bytes.toString('latin1', HASH_AT, BODY_AT);
   // A copy, since the hash is computed with the previous record's hash in this place.
   const hashed = Buffer.from(bytes.subarray(0, end));
-  hashed.write(place.hash, HASH_AT, 'latin1');
+  hashed.write(position.hash, HASH_AT, 'latin1');
   if (hashOf(hashed, end) !== hash) return null;
   const kind = KINDS[bytes.readUInt8(KIND_AT)];
   if (kind === undefined) throw laterVersion(path, null);

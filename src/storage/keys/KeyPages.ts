@@ -39,7 +39,7 @@ export function keyPagesBytes(count: number): number {
 }
 
 /** The position of a page in the index, and its length. */
-export function keyPagePlace({ keyCount }: KeyPagesInfo, page: number): { start: number; length: number } {
+export function keyPageRange({ keyCount }: KeyPagesInfo, page: number): { start: number; length: number } {
   const pairs = Math.min(PAGE_PAIRS, keyCount - page * PAGE_PAIRS);
   return { start: page * PAGE_BYTES, length: pairs * PAIR_BYTES + HASH_BYTES };
 }

@@ -55,7 +55,7 @@ export class KeyPagesWriter {
     this.itsHashes = new Int32Array(length);
     this.passes = [
       { length, walk: (from, to) => this.count(from, to) },
-      { length: 1, walk: () => this.place() },
+      { length: 1, walk: () => this.computeSlots() },
       { length, walk: (from, to) => this.sortByLower(from, to) },
       { length, walk: (from, to) => this.sortByUpper(from, Math.min(to, this.keyCount)) },
       { length, walk: (from, to) => this.endPages(from, Math.min(to, this.keyCount)) },
@@ -101,7 +101,7 @@ export class KeyPagesWriter {
     }
   }
 
-  private place(): void {
+  private computeSlots(): void {
     const { lower, upper } = this;
     this.pages = Buffer.allocUnsafeSlow(keyPagesBytes(this.keyCount));
     for (let half = 1; half < lower.length; half++) {
@@ -116,10 +116,10 @@ export class KeyPagesWriter {
       const hash = hashes[ordinal] ?? NO_KEY;
       if (hash === NO_KEY) continue;
       const low = hash & LOWER_MASK;
-      const place = lower[low] ?? 0;
-      lower[low] = place + 1;
-      halfSorted[place] = ordinal;
-      itsHashes[place] = hash;
+      const slot = lower[low] ?? 0;
+      lower[low] = slot + 1;
+      halfSorted[slot] = ordinal;
+      itsHashes[slot] = hash;
     }
   }
 
@@ -128,9 +128,9 @@ export class KeyPagesWriter {
     for (let half = from; half < to; half++) {
       const hash = itsHashes[half] ?? 0;
       const high = hash >>> LOWER_BITS;
-      const place = upper[high] ?? 0;
-      upper[high] = place + 1;
-      const at = place * PAIR_BYTES + Math.floor(place / PAGE_PAIRS) * HASH_BYTES;
+      const slot = upper[high] ?? 0;
+      upper[high] = slot + 1;
+      const at = slot * PAIR_BYTES + Math.floor(slot / PAGE_PAIRS) * HASH_BYTES;
       const lowerBytes = (hash << ORDINAL_BITS) | (halfSorted[half] ?? 0);
       pages[at] = hash >>> (32 - ORDINAL_BITS);
       pages[at + 1] = lowerBytes >>> 24;

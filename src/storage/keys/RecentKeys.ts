@@ -6,7 +6,7 @@ import { KEY_HASH_BITS, type KeyHash } from './KeyHash';
 export const NO_KEY = 2 ** KEY_HASH_BITS;
 
 /** The initial capacity, in entries. */
-const ROOM = 1024;
+const INITIAL_CAPACITY = 1024;
 
 /**
  * Finds entries by key at the end of a log, in the part that no closed segment has: a few ten thousand entries. Each
@@ -14,7 +14,7 @@ const ROOM = 1024;
  * quicker than a read from disk.
  */
 export class RecentKeys {
-  private hashes = new Int32Array(ROOM);
+  private hashes = new Int32Array(INITIAL_CAPACITY);
   private count = 0;
 
   /** @param from the index that the first entry will have */
@@ -35,10 +35,10 @@ export class RecentKeys {
 
   /** Adds the entry after the last one. */
   add({ kind, index, bytes }: Entry): void {
-    const place = this.count++;
-    invariant(index === this.from + place, () => `key of entry ${index} after ${this.end - 2}`);
-    if (place === this.hashes.length) this.grow();
-    this.hashes[place] = kind === EntryKind.Log ? this.hash.of(bytes, KEY_AT, keyEnd(bytes)) : NO_KEY;
+    const slot = this.count++;
+    invariant(index === this.from + slot, () => `key of entry ${index} after ${this.end - 2}`);
+    if (slot === this.hashes.length) this.grow();
+    this.hashes[slot] = kind === EntryKind.Log ? this.hash.of(bytes, KEY_AT, keyEnd(bytes)) : NO_KEY;
   }
 
   /** Removes the entries from an index on. */
@@ -58,18 +58,18 @@ export class RecentKeys {
   }
 
   /** Removes the entries up to an index, which must be one of theirs. */
-  forgetTo(index: number): void {
-    const forgotten = index + 1 - this.from;
-    this.hashes.copyWithin(0, forgotten, this.count);
-    this.from += forgotten;
-    this.count -= forgotten;
+  trimTo(index: number): void {
+    const trimmed = index + 1 - this.from;
+    this.hashes.copyWithin(0, trimmed, this.count);
+    this.from += trimmed;
+    this.count -= trimmed;
   }
 
   /** The last entry below `below` whose key has this hash, as an index; 0: there is none. */
   lastBelow(hash: number, below: number): number {
     const last = Math.min(below, this.end) - this.from - 1;
-    const place = last < 0 ? -1 : this.hashes.lastIndexOf(hash, last);
-    return place === -1 ? 0 : this.from + place;
+    const slot = last < 0 ? -1 : this.hashes.lastIndexOf(hash, last);
+    return slot === -1 ? 0 : this.from + slot;
   }
 
   private grow(): void {

@@ -41,7 +41,7 @@ export class ReceiptFiles {
       .filter((name) => NAME.test(name))
       .sort()
       .map((name) => this.read(pathOf(name)));
-    for (const run of runs) this.holds(run);
+    for (const run of runs) this.addRange(run);
     return runs;
   }
 
@@ -77,7 +77,7 @@ export class ReceiptFiles {
         done(toError(thrown));
         return;
       }
-      this.holds(receipts);
+      this.addRange(receipts);
       this.disk.syncNamesLater(RECEIPTS_FOLDER, (failure) => {
         if (this.closed) return;
         if (failure === null) this.removeBelow(oldest);
@@ -97,7 +97,7 @@ export class ReceiptFiles {
     }
     this.disk.rename(unfinished(name), name);
     this.disk.syncNames(RECEIPTS_FOLDER);
-    this.holds(receipts);
+    this.addRange(receipts);
     this.removeBelow(oldest);
   }
 
@@ -127,17 +127,17 @@ export class ReceiptFiles {
     for (const [first, last] of this.ranges) {
       if (last >= oldest) continue;
       this.disk.remove(nameOf(first));
-      this.forget(first);
+      this.dropRange(first);
     }
   }
 
-  private holds({ first, last }: Receipts): void {
-    this.forget(first);
+  private addRange({ first, last }: Receipts): void {
+    this.dropRange(first);
     this.ranges.set(first, last);
     this.count += last - first + 1;
   }
 
-  private forget(first: number): void {
+  private dropRange(first: number): void {
     this.count -= (this.ranges.get(first) ?? first - 1) - first + 1;
     this.ranges.delete(first);
   }

@@ -3,13 +3,13 @@ import { rmSync } from 'node:fs';
 import { open, rm, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Room } from '../LogStore';
-import { RESERVE_AFTER_MS, RESERVE_STEP_MS, ROOM_LOOK_MS } from '../StoreLimits';
+import { RESERVE_AFTER_MS, RESERVE_STEP_MS, DISK_POLL_MS } from '../StoreLimits';
 import { FILE_MODE, sizeOf } from '../directory/durableFile';
 import { diskSpace, diskSpaceNow } from './diskSpace';
 import { reserveOf, type DiskLook } from './StoreRoom';
 
 /** The store whose disk is watched. */
-export interface WatchedRoom {
+export interface MonitoredStore {
   readonly room: Room;
   /** Reports a check of the disk to the store. Returns the size that its reserve should have, bytes. */
   lookedAt(disk: DiskLook): number;
@@ -20,7 +20,7 @@ export interface WatchedRoom {
  * steps while the disk has space, but not right after the start. It is removed as soon as the disk is full. All this
  * runs on other threads. A failed check is ignored: if the disk is gone, the next write fails.
  */
-export class RoomWatch {
+export class DiskSpaceMonitor {
   private readonly reserve: ReserveFile;
   private readonly startedAt = performance.now();
   private timer: NodeJS.Timeout | null = null;
@@ -28,15 +28,15 @@ export class RoomWatch {
 
   private constructor(
     private readonly directory: string,
-    private readonly store: WatchedRoom,
+    private readonly store: MonitoredStore,
   ) {
     this.reserve = new ReserveFile(directory);
   }
 
-  static start(directory: string, store: WatchedRoom): RoomWatch {
-    const watch = new RoomWatch(directory, store);
-    void watch.look();
-    return watch;
+  static start(directory: string, store: MonitoredStore): DiskSpaceMonitor {
+    const monitor = new DiskSpaceMonitor(directory, store);
+    void monitor.poll();
+    return monitor;
   }
 
   stop(): void {
@@ -44,16 +44,16 @@ export class RoomWatch {
     if (this.timer !== null) clearTimeout(this.timer);
   }
 
-  private async look(): Promise<void> {
-    let next = ROOM_LOOK_MS;
+  private async poll(): Promise<void> {
+    let next = DISK_POLL_MS;
     try {
       const [disk, held] = [await diskSpace(this.directory), await this.reserve.size()];
-      const look = { freeBytes: disk.freeBytes + held, sizeBytes: disk.sizeBytes };
+      const space = { freeBytes: disk.freeBytes + held, sizeBytes: disk.sizeBytes };
       if (this.stopped) return;
-      const wanted = this.store.lookedAt(look);
+      const wanted = this.store.lookedAt(space);
       if (this.store.room !== 'some') await this.reserve.remove();
       // The reserve takes at most half of the free space, so making it never fills the disk.
-      else if (held < wanted && look.freeBytes > 2 * wanted && this.isSettled) {
+      else if (held < wanted && space.freeBytes > 2 * wanted && this.isSettled) {
         await this.reserve.grow(wanted);
         next = RESERVE_STEP_MS;
       }
@@ -61,7 +61,7 @@ export class RoomWatch {
       // Ignored: the next check may succeed.
     }
     if (this.stopped) return;
-    this.timer = setTimeout(() => void this.look(), next);
+    this.timer = setTimeout(() => void this.poll(), next);
     this.timer.unref();
   }
 
@@ -76,7 +76,7 @@ export function freeBytes(directory: string): number {
 }
 
 /** Removes the reserve if the disk has no space for a start. Call this before opening the store. */
-export function giveUpReserveIfFull(directory: string): void {
+export function releaseReserveIfFull(directory: string): void {
   const disk = diskSpaceNow(directory);
   if (disk.freeBytes < reserveOf(disk.sizeBytes)) new ReserveFile(directory).removeNow();
 }

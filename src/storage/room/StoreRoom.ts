@@ -59,7 +59,7 @@ export class StoreRoom {
    * Takes the result of a check of the disk. `takenBytes`: the bytes that the store used then. Returns the size that
    * its reserve should have.
    */
-  looked({ freeBytes, sizeBytes }: DiskLook, takenBytes: number): number {
+  update({ freeBytes, sizeBytes }: DiskLook, takenBytes: number): number {
     const reserve = reserveOf(sizeBytes);
     const onDisk = takenBytes + freeBytes;
     const own = reserve * OWN_PART;

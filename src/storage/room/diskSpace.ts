@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { statfsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { BLOCK_BYTES_ASSUMED, BLOCK_BYTES_TRUSTED_MAX, BLOCK_QUESTION_MS_MAX } from '../../limits';
+import { BLOCK_BYTES_ASSUMED, BLOCK_BYTES_TRUSTED_MAX, BLOCK_QUERY_MS_MAX } from '../../limits';
 
 /** The space of a file system, bytes. */
 export interface DiskSpace {
@@ -24,7 +24,7 @@ interface Blocks {
 const SHARED_FOLDER_TYPES = [0x65735546, 0x6a656a63];
 
 /** The block sizes that `stat` was asked for, by directory. A process is started only once for each. */
-const askedSizes = new Map<string, number | null>();
+const queriedSizes = new Map<string, number | null>();
 
 /** The space of the disk of a directory. */
 export async function diskSpace(directory: string): Promise<DiskSpace> {
@@ -49,17 +49,17 @@ function blockBytes(directory: string, { type, bsize, frsize = 0 }: Blocks): num
   if (frsize > 0) return frsize;
   if (bsize <= BLOCK_BYTES_TRUSTED_MAX) return bsize;
   const path = resolve(directory);
-  if (!askedSizes.has(path)) askedSizes.set(path, askBlockBytes(path));
-  return askedSizes.get(path) ?? (SHARED_FOLDER_TYPES.includes(type) ? BLOCK_BYTES_ASSUMED : bsize);
+  if (!queriedSizes.has(path)) queriedSizes.set(path, queryBlockBytes(path));
+  return queriedSizes.get(path) ?? (SHARED_FOLDER_TYPES.includes(type) ? BLOCK_BYTES_ASSUMED : bsize);
 }
 
 /** `frsize`, from the program `stat` of GNU or BusyBox; null if this system has neither. */
-function askBlockBytes(path: string): number | null {
+function queryBlockBytes(path: string): number | null {
   try {
     const printed = execFileSync('stat', ['-f', '-c', '%S', path], {
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'ignore'],
-      timeout: BLOCK_QUESTION_MS_MAX,
+      timeout: BLOCK_QUERY_MS_MAX,
     });
     return Number(printed) > 0 ? Number(printed) : null;
   } catch {

@@ -13,7 +13,7 @@ import { KeyPagesWriter } from '../keys/KeyPagesWriter';
 import { decodeFooter, encodeFooter, footerBytes, TRAILER_BYTES, type SegmentFooter } from './SegmentFooter';
 
 /** The place of a block of entries in a segment. A whole block is read for one entry. */
-export interface BlockPlace {
+export interface BlockLocation {
   readonly first: number;
   readonly start: number;
   readonly end: number;
@@ -170,7 +170,7 @@ export class Segment {
   }
 
   /** The block with the entry at an index, which the segment must contain. */
-  blockOf(index: number): BlockPlace {
+  blockOf(index: number): BlockLocation {
     const { blockFirsts, blockStarts, bytes } = this.content;
     const at = countLeading(blockFirsts, (first) => first <= index) - 1;
     const first = blockFirsts[at];
@@ -228,7 +228,7 @@ export class SegmentClosing {
   end(file: StoreFile): void {
     const { bytes, info } = this.pages.end();
     this.segment.close(file, bytes, info);
-    this.keys.forgetTo(this.segment.last);
+    this.keys.trimTo(this.segment.last);
   }
 }
 

@@ -1,5 +1,5 @@
 import { EntryKind, KEY_AT, keyEnd } from '../../entry/Entry';
-import { isKeyPageWhole, keyPageOf, keyPagePlace, keyPagesBytes, lastInKeyPage } from '../keys/KeyPages';
+import { isKeyPageWhole, keyPageOf, keyPageRange, keyPagesBytes, lastInKeyPage } from '../keys/KeyPages';
 import { KeyHash } from '../keys/KeyHash';
 import { KeyPagesWriter } from '../keys/KeyPagesWriter';
 import { NO_KEY } from '../keys/RecentKeys';
@@ -47,7 +47,7 @@ export class SegmentKeys {
     });
     const made = new KeyPagesWriter(hashes, keys.keySeed).end().bytes;
     for (const page of keys.keyFirsts.keys()) {
-      const { start, length } = keyPagePlace(keys, page);
+      const { start, length } = keyPageRange(keys, page);
       if (!this.read(segment, file, page).equals(made.subarray(start, start + length)))
         throw this.damagedAs(file.path, 'is damaged: its index by key is not that of its entries');
     }
@@ -65,7 +65,7 @@ export class SegmentKeys {
 
   private read(segment: Segment, file: ReadableFile, page: number): Buffer {
     if (this.kept?.segment === segment && this.kept.page === page) return this.kept.bytes;
-    const { start, length } = keyPagePlace(segment.keys, page);
+    const { start, length } = keyPageRange(segment.keys, page);
     const bytes = Buffer.allocUnsafeSlow(length);
     const at = segment.bytes + start;
     if (file.read(bytes, at) < length || !isKeyPageWhole(segment.keys, page, bytes))

@@ -7,7 +7,7 @@ import { KeyHash } from '../keys/KeyHash';
 import { RecentKeys } from '../keys/RecentKeys';
 import { damagedSegment } from '../storeErrors';
 import { EntryBlock, Segment, segmentName, SegmentClosing, type StoredExtent } from './Segment';
-import { ForgottenSegments, type SegmentArchive } from './TrimmedSegments';
+import { TrimmedSegments, type SegmentArchive } from './TrimmedSegments';
 import type { LogPart } from '../LogStore';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
 import { RECEIPTS_MAX, SEGMENT_FILES_OPEN_MAX, type StoreLimits } from '../StoreLimits';
@@ -42,7 +42,7 @@ export class Segments {
     private readonly disk: StoreDisk,
     private readonly limits: StoreLimits,
     private extent: StoredExtent,
-    private readonly forgotten: ForgottenSegments,
+    private readonly trimmed: TrimmedSegments,
   ) {
     this.recentKeys = new RecentKeys(extent.first, KeyHash.draw());
   }
@@ -61,7 +61,7 @@ export class Segments {
     limits: StoreLimits,
     archive: SegmentArchive | null,
   ): Segments {
-    const segments = new Segments(disk, limits, extent, new ForgottenSegments(disk, archive));
+    const segments = new Segments(disk, limits, extent, new TrimmedSegments(disk, archive));
     try {
       segments.readAll(floor);
       for (const { bytes } of segments.list) segments.sum += bytes;
@@ -126,7 +126,7 @@ export class Segments {
    * that are only safe in the journal may have to be read from the segment again.
    */
   trimTo(floorIndex: number): void {
-    this.forget(this.takeBelow(floorIndex));
+    this.markTrimmed(this.takeBelow(floorIndex));
   }
 
   /** As `trimTo`, for a start: without an archive the files are removed on return. */
@@ -134,7 +134,7 @@ export class Segments {
     for (const { name, bytes } of this.takeBelow(floorIndex)) {
       this.sum -= bytes;
       this.closeFile(name);
-      this.forgotten.found(pathOf(name));
+      this.trimmed.found(pathOf(name));
     }
   }
 
@@ -166,7 +166,7 @@ export class Segments {
   beginAt(floorIndex: number): void {
     if (this.isArchived) this.closeAll();
     this.closing = null;
-    this.forget(this.list.splice(0));
+    this.markTrimmed(this.list.splice(0));
     this.unsynced.clear();
     this.extent = { index: floorIndex, first: floorIndex + 1, bytes: 0 };
     this.recentKeys.beginAt(floorIndex);
@@ -178,19 +178,19 @@ export class Segments {
    *
    * @param identity the cluster's; null: not known yet
    */
-  removeForgotten(identity: string | null, done: (error: Error | null) => void): void {
+  removeTrimmed(identity: string | null, done: (error: Error | null) => void): void {
     const leaving = (path: string): void => this.closeFile(basename(path));
-    this.forgotten.removeLater(identity, leaving, done);
+    this.trimmed.removeLater(identity, leaving, done);
   }
 
   /** Whether trimmed files are archived. */
   get isArchived(): boolean {
-    return this.forgotten.isArchived;
+    return this.trimmed.isArchived;
   }
 
   /** Why a trimmed file could not be archived; null when there is no problem. */
   get archiveProblem(): string | null {
-    return this.forgotten.problem;
+    return this.trimmed.problem;
   }
 
   /** Bytes of entries written since the last sync was requested. */
@@ -289,7 +289,7 @@ export class Segments {
   }
 
   close(): void {
-    this.forgotten.close();
+    this.trimmed.close();
     for (const file of this.files.values()) file.close();
     this.files.clear();
   }
@@ -305,8 +305,8 @@ export class Segments {
     const closed = names.filter((name) => name < last).sort();
     // If the next segment begins at the log's first entry or before it, this one is entirely trimmed.
     const begin = segmentName(floor.index + 1);
-    const forgotten: string[] = [];
-    while (closed[0] !== undefined && (closed[1] ?? last) <= begin) forgotten.push(closed.shift() ?? '');
+    const trimmed: string[] = [];
+    while (closed[0] !== undefined && (closed[1] ?? last) <= begin) trimmed.push(closed.shift() ?? '');
     let next = Math.min(extent.first, floor.index + 1);
     for (const name of closed) {
       const segment = Segment.readClosed(name, this.fileOf(name), limits.BLOCK_BYTES);
@@ -326,7 +326,7 @@ export class Segments {
         `follows on ${positions}, which are missing: no file before it holds them`,
       );
     }
-    this.readForgotten(forgotten);
+    this.readTrimmed(trimmed);
     if (extent.index >= extent.first || names.includes(last)) this.openLast(names.includes(last), floor);
   }
 
@@ -334,7 +334,7 @@ export class Segments {
    * Reopens the last trimmed segments that still exist, because an earlier process may have ended before it wrote the
    * receipts of their entries. {@link trimTo} trims them again.
    */
-  private readForgotten(names: readonly string[]): void {
+  private readTrimmed(names: readonly string[]): void {
     const oldest = this.extent.index - RECEIPTS_MAX;
     let next = this.firstIndex;
     for (const name of [...names].reverse()) {
@@ -345,7 +345,7 @@ export class Segments {
       } else {
         next = 0;
         this.closeFile(name);
-        this.forgotten.found(pathOf(name));
+        this.trimmed.found(pathOf(name));
       }
     }
   }
@@ -433,9 +433,9 @@ export class Segments {
     this.sync();
   }
 
-  private forget(segments: readonly Segment[]): void {
+  private markTrimmed(segments: readonly Segment[]): void {
     for (const { bytes } of segments) this.sum -= bytes;
-    this.forgotten.add(...segments.map(({ name }) => pathOf(name)));
+    this.trimmed.add(...segments.map(({ name }) => pathOf(name)));
   }
 
   private closeFile(name: string): void {

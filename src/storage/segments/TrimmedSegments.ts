@@ -18,14 +18,14 @@ export interface SegmentArchive {
 }
 
 /** An archive for a store that is only read: trimmed files stay where they are. */
-export const KEEP_FORGOTTEN: SegmentArchive = {
+export const KEEP_TRIMMED: SegmentArchive = {
   take: () => undefined,
   problem: null,
   close: () => undefined,
 };
 
 /** The files of trimmed segments that are still in the folder of segments, until they are removed or archived. */
-export class ForgottenSegments {
+export class TrimmedSegments {
   private readonly names: string[] = [];
   private removing = false;
   private closed = false;

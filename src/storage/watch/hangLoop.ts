@@ -12,54 +12,54 @@ export interface HangLoopData {
   readonly pid: number;
   /** Whether stderr is a terminal. Then the worker writes short lines for people. */
   readonly terminal: boolean;
-  readonly lookMs: number;
+  readonly pollMs: number;
   readonly slowMs: number;
   readonly hungMs: number;
 }
 
 type Load = (name: string) => unknown;
 type Write = (line: string) => void;
-type Tell = (level: 40 | 50, event: string, msg: string) => void;
+type Report = (level: 40 | 50, event: string, msg: string) => void;
 
 /**
  * The code of the worker in watchedStore, as text, so that it needs no file and no TypeScript. The functions below
  * may only use their arguments, because a bundler may rename them. `load` is the worker's `require`.
  */
-export const HANG_LOOP = `(${String(watchCalls)})(require, ${String(openStderr)}, ${String(teller)});`;
+export const HANG_LOOP = `(${String(watchCalls)})(require, ${String(openStderr)}, ${String(reporter)});`;
 
 /**
  * Runs even if the main thread waits for the disk for ever. Time is measured in timer ticks. So a process that was
  * stopped (Ctrl-Z) during a write is not mistaken for one whose write hangs.
  */
-function watchCalls(load: Load, open: typeof openStderr, tellerOf: typeof teller): void {
+function watchCalls(load: Load, open: typeof openStderr, reporterOf: typeof reporter): void {
   const data = (load('node:worker_threads') as typeof workerThreads).workerData as HangLoopData;
-  const { calls, directory, pid, lookMs, slowMs, hungMs } = data;
+  const { calls, directory, pid, pollMs, slowMs, hungMs } = data;
   const write = open(load);
-  const tell = tellerOf(data, write);
+  const report = reporterOf(data, write);
   let call = 0;
   let waitedMs = 0;
   let since = '';
-  let told = false;
-  let lookedAt = performance.now();
+  let reported = false;
+  let polledAt = performance.now();
   setInterval(() => {
     const now = performance.now();
-    const passedMs = Math.min(now - lookedAt, 2 * lookMs);
-    lookedAt = now;
+    const passedMs = Math.min(now - polledAt, 2 * pollMs);
+    polledAt = now;
     const current = Atomics.load(calls, 0);
     const waited = `${Math.round(waitedMs / 1000)} s`;
     if (current % 2 === 0 || current !== call) {
-      if (told) tell(40, 'disk_answers', `a write to ${directory} has ended, after ${waited}`);
-      told = false;
+      if (reported) report(40, 'disk_answers', `a write to ${directory} has ended, after ${waited}`);
+      reported = false;
       waitedMs = 0;
       since = new Date().toISOString();
       call = current;
       return;
     }
     waitedMs += passedMs;
-    if (!told && waitedMs >= slowMs) {
-      told = true;
+    if (!reported && waitedMs >= slowMs) {
+      reported = true;
       const until = `${hungMs / 1000} s`;
-      tell(
+      report(
         50,
         'disk_hangs',
         `a write to ${directory} has not ended since ${since}: this node waits for its disk and answers nothing; it ends when that lasts ${until}`,
@@ -70,11 +70,11 @@ function watchCalls(load: Load, open: typeof openStderr, tellerOf: typeof teller
       `STORE_FAILED: cannot write to ${directory}: a write has not ended for ${waited}; see that the disk works and has space, then start again`,
     );
     process.kill(pid, 'SIGKILL');
-  }, lookMs);
+  }, pollMs);
 }
 
 /** Writes a record like bunyan's. On a terminal it writes a short line, like the node's logger. */
-function teller({ directory, node, hostname, pid, terminal }: HangLoopData, write: Write): Tell {
+function reporter({ directory, node, hostname, pid, terminal }: HangLoopData, write: Write): Report {
   return (level, event, msg) => {
     const time = new Date();
     if (!terminal) {

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { Worker } from 'node:worker_threads';
-import { HANG_LOOK_MS, HUNG_WRITE_MS_MAX, SLOW_WRITE_MS_MAX } from '../../limits';
+import { HANG_POLL_MS, HUNG_WRITE_MS_MAX, SLOW_WRITE_MS_MAX } from '../../limits';
 import type { LogStore } from '../LogStore';
 import { ObservedStore } from '../ObservedStore';
 import { HANG_LOOP, type HangLoopData } from './hangLoop';
@@ -37,7 +37,7 @@ export function watchedStore(store: LogStore, { node, unwatched }: WatchedStoreO
     hostname: hostname(),
     pid: process.pid,
     terminal: process.stderr.isTTY,
-    lookMs: HANG_LOOK_MS,
+    pollMs: HANG_POLL_MS,
     slowMs: SLOW_WRITE_MS_MAX,
     hungMs: HUNG_WRITE_MS_MAX,
   };

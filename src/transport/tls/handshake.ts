@@ -44,7 +44,7 @@ export class TlsAcceptor {
    * Handshakes in progress, by the two addresses of their connections. The server's events identify a connection by
    * nothing else.
    */
-  private readonly underWay = new Map<string, HandshakeEnd>();
+  private readonly inFlight = new Map<string, HandshakeEnd>();
 
   constructor(options: SecureContextOptions) {
     this.server = createServer({
@@ -64,17 +64,17 @@ export class TlsAcceptor {
 
   readonly accept: Handshake = (raw, end) => {
     const ends = endsOf(raw);
-    this.underWay.set(ends, end);
+    this.inFlight.set(ends, end);
     raw.once('close', () => {
-      if (this.underWay.get(ends) === end) this.underWay.delete(ends);
+      if (this.inFlight.get(ends) === end) this.inFlight.delete(ends);
     });
     this.server.emit('connection', raw);
   };
 
   private take(tls: TLSSocket): HandshakeEnd | undefined {
     const ends = endsOf(tls);
-    const end = this.underWay.get(ends);
-    this.underWay.delete(ends);
+    const end = this.inFlight.get(ends);
+    this.inFlight.delete(ends);
     return end;
   }
 }

@@ -1,4 +1,4 @@
-import { HANG_LOOK_MS, HUNG_WRITE_MS_MAX } from '../../../src/limits';
+import { HANG_POLL_MS, HUNG_WRITE_MS_MAX } from '../../../src/limits';
 import type { NodeInfo } from '../../../src/api';
 import { Cluster } from '../cluster/Cluster';
 import { injectInto, unless, whyNoTrace } from '../cluster/disturbances';
@@ -83,7 +83,7 @@ tracing('a leader whose disk hangs: others lead, stderr and the cli say so, and 
     /^STORE_FAILED/m.test(victim.lastWords) ? true : undefined,
   );
   process.stdout.write(`ended after ${Math.round(performance.now() - hungAt)} ms\n`);
-  expect(performance.now() - hungAt).toBeGreaterThan(HUNG_WRITE_MS_MAX - HANG_LOOK_MS);
+  expect(performance.now() - hungAt).toBeGreaterThan(HUNG_WRITE_MS_MAX - HANG_POLL_MS);
   release();
   const { code, signal } = await victim.exited;
   expect([code, signal]).not.toContain(0);

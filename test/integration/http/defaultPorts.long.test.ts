@@ -116,7 +116,7 @@ it('npm start says in one line that there is no HTTP, and names no page', async 
     terminal.type('npm start --silent');
     const status = /node 0 \w+er {2}node 1 \w+er {2}node 2 \w+er {2}term \d+ .*/;
     await terminal.shows(status);
-    await terminal.ask('add_log super test', /hash +\w+/, status);
+    await terminal.enter('add_log super test', /hash +\w+/, status);
     const shown = terminal.transcript();
     expect(shown.match(/no HTTP: /g)).toHaveLength(1);
     expect(shown).toContain('demo keys');

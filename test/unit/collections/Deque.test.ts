@@ -7,16 +7,16 @@ test('a Deque has the same content as an array after any sequence of calls', () 
     const deque = new Deque<number>();
     const array: number[] = [];
     for (const [value, [name, draw]] of calls.entries()) {
-      const place = draw % (array.length + 1);
+      const index = draw % (array.length + 1);
       if (name === 'push') {
         deque.push(value);
         array.push(value);
       } else if (name === 'insert') {
-        deque.insert(place, value);
-        array.splice(place, 0, value);
-      } else if (name === 'cut') expect(deque.cut(place).list()).toEqual(array.splice(place));
+        deque.insert(index, value);
+        array.splice(index, 0, value);
+      } else if (name === 'cut') expect(deque.cut(index).list()).toEqual(array.splice(index));
       else if (name !== 'remove') expect(deque[name]()).toBe(array[name]());
-      else if (array.splice(place, 1).length > 0) deque.remove(place);
+      else if (array.splice(index, 1).length > 0) deque.remove(index);
       expect([deque.at(-1), ...deque.list(), deque.at(deque.length)]).toEqual([
         undefined,
         ...array,

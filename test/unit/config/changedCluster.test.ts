@@ -23,8 +23,8 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-function member(number: number, place = number): object {
-  return { number, address: `tcp://127.0.0.1:${2000 + place}`, publicKey: KEYS[place]?.publicKey };
+function member(number: number, position = number): object {
+  return { number, address: `tcp://127.0.0.1:${2000 + position}`, publicKey: KEYS[position]?.publicKey };
 }
 
 /** Writes the file, and the key of each node with a number up to 9 beside it. */
@@ -70,7 +70,7 @@ test('the founders identify the cluster, whoever its current members are', () =>
   write({ cluster: { ...cluster, fingerprint: FINGERPRINT.toUpperCase() }, members: [member(3), member(4)] });
   const changed = readConfig({ INDEX: '3', CLUSTER_CONFIG });
   expect(foundersOf(changed)).toEqual({ size: 3, fingerprint: FINGERPRINT });
-  write({ members: [0, 1, 2].map((place) => ({ ...member(place), number: undefined })) });
+  write({ members: [0, 1, 2].map((position) => ({ ...member(position), number: undefined })) });
   const founded = readConfig({ INDEX: '0', CLUSTER_CONFIG });
   expect(founded.changed).toBeNull();
   expect(foundersOf(founded)).toEqual({ size: 3, fingerprint: FINGERPRINT });
@@ -87,7 +87,7 @@ test('an INDEX that is no member’s number is refused, and so is the key of ano
 });
 
 test('a file may list the members of the largest cluster, and as many that replace them', () => {
-  const members = Array.from({ length: MEMBERS_LISTED_MAX }, (_, place) => member(place));
+  const members = Array.from({ length: MEMBERS_LISTED_MAX }, (_, position) => member(position));
   write({ cluster, members });
   expect(readConfig({ INDEX: '9', CLUSTER_CONFIG }).members).toHaveLength(MEMBERS_LISTED_MAX);
   expect(refusalOf({ cluster, members: [...members, member(MEMBERS_LISTED_MAX)] })).toContain(

@@ -104,9 +104,9 @@ test('a stray character at the beginning or end of any line of any JSON is refus
       fc.nat(),
       fc.boolean(),
       fc.constantFrom('x', ';', '=', '\\', '<'),
-      (value, place, first, stray) => {
+      (value, position, first, stray) => {
         const lines = JSON.stringify(value, null, 2).split('\n');
-        const wrong = place % lines.length;
+        const wrong = position % lines.length;
         const text = lines
           .map((line, at) => (at !== wrong ? line : first ? stray + line : line + stray))
           .join('\n');

@@ -65,7 +65,7 @@ test('a new member with the address of an existing one replaces it', () => {
   expect(makeNewMember(clusterFile, 'tcp://host-c:2000').replaces).toBeNull();
   expect(makeNewMember(clusterFile, 'tcp://[2001:DB8:0::1]:2001').replaces).toBe(1);
   const cluster = { founders: 2, fingerprint: clusterFingerprint([first, second]), version: 1 };
-  const numbered = members.map((member, place) => ({ ...member, number: place + 4 }));
+  const numbered = members.map((member, position) => ({ ...member, number: position + 4 }));
   writeFileSync(clusterFile, JSON.stringify({ cluster, members: numbered }));
   expect(makeNewMember(clusterFile, 'tcp://host-a:2000').replaces).toBe(4);
 });

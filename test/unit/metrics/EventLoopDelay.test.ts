@@ -1,10 +1,10 @@
 import {
-  EVENT_LOOP_LOOK_MS,
+  EVENT_LOOP_SAMPLE_MS,
   EVENT_LOOP_WINDOW_MS,
   EventLoopDelay,
 } from '../../../src/metrics/EventLoopDelay';
 
-const BLOCKED_MS = 20 * EVENT_LOOP_LOOK_MS;
+const BLOCKED_MS = 20 * EVENT_LOOP_SAMPLE_MS;
 
 let delay: EventLoopDelay;
 /** Since the beginning, as the monitor sees it: windows are over when a test says so. */
@@ -33,7 +33,7 @@ function read(of = delay): Record<string, number> {
 }
 
 /** Resolves when the event loop was looked at once more. */
-async function looked(): Promise<void> {
+async function sampled(): Promise<void> {
   const before = read()['_count'] ?? 0;
   while ((read()['_count'] ?? 0) <= before) await new Promise((resolve) => setTimeout(resolve, 1));
 }
@@ -50,24 +50,24 @@ test('all values are 0 before the first sample', () => {
 });
 
 test('a blocked event loop is reported with the length of its delay', async () => {
-  await looked();
+  await sampled();
   block();
-  await looked();
+  await sampled();
   const { 1: longest = NaN, _sum: sum = NaN } = read();
   // Between two looks that are asked for there is no delay.
-  expect(longest).toBeGreaterThan((BLOCKED_MS - EVENT_LOOP_LOOK_MS - 2) / 1000);
-  expect(sum).toBeGreaterThan((BLOCKED_MS - EVENT_LOOP_LOOK_MS - 2) / 1000);
+  expect(longest).toBeGreaterThan((BLOCKED_MS - EVENT_LOOP_SAMPLE_MS - 2) / 1000);
+  expect(sum).toBeGreaterThan((BLOCKED_MS - EVENT_LOOP_SAMPLE_MS - 2) / 1000);
   expect(sum).toBeLessThan(passedMs() / 1000);
 });
 
 test('quantiles are reset after their window, while sum and count keep growing', async () => {
-  await looked();
+  await sampled();
   block();
-  await looked();
+  await sampled();
   windowMs = EVENT_LOOP_WINDOW_MS - 1;
-  const told = read();
-  expect(read()).toEqual(told);
+  const reported = read();
+  expect(read()).toEqual(reported);
   windowMs++;
-  expect(read()).toEqual(told);
-  expect(read()).toEqual({ 0.5: 0, 0.99: 0, 1: 0, _sum: told['_sum'], _count: told['_count'] });
+  expect(read()).toEqual(reported);
+  expect(read()).toEqual({ 0.5: 0, 0.99: 0, 1: 0, _sum: reported['_sum'], _count: reported['_count'] });
 });

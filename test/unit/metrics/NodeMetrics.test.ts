@@ -133,8 +133,8 @@ test('the content type is that of the Prometheus text format', () => {
 test('a leader reports its own state and that of its peers', async () => {
   const metrics = await exposed(LEADER);
   const plain = [...metrics.keys()].filter((name) => Object.keys(valuesOf(metrics, name)).join() === '');
-  const told = Object.fromEntries(plain.map((name) => [name, valuesOf(metrics, name)['']]));
-  expect(told).toEqual({
+  const reported = Object.fromEntries(plain.map((name) => [name, valuesOf(metrics, name)['']]));
+  expect(reported).toEqual({
     mokka_has_leader: 1,
     mokka_is_leader: 1,
     mokka_leader_changes_total: 4,

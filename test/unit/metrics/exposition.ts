@@ -34,7 +34,7 @@ export function parseExposition(text: string): Map<string, Exposed> {
   while (at < lines.length) {
     const [, name = '', help = ''] = match(HELP, lines[at++]);
     const [, typed = '', type = ''] = match(TYPE, lines[at++]);
-    if (typed !== name || metrics.has(name)) throw new Error(`${name} is told twice, or without its type`);
+    if (typed !== name || metrics.has(name)) throw new Error(`${name} appears twice, or without its type`);
     const samples: ExposedSample[] = [];
     for (; at < lines.length && lines[at]?.startsWith('#') === false; at++) {
       const sample = parseSample(lines[at]);
@@ -42,8 +42,8 @@ export function parseExposition(text: string): Map<string, Exposed> {
         throw new Error(`${sample.name} is not of the ${type} ${name}`);
       samples.push(sample);
     }
-    const told = new Set(samples.map((sample) => JSON.stringify([sample.name, sample.labels])));
-    if (told.size !== samples.length) throw new Error(`${name} has one line twice`);
+    const distinct = new Set(samples.map((sample) => JSON.stringify([sample.name, sample.labels])));
+    if (distinct.size !== samples.length) throw new Error(`${name} has one line twice`);
     metrics.set(name, { type, help, samples });
   }
   return metrics;

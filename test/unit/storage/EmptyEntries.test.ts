@@ -46,10 +46,10 @@ test('after trimTo, logs after the floor keep their indexes', () => {
   fc.assert(
     fc.property(indexes, fc.integer({ min: 0, max: 70 }), (empties, floor) => {
       const list = new EmptyEntries(empties);
-      const forgotten = empties.filter((index) => index <= floor).length;
-      list.trimTo({ index: floor, term: 1, logNumber: floor - forgotten, bytes: Buffer.alloc(0) });
+      const trimmed = empties.filter((index) => index <= floor).length;
+      list.trimTo({ index: floor, term: 1, logNumber: floor - trimmed, bytes: Buffer.alloc(0) });
       expect(list.count).toBe(empties.length);
-      for (let logNumber = floor - forgotten + 1; logNumber <= 80; logNumber++)
+      for (let logNumber = floor - trimmed + 1; logNumber <= 80; logNumber++)
         expect(list.indexOfLog(logNumber)).toBe(naiveIndexOf(logNumber, new Set(empties)));
     }),
     { seed: 3, numRuns: 200 },

@@ -12,10 +12,10 @@ test.each([
   ['ENFILE', 'CANNOT_LISTEN', /ENFILE; too many files are open/],
   ['EACCES', 'CANNOT_LISTEN', /EACCES; this user may not use the port: choose one from 1024 on/],
   ['EADDRNOTAVAIL', 'CANNOT_LISTEN', /EADDRNOTAVAIL; check settings\.http\.host$/],
-])('a failure to listen with %s gets its code and advice', (code, told, words) => {
+])('a failure to listen with %s gets its code and advice', (code, expectedCode, words) => {
   const cause = Object.assign(new Error('it failed'), { code });
   const error = notBound(ADVICE, cause);
-  expect(error).toMatchObject({ code: told, cause });
+  expect(error).toMatchObject({ code: expectedCode, cause });
   expect(error.message).toMatch(words);
   expect(error.message).not.toContain('\u001b');
 });

@@ -13,7 +13,7 @@ import {
 } from '../../../src/system/files';
 import { parentOf } from '../../../src/system/processes';
 import { shellQuote, withVariables } from '../../../src/system/shell';
-import { askToStop, onStopSignal } from '../../../src/system/signals';
+import { requestStop, onStopSignal } from '../../../src/system/signals';
 import { home, newDirectory } from '../storage/durable/directories';
 
 jest.mock('../../../src/system/platform', () => ({ IS_MACOS: false, IS_WINDOWS: true }));
@@ -55,7 +55,7 @@ describe('on Windows', () => {
     expect(stop).not.toHaveBeenCalled();
 
     const kill = jest.fn();
-    askToStop(Object.assign(new ChildProcess(), { send: receive, kill }));
+    requestStop(Object.assign(new ChildProcess(), { send: receive, kill }));
     expect(stop).toHaveBeenCalledTimes(1);
     expect(kill).not.toHaveBeenCalled();
   });

@@ -3,11 +3,11 @@ import { PeerAddresses } from '../../../src/transport/PeerAddresses';
 
 /** A resolver whose answers the test gives. */
 class Resolver {
-  asked = 0;
+  lookups = 0;
   private answering: { resolve: (found: string[]) => void; reject: (error: Error) => void } | null = null;
 
   readonly lookUp = (): Promise<string[]> => {
-    this.asked++;
+    this.lookups++;
     return new Promise((resolve, reject) => (this.answering = { resolve, reject }));
   };
 
@@ -43,7 +43,7 @@ test('an IP address is used as it is, and never looked up', () => {
     const known = new PeerAddresses(host, resolver.lookUp, () => now);
     expect([known.next(), known.next(), known.isName, known.problem]).toEqual([host, host, false, null]);
   }
-  expect(resolver.asked).toBe(0);
+  expect(resolver.lookups).toBe(0);
 });
 
 test('all addresses of a name are tried in turn, each once in a round', async () => {
@@ -60,7 +60,7 @@ test('at most one look-up is in flight, however often an address is needed', asy
     expect(addresses.next()).toBeNull();
     now += 2000;
   }
-  expect(resolver.asked).toBe(1);
+  expect(resolver.lookups).toBe(1);
   resolver.answer('10.0.0.1');
   await addresses.answered();
   expect(addresses.next()).toBe('10.0.0.1');
@@ -70,24 +70,24 @@ test('after a failed look-up there is a pause', async () => {
   addresses.next();
   resolver.fail('ENOTFOUND');
   await addresses.answered();
-  expect([addresses.next(), resolver.asked]).toEqual([null, 1]);
+  expect([addresses.next(), resolver.lookups]).toEqual([null, 1]);
   now += NAME_LOOKUP_PAUSE_MS;
-  expect([addresses.next(), resolver.asked]).toEqual([null, 2]);
+  expect([addresses.next(), resolver.lookups]).toEqual([null, 2]);
 });
 
 test('the address that worked is tried first, and needs no look-up', async () => {
   await resolvedTo('fd00::1', '10.0.0.1');
   addresses.worked('10.0.0.1');
-  const { asked } = resolver;
+  const { lookups } = resolver;
   expect([addresses.next(), addresses.next()]).toEqual(['10.0.0.1', 'fd00::1']);
-  expect(resolver.asked).toBe(asked);
+  expect(resolver.lookups).toBe(lookups);
 });
 
 test('known addresses are tried again while the look-up hangs, and after it has failed', async () => {
   await resolvedTo('10.0.0.1');
   now += NAME_LOOKUP_PAUSE_MS;
   for (let i = 0; i < 5; i++) expect(addresses.next()).toBe('10.0.0.1');
-  expect(resolver.asked).toBe(2);
+  expect(resolver.lookups).toBe(2);
   resolver.fail('EAI_AGAIN');
   await addresses.answered();
   expect(addresses.next()).toBe('10.0.0.1');

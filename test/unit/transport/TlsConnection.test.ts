@@ -15,7 +15,7 @@ beforeEach(() => {
 function comes(inBytes: number, outBytes: number): boolean {
   raw.bytesRead += inBytes;
   if (tls !== null) tls.bytesRead += outBytes;
-  return watch.look();
+  return watch.check();
 }
 
 test('PlaintextWatch allows undecrypted bytes up to the limit, and not one more', () => {
@@ -29,13 +29,13 @@ test('PlaintextWatch counts bytes before the handshake has ended', () => {
 });
 
 test('PlaintextWatch adds up undecrypted bytes across checks', () => {
-  let looks = 0;
-  while (comes(1000, 0)) looks++;
-  expect(looks).toBe(Math.floor(UNDECRYPTED_BYTES_MAX / 1000));
+  let checks = 0;
+  while (comes(1000, 0)) checks++;
+  expect(checks).toBe(Math.floor(UNDECRYPTED_BYTES_MAX / 1000));
 });
 
 test('PlaintextWatch never fails a connection whose bytes are decrypted', () => {
-  for (let look = 0; look < 1000; look++)
+  for (let check = 0; check < 1000; check++)
     expect(comes(UNDECRYPTED_RATIO_MAX * 1_000_000, 1_000_000)).toBe(true);
 });
 

@@ -83,15 +83,15 @@ const OTHER = '/dev/shm';
 const hasOther = existsSync(OTHER) && statSync(OTHER).dev !== statSync(tmpdir()).dev;
 const withOther = unless(hasOther ? null : `an archive on another file system, since ${OTHER} is none`);
 withOther('a file is archived on a real second file system', async () => {
-  const place = mkdtempSync(join(OTHER, 'archive-'));
+  const target = mkdtempSync(join(OTHER, 'archive-'));
   try {
-    await expect(rename(file, join(place, NAME))).rejects.toThrow('EXDEV');
-    const to = DirectoryArchive.open(place, 2);
+    await expect(rename(file, join(target, NAME))).rejects.toThrow('EXDEV');
+    const to = DirectoryArchive.open(target, 2);
     await taken(to);
     expect(existsSync(file)).toBe(false);
-    expect(contentOf(place, `cluster-${IDENTITY}`, 'node-2', NAME)).toBe('entries');
+    expect(contentOf(target, `cluster-${IDENTITY}`, 'node-2', NAME)).toBe('entries');
   } finally {
-    rmSync(place, { recursive: true });
+    rmSync(target, { recursive: true });
   }
 });
 
@@ -150,9 +150,9 @@ test('a failed move is reported and retried; meanwhile the file stays, and no pa
 
 test('a move that hangs is reported, and can still finish', async () => {
   const hung: (() => void)[] = [];
-  const hanging: Rename = async (from, place) => {
+  const hanging: Rename = async (from, target) => {
     await new Promise<void>((goOn) => hung.push(goOn));
-    await rename(from, place);
+    await rename(from, target);
   };
   const to = DirectoryArchive.open(archive, 2, { rename: hanging, slowMs: 20 });
   const done = taken(to);

@@ -66,7 +66,7 @@ function entryAt(index: number): Entry {
 }
 
 /** Goes on from where the store is, to the end of the log: with trims, a log that begins anew, and the identity late. */
-function live(store: DurableLogStore, disk: CrashingDisk, archive: FakeArchive): void {
+function runStore(store: DurableLogStore, disk: CrashingDisk, archive: FakeArchive): void {
   if (store.membership === 'none') store.setMembership('voter');
   const end = (): void => {
     disk.endLater();
@@ -124,7 +124,7 @@ function expectArchived(disk: CrashingDisk, { files }: FakeArchive): void {
 test('segments that a trim or beginAt drops are archived whole and closed, once the identity is known', () => {
   const disk = new CrashingDisk();
   const archive = new FakeArchive(disk);
-  live(openOn(disk, LIMITS, archive), disk, archive);
+  runStore(openOn(disk, LIMITS, archive), disk, archive);
   expectArchived(disk, archive);
   expect(archive.files.size).toBeGreaterThan(10);
 });
@@ -137,7 +137,7 @@ test('after a crash at any moment, each trimmed segment is archived whole, and a
       changes++;
     };
     const archive = new FakeArchive(disk);
-    live(openOn(disk, LIMITS, archive), disk, archive);
+    runStore(openOn(disk, LIMITS, archive), disk, archive);
     return changes;
   };
   const changes = count();
@@ -150,14 +150,14 @@ test('after a crash at any moment, each trimmed segment is archived whole, and a
       if (left-- === 0) throw new Killed();
     };
     try {
-      live(openOn(disk, LIMITS, archive), disk, archive);
+      runStore(openOn(disk, LIMITS, archive), disk, archive);
     } catch (error) {
       const cause = error instanceof Error ? error.cause : null;
       if (!(error instanceof Killed) && !(cause instanceof Killed)) throw error;
     }
     const crashed = disk.crash((limit) => at % limit);
     const again = new FakeArchive(crashed, archive.files);
-    live(openOn(crashed, LIMITS, again), crashed, again);
+    runStore(openOn(crashed, LIMITS, again), crashed, again);
     expectArchived(crashed, again);
   }
 });

@@ -168,7 +168,7 @@ test('a flipped bit anywhere in an archived file is reported with the file', asy
   const file = fileOf(0, 1);
   const content = readFileSync(file);
   const footerAt = content.lastIndexOf('{"first":');
-  const places = [
+  const offsets = [
     0,
     4,
     30,
@@ -179,8 +179,8 @@ test('a flipped bit anywhere in an archived file is reported with the file', asy
     content.length - 1,
     content.length - 45,
   ];
-  for (let at = 0; at < content.length; at += runs(1_501, 30_011)) places.push(at);
-  for (const at of places) {
+  for (let at = 0; at < content.length; at += runs(1_501, 30_011)) offsets.push(at);
+  for (const at of offsets) {
     const flipped = Buffer.from(content);
     flipped.writeUInt8(flipped.readUInt8(at) ^ 4, at);
     writeFileSync(file, flipped);

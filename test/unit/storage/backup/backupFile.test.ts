@@ -54,7 +54,7 @@ async function backupOf(log: readonly Entry[]): Promise<Buffer> {
 }
 
 /** A file with these parts and the checksum that is right for them. */
-function sealed(...parts: Buffer[]): Buffer {
+function withChecksum(...parts: Buffer[]): Buffer {
   const content = Buffer.concat(parts);
   return Buffer.concat([content, createHash('sha256').update(content).digest()]);
 }
@@ -196,7 +196,7 @@ describe('a backup', () => {
 describe('a damaged file', () => {
   test('of a trimmed log, with any byte changed or cut at any length, is refused', () => {
     const floor = pointOf(entries, 3);
-    const whole = sealed(encodeHead(headOf(entries, floor)), encodeEntries(entries.slice(3)));
+    const whole = withChecksum(encodeHead(headOf(entries, floor)), encodeEntries(entries.slice(3)));
     expect(refusal(whole)).toBeNull();
     const begin = HEAD_BYTES - encodePoint(floor).length - IDENTITY_BYTES;
     for (let at = begin; at < HEAD_BYTES + 100; at++) {
@@ -228,20 +228,30 @@ describe('a damaged file', () => {
 
   test('with bytes cut, changed, inserted or moved anywhere is refused with a BackupError', async () => {
     const whole = await backupOf(entries);
-    const place = fc.nat(whole.length - 1);
+    const offset = fc.nat(whole.length - 1);
     const piece = fc.uint8Array({ minLength: 1, maxLength: 300 });
     fc.assert(
-      fc.property(place, place, piece, fc.constantFrom('replace', 'insert', 'move'), (a, b, bytes, kind) => {
-        const [from, to] = a < b ? [a, b] : [b, a];
-        const [head, middle, tail] = [whole.subarray(0, from), whole.subarray(from, to), whole.subarray(to)];
-        const damaged = {
-          replace: Buffer.concat([head, bytes, tail]),
-          insert: Buffer.concat([head, bytes, middle, tail]),
-          move: Buffer.concat([head, tail, middle]),
-        }[kind];
-        fc.pre(!damaged.equals(whole));
-        expect(refusal(damaged)).not.toBeNull();
-      }),
+      fc.property(
+        offset,
+        offset,
+        piece,
+        fc.constantFrom('replace', 'insert', 'move'),
+        (a, b, bytes, kind) => {
+          const [from, to] = a < b ? [a, b] : [b, a];
+          const [head, middle, tail] = [
+            whole.subarray(0, from),
+            whole.subarray(from, to),
+            whole.subarray(to),
+          ];
+          const damaged = {
+            replace: Buffer.concat([head, bytes, tail]),
+            insert: Buffer.concat([head, bytes, middle, tail]),
+            move: Buffer.concat([head, tail, middle]),
+          }[kind];
+          fc.pre(!damaged.equals(whole));
+          expect(refusal(damaged)).not.toBeNull();
+        },
+      ),
       { numRuns: runs(300, 60) },
     );
   });
@@ -265,7 +275,7 @@ describe('a damaged file', () => {
     ['an entry too many', [...entries, ...buildLog(logs(1, 3), entries.at(-1))], /checksum is wrong/],
   ])('with %s is refused even if its checksum is right', (_name, given, message) => {
     const log = given as Entry[];
-    const bytes = sealed(encodeHead(headOf(entries)), encodeEntries(log));
+    const bytes = withChecksum(encodeHead(headOf(entries)), encodeEntries(log));
     expect(refusal(bytes)?.message).toMatch(message);
   });
 
@@ -279,7 +289,7 @@ describe('a damaged file', () => {
     ['a floor further on', { floor: pointOf(entries, 1) }],
     ['a floor with more logs than entries', { floor: { ...GENESIS, logNumber: 1 } }],
   ])('whose head claims %s is refused even if its checksum is right', (_name, change) => {
-    const bytes = sealed(encodeHead({ ...headOf(entries), ...change }), encodeEntries(entries));
+    const bytes = withChecksum(encodeHead({ ...headOf(entries), ...change }), encodeEntries(entries));
     expect(refusal(bytes)?.code).toBe('BACKUP_DAMAGED');
   });
 
@@ -301,7 +311,7 @@ describe('a damaged file', () => {
     const begin = HEAD_BYTES - POINT_BYTES - IDENTITY_BYTES;
     const older = Buffer.from(whole.subarray(0, begin));
     older.writeUInt16BE(1, 8);
-    writeFileSync(path, sealed(older, whole.subarray(HEAD_BYTES, -CHECKSUM_BYTES)));
+    writeFileSync(path, withChecksum(older, whole.subarray(HEAD_BYTES, -CHECKSUM_BYTES)));
     const read = readAll(path);
     expect(read.head).toEqual({ ...headOf(entries), identity: null });
     expect(read.pages.flat()).toEqual(entries);
@@ -310,15 +320,15 @@ describe('a damaged file', () => {
   test('of a later version, or that is no backup, is refused with advice', async () => {
     const later = (await backupOf(longLog)).subarray(0, -CHECKSUM_BYTES);
     later.writeUInt16BE(BACKUP_FORMAT + 1, 8);
-    expect(refusal(sealed(later))).toMatchObject({
+    expect(refusal(withChecksum(later))).toMatchObject({
       code: 'BACKUP_FOREIGN',
       exitStatus: 9,
       message: `${path} was written by a later version of mokka-cluster than this one: run the version that wrote it, or a newer one`,
     });
     later.write('0.10.2\0\0', 10);
-    expect(refusal(sealed(later))?.message).toMatch(/: run version 0\.10\.2, or a newer one$/);
-    expect(refusal(sealed(later).subarray(0, -1))?.code).toBe('BACKUP_DAMAGED');
-    expect(refusal(sealed(later.subarray(0, 90)))?.code).toBe('BACKUP_FOREIGN');
+    expect(refusal(withChecksum(later))?.message).toMatch(/: run version 0\.10\.2, or a newer one$/);
+    expect(refusal(withChecksum(later).subarray(0, -1))?.code).toBe('BACKUP_DAMAGED');
+    expect(refusal(withChecksum(later.subarray(0, 90)))?.code).toBe('BACKUP_FOREIGN');
     expect(refusal(Buffer.from('PK\x03\x04 a zip'))?.code).toBe('BACKUP_FOREIGN');
   });
 
@@ -338,10 +348,10 @@ test('each encoded entry follows its length', () => {
 });
 
 test('a backup reports its progress after each page', async () => {
-  const told: number[][] = [];
-  await takeBackup(sourceOf(entries, { pageSize: 3 }), path, (...progress) => told.push(progress));
-  expect(told[0]).toEqual([3, entries.length]);
-  expect(told.at(-1)).toEqual([entries.length, entries.length]);
+  const reported: number[][] = [];
+  await takeBackup(sourceOf(entries, { pageSize: 3 }), path, (...progress) => reported.push(progress));
+  expect(reported[0]).toEqual([3, entries.length]);
+  expect(reported.at(-1)).toEqual([entries.length, entries.length]);
 });
 
 test('a backup of a whole log whose end is replaced meanwhile is BUSY, and leaves no file', async () => {

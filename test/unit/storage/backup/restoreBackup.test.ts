@@ -60,9 +60,9 @@ test('a restore makes a voter of the new cluster with the whole log committed, i
 
 test('a restore into a cluster whose members have changed saves the members of its cluster.json', async () => {
   const keys = ['ab', 'cd'].map((byte) => byte.repeat(65));
-  const listed = keys.map((key, place) => ({
-    number: 3 * place,
-    address: `tcp://10.0.0.1:200${place}/${key}`,
+  const listed = keys.map((key, position) => ({
+    number: 3 * position,
+    address: `tcp://10.0.0.1:200${position}/${key}`,
   }));
   await restoreBackup({
     file,
@@ -93,9 +93,9 @@ describe('a restore of a trimmed log', () => {
   test('keeps the receipts of the trimmed entries, so that a retried push is recognised', async () => {
     const receipts = Receipts.of(entries.slice(0, 25), GENESIS_HASH);
     const source = sourceOf(kept, { floor });
-    const asked: number[] = [];
+    const requested: number[] = [];
     source.receipts = (from) => {
-      asked.push(from);
+      requested.push(from);
       return Promise.resolve(receipts.slice(from, from + 7));
     };
     rmSync(file);
@@ -105,7 +105,7 @@ describe('a restore of a trimmed log', () => {
     expect(store.receipts.first).toBe(1);
     expect(store.receipts.read(1, 100).bytes).toEqual(receipts.slice(1, 20).bytes);
     store.close();
-    expect(asked).toEqual([1, 9, 17]);
+    expect(requested).toEqual([1, 9, 17]);
   });
 
   test('makes a store that begins after the floor, with all entries committed', async () => {
@@ -124,11 +124,11 @@ describe('a restore of a trimmed log', () => {
     rmSync(file);
     const log = buildLog(logs(RESTORE_STEP_BYTES / VALUE_BYTES_MAX + 3, 7, VALUE_BYTES_MAX), floor);
     await takeBackup(sourceOf(log, { floor }), file);
-    const told: number[][] = [];
-    const onProgress = (...progress: number[]): number => told.push(progress);
+    const reported: number[][] = [];
+    const onProgress = (...progress: number[]): number => reported.push(progress);
     await restoreBackup({ file, directory, owner: OWNER, sameCluster: false, onProgress });
-    expect(told.length).toBeGreaterThan(1);
-    expect(told.at(-1)).toEqual([log.length, log.length]);
+    expect(reported.length).toBeGreaterThan(1);
+    expect(reported.at(-1)).toEqual([log.length, log.length]);
     const store = await DurableLogStore.open({ directory, ...OWNER });
     expect([store.floor.index, store.commitIndex, store.last?.index]).toEqual([
       20,
@@ -198,10 +198,10 @@ test('a restored store has no identity until the node learns it, across restarts
 });
 
 test('a restore reports its progress', async () => {
-  const told: number[][] = [];
-  const onProgress = (...progress: number[]): number => told.push(progress);
+  const reported: number[][] = [];
+  const onProgress = (...progress: number[]): number => reported.push(progress);
   await restoreBackup({ file, directory, owner: OWNER, sameCluster: false, onProgress });
-  expect(told.at(-1)).toEqual([entries.length, entries.length]);
+  expect(reported.at(-1)).toEqual([entries.length, entries.length]);
 });
 
 test('a restore into an empty directory succeeds', async () => {

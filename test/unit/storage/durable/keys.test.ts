@@ -94,7 +94,7 @@ test('a damaged key index fails only the searches that read the damage, and chec
   flip(file, end - 1);
   const store = open(directory);
   expect(store.read(1, Infinity, Infinity)).toHaveLength(COUNT);
-  const told = new Set<string>();
+  const reported = new Set<string>();
   let found = 0;
   for (let key = 0; key < COUNT; key += 1) {
     try {
@@ -102,14 +102,14 @@ test('a damaged key index fails only the searches that read the damage, and chec
       found += 1;
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
-      told.add(error.message.slice(0, error.message.indexOf(';')));
+      reported.add(error.message.slice(0, error.message.indexOf(';')));
     }
   }
   expect(found).toBeGreaterThan(COUNT / 10);
   const altered = (at: number): string =>
     `${file} is damaged at byte ${at}: a page of its index by key is altered`;
-  expect(told).toHaveProperty('size', 2);
-  expect([...told]).toContain(altered(start));
+  expect(reported).toHaveProperty('size', 2);
+  expect([...reported]).toContain(altered(start));
   expect(thrownBy(() => store.checkKeys(1))).toMatchObject({
     code: 'DATA_DAMAGED',
     message: expect.stringContaining(altered(start)) as string,

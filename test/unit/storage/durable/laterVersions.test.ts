@@ -8,7 +8,7 @@ import {
   encodeRecord,
   NO_HASH,
   type RecordKind,
-  type RecordPlace,
+  type RecordPosition,
 } from '../../../../src/storage/journal/JournalRecord';
 import { CrashingDisk } from '../../../CrashingDisk';
 import { recordsOf } from '../../../released/journalRecords';
@@ -81,26 +81,26 @@ describe('a journal', () => {
     const content = disk.bytesOf(JOURNAL);
     const records = recordsOf(content).slice(0, -1);
     const at = records.reduce((sum, { bytes }) => sum + bytes, 0);
-    const place = {
+    const position = {
       generation: content.subarray(0, 16),
       number: records.length,
       hash: records.at(-1)?.hash ?? '',
     };
-    writeRecord(content.subarray(at), place, kind, Buffer.from(body));
+    writeRecord(content.subarray(at), position, kind, Buffer.from(body));
     return disk;
   }
 
   function writeRecord(
     into: Buffer,
-    place: RecordPlace,
+    position: RecordPosition,
     kind: RecordKind | number,
     body: string | Buffer,
   ): void {
     const bytes = Buffer.from(body);
-    encodeRecord(into, place, { kind: typeof kind === 'number' ? 'append' : kind, ...STATE }, bytes);
+    encodeRecord(into, position, { kind: typeof kind === 'number' ? 'append' : kind, ...STATE }, bytes);
     if (typeof kind !== 'number') return;
     into.writeUInt8(kind, 20);
-    into.write(place.hash, 47, 'latin1');
+    into.write(position.hash, 47, 'latin1');
     createHash('sha256')
       .update(into.subarray(0, 79 + bytes.length))
       .digest()
@@ -142,8 +142,8 @@ describe('a journal', () => {
     const content = disk.bytesOf(JOURNAL);
     const [opening] = recordsOf(content);
     const json = { ...(JSON.parse(String(opening?.body)) as object), more: 1, needs: '0.3.0' };
-    const place = { generation: Buffer.alloc(16, 5), number: 0, hash: NO_HASH };
-    writeRecord(content, place, 'opening', JSON.stringify(json));
+    const position = { generation: Buffer.alloc(16, 5), number: 0, hash: NO_HASH };
+    writeRecord(content, position, 'opening', JSON.stringify(json));
     expectLater(disk, JOURNAL, 'version 0.3.0');
   });
 

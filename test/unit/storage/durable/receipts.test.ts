@@ -317,9 +317,9 @@ test('a flipped bit in a file of receipts is reported with the file', () => {
   const [name = ''] = disk.names('receipts');
   const path = `receipts/${name}`;
   const bytes = Buffer.from(disk.bytesOf(path));
-  for (let place = 0; place < bytes.length; place += 97) {
+  for (let offset = 0; offset < bytes.length; offset += 97) {
     const damaged = Buffer.from(bytes);
-    damaged.writeUInt8((damaged[place] ?? 0) ^ 4, place);
+    damaged.writeUInt8((damaged[offset] ?? 0) ^ 4, offset);
     disk.replace(path, damaged);
     expect(() => openOn(disk, LIMITS)).toThrow(path);
   }

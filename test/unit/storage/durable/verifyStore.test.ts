@@ -24,11 +24,11 @@ beforeEach(async () => {
 afterEach(() => rmSync(directory, { recursive: true }));
 
 test('an untrimmed log is checked from its first entry on', async () => {
-  const told: VerifyProgress[] = [];
-  const found = await verifyStore([directory], (progress) => told.push(progress));
+  const reported: VerifyProgress[] = [];
+  const found = await verifyStore([directory], (progress) => reported.push(progress));
   expect(found).toMatchObject({ entries: 61, logs: 60, headHash, bytes: bytesOf(entries) });
   expect(found.floor.index).toBe(0);
-  expect(told.at(-1)).toEqual({ read: 61, entries: 61, bytes: found.bytes });
+  expect(reported.at(-1)).toEqual({ read: 61, entries: 61, bytes: found.bytes });
 });
 
 test('a trimmed log is checked from its floor on, and only the remaining entries are counted', async () => {
@@ -37,11 +37,11 @@ test('a trimmed log is checked from its floor on, and only the remaining entries
   if (floor === null) throw new Error('no entry 41');
   store.trimTo(floor);
   store.close();
-  const told: VerifyProgress[] = [];
-  const found = await verifyStore([directory], (progress) => told.push(progress));
+  const reported: VerifyProgress[] = [];
+  const found = await verifyStore([directory], (progress) => reported.push(progress));
   expect(found).toMatchObject({ entries: 20, logs: 20, headHash, bytes: bytesOf(entries.slice(41)) });
   expect([found.floor.index, found.floor.logNumber]).toEqual([41, 40]);
-  expect(told.at(-1)).toEqual({ read: 20, entries: 20, bytes: found.bytes });
+  expect(reported.at(-1)).toEqual({ read: 20, entries: 20, bytes: found.bytes });
 });
 
 test('a path that does not exist is named as such', async () => {

@@ -59,10 +59,10 @@ async function killedAt(number: number): Promise<CrashingDisk | null> {
 }
 
 /** Which files of the earlier store a disk has, in one of the places that a name gives. */
-function earlierFiles(disk: CrashingDisk, places: (name: string) => string[]): string[] {
+function earlierFiles(disk: CrashingDisk, pathsOf: (name: string) => string[]): string[] {
   const names = disk.allNames();
   return EARLIER.filter((name) =>
-    places(name).some((at) => names.includes(at) && disk.bytesOf(at).equals(before.bytesOf(name))),
+    pathsOf(name).some((at) => names.includes(at) && disk.bytesOf(at).equals(before.bytesOf(name))),
   );
 }
 

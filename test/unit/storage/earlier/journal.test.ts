@@ -13,12 +13,12 @@ import { onDisk, sample } from './samples';
 const HEADER_BYTES = 30;
 const BODY_AT = HEADER_BYTES + HASH_BYTES;
 
-interface Place {
+interface Position {
   readonly generation: Buffer;
   readonly number: number;
 }
 
-function record({ generation, number }: Place, entries: readonly Entry[], commitIndex: number): Buffer {
+function record({ generation, number }: Position, entries: readonly Entry[], commitIndex: number): Buffer {
   const body = encodeEntries(entries);
   const header = Buffer.alloc(HEADER_BYTES);
   header.set(generation);
@@ -68,9 +68,9 @@ describe('after the last record of a log with 328 entries, 320 of them committed
   const records = recordsIn(journal);
   const next = { generation: Buffer.from(journal.subarray(0, 16)), number: records.length - 1 };
 
-  function withRecord(place: Place, from: number, to: number, commitIndex: number): CrashingDisk {
+  function withRecord(position: Position, from: number, to: number, commitIndex: number): CrashingDisk {
     const disk = before.copy();
-    disk.bytesOf('journal').set(record(place, entries.slice(from - 1, to), commitIndex), records.at(-1));
+    disk.bytesOf('journal').set(record(position, entries.slice(from - 1, to), commitIndex), records.at(-1));
     return disk;
   }
 
@@ -85,8 +85,8 @@ describe('after the last record of a log with 328 entries, 320 of them committed
   test.each([
     ['an earlier generation', { ...next, generation: Buffer.alloc(16, 1) }],
     ['another number', { ...next, number: next.number + 1 }],
-  ])('a record of %s is ignored', (_, place) => {
-    expect(read(withRecord(place, 1, 0, 328))).toEqual({ entries, commitIndex: 320 });
+  ])('a record of %s is ignored', (_, position) => {
+    expect(read(withRecord(position, 1, 0, 328))).toEqual({ entries, commitIndex: 320 });
   });
 
   test.each([

@@ -56,11 +56,11 @@ test.each([
     const directory = sample(name, node);
     const owner = ownerOf(directory);
     const before = filesIn(directory);
-    const told: Conversion[] = [];
+    const reported: Conversion[] = [];
     const steps: ConversionProgress[] = [];
     const conversion = {
       onProgress: (progress: ConversionProgress) => steps.push(progress),
-      onConverted: (done: Conversion) => told.push(done),
+      onConverted: (done: Conversion) => reported.push(done),
     };
     const store = await DurableLogStore.open({ directory, ...owner, conversion });
     const { last, membership } = store;
@@ -73,7 +73,7 @@ test.each([
     store.close();
 
     const kept = join(directory, `format-${format}`);
-    expect(told).toEqual([{ directory, format, logs, kept }]);
+    expect(reported).toEqual([{ directory, format, logs, kept }]);
     expect(filesIn(kept)).toEqual(before);
     expect(steps.at(-1)).toEqual({ directory, format, step: 'check', done: entries, entries });
 
@@ -81,7 +81,7 @@ test.each([
     const again = await DurableLogStore.open({ directory, ...owner, conversion });
     expect(again.last?.index).toBe(entries);
     again.close();
-    expect(told).toHaveLength(1);
+    expect(reported).toHaveLength(1);
   },
 );
 

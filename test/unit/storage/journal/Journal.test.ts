@@ -34,7 +34,9 @@ function begun(disk: CrashingDisk): Journal {
 }
 
 /** What a node that starts on a disk reads: the entries of each append, and commitIndex. */
-function readAnew(disk: CrashingDisk): { appends: string[][]; commitIndex: number; term: number } | null {
+function readAfterRestart(
+  disk: CrashingDisk,
+): { appends: string[][]; commitIndex: number; term: number } | null {
   const journal = new Journal(disk, LIMITS);
   try {
     const content = journal.read();
@@ -52,7 +54,7 @@ function textsOf(entries: readonly Entry[]): string[] {
 
 function damageOf(disk: CrashingDisk): string {
   try {
-    readAnew(disk);
+    readAfterRestart(disk);
   } catch (error) {
     if (error instanceof StartError && error.code === 'DATA_DAMAGED') return error.message;
     throw error;
@@ -89,7 +91,7 @@ test('the last record is read whole or not at all, whichever of its sectors a cr
       const crashed = disk.copy();
       crashed.replace('journal-0', torn);
       const there = torn.equals(after) ? written : written.slice(0, -1);
-      expect(readAnew(crashed)).toEqual({
+      expect(readAfterRestart(crashed)).toEqual({
         appends: there.filter(({ length }) => length > 0).map(textsOf),
         commitIndex: there.slice(0, -1).flat().length,
         term: 1,
@@ -134,10 +136,10 @@ test('records from an earlier use of a journal file are never read', () => {
   journal.retire(6);
   const stored = { index: 6, first: 1, bytes: 10 };
   for (let round = 0; round < 2; round++) {
-    journal.turn({ ...STATE, commitIndex: 6, stored });
+    journal.rotate({ ...STATE, commitIndex: 6, stored });
     journal.saveHardState({ ...STATE, commitIndex: 6, stored, hardState: { term: 7, votedFor: null } });
   }
-  expect(readAnew(disk.copy())).toEqual({ appends: [], commitIndex: 6, term: 7 });
+  expect(readAfterRestart(disk.copy())).toEqual({ appends: [], commitIndex: 6, term: 7 });
   expect(disk.bytesOf('journal-0').includes('v'.repeat(500))).toBe(true);
   expect(disk.names('')).toEqual(['journal-0', 'journal-1', 'journal-2']);
 });
@@ -157,7 +159,7 @@ test('a generation takes as many records as fit, and keeps space for a vote', ()
   // An opening of a sector, records of three, a vote and what ends the generation.
   expect(written).toHaveLength(Math.floor((LIMITS.JOURNAL_BYTES / SECTOR_BYTES - 3) / 3));
   journal.saveHardState({ ...STATE, hardState: { term: 2, votedFor: 'a'.repeat(130) } });
-  expect(readAnew(disk.copy())).toEqual({ appends: written.map(textsOf), commitIndex: 0, term: 2 });
+  expect(readAfterRestart(disk.copy())).toEqual({ appends: written.map(textsOf), commitIndex: 0, term: 2 });
   expect(disk.names('')).toEqual(['journal-0', 'journal-1', 'journal-2']);
 });
 
@@ -166,7 +168,7 @@ test('a journal with only votes never needs more than three files', () => {
   const journal = begun(disk);
   for (let term = 2; term <= 200; term++) {
     journal.saveHardState({ ...STATE, hardState: { term, votedFor: null } });
-    expect(readAnew(disk.copy())).toEqual({ appends: [], commitIndex: 0, term });
+    expect(readAfterRestart(disk.copy())).toEqual({ appends: [], commitIndex: 0, term });
   }
   expect(disk.names('')).toEqual(['journal-0', 'journal-1', 'journal-2']);
 });
@@ -176,10 +178,10 @@ test('a journal keeps each needed generation, and removes the other files', () =
   const journal = begun(disk);
   const log = buildLog(logs(30, 1, 1000));
   for (const entry of log) {
-    if (!journal.hasRoomFor([entry])) journal.turn(STATE);
+    if (!journal.hasRoomFor([entry])) journal.rotate(STATE);
     journal.append([entry], STATE);
   }
-  expect(readAnew(disk.copy())?.appends.flat()).toEqual(textsOf(log));
+  expect(readAfterRestart(disk.copy())?.appends.flat()).toEqual(textsOf(log));
   const many = disk.names('').length;
   expect(many).toBeGreaterThan(5);
   for (const name of disk.names('')) {
@@ -191,9 +193,9 @@ test('a journal keeps each needed generation, and removes the other files', () =
   const state = { ...STATE, commitIndex: 30, stored };
   journal.retire(30);
   for (let round = 0; round < 3; round++) {
-    journal.turn(state);
+    journal.rotate(state);
     journal.saveHardState(state);
-    expect(readAnew(disk.copy())).toMatchObject({ commitIndex: 30 });
+    expect(readAfterRestart(disk.copy())).toMatchObject({ commitIndex: 30 });
   }
   expect(disk.names('')).toHaveLength(3);
 });
@@ -204,7 +206,7 @@ test('a generation replaced by zeros, or by one of another journal, is damage', 
     const journal = begun(each);
     const log = buildLog(logs(10, 1, 1000));
     for (const entry of log) {
-      if (!journal.hasRoomFor([entry])) journal.turn(STATE);
+      if (!journal.hasRoomFor([entry])) journal.rotate(STATE);
       journal.append([entry], STATE);
     }
   }
@@ -222,7 +224,7 @@ test('generations whose entries a later record has replaced are no longer needed
   const files = (): number => disk.names('').filter((name) => name.startsWith('journal-')).length;
   const uncommitted = buildLog(logs(60, 1, 300));
   for (const entry of uncommitted) {
-    if (!journal.hasRoomFor([entry])) journal.turn(STATE);
+    if (!journal.hasRoomFor([entry])) journal.rotate(STATE);
     journal.append([entry], STATE);
   }
   expect(files()).toBeGreaterThan(3);
@@ -231,12 +233,12 @@ test('generations whose entries a later record has replaced are no longer needed
   journal.append([instead], STATE);
   const state = { ...STATE, commitIndex: 1, stored: { index: 1, first: 1, bytes: instead.bytes.length + 4 } };
   for (let turn = 0; turn < 3; turn++) {
-    journal.turn(state);
+    journal.rotate(state);
     journal.saveHardState(state);
   }
   expect(files()).toBe(3);
   journal.close();
-  expect(readAnew(disk)).toEqual({ appends: [], commitIndex: 1, term: 1 });
+  expect(readAfterRestart(disk)).toEqual({ appends: [], commitIndex: 1, term: 1 });
 });
 
 test('a torn opening is never completed by the remains of a later torn one', () => {
@@ -247,38 +249,38 @@ test('a torn opening is never completed by the remains of a later torn one', () 
   begun(disk).close();
 
   /** What the first record of the next generation leaves in its file, were it all on disk. */
-  const turned = (entries: readonly Entry[]): Buffer => {
+  const rotated = (entries: readonly Entry[]): Buffer => {
     const copy = disk.copy();
     const journal = new Journal(copy, LIMITS);
     journal.read();
     journal.makeFiles();
-    journal.turn(state);
+    journal.rotate(state);
     journal.append(entries, state);
     return copy.bytesOf('journal-1');
   };
-  const torn = turned(buildLog(logs(1)));
+  const torn = rotated(buildLog(logs(1)));
   torn.fill(0, SECOND, 2 * SECTOR_BYTES);
   disk.replace('journal-1', torn);
   const restarted = new Journal(disk, LIMITS);
   restarted.read();
   restarted.makeFiles();
   restarted.close();
-  const next = turned(buildLog(logs(1)));
+  const next = rotated(buildLog(logs(1)));
   const left = disk.bytesOf('journal-1');
   next.copy(left, SECOND, SECOND, 2 * SECTOR_BYTES);
   disk.replace('journal-1', left);
-  expect(readAnew(disk)).toEqual({ appends: [], commitIndex: 0, term: 1 });
+  expect(readAfterRestart(disk)).toEqual({ appends: [], commitIndex: 0, term: 1 });
 });
 
 describe.each([3, 5])('a journal of %i files whose entries are all in segments', (files) => {
   const log = buildLog(logs(files, 1, 1000));
 
   /** The next generation begins in one of them; nothing of that is on disk for certain. */
-  function turned(): CrashingDisk {
+  function rotated(): CrashingDisk {
     const disk = new CrashingDisk();
     const journal = begun(disk);
     for (const [at, entry] of log.entries()) {
-      if (at > 0) journal.turn(STATE);
+      if (at > 0) journal.rotate(STATE);
       journal.append([entry], STATE);
     }
     expect(disk.names('')).toHaveLength(files);
@@ -287,21 +289,21 @@ describe.each([3, 5])('a journal of %i files whose entries are all in segments',
     // So long that a crash can tear an opening.
     const hardState = { term: 2, votedFor: 'x'.repeat(600) };
     const state = { ...STATE, hardState, stored: { index: files, first: 1, bytes: 10 } };
-    journal.turn(state);
+    journal.rotate(state);
     journal.saveHardState(state);
     return disk;
   }
 
   test('reuses or removes none before a record on disk says that it is not needed', () => {
-    const steps = turned().unsettled;
+    const steps = rotated().unsettled;
     for (let made = 0; made <= steps; made++)
       for (let coins = 0; coins < 16; coins++) {
         let drawn = 0;
-        const crashed = turned().crash((limit) => (coins >> (drawn++ % 4)) % limit, made);
+        const crashed = rotated().crash((limit) => (coins >> (drawn++ % 4)) % limit, made);
         const content = new Journal(crashed, LIMITS).read();
-        const isTold = content?.stored.index === files;
-        expect(isTold || content?.appends.flat().map(({ index }) => index)).toEqual(
-          isTold || log.map(({ index }) => index),
+        const isRecorded = content?.stored.index === files;
+        expect(isRecorded || content?.appends.flat().map(({ index }) => index)).toEqual(
+          isRecorded || log.map(({ index }) => index),
         );
       }
   });

@@ -4,7 +4,7 @@ import { KEY_HASH_BITS, KeyHash } from '../../../../src/storage/keys/KeyHash';
 import {
   isKeyPageWhole,
   keyPageOf,
-  keyPagePlace,
+  keyPageRange,
   keyPagesBytes,
   lastInKeyPage,
 } from '../../../../src/storage/keys/KeyPages';
@@ -37,7 +37,7 @@ describe('the paged key index', () => {
           const { bytes, info } = writer.end();
           expect(bytes).toHaveLength(keyPagesBytes(list.filter((each) => each !== NO_KEY).length));
           const pages = info.keyFirsts.map((_, page) => {
-            const { start, length } = keyPagePlace(info, page);
+            const { start, length } = keyPageRange(info, page);
             return bytes.subarray(start, start + length);
           });
           for (const [page, content] of pages.entries())
@@ -61,7 +61,7 @@ describe('the paged key index', () => {
       HASH_SEED,
     ).end();
     const [first = Buffer.alloc(0), second = Buffer.alloc(0)] = info.keyFirsts.map((_, page) => {
-      const { start, length } = keyPagePlace(info, page);
+      const { start, length } = keyPageRange(info, page);
       return bytes.subarray(start, start + length);
     });
     for (let bit = 0; bit < second.length * 8; bit += 7) {
@@ -125,7 +125,7 @@ test('RecentKeys finds the same as a plain list, across cuts and trims', () => {
           const count = Math.min(next.take, model.length);
           const taken = model.slice(0, count).map(({ key }) => (key === '' ? NO_KEY : hashOf(key)));
           expect([...recent.hashesTo(first + count - 1)]).toEqual(taken);
-          recent.forgetTo(first + count - 1);
+          recent.trimTo(first + count - 1);
           model = model.slice(count);
           first += count;
         }

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Room } from '../../../../src/storage/LogStore';
 import {
-  giveUpReserveIfFull,
-  RoomWatch,
+  releaseReserveIfFull,
+  DiskSpaceMonitor,
   RESERVE_NAME,
   ReserveFile,
 } from '../../../../src/storage/room/DiskSpaceMonitor';
@@ -27,12 +27,12 @@ afterEach(() => rmSync(directory, { recursive: true }));
 /** A store that wants a reserve of so many bytes. */
 class FakeStore {
   room: Room = 'some';
-  readonly looks: DiskLook[] = [];
+  readonly checks: DiskLook[] = [];
 
   constructor(private readonly wanted: number) {}
 
   lookedAt(disk: DiskLook): number {
-    this.looks.push(disk);
+    this.checks.push(disk);
     return this.wanted;
   }
 }
@@ -65,29 +65,29 @@ test('a growing reserve takes the memory of one step, and no two steps have the 
 test('the reserve counts as free space, and is removed when the disk is full', async () => {
   writeFileSync(path, Buffer.alloc(2 * MiB));
   const store = new FakeStore(2 * MiB);
-  const watch = RoomWatch.start(directory, store);
-  await until(WITHIN_MS, 'a look', () => (store.looks.length > 0 ? true : undefined));
+  const monitor = DiskSpaceMonitor.start(directory, store);
+  await until(WITHIN_MS, 'a look', () => (store.checks.length > 0 ? true : undefined));
   expect(existsSync(path)).toBe(true);
-  expect(store.looks[0]?.freeBytes).toBeGreaterThan(2 * MiB);
+  expect(store.checks[0]?.freeBytes).toBeGreaterThan(2 * MiB);
   store.room = 'full';
   await until(WITHIN_MS, 'the reserve is gone', () => (existsSync(path) ? undefined : true));
-  watch.stop();
+  monitor.stop();
 });
 
 test('the reserve is made only after the node has run for some time', async () => {
   const store = new FakeStore(MiB);
-  const watch = RoomWatch.start(directory, store);
-  await until(WITHIN_MS, 'some looks', () => (store.looks.length > 2 ? true : undefined));
+  const monitor = DiskSpaceMonitor.start(directory, store);
+  await until(WITHIN_MS, 'some looks', () => (store.checks.length > 2 ? true : undefined));
   expect(existsSync(path)).toBe(false);
   const now = performance.now.bind(performance);
   const clock = jest.spyOn(performance, 'now').mockImplementation(() => now() + RESERVE_AFTER_MS);
   await until(WITHIN_MS, 'the reserve', () => (existsSync(path) ? true : undefined));
   clock.mockRestore();
-  watch.stop();
+  monitor.stop();
 });
 
 test('a start on a disk with room keeps the reserve', () => {
   writeFileSync(path, Buffer.alloc(MiB));
-  giveUpReserveIfFull(directory);
+  releaseReserveIfFull(directory);
   expect(existsSync(path)).toBe(true);
 });

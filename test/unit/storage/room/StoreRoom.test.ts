@@ -13,14 +13,14 @@ const TAKEN = 100 * MiB;
 
 function seenWith(freeBytes: number, bytesMax: number | null = null): StoreRoom {
   const room = new StoreRoom(bytesMax);
-  room.looked({ freeBytes, sizeBytes: 100 * GiB }, TAKEN);
+  room.update({ freeBytes, sizeBytes: 100 * GiB }, TAKEN);
   return room;
 }
 
 test('a reserve is a tenth of the disk, and no more than 64 MiB', () => {
   expect(reserveOf(100 * MiB)).toBe(10 * MiB);
   expect(reserveOf(100 * GiB)).toBe(RESERVE_BYTES_MAX);
-  expect(new StoreRoom(null).looked({ freeBytes: GiB, sizeBytes: 100 * MiB }, 0)).toBe(10 * MiB);
+  expect(new StoreRoom(null).update({ freeBytes: GiB, sizeBytes: 100 * MiB }, 0)).toBe(10 * MiB);
 });
 
 test('before the first check of the disk, only storeBytesMax limits the room', () => {
@@ -54,7 +54,7 @@ test('the disk is exhausted when half of the reserve’s last quarter is used, w
   expect(new StoreRoom(null).isExhaustedBy(TAKEN)).toBe(false);
   // A smaller disk keeps as much as a trim may need.
   const small = new StoreRoom(null);
-  small.looked({ freeBytes: 7 * MiB, sizeBytes: 100 * MiB }, TAKEN);
+  small.update({ freeBytes: 7 * MiB, sizeBytes: 100 * MiB }, TAKEN);
   expect([small.isExhaustedBy(TAKEN), small.isExhaustedBy(TAKEN + MiB)]).toEqual([false, true]);
 });
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { diskUse } from '../../../../src/metrics/NodeMetrics';
 import { diskSpaceNow } from '../../../../src/storage/room/diskSpace';
-import { freeBytes, RoomWatch } from '../../../../src/storage/room/DiskSpaceMonitor';
+import { freeBytes, DiskSpaceMonitor } from '../../../../src/storage/room/DiskSpaceMonitor';
 import type { DiskLook } from '../../../../src/storage/room/StoreRoom';
 import { withLinuxFile } from '../../../portability/linuxOnly';
 
@@ -47,17 +47,17 @@ test.each([
 ])('the store, the conversion and the metrics count blocks by %s', async (_what, fields, printed, bytes) => {
   pretend(fields);
   const stat = pretendStat(printed);
-  const look = await new Promise<DiskLook>((resolve) => {
-    const watch = RoomWatch.start(directory, {
+  const space = await new Promise<DiskLook>((resolve) => {
+    const monitor = DiskSpaceMonitor.start(directory, {
       room: 'some',
       lookedAt: (disk) => {
-        watch.stop();
+        monitor.stop();
         resolve(disk);
         return 0;
       },
     });
   });
-  expect(look).toEqual({ freeBytes: 10 * bytes, sizeBytes: 1000 * bytes });
+  expect(space).toEqual({ freeBytes: 10 * bytes, sizeBytes: 1000 * bytes });
   expect(freeBytes(directory)).toBe(10 * bytes);
   expect((await diskUse(directory)).freeBytes).toBe(10 * bytes);
   expect(stat.mock.calls.length).toBeLessThanOrEqual(1);

@@ -265,7 +265,7 @@ describe('a journal', () => {
   });
 
   test('swapped with another one is read without loss', () => {
-    const told = new Set<string>();
+    const outcomes = new Set<string>();
     for (const [one, other] of [
       [0, 1],
       [0, 2],
@@ -278,9 +278,9 @@ describe('a journal', () => {
       writeFileSync(first, b);
       writeFileSync(second, a);
       const outcome = found(directory);
-      told.add(outcome === 'whole' ? outcome : outcome.code);
+      outcomes.add(outcome === 'whole' ? outcome : outcome.code);
     }
-    expect([...told]).toEqual(['whole']);
+    expect([...outcomes]).toEqual(['whole']);
   });
 
   test('copied over another one is reported', () => {

@@ -215,7 +215,7 @@ function expectAll(mayDo: (bytes: number) => NodeJS.ErrnoException | null): unkn
 }
 
 /** A write that fails after the store is open is STORE_FAILED by the store; one before is made so by who opens it. */
-function isTold(thrown: unknown, code: string): boolean {
+function isReported(thrown: unknown, code: string): boolean {
   if (thrown instanceof StartError) return thrown.code === 'STORE_FAILED' && thrown.message.includes(code);
   return (thrown as NodeJS.ErrnoException).code === code;
 }
@@ -235,7 +235,7 @@ test('a disk that is full at any moment is reported, and all acknowledged data a
       left -= bytes;
       return null;
     });
-    expect({ room, told: isTold(thrown, 'ENOSPC') }).toEqual({ room, told: true });
+    expect({ room, told: isReported(thrown, 'ENOSPC') }).toEqual({ room, told: true });
   }
 });
 
@@ -247,11 +247,11 @@ test.each(['EIO', 'EROFS'])('any write, sync or rename that fails once (%s) is r
       return null;
     }),
   ).toBeNull();
-  const untold: number[] = [];
+  const unreported: number[] = [];
   for (let failing = 0; failing < changes; failing += runs(1, 3)) {
     let done = 0;
     const thrown = expectAll(() => (done++ === failing ? systemError(code) : null));
-    if (!isTold(thrown ?? {}, code)) untold.push(failing);
+    if (!isReported(thrown ?? {}, code)) unreported.push(failing);
   }
-  expect(untold).toEqual([]);
+  expect(unreported).toEqual([]);
 });
