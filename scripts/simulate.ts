@@ -37,7 +37,7 @@ function namesOf(which: (plant: Plant) => boolean): string {
     .join(', ');
 }
 
-/** Failing schedules that are told in words, and their last events. */
+/** Failing schedules that are described in words, and their last events. */
 const SHOWN_FAILURES_MAX = 3;
 const SHOWN_EVENTS_MAX = 60;
 

@@ -1,4 +1,4 @@
-/** What `npm run fuzz` and `npm run torture` have in common. */
+/** The command line and the report that `npm run fuzz` and `npm run torture` share. */
 import { parseArgs } from 'node:util';
 import { ProgressLine } from '../src/cli/process/ProgressLine';
 import { toError } from '../src/errors';
@@ -6,14 +6,14 @@ import { toError } from '../src/errors';
 /** The largest seed. */
 const SEED_MAX = 2 ** 48;
 
-/** What a trial is given. */
+/** The options of a trial. */
 export interface TrialOptions {
   /** How much of its unit it is to do. */
   readonly amount: number;
   readonly seed: number;
-  /** Told what happens. */
+  /** Reports an event. */
   readonly say: (line: string) => void;
-  /** Told how much of the amount is done. */
+  /** Reports how much of the amount is done. */
   readonly onProgress: (done: number) => void;
   /** Aborted when it is to end early. */
   readonly signal: AbortSignal;
@@ -21,11 +21,11 @@ export interface TrialOptions {
 
 /** How a trial ended. */
 export interface TrialResult {
-  /** What was wrong; null when nothing was. */
+  /** The fault that was found; null when there was none. */
   readonly fault: string | null;
   /** How often each thing happened. */
   readonly counts: Iterable<readonly [string, number]>;
-  /** What else to tell. */
+  /** More text for the report. */
   readonly words: string;
   /** The folder that was kept because something was wrong. */
   readonly folder?: string | null;
@@ -34,7 +34,7 @@ export interface TrialResult {
 /** Real nodes are put to the test, by a seed. */
 export interface Trial {
   readonly name: string;
-  /** What the amount counts: the name of its option. */
+  /** The unit of the amount: the name of its option. */
   readonly unit: string;
   readonly least: number;
   readonly most: number;

@@ -132,6 +132,12 @@ export class ProtocolError extends Error {
   readonly code = 'PROTOCOL';
 }
 
+/** Bytes that are not a well-formed entry or payload. */
+export class MalformedEntryError extends Error {
+  override readonly name = 'MalformedEntryError';
+  readonly code = 'MALFORMED_ENTRY';
+}
+
 /** A rule of the algorithm is broken, which is a bug. The node must stop. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';
@@ -149,10 +155,4 @@ export function invariant(holds: boolean, describe: () => string): asserts holds
  */
 export function toError(thrown: unknown): Error {
   return isNativeError(thrown) ? thrown : new Error(String(thrown));
-}
-
-/** Bytes that are not a well-formed entry or payload. */
-export class MalformedEntryError extends Error {
-  override readonly name = 'MalformedEntryError';
-  readonly code = 'MALFORMED_ENTRY';
 }

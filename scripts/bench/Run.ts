@@ -2,10 +2,10 @@ import type { BenchOptions } from './options';
 import type { ProgressLine } from '../../src/cli/process/ProgressLine';
 import type { RunLife } from './RunLife';
 
-/** The name under which this product's rows stand beside those of peers. */
+/** The name under which this product's rows appear beside those of peers. */
 export const OURS = 'mokka-cluster';
 
-/** What one column of a row holds. */
+/** The value of one column of a row. */
 export type Cell = string | number | boolean | null | readonly number[];
 
 /** One line of what was measured: a JSON object, or a row of the table of its measure. Units end the columns' names. */
@@ -28,7 +28,7 @@ export interface Row {
   readonly [column: string]: Cell;
 }
 
-/** What each measure works with. */
+/** The context of each measure. */
 export interface Run {
   readonly options: BenchOptions;
   /** Where clusters make their data directories. */

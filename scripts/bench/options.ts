@@ -14,7 +14,7 @@ export type Mode = (typeof MODES)[number];
 export const ROLES = ['leader', 'follower'] as const;
 export type Role = (typeof ROLES)[number];
 
-/** What one run of the bench is asked for. */
+/** The options of one run of the bench. */
 export interface BenchOptions {
   readonly inflight: readonly number[];
   /** Length of a measurement, and of what runs before it, s. */
@@ -28,7 +28,7 @@ export interface BenchOptions {
   readonly get: boolean;
   /** Entries that are there before gets are measured. */
   readonly entries: number;
-  /** 0: not asked for; so are the three below. */
+  /** 0: not requested. The same holds for the three below. */
   readonly failover: number;
   readonly catchUp: number;
   readonly restart: number;
@@ -47,7 +47,7 @@ export interface BenchOptions {
   readonly directory: string | undefined;
 }
 
-/** A key has room for a number that tells it from millions of others. */
+/** A key is long enough for a number that distinguishes it from millions of others. */
 const KEY_BYTES_MIN = 8;
 
 const COUNT_MAX = 10_000_000;
@@ -128,7 +128,7 @@ const OPTIONS = {
 } as const;
 
 /**
- * The options that a command line stands for; 'help' where it asks for that.
+ * Reads the options of a command line; 'help' for --help.
  *
  * @throws StartError BAD_CONFIG, in one line that says what is wrong and what is allowed.
  */

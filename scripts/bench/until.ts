@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { toError } from '../../src/errors';
 
-/** Between two questions, ms: short beside the start of a server, and no load for it. */
+/** Between two polls, ms: short beside the start of a server, and no load for it. */
 const POLL_MS = 50;
 
 /**
- * Asks until there is an answer other than undefined. A question that fails is asked again: its server may be starting.
+ * Polls until there is an answer other than undefined. A poll that fails is repeated: its server may be starting.
  *
  * @throws Error after `timeoutMs`, with the reason of the last failure.
  */

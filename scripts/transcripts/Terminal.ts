@@ -9,7 +9,7 @@ const ROWS = 50;
 /** Lines above the screen that are kept. */
 const HISTORY_LINES = 2000;
 
-/** What a node or npm would take from the environment that this runs in. */
+/** The variables that a node or npm would inherit from this process. */
 const NODE_VARIABLES = [
   'INDEX',
   'DATA_DIR',
@@ -89,7 +89,7 @@ export class Terminal {
     }
   }
 
-  /** Types a command at a node's prompt, and waits until its answer stands below, and `status` under the next prompt. */
+  /** Types a command at a node's prompt, and waits until its answer appears below, and `status` under the next prompt. */
   async enter(command: string, answer: RegExp, status?: RegExp): Promise<void> {
     this.type(command);
     const end = status === undefined ? '' : `\n${status.source}`;

@@ -4,13 +4,13 @@ import { join, resolve } from 'node:path';
 
 const REPOSITORY = resolve(__dirname, '..', '..');
 
-/** What commands need of the repository. Data and keys that they write land in the workspace. */
+/** The parts of the repository that commands need. Data and keys that they write land in the workspace. */
 const LINKED = ['src', 'scripts', 'test', 'dist', 'node_modules', 'package.json', 'tsconfig.json'];
 
 /** The home directory that the pages show, in place of this machine's. */
 const SHOWN_HOME = '/home/me';
 
-/** What follows an address that opens the page: another in every cluster. */
+/** The token after the address that opens the page. It differs in every cluster. */
 const TOKEN = /#token=[\w-]+/g;
 
 /** A temporary directory in which npm's commands work as in a fresh clone. */

@@ -1,6 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
+/** Reads the pages, and reads and replaces the transcripts in them. */
+
 const ROOT = resolve(__dirname, '..', '..');
 
 /** The text of each page for users and developers, by its path in the repository. */

@@ -1,7 +1,7 @@
 import { Terminal } from './Terminal';
 import { Workspace } from './Workspace';
 
-/** What a command printed, by the name of its block in a page. */
+/** The output of each command, by the name of its block in a page. */
 export type Transcripts = ReadonlyMap<string, string>;
 
 /** The first port of the three that each session's nodes listen on. */
@@ -16,7 +16,7 @@ const NODES = [0, 1, 2];
 /** The last line of an entry, as a node shows it. */
 const ENTRY = /hash .*/;
 
-/** A leader, and the prompt below whatever a node told since. */
+/** A leader, and the prompt below whatever a node has printed since. */
 const LEADS = / leads, term \d+\n(?:.*\n)*enter command >/;
 
 /** The status line of `npm start` once all its nodes serve. */

@@ -1,4 +1,4 @@
-/** The places of a new ring. Their number is always a power of two. */
+/** The slots of a new ring. Their number is always a power of two. */
 const SLOTS_MIN = 4;
 
 /**
@@ -33,14 +33,14 @@ export class Deque<Value> {
     this.ring[this.slotOf(this.count++)] = value;
   }
 
-  /** Inserts a value before the one at a place, or at the end. */
+  /** Inserts a value before the one at an index, or at the end. */
   insert(index: number, value: Value): void {
     this.push(value);
     for (let to = this.count - 1; to > index; to--) this.ring[this.slotOf(to)] = this.at(to - 1);
     this.ring[this.slotOf(index)] = value;
   }
 
-  /** Removes the value at a place, which must have one. */
+  /** Removes the value at an index, which must have one. */
   remove(index: number): void {
     for (let to = index; to > 0; to--) this.ring[this.slotOf(to)] = this.at(to - 1);
     this.shift();
@@ -62,12 +62,12 @@ export class Deque<Value> {
   /** Returns all values in a new array. */
   list(): Value[] {
     const values: Value[] = [];
-    // Every place below the count has a value.
+    // Every index below the count has a value.
     for (let index = 0; index < this.count; index++) values.push(this.at(index) as Value);
     return values;
   }
 
-  /** Removes and returns the values from a place on. */
+  /** Removes and returns the values from an index on. */
   cut(index: number): Deque<Value> {
     const rest = new Deque(this.list().slice(index));
     while (this.count > index) this.pop();

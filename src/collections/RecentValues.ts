@@ -8,7 +8,7 @@ export class RecentValues<Key, Value> {
   private readonly kept = new Deque<{ readonly key: Key; readonly value: Value; readonly bytes: number }>();
   private bytes = 0;
 
-  /** @param countMax a search looks at each value */
+  /** @param countMax a search compares each key */
   constructor(
     private readonly countMax: number,
     private readonly bytesMax: number,

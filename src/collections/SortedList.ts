@@ -121,7 +121,7 @@ export class SortedList<Value> {
   }
 
   /**
-   * Returns the place of the first value in a piece with this number or a higher one. Mostly that is the first place.
+   * Returns the index of the first value in a piece with this number or a higher one. Mostly that is index 0.
    */
   private indexIn(piece: Deque<Value>, number: number): number {
     let from = 0;

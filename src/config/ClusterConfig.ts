@@ -16,7 +16,7 @@ import { requireWorkingDirectory } from './input/workingDirectory';
 
 /** The validated configuration of a node. */
 export interface NodeConfig {
-  /** This node's number: its place in `members`, from 0, unless `changed` numbers them. */
+  /** This node's number: its position in `members`, from 0, unless `changed` numbers them. */
   readonly index: number;
   /** This node's address, as in `members`. */
   readonly address: string;
@@ -24,7 +24,7 @@ export interface NodeConfig {
   readonly listenAddress?: string;
   /** The whole cluster, this node included, in the same order on every node. */
   readonly members: readonly Member[];
-  /** null or left out: the members founded the cluster, and a member’s number is its place in `members`. */
+  /** null or left out: the members founded the cluster, and a member’s number is its position in `members`. */
   readonly changed?: ChangedCluster | null;
   readonly keys: NodeKeys;
   /** This node's own directory: `node-INDEX` in DATA_DIR. */
@@ -35,7 +35,7 @@ export interface NodeConfig {
   readonly demo: boolean;
   /** Time between two heartbeats of a leader, ms. */
   readonly heartbeat: number;
-  /** A follower that hears nothing from the leader for this time, ms, asks for an election. */
+  /** A follower that hears nothing from the leader for this time, ms, starts an election. */
   readonly electionTimeout: number;
   /** Where the node serves HTTP; null: nowhere. */
   readonly http: HttpSettings | null;
@@ -145,7 +145,7 @@ interface Listed<T> {
   readonly changed?: ChangedCluster | null;
 }
 
-/** What to do when a cluster.json has only members with lower numbers. */
+/** The advice when a cluster.json has only members with lower numbers. */
 const ADDED_SINCE =
   '; for a member that was added later, copy a current file, which npx mokka-cluster members --write FILE writes';
 

@@ -17,11 +17,13 @@ import { isPublicKey, PUBLIC_KEY_HEX_LENGTH, shareAKey } from './members/keyPair
 import { buildMember, isLoopback, type Member, parseAddress } from './members/Member';
 import { parseJson, readTextFile } from './input/textFile';
 
+/** The format of a cluster.json: its schema, and the checks between its fields. */
+
 /** The cluster's timing, ms. It is the same on every node. */
 export interface ClusterSettings {
   /** Time between two heartbeats of a leader. */
   readonly heartbeat: number;
-  /** A follower that hears nothing from the leader for this time asks for an election. */
+  /** A follower that hears nothing from the leader for this time starts an election. */
   readonly electionTimeout: number;
 }
 
@@ -72,7 +74,7 @@ const FINGERPRINT_ALLOWED = 'must be the fingerprint of the founders, 64 hex dig
 const VERSION_ALLOWED = 'must be a whole number of at least 1';
 
 /** `cluster` of a cluster.json that was written after the members have changed. */
-export const clusterSchema = strictFields({
+const clusterSchema = strictFields({
   founders: z.int(FOUNDERS_ALLOWED).min(1, FOUNDERS_ALLOWED).max(MEMBERS_MAX, FOUNDERS_ALLOWED),
   fingerprint: z
     .string(FINGERPRINT_ALLOWED)
@@ -84,13 +86,13 @@ export const clusterSchema = strictFields({
 const NUMBER_ALLOWED = `must be the member's number, 0 to ${MEMBER_NUMBER_MAX}, in a file with cluster`;
 
 /** `members[].number` in a file with `cluster`. */
-export const numberSchema: z.ZodType<number | undefined> = z
+const numberSchema: z.ZodType<number | undefined> = z
   .int(NUMBER_ALLOWED)
   .min(0, NUMBER_ALLOWED)
   .max(MEMBER_NUMBER_MAX, NUMBER_ALLOWED);
 
 /** `members[].number` in a file without `cluster`. */
-export const noNumberSchema: z.ZodType<number | undefined> = z
+const noNumberSchema: z.ZodType<number | undefined> = z
   .undefined('needs cluster: copy the whole file that npx mokka-cluster members --write has written')
   .optional();
 
@@ -117,7 +119,7 @@ const electionTimeoutSchema = wholeMilliseconds(
 const RETAIN_BYTES_MIN = 64 * 1024 * 1024;
 
 /** `settings.retain` of a cluster.json. */
-export const retainSchema = strictFields({
+const retainSchema = strictFields({
   logs: atLeast(1).optional(),
   bytes: atLeast(RETAIN_BYTES_MIN).optional(),
   days: z.number('must be a number of days').positive('must be more than 0 days').optional(),
@@ -126,10 +128,10 @@ export const retainSchema = strictFields({
 });
 
 /** `settings.storeBytesMax` of a cluster.json. */
-export const storeBytesMaxSchema = atLeast(RETAIN_BYTES_MIN);
+const storeBytesMaxSchema = atLeast(RETAIN_BYTES_MIN);
 
 /** The fault when {@link isRetainBelowMax} is false. */
-export const RETAIN_BELOW_MAX = {
+const RETAIN_BELOW_MAX = {
   path: ['retain', 'bytes'],
   error: 'must be less than settings.storeBytesMax: else adds are refused before anything is trimmed',
 };
@@ -245,6 +247,41 @@ function wholeMilliseconds(min: number, max: number): z.ZodType<number> {
   return z.number(allowed).refine((ms) => Number.isInteger(ms) && ms >= min && ms <= max, allowed);
 }
 
+/** Whether `retain.bytes` is below the limit of the store. */
+function isRetainBelowMax({
+  retain,
+  storeBytesMax = Infinity,
+}: {
+  readonly retain?: z.infer<typeof retainSchema> | undefined;
+  readonly storeBytesMax?: number | undefined;
+}): boolean {
+  return (retain?.bytes ?? 0) < storeBytesMax;
+}
+
+/** Removes the fields that are undefined. */
+function retainOf({ logs, bytes, days }: z.infer<typeof retainSchema>): Retain {
+  return {
+    ...(logs === undefined ? {} : { logs }),
+    ...(bytes === undefined ? {} : { bytes }),
+    ...(days === undefined ? {} : { days }),
+  };
+}
+
+function atLeast(min: number): z.ZodType<number> {
+  const allowed = `must be a whole number of at least ${min}`;
+  return z.int(allowed).min(min, allowed);
+}
+
+/** The faults of numbers that do not rise. null: a number that cannot be read. */
+function orderFaults(numbers: readonly (number | null)[]): Fault[] {
+  return numbers.flatMap((number, at) => {
+    const before = numbers[at - 1] ?? null;
+    if (number === null || before === null || number > before) return [];
+    const message = `must be more than members[${at - 1}].number: numbers rise, and none stands twice`;
+    return [{ path: `members[${at}].number`, message }];
+  });
+}
+
 /** Two nodes with one address cannot both listen. Two nodes with one key are one voter that votes twice. */
 function duplicateFaults(members: ReadableMembers): Fault[] {
   return members.flatMap(({ address, publicKey }, at) => {
@@ -282,39 +319,4 @@ function demoKeyFaults(members: ReadableMembers): Fault[] {
       'whose secret is public: make keys with npx mokka-cluster gen-keys';
     return [{ path: `members[${at}].address`, message }];
   });
-}
-
-/** The faults of numbers that do not rise. null: a number that cannot be read. */
-export function orderFaults(numbers: readonly (number | null)[]): Fault[] {
-  return numbers.flatMap((number, at) => {
-    const before = numbers[at - 1] ?? null;
-    if (number === null || before === null || number > before) return [];
-    const message = `must be more than members[${at - 1}].number: numbers rise, and none stands twice`;
-    return [{ path: `members[${at}].number`, message }];
-  });
-}
-
-/** Whether `retain.bytes` is below the limit of the store. */
-export function isRetainBelowMax({
-  retain,
-  storeBytesMax = Infinity,
-}: {
-  readonly retain?: z.infer<typeof retainSchema> | undefined;
-  readonly storeBytesMax?: number | undefined;
-}): boolean {
-  return (retain?.bytes ?? 0) < storeBytesMax;
-}
-
-/** Removes the fields that are undefined. */
-export function retainOf({ logs, bytes, days }: z.infer<typeof retainSchema>): Retain {
-  return {
-    ...(logs === undefined ? {} : { logs }),
-    ...(bytes === undefined ? {} : { bytes }),
-    ...(days === undefined ? {} : { days }),
-  };
-}
-
-function atLeast(min: number): z.ZodType<number> {
-  const allowed = `must be a whole number of at least ${min}`;
-  return z.int(allowed).min(min, allowed);
 }

@@ -363,7 +363,7 @@ export function toLogEntry(entry: Entry): LogEntry {
   };
 }
 
-/** Reads and writes the numbers of an entry's header. The caller checks that they lie within the buffer. */
+// The numbers of an entry's header. The caller checks that they lie within the buffer.
 
 const HALF = 0x1000000;
 

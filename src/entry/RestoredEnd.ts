@@ -20,7 +20,7 @@ export interface RestoredEnd {
 /** Hex digits of each half of a restored cluster's identity. */
 const HALF = IDENTITY_BYTES;
 
-/** Takes the place of the first half while a node does not know it. */
+/** Replaces the first half while a node does not know it. */
 const UNKNOWN = '0'.repeat(HALF);
 
 /** Describes the end of a backup, by its last entry. */

@@ -39,8 +39,8 @@ export function splitEntries(entries: readonly Entry[], maxBytes: number): (read
 }
 
 /**
- * Writes the same bytes as {@link encodeEntries} into a buffer, which must have room, from `start` on. Returns the
- * end.
+ * Writes the same bytes as {@link encodeEntries} into a buffer, which must be large enough, from `start` on. Returns
+ * the end.
  */
 export function writeEntries(entries: readonly Entry[], into: Buffer, start: number): number {
   let at = start;

@@ -44,7 +44,7 @@ export const ELECTION_TIMEOUT_HEARTBEATS_MIN = 3;
  */
 export const FILE_LOCK_HELD_MS = 2000;
 
-/** The longest pause between two looks at that lock, ms: about as long as a change takes. */
+/** The longest pause between two checks of that lock, ms: about as long as a change takes. */
 export const FILE_LOCK_POLL_MS = 40;
 
 /** How long a command waits for that lock in all, ms. It is enough to fill a file with tokens, all made at once. */

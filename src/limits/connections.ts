@@ -69,7 +69,7 @@ export const NAME_UNRESOLVED_REPORT_MS = 1000;
 
 /**
  * How long TLS handshake and hello may take, ms. A connection that never ends them occupies one of the HANDSHAKES_MAX
- * places.
+ * slots.
  */
 export const HANDSHAKE_MS_MAX = 5000;
 
@@ -96,7 +96,7 @@ export const HANDSHAKES_MAX = 64;
 
 /**
  * Pause before connecting again, ms. It starts with the first value and nearly doubles each time, up to the second.
- * After a hello it starts anew.
+ * After a hello it starts again.
  */
 export const RETRY_MS_MIN = 50;
 export const RETRY_MS_MAX = 300;

@@ -18,8 +18,8 @@ export const LOCK_RETRY_MS_MAX = 100;
 export const VERIFY_STEP_BYTES = 4 * MiB;
 
 /**
- * Bytes that must be free where a backup is written. They are checked before a node is asked, so that a full disk is
- * reported at once.
+ * Bytes that must be free where a backup is written. They are checked before the first request to a node, so that
+ * a full disk is reported at once.
  */
 export const BACKUP_ROOM_BYTES_MIN = 64 * KiB;
 

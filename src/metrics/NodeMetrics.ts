@@ -53,11 +53,18 @@ const ADD_ERRORS = (Object.keys(ENDS_ADDS) as RequestErrorCode[]).filter((code) 
 
 const MS_PER_S = 1000;
 
+/** The disk space that a store uses, and the free space, bytes; null for a store without a directory. */
+interface DiskUse {
+  /** Also null while the process has no free file descriptor. The other metrics are needed most then. */
+  readonly storeBytes: number | null;
+  readonly freeBytes: number | null;
+}
+
 type Snapshot = NodeVitals & DiskUse;
 
 /**
  * The metrics of one node, for Prometheus (docs/metrics.md). Between two readings only the event loop is measured.
- * Adds and writes are counted by the node itself. Reading the metrics asks no other node, so it works in any state of
+ * Adds and writes are counted by the node itself. Reading the metrics needs no other node, so it works in any state of
  * the cluster.
  */
 export class NodeMetrics {
@@ -269,13 +276,6 @@ function addsByResult(adds: AddCounts): Labelled[] {
   ];
 }
 
-/** The disk space that a store uses, and the free space, bytes; null for a store without a directory. */
-export interface DiskUse {
-  /** Also null while the process has no free file descriptor. The other metrics are needed most then. */
-  readonly storeBytes: number | null;
-  readonly freeBytes: number | null;
-}
-
 /** Reads the disk use of a store's directory; null: the store is in memory. */
 export async function diskUse(directory: string | null): Promise<DiskUse> {
   if (directory === null) return { storeBytes: null, freeBytes: null };
@@ -285,7 +285,7 @@ export async function diskUse(directory: string | null): Promise<DiskUse> {
 }
 
 /**
- * The length of a file, or of all files in a directory. What cannot be read counts as 0, such as root's `lost+found`,
+ * The length of a file, or of all files in a directory. An unreadable one counts as 0, such as root's `lost+found`,
  * or a file that was removed in the meantime. `seen` has the directories so far, because links may form a circle.
  *
  * @throws Error only when there is no free file descriptor.

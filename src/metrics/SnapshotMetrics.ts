@@ -20,7 +20,7 @@ interface NamedWithLabels extends Named {
 }
 
 /**
- * Metrics whose values are all read from one object, a `Look`, when they are requested. So they cost nothing in
+ * Metrics whose values are all read from one object, a `Snapshot`, when they are requested. So they cost nothing in
  * between, and all show the same moment.
  */
 export class SnapshotMetrics<Snapshot> {
@@ -96,10 +96,10 @@ export class SnapshotMetrics<Snapshot> {
 const MS_PER_S = 1000;
 
 /** The data of a histogram. */
-export type CountedDurations = Pick<DurationCounts, 'cumulative' | 'totalMs'>;
+type CountedDurations = Pick<DurationCounts, 'cumulative' | 'totalMs'>;
 
 /** The lines of a histogram, in seconds. */
-export function durationSamples({ cumulative, totalMs }: CountedDurations): Sample[] {
+function durationSamples({ cumulative, totalMs }: CountedDurations): Sample[] {
   const bounds = [...DURATION_BOUNDS_MS.map((ms) => String(ms / MS_PER_S)), '+Inf'];
   return [
     ...bounds.map((le, at) => ({ suffix: '_bucket' as const, labels: { le }, value: cumulative[at] ?? 0 })),
@@ -115,7 +115,7 @@ export interface Sample {
   readonly value: number;
 }
 
-export interface ReadMetricOptions {
+interface ReadMetricOptions {
   readonly name: string;
   readonly help: string;
   readonly type: 'histogram' | 'summary';
@@ -127,7 +127,7 @@ export interface ReadMetricOptions {
  * called for each value, which takes many times as long as counting it. This class extends Gauge, because that adds
  * nothing to the values.
  */
-export class ReadMetric extends Gauge {
+class ReadMetric extends Gauge {
   /** The type that prom-client writes after `# TYPE`. */
   readonly type: ReadMetricOptions['type'];
 

@@ -151,7 +151,7 @@ export interface LogStore {
    */
   beginAt(floor: LogPoint, entries: readonly Entry[], receipts?: Receipts | null): void;
 
-  /** Receipts of trimmed entries. A store without them cannot tell which pushes made its trimmed entries. */
+  /** Receipts of trimmed entries. A store without them cannot know which pushes made its trimmed entries. */
   readonly receipts?: StoredReceipts | undefined;
 
   /** The files that a trim can remove, the oldest first. The file that still grows is not included. */

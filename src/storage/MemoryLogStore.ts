@@ -37,12 +37,6 @@ export interface StoreSnapshot {
   readonly entries: readonly Entry[];
 }
 
-/** A snapshot from release 0.1.0, whose logs were never trimmed and whose clusters had no identity. */
-export interface EarlierSnapshot extends Pick<StoreSnapshot, 'hardState' | 'membership' | 'commitIndex'> {
-  /** Only `bytes` is used, which contains every field. The names of the other fields have changed since. */
-  readonly entries: readonly { readonly position: number; readonly bytes: Buffer }[];
-}
-
 /** Entries that one step of a search for a key reads. */
 const KEY_STEP_ENTRIES = 16;
 
@@ -236,11 +230,6 @@ export class MemoryLogStore implements LogStore {
     return this.empties.indexOfLog(logNumber);
   }
 
-  /** The name of {@link indexOfLog} in 0.1.0. */
-  positionOfIndex(index: number): number | null {
-    return this.indexOfLog(index);
-  }
-
   lastOfKey(key: Buffer, below: number): Entry | number {
     this.checkOpen();
     const end = Math.min(below, lastIndex(this) + 1);
@@ -267,6 +256,17 @@ export class MemoryLogStore implements LogStore {
   private checkOpen(): void {
     invariant(!this.closed, () => 'call to a closed store');
   }
+
+  /** For earlier releases: the name of {@link indexOfLog} in 0.1.0. */
+  positionOfIndex(index: number): number | null {
+    return this.indexOfLog(index);
+  }
+}
+
+/** For earlier releases: a snapshot from 0.1.0, whose logs were never trimmed and whose clusters had no identity. */
+export interface EarlierSnapshot extends Pick<StoreSnapshot, 'hardState' | 'membership' | 'commitIndex'> {
+  /** Only `bytes` is used, which contains every field. The names of the other fields have changed since. */
+  readonly entries: readonly { readonly position: number; readonly bytes: Buffer }[];
 }
 
 function isEarlier(snapshot: StoreSnapshot | EarlierSnapshot): snapshot is EarlierSnapshot {

@@ -2,6 +2,8 @@ import { dirname } from 'node:path';
 import { StartError, BackupError, InvariantError, toError } from '../errors';
 import { lacksDescriptors } from '../system/systemErrors';
 
+/** The errors of a store, each with advice: DATA_DAMAGED for damaged files, STORE_FAILED for errors of the system. */
+
 /**
  * DATA_DAMAGED for a file of a data directory, or of one of its folders. `reason` continues the file's name: "is
  * empty".
@@ -82,8 +84,8 @@ export function writeFailed(thrown: unknown, place: string): StartError {
 }
 
 /**
- * DATA_DAMAGED for a file of an earlier format. `reason` continues after the file's name, as in "is empty". The
- * directory may hold the only copy of the log, so the advice is to keep it.
+ * For earlier releases: DATA_DAMAGED for a file of an earlier format. `reason` continues the file's name: "is empty".
+ * The directory may hold the only copy of the log, so the advice is to keep it.
  */
 export function damagedEarlier(file: string, reason: string, cause?: unknown): StartError {
   return new StartError(

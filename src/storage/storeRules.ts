@@ -39,7 +39,7 @@ export function checkLevel(store: LogStore, next: number): void {
   invariant(Number.isSafeInteger(next) && next >= level, () => `level from ${level} to ${next}`);
 }
 
-/** A register of members is only replaced by a newer one. Marker files without a level have no place for it. */
+/** A register of members is only replaced by a newer one. Marker files without a level have no field for it. */
 export function checkMemberRegister(store: LogStore, next: MemberRegister): void {
   checkMarked(store);
   const { level = 0, memberRegister } = store;

@@ -1,4 +1,4 @@
-/** Only the files of this folder ask which system this is. */
+/** Only the files of this folder check which system this is. */
 
 export const IS_WINDOWS = process.platform === 'win32';
 

@@ -1,10 +1,10 @@
 import type { ChildProcess } from 'node:child_process';
 import { IS_WINDOWS } from './platform';
 
-/** Windows has no SIGTERM: there Node.js kills the process at once. This IPC message takes its place. */
+/** Windows has no SIGTERM: there Node.js kills the process at once. This IPC message replaces it. */
 const STOP_MESSAGE = 'stop';
 
-/** Asks a child with an IPC channel for a clean stop. */
+/** Requests a clean stop from a child with an IPC channel. */
 export function requestStop(child: ChildProcess): void {
   // The callback takes the error when the child has just ended.
   if (IS_WINDOWS) child.send(STOP_MESSAGE, () => undefined);

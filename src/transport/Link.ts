@@ -310,7 +310,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
     );
   }
 
-  /** axon reads `retry` right after this event. Its own value would start anew before the handshake. */
+  /** axon reads `retry` right after this event. Its own value would start again before the handshake. */
   private scheduleRetry(): void {
     this.raw = null;
     this.clearTimers();

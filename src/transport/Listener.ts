@@ -24,7 +24,7 @@ interface PendingReply {
 
 /**
  * Accepts the members' connections to this node: an axon rep socket with encrypted connections, and only the latest
- * one of each member. Strangers get a few places for a short time, and cannot take a member's place. Each request is
+ * one of each member. Strangers get a few slots for a short time, and cannot take a member's slot. Each request is
  * answered (docs/consensus.md, axon 1) when its handlers return.
  *
  * Emits 'message' (packet: Buffer, publicKey: string, protocolVersion: number), 'refused' (peer: string, reason:
@@ -239,7 +239,7 @@ const PACKET_FRAMING_BYTES = 5;
  *
  * @param isListenAddress whether LISTEN_ADDRESS has chosen it
  */
-export function adviceFor(address: string, isListenAddress: boolean): ListenAdvice {
+function adviceFor(address: string, isListenAddress: boolean): ListenAdvice {
   const where = `on ${address}`;
   if (isListenAddress)
     return { where, taken: 'or choose another port in LISTEN_ADDRESS', setting: 'LISTEN_ADDRESS' };

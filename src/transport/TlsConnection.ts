@@ -51,7 +51,7 @@ export interface ConnectionOwner {
    * @throws ProtocolError to close the connection as malformed.
    */
   frame(connection: TlsConnection, args: Buffer[]): void;
-  /** `peer` is the member's public key, or what is known of a stranger. */
+  /** `peer` is the member's public key, or a description of a stranger. */
   closed(connection: TlsConnection, ending: ConnectionEnding, reason: string, peer: string): void;
 }
 

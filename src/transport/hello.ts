@@ -9,7 +9,7 @@ import { ProtocolError } from '../errors';
 export const PROTOCOL_VERSION = 9;
 export const PROTOCOL_VERSION_LOWEST = 7;
 
-/** From this version on, followers may ask for receipts of trimmed entries, and leaders may send `needed`. */
+/** From this version on, followers may request receipts of trimmed entries, and leaders may send `needed`. */
 export const PROTOCOL_VERSION_OF_RECEIPTS = 8;
 
 /** The first frame in each direction of a link. It identifies the sender's cluster. */
@@ -33,7 +33,7 @@ const MAGIC = Buffer.from('\x02mokka');
 const VERSION_AT = MAGIC.length;
 const SIZE_AT = VERSION_AT + 2;
 const FINGERPRINT_AT = SIZE_AT + 1;
-/** The end of the hello in protocol versions up to 3. Those nodes support only the version in it. */
+/** For earlier releases: the hello of protocol versions up to 3 ends here. They support only the version in it. */
 const LOWEST_AT = FINGERPRINT_AT + 32;
 const IDENTITY_AT = LOWEST_AT + 2;
 const HELLO_BYTES = IDENTITY_AT + 16;

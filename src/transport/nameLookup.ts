@@ -7,7 +7,7 @@ export type NameLookup = (host: string) => Promise<string[]>;
 const inFlight = new Map<string, Promise<string[]>>();
 
 /**
- * Asks the operating system, so that /etc/hosts and nsswitch.conf are used. Such a look-up cannot be cancelled, and
+ * Uses the system's resolver, so that /etc/hosts and nsswitch.conf apply. Such a look-up cannot be cancelled, and
  * Node runs only two at a time. So calls for the same name share one look-up, and a name that hangs blocks only one
  * of the two.
  */

@@ -1,7 +1,7 @@
 import { AwakeTime } from '../AwakeTime';
 
 const HELD_MS = 300;
-/** Of which a look counts no more than this. */
+/** One poll counts no more of that time than this. */
 const COUNTED_MS_MAX = 50;
 
 test('AwakeTime advances while the process runs, and not while its event loop is blocked', async () => {

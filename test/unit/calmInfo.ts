@@ -1,6 +1,6 @@
 import type { NodeInfo } from '../../src/api';
 
-/** What a node says that leads, has an empty log and no problem. */
+/** The info of a leader with an empty log and no problem. */
 export const CALM_INFO: NodeInfo = {
   index: 0,
   hash: '0'.repeat(64),

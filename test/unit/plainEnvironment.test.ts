@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 
-/** Says which of the two it was given, whatever asked for colours when the tests were started. */
+/** Says which of the two it was given, whichever variable forced colours when the tests were started. */
 const SAY = `process.stdout.write(JSON.stringify([process.env.FORCE_COLOR, process.env.NO_COLOR]))`;
 
 test('processes that a test starts inherit no variables that force colours', () => {

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { loadSchema } from '../cluster/libraryMessages';
-/** What the bench needs of a system's npm client. */
+/** The part of a system's npm client that the bench uses. */
 export interface Client {
   /** Resolves when the system has acknowledged the log. */
   readonly append: (key: string, value: string) => Promise<unknown>;
@@ -11,7 +11,7 @@ export interface Client {
 /** All servers of the bench listen here. */
 export const HOST = '127.0.0.1';
 
-/** What the bench and a client's process ({@link file://./clientMain.ts}) tell each other. */
+// The IPC messages between the bench and a client's process (clientMain.ts).
 
 /** Which client talks to which server. */
 const targetSchema = z.union([

@@ -1,4 +1,4 @@
-/** The process of one system's client. It runs the loads that the bench asks for over IPC, and ends with the bench. */
+/** The process of one system's client. It runs the loads that the bench requests over IPC, and ends with the bench. */
 import { toError } from '../../../src/errors';
 import type { FromLibraryNode } from '../cluster/libraryMessages';
 import { type Client, toClient, type Target, type ToClient } from './Client';

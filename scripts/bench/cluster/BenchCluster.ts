@@ -17,7 +17,7 @@ export const SERVES_WITHIN_MS = 60_000;
 
 const POLL_MS = 25;
 
-/** What a cluster is made of. */
+/** The settings of a cluster. */
 export interface ClusterShape {
   readonly size: number;
   readonly mode: Mode;

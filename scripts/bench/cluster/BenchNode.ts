@@ -20,7 +20,7 @@ const PROGRAM_OF_MODE: Record<Mode, readonly string[]> = {
 /** Lines of a node's stderr that are shown when it ends unasked. */
 const LAST_WORDS_MAX = 5;
 
-/** What a node was started with. */
+/** The options that a node was started with. */
 export interface BenchNodeOptions {
   readonly index: number;
   readonly clusterFile: string;

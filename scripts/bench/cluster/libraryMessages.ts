@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { Load, LoadResult } from '../load/load';
 
-/** What the bench and a node with the load inside ({@link file://./libraryNode.ts}) tell each other over IPC. */
+/** The IPC messages between the bench and a node that runs its own load ({@link file://./libraryNode.ts}). */
 
 const count = z.number().int().nonnegative();
 

@@ -8,6 +8,8 @@ import { rounded } from '../report/percentiles';
 import type { Row } from '../Run';
 import type { BenchCluster } from './BenchCluster';
 
+/** Measures the memory and disk use of nodes. */
+
 const KIB_PER_MB = 1000_000 / 1024;
 const BLOCK_BYTES = 512;
 
@@ -19,7 +21,7 @@ export interface Memory {
   readonly file_pages_mb: number | null;
 }
 
-/** The memory of a running process; null for what this system does not tell. */
+/** The memory of a running process; null for figures that this system does not report. */
 export function memoryOf(pid: number | undefined): Memory {
   const status = processFile(pid ?? 0, 'status');
   if (status !== null) return { rss_mb: fieldMb(status, 'VmRSS'), file_pages_mb: fieldMb(status, 'RssFile') };
@@ -55,7 +57,7 @@ export async function idleMemories(cluster: BenchCluster): Promise<Memory[]> {
   return cluster.running.map((node) => memoryOf(node.process.pid));
 }
 
-/** What each node takes of memory and disk now, beside its idle memory. */
+/** The current memory and disk use of each node, with its idle memory. */
 export async function nodeRows(cluster: BenchCluster, idle: readonly Memory[]): Promise<Row[]> {
   const { entries } = await cluster.settled();
   const leader = await cluster.leader();

@@ -17,7 +17,7 @@ const entryAnswer = z.object({
   result: z.object({ index: z.number(), hash: z.string(), log: z.object({ key: z.string() }) }),
 });
 
-/** What takes lines and answers each with a line, in their order. */
+/** A node or channel that answers each line with a line, in order. */
 export type LoadedNode = Pick<BenchNode, 'index' | 'takeOver' | 'write'>;
 
 /**
@@ -126,9 +126,9 @@ const LETTER_T = 't'.charCodeAt(0);
 const SAMPLE_EVERY = 1024;
 
 /**
- * Goes through the answers to many requests of one command, in order, at little cost; eachLine, which makes a string of
- * each line, would take the time that is measured. It looks for line ends and, in each line, at the one byte where `"ok":true` differs from `"ok":false`. Nothing is copied, but for one line in
- * {@link SAMPLE_EVERY} and what is left of a refusal.
+ * Scans the answers to many requests of one command, in order, at little cost. eachLine makes a string of each line,
+ * which would distort the measurement. This class finds line ends, and reads the one byte of each line in which
+ * `"ok":true` differs from `"ok":false`. It copies only one line in {@link SAMPLE_EVERY}, and the end of a refusal.
  */
 export class AnswerScanner {
   readonly #okAt: number;
@@ -139,7 +139,7 @@ export class AnswerScanner {
   #kept: Buffer[] | null = [];
   #count = 0;
 
-  /** @param onAnswer told of each answer; `line` of a sampled one, or the end of a refusal from its code on. */
+  /** @param onAnswer is called for each answer; `line`: a sampled one, or the end of a refusal from its code on. */
   constructor(
     command: string,
     private readonly onAnswer: (ok: boolean, line: string | null) => void,

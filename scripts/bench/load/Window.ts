@@ -4,7 +4,7 @@ import { Latencies, rounded, type LatencySummary } from '../report/percentiles';
 export type LoadLength =
   { readonly warmupMs: number; readonly measureMs: number } | { readonly requests: number };
 
-/** What was counted of a load within its window. */
+/** The counts of a load within its window. */
 export interface WindowResult extends LatencySummary {
   readonly operations: number;
   readonly seconds: number;

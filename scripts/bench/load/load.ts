@@ -21,17 +21,17 @@ export interface SampledEntry {
   readonly key: string;
 }
 
-/** What a load has shown. */
+/** The result of a load. */
 export interface LoadResult extends WindowResult {
   /** The part of one core that this process, the client, used; null where the load ran inside the node. */
   readonly client_cores: number | null;
   readonly sample: readonly SampledEntry[];
 }
 
-/** Told now and then how many requests were answered, and since when, ms. */
+/** Is called regularly with the number of answered requests, and the elapsed time in ms. */
 export type OnProgress = (progress: { readonly operations: number; readonly elapsedMs: number }) => void;
 
-/** How often progress is told, ms. */
+/** How often progress is reported, ms. */
 export const PROGRESS_MS = 250;
 
 /** A load without any answer for so long is given up, ms: longer than a node tries a push by itself. */

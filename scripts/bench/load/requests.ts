@@ -5,13 +5,13 @@ export interface Requests {
   lines(first: number, count: number): Buffer;
 }
 
-/** Digits that tell keys apart; a key of fewer bytes repeats after all of its digits were used. */
+/** Digits that distinguish keys; a key of fewer bytes repeats after all of its digits were used. */
 const DIGITS_MAX = 15;
 
 const KEY_START = 'k';
 const FILLER = '.';
 
-/** What an add stores: keys and values of a given length, each with the number of its request. */
+/** The payloads of adds: keys and values of a given length, each with the number of its request. */
 export class Payloads {
   readonly #digits: number;
   readonly #modulus: number;
@@ -40,7 +40,7 @@ export class Payloads {
   }
 }
 
-/** What stands before, between and after a key and a value. */
+/** The text before, between and after a key and a value. */
 export type AddForm = readonly [head: string, middle: string, tail: string];
 
 /** A line at a prompt, one of an HTTP request, and the body of one. */

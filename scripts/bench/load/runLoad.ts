@@ -22,7 +22,7 @@ interface Loader {
 }
 
 /**
- * Asks a process over IPC to run a load.
+ * Requests a load from a process over IPC.
  *
  * @param name of the process, for errors.
  * @throws Error when the load fails, or the process ends.
@@ -37,7 +37,7 @@ export async function requestLoad(
   const result = new Promise<LoadResult>((resolve, reject) => {
     onMessage = (received) => {
       const { data } = fromLibraryNode.safeParse(received);
-      // Nodes also tell what only `npm start` wants to know.
+      // Nodes also send messages that are meant for `npm start`.
       if (data === undefined) return;
       if ('progress' in data) onProgress(data.progress);
       else if ('result' in data) resolve(data.result);

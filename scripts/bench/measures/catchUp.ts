@@ -15,7 +15,7 @@ const BEFORE_MS = 2000;
 
 const POLL_MS = 20;
 
-/** A member that is many entries behind: how fast it catches up, and how long commits stand still meanwhile. */
+/** A member that is many entries behind: how fast it catches up, and how long commits pause meanwhile. */
 export async function measureCatchUp(run: Run): Promise<void> {
   const { options, life, directory } = run;
   const cluster = await BenchCluster.start({ ...options, directory }, life);

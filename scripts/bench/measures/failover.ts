@@ -6,7 +6,7 @@ import { median, rounded } from '../report/percentiles';
 import { Payloads } from '../load/requests';
 import { OURS, type Row, type Run } from '../Run';
 
-/** Between two adds that look for the first one that is committed again, ms. */
+/** Between two adds that probe for the first one that is committed again, ms. */
 const ADD_EVERY_MS = 5;
 
 /** Calm before a kill, ms: so much at least, and as much again at random, not in step with heartbeats. */

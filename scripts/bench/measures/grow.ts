@@ -9,7 +9,7 @@ const ENTRIES = [10_000, 100_000, 1_000_000];
 const VALUE_BYTES = [100, 1024, 10_240, 102_400];
 const SIZES = [3, 5, MEMBERS_MAX];
 
-/** What of the cluster grows from row to row. */
+/** The quantity that grows from row to row. */
 export type Growing = 'entries' | 'value' | 'size';
 
 /** Adds and memory as the work grows: by entries that are there, by bytes of a value, by nodes. */

@@ -27,7 +27,7 @@ const IDLE_MS = 3000;
 
 const OURS_SIZE = 3;
 
-/** What HTTP costs: each figure beside what it is compared with, in the same run, alternating. */
+/** The cost of HTTP: each figure beside its baseline, in the same run, alternating. */
 export async function measureHttp(run: Run): Promise<void> {
   const { options, life, directory } = run;
   await measureIdle(run);
@@ -39,7 +39,7 @@ export async function measureHttp(run: Run): Promise<void> {
   await cluster.end();
 }
 
-/** A node's memory with and without HTTP, before anybody has asked anything. */
+/** A node's memory with and without HTTP, before the first request. */
 async function measureIdle(run: Run): Promise<void> {
   for (const http of [false, true]) {
     const { options, life, directory } = run;

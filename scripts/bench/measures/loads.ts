@@ -9,7 +9,7 @@ import { runLoad } from '../load/runLoad';
 /** Entries of a load that are compared with another node's. */
 const COMPARED_MAX = 200;
 
-/** What is measured of one level. */
+/** The measurements of one level. */
 export interface Level {
   readonly row: Row;
   readonly inflight: number;

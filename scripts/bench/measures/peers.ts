@@ -16,8 +16,8 @@ interface Measured {
 const OURS = null;
 
 /**
- * Adds of this product and of its peers, alternating, each round in another order. What a shared machine does to one
- * figure it does to those beside it: so what counts is the median of the rounds' ratios.
+ * Adds of this product and of its peers, alternating, each round in another order. The noise of a shared machine
+ * affects neighbouring figures alike, so the result is the median of the rounds' ratios.
  */
 export async function comparePeers(run: Run): Promise<void> {
   const peers = availablePeers(run);

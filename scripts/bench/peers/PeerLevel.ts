@@ -9,5 +9,5 @@ export const peerLevelSchema = z.object({
   p99_ms: z.number().nullable(),
 });
 
-/** What a peer of `--peers` reached with one number of adds in flight. */
+/** The result of a peer of `--peers` with one number of adds in flight. */
 export type PeerLevel = z.infer<typeof peerLevelSchema>;

@@ -10,7 +10,7 @@ import { EtcdCluster, type EtcdMember } from './EtcdCluster';
 /** One key of so many is read again after the load. */
 const SAMPLE_EVERY = 1024;
 
-/** Between two puts that look for the first one that is committed again, ms. */
+/** Between two puts that probe for the first one that is committed again, ms. */
 const PUT_EVERY_MS = 5;
 const COMMITS_MS_MAX = 30_000;
 

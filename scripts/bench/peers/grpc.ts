@@ -1,13 +1,13 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { connect, type ClientHttp2Session } from 'node:http2';
 
-/** Before a message of gRPC stands one byte that says that it is not compressed, and its length. */
+/** A gRPC message begins with one byte that says that it is not compressed, and its length. */
 const FRAME_HEAD_BYTES = 5;
 
 /** A call that is not answered in so long has failed, ms. */
 const CALL_MS_MAX = 20_000;
 
-/** What the calls of one connection need of gRPC: one message there, one back. */
+/** A minimal gRPC client: unary calls on one connection. */
 export class GrpcClient {
   private session: ClientHttp2Session;
 
@@ -45,7 +45,7 @@ export class GrpcClient {
 
 function open(port: number): ClientHttp2Session {
   const session = connect(`http://127.0.0.1:${port}`);
-  // Each call tells its own error.
+  // Each call reports its own error.
   session.on('error', () => undefined);
   return session;
 }
@@ -56,7 +56,7 @@ function frame(message: Buffer): Buffer {
   return Buffer.concat([head, message]);
 }
 
-/** The little of Protocol Buffers that calls of etcd need: fields of bytes and of whole numbers. */
+// The part of Protocol Buffers that calls of etcd need: fields of bytes and of whole numbers.
 
 const VARINT = 0;
 const BYTES = 2;

@@ -8,7 +8,7 @@ import { Window } from '../load/Window';
 import type { Run } from '../Run';
 import type { PeerLevel } from './PeerLevel';
 
-/** The name under which its rows stand. */
+/** The name of its rows. */
 export const ONE_DISK = 'one-disk';
 
 const OWNER = { clusterId: 'bench', publicKey: 'one-disk' };
@@ -16,7 +16,7 @@ const SESSION = '0000000000000001';
 const TERM = 1;
 
 /**
- * What one disk gives without a cluster: this process writes and syncs the entries of the same adds to a store as a
+ * One disk's rate without a cluster: this process writes and syncs the entries of the same adds to a store as a
  * node's, without consensus, links and a client. All that is in flight goes to the disk in one write, so that no
  * cluster that syncs each add can be faster on such a disk.
  */

@@ -8,7 +8,7 @@ import { ONE_DISK, oneDiskLevels } from './oneDisk';
 import { peerLevelSchema, type PeerLevel } from './PeerLevel';
 import type { Run } from '../Run';
 
-/** A system that stands beside this product, and the server that it needs. */
+/** A system that is compared with this product, and the server that it needs. */
 export interface Peer {
   readonly peer: string;
   readonly server: string | null;
@@ -16,10 +16,10 @@ export interface Peer {
 
 export const ETCD: Peer = { peer: 'etcd', server: 'etcd' };
 
-/** What the bench runs by itself. */
+/** The peers that the bench runs by itself. */
 const OWN_PEERS: readonly Peer[] = [ETCD, { peer: ONE_DISK, server: null }];
 
-/** What a peers script runs. */
+/** The peers that a peers script runs. */
 const SCRIPT_PEERS: readonly Peer[] = [
   ETCD,
   { peer: 'nats', server: 'nats-server' },

@@ -26,7 +26,7 @@ export function medianRows(levels: readonly RoundLevel[]): Row[] {
 }
 
 /**
- * Our figures divided by each peer's. What a shared machine does to one figure it does to those beside it, so each
+ * Our figures divided by each peer's. The noise of a shared machine affects neighbouring figures alike, so each
  * ratio is of one round. A rate above 1 and a latency below 1 are in our favour.
  */
 export function ratioRows(levels: readonly RoundLevel[]): Row[] {

@@ -25,7 +25,7 @@ const COLORS = ['#3b82f6', '#d9730d', '#2e9e5b', '#a855f7', '#db2777', '#0891b2'
 /** The largest value over the smallest, up to which both can be read off a linear axis; beyond, it has powers of ten. */
 const LINEAR_SPAN_MAX = 50;
 
-/** What of a cluster --grow grows, the column that says how far, and its name. */
+/** Each quantity that --grow increases, with its column and its label. */
 const GROWING = [
   ['entries', 'entries', 'entries that are there'],
   ['value', 'value_bytes', 'bytes of a value'],
@@ -34,7 +34,7 @@ const GROWING = [
 
 const short = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
 
-/** What rows show, as panels: those of loads by requests in flight, those of --grow by what grows. */
+/** The panels for rows: loads by requests in flight, and rows of --grow by the growing quantity. */
 export function panelsOf(rows: readonly Row[]): Panel[] {
   return [...['add', 'get'].flatMap((measure) => loadPanels(rows, measure)), ...growPanels(rows)];
 }

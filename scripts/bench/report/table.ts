@@ -33,7 +33,7 @@ function formatTable(rows: readonly Row[]): string {
   return `${lines.map(format).join('\n')}\n`;
 }
 
-/** What tells one kind of table from another. */
+/** The key that distinguishes one kind of table from another. */
 function headOf(row: Row): string {
   return [row.measure, ...Object.keys(row)].join(' ');
 }

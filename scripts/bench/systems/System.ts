@@ -22,7 +22,7 @@ export interface Servers {
   /** The server that is loaded, and its role. */
   readonly target: Target;
   readonly role: Role;
-  /** The term of the leader, where the bench can ask for it. */
+  /** The term of the leader, if the bench can query it. */
   readonly term?: () => Promise<number>;
   /** Rows about the servers themselves, after their loads. */
   readonly rows?: () => Promise<Row[]>;

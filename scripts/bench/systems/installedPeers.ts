@@ -8,7 +8,7 @@ import { hasSyncInterval, startNats } from './nats';
 import { postgresCanEnter, startPostgres } from './postgres';
 import { MAJORITY_SYNCED, type Servers, type System } from './System';
 
-/** What a peer needs, and how it is started. */
+/** A peer's requirements, and how it is started. */
 interface Peer extends Pick<System, 'name' | 'acknowledges'> {
   readonly program: string;
   readonly debianPackage: string;

@@ -15,7 +15,7 @@ export type NatsSync = 'always' | 'default';
 /** A request at the start is repeated after this time, ms. A cluster without a leader does not answer. */
 const REQUEST_MS_MAX = 1000;
 
-/** The default of 1 MB has no room for the largest value of the bench and its header. */
+/** The default of 1 MB is too small for the largest value of the bench and its header. */
 const MESSAGE_BYTES_MAX = 2 * 1024 * 1024;
 
 /** Whether a version of nats-server knows `sync_interval`, which came with 2.10. */

@@ -3,6 +3,8 @@ import { type Stats, readFileSync, statSync } from 'node:fs';
 import { type StartError, toError } from '../../errors';
 import { CONFIG_FILE_BYTES_MAX } from '../../limits';
 
+/** Reads the text and JSON files that people write, with errors that name the line. */
+
 /** Makes the error for a file. The reason continues the file's name: "does not exist". */
 export type Refuse = (reason: string) => StartError;
 
@@ -121,7 +123,7 @@ export function describeSyntaxFault(text: string): string {
 }
 
 /** The line of a position, from 1. As in an editor, LF, CRLF and CR each end one. */
-export function lineAt(text: string, position: number): number {
+function lineAt(text: string, position: number): number {
   return text.slice(0, position).split(/\r\n?|\n/).length;
 }
 

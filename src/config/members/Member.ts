@@ -1,6 +1,8 @@
 import { BlockList, isIPv4, isIPv6 } from 'node:net';
 import type { ChangedCluster } from '../../api';
 
+/** A member of the cluster: its address, key and number. */
+
 /** One node of the cluster, as every node's configuration names it. */
 export interface Member {
   /** `tcp://host:port/<publicKey>`: the member's address in Mokka. An IPv6 host is in brackets. */
@@ -88,12 +90,12 @@ interface ListedMembers {
   readonly changed?: ChangedCluster | null;
 }
 
-/** The number of each member, in the order of the list. A founder's number is its place. */
+/** The number of each member, in the order of the list. A founder's number is its position. */
 export function memberNumbers({ members, changed = null }: ListedMembers): readonly number[] {
   return changed?.numbers ?? members.map((_, position) => position);
 }
 
-/** Makes a list by number of one by place. Numbers without a member get `missing`. */
+/** Makes a list by number of one by position. Numbers without a member get `missing`. */
 export function listByNumber<T>(numbers: readonly number[], values: readonly T[], missing: T): T[] {
   const list = new Array<T>(Math.max(-1, ...numbers) + 1).fill(missing);
   values.forEach((value, position) => {

@@ -2,7 +2,7 @@ import { type Entry, entryHash } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { StartError } from '../../errors';
 
-/** A part of a log whose entries are read in order, from its first one on. */
+/** A source of {@link joinedLog}: a part of a log whose entries are read in order, from its first one on. */
 export interface ArchiveSource {
   /** The path for messages. */
   readonly path: string;
@@ -60,7 +60,7 @@ export function* joinedLog(sources: readonly ArchiveSource[], previous: LogPoint
   }
 }
 
-/** DATA_DAMAGED for two places with different entries at the same position. */
+/** DATA_DAMAGED for two sources with different entries at the same position. */
 export function differing(one: string, other: string, index: number): StartError {
   return new StartError(
     'DATA_DAMAGED',

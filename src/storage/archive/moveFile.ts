@@ -16,7 +16,7 @@ export type Rename = (from: string, to: string) => Promise<void>;
  * is complete. The move may be repeated after a crash at any moment. If the file no longer exists, it was moved
  * before.
  *
- * @throws the system's error; the file is then still in its old place
+ * @throws the system's error; the file is then still at its old path
  */
 export async function moveFile(from: string, folder: string, byName: Rename = rename): Promise<void> {
   const isGone = (await sizeOf(from)) === null;

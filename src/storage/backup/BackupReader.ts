@@ -92,7 +92,7 @@ export class BackupReader {
 const READ_BYTES = 1024 * 1024;
 
 /** Reads a file once from its beginning to its end, in bounded memory, and hashes it. */
-export class HashedFile {
+class HashedFile {
   private readonly hash = createHash('sha256');
   /** The bytes that were read and not taken yet. Each read uses a new buffer, so bytes taken earlier stay valid. */
   private ahead: Buffer = Buffer.alloc(0);

@@ -36,7 +36,7 @@ const OF_NEW_DISK = 'lost+found';
 const LOCK = /^lock-.*\.sock(\.new)?$/;
 
 /**
- * The place where a restore builds a node's data directory. A restore that fails or is killed leaves nothing that a
+ * The staging folder in which a restore builds a data directory. A failed or killed restore leaves nothing that a
  * node would use. If the target directory is missing, the restore builds next to it, in DIRECTORY.restoring, and
  * renames that in one step. If the target exists and is empty, it may be a mount point, so the restore builds in
  * DIRECTORY/restoring.
@@ -260,6 +260,6 @@ function targetExists(directory: string): BackupError {
 }
 
 /** Whether a file or folder in a data directory belongs to its store. The marker and the lock do not count. */
-export function isStoreName(name: string): boolean {
+function isStoreName(name: string): boolean {
   return [SEGMENTS_FOLDER, RECEIPTS_FOLDER, RESERVE_NAME].includes(name) || JOURNAL_NAME.test(name);
 }

@@ -27,7 +27,7 @@ export interface BackupSource {
 export interface TakenBackup extends BackupHead {
   /** The term of its last entry. */
   readonly lastTerm: number;
-  /** The last log that is trimmed once all its entries are committed. Above the floor if a trim was under way. */
+  /** The last log that is trimmed once all its entries are committed. Above the floor if a trim was pending. */
   readonly trimsTo: number;
 }
 

@@ -30,7 +30,7 @@ const LEVEL_RELEASE = '0.3.0';
 /** The name of the marker in a data directory. */
 export const MARKER_NAME = 'marker.json';
 
-/** Markers up to this format have no checksum. */
+/** For earlier releases: markers up to this format have no checksum. */
 const EARLIER_FORMAT_MAX = 4;
 
 const earlier = z.strictObject({
@@ -64,6 +64,19 @@ const marker = z.discriminatedUnion('format', [
     checksum: z.string(),
   }),
 ]);
+
+/** The node whose data a directory holds. */
+export interface StoreOwner {
+  /** The fingerprint of the node's cluster. */
+  readonly clusterId: string;
+  /** The node's public key. */
+  readonly publicKey: string;
+  /**
+   * The public keys of the cluster's members, by INDEX. If they are known, messages can name the member whose data
+   * were found.
+   */
+  readonly members?: readonly string[];
+}
 
 /** The part of a store's state that is in its marker. */
 export interface Marked extends Pick<LogStore, 'membership' | 'identity'> {
@@ -190,19 +203,6 @@ function parseJson(path: string, text: string): unknown {
   } catch (error) {
     throw damaged(path, 'is not valid JSON', error);
   }
-}
-
-/** The node whose data a directory holds. */
-export interface StoreOwner {
-  /** The fingerprint of the node's cluster. */
-  readonly clusterId: string;
-  /** The node's public key. */
-  readonly publicKey: string;
-  /**
-   * The public keys of the cluster's members, by INDEX. If they are known, messages can name the member whose data
-   * were found.
-   */
-  readonly members?: readonly string[];
 }
 
 /**

@@ -5,6 +5,8 @@ import { toError } from '../../errors';
 import { syncDirectory } from '../../system/files';
 import type { StoreDisk } from '../StoreDisk';
 
+/** File operations that are complete, or that survive a crash. */
+
 /** Mode of the files in a data directory: only for their owner. */
 export const FILE_MODE = 0o600;
 

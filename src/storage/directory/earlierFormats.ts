@@ -1,7 +1,7 @@
 import { StartError } from '../../errors';
 
 /**
- * For each earlier format that no start converts, the last commit that can read it. Restoring backups of these
+ * For earlier releases: the last commit that can read each format that no start converts. Restoring backups of these
  * commits with this version was tested. Release 0.1.0 wrote format 3. The other formats before 6 were never released.
  */
 const LAST_COMMITS: Readonly<Record<number, string>> = { 1: '139eb7f', 2: '83a2991', 5: 'a0aa368' };

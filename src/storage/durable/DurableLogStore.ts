@@ -349,11 +349,6 @@ export class DurableLogStore implements LogStore {
     return this.loaded.empties.indexOfLog(logNumber);
   }
 
-  /** The name of {@link indexOfLog} in 0.1.0. */
-  positionOfIndex(index: number): number | null {
-    return this.indexOfLog(index);
-  }
-
   lastOfKey(key: Buffer, below: number): Entry | number {
     this.checkUsable();
     return this.keys.step(key, below);
@@ -555,10 +550,15 @@ export class DurableLogStore implements LogStore {
     if (this.failure !== null) throw this.failure;
     invariant(!this.closed, () => 'call to a closed store');
   }
+
+  /** For earlier releases: the name of {@link indexOfLog} in 0.1.0. */
+  positionOfIndex(index: number): number | null {
+    return this.indexOfLog(index);
+  }
 }
 
 /** Finds logs by key, from the end of a store backwards. */
-export class KeySearch {
+class KeySearch {
   constructor(
     private readonly segments: Segments,
     private readonly entries: CheckedEntries,

@@ -17,6 +17,10 @@ import { knownFault } from '../storeRules';
 import { CheckedEntries } from './CheckedEntries';
 import { LogTail } from './LogTail';
 
+/**
+ * Recovery at a start: opens marker, journal and segments, checks them against each other, and replays the journal.
+ */
+
 /** The open parts of a store. */
 export interface Parts {
   readonly marker: MarkerFile;
@@ -110,7 +114,7 @@ export interface Loaded {
  *
  * @throws StartError DATA_DAMAGED when they contradict each other.
  */
-export function load(segments: Segments, marked: Marked, content: JournalContent): Loaded {
+function load(segments: Segments, marked: Marked, content: JournalContent): Loaded {
   const { hardState, commitIndex, floor } = content;
   const { lastIndex: index } = segments;
   const tail = new LogTail(index + 1);
@@ -142,11 +146,7 @@ export function load(segments: Segments, marked: Marked, content: JournalContent
  *
  * @throws StartError DATA_DAMAGED when the entries do not follow each other, or a committed one is missing.
  */
-export function replayedEntries(
-  content: JournalContent,
-  storedIndex: number,
-  lastStored: Entry | null,
-): Entry[] {
+function replayedEntries(content: JournalContent, storedIndex: number, lastStored: Entry | null): Entry[] {
   const { appends, floor, path } = content;
   let list: Entry[] = [];
   let from = 0;

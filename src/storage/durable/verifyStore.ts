@@ -82,12 +82,6 @@ export async function verifyStore(
   }
 }
 
-/** Refuses earlier formats. A check must not change a directory, so it cannot convert one. */
-function refuseEarlier(directory: string): void {
-  const marker = findEarlierStore(new DirectoryDisk(directory));
-  if (marker !== null) throw earlierFormat(join(directory, MARKER_NAME), marker.format);
-}
-
 async function verifyDirectory(
   directory: string,
   archives: readonly string[],
@@ -158,7 +152,7 @@ function logNumberBefore({ kind, logNumber }: Entry): number {
 }
 
 /** The entries of a store as a part of a log. The first one may be below the store's floor. */
-export class StoreSource implements ArchiveSource {
+class StoreSource implements ArchiveSource {
   readonly path: string;
   readonly last: number;
   private batch: readonly Entry[] = [];
@@ -213,4 +207,10 @@ export class StoreSource implements ArchiveSource {
         'check each without the other, or with the archive of another node',
     );
   }
+}
+
+/** For earlier releases: refuses their formats. A check must not change a directory, so it cannot convert one. */
+function refuseEarlier(directory: string): void {
+  const marker = findEarlierStore(new DirectoryDisk(directory));
+  if (marker !== null) throw earlierFormat(join(directory, MARKER_NAME), marker.format);
 }

@@ -33,7 +33,7 @@ export interface KeptFiles {
 
 /**
  * A store's directory while it is converted. Files of the two formats have different names. So the new store is built
- * in its final place, and only its marker has another name until the end. Each step is on disk before the next one
+ * at its final path, and only its marker has another name until the end. Each step is on disk before the next one
  * begins:
  *
  * 1. {@link begin} copies the earlier marker.

@@ -130,7 +130,7 @@ function readState(lmdb: LmdbFile, { count }: EarlierBlocks, { format }: Earlier
 }
 
 /** The end of an earlier log: entries of the journal that come after those in LMDB, or replace the last of them. */
-export interface EarlierTail {
+interface EarlierTail {
   /** The index of the first entry. If there are no entries, the index that it would have. */
   readonly from: number;
   readonly entries: readonly Entry[];
@@ -142,7 +142,7 @@ export interface EarlierTail {
  *
  * @throws StartError DATA_DAMAGED when an append leaves a gap, or replaces committed entries.
  */
-export function replayedTail(
+function replayedTail(
   { path, appends, isTakenIn }: EarlierJournal,
   stored: { readonly lastIndex: number; readonly commitIndex: number },
 ): EarlierTail {

@@ -80,7 +80,7 @@ const DEPTH_MAX = 32;
  * | 0 | 4 | length of the value; in a branch the lower half of the child's number |
  * | 4 | 2 | flags; in a branch the child's number goes on |
  * | 6 | 2 | length of the key |
- * | 8 | n | the key, then in a leaf the value, or the place of its overflow pages |
+ * | 8 | n | the key, then in a leaf the value, or a pointer to its overflow pages |
  *
  * LMDB has no checksums. This class checks that pages and nodes are where they can be; its callers check the values.
  */

@@ -13,6 +13,8 @@ import { EarlierLog } from './EarlierLog';
 import { convertedIdentity, type EarlierMarker } from './EarlierMarker';
 import { findEarlierStore } from './findEarlierStore';
 
+/** For earlier releases: this folder reads their data directories, and converts them to the current format. */
+
 /** The progress of a conversion. */
 export interface ConversionProgress {
   readonly directory: string;

@@ -31,7 +31,7 @@ export interface JournalContent extends JournalState {
   readonly path: string;
 }
 
-/** An earlier generation that is still needed. */
+/** An older generation that is still needed. */
 interface OlderGeneration {
   readonly file: JournalFile;
   /** The highest index of an entry in it that no later record has replaced. */
@@ -62,7 +62,7 @@ const FILES_MIN = 3;
  * order. Each change is one write and one sync.
  *
  * The journal has files of a fixed length, which are used in turn. Each use of a file is a generation. When a file is
- * full, the next generation begins. It starts with the current state, and a list of the earlier generations that are
+ * full, the next generation begins. It starts with the current state, and a list of the older generations that are
  * still needed because some of their entries are not in segments. Nothing is copied from one generation to the next.
  * A file is reused when its generation is no longer needed, and a record on disk says so.
  *

@@ -37,7 +37,7 @@ const openingSchema = z.strictObject({
   sequence: count,
   /** The previous generation. */
   previous: generationName.nullable(),
-  /** Earlier generations whose entries are not all in segments yet, in order. */
+  /** Older generations whose entries are not all in segments yet, in order. */
   needed: z.array(neededSchema),
   hardState: hardStateSchema,
   /** The log's floor, as {@link encodePoint} encodes it. */
@@ -45,7 +45,7 @@ const openingSchema = z.strictObject({
 });
 const closingSchema = z.strictObject({ next: generationName });
 
-/** An earlier generation that has entries which segments lack. */
+/** An older generation that has entries which segments lack. */
 export type NeededGeneration = z.infer<typeof neededSchema>;
 
 /** The content of a generation's first record. */

@@ -19,7 +19,7 @@ import { SECTOR_BYTES } from '../StoreDisk';
  * | 31 | 6 | the last index in the segments that is known to be on disk |
  * | 37 | 6 | the first index of the last segment that counts |
  * | 43 | 4 | the bytes of that segment's entries that are known to be on disk |
- * | 47 | 32 | sha256 over the bytes before, the previous record's hash in this place (zeros: there is none), and the body |
+ * | 47 | 32 | sha256 over the bytes before, the previous record's hash in this field (zeros: none), and the body |
  * | 79 | n | body. `append`: entries, see {@link writeEntries}. `floor`: a point, see {@link encodePoint}. `begin`: a point, then entries. Else JSON, or nothing |
  */
 export interface JournalRecord {
@@ -30,8 +30,8 @@ export interface JournalRecord {
 }
 
 /**
- * The kinds of records. A record contains the kind's place in this list:
- * - `opening`: the first record of a generation, with term, vote, floor, and the earlier generations that are
+ * The kinds of records. A record contains the kind's index in this list:
+ * - `opening`: the first record of a generation, with term, vote, floor, and the older generations that are
  *   needed;
  * - `append`: entries, which replace all from the first one's index on. It may have none, and then only changes
  *   commitIndex;
@@ -66,14 +66,14 @@ export function recordBytes(body: Buffer | readonly Entry[]): number {
   return sectors(BODY_AT + (Buffer.isBuffer(body) ? body.length : framedBytes(body)));
 }
 
-/** The place of a record: its generation, and its number there. `hash`: the previous record's hash, in latin1. */
+/** A record's position: its generation, and its number there. `hash`: the previous record's hash, in latin1. */
 export interface RecordPosition {
   readonly generation: Buffer;
   readonly number: number;
   readonly hash: string;
 }
 
-/** Writes a record into a buffer, which must have room for {@link recordBytes}. Returns its hash, in latin1. */
+/** Writes a record into a buffer, of at least {@link recordBytes} bytes. Returns its hash, in latin1. */
 export function encodeRecord(
   into: Buffer,
   { generation, number, hash }: RecordPosition,
@@ -109,7 +109,7 @@ export interface FoundRecord extends JournalRecord {
 }
 
 /**
- * The record at an offset of a journal file's content; null when it is incomplete, or does not belong to this place.
+ * The record at an offset of a journal file's content; null when it is incomplete, or is not of this position.
  *
  * @param path the file's
  * @throws StartError DATA_FOREIGN for a complete record of a kind that only a later version knows
@@ -127,7 +127,7 @@ export function decodeRecord(
   if (!position.generation.equals(bytes.subarray(0, GENERATION_BYTES))) return null;
   if (bytes.readUInt32BE(NUMBER_AT) !== position.number) return null;
   const hash = bytes.toString('latin1', HASH_AT, BODY_AT);
-  // A copy, since the hash is computed with the previous record's hash in this place.
+  // A copy, since the hash is computed with the previous record's hash in this field.
   const hashed = Buffer.from(bytes.subarray(0, end));
   hashed.write(position.hash, HASH_AT, 'latin1');
   if (hashOf(hashed, end) !== hash) return null;

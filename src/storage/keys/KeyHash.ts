@@ -7,7 +7,7 @@ export const KEY_HASH_BITS = 21;
 const UNUSED_BITS = 32 - KEY_HASH_BITS;
 
 /**
- * Hashes keys by multiplying each byte with a factor for its place. The factors come from a random seed, so nobody
+ * Hashes keys by multiplying each byte with a factor for its offset. The factors come from a random seed, so nobody
  * can choose keys with equal hashes: for any two keys, few factors lead to that (Dietzfelbinger: the upper 24 bits of
  * such a sum are universal). Each entry's key is hashed, and a cryptographic hash would take too long.
  */
@@ -29,7 +29,7 @@ export class KeyHash {
     return new KeyHash(randomBytes(16).toString('hex'));
   }
 
-  /** Hashes the key at this place: a whole number of KEY_HASH_BITS bits. */
+  /** Hashes the key in this range of bytes: a whole number of KEY_HASH_BITS bits. */
   of(bytes: Buffer, from: number, to: number): number {
     const { factors } = this;
     let sum = factors[KEY_BYTES_MAX] ?? 0;

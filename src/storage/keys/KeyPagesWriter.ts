@@ -18,7 +18,7 @@ import { NO_KEY } from './RecentKeys';
 const LOWER_BITS = Math.ceil(KEY_HASH_BITS / 2);
 const LOWER_MASK = 2 ** LOWER_BITS - 1;
 
-/** One walk over all entries, or all places, from 0 to `length`. */
+/** One walk over all entries, or all slots, from 0 to `length`. */
 interface Pass {
   readonly length: number;
   readonly walk: (from: number, to: number) => void;
@@ -30,7 +30,7 @@ interface Pass {
  * ordinals. This takes a tenth of the time of sorting by comparison. Each entry of the log passes these loops once.
  */
 export class KeyPagesWriter {
-  /** For each value of a half: the place of the next pair with that value. */
+  /** For each value of a half: the slot of the next pair with that value. */
   private readonly lower = new Int32Array(LOWER_MASK + 2);
   private readonly upper = new Int32Array(LOWER_MASK + 2);
   /** The ordinals, sorted by the lower half of their hashes, and those hashes in the same order. */

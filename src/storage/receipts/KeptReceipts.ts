@@ -108,7 +108,7 @@ export class KeptReceipts implements StoredReceipts {
   }
 
   /**
-   * Replaces all receipts, before the log begins anew after a floor. These are the receipts of the entries up to that
+   * Replaces all receipts, before the log begins again after a floor. These are the receipts of the entries up to that
    * floor. They are on disk on return, as with {@link saveNow}.
    */
   replace(receipts: Receipts | null): void {

@@ -43,7 +43,7 @@ export function reserveOf(bytes: number): number {
 
 /**
  * Decides how much disk space a store may use, and what is left of it. This is a plain state machine. It gets the
- * results of disk checks, and each question includes the number of bytes that the store uses at that time.
+ * results of disk checks, and each query includes the number of bytes that the store uses at that time.
  */
 export class StoreRoom {
   private fullAt = Infinity;

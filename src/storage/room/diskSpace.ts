@@ -23,7 +23,7 @@ interface Blocks {
 /** Linux's numbers for the file systems of Docker Desktop's shared folders: FUSE with virtiofs, and fakeowner. */
 const SHARED_FOLDER_TYPES = [0x65735546, 0x6a656a63];
 
-/** The block sizes that `stat` was asked for, by directory. A process is started only once for each. */
+/** The block sizes that `stat` has returned, by directory. A process is started only once for each. */
 const queriedSizes = new Map<string, number | null>();
 
 /** The space of the disk of a directory. */

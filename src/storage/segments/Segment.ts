@@ -12,8 +12,8 @@ import type { ReadableFile, StoreFile } from '../StoreDisk';
 import { KeyPagesWriter } from '../keys/KeyPagesWriter';
 import { decodeFooter, encodeFooter, footerBytes, TRAILER_BYTES, type SegmentFooter } from './SegmentFooter';
 
-/** The place of a block of entries in a segment. A whole block is read for one entry. */
-export interface BlockLocation {
+/** The location of a block of entries in a segment. A whole block is read for one entry. */
+interface BlockLocation {
   readonly first: number;
   readonly start: number;
   readonly end: number;

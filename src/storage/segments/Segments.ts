@@ -160,7 +160,7 @@ export class Segments {
   }
 
   /**
-   * The log begins anew after this index, so all segments are trimmed. Call this before that is recorded on disk:
+   * The log begins again after this index, so all segments are trimmed. Call this before that is recorded on disk:
    * segments for an archive are closed and synced first.
    */
   beginAt(floorIndex: number): void {

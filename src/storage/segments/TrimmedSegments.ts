@@ -57,7 +57,7 @@ export class TrimmedSegments {
   }
 
   /**
-   * Removes or archives the first file on another thread, and then calls `done`, which should ask for the next one.
+   * Removes or archives the first file on another thread, and then calls `done`, which should start the next one.
    * It is one file at a time, since a trim may free thousands. If the process ends before, the next start finds the
    * rest.
    *

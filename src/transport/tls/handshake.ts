@@ -10,6 +10,8 @@ import {
 import { endsOf } from '../../system/endsOf';
 import { HANDSHAKE_MS_MAX } from '../../limits';
 
+/** The TLS handshake between nodes, on the connecting and on the accepting side. */
+
 /** The result of a handshake. At most one of the two is called, and only once. */
 export interface HandshakeEnd {
   secured(tls: TLSSocket): void;

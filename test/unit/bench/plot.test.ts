@@ -33,7 +33,7 @@ describe('panelsOf', () => {
 });
 
 describe('plotSvg', () => {
-  /** What stands in the picture, in its order. */
+  /** The texts in the picture, in order. */
   const textsOf = (svg: string): string[] =>
     [...svg.matchAll(/<text [^>]*>([^<]*)</g)].map(([, text]) => text ?? '');
 

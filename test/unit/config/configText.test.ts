@@ -7,7 +7,7 @@ import { demoMembers } from '../../../src/config/members/demoCluster';
 import { findRepeatedName, describeSyntaxFault } from '../../../src/config/input/textFile';
 import { StartError } from '../../../src/errors';
 
-/** What an editor or a hand makes of a cluster.json. */
+/** A cluster.json as editors and people write it. */
 
 const directory = mkdtempSync(join(tmpdir(), 'config-text-'));
 const path = join(directory, 'cluster.json');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readConfig, type NodeConfig } from '../../../src/config/ClusterConfig';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 
-/** What a cluster.json says of the nodes' stores. */
+/** The settings of a cluster.json for the nodes' stores. */
 
 const KEYS = generateKeyPair();
 const RETAIN_BYTES_MIN = 67_108_864;

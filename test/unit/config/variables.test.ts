@@ -2,7 +2,7 @@ import { readConfig, type NodeConfig } from '../../../src/config/ClusterConfig';
 import { parseOneShot } from '../../../src/cli/shell/shellWords';
 import { readEnvironment } from '../../../src/config/environment';
 
-/** Where the nodes of the demo cluster serve HTTP. */
+/** The configuration of node 2 of the demo cluster. */
 const at = (env: NodeJS.ProcessEnv): NodeConfig => readConfig({ INDEX: '2', ...env });
 
 test('demo node i serves HTTP on START_PORT + 100 + i by default, and none when that exceeds the port range', () => {
@@ -25,8 +25,7 @@ test('HTTP_PORT chooses the HTTP ports of the demo cluster, or turns HTTP off', 
   expect(() => at({ HTTP_PORT: '65534' })).toThrow('HTTP_PORT must be 1 to 65533');
 });
 
-/** On Windows, `set INDEX=0 && …` gives "0 ". */
-
+// On Windows, `set INDEX=0 && …` gives "0 ".
 test.each([
   ['', ' '],
   [' ', ''],

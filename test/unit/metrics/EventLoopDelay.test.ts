@@ -32,7 +32,7 @@ function read(of = delay): Record<string, number> {
   );
 }
 
-/** Resolves when the event loop was looked at once more. */
+/** Resolves when the event loop was sampled once more. */
 async function sampled(): Promise<void> {
   const before = read()['_count'] ?? 0;
   while ((read()['_count'] ?? 0) <= before) await new Promise((resolve) => setTimeout(resolve, 1));
@@ -54,7 +54,7 @@ test('a blocked event loop is reported with the length of its delay', async () =
   block();
   await sampled();
   const { 1: longest = NaN, _sum: sum = NaN } = read();
-  // Between two looks that are asked for there is no delay.
+  // Between two requested samples there is no delay.
   expect(longest).toBeGreaterThan((BLOCKED_MS - EVENT_LOOP_SAMPLE_MS - 2) / 1000);
   expect(sum).toBeGreaterThan((BLOCKED_MS - EVENT_LOOP_SAMPLE_MS - 2) / 1000);
   expect(sum).toBeLessThan(passedMs() / 1000);

@@ -10,13 +10,13 @@ import { runs } from '../../runs';
 
 /** A store's disk, and the ways to come to it. */
 export interface Disk {
-  /** A store on what the disk holds. The caller closes it before it asks for another. */
+  /** A store on what the disk holds. The caller closes it before it opens another. */
   open(): Promise<LogStore>;
   /** Makes the calls in a process of their own that is killed the moment the last one returns. */
   callAndCrash(calls: readonly Call[]): Promise<void>;
 }
 
-/** What every LogStore promises. `makeDisk` gives an empty disk. */
+/** The contract of every LogStore. `makeDisk` gives an empty disk. */
 export function logStoreSuite(name: string, makeDisk: () => Disk): void {
   describe(`${name} as a LogStore`, () => {
     let disk: Disk;

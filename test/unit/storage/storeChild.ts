@@ -43,7 +43,10 @@ async function appendForEver(store: DurableLogStore): Promise<never> {
   }
 }
 
-/** Appends, and commits what came before, until the disk is full; then tells whether the store goes on refusing, with the same error. */
+/**
+ * Appends, and commits the earlier entries, until the disk is full. Then reports whether the store keeps refusing with
+ * the same error.
+ */
 function fill(store: DurableLogStore): void {
   const failures = new Set<unknown>();
   for (let tries = 0; failures.size === 0; tries += 1) {

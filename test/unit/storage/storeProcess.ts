@@ -12,7 +12,7 @@ const line = z.union([
   z.strictObject({ code: z.string(), message: z.string(), cause: z.string().nullable() }),
 ]);
 
-/** What a child said and how it ended. */
+/** A child's output, and how it ended. */
 export interface Outcome {
   readonly lines: readonly z.infer<typeof line>[];
   readonly status: number | null;

@@ -9,7 +9,7 @@ import { claimPort, offerPort } from '../../../src/system/offeredPorts';
 let home: string;
 let folder: string;
 beforeEach(() => {
-  // Not below TMPDIR: on macOS that leaves room in a socket's path for the folder of offers, but not for one more.
+  // Not below TMPDIR: on macOS that leaves enough of a socket's path for the folder of offers, but not for one more.
   home = mkdtempSync('/tmp/mokka-ports-');
   folder = join(home, `mokka-cluster-${process.geteuid?.() ?? ''}`);
   jest.spyOn(os, 'tmpdir').mockReturnValue(home);

@@ -2,7 +2,7 @@ import { get } from 'node:http';
 
 const LINE_FEED = 0x0a;
 
-/** Follows a node's log by HTTP and notes when each log came. It looks at line ends alone: twenty of them share a core. */
+/** Follows a node's log by HTTP and notes when each log came. It reads only line ends: twenty of them share a core. */
 export class HttpFollower {
   /** When the log with index `from + n` came, ms. */
   readonly cameAt: number[] = [];

@@ -9,7 +9,7 @@ export interface HttpRequests {
   readonly length: LoadLength;
   /** The bytes of the request with this number. */
   readonly request: (number: number) => Buffer;
-  /** What each must be answered with. */
+  /** The status that each answer must have. */
   readonly status: number;
 }
 
@@ -63,13 +63,13 @@ const HEAD_END = Buffer.from('\r\n\r\n');
 const EMPTY = Buffer.alloc(0);
 
 /** One answer: its status, and how long its body is, bytes. */
-export type OnAnswer = (status: number, bytes: number) => void;
+type OnAnswer = (status: number, bytes: number) => void;
 
 /**
  * HTTP/1.1 on one connection, a request at a time. It shares two cores with the node that it loads, so it does little: it
  * takes an answer's status and its Content-Length, and skips the body.
  */
-export class HttpConnection {
+class HttpConnection {
   private readonly socket: Socket;
   private held: Buffer = EMPTY;
   /** Bytes of the body that are still to come; null before its head is whole. */

@@ -17,7 +17,7 @@ import {
 } from '../../../../src/config/members/keyPair';
 import { StartError } from '../../../../src/errors';
 
-/** What the tests use of elliptic's points, which mokka's types call any. */
+/** The part of elliptic's points that the tests use, which mokka's types call any. */
 interface CurvePoint {
   getX(): { toString(base: 16, length: number): string };
   getY(): { toString(base: 16, length: number): string };

@@ -9,7 +9,7 @@ import { runs } from '../../../runs';
 import { buildLog, empty, logs } from '../logFixture';
 import { openOn, SMALL_STEPS } from '../openOn';
 
-/** A store whose forgotten segments go to an archive, on a disk that crashes at any moment. */
+/** A store whose trimmed segments go to an archive, on a disk that crashes at any moment. */
 
 const LIMITS = {
   JOURNAL_BYTES: 6144,
@@ -24,7 +24,7 @@ const LOG = buildLog([empty(1), ...logs(99, 1, 150)]);
 const LEFT_AT = 50;
 const FLOOR_AT = 60;
 
-/** Has what was on disk of each file that it took, one at a time when it is told to. */
+/** Keeps the synced bytes of each file that it takes. It takes one at a time, on request. */
 class FakeArchive implements SegmentArchive {
   problem: string | null = null;
   private waiting: (() => void)[] = [];
@@ -51,7 +51,7 @@ class FakeArchive implements SegmentArchive {
     this.waiting = [];
   }
 
-  /** Ends what is under way, and what that begins. */
+  /** Ends the pending moves, and those that they start. */
   endAll(): void {
     for (let next = this.waiting.shift(); next !== undefined; next = this.waiting.shift()) next();
   }
@@ -65,7 +65,7 @@ function entryAt(index: number): Entry {
   return entry;
 }
 
-/** Goes on from where the store is, to the end of the log: with trims, a log that begins anew, and the identity late. */
+/** Goes on from where the store is, to the end of the log: with trims, a beginAt, and the identity late. */
 function runStore(store: DurableLogStore, disk: CrashingDisk, archive: FakeArchive): void {
   if (store.membership === 'none') store.setMembership('voter');
   const end = (): void => {
@@ -90,7 +90,7 @@ function runStore(store: DurableLogStore, disk: CrashingDisk, archive: FakeArchi
   store.close();
 }
 
-/** What a closed segment holds. @throws where it is not whole */
+/** The entries of a closed segment. @throws where it is not whole */
 function entriesIn(name: string, bytes: Buffer): Entry[] {
   const file = {
     path: name,
@@ -102,7 +102,7 @@ function entriesIn(name: string, bytes: Buffer): Entry[] {
   return decodeEntries(bytes.subarray(0, length));
 }
 
-/** Expects that all that is forgotten is in the archive, as it was, and that no file of it is left. */
+/** Expects that all trimmed entries are in the archive, unchanged, and that none of their files is left. */
 function expectArchived(disk: CrashingDisk, { files }: FakeArchive): void {
   const archived = new Set<number>();
   for (const [name, bytes] of files)
@@ -116,7 +116,7 @@ function expectArchived(disk: CrashingDisk, { files }: FakeArchive): void {
   const wanted = LOG.map(({ index }) => index).filter(
     (index) => index < held && (index <= LEFT_AT - 1 || index > FLOOR_AT),
   );
-  // What was not known to be committed when the log began anew is in no segment.
+  // Entries that were not known to be committed at the beginAt are in no segment.
   archived.delete(LEFT_AT);
   expect([...archived].sort((one, other) => one - other)).toEqual(wanted);
 }

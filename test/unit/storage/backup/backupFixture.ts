@@ -59,7 +59,7 @@ export function readAll(path: string, maxBytes = 1000): { head: BackupHead; page
   }
 }
 
-/** What a call throws. */
+/** The error that a call throws. */
 export function thrownBy(call: () => unknown): unknown {
   try {
     call();

@@ -260,7 +260,7 @@ test('a file that is damaged after much of it was stored leaves nothing', async 
   expect(readdirSync(data)).not.toContain('nodes');
 });
 
-/** What a restore that was killed leaves in the folder where it builds. */
+/** Makes the leftovers of a killed restore in its staging folder. */
 function leaveHalf(building: string): void {
   mkdirSync(join(building, 'data'), { recursive: true });
   writeFileSync(join(building, 'restore.mark'), '');

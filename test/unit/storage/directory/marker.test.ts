@@ -16,7 +16,7 @@ import {
   thrownBy,
 } from '../durable/directories';
 
-/** What is said of earlier formats. */
+/** The messages for earlier formats. */
 const WAYS: Readonly<Record<number, string>> = {
   1: 'is of format 1, which only builds before release 0.1.0 wrote: this version does not read it, but restores its backup. 1. Check out commit 139eb7f',
   2: 'is of format 2, which only builds before release 0.1.0 wrote: this version does not read it, but restores its backup. 1. Check out commit 83a2991',

@@ -9,7 +9,7 @@ import { openOn } from '../openOn';
 import { OWNER } from '../owner';
 import { SteppedDisk } from './SteppedDisk';
 
-/** Where the stores of one test file stand; it is removed after the file. */
+/** The folder for the stores of one test file; it is removed after the file. */
 export const home = mkdtempSync(join(tmpdir(), 'store-'));
 let made = 0;
 

@@ -75,7 +75,7 @@ describe('a marker is refused as that of a later version', () => {
 });
 
 describe('a journal', () => {
-  /** Puts a record in the place of the seal. */
+  /** Replaces the seal with a record. */
   function withRecord(kind: RecordKind | number, body: string | Buffer): CrashingDisk {
     const disk = shortDisk();
     const content = disk.bytesOf(JOURNAL);

@@ -58,7 +58,7 @@ async function killedAt(number: number): Promise<CrashingDisk | null> {
   }
 }
 
-/** Which files of the earlier store a disk has, in one of the places that a name gives. */
+/** Which files of the earlier store a disk has, at one of the paths for each name. */
 function earlierFiles(disk: CrashingDisk, pathsOf: (name: string) => string[]): string[] {
   const names = disk.allNames();
   return EARLIER.filter((name) =>
@@ -74,7 +74,7 @@ const together = (name: string): string[] => [`format-3/${name}`];
 test('after a crash at any moment of a conversion, the next start has the whole log, and the earlier files are kept', async () => {
   const expected = await answersOf(before.copy());
   const random = new Random(1, 'conversion');
-  // Each change takes ten starts. So a quick run leaves out most of those before the new store takes the earlier one's place.
+  // Each change takes ten starts. So a quick run leaves out most of those before the new store replaces the earlier one.
   const stride = runs(1, 9);
   const move = (await changes()).indexOf('names: marker.json');
   expect(move).toBeGreaterThan(0);

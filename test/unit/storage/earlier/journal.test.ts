@@ -36,7 +36,7 @@ function recordsIn(journal: Buffer): number[] {
   return found;
 }
 
-/** What a log has when it is converted. @throws StartError */
+/** The content of a log after its conversion. @throws StartError */
 function read(disk: CrashingDisk): { readonly entries: Entry[]; readonly commitIndex: number } {
   const marker = findEarlierStore(disk);
   if (marker === null) throw new Error('this is no earlier store');

@@ -33,7 +33,7 @@ function begun(disk: CrashingDisk): Journal {
   return journal;
 }
 
-/** What a node that starts on a disk reads: the entries of each append, and commitIndex. */
+/** The content that a start reads from a disk: the entries of each append, and commitIndex. */
 function readAfterRestart(
   disk: CrashingDisk,
 ): { appends: string[][]; commitIndex: number; term: number } | null {
@@ -78,7 +78,7 @@ test('the last record is read whole or not at all, whichever of its sectors a cr
       for (const [count, valueBytes] of each) {
         const entries = buildLog(logs(count, 1, valueBytes), written.flat().at(-1) ?? null);
         before = Buffer.from(disk.bytesOf('journal-0'));
-        // As it is when the record is to be put on disk, before anything stands behind it.
+        // As it is when the record is to be put on disk, before anything is written after it.
         disk.beforeChange = (what) => {
           if (what.startsWith('sync')) after = Buffer.from(disk.bytesOf('journal-0'));
         };
@@ -121,8 +121,8 @@ test('a broken last record is damage, not a torn write, once it is sealed', () =
     const damaged = disk.copy();
     const bytes = damaged.bytesOf('journal-0');
     bytes[byte] = (bytes[byte] ?? 0) ^ 1;
-    expect({ what, told: damageOf(damaged) }).toMatchObject({
-      told: expect.stringContaining('/simulated/journal-0 is damaged at byte 512;') as string,
+    expect({ what, damage: damageOf(damaged) }).toMatchObject({
+      damage: expect.stringContaining('/simulated/journal-0 is damaged at byte 512;') as string,
     });
   }
   expect(length).toBe(LIMITS.JOURNAL_BYTES);
@@ -248,7 +248,7 @@ test('a torn opening is never completed by the remains of a later torn one', () 
   const disk = new CrashingDisk();
   begun(disk).close();
 
-  /** What the first record of the next generation leaves in its file, were it all on disk. */
+  /** The file of the next generation after its first record, if that were all on disk. */
   const rotated = (entries: readonly Entry[]): Buffer => {
     const copy = disk.copy();
     const journal = new Journal(copy, LIMITS);

@@ -66,7 +66,7 @@ test('the reserve counts as free space, and is removed when the disk is full', a
   writeFileSync(path, Buffer.alloc(2 * MiB));
   const store = new FakeStore(2 * MiB);
   const monitor = DiskSpaceMonitor.start(directory, store);
-  await until(WITHIN_MS, 'a look', () => (store.checks.length > 0 ? true : undefined));
+  await until(WITHIN_MS, 'a check', () => (store.checks.length > 0 ? true : undefined));
   expect(existsSync(path)).toBe(true);
   expect(store.checks[0]?.freeBytes).toBeGreaterThan(2 * MiB);
   store.room = 'full';
@@ -77,7 +77,7 @@ test('the reserve counts as free space, and is removed when the disk is full', a
 test('the reserve is made only after the node has run for some time', async () => {
   const store = new FakeStore(MiB);
   const monitor = DiskSpaceMonitor.start(directory, store);
-  await until(WITHIN_MS, 'some looks', () => (store.checks.length > 2 ? true : undefined));
+  await until(WITHIN_MS, 'some checks', () => (store.checks.length > 2 ? true : undefined));
   expect(existsSync(path)).toBe(false);
   const now = performance.now.bind(performance);
   const clock = jest.spyOn(performance, 'now').mockImplementation(() => now() + RESERVE_AFTER_MS);

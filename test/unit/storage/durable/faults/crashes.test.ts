@@ -57,7 +57,7 @@ test('a process that is killed repeatedly while it appends keeps all that it ack
     const { last, committed } = JSON.parse(appending.lines.at(-1) ?? '') as Record<string, number>;
     const again = await open(directory);
     expect(again.commitIndex).toBeGreaterThanOrEqual(committed ?? Infinity);
-    // A call under way may have replaced what was not committed.
+    // A call in flight may have replaced uncommitted entries.
     expect(again.last?.index).toBeGreaterThanOrEqual(Math.min(last ?? Infinity, (committed ?? Infinity) + 3));
     // Each is checked against the one before it.
     expect(again.read(1, Infinity, Infinity)).toHaveLength(again.last?.index ?? 0);

@@ -63,7 +63,7 @@ describe('a data file', () => {
     ],
   ];
 
-  test.each(damages)('%s: %s', (_name, name, damage, words) => {
+  test.each(damages)('that is %s (%s) is reported with advice', (_name, name, damage, words) => {
     const directory = smallDirectory();
     const file = join(directory, name);
     damage(file);
@@ -87,7 +87,7 @@ describe('a data file', () => {
     [10, [SECOND], SECOND, 'is missing'],
     [60, [OPEN], OPEN, 'is missing'],
     [90, [OPEN], OPEN, 'is missing'],
-  ])('of a log trimmed to %i, removed: %j', (floor, removed, named, words) => {
+  ])('of a log trimmed to %i is reported when these are removed: %j', (floor, removed, named, words) => {
     const directory = smallDirectory();
     const store = openSmall(new SteppedDisk(directory));
     trimTo(store, floor);

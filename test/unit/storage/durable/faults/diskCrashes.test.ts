@@ -23,7 +23,7 @@ const SEED = 20_261_128;
 
 class Killed extends Error {}
 
-/** What must be there after a crash: all that calls which returned have left, or also what the call under way brings. */
+/** The content required after a crash: the data of all calls that returned, and perhaps those of the call in flight. */
 interface Model {
   floor: LogPoint;
   /** The entries behind the floor. */
@@ -112,7 +112,7 @@ interface Seen {
   trims: number;
 }
 
-/** Goes through the steps; throws where a store has lost what it had told to be done. */
+/** Goes through the steps; throws where a store has lost acknowledged data. */
 function goThrough(steps: readonly Step[], disk: CrashingDisk, seen: Seen): void {
   let store = open(disk);
   store.setMembership('voter');
@@ -206,11 +206,11 @@ function isChange(step: Step): step is Change {
 
 function keptOf(model: Model, change: Extract<Change, { kind: 'append' }>): number {
   const { floor, log, committed } = model;
-  // What a trim leaves, at least one entry, is cut by none without another in its place.
+  // A trim leaves at least one entry, and no step cuts that without replacing it.
   return change.specs.length === 0 ? log.length : Math.max(committed - floor.index, log.length - change.cut);
 }
 
-/** What a call may leave that does not return: nothing, a beginning of its entries, or all. */
+/** The possible results of a call that does not return: nothing, a beginning of its entries, or all. */
 function outcomesOf(model: Model, change: Change): Model[] {
   if (change.kind === 'vote')
     return [model, { ...model, hardState: { term: model.hardState.term + 1, votedFor: 'x'.repeat(130) } }];

@@ -22,7 +22,7 @@ function systemError(code: string): NodeJS.ErrnoException {
   return Object.assign(new Error(`${code}: simulated`), { code });
 }
 
-/** Refuses what `mayDo` refuses: it is told of each write, sync and change of names, and how many bytes that takes. */
+/** Refuses what `mayDo` refuses: it is called for each write, sync and change of names, with the bytes needed. */
 class FailingDisk implements StoreDisk {
   private later: (() => void)[] = [];
 
@@ -131,7 +131,7 @@ class FailingDisk implements StoreDisk {
   }
 }
 
-/** What a store has acknowledged. */
+/** The state that a store has acknowledged. */
 interface Acknowledged {
   membership: string;
   term: number;
@@ -143,14 +143,14 @@ function open(disk: StoreDisk): DurableLogStore {
   return openOn(disk, LIMITS);
 }
 
-/** Closes a store all of whose syncs have ended; the next call is told of one that failed. */
+/** Closes a store all of whose syncs have ended; the next call reports one that failed. */
 function endInTime(disk: FailingDisk, store: DurableLogStore): void {
   disk.endLater();
   store.append([], store.commitIndex);
   store.close();
 }
 
-/** A life of a store, with restarts; tells after each call what it acknowledged, and ends with what was thrown. */
+/** Runs a store, with restarts. Reports the acknowledged state after each call, and returns the thrown error. */
 function live(disk: FailingDisk, acknowledged: Acknowledged): unknown {
   let store: DurableLogStore | null = null;
   try {
@@ -235,7 +235,7 @@ test('a disk that is full at any moment is reported, and all acknowledged data a
       left -= bytes;
       return null;
     });
-    expect({ room, told: isReported(thrown, 'ENOSPC') }).toEqual({ room, told: true });
+    expect({ room, reported: isReported(thrown, 'ENOSPC') }).toEqual({ room, reported: true });
   }
 });
 
