@@ -128,7 +128,7 @@ const OPTIONS = {
 } as const;
 
 /**
- * Reads the options of a command line; 'help' for --help.
+ * Reads the options of a command line; 'help' when it requests the usage.
  *
  * @throws StartError BAD_CONFIG, in one line that says what is wrong and what is allowed.
  */
