@@ -165,8 +165,9 @@ export class LogClient {
   }
 
   /**
-   * The last log of a key; null when a quorum confirmed that there is none. @throws RequestError; the signal's
-   * reason.
+   * The last log of a key; null when a quorum confirmed that there is none.
+   *
+   * @throws TrimmedError if the log is trimmed and the key has no later log; RequestError; the signal's reason.
    */
   async latest(key: string, options: RequestOptions = {}): Promise<LogEntry | null> {
     checkOptions('latest', options);

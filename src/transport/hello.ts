@@ -9,9 +9,6 @@ import { ProtocolError } from '../errors';
 export const PROTOCOL_VERSION = 9;
 export const PROTOCOL_VERSION_LOWEST = 7;
 
-/** From this version on, followers may request receipts of trimmed entries, and leaders may send `needed`. */
-export const PROTOCOL_VERSION_OF_RECEIPTS = 8;
-
 /** The first frame in each direction of a link. It identifies the sender's cluster. */
 export interface Hello {
   /** {@link PROTOCOL_VERSION} */

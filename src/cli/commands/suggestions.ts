@@ -46,7 +46,7 @@ function editDistance(one: string, other: string): number {
 }
 
 /** The programs of `mokka-cluster`. They run at a shell; a prompt only knows their names, to say so. */
-export const PROGRAM_NAMES = [
+const PROGRAM_NAMES = [
   'start',
   'node',
   'gen-keys',

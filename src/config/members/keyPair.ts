@@ -4,7 +4,7 @@ import nacl from 'tweetnacl';
 import { StartError, invariant } from '../../errors';
 
 /** Ed25519 seed and public key, 64 bytes, in hex. */
-export const SECRET_KEY_HEX_LENGTH = 128;
+const SECRET_KEY_HEX_LENGTH = 128;
 
 /** Compressed secp256k1 voting key (33 bytes) and Ed25519 public key (32 bytes), in hex. */
 export const PUBLIC_KEY_HEX_LENGTH = 130;

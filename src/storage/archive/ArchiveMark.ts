@@ -7,7 +7,7 @@ import { DIRECTORY_MODE, FILE_MODE, isMissing, sizeOf } from '../directory/durab
 import { syncDirectoryLater, syncFileLater } from '../../system/files';
 
 /** The file in a data directory that names the archive of the node's trimmed logs. */
-export const KNOWN_ARCHIVE_NAME = 'archive.json';
+const KNOWN_ARCHIVE_NAME = 'archive.json';
 
 const MARK_NAME = /^mokka-archive-[0-9a-f]{8}$/;
 

@@ -16,7 +16,7 @@ import { earlierFormat } from './earlierFormats';
  * Version of a data directory's layout, in a cluster of level 0. A start converts a directory of format 3 or 4, and refuses any other format
  * but this one. laterVersion.ts explains how to raise it.
  */
-export const STORE_FORMAT = 6;
+const STORE_FORMAT = 6;
 
 /**
  * The format of the marker in a cluster whose {@link LogStore.level} is above 0, and of a restored log whose cluster has no
