@@ -64,7 +64,7 @@ export class MokkaNode implements ElectionNode {
     }
     mokka.electionTimeout = votesWithinMs;
     this.countBy(members.voters);
-    // Mokka reads the voters before its first await.
+    // Mokka's `promote` runs a candidacy, and has nothing to do with learners. It reads the voters before its first await.
     this.begin(() => mokka.nodeApi.promote());
     this.countByElectors();
   }

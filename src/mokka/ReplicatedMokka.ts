@@ -450,6 +450,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.on('link', (publicKey, connected) => this.step(() => this.linkChanged(publicKey, connected)));
   }
 
+  /** Every packet of a peer comes in here, as 'data': those of the election, and the messages of the log. */
   private readonly receive = (packet: Buffer, from: string): void => {
     if (!this.nodes.has(from)) return;
     if (isElectionPacket(packet)) void this.emitPacket(packet, from);
@@ -483,7 +484,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.replicatedLog.saved();
   }
 
-  /** This node's commitIndex rose. */
+  /** This node's commitIndex rose. This is the `onCommit` of Leader and Follower. */
   private committed(): void {
     this.leaderAnswers.committed();
     this.logApi.findCommitted();

@@ -67,7 +67,7 @@ export class MemberChanges {
     return true;
   }
 
-  /** Called every few ms. */
+  /** Called every few ms, by `MemberRequests.tick`. */
   tick(): void {
     this.follow();
     if (this.term === null) this.endAll('no leader');
@@ -87,6 +87,7 @@ export class MemberChanges {
     return this.members.version.term === this.term && this.saved.isSaved && this.leader.isCommitShared;
   }
 
+  /** Makes at most one change of the register: records the next request, or else promotes or removes a member. */
   private step(register: MemberRegister): void {
     const { leader } = this;
     for (const { done } of this.saving.splice(0)) done(null);

@@ -13,7 +13,7 @@ export interface MembersView {
   readonly self: string;
   /** Whether a member has answered lately. */
   hears(publicKey: string): boolean;
-  /** How many entries a member lacks. null: it may not vote, because it is new or has lost its disk. */
+  /** How many entries a member lacks. null: its disk is new or was lost, and the leader has not readmitted it yet. */
   behind(publicKey: string): number | null;
 }
 
@@ -35,10 +35,7 @@ export function nextChange({ members }: MemberRegister, view: MembersView): Next
   return null;
 }
 
-/**
- * The names of the voters that do not answer, if too few others answer for a majority of these members; null if a majority
- * answers.
- */
+/** The voters that do not answer, if too few others answer for a majority of these members; null if a majority answers. */
 function missingVoters(
   members: readonly RegisteredMember[],
   view: MembersView,
@@ -48,7 +45,10 @@ function missingVoters(
   return voters.length - silent.length >= quorumOf(voters.length) && voters.length > 0 ? null : silent;
 }
 
-/** A learner that has caught up becomes a voter. The member that it replaces then leaves. */
+/**
+ * A learner that has caught up becomes a voter in the register. The member that it replaces then leaves. A learner's disk is new,
+ * so `Leader.readmit` must admit it first: until then `behind` is null.
+ */
 function promote(
   learner: RegisteredMember,
   members: readonly RegisteredMember[],

@@ -61,6 +61,7 @@ export class Election {
   receive(packet: ElectionPacket): boolean {
     this.memberUpdates.heard(packet);
     if (packet.type === PacketType.HEARTBEAT) return this.mayFollow(packet);
+    // A request for a vote raises the term in `answerVote`, where one write saves both the term and the vote.
     if (packet.term > this.ballot.term && packet.type !== PacketType.VOTE) this.enterTerm(packet.term);
     switch (packet.type) {
       case PacketType.VOTED:
@@ -224,7 +225,7 @@ export class Election {
 
   // Voting.
 
-  /** RequestVote (Raft, figure 2). {@link Ballot.grant} decides, and saves the vote. */
+  /** RequestVote (Raft, figure 2). {@link Ballot.grant} decides, and saves the vote. An answer without a signature refuses it. */
   private answerVote({ publicKey: candidate, term, data }: PacketOf<typeof PacketType.VOTE>): void {
     if (!this.mayVote) return;
     const { nonce } = data;

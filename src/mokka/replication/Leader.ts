@@ -156,7 +156,7 @@ export class Leader {
     return this.quorumIndex() >= this.log.commitIndex;
   }
 
-  /** How many entries a follower lacks. null: it has not caught up since it was new, or lost its disk. */
+  /** How many entries a follower lacks. null: its disk is new or was lost, and it is not readmitted yet. */
   behindOf(peer: string): number | null {
     const progress = this.progress.get(peer);
     return progress?.voter === true ? this.log.lastIndex - progress.matchIndex : null;
@@ -551,6 +551,7 @@ export class Leader {
     if (reached >= this.firstIndex && this.log.commitTo(reached)) this.onCommit();
   }
 
+  /** See Readmission above. A learner takes this way too, before `changeRules` can promote it. */
   private readmit(peer: string, progress: Progress): void {
     const { incarnation, matchIndex } = progress;
     const index = progress.fenceAt(() => this.stageEmpty());

@@ -25,6 +25,8 @@ export class Progress {
   /**
    * Whether the follower's disk has all that it ever acknowledged. Only then may it count towards a commit. Once this is true
    * for a process it stays true, because only a lost disk ends it.
+   *
+   * This is the `membership` of its disk, and not its role in the register: it becomes true for a learner too. `counts` needs both.
    */
   voter = false;
   /** Counts how often the leader started over with this follower. Answers to earlier epochs are void. */
