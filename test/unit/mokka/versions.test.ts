@@ -55,3 +55,11 @@ test('an answer is lost to a peer that has gone back to an earlier release since
   node['outbox'].send(peer, { type: 'membersChanged', id: 1, version: 2, refusal: null });
   expect(write).not.toHaveBeenCalled();
 });
+
+test.each([
+  [7, false],
+  [8, true],
+])('a peer whose link has version %i supports a message of version 8: %s', (version, supports) => {
+  node.version = version;
+  expect(node['outbox'].supports(peer, needed.type)).toBe(supports);
+});

@@ -1,11 +1,11 @@
-import { FULL_LEADER_HANDOVER_MS } from '../../../../src/limits';
+import { FULL_LEADER_HANDOVER_MS, HANDOVER_MS_MAX } from '../../../../src/limits';
 import { Handover, type HandoverParts } from '../../../../src/mokka/changes/Handover';
 import { WriteTimes } from '../../../../src/mokka/election/WriteTimes';
 
 const timing = { heartbeat: 50, electionTimeout: 200 };
 
 /** A leader of the followers a, b and c. It heard b last, which is not linked, and a before that. */
-function leader(upToDateVoters = ['c', 'a', 'b']) {
+function leader(upToDateVoters = ['c', 'a', 'b'], electionTimeout = timing.electionTimeout) {
   const log = {
     term: 1,
     leads: true,
@@ -23,19 +23,20 @@ function leader(upToDateVoters = ['c', 'a', 'b']) {
   const writeTimes = new WriteTimes(100);
   const requested: string[] = [];
   const info = jest.fn();
+  const flush = jest.fn();
   let now = 0;
   const handover = new Handover({
     log: log as unknown as HandoverParts['log'],
     logApi,
     nodes,
-    timing,
+    timing: { ...timing, electionTimeout },
     writeTimes,
     election: { followerHeardAt: (peer) => heardAt[peer] ?? 0, handOver: (peer) => requested.push(peer) },
     joined: { numberOf: (peer) => 'abc'.indexOf(peer) },
     links: { linkState: (peer) => ({ connected: linked.has(peer) }) },
     clock: { now: () => now },
     logger: { info },
-    flush: () => undefined,
+    flush,
   });
   const stepAt = (...times: number[]): void => {
     for (now of times) handover.step();
@@ -57,6 +58,7 @@ function leader(upToDateVoters = ['c', 'a', 'b']) {
     writeTimes,
     requested,
     info,
+    flush,
     stepAt,
     tickAt,
     choiceAt,
@@ -133,6 +135,29 @@ describe('a leader that stops', () => {
     expect(info.mock.calls).toEqual([[{ event: 'handover' }, 'asking node 2 to lead']]);
   });
 
+  test('ends after HANDOVER_MS_MAX if the election timeout is longer', async () => {
+    const { handover, stepAt } = leader([], 2 * HANDOVER_MS_MAX);
+    const ended = handover.begin();
+    stepAt(HANDOVER_MS_MAX);
+    expect(await hasEnded(ended)).toBe(true);
+  });
+
+  test('flushes once when it is stopped twice, and both calls return when the handover is ended', async () => {
+    const { handover, flush } = leader();
+    const calls = [handover.begin(), handover.begin()];
+    expect(flush).toHaveBeenCalledTimes(1);
+    handover.end();
+    expect(await Promise.all(calls.map(hasEnded))).toEqual([true, true]);
+  });
+
+  test('takes no pushes again if it is also to leave', async () => {
+    const { handover, log, stepAt } = leader();
+    const calls = [handover.begin(), handover.tryOnce()];
+    stepAt(timing.electionTimeout);
+    await Promise.all(calls);
+    expect(log.takesPushes).toBe(false);
+  });
+
   test('ends at once if it has no peers', async () => {
     const { handover, nodes } = leader();
     nodes.clear();
@@ -140,13 +165,21 @@ describe('a leader that stops', () => {
   });
 });
 
-test('a leader that is to leave takes pushes again if no other member takes over', async () => {
+test('a follower that stops has nothing to hand over, and ends at once', async () => {
+  const { handover, log } = leader();
+  log.leads = false;
+  expect(await hasEnded(handover.begin())).toBe(true);
+});
+
+test('a leader that is to leave takes pushes again if no other member takes over, and can try again', async () => {
   const { handover, log, stepAt } = leader();
   const ended = handover.tryOnce();
   expect(log.takesPushes).toBe(false);
   stepAt(timing.electionTimeout);
   await ended;
   expect(log.takesPushes).toBe(true);
+  void handover.tryOnce();
+  expect(log.takesPushes).toBe(false);
 });
 
 describe('a leader with a full disk', () => {
@@ -173,6 +206,15 @@ describe('a leader with a full disk', () => {
     log.fullness = 'leader';
     tickAt(...waits(0, 1, 1.5, 1.9, 2, 2.9, 3));
     expect(requested).toEqual(expected);
+  });
+
+  test('sends its request as soon as a follower can lead, if it has waited already', () => {
+    const { log, requested, tickAt } = leader([]);
+    log.fullness = 'leader';
+    tickAt(...waits(0, 1));
+    log.leading.upToDateVoters = ['c'];
+    tickAt(FULL_LEADER_HANDOVER_MS + 1);
+    expect(requested).toEqual(['c']);
   });
 
   test('waits again from the start if the disk had room in between', () => {

@@ -1,13 +1,16 @@
 import type { MemberChange } from '../../../../src/api';
 import { LAGS_DEADLINE_MS, READ_CONFIRM_RETRY_MS } from '../../../../src/limits';
 import { MemberRequests, type MemberRequestsParts } from '../../../../src/mokka/changes/MemberRequests';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
+import { knowsMessage } from '../../../../src/mokka/messages/codec';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
+import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
 import { contextWith } from '../contextWith';
 
 const REMOVE: MemberChange = { type: 'remove', node: 2 };
 
 /** A follower of `leader` whose register has the version 4. */
-function follower(changes = {}) {
+function follower(changes = {}, protocolVersion: number = PROTOCOL_VERSION) {
   const state = { now: 0, version: 4, leader: 'leader' as string | null };
   const sent: LogMessage[] = [];
   const parts = {
@@ -23,7 +26,11 @@ function follower(changes = {}) {
         return { term: 1, version: state.version };
       },
     },
-    ...contextWith({ send: (_to, message) => sent.push(message), clock: { now: () => state.now } }),
+    ...contextWith({
+      send: (_to, message) => sent.push(message),
+      supports: (_peer, type) => knowsMessage(protocolVersion, type),
+      clock: { now: () => state.now },
+    }),
     changes: { tick: () => undefined, ...changes },
     joined: { withAddresses: () => ({ version: state.version, members: [] }) },
     reads: { db: { getState: () => ({ getStatus: () => Promise.resolve([]) }) } },
@@ -86,6 +93,44 @@ test('a node that stops returns the members that it knows, and rejects changes a
   requests.close();
   expect(await shown).toMatchObject({ version: 4 });
   await expect(changed).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+});
+
+test.each([
+  [7, 0, 'NO_LEADER'],
+  [8, 1, 'UNKNOWN_OUTCOME'],
+])(
+  'a leader of protocol %i gets a change %i times, and its deadline ends it as %s',
+  async (protocolVersion, times, code) => {
+    const { sent, requests } = follower({}, protocolVersion);
+    const changed = requests.changeMembers(REMOVE);
+    requests.tick(0);
+    requests.tick(LOG_LIMITS.READ_DEADLINE_MS);
+    await expect(changed).rejects.toMatchObject({ code });
+    expect(sent).toHaveLength(times);
+  },
+);
+
+test.each([
+  ['an answer', null, 'changed'],
+  ['a refusal', { code: 'CHANGE_REFUSED', message: 'node 1 is silent' }, 'refused'],
+] as const)('%s of the leader ends only the request that it names', async (_, refusal, outcome) => {
+  const { sent, requests } = follower();
+  const other = requests.getMembers();
+  const named = requests.changeMembers(REMOVE).then(
+    () => 'changed',
+    () => 'refused',
+  );
+  requests.tick(0);
+  const [, id = 0] = sent.flatMap((message) => ('id' in message ? [message.id] : []));
+  requests.receive('leader', { type: 'membersChanged', id, version: 4, refusal });
+  requests.tick(1);
+  expect([await named, await isSettled(other)]).toEqual([outcome, false]);
+});
+
+test('a tick lets the changes of members go on, also while no request waits', () => {
+  const tick = jest.fn();
+  follower({ tick }).requests.tick(0);
+  expect(tick).toHaveBeenCalledTimes(1);
 });
 
 describe('a request that its node sends several times', () => {

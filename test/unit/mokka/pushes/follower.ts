@@ -3,6 +3,7 @@ import { buildEntry, encodePayload, hasKey, type Entry, type PushId } from '../.
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { FORWARDS_IN_FLIGHT_MAX, PUSH_BYTES_OWN } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
+import { knowsMessage } from '../../../../src/mokka/messages/codec';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { LogApi, type PushLog } from '../../../../src/mokka/pushes/LogApi';
 
@@ -70,7 +71,10 @@ export function follower(
     gate: { isNotYetOpen: false, refusal: () => null },
     answered: { answered: () => undefined },
     counts,
-    outbox: { send: (_peer, message) => sent.push(message), supports: () => knowsOrder },
+    outbox: {
+      send: (_peer, message) => sent.push(message),
+      supports: (_peer, type) => knowsMessage(knowsOrder ? 9 : 8, type),
+    },
     flushes: {
       schedule: () => {
         if (forwards) return;

@@ -1,6 +1,6 @@
 import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
 import type { LogMessage, ReplicationMessage } from '../../../../src/mokka/messages/LogMessage';
-import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
+import { decodeLogMessage, encodeLogMessage, knowsMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
 import {
   isFailedCondition,
@@ -50,7 +50,10 @@ export class LogBus {
         limits: this.limits,
         store,
         incarnation,
-        outbox: { send: (to, message) => this.send(name, to, message), supports: () => this.knowReceipts },
+        outbox: {
+          send: (to, message) => this.send(name, to, message),
+          supports: (_peer, type) => knowsMessage(this.knowReceipts ? 8 : 7, type),
+        },
         drawIdentity: () => '1d'.repeat(16),
         wallClock: { now: () => 1_700_000_000_000 + this.now },
         onCommit: () => this.committed(name),

@@ -69,3 +69,34 @@ test('a request without an answer is repeated once in each READ_CONFIRM_RETRY_MS
   });
   expect(counts).toEqual([1, 2, 2, 3]);
 });
+
+describe('a node that is to confirm its commitIndex', () => {
+  function confirming(readIndex: number | null) {
+    const log = { term: 1, agreedLeader: null, leads: true, readIndex };
+    const confirmations: ((leads: boolean) => void)[] = [];
+    const done = jest.fn();
+    new ConfirmedReads(
+      contextWith(),
+      log,
+      { commitIndex: COMMITTED, floor: GENESIS, committedLog: () => null },
+      { confirmLeadership: (confirm) => confirmations.push(confirm) },
+    ).confirm(done);
+    return { log, confirmations, done };
+  }
+
+  test.each([
+    ['that of the time of the request, once a quorum confirms that it leads', true, COMMITTED],
+    ['null if it turns out not to lead', false, null],
+  ])('answers %s', (_, leads, answer) => {
+    const { log, confirmations, done } = confirming(COMMITTED);
+    expect(done).not.toHaveBeenCalled();
+    log.readIndex = COMMITTED + 1;
+    confirmations[0]?.(leads);
+    expect(done.mock.calls).toEqual([[answer]]);
+  });
+
+  test('answers null at once, without a quorum, before it has committed in its term', () => {
+    const { confirmations, done } = confirming(null);
+    expect([done.mock.calls, confirmations]).toEqual([[[null]], []]);
+  });
+});

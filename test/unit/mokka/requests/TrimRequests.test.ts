@@ -158,3 +158,12 @@ test('a trim is refused if its index is malformed, or too many wait', async () =
   trims.close();
   for (const trimmed of waiting) await expect(trimmed).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
 });
+
+test('a trim that ended because the node stops is not sent again', async () => {
+  const { trims, sent, pass } = trimsOf('b');
+  const trimmed = trims.trim(3);
+  trims.close();
+  pass(READ_CONFIRM_RETRY_MS);
+  await expect(trimmed).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+  expect(sent).toHaveLength(1);
+});

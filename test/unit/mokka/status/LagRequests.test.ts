@@ -41,3 +41,9 @@ test('a request beyond the limit of waiting ones resolves at once', async () => 
   requests.tick(Infinity);
   expect(new Set(await Promise.all(waiting))).toEqual(new Set([null]));
 });
+
+test('a waiting request resolves without lags when the node stops', async () => {
+  const answer = requests.send('leader');
+  requests.close();
+  expect(await answer).toBeNull();
+});
