@@ -32,7 +32,7 @@ describe('a cluster that forms', () => {
       });
   });
 
-  test('admits a member that comes late', () =>
+  test('gives the whole log to a member that was away since its first push', () =>
     story(5, (it) => {
       it.push(0);
       it.crash(4);
@@ -72,7 +72,7 @@ describe('a member that lost its disk', () => {
       it.expectEqualLogs();
     }));
 
-  test('stops voting again if it loses its disk a second time after its readmission', () =>
+  test('votes again after each of five losses in a row', () =>
     story(3, (it) => {
       const [wiped = 0] = it.followers();
       for (let round = 0; round < 5; round++) {

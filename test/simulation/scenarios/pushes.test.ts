@@ -57,7 +57,7 @@ describe('pushes and gets', () => {
       }),
   );
 
-  test('a push is committed once although several leaders fail in a row', () =>
+  test('a push whose leader fails is committed once, in each of ten rounds', () =>
     story(5, (it) => {
       for (let round = 0; round < 10; round++) {
         const [pusher = 0] = it.followers();

@@ -51,10 +51,10 @@ function madeBefore({ now, time, floorDay, size = 1, onRead }: Look, days: reado
 test.each([
   { what: 'dates that are right', days: [1, 2, 3, 4], parts: 2 },
   { what: 'one far in the future is as old as the next', days: [1, 400, 2, 4], parts: 3 },
-  { what: 'and keeps those before it no longer', days: [400, 401, 1, 2, 3, 4], parts: 4 },
+  { what: 'several far in the future are as old as the next, too', days: [400, 401, 1, 2, 3, 4], parts: 4 },
   { what: 'one in the past is as old as the next, too', days: [1, -60, 4, 5], parts: 1 },
   { what: 'of many in the past none goes early', days: [1, -60, -59, -58, 4], parts: 1 },
-  { what: 'nor before there is a next one', days: [1, -60, -59], parts: 1 },
+  { what: 'those in the past stay until a right date follows', days: [1, -60, -59], parts: 1 },
   { what: 'the floor dates the first part', floorDay: 1, days: [-60, -59, 4], parts: 0 },
   { what: 'a floor of the future does not count', floorDay: 99, days: [1, 2, 3], parts: 2 },
 ])('on day 10, the parts made before day 3 are found: $what', ({ days, parts, ...floor }) => {

@@ -160,7 +160,7 @@ describe('a peer’s answer counts only if it is the leader’s', () => {
   test.each([
     ['leader', 1],
     ['another', 0],
-  ])('to reads: of the %s', (from, times) => {
+  ])('to reads: from %j it counts %i times', (from, times) => {
     follow(true);
     const answered = jest.spyOn(node['reads'], 'answered').mockReturnValue();
     receive(from, { type: 'confirmed', id: 1, commitIndex: 9 });

@@ -109,7 +109,7 @@ test('with several retain settings, each one can cause a trim', () => {
   expect(new Retained({ logs: 45, bytes: 1_000_000 }).look()).toBe(50);
 });
 
-test('nothing is trimmed when logs, bytes or remembered pushes are exactly at their limit', () => {
+test('a trim may leave exactly the limit of logs, bytes or remembered pushes', () => {
   expect(new Retained({ logs: 41 }).look()).toBe(60);
   expect(new Retained({ logs: 42 }).look()).toBe(50);
   expect(new Retained({ bytes: 4000 }).look()).toBe(50);
@@ -138,7 +138,7 @@ test('a leader that hands over, or has not committed in its term yet, proposes n
   expect([fresh.look(), fresh.looks]).toEqual([0, 0]);
 });
 
-test('retention polls once a minute, reads a limited number of files, and only on the leader', () => {
+test('one poll trims a limited number of files, and a follower trims none', () => {
   const retained = new Retained({ logs: 1 });
   retained.parts = Array.from({ length: 80 }, (_, at) => ({ last: at + 1, bytes: 10 }));
   expect(retained.look()).toBe(RETAIN_PARTS_A_POLL);

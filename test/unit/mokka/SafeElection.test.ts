@@ -21,7 +21,7 @@ async function asksAfter(lastIndex: number): Promise<number> {
   return ms;
 }
 
-test('a member begins a pre-vote at once when a candidate with a shorter log requests its vote', async () => {
+test('a member begins a pre-vote at once when a candidate with a shorter log requests a pre-vote', async () => {
   expect(await asksAfter(2)).toBeLessThanOrEqual(38);
 });
 

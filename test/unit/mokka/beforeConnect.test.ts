@@ -61,7 +61,7 @@ test('a read before connect returns a stored log, and waits for the leader for a
   expect(await entries.get(1)).toEqual(stored);
 });
 
-test('the reads that 0.2.0 added reject at once before connect', async () => {
+test('the calls that 0.2.0 added reject at once before connect', async () => {
   const asked = [node.entries(), node.follow().next(), node.trim(1), node.getDb().getEntry().latest('key')];
   for (const error of await Promise.all(asked.map(rejection)))
     expect(error).toMatchObject({ code: 'NODE_UNREACHABLE' });

@@ -42,12 +42,15 @@ test.each([
   [7, []],
   [8, [encodeLogMessage(needed, 8)]],
   [null, [encodeLogMessage(needed, PROTOCOL_VERSION)]],
-])('a message of version 8 is sent only if the link’s version, %s, knows it', (version, packets) => {
-  const write = jest.spyOn(node, 'write');
-  node.version = version;
-  node['outbox'].send(peer, needed);
-  expect(write.mock.calls).toEqual(packets.map((packet) => [node.nodes.get(peer)?.address, packet]));
-});
+])(
+  'a message of version 8 is dropped only on a link of an earlier version (the link’s version: %s)',
+  (version, packets) => {
+    const write = jest.spyOn(node, 'write');
+    node.version = version;
+    node['outbox'].send(peer, needed);
+    expect(write.mock.calls).toEqual(packets.map((packet) => [node.nodes.get(peer)?.address, packet]));
+  },
+);
 
 test('an answer is lost to a peer that has gone back to an earlier release since it asked', () => {
   const write = jest.spyOn(node, 'write');

@@ -30,7 +30,7 @@ describe('a node’s vote for itself', () => {
     [4, 5],
     [5, 5],
     [9, 9],
-  ])('requested in term %i is saved for term %i, in which it has not voted', (term, candidacy) => {
+  ])('requested for term %i is saved for term %i, in which it has not voted', (term, candidacy) => {
     expect(ballot.voteForSelf(term)).toBe(candidacy);
     expect(store.hardState).toEqual({ term: candidacy, votedFor: 'm' });
     expect(ballot.grant('a', candidacy, EMPTY)).toBe(false);

@@ -187,10 +187,10 @@ describe('a pre-vote (Raft dissertation, 9.6)', () => {
   });
 
   test.each([
-    ['not with one that has the higher key', 'z', 0, false],
-    ['with one that has the lower key', 'a', 0, true],
-    ['with one whose log is ahead', 'z', 1, true],
-  ])('that a member also runs at the same time is granted by it %s', (_how, from, ahead, agrees) => {
+    ['refused to a candidate with the higher key', 'z', 0, false],
+    ['granted to a candidate with the lower key', 'a', 0, true],
+    ['granted to a candidate whose log is ahead', 'z', 1, true],
+  ])('that meets a member’s own is %s', (_how, from, ahead, agrees) => {
     pass(TIMEOUT);
     expect(node.last(PacketType.PRE_VOTE)?.data).toEqual({ round: 1 });
     expect(agreesWith(from, { lastPosition: 3 + ahead })).toBe(agrees);
@@ -294,9 +294,9 @@ describe('a request to take over (Raft dissertation, 3.10)', () => {
   });
 
   test.each([
-    ['by another', 'z', 4, {}],
+    ['from another member', 'z', 4, {}],
     ['in an earlier term', 'a', 3, {}],
-    ['with a log that is behind', 'a', 4, { lastPosition: 4 }],
+    ['to a member whose log is behind', 'a', 4, { lastPosition: 4 }],
   ])('%s begins no election', (_how, from, term, log) => {
     receive(from, PacketType.HANDOVER, term, log);
     expect(node.candidacies).toBe(0);

@@ -107,7 +107,7 @@ describe('a leader with a slow disk', () => {
     expect(isLeaderSilent()()).toBe(true);
   });
 
-  test('is waited for again when it is heard, since that is a new process', () => {
+  test('whose process was gone is waited for again once it is heard', () => {
     timer.leaderGone(now);
     timer.heardLeader(now);
     expect(msUntil(hasExpired())).toBe(TIMEOUT + 3 * 400);

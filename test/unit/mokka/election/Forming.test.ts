@@ -31,7 +31,7 @@ test('an answer to the first round does not count for the second', () => {
   expect(forming.decide(peers)).toEqual({ join: 'wait' });
 });
 
-test.each([1, 2])('a member rejoins if an answer to any round reports an entry (%i)', (round) => {
+test.each([1, 2])('a member rejoins if an answer to round %i reports an entry', (round) => {
   const forming = askedOnce([0, 0]);
   forming.count('b', round, { term: 1, lastPosition: 1 });
   expect(forming.decide(peers)).toEqual({ join: 'rejoin' });

@@ -37,7 +37,7 @@ function filled(count: number, committed: number, store = votingStore()): LocalL
   return log;
 }
 
-test('the last write is sealed about once a second, whether or not more is to be saved', () => {
+test('saveCommitIndex seals the last write, whether or not more is to be saved', () => {
   const store = votingStore();
   const log = filled(3, 3, store);
   let seals = 0;

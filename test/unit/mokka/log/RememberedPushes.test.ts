@@ -104,7 +104,7 @@ describe.each([8, 19])('a window of %i', (WINDOW) => {
   });
 });
 
-test('finds every push while the end of the log is truncated and filled again and again', () => {
+test('every push is found while the end of the log is truncated and filled again and again', () => {
   const [session = ''] = SESSIONS;
   const pushes = new RememberedPushes(REMEMBERED_PUSHES_MAX);
   const [kept, cut, rounds] = [100, 1000, 40];

@@ -101,7 +101,7 @@ test('the last log of a key without a log after the floor is reported as trimmed
   expect(log.keys.lastOf(payloadOf('d'))).toBe(6);
 });
 
-test('a trim makes the known last log of a key trimmed, whether the key had a log or none', () => {
+test('a watched key without a log after a new floor is reported as trimmed, whether it had a log or none', () => {
   const log = new Log();
   for (const key of ['a', 'b', 'a', 'c', 'b']) log.stage(key);
   log.save(5);
@@ -140,7 +140,7 @@ test('a key is searched for down to the entry after the floor, and no further', 
   }
 });
 
-test('the next push gets a watch even at the limit, and watches that no push needs are dropped', () => {
+test('the next push gets a watch even at the limit, and clear drops all watches', () => {
   const log = new Log();
   log.stage('found');
   log.save(1);

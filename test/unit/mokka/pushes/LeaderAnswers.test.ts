@@ -174,7 +174,7 @@ test.each([true, false])(
   },
 );
 
-test('a condition on a key whose last log is trimmed is refused with the floor, after a quorum’s confirmation', () => {
+test('a condition on a key whose last log is trimmed is refused with the floor, once the entry at which it was checked is committed', () => {
   const { answers, commitTo, sent } = leaderAnswers();
   answers.proposed('peer', PUSH, { lastLogNumber: 3, isTrimmed: true, checkedAtIndex: SENT_TO });
   expect(sent()).toEqual([]);

@@ -419,7 +419,7 @@ describe('a push that its caller named', () => {
     api.close();
   });
 
-  test('that went to two leaders, with a condition on a later log, has an unknown outcome', async () => {
+  test('that was sent twice, with a condition on a later log, has an unknown outcome', async () => {
     const { api, pass } = follower();
     const pushed = named(api, { since, ifLast: 50 });
     pass(PUSH_RETRY_MS);

@@ -28,7 +28,7 @@ test('a push that has ended is not sent, and does not count against the limit in
   expect(next()).toEqual([]);
 });
 
-test('a push that ends twice frees its slot once', () => {
+test('a push that is queued again twice is sent again once', () => {
   next();
   const [first] = pushes;
   if (first === undefined) throw new Error('no push');
@@ -62,7 +62,7 @@ test('a leader proposes a burst of its own pushes in parts', () => {
   expect(unsent.length).toBe(5);
 });
 
-test('a push gets the commitIndex at its first try as its since, unless its caller gave one', () => {
+test('a push gets the commitIndex at its first try as its since, unless its caller named it', () => {
   const named = makePush({ id: { session: '00000000000000bb', nonce: 1 }, named: true }, 9);
   unsent = new OutgoingPushes(LOG_LIMITS);
   for (const push of [...pushes.slice(0, 1), named]) unsent.add(push);

@@ -52,7 +52,7 @@ describe('a push', () => {
     follows.api.close();
   });
 
-  test('with the deadline 0 is tried once, and that try has a second', async () => {
+  test('with the deadline 0 is tried once, and waits PUSH_RETRY_MS for the answer', async () => {
     const follows = follower();
     const pushes = [7, 8].map((nonce) =>
       ended(follows.api.push('key', { value: 'value', nonce }, { deadline: 0 })),

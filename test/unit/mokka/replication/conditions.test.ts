@@ -156,7 +156,7 @@ describe('a log that remembers eight entries, of twelve pushes', () => {
     bus.settle('a');
   });
 
-  test('recognises the oldest remembered push, and none before it', () => {
+  test('recognises the oldest remembered push, and does not check its condition again', () => {
     expect(proposeBehind(0, 5)).toMatchObject({ failed: [], refused: [], committed: [{ logNumber: 5 }] });
   });
 

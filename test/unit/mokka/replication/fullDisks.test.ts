@@ -50,14 +50,17 @@ test.each([
   { rooms: { b: 'full' }, refused: [] },
   // For another leader.
   { rooms: { a: 'full' }, refused: ['NO_LEADER'] },
-] as const)('a push waits if too few members answer to know of their room: %j', ({ rooms, refused }) => {
-  const bus = fullBus(rooms);
-  bus.isolate('b');
-  bus.isolate('c');
-  bus.leader('a').lost('b');
-  bus.leader('a').lost('c');
-  expect(bus.propose('a', 1).refused).toEqual(refused);
-});
+] as const)(
+  'a push is not refused as STORE_FULL if too few members answer to know of their room: %j',
+  ({ rooms, refused }) => {
+    const bus = fullBus(rooms);
+    bus.isolate('b');
+    bus.isolate('c');
+    bus.leader('a').lost('b');
+    bus.leader('a').lost('c');
+    expect(bus.propose('a', 1).refused).toEqual(refused);
+  },
+);
 
 test('a push is refused if one follower is full and the other is away', () => {
   const bus = fullBus({ b: 'full' });
@@ -160,7 +163,7 @@ describe('a follower without room still gets', () => {
     expect(bus.log('a').localLog.commitIndex).toBe(bus.log('a').localLog.lastIndex);
   });
 
-  test('the floor, to a follower that lacks the entry of the trim', () => {
+  test('the floor, if it lacks the entry of the trim', () => {
     const bus = fullBus({});
     for (let nonce = 1; nonce <= 4; nonce++) bus.propose('a', nonce);
     bus.settle('a');
@@ -180,7 +183,7 @@ describe('a follower without room still gets', () => {
     expect(bus.store('c').last?.index).toBe(bus.log('a').localLog.lastIndex);
   });
 
-  test('the floor, to one whose log ends there: it gets one entry more', () => {
+  test('the floor and one entry more, if its log ends at the floor', () => {
     const bus = fullBus({});
     for (let nonce = 1; nonce <= 4; nonce++) bus.propose('a', nonce);
     bus.settle('a');

@@ -210,7 +210,7 @@ describe('a follower that lies', () => {
     expect(grown).toBeLessThanOrEqual(1000 / PROCESS_MET_MS_MIN + 1);
   });
 
-  test('no longer counts as diverged when it takes that back, or names a position past the log', () => {
+  test('does not count as diverged if it names a position past the log, or takes its claim back', () => {
     const bus = new LogBus(['a', 'b', 'c']);
     bus.elect('a', 1);
     const { last } = bus.log('a').localLog;

@@ -119,7 +119,7 @@ test('a member that lost its disk rejoins from the floor', () => {
   expect(bus.store('c').identity).toBe(IDENTITY);
 });
 
-test('a member that has entries after the floor keeps them, and loses only its uncommitted end', () => {
+test('a member whose log reaches past the leader’s floor keeps its entries, and gets the next ones', () => {
   const bus = busWith(5);
   // The leader's own log forgets at once; b has the trim, and has not carried it out.
   bus.leader('a').proposeTrim(4);
