@@ -21,7 +21,9 @@ describe('the tutorial on three real processes', () => {
   let cluster: Cluster;
 
   beforeAll(async () => {
-    cluster = await Cluster.started();
+    cluster = (await Cluster.create()).byNpm();
+    cluster.startAll();
+    await cluster.leader();
   });
 
   afterAll(() => cluster.end());

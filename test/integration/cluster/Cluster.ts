@@ -8,6 +8,7 @@ import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
 import { generateKeyPair, type NodeKeys } from '../../../src/config/members/keyPair';
 import { CLUSTER_FILE_NAME, writeCluster, type MemberWithKeys } from '../../../src/config/writeCluster';
 import type { NodeInfo, Retain } from '../../../src/api';
+import { NODE } from '../../programs';
 import { NodeProcess } from './NodeProcess';
 import { ProxiedLinks, type LinkOptions } from './ProxiedLinks';
 import { until } from './until';
@@ -33,6 +34,8 @@ export const CALM: ClusterSettings = { heartbeat: 100, electionTimeout: 1500 };
 /** Three real nodes on ports and in a directory of their own. */
 export class Cluster {
   readonly nodes: (NodeProcess | undefined)[] = [];
+  /** Undefined: each node's npm script. */
+  private program: readonly string[] | undefined = NODE;
 
   private constructor(
     readonly startPort: number,
@@ -85,12 +88,18 @@ export class Cluster {
     return cluster;
   }
 
+  /** From now on its nodes start by their npm scripts. That is not the default, since it adds a third to each start. */
+  byNpm(): this {
+    this.program = undefined;
+    return this;
+  }
+
   startAll(program?: readonly string[]): void {
     for (let index = 0; index < SIZE; index++) this.start(index, {}, program);
   }
 
   /** @param program that of a release, as NodeProcess takes it: the nodes of a cluster may be of several releases. */
-  start(index: number, env: NodeJS.ProcessEnv = {}, program?: readonly string[]): NodeProcess {
+  start(index: number, env: NodeJS.ProcessEnv = {}, program = this.program): NodeProcess {
     const node = new NodeProcess({
       index,
       program,

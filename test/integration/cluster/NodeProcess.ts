@@ -24,7 +24,7 @@ export interface NodeProcessOptions {
   readonly env?: NodeJS.ProcessEnv;
   /** What npm runs; the node's own script if left out. */
   readonly script?: string;
-  /** Node.js's arguments for a node of a given release. It runs without npm. */
+  /** Node.js's arguments for a node, of today or of a release. It runs without npm. */
   readonly program?: readonly string[] | undefined;
 }
 
@@ -33,7 +33,7 @@ const KEPT_LINES = 40;
 
 /**
  * A node, or three by `npm start`, in a process group of its own. It starts as a user starts it: by its npm script, or by
- * the program of a release.
+ * its program.
  */
 export class NodeProcess {
   readonly child: ChildProcess;

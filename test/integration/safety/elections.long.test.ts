@@ -102,7 +102,7 @@ describe.each(RESTART_LOADS)('restarts while each node has %d adds in flight', (
   });
 
   test(`a follower restarts and then the leader stops: ${RESTARTS} rounds (CASES 3)`, async () => {
-    await onCluster(await Cluster.create(), async ({ cluster, recorder }) => {
+    await onCluster((await Cluster.create()).byNpm(), async ({ cluster, recorder }) => {
       const load = new Load(recorder, { workers }).on(...cluster.running);
       for (let round = 0; round < 2 * RESTARTS; round++) {
         const leader = await healthy(cluster);

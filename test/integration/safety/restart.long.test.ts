@@ -28,7 +28,7 @@ function kill(node: NodeProcess, whole: boolean): void {
 
 test(`kill -9 and start again at once, ${KILLS} times in a row: ${ROUNDS} rounds`, async () => {
   const random = new Random(printedSeed(), 'restarts');
-  await onCluster(await Cluster.create(), async ({ cluster, recorder }) => {
+  await onCluster((await Cluster.create()).byNpm(), async ({ cluster, recorder }) => {
     const load = new Load(recorder, { workers: 4 }).on(...cluster.running);
     for (let round = 0; round < ROUNDS; round++) {
       const leader = await healthy(cluster);
@@ -55,7 +55,7 @@ test(`kill -9 and start again at once, ${KILLS} times in a row: ${ROUNDS} rounds
 });
 
 test(`all three at once, and at once again: ${STOPS} rounds`, async () => {
-  await onCluster(await Cluster.create(), async ({ cluster, recorder }) => {
+  await onCluster((await Cluster.create()).byNpm(), async ({ cluster, recorder }) => {
     for (let round = 0; round < STOPS; round++) {
       const before = cluster.running;
       for (const node of before) node.signalGroup('SIGKILL');
@@ -69,7 +69,7 @@ test(`all three at once, and at once again: ${STOPS} rounds`, async () => {
 });
 
 test(`SIGTERM to npm alone, and started when the port is free: ${STOPS} rounds`, async () => {
-  await onCluster(await Cluster.create(), async ({ cluster, recorder }) => {
+  await onCluster((await Cluster.create()).byNpm(), async ({ cluster, recorder }) => {
     const load = new Load(recorder, { workers: 4 }).on(...cluster.running);
     for (let round = 0; round < STOPS; round++) {
       const leader = await healthy(cluster);
