@@ -1,3 +1,5 @@
+import { randomInt } from 'node:crypto';
+import { createSocket } from 'node:dgram';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -16,6 +18,9 @@ import { until } from './until';
 const SIZE = 3;
 const FIRST_PORT = 23_000;
 const LAST_PORT = 32_000;
+/** A block has ports for nodes, then theirs for HTTP, then those for the HTTP of nodes that took the second ones. */
+const BLOCK = 3 * HTTP_PORT_OFFSET;
+const RESERVED_MS = 300_000;
 const CONFIG_DIRECTORY = 'config';
 
 /** How long a started or restarted cluster may take until it serves, ms; generous, since test machines are shared. */
@@ -200,10 +205,12 @@ export class Cluster {
   }
 }
 
-/** A START_PORT whose ports, those for HTTP included, are free now. */
+/** A START_PORT whose ports, those for HTTP included, are free now, and which no other test gets for some minutes. */
 export async function freeStartPort(): Promise<number> {
   for (;;) {
-    const start = FIRST_PORT + SIZE * Math.floor((Math.random() * (LAST_PORT - FIRST_PORT)) / SIZE);
+    const block = FIRST_PORT + BLOCK * randomInt((LAST_PORT - FIRST_PORT) / BLOCK);
+    const start = block + SIZE * randomInt(Math.floor(HTTP_PORT_OFFSET / SIZE));
+    if (!(await reserve(start))) continue;
     const ports = Array.from({ length: SIZE }, (_, index) => [
       start + index,
       start + HTTP_PORT_OFFSET + index,
@@ -211,6 +218,21 @@ export async function freeStartPort(): Promise<number> {
     const free = await Promise.all(ports.flat().map(isFree));
     if (free.every(Boolean)) return start;
   }
+}
+
+/**
+ * Holds the UDP port of this number, as a lock between test processes. The TCP ports alone would look free while their
+ * node starts or is killed.
+ */
+function reserve(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = createSocket('udp4').unref();
+    socket.once('error', () => socket.close(() => resolve(false)));
+    socket.bind({ port, address: '127.0.0.1', exclusive: true }, () => {
+      setTimeout(() => socket.close(), RESERVED_MS).unref();
+      resolve(true);
+    });
+  });
 }
 
 export function isFree(port: number): Promise<boolean> {
