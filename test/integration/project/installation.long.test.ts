@@ -13,6 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MOKKA_CLUSTER } from '../../programs';
+import { registryEnvironment } from '../../registry';
 import { runToEnd, StartedProgram } from '../../StartedProgram';
 import { freeStartPort } from '../cluster/Cluster';
 import { REPOSITORY } from '../cluster/NodeProcess';
@@ -33,7 +34,7 @@ beforeEach(() => {
   clone = copyTo(join(home, 'a clone'));
   mkdirSync(join(home, 'bin'));
   const outside = (process.env['PATH'] ?? '').split(':').filter((folder) => !folder.startsWith(REPOSITORY));
-  env = { ...process.env, PATH: [join(home, 'bin'), ...outside].join(':') };
+  env = { ...registryEnvironment(), PATH: [join(home, 'bin'), ...outside].join(':') };
 });
 afterEach(() => rmSync(home, { recursive: true }));
 
