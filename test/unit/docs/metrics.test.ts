@@ -11,7 +11,8 @@ let metrics: Map<string, Exposed>;
 
 beforeAll(async () => {
   const node = new LoneNode();
-  const measured = new NodeMetrics(node, { dataDirectory: '.' });
+  // The metrics measure each file below this folder, so it is a small one.
+  const measured = new NodeMetrics(node, { dataDirectory: __dirname });
   metrics = parseExposition(await measured.text());
   measured.close();
   await node.disconnect();
