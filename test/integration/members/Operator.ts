@@ -1,11 +1,15 @@
 import { copyFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { MOKKA_CLUSTER, NODE } from '../../programs';
 import { runToEnd } from '../../StartedProgram';
 import { CALM, Cluster, freeStartPort, SERVES_WITHIN_MS } from '../cluster/Cluster';
 import { until } from '../cluster/until';
 import { joiningOf } from './ChangingCluster';
+
+/** Before a command is repeated, ms. Each is a process, and without a pause they would take a whole core. */
+const PAUSE_MS = 500;
 
 /** A person who types the commands of docs/members.md one by one, and may leave a step out. */
 export class Operator {
@@ -43,8 +47,12 @@ export class Operator {
   /** Repeats a command until it prints this. */
   see(wanted: RegExp, node: number, ...words: string[]): Promise<string> {
     let printed = '';
-    const look = async () =>
-      wanted.test((printed = await this.type(node, ...words, '--json'))) ? printed : undefined;
+    const look = async () => {
+      printed = await this.type(node, ...words, '--json');
+      if (wanted.test(printed)) return printed;
+      await delay(PAUSE_MS);
+      return undefined;
+    };
     return until(
       SERVES_WITHIN_MS,
       `${words.join(' ')} at node ${node} prints ${wanted}`,
