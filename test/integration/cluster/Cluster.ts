@@ -41,6 +41,7 @@ export class Cluster {
   readonly nodes: (NodeProcess | undefined)[] = [];
   /** Undefined: each node's npm script. */
   private program: readonly string[] | undefined = NODE;
+  private wrapper: readonly string[] = [];
 
   private constructor(
     readonly startPort: number,
@@ -99,6 +100,12 @@ export class Cluster {
     return this;
   }
 
+  /** From now on this command runs its nodes. */
+  wrappedIn(wrapper: readonly string[]): this {
+    this.wrapper = wrapper;
+    return this;
+  }
+
   startAll(program?: readonly string[]): void {
     for (let index = 0; index < SIZE; index++) this.start(index, {}, program);
   }
@@ -108,6 +115,7 @@ export class Cluster {
     const node = new NodeProcess({
       index,
       program,
+      wrapper: this.wrapper,
       ...(this.members.length === 0 && this.proxied === null ? { startPort: this.startPort } : {}),
       dataDirectory: this.dataDirectory,
       env: {

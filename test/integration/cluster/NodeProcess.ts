@@ -26,6 +26,8 @@ export interface NodeProcessOptions {
   readonly script?: string;
   /** Node.js's arguments for a node, of today or of a release. It runs without npm. */
   readonly program?: readonly string[] | undefined;
+  /** A command that runs the node's own, which follows it. */
+  readonly wrapper?: readonly string[];
 }
 
 /** Lines of stderr that are kept to be shown when a test fails. */
@@ -45,9 +47,9 @@ export class NodeProcess {
   private ended = false;
 
   constructor(readonly options: NodeProcessOptions) {
-    const { index, startPort, dataDirectory, env, script = `node:${index}`, program } = options;
-    const [command, args] =
-      program === undefined ? ['npm', ['run', '--silent', script]] : [process.execPath, program];
+    const { index, startPort, dataDirectory, env, script = `node:${index}`, program, wrapper = [] } = options;
+    const own = program === undefined ? ['npm', 'run', '--silent', script] : [process.execPath, ...program];
+    const [command = '', ...args] = [...wrapper, ...own];
     this.child = spawn(command, args, {
       cwd: REPOSITORY,
       detached: true,

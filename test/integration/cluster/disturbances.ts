@@ -68,3 +68,11 @@ export async function injectInto(pid: number, injection: string): Promise<() => 
   await until(ATTACHED_WITHIN_MS, 'strace has attached', hasAttached);
   return () => tracer.child.kill('SIGTERM');
 }
+
+/** A command that runs a program whose every sync takes so much longer, from its first one on. */
+export function withDelayedSyncs(ms: number): string[] {
+  const calls = 'fsync,fdatasync';
+  // With the filter, strace stops the program at no other call.
+  const options = ['-f', '--seccomp-bpf', '-qq', '-o', '/dev/null'];
+  return ['strace', ...options, '-e', `trace=${calls}`, '-e', `inject=${calls}:delay_exit=${1000 * ms}`];
+}

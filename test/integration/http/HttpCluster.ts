@@ -17,9 +17,14 @@ export class HttpCluster {
    * With keys of its own: nobody takes over but by what a test does.
    *
    * @param program that of a release, see {@link Cluster.start}
+   * @param wrapper see {@link Cluster.wrappedIn}
    */
-  static async calm(settings: FileSettings = {}, program?: readonly string[]): Promise<HttpCluster> {
-    const cluster = await Cluster.createWithOwnKeys({}, { ...CALM, ...settings });
+  static async calm(
+    settings: FileSettings = {},
+    program?: readonly string[],
+    wrapper: readonly string[] = [],
+  ): Promise<HttpCluster> {
+    const cluster = (await Cluster.createWithOwnKeys({}, { ...CALM, ...settings })).wrappedIn(wrapper);
     const http = new HttpCluster(cluster, randomToken());
     const tokens = [{ sha256: hashToken(http.token).toString('hex'), scopes: SCOPES }];
     writeFileSync(join(cluster.configDirectory, TOKENS_FILE_NAME), formatTokenFile(tokens), { mode: 0o600 });

@@ -48,8 +48,11 @@ export class ChangingCluster {
     this.current = this.connected();
   }
 
-  static async started(settings: FileSettings = {}): Promise<ChangingCluster> {
-    return new ChangingCluster(await HttpCluster.calm(settings));
+  static async started(
+    settings: FileSettings = {},
+    wrapper: readonly string[] = [],
+  ): Promise<ChangingCluster> {
+    return new ChangingCluster(await HttpCluster.calm(settings, NODE, wrapper));
   }
 
   get cluster(): Cluster {

@@ -29,8 +29,12 @@ export class MemberTorture {
     private readonly randomOf: (name: string) => Random,
   ) {}
 
-  static async started(randomOf: (name: string) => Random): Promise<MemberTorture> {
-    return new MemberTorture(await ChangingCluster.started(DEFAULT_SETTINGS), randomOf);
+  /** @param wrapper a command that runs each node */
+  static async started(
+    randomOf: (name: string) => Random,
+    wrapper: readonly string[],
+  ): Promise<MemberTorture> {
+    return new MemberTorture(await ChangingCluster.started(DEFAULT_SETTINGS, wrapper), randomOf);
   }
 
   /** Does it for this time. Resolves when all commands and adds are answered, and all members run. */
