@@ -75,7 +75,13 @@ const clientAlone = {
 };
 
 /** Programs that no compiler has seen: they run before there is one, or inside the compiled product. */
-const PLAIN_SCRIPTS = ['*.mjs', '*.js', 'scripts/build/*.js', 'test/{portability,released}/*.cjs'];
+const PLAIN_SCRIPTS = [
+  '*.mjs',
+  '*.js',
+  'scripts/build/*.js',
+  'test/*.cjs',
+  'test/{portability,released}/*.cjs',
+];
 
 export default tseslint.config(
   { ignores: ['dist/', 'coverage/', 'data/', 'node_modules/'] },

@@ -23,8 +23,9 @@ module.exports = {
   transform: {
     '^.+\\.ts$': ['@swc/jest', { swcrc: false, jsc: { parser: { syntax: 'typescript' }, target: 'es2022' } }],
   },
-  // Integration tests start real processes and wait for them more than they compute: three files at once keep two cores busy.
-  maxWorkers: 3,
+  // So many files at once keep two cores busy. The long ones wait for real processes more than they compute.
+  maxWorkers: process.env.TESTS === 'long' ? 5 : 3,
+  testSequencer: '<rootDir>/test/longestFirst.cjs',
   sandboxInjectedGlobals: BUILT_INS,
   // zod loads its messages in 60 languages, in each test file anew. These tests need English alone.
   moduleNameMapper: { '^\\.\\./locales/index\\.cjs$': '<rootDir>/node_modules/zod/v4/locales/en.cjs' },
