@@ -20,6 +20,7 @@ module.exports = {
   globalSetup: '<rootDir>/test/globalSetup.ts',
   // Of one test, ms: what a slow or busy machine may take, not what it should.
   testTimeout: 600_000,
+  setupFilesAfterEnv: ['<rootDir>/test/unitTimeout.ts'],
   transform: {
     '^.+\\.ts$': ['@swc/jest', { swcrc: false, jsc: { parser: { syntax: 'typescript' }, target: 'es2022' } }],
   },

@@ -24,6 +24,9 @@ const hash = fc.oneof(
   fc.nat(2 ** KEY_HASH_BITS - 1),
 );
 
+// With all its cases, a test here can take minutes on a busy machine.
+jest.setTimeout(runs(600_000, 120_000));
+
 describe('the paged key index', () => {
   test('finds what a plain search finds, below any ordinal', () => {
     fc.assert(

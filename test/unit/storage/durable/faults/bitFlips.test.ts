@@ -14,6 +14,9 @@ const lastCalls: [string, (store: DurableLogStore) => void][] = [
 /** Each bit takes a start, so that a run tries one of so many; which ones moves on from file to file. */
 const STRIDE = runs(5, 307);
 
+// With all its cases, a test here can take minutes on a busy machine.
+jest.setTimeout(runs(600_000, 120_000));
+
 test.each(lastCalls)(
   'any flipped bit is reported or harmless, in a store whose last call was %s',
   (_, lastCall) => {

@@ -9,6 +9,9 @@ import { home, newDirectory, open } from '../directories';
 
 /** Processes that are killed (kill -9): what a call wrote is there. */
 
+// With all its cases, a test here can take minutes on a busy machine.
+jest.setTimeout(runs(600_000, 120_000));
+
 test('a kill after any call loses nothing, in a journal that is rotated several times and partly replaced', async () => {
   const file = join(home, 'calls.json');
   const log = buildLog(logs(60, 1, 200_000));
