@@ -2,12 +2,11 @@
 const { default: Sequencer } = require('@jest/test-sequencer');
 
 // From the list that .ci/run prints. Files that compute alternate with files that wait, so that they run side by side.
-// The installation comes when the heavy ones are over: an npm that gets no CPU for 10 s loses its lock.
 const SLOW = `
-  members/oldFiles.long retention/retain.long released/rolling.long members/members.long http/client.long
+  members/oldFiles.long project/installation.long retention/retain.long released/rolling.long members/members.long http/client.long
   released/commandLine.long safety/elections.long project/bench.long cli/ends.long project/package.long
   disk/damage.long embedded/imports.long safety/restores.long simulation/command.long safety/histories.long
-  released/conversion.long released/running.long cli/one_shot.long project/installation.long
+  released/conversion.long released/running.long cli/one_shot.long
   simulation/plants scenarios/slowDisks faults/bitFlips simulation/schedules
   cli/cluster_prompt cli/tutorial safety/crash`
   .trim()

@@ -5,14 +5,15 @@
  */
 const { mkdirSync, readdirSync, rmSync, statSync, utimesSync, writeFileSync } = require('node:fs');
 const { join } = require('node:path');
+const { isMainThread, Worker, workerData } = require('node:worker_threads');
 
 const PREFIX = '.installing-';
 const LOCK_VARIABLE = 'MOKKA_INSTALL_LOCK';
 const TOUCH_MS = 1000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
-/** The looks without a touch after which a holder counts as dead. A busy machine delays npm by less than these 10 s. */
-const LOOKS_MAX = 100;
+/** The polls without a touch after which a holder counts as dead. A busy machine delays the touching thread by less than these 10 s. */
+const POLLS_MAX = 100;
 
 /** Calls `work` with the lock. Node.js programs that it starts with the given environment keep the lock alive. */
 function withInstallLock(folder, work) {
@@ -44,8 +45,8 @@ function acquire(folder) {
 function isAbandoned(lock) {
   const touchedMs = () => statSync(lock, { throwIfNoEntry: false })?.mtimeMs;
   const before = touchedMs();
-  for (let looks = 0; looks < LOOKS_MAX; looks++) {
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOOK_MS);
+  for (let polls = 0; polls < POLLS_MAX; polls++) {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_MS);
     if (before === undefined || touchedMs() !== before) return false;
   }
   return true;
@@ -68,8 +69,13 @@ function touch(lock) {
   }
 }
 
-// This part runs in npm.
-if (process.env[LOCK_VARIABLE] !== undefined)
-  setInterval(touch, TOUCH_MS, process.env[LOCK_VARIABLE]).unref();
+// This part runs in npm. The touches come from a thread of their own: on a busy machine npm blocks its main thread for long.
+if (isMainThread && process.env[LOCK_VARIABLE] !== undefined)
+  new Worker(__filename, {
+    workerData: { [LOCK_VARIABLE]: process.env[LOCK_VARIABLE] },
+    env: {},
+    execArgv: [],
+  }).unref();
+else if (workerData?.[LOCK_VARIABLE] !== undefined) setInterval(touch, TOUCH_MS, workerData[LOCK_VARIABLE]);
 
 module.exports = { withInstallLock };

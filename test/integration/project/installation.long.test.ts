@@ -136,9 +136,9 @@ test.each(['start', 'test', 'node:0', 'gen-keys', 'simulate'])(
   },
 );
 
-test('an npm that outlives its script keeps the lock for longer than a dead one', async () => {
+test('an npm that outlives its script keeps the lock, even while its main thread is blocked', async () => {
   // The first npm ends only after it has touched the lock 13 times. A second one fails if it meets the first.
-  const holder = `const times = new Set(); setInterval(() => times.add(fs.statSync('dist/.installing-1').mtimeMs).size > 13 && process.exit(), 50)`;
+  const holder = `const times = new Set(); while (times.add(fs.statSync('dist/.installing-1').mtimeMs).size <= 13) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)`;
   npmDoes(
     `mkdir running || { echo met >&2; exit 1; }; [ -e first ] || { echo $PPID >first; node -e "${holder}"; }; rmdir running; echo alone >&2`,
   );
