@@ -36,7 +36,7 @@ const CHANGED: readonly (readonly [string, string, string])[] = [
   ],
 ];
 
-test.each(CHANGED)('%s breaks nobody', (_what, released, today) => {
+test.each(CHANGED)('isHeld accepts a compatible change: %s', (_what, released, today) => {
   expect(isHeld(released, ['other', today])).toBe(true);
 });
 
@@ -68,11 +68,11 @@ const BROKEN: readonly (readonly [string, string, string])[] = [
   ['another status', 'error code BUSY exit status 12', 'error code BUSY exit status 11'],
 ];
 
-test.each(BROKEN)('%s breaks programs', (_what, released, today) => {
+test.each(BROKEN)('isHeld rejects a breaking change: %s', (_what, released, today) => {
   expect(isHeld(released, ['other', today])).toBe(false);
 });
 
-test('what is new breaks nobody, unless programs have to give it', () => {
+test('asksForMore flags an addition only if existing programs must supply it', () => {
   const released = [
     'library . XOptions.a: A',
     'library . Info.a: A',

@@ -3,7 +3,7 @@ import type { LogEntry } from '../../src/entry/Entry';
 import { AwakeTime } from '../AwakeTime';
 import type { NodeProcess } from '../integration/cluster/NodeProcess';
 
-/** No line may wait longer for its answer, ms (CASES, INV). */
+/** No line may wait longer for its answer, ms. */
 const ANSWER_MS_MAX = 20_000;
 
 /** Between two adds of a node, ms: what is to be seen is that they go on, and the log's own memory is to stay small. */

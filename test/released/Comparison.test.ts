@@ -16,7 +16,7 @@ function missed(released: unknown, today: unknown): string[] {
   return comparison.differences.map((difference) => difference.split(': ')[0] ?? '');
 }
 
-test('what is new, measured or prose is no difference', () => {
+test('a comparison ignores added fields, measured values and prose', () => {
   const released = {
     logs: [log(1, 'a'), log(2, 'b')],
     error: { code: 'BUSY', message: 'too much' },
@@ -40,6 +40,6 @@ test.each<[string, unknown, unknown, string]>([
   ['a command', [{ name: 'help' }], [{ name: 'halp' }], 'it[help].name'],
   ['a log that both have', log(1, 'a'), log(1, 'b'), 'it.hash'],
   ['that two logs are one', [log(2, 'a'), log(2, 'a')], [log(2, 'b'), log(2, 'c')], 'it[1].hash'],
-])('%s is missed', (_what, released, today, path) => {
+])('a comparison reports a difference in %s', (_what, released, today, path) => {
   expect(missed(released, today)).toEqual([path]);
 });

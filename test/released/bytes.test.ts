@@ -92,7 +92,7 @@ describe('entries', () => {
     return buildEntry(entry, encodePayload(id, key, value.toString()), previous);
   }
 
-  test('of each kind say what they said', async () => {
+  test('of each kind decode to the released values', async () => {
     const whole = entriesOf('whole.backup').entries;
     expect(whole[0]).toMatchObject({ kind: 0, index: 1, term: 1, logNumber: 0, createdAt: 1797630828749 });
     expect(whole.slice(0, 1).map(entryIdentity)).toEqual([IDENTITY]);
@@ -119,7 +119,7 @@ describe('entries', () => {
     ]);
   });
 
-  test('are made again with the same bytes', async () => {
+  test('are rebuilt with the same bytes', async () => {
     const logs = [entriesOf('whole.backup'), entriesOf('trimmed.backup'), await entriesOfNode()];
     for (const { floor, entries } of logs) {
       let previous = floor;
@@ -167,14 +167,11 @@ describe('a journal', () => {
     ['seal', 'sealed', -1, { commitIndex: 54, stored: { index: 54, first: 48, bytes: 1390 } }],
     ['floor', 'live', 21, { commitIndex: 295, stored: { index: 0, first: 1, bytes: 0 } }],
     ['begin', 'begun', 1, { commitIndex: 12, stored: { index: 12, first: 13, bytes: 0 } }],
-  ] as const)(
-    'has a record of the kind %s that says of the store what it said',
-    (kind, file, number, says) => {
-      expect(recordAt(file, number)).toMatchObject({ kind, ...says });
-    },
-  );
+  ] as const)('decodes a record of kind %s to the released store state', (kind, file, number, says) => {
+    expect(recordAt(file, number)).toMatchObject({ kind, ...says });
+  });
 
-  test('has records whose bodies say what they said', () => {
+  test('decodes the bodies of its records to the released values', () => {
     const jsonOf = ({ body }: FoundRecord): unknown => JSON.parse(body.toString());
     const votedFor = KEYS[2]?.publicKey;
     expect(jsonOf(recordAt('closed', 0))).toMatchObject({
@@ -215,7 +212,7 @@ describe('stores with small files', () => {
     );
   }
 
-  test('open whole: closed segments, and generations that are needed', () => {
+  test('open intact with closed segments and several needed journal generations', () => {
     const store = open('segments');
     const { hardState, commitIndex, floor, last } = store;
     expect({ hardState, commitIndex, floor, last }).toMatchObject({
@@ -232,7 +229,7 @@ describe('stores with small files', () => {
     store.close();
   });
 
-  test('open whole: a log that began anew', () => {
+  test('open intact with a log that was restarted at a floor', () => {
     const store = open('begun');
     const { membership, identity, commitIndex, floor, last } = store;
     expect({ membership, identity, commitIndex, floor, last }).toMatchObject({
@@ -258,7 +255,7 @@ describe('a closed segment', () => {
     return Segment.readClosed(NAME, file, SMALL.BLOCK_BYTES);
   }
 
-  test('says what it said', () => {
+  test('decodes to the released values', () => {
     const segment = read();
     const { first, last, logNumber, hash, bytes, empties } = segment;
     expect({ first, last, logNumber, hash, bytes, empties }).toEqual({
@@ -294,7 +291,7 @@ describe('a closed segment', () => {
 });
 
 describe('a backup', () => {
-  test('begins with a head that says what it said', () => {
+  test('has a head that decodes to the released values', () => {
     expect(headOf('trimmed.backup')).toMatchObject({
       entries: 283,
       logs: 280,
@@ -332,7 +329,7 @@ describe('receipts, which 0.3.0 wrote first,', () => {
   ];
   const bytes = Buffer.from(written.flat().join(''), 'hex');
 
-  test('have the bytes that they had, and say what they said', () => {
+  test('encode to the released bytes, and decode to the released values', () => {
     expect(receipts.bytes.toString('hex')).toBe(bytes.toString('hex'));
     expect(Receipts.decode(bytes).at(2)).toMatchObject({
       term: 1,
@@ -351,7 +348,7 @@ describe('receipts, which 0.3.0 wrote first,', () => {
     expect(disk.bytesOf('receipts/00000000000000000001').equals(file)).toBe(true);
   });
 
-  test('stand behind the head of a backup, which names the release that reads them', () => {
+  test('follow the head of a backup, which names the release that reads them', () => {
     const [, floor] = entries;
     if (floor === undefined) throw new Error('no entries');
     const head = { ...headOf('trimmed.backup'), floor };
@@ -363,7 +360,7 @@ describe('receipts, which 0.3.0 wrote first,', () => {
   });
 });
 
-test('a marker says what it said, and is written again with the same bytes', () => {
+test('a marker decodes to the released values, and is written again with the same bytes', () => {
   const disk = new CrashingDisk();
   const text = readFileSync(join(stopped, 'node-1', 'marker.json'));
   disk.replace('marker.json', text);
@@ -375,13 +372,13 @@ test('a marker says what it said, and is written again with the same bytes', () 
   expect(disk.bytesOf('marker.json').toString()).toBe(text.toString());
 });
 
-test('a point of a log has the bytes that it had', () => {
+test('a log point encodes to the released bytes', () => {
   const hash = Buffer.from('ab'.repeat(32), 'hex');
   const bytes = `000000000015000000000007000000000014${'ab'.repeat(32)}`;
   expect(encodePoint({ index: 21, term: 7, logNumber: 20, bytes: hash }).toString('hex')).toBe(bytes);
 });
 
-test('a since is read and written as it was', () => {
+test('a since is parsed and formatted in the released format', () => {
   const since = `${IDENTITY}-308`;
   expect(parseSince(since)).toEqual({ identity: IDENTITY, index: 308 });
   expect(formatSince(parseSince(since))).toBe(since);

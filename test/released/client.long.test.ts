@@ -53,7 +53,7 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
     expect(await log.info()).toMatchObject({ committedIndex: third.index, problem: null });
   });
 
-  test('a follower gets each log once while its nodes are killed and started', async () => {
+  test('follow yields each log once while the nodes are killed and restarted', async () => {
     const log = connect();
     const { index: from } = await log.append('followed', 'from here');
     const followed: Client.LogEntry[] = [];
@@ -98,7 +98,7 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
     });
   });
 
-  test('a trim is told by its class, with the floor', async () => {
+  test('reading a trimmed log throws TrimmedError with the floor', async () => {
     const log = connect();
     const { index: floor } = await log.append('trimmed', 'value');
     const kept = await log.append('kept', 'value');

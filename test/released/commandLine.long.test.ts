@@ -82,7 +82,7 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
     );
   });
 
-  test.each(['health', 'health --live'])('%s finds that a node serves', async (command) => {
+  test.each(['health', 'health --live'])('%s succeeds on a serving node', async (command) => {
     const { status, stdout, stderr } = await start([...command.split(' '), '--json']).ended;
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
     expect(JSON.parse(stdout)).toMatchObject({ ok: true, problem: null });

@@ -39,7 +39,7 @@ async function expectAnswered(cluster: Cluster): Promise<void> {
   expect(new Set(pushes).size).toBe(pushes.length);
 }
 
-test('three members whose logs end differently agree, go on, and take back one that lost its disk', async () => {
+test('three converted members whose logs end differently converge, take adds, and readmit one that lost its disk', async () => {
   const cluster = await killed();
   try {
     cluster.startAll();
@@ -62,7 +62,7 @@ test('three members whose logs end differently agree, go on, and take back one t
   }
 });
 
-test('a member that is converted after the others have gone on', async () => {
+test('a member converted after the others have taken new logs catches up', async () => {
   const cluster = await killed();
   try {
     // Their logs end last, and hold all adds that were answered.
@@ -78,7 +78,7 @@ test('a member that is converted after the others have gone on', async () => {
   }
 });
 
-test('kill -9 at each step of a conversion', async () => {
+test('a conversion that is killed at each of its steps completes, and loses no acknowledged log', async () => {
   const cluster = await killed();
   try {
     const directory = cluster.directoryOf(1);

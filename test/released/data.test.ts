@@ -50,7 +50,7 @@ describe.each([
   { state: 'stopped', logs: 307, committed: 307, term: 3 },
   { state: 'killed', logs: 532, committed: 332, term: 4 },
 ] as const)('nodes that were $state', ({ state, logs, committed, term }) => {
-  test('open with all that they held: logs, floor, term, identity, and pushes that are known', async () => {
+  test('open with their logs, floor, term, identity and remembered pushes', async () => {
     const folder = unpack(`${state}.tar.gz`);
     for (const index of MEMBERS) {
       const store = await openNode(folder, index);
@@ -69,7 +69,7 @@ describe.each([
     }
   });
 
-  test('are verified as by that release', async () => {
+  test('verify with the same result as in that release', async () => {
     const folder = unpack(`${state}.tar.gz`);
     for (const index of MEMBERS) {
       const {
@@ -88,7 +88,7 @@ describe.each([
   });
 });
 
-test('the command verify prints what it printed', async () => {
+test('the command verify prints the same output as release 0.2.0', async () => {
   const command = [process.execPath, ...MOKKA_CLUSTER, 'verify', join(unpack('killed.tar.gz'), 'node-0')];
   const stdout = `${MANIFEST.killed.verify['node-0']?.join('\n')}\n`;
   expect(await runToEnd(command)).toEqual({ status: 0, signal: null, stdout, stderr: '' });
@@ -117,7 +117,7 @@ describe.each([
     store.close();
   });
 
-  test('is refused for its own cluster where nobody says so', async () => {
+  test('is refused for its own cluster without sameCluster', async () => {
     const restoring = restoreBackup({
       file,
       directory: join(newFolder(), 'node-0'),
@@ -136,7 +136,7 @@ test('a whole backup begins with the entry that names the cluster', () => {
 });
 
 /** How a later version keeps this release away from data that it cannot read: see laterVersion.ts. */
-test('release 0.2.0 refuses data whose marker has a higher format, by that', async () => {
+test('release 0.2.0 refuses a marker of a higher format, and names that format', async () => {
   const directory = join(unpack('stopped.tar.gz'), 'node-0');
   const marker = join(directory, 'marker.json');
   const textOf = (content: object): string => `${JSON.stringify(content, null, 2)}\n`;
@@ -157,7 +157,7 @@ test('release 0.2.0 refuses data whose marker has a higher format, by that', asy
   ]);
 });
 
-test('a backup of release 0.1.0, which says less, is restored whole', async () => {
+test('a backup of release 0.1.0 is restored whole', async () => {
   const directory = join(newFolder(), 'node-0');
   const file = join(__dirname, 'ca35129', 'whole.backup');
   const head = await restoreBackup({ file, directory, owner: ownerOf(0), sameCluster: false });

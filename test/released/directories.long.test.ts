@@ -58,7 +58,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.end());
 
-test('each release opens what the other leaves, whole', async () => {
+test('today’s code and the earlier release each verify and open the data that the other leaves', async () => {
   await verify(TODAY);
   const opened = await open(TODAY);
   await stop();

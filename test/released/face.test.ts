@@ -45,17 +45,20 @@ function renamed(line: string): string {
   return line.replace(/: .*/, (type) => type.replace(/\w+/g, (word) => RENAMED.get(word) ?? word));
 }
 
-test.each(VERSIONS)('what programs written for %s name is there', (version) => {
-  const released = faceOf(version);
-  expect(released.map(nameOf)).toEqual(expect.arrayContaining(['LogApi#.push', 'TCPMokka#.onTick']));
-  const broken = [
-    ...released.filter((line) => !isHeld(line, today) && !isHeld(renamed(line), today)),
-    ...today.filter((line) => asksForMore(line, released)),
-  ];
-  expect(new Set(broken.map(nameOf))).toEqual(new Set(EXCEPTIONS[version]));
-});
+test.each(VERSIONS)(
+  'the public interface of %s is unchanged for its programs, apart from the listed exceptions',
+  (version) => {
+    const released = faceOf(version);
+    expect(released.map(nameOf)).toEqual(expect.arrayContaining(['LogApi#.push', 'TCPMokka#.onTick']));
+    const broken = [
+      ...released.filter((line) => !isHeld(line, today) && !isHeld(renamed(line), today)),
+      ...today.filter((line) => asksForMore(line, released)),
+    ];
+    expect(new Set(broken.map(nameOf))).toEqual(new Set(EXCEPTIONS[version]));
+  },
+);
 
-test('the declarations have no protected member, and none of LogApi, that no release had', () => {
+test('the declarations add no protected member and no LogApi member to those released', () => {
   const released = new Set(VERSIONS.flatMap(faceOf).map(nameOf));
   const internals = today.filter((line) => /^library \. (protected |LogApi#)/.test(line));
   expect(internals.map(nameOf).filter((name) => !released.has(name))).toEqual([]);

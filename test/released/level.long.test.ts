@@ -79,7 +79,7 @@ test('the first use of a new feature ends the way back to release 0.2.0', async 
 /** Logs that the last member lacks while the others change their release. */
 const BEHIND = 20_000;
 
-test('from 0.2.0 over this release to the next one while a member catches up, no log is lost', async () => {
+test('no log is lost in an upgrade from 0.2.0 through this release to the next while a member catches up', async () => {
   const cluster = await Cluster.create();
   const env = { USE_RESULTS: join(newFolder(), 'uses') };
 

@@ -16,7 +16,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-test('the program of its README stores its log, and ends', async () => {
+test('the program of the README of 0.1.0 stores its log with today’s package, and exits', async () => {
   const compilerOptions = { module: ModuleKind.ESNext, target: ScriptTarget.ES2022 };
   const { outputText } = transpileModule(earlierProgram(await freePort()), { compilerOptions });
   writeFileSync(join(directory, 'program.mjs'), outputText);

@@ -15,17 +15,20 @@ const FOLLOWS = { heartbeat: 50, electionTimeout: 600_000 };
 
 const PUSHES = 500;
 
-test.each(PAIRS)('$leader.version leads, $follower.version follows', async ({ leader, follower }) => {
-  const cluster = await EmbeddedCluster.start([
-    { ...LEADS, library: leader.library },
-    { ...FOLLOWS, library: follower.library },
-  ]);
-  try {
-    expect(await cluster.agreed()).toMatchObject({ leader: 0, index: 0 });
-    for (const member of [0, 1])
-      expect((await cluster.push(member, 'push', PUSHES)).codes).toEqual({ ok: PUSHES });
-    expect(await cluster.agreed()).toMatchObject({ leader: 0, index: 2 * PUSHES });
-  } finally {
-    await cluster.end();
-  }
-});
+test.each(PAIRS)(
+  'a leader of $leader.version and a follower of $follower.version commit the pushes of both',
+  async ({ leader, follower }) => {
+    const cluster = await EmbeddedCluster.start([
+      { ...LEADS, library: leader.library },
+      { ...FOLLOWS, library: follower.library },
+    ]);
+    try {
+      expect(await cluster.agreed()).toMatchObject({ leader: 0, index: 0 });
+      for (const member of [0, 1])
+        expect((await cluster.push(member, 'push', PUSHES)).codes).toEqual({ ok: PUSHES });
+      expect(await cluster.agreed()).toMatchObject({ leader: 0, index: 2 * PUSHES });
+    } finally {
+      await cluster.end();
+    }
+  },
+);

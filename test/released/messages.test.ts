@@ -239,7 +239,7 @@ const VERSIONS = Array.from(
 );
 
 test.each(VERSIONS)(
-  'messages of protocol version %i have the bytes that they had, and are read',
+  'messages of protocol version %i encode to the released bytes, and decode from them',
   (version) => {
     for (const { message, bytes } of samplesOf(version).known) {
       expect(encodeLogMessage(message, version).toString('hex')).toBe(bytes.toString('hex'));
@@ -252,10 +252,13 @@ const UNKNOWN = VERSIONS.flatMap((version) =>
   samplesOf(version).unknown.map(({ message, bytes }) => ({ version, type: message.type, message, bytes })),
 );
 
-test.each(UNKNOWN)('version $version neither sends nor takes $type', ({ version, type, message, bytes }) => {
-  expect(() => encodeLogMessage(message, version)).toThrow(`version ${version} has no message ${type}`);
-  expect(() => decodeLogMessage(bytes, version)).toThrow('a log message of no known type');
-});
+test.each(UNKNOWN)(
+  'version $version neither encodes nor decodes $type',
+  ({ version, type, message, bytes }) => {
+    expect(() => encodeLogMessage(message, version)).toThrow(`version ${version} has no message ${type}`);
+    expect(() => decodeLogMessage(bytes, version)).toThrow('a log message of no known type');
+  },
+);
 
 test.each([
   { release: '0.2.0', version: 7, path: 'LogMessage' },

@@ -24,7 +24,7 @@ test('programs that pass no `changed` take a new member, and restart with the ne
   expect(person.cluster.node(3).lastWords).toContain('packetFrom was called');
 });
 
-test('stores of 0.2.0 refuse the first change by number, and one that missed the change does not end its node', async () => {
+test('custom stores of 0.2.0 block the first member change with an error that names their nodes, and one that missed it keeps running', async () => {
   const { cluster } = person;
   for (const node of [0, 1, 2]) cluster.start(node, OWN_STORE, PROGRAM);
   expect(await person.addLog(0)).toBe(1);

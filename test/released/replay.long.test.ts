@@ -60,7 +60,7 @@ function serveHttp(): string {
   return file;
 }
 
-test('lines at a node’s stdin', async () => {
+test('recorded stdin lines get answers that are compatible with the released ones', async () => {
   const node = cluster.node(0);
   // All at once, as they were sent then.
   const answers = await Promise.all(LINES.map(({ line }) => node.command(line)));
@@ -68,7 +68,7 @@ test('lines at a node’s stdin', async () => {
   expect(comparison.differences).toEqual([]);
 });
 
-test('requests over HTTP', async () => {
+test('recorded HTTP requests get responses that are compatible with the released ones', async () => {
   let since: string | undefined;
   for (const { request, answer } of REQUESTS) {
     const { method, path, headers = {} } = request;

@@ -44,7 +44,7 @@ function identityOfAll(): Promise<string> {
   });
 }
 
-test('what 0.2.0 restored keeps its identity while its nodes are upgraded one by one', async () => {
+test('a cluster restored by 0.2.0 keeps its identity while its nodes are upgraded one by one', async () => {
   await restore(RELEASED, [0, 1, 2]);
   cluster.startAll(RELEASED.node);
   await cluster.leader();
@@ -62,7 +62,7 @@ test('what 0.2.0 restored keeps its identity while its nodes are upgraded one by
   expect(await identityOfAll()).toBe(identity);
 });
 
-test('0.2.0 refuses what today’s release restored until its cluster runs, and takes part then', async () => {
+test('0.2.0 refuses data restored by today’s release until the cluster has run, and accepts them afterwards', async () => {
   await restore(TODAY, [0, 1]);
   const refused: Ending = await runToEnd([process.execPath, ...RELEASED.node], { env: environment(0) });
   expect(refused.status).not.toBe(0);

@@ -26,7 +26,7 @@ async function expectServed(cluster: Cluster, floor: number, logs: number): Prom
     for (const log of answered) expect(await cluster.node(index).getLog(log.index)).toEqual(log);
 }
 
-test('nodes that were stopped go on, and after kill -9 of all their directories are whole', async () => {
+test('cleanly stopped nodes of 0.2.0 serve after an upgrade, and their directories verify after kill -9', async () => {
   const cluster = await Cluster.createWithOwnKeys({}, CALM, KEYS);
   try {
     unpack('stopped.tar.gz', cluster.dataDirectory);
@@ -51,26 +51,29 @@ test.each([
   { name: 'trimmed', floor: 20, logs: 300, sameCluster: false },
   { name: 'whole', floor: 0, logs: 291, sameCluster: true },
   { name: 'trimmed', floor: 20, logs: 300, sameCluster: true },
-])('$name.backup, restored for all members, same cluster: $sameCluster', async (backup) => {
-  const { name, floor, logs, sameCluster } = backup;
-  const cluster = await Cluster.createWithOwnKeys({}, CALM, sameCluster ? KEYS : undefined);
-  try {
-    const env = {
-      CLUSTER_CONFIG: join(cluster.configDirectory, 'cluster.json'),
-      DATA_DIR: cluster.dataDirectory,
-    };
-    const words = ['restore', ...(sameCluster ? ['--same-cluster'] : []), sample(`${name}.backup`)];
-    for (const index of MEMBERS)
-      expect(await run(words, { ...env, INDEX: String(index) })).toMatchObject({ status: 0, stderr: '' });
-    await expectServed(cluster, floor, logs);
-    expect(await cluster.node(2).addLog('after', 'the restore')).toMatchObject({ index: logs + 1 });
-  } finally {
-    await cluster.end();
-  }
-});
+])(
+  '$name.backup, restored on all members, serves its logs and takes adds (same cluster: $sameCluster)',
+  async (backup) => {
+    const { name, floor, logs, sameCluster } = backup;
+    const cluster = await Cluster.createWithOwnKeys({}, CALM, sameCluster ? KEYS : undefined);
+    try {
+      const env = {
+        CLUSTER_CONFIG: join(cluster.configDirectory, 'cluster.json'),
+        DATA_DIR: cluster.dataDirectory,
+      };
+      const words = ['restore', ...(sameCluster ? ['--same-cluster'] : []), sample(`${name}.backup`)];
+      for (const index of MEMBERS)
+        expect(await run(words, { ...env, INDEX: String(index) })).toMatchObject({ status: 0, stderr: '' });
+      await expectServed(cluster, floor, logs);
+      expect(await cluster.node(2).addLog('after', 'the restore')).toMatchObject({ index: logs + 1 });
+    } finally {
+      await cluster.end();
+    }
+  },
+);
 
 test.each(DIRECTORIES)(
-  'the nodes in %s of 0.3.0 go on, and know the appends that are repeated',
+  'the nodes in %s of 0.3.0 serve after an upgrade, and recognize repeated appends',
   async (name, held) => {
     const cluster = await Cluster.createWithOwnKeys();
     const write = (file: string, content = readJson(`cluster/${file}`, '0.3.0')): void =>

@@ -8,7 +8,7 @@ import { answeredLogs, KEYS, readJson, unpack } from './samples';
 
 const MEMBERS = [0, 1, 2];
 
-test('nodes that were killed go on with their log, and know a push that is tried again', async () => {
+test('killed nodes of 0.2.0 keep their log after an upgrade, and recognize a repeated push', async () => {
   const cluster = await Cluster.createWithOwnKeys({}, CALM, KEYS);
   try {
     unpack('killed.tar.gz', cluster.dataDirectory);

@@ -6,7 +6,7 @@ import type { Random } from '../simulation/simulator/world/Random';
 import { SIZE, type TorturedCluster } from './TorturedCluster';
 
 const CLIENTS = 8;
-/** No line may wait longer for its answer while its node runs, ms (CASES, INV); pauses of nodes come on top. */
+/** No line may wait longer for its answer while its node runs, ms; pauses of nodes come on top. */
 const ANSWER_MS_MAX = 30_000;
 
 /** What the clients met, beside the history. */

@@ -26,7 +26,7 @@ const killAll: Fault = async (cluster) => {
   return true;
 };
 
-/** A voter that crashes and is back while an election may be under way (CASES 16). */
+/** A voter that crashes and is back while an election may be under way. */
 const killLeaderThenVoter: Fault = async (cluster, random) => {
   const leader = (await cluster.infos()).find((info) => info.state === 'leader')?.node ?? random.below(SIZE);
   await cluster.kill(leader);
@@ -38,7 +38,7 @@ const killLeaderThenVoter: Fault = async (cluster, random) => {
   return true;
 };
 
-/** A frozen node acts on what it believed when it wakes (CASES 1). */
+/** A frozen node acts on what it believed when it wakes. */
 const pauseOne: Fault = async (cluster, random) => {
   const node = cluster.running(random.below(SIZE));
   node?.signalGroup('SIGSTOP');

@@ -9,39 +9,42 @@ const idle = (status: RegExp): RegExp => new RegExp(`\nenter command >\n${status
 let terminal: PromptTerminal;
 afterEach(() => terminal.close());
 
-inTerminal('a failover, watched: add, kill the node in use, use another, start it again', async () => {
-  terminal = await PromptTerminal.open(120);
-  await terminal.shows(idle(/node 0 \w+er {2}node 1 \w+er {2}node 2 \w+er {2}term \d+ {2}0 logs/));
-  terminal.type('add_log super test');
-  await terminal.shows(/^index +1$[^]*^value +test$/m);
-  await terminal.shows(idle(/node 0 \w+er {2}node 1 \w+er {2}node 2 \w+er {2}term \d+ {2}1 log/));
-  terminal.type('kill 0');
-  await terminal.shows(/node 0 was killed by SIGKILL, the others go on\n/);
-  await terminal.shows(idle(/node 0 stopped {2}node 1 \w+er {2}node 2 \w+er {2}term \d+ {2}1 log/));
-  terminal.type('add_log lost test');
-  await terminal.shows(/NODE_UNREACHABLE: the node of this prompt does not answer/);
-  terminal.type('use 1');
-  terminal.type('add_log after failover');
-  await terminal.shows(/^index +2$[^]*^value +failover$/m);
-  terminal.press('-l', 'add_log being typed');
-  await terminal.shows(/\nenter command > add_log being typed\nnode 0 stopped .* {2}2 logs$/);
-  terminal.press('C-c');
-  terminal.type('start 0');
-  terminal.type('use 0');
-  // Typed while the node still starts: it waits for it.
-  terminal.type('info');
-  await terminal.shows(/^node +0 \((follower|candidate)\)$/m);
-  await terminal.shows(idle(/node 0 follower {2}node 1 \w+er {2}node 2 \w+er {2}term \d+ {2}2 logs/));
-  terminal.type('list 1');
-  await terminal.shows(/1 {2}\S+ \S+ {2}super {2}test\n2 {2}\S+ \S+ {2}after {2}failover/);
-  expect(terminal.screen.match(/ {2}term \d+/g)).toHaveLength(1);
-  terminal.type('exit');
-  await terminal.shows(/\nenter command > exit\nended with 0$/);
-  for (const offset of [0, 1, 2]) expect(await isFree(terminal.port + offset)).toBe(true);
-});
+inTerminal(
+  'the prompt shows a failover: the node in use is killed, another takes adds, and the first is restarted',
+  async () => {
+    terminal = await PromptTerminal.open(120);
+    await terminal.shows(idle(/node 0 \w+er {2}node 1 \w+er {2}node 2 \w+er {2}term \d+ {2}0 logs/));
+    terminal.type('add_log super test');
+    await terminal.shows(/^index +1$[^]*^value +test$/m);
+    await terminal.shows(idle(/node 0 \w+er {2}node 1 \w+er {2}node 2 \w+er {2}term \d+ {2}1 log/));
+    terminal.type('kill 0');
+    await terminal.shows(/node 0 was killed by SIGKILL, the others go on\n/);
+    await terminal.shows(idle(/node 0 stopped {2}node 1 \w+er {2}node 2 \w+er {2}term \d+ {2}1 log/));
+    terminal.type('add_log lost test');
+    await terminal.shows(/NODE_UNREACHABLE: the node of this prompt does not answer/);
+    terminal.type('use 1');
+    terminal.type('add_log after failover');
+    await terminal.shows(/^index +2$[^]*^value +failover$/m);
+    terminal.press('-l', 'add_log being typed');
+    await terminal.shows(/\nenter command > add_log being typed\nnode 0 stopped .* {2}2 logs$/);
+    terminal.press('C-c');
+    terminal.type('start 0');
+    terminal.type('use 0');
+    // Typed while the node still starts: it waits for it.
+    terminal.type('info');
+    await terminal.shows(/^node +0 \((follower|candidate)\)$/m);
+    await terminal.shows(idle(/node 0 follower {2}node 1 \w+er {2}node 2 \w+er {2}term \d+ {2}2 logs/));
+    terminal.type('list 1');
+    await terminal.shows(/1 {2}\S+ \S+ {2}super {2}test\n2 {2}\S+ \S+ {2}after {2}failover/);
+    expect(terminal.screen.match(/ {2}term \d+/g)).toHaveLength(1);
+    terminal.type('exit');
+    await terminal.shows(/\nenter command > exit\nended with 0$/);
+    for (const offset of [0, 1, 2]) expect(await isFree(terminal.port + offset)).toBe(true);
+  },
+);
 
 inTerminal(
-  'at 40 columns the status line takes one row, under lines, lists and history; Ctrl-C twice leaves nothing',
+  'at 40 columns the status line takes one row below input, completions and history, and Ctrl-C twice erases it',
   async () => {
     terminal = await PromptTerminal.open(40, 'NO_COLOR=1');
     const status = /0 \w+er 1 \w+er 2 \w+er term \d+/;
@@ -73,7 +76,7 @@ inTerminal(
   },
 );
 
-inTerminal('SIGTERM leaves nothing of it', async () => {
+inTerminal('SIGTERM ends the prompt with status 0 and erases the status line', async () => {
   terminal = await PromptTerminal.open(80);
   await terminal.shows(
     idle(/(?=.*leader)node 0 \w+er {2}node 1 \w+er {2}node 2 \w+er {2}term \d+ {2}0 logs/),

@@ -42,7 +42,7 @@ const mayBecomeNobody = process.getuid?.() === 0;
 
 /** Needs the right to become another user. */
 (mayBecomeNobody ? test : test.skip)(
-  `of ${STARTS} starts without a umask, another user gets an answer at none`,
+  `the command socket never answers another user, in ${STARTS} starts without a umask`,
   async () => {
     const directory = mkdtempSync(join(tmpdir(), 'mokka-strangers-'));
     chmodSync(directory, 0o755);

@@ -1,6 +1,6 @@
 import { inTerminal, PromptTerminal } from './PromptTerminal';
 
-inTerminal('a terminal whose cursor cannot be moved has none', async () => {
+inTerminal('the prompt shows no status line with TERM=dumb', async () => {
   const terminal = await PromptTerminal.open(80, 'TERM=dumb');
   try {
     await terminal.showsNotice(/node \d leads, term \d+\n/);

@@ -118,14 +118,14 @@ async function isAnyPortHeld(): Promise<boolean> {
 const portsFree = (): Promise<void> => wait(STOP_MS, 'ports free', async () => !(await isAnyPortHeld()));
 
 describe('a node', () => {
-  test.each(['SIGTERM', 'SIGINT'] as const)('%s stops it with status 0', async (signal) => {
+  test.each(['SIGTERM', 'SIGINT'] as const)('exits with status 0 on %s', async (signal) => {
     const node = startNode();
     await node.logged('initializing');
     node.child.kill(signal);
     await expect(node.status).resolves.toBe(0);
   });
 
-  test('SIGHUP changes nothing; the end of its input leaves it running', async () => {
+  test('keeps running after SIGHUP and after the end of its input', async () => {
     const node = startNode();
     node.child.stdin?.end('help\n');
     await node.answered(1);
@@ -135,7 +135,7 @@ describe('a node', () => {
     expect(await isHeld(port)).toBe(true);
   });
 
-  test('a stop answers what waits; a second signal, later than a repeated key press, ends it at once', async () => {
+  test('answers waiting commands on SIGTERM, and exits with status 1 on a later second signal', async () => {
     // Both lines are taken at once: the add waits when the info is answered.
     const informed = ({ stdout }: { stdout: string }): Promise<boolean> =>
       Promise.resolve(stdout.includes('\n'));
@@ -158,7 +158,7 @@ describe('a node', () => {
     clearInterval(signals);
   });
 
-  test('a closed stdout neither ends it nor makes it spin', async () => {
+  test('neither exits nor spins when its stdout is closed', async () => {
     const node = startNode(true);
     node.type('info\ninfo\n');
     await node.logged('initializing');
@@ -175,7 +175,7 @@ describe('a node', () => {
     await expect(node.status).resolves.toBe(0);
   });
 
-  test('a taken port and a wrong INDEX: one line, and their status', async () => {
+  test('prints one line and exits with status 1 on a taken port, and with 2 on a wrong INDEX', async () => {
     const server = createServer().listen(port, '127.0.0.1');
     await once(server, 'listening');
     const node = startNode();
@@ -188,7 +188,7 @@ describe('a node', () => {
     expect(wrong.stderr).toMatch(/^BAD_CONFIG: [^\n]+\n$/);
   });
 
-  test.each(['SIGTERM', 'SIGKILL'] as const)('%s to its npm alone stops it', async (signal) => {
+  test.each(['SIGTERM', 'SIGKILL'] as const)('stops when only its npm process gets %s', async (signal) => {
     const script = npm('node:0');
     await script.logged('initializing');
     await wait(STOP_MS, 'the port held', () => isHeld(port));
@@ -209,7 +209,7 @@ describe('npm start', () => {
     return cluster;
   };
 
-  test('answers all lines, the last one without its LF, and ends with its input', async () => {
+  test('answers all lines, even a last one without a line feed, and exits at the end of its input', async () => {
     const cluster = npm('start');
     cluster.child.stdin?.end('add_log super test\nget_log 1\ninfo');
     await expect(cluster.status).resolves.toBe(0);
@@ -222,20 +222,23 @@ describe('npm start', () => {
     expect(await isAnyPortHeld()).toBe(false);
   });
 
-  test('exit ends all three', async () => {
+  test('stops all three nodes on the command exit', async () => {
     const cluster = await startCluster();
     cluster.type('exit\n');
     await expect(cluster.status).resolves.toBe(0);
     expect(await isAnyPortHeld()).toBe(false);
   });
 
-  test.each(['SIGTERM', 'SIGKILL'] as const)('%s to npm alone ends all three', async (signal) => {
-    const cluster = await startCluster();
-    cluster.child.kill(signal);
-    await portsFree();
-  });
+  test.each(['SIGTERM', 'SIGKILL'] as const)(
+    'stops all three nodes when only npm gets %s',
+    async (signal) => {
+      const cluster = await startCluster();
+      cluster.child.kill(signal);
+      await portsFree();
+    },
+  );
 
-  test('kill -9 of what started the nodes ends all three', async () => {
+  test('leaves no node running after kill -9 of the supervisor', async () => {
     const cluster = await startCluster();
     const pids = execFileSync('pgrep', ['-g', String(cluster.child.pid), '-f', 'mokkaCluster.js start'], {
       encoding: 'utf8',
@@ -244,7 +247,7 @@ describe('npm start', () => {
     await portsFree();
   });
 
-  test('a node that dies is named, and the others go on', async () => {
+  test('reports a killed node, and keeps serving with the others', async () => {
     const cluster = await startCluster();
     const pids = execFileSync('pgrep', ['-g', String(cluster.child.pid), '-f', 'cluster_node.js'], {
       encoding: 'utf8',
@@ -258,7 +261,7 @@ describe('npm start', () => {
     expect(await cluster.ask('add_log after it')).toMatchObject({ ok: true, result: { index: 2 } });
   });
 
-  test('a second one on the same data says so, and shows nothing of the first', async () => {
+  test('fails with DATA_LOCKED and an empty stdout when another cluster uses the same data', async () => {
     const first = await startCluster();
     const second = npm('start');
     await expect(second.status).resolves.toBe(1);
@@ -268,7 +271,7 @@ describe('npm start', () => {
     await expect(first.status).resolves.toBe(0);
   });
 
-  test('a node that cannot start ends all, with its reason and status', async () => {
+  test('exits with the reason and status of a node that cannot start', async () => {
     mkdirSync(join(directory, 'node-1'));
     writeFileSync(join(directory, 'node-1', 'marker.json'), 'damaged');
     const cluster = npm('start');
@@ -276,7 +279,7 @@ describe('npm start', () => {
     expect(cluster.stderr).toMatch(/^node 1 ended with status 1\n {2}DATA_DAMAGED: /m);
   });
 
-  test('a port that is taken is reported once, before a node starts', async () => {
+  test('reports a taken port once, before any node starts', async () => {
     const server = createServer((socket) => socket.destroy()).listen(port + 1, '127.0.0.1');
     await once(server, 'listening');
     const cluster = npm('start');

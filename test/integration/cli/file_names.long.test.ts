@@ -54,7 +54,7 @@ test.each<[string, () => string]>([
   ['backup: no node', () => run(['backup', 'out'], { DATA_DIR: path })],
   ['restore: no backup', () => run(['restore', path], { INDEX: '0', DATA_DIR: directory })],
   ['gen-keys: a directory that is a file', () => run(['gen-keys', '--out', file()], {})],
-])('%s: all of its name is seen, in one line', (_what, stderrOf) => {
+])('%s: the error is one line, with the control characters of the path escaped', (_what, stderrOf) => {
   const stderr = stderrOf();
   expect(stderr).toMatch(SHOWN);
   expect(stderr.trimEnd()).toMatch(/^[^\p{Cc}\u202e\u061c\u200b\u{e0041}]+$/u);

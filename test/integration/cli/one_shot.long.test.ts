@@ -51,7 +51,7 @@ function logOf({ stdout }: Ending): LogEntry {
   return answer.result;
 }
 
-test('a log is stored on one node and read on another, for people and as JSON', async () => {
+test('a log added on one node with --json is read on another as text', async () => {
   const added = await cli('--json', 'add_log', 'super', 'two', 'words');
   expect(added).toMatchObject({ status: 0, stderr: '' });
   const { ok, result } = JSON.parse(added.stdout) as { ok: boolean; result: { index: number } };
@@ -63,7 +63,7 @@ test('a log is stored on one node and read on another, for people and as JSON', 
   expect(status.stdout.trimEnd().split('\n')).toHaveLength(3);
 });
 
-test('each kind of error has its status, and stdout stays empty', async () => {
+test('each kind of error has its own exit status, and stdout stays empty', async () => {
   expect(await cli('get_log', '9999')).toMatchObject({
     ...{ status: 3, stdout: '' },
     stderr: expect.stringMatching(/^NOT_FOUND: /) as string,
@@ -90,7 +90,7 @@ test.each([
   expect(logOf(await cli('--node=1', '--json', 'get_log', String(index))).log).toEqual(log);
 });
 
-test('- is the value from stdin, as it is', async () => {
+test('add_log with the value - stores stdin unchanged, and refuses oversized or non-UTF-8 input', async () => {
   const value = `{\n  "a": "\u0001"\n}\n${'x'.repeat(300_000)}`;
   expect(logOf(await piped(value, '--json', 'add_log', 'key', '-')).log.value.value).toBe(value);
   const controls = '\u0001'.repeat(VALUE_BYTES_MAX);
@@ -106,7 +106,7 @@ test('- is the value from stdin, as it is', async () => {
   expect((await cluster.node(0).info()).index).toBe(index);
 });
 
-test('--help is there for every command, with the node or without it', async () => {
+test('--help prints the usage of all commands, or of the one that is named', async () => {
   const all = await cli('--help');
   expect(all).toMatchObject({ status: 0, stderr: '' });
   for (const { usage, effect } of COMMANDS) expect(all.stdout.includes(usage)).toBe(effect !== 'exit');
@@ -126,7 +126,7 @@ test.each([
   ['restore', [...MOKKA_CLUSTER, 'restore']],
   ['verify', [...MOKKA_CLUSTER, 'verify']],
   ['transcripts', [...BY_TS_NODE, 'scripts/transcripts.ts']],
-])('%s has --help, and starts nothing for it', (name, command) => {
+])('%s --help prints its usage and exits with status 0', (name, command) => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [...command, '--help'], {
     cwd: REPOSITORY,
     encoding: 'utf8',
@@ -144,27 +144,27 @@ test.each([
   ['backup --unconfirmd out', 'BAD_ARGUMENT', '--unconfirmed'],
   ['restore --same_cluster in', 'BAD_ARGUMENT', '--same-cluster'],
   ['verify --hlp', 'BAD_ARGUMENT', '--help'],
-])('%s: its code, and in one line what was meant', async (line, code, meant) => {
+])('the mistyped "%s" exits with status 2 and suggests the right word', async (line, code, meant) => {
   const { status, stdout, stderr } = await cli(...line.split(' '));
   expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
   expect(stderr).toMatch(new RegExp(`^${code}: .*: did you mean ${meant}\\?\\n`));
 });
 
-test('options before a program’s name: said where they stand', async () => {
+test('an option before a program’s name is refused with a hint to put it after the name', async () => {
   expect(await cli('--node', '1', 'backup', 'out')).toMatchObject({
     ...{ status: 2, stdout: '' },
     stderr: 'BAD_ARGUMENT: the options of backup stand after it: backup --help lists them\n',
   });
 });
 
-test('a near miss is told what was meant', async () => {
+test('the mistyped command addlog is refused with the suggestion add_log', async () => {
   expect(await cli('addlog', 'k', 'v')).toMatchObject({
     ...{ status: 2, stdout: '' },
     stderr: expect.stringContaining('did you mean add_log?') as string,
   });
 });
 
-test('tail --follow shows each log in a line, over a restart of the node, until it is interrupted', async () => {
+test('tail --follow prints one line per log, across a restart of the node, until it is interrupted', async () => {
   const { index } = await cluster.node(2).addLog('followed', 'from here');
   const follower = start('--json', 'tail', '--follow', '--from', String(index));
   const shown = async (count: number): Promise<void> => {
@@ -205,7 +205,7 @@ test('tail --follow waits for a node that does not run, until it is interrupted'
   });
 });
 
-test('tail --follow for people has one shape of line', async () => {
+test('tail --follow without --json prints old and new logs in the same format', async () => {
   const follower = start('tail', '2', '--follow');
   await until(WITHIN_MS, 'the tail', () => (follower.lines.length >= 2 ? true : undefined));
   await cluster.node(2).addLog('the', 'next');
@@ -216,7 +216,7 @@ test('tail --follow for people has one shape of line', async () => {
     expect(line).toMatch(/^\d+ {2}\d{4}-\d\d-\d\d [\d:.]+ {2}(?:the|followed) {2}\S/);
 });
 
-test('the socket is its owner’s alone, takes many lines, and turns away one client too many', async () => {
+test('the command socket has mode 0600, refuses a client over its limit, and answers 500 pipelined lines', async () => {
   const path = join(dataDirectory, 'node-0', 'commands.sock');
   expect(statSync(path).mode & 0o777).toBe(0o600);
   // Through this process's working directory, since the whole path is too long.
@@ -237,7 +237,7 @@ test('the socket is its owner’s alone, takes many lines, and turns away one cl
   }
 });
 
-test('a log is added on the condition that another is the last of its key, or of the log', async () => {
+test('a conditional add is stored only if the given index is the last of its key, or of the log', async () => {
   const added = async (...words: string[]): Promise<unknown> => {
     const { status, stdout } = await cli('--json', ...words);
     return { status, ...(JSON.parse(stdout) as object) };
@@ -269,7 +269,7 @@ test('a log is added on the condition that another is the last of its key, or of
   });
 });
 
-test('a trim is done with --yes alone, and then told of by status', async () => {
+test('trim needs --yes, and a trimmed key then fails with TRIMMED and status 15', async () => {
   await cli('add_log', 'trimmed', '1');
   const last = logOf(await cli('--json', 'add_log', 'kept', '2')).index;
   const asked = await cli('trim', String(last - 1));
@@ -290,7 +290,7 @@ test('a trim is done with --yes alone, and then told of by status', async () => 
   expect((await cli('add_log_if_key', String(last - 1), 'trimmed', '3')).status).toBe(0);
 });
 
-test('without a leader an add ends with 4; a node that is gone leaves no socket that answers', async () => {
+test('an add without a leader exits with status 4, and a command to a killed node with status 1', async () => {
   await Promise.all([cluster.node(1).kill(), cluster.node(2).kill()]);
   await until(WITHIN_MS, 'no leader', async () =>
     (await cluster.node(0).info()).leader === null ? true : undefined,

@@ -34,14 +34,14 @@ test.each([
   ['backup --json out'],
   ['restore --help'],
   ['verify --help'],
-])('%s on a full disk: one line, and no success', (line) => {
+])('%s exits with FILE_FAILED in one line when stdout is on a full disk', (line) => {
   const { status, stderr } = run(line.split(' '), ['ignore', full, 'pipe']);
   expect(stderr).toMatch(/^FILE_FAILED: stdout cannot be written to \(ENOSPC[^\n]*\n$/);
   expect(status).toBe(11);
 });
 
 test.each([['gen-keys'], ['--json info'], ['backup --json out'], ['restore --help']])(
-  '%s whose reader has gone ends in silence',
+  '%s prints no error when the reader of its stdout has gone',
   (line) => {
     const words = [...MOKKA_CLUSTER, ...line.split(' ')].map((word) => `'${word}'`).join(' ');
     const script = `{ read _; '${process.execPath}' ${words}; } | true`;
@@ -53,11 +53,11 @@ test.each([['gen-keys'], ['--json info'], ['backup --json out'], ['restore --hel
   },
 );
 
-test('where stderr is full the status is the same', () => {
+test('a bad command still exits with status 2 when stderr is on a full disk', () => {
   expect(run(['nonsense'], ['ignore', 'pipe', full])).toMatchObject({ status: 2, stdout: '' });
 });
 
-test('a stdin that is a directory is no empty value', () => {
+test('add_log with the value - fails with BAD_ARGUMENT when stdin is a directory', () => {
   const fd = openSync(directory, 'r');
   const { status, stderr } = run(['add_log', 'key', '-'], [fd, 'pipe', 'pipe']);
   closeSync(fd);

@@ -35,15 +35,15 @@ describe('lines that arrive together', () => {
     expect(new Set(indexes).size).toBe(LINES);
   }
 
-  test(`${LINES} of them on the leader are answered in order (CASES 14)`, async () => {
+  test(`${LINES} adds on the leader are answered in order`, async () => {
     await addsAreAnsweredInOrder(await cluster.leader());
   });
 
-  test(`${LINES} of them on a follower are answered in order (CASES 14)`, async () => {
+  test(`${LINES} adds on a follower are answered in order`, async () => {
     await addsAreAnsweredInOrder(await cluster.follower());
   });
 
-  test('bad lines among good ones get their own answers, in their places', async () => {
+  test('bad lines among good ones get their errors in the order of the input', async () => {
     const node = await cluster.follower();
     const lines = [
       'add_log a b',
@@ -67,7 +67,7 @@ describe('lines that arrive together', () => {
   });
 });
 
-test(`info after an add shows it, at each of ${STARTS} first starts`, async () => {
+test(`info right after an add shows that add, on each of ${STARTS} new clusters`, async () => {
   for (let count = 0; count < STARTS; count++) {
     const directory = mkdtempSync(join(tmpdir(), 'mokka-first-'));
     const start = new NodeProcess({

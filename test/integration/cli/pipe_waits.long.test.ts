@@ -6,7 +6,7 @@ import { Cluster } from '../cluster/Cluster';
 /** As long as a node tries an add, with much room for a slow machine: less than two such waits in turn. */
 const ANSWERS_MS_MAX = 1.9 * PUSH_DEADLINE_MS;
 
-test('without a majority adds and infos in turn wait together, not for each other (CASES 38)', async () => {
+test('without a majority, pipelined adds and infos time out together, not one after another', async () => {
   const cluster = await Cluster.started();
   try {
     const [alone, ...others] = cluster.running;

@@ -34,7 +34,7 @@ describe('the tutorial on three real processes', () => {
     for (const node of cluster.running) expect(await node.getLog(1)).toEqual(added);
   });
 
-  test('what is added on each node is committed on all, at the same index with the same hash', async () => {
+  test('logs added on each node are committed on all, with the same index and hash', async () => {
     const added = [];
     for (let index = 0; index < 3; index++)
       added.push(await cluster.node(index).addLog(`from-${index}`, 'a value'));
@@ -56,7 +56,7 @@ describe('the tutorial on three real processes', () => {
       });
   });
 
-  test('info shows the last log, the leader, and that all is well', async () => {
+  test('info shows the last log, the leader and no problem on every node', async () => {
     await cluster.converged();
     const last = await cluster.node(0).addLog('last', 'one');
     await cluster.converged();
@@ -76,7 +76,7 @@ describe('the tutorial on three real processes', () => {
     }
   });
 
-  test('SIGTERM to npm alone stops the node, with its port free, and its restart serves', async () => {
+  test('SIGTERM to npm alone stops the node, and the restarted node serves', async () => {
     const node = cluster.node(2);
     node.child.kill('SIGTERM');
     await until(60_000, 'node 2 has ended', () => (node.hasEnded ? true : undefined));
@@ -87,7 +87,7 @@ describe('the tutorial on three real processes', () => {
 });
 
 test.each(ORDERS.slice(0, runs(ORDERS.length, 1)))(
-  'nodes started in the order %d, %d, %d serve',
+  'nodes started in the order %d, %d, %d form a cluster and commit a log',
   async (first, second, third) => {
     const cluster = await Cluster.create();
     try {

@@ -7,7 +7,7 @@ import { CALM, Cluster } from '../cluster/Cluster';
 import type { NodeProcess } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
 
-/** Programs at the socket that ask for much and read nothing (CASES 41), on real processes. */
+/** Programs at the socket that ask for much and read nothing, on real processes. */
 
 jest.setTimeout(180_000);
 
@@ -43,7 +43,7 @@ function openUnread(asked = ASKED): Socket {
 }
 
 test.each([1, 8, SOCKET_CLIENTS_MAX])(
-  '%i of them cost no change of leader, no second, and little memory',
+  '%i clients that never read their answers cause no election, no long wait and little memory growth',
   async (programs) => {
     const before = await leader.info();
     const resident = residentBytes(leader.pid);
@@ -64,7 +64,7 @@ test.each([1, 8, SOCKET_CLIENTS_MAX])(
   },
 );
 
-test('whoever reads after all gets every answer', async () => {
+test('a client that starts reading late gets every answer', async () => {
   const asked = 10;
   const socket = openUnread(asked);
   await leader.info();

@@ -4,7 +4,7 @@ import { Cluster } from '../cluster/Cluster';
 import type { NodeProcess } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
 
-/** A node's files damaged while it is stopped (CASES 10), on real processes. */
+/** A node's files damaged while it is stopped, on real processes. */
 
 const SEED = 20_261_125;
 const PAGE_BYTES = 4096;
@@ -40,7 +40,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.end());
 
-test('the damaged node ends by name and says how to rejoin; the others serve; without its directory it rejoins', async () => {
+test('a node with damaged files exits with DATA_DAMAGED while the others serve, and rejoins once its directory is removed', async () => {
   const random = randomNumbers(SEED);
   for (const [round, [name, damage]] of damages.entries()) {
     const index = round % 3;
@@ -61,7 +61,7 @@ test('the damaged node ends by name and says how to rejoin; the others serve; wi
   }
 });
 
-test('it is never what a leader stands on, when no other node could lead', async () => {
+test('a damaged node does not become leader, even when no other node could lead', async () => {
   await stopped(0);
   const last = await cluster.node(2).addLog('without', 'node-0');
   await stopped(1);

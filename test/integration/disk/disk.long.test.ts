@@ -13,7 +13,7 @@ import {
 import type { NodeProcess } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
 
-/** Disks that are full, read-only, broken or hung under one node of three (CASES 9), on real processes. */
+/** Disks that are full, read-only, broken or hung under one node of three, on real processes. */
 
 const VALUE_BYTES = 60_000;
 /** More than the journal's files take: a disk that is too small for them is refused at the start. */
@@ -107,7 +107,7 @@ const mounting = unless(whyNoMount());
 const tracing = unless(whyNoTrace());
 
 mounting.each(['leader', 'follower'] as const)(
-  'a full disk of the %s: the others take adds, and it goes on when there is room',
+  'while the disk of the %s is full the others take adds, and it catches up when space is freed',
   async (role) => {
     await started('small');
     const victim = await (role === 'leader' ? cluster.leader() : cluster.follower());
@@ -127,45 +127,51 @@ mounting.each(['leader', 'follower'] as const)(
   },
 );
 
-mounting('all disks are full: adds are refused, reads go on, and adds too when there is room', async () => {
-  await started('small');
-  const fillers = cluster.running.map(fillDiskOf);
-  let told: (string | null)[] = [];
-  await until(
-    ENDS_WITHIN_MS,
-    'the leader says that nothing can be added',
-    async () => {
-      told = await Promise.all(cluster.running.map(async (node) => (await node.info()).problem));
-      return told.some((problem) => problem?.includes(': nothing can be added; ') === true)
-        ? true
-        : undefined;
-    },
-    () => JSON.stringify(told),
-  );
-  for (const node of cluster.running) {
-    expect(await node.command('add_log super test')).toMatchObject({ error: { code: 'STORE_FULL' } });
-    expect((await node.getLog(1)).log.key).toBe('before');
-  }
-  for (const filler of fillers) rmSync(filler);
-  for (const node of cluster.running) await says(node, null);
-  for (const node of cluster.running) expect((await node.addLog('after', 'it')).log.key).toBe('after');
-  await cluster.converged();
-});
+mounting(
+  'while all disks are full reads succeed, and adds fail with STORE_FULL until space is freed',
+  async () => {
+    await started('small');
+    const fillers = cluster.running.map(fillDiskOf);
+    let told: (string | null)[] = [];
+    await until(
+      ENDS_WITHIN_MS,
+      'the leader says that nothing can be added',
+      async () => {
+        told = await Promise.all(cluster.running.map(async (node) => (await node.info()).problem));
+        return told.some((problem) => problem?.includes(': nothing can be added; ') === true)
+          ? true
+          : undefined;
+      },
+      () => JSON.stringify(told),
+    );
+    for (const node of cluster.running) {
+      expect(await node.command('add_log super test')).toMatchObject({ error: { code: 'STORE_FULL' } });
+      expect((await node.getLog(1)).log.key).toBe('before');
+    }
+    for (const filler of fillers) rmSync(filler);
+    for (const node of cluster.running) await says(node, null);
+    for (const node of cluster.running) expect((await node.addLog('after', 'it')).log.key).toBe('after');
+    await cluster.converged();
+  },
+);
 
 tracing.each([
   ['a read-only disk of the leader', 'leader', 'pwrite64,pwritev:error=EROFS'],
   ['a first flush that fails (EIO) on the leader', 'leader', 'fdatasync:error=EIO:when=1'],
   ['a first flush that fails (EIO) on a follower', 'follower', 'fdatasync:error=EIO:when=1'],
-] as const)('%s', async (_name, role, injection) => {
-  await started();
-  const victim = await (role === 'leader' ? cluster.leader() : cluster.follower());
-  const stop = await injectInto(victim.pid, injection);
-  stopping.push(stop);
-  await endsAndComesBack(victim, stop);
-});
+] as const)(
+  '%s ends that node with STORE_FAILED, and loses no acknowledged log',
+  async (_name, role, injection) => {
+    await started();
+    const victim = await (role === 'leader' ? cluster.leader() : cluster.follower());
+    const stop = await injectInto(victim.pid, injection);
+    stopping.push(stop);
+    await endsAndComesBack(victim, stop);
+  },
+);
 
 tracing(
-  'a hung disk costs the leader its lead, and no acknowledged line; it follows when the disk is back',
+  'a leader whose disk hangs is replaced without losing an acknowledged log, and follows when the disk recovers',
   async () => {
     await started();
     const victim = await cluster.leader();

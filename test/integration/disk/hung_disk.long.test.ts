@@ -6,7 +6,7 @@ import { type NodeProcess } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
 import { runToEnd } from '../../StartedProgram';
 
-/** A disk that hangs in a sync, and with it the node's main thread (CASES 37), on real processes. */
+/** A disk that hangs in a sync, and with it the node's main thread, on real processes. */
 jest.setTimeout(180_000);
 
 /** Longer than a node waits for its disk. */
@@ -53,65 +53,71 @@ function record(node: NodeProcess, event: string): Promise<{ time: string; direc
 
 const tracing = unless(whyNoTrace());
 
-tracing('a leader whose disk hangs: others lead, stderr and the cli say so, and the node ends', async () => {
-  cluster = await Cluster.started();
-  await cluster.node(0).addLog('before', 'it');
-  const victim = await cluster.leader();
-  const others = cluster.running.filter((node) => node !== victim);
-  const release = await injectInto(victim.pid, HANGS);
-  stopping.push(release);
-  const hung = victim.command('add_log hung line').catch((error: unknown) => error);
-  const hungAt = performance.now();
-  const told = await record(victim, 'disk_hangs');
-  process.stdout.write(`told after ${Math.round(performance.now() - hungAt)} ms\n`);
-  expect(told.directory).toBe(cluster.directoryOf(victim.options.index));
-  expect(told.msg).toMatch(/^a write to .* has not ended since \d{4}-/);
-  const info = await cli(victim, ['info']);
-  process.stdout.write(`the cli answered after ${Math.round(info.tookMs)} ms\n`);
-  expect(info.status).toBe(1);
-  expect(info.stderr).toMatch(
-    new RegExp(
-      `^NODE_UNREACHABLE: the process ${victim.pid} of the node on .* runs and does not answer; its disk may hang`,
-    ),
-  );
-  expect(info.tookMs).toBeLessThan(CLI_SAYS_WITHIN_MS + STARTS_WITHIN_MS);
-  const next = await cluster.leader(others);
-  expect(next).not.toBe(victim);
-  expect((await next.addLog('while', 'it hangs')).log.key).toBe('while');
-  // A tracer keeps what it delays even when that is killed: without it the node is gone, and has done nothing more.
-  await until(WITHIN_MS, 'its last words', () =>
-    /^STORE_FAILED/m.test(victim.lastWords) ? true : undefined,
-  );
-  process.stdout.write(`ended after ${Math.round(performance.now() - hungAt)} ms\n`);
-  expect(performance.now() - hungAt).toBeGreaterThan(HUNG_WRITE_MS_MAX - HANG_POLL_MS);
-  release();
-  const { code, signal } = await victim.exited;
-  expect([code, signal]).not.toContain(0);
-  expect(victim.lastWords).toMatch(
-    /^STORE_FAILED: cannot write to .*: a write has not ended for 20 s; .*start again$/m,
-  );
-  expect(victim.lastWords).not.toMatch(/disk_answers/);
-  await hung;
-  const again = cluster.start(victim.options.index);
-  const { index } = await cluster.converged();
-  expect((await again.info()).index).toBe(index);
-});
+tracing(
+  'a leader whose disk hangs is replaced, reports the hang on stderr and to the cli, and exits',
+  async () => {
+    cluster = await Cluster.started();
+    await cluster.node(0).addLog('before', 'it');
+    const victim = await cluster.leader();
+    const others = cluster.running.filter((node) => node !== victim);
+    const release = await injectInto(victim.pid, HANGS);
+    stopping.push(release);
+    const hung = victim.command('add_log hung line').catch((error: unknown) => error);
+    const hungAt = performance.now();
+    const told = await record(victim, 'disk_hangs');
+    process.stdout.write(`told after ${Math.round(performance.now() - hungAt)} ms\n`);
+    expect(told.directory).toBe(cluster.directoryOf(victim.options.index));
+    expect(told.msg).toMatch(/^a write to .* has not ended since \d{4}-/);
+    const info = await cli(victim, ['info']);
+    process.stdout.write(`the cli answered after ${Math.round(info.tookMs)} ms\n`);
+    expect(info.status).toBe(1);
+    expect(info.stderr).toMatch(
+      new RegExp(
+        `^NODE_UNREACHABLE: the process ${victim.pid} of the node on .* runs and does not answer; its disk may hang`,
+      ),
+    );
+    expect(info.tookMs).toBeLessThan(CLI_SAYS_WITHIN_MS + STARTS_WITHIN_MS);
+    const next = await cluster.leader(others);
+    expect(next).not.toBe(victim);
+    expect((await next.addLog('while', 'it hangs')).log.key).toBe('while');
+    // A tracer keeps what it delays even when that is killed: without it the node is gone, and has done nothing more.
+    await until(WITHIN_MS, 'its last words', () =>
+      /^STORE_FAILED/m.test(victim.lastWords) ? true : undefined,
+    );
+    process.stdout.write(`ended after ${Math.round(performance.now() - hungAt)} ms\n`);
+    expect(performance.now() - hungAt).toBeGreaterThan(HUNG_WRITE_MS_MAX - HANG_POLL_MS);
+    release();
+    const { code, signal } = await victim.exited;
+    expect([code, signal]).not.toContain(0);
+    expect(victim.lastWords).toMatch(
+      /^STORE_FAILED: cannot write to .*: a write has not ended for 20 s; .*start again$/m,
+    );
+    expect(victim.lastWords).not.toMatch(/disk_answers/);
+    await hung;
+    const again = cluster.start(victim.options.index);
+    const { index } = await cluster.converged();
+    expect((await again.info()).index).toBe(index);
+  },
+);
 
-tracing('a disk that hangs for a few seconds: the node says so, goes on, and says that too', async () => {
-  cluster = await Cluster.started();
-  const victim = await cluster.follower();
-  const release = await injectInto(victim.pid, HANGS);
-  stopping.push(release);
-  const added = cluster.node(victim.options.index === 0 ? 1 : 0).addLog('to', 'all');
-  await record(victim, 'disk_hangs');
-  release();
-  await record(victim, 'disk_answers');
-  await added;
-  await cluster.converged();
-  expect(victim.hasEnded).toBe(false);
-});
+tracing(
+  'a node whose disk hangs for a few seconds logs the hang and the recovery, and keeps running',
+  async () => {
+    cluster = await Cluster.started();
+    const victim = await cluster.follower();
+    const release = await injectInto(victim.pid, HANGS);
+    stopping.push(release);
+    const added = cluster.node(victim.options.index === 0 ? 1 : 0).addLog('to', 'all');
+    await record(victim, 'disk_hangs');
+    release();
+    await record(victim, 'disk_answers');
+    await added;
+    await cluster.converged();
+    expect(victim.hasEnded).toBe(false);
+  },
+);
 
-test('a command that waits for a leader is not taken for a node that does not answer', async () => {
+test('the cli reports no unreachable node while a command waits for a leader', async () => {
   cluster = await Cluster.started();
   const alone = cluster.node(0);
   for (const index of [1, 2]) await cluster.node(index).kill();
@@ -123,7 +129,7 @@ test('a command that waits for a leader is not taken for a node that does not an
   expect(added.tookMs).toBeGreaterThan(CLI_SAYS_WITHIN_MS);
 });
 
-test('a node that is held does not answer the cli, and its watcher takes the pause for no hang', async () => {
+test('a node paused by SIGSTOP is NODE_UNREACHABLE for the cli, and reports no hung disk afterwards', async () => {
   cluster = await Cluster.started();
   const held = await cluster.follower();
   held.signalGroup('SIGSTOP');

@@ -3,7 +3,7 @@ import { injectInto, unless, whyNoTrace } from '../cluster/disturbances';
 import type { NodeProcess } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
 
-/** Disks whose every sync takes longer than the election timeout of 200 ms (CASES 36), on real processes. */
+/** Disks whose every sync takes longer than the election timeout of 200 ms, on real processes. */
 
 /** What one sync takes longer, and so each of the several writes of an election. */
 const SLOW = 'fsync,fdatasync:delay_exit=250000';

@@ -26,7 +26,7 @@ import { linesWithoutRecords } from '../cluster/notices';
 import { MOKKA_CLUSTER } from '../../programs';
 import { runToEnd, type Ending } from '../../StartedProgram';
 
-/** Directories, disks and files that cannot be used (CASES 40, 42): each program says in one line what it is. */
+/** Directories, disks and files that cannot be used: each program says in one line what it is. */
 jest.setTimeout(180_000);
 
 const NOBODY = 65_534;
@@ -106,11 +106,11 @@ const AS_NOBODY = ['setpriv', '--reuid', String(NOBODY), '--regid', String(NOBOD
 const mounting = unless(whyNoMount());
 const asOther = unless(whyNoOtherUser());
 
-describe('a node', () => {
-  test('in a directory that cannot be made, below /proc', () =>
+describe('a node exits with STORE_FAILED', () => {
+  test('when its directory cannot be created, below /proc', () =>
     expectNodeRefuses(/\/proc\/x.* name another directory$/, { dataDirectory: '/proc/x' }));
 
-  test('in a link that leads nowhere', async () => {
+  test('when its directory is a dangling link', async () => {
     symlinkSync(join(home, 'nowhere'), data);
     await expectNodeRefuses(new RegExp(`${data}.*leads nowhere`));
   });
@@ -120,7 +120,7 @@ describe('a node', () => {
     ['a link that leads nowhere', 'journal-0', /journal-0.*start again$|journal-0.*leads nowhere/],
     ['a file', 'log', /ENOTDIR.*another directory$/],
     ['a directory', 'marker.json', /EISDIR.*start again$/],
-  ])('with %s in the place of %s', async (what, name, words) => {
+  ])('when it finds %s in place of %s', async (what, name, words) => {
     mkdirSync(directory, { recursive: true });
     const at = join(directory, name);
     if (what === 'a directory') mkdirSync(at);
@@ -129,13 +129,13 @@ describe('a node', () => {
     await expectNodeRefuses(words);
   });
 
-  test('that may open too few files', () =>
+  test('when its limit of open files is too low', () =>
     expectNodeRefuses(/EMFILE.*ulimit -n/, {
       prefix: ['sh', '-c', 'ulimit -n 20 && exec "$0" "$@"'],
     }));
 
   mounting.each(['4k', '8k', '64k', '2m'])(
-    'on a disk of %s at its first start; with room it starts',
+    'when its first start fills a disk of %s, where a store opens once the disk has grown',
     async (size) => {
       mountTmpfs(data, `size=${size}`);
       await expectNodeRefuses(/ENOSPC.*make room/);
@@ -157,7 +157,7 @@ describe('a node', () => {
   });
 
   asOther.each(['journal-0', 'journal-1', 'journal-2', 'log', 'marker.json'])(
-    'whose %s is another user’s',
+    'when its %s belongs to another user',
     async (name) => {
       await stored(3);
       for (const each of readdirSync(directory)) chownSync(join(directory, each), NOBODY, NOBODY);
@@ -170,7 +170,7 @@ describe('a node', () => {
 });
 
 describe('verify', () => {
-  mounting('on a read-only disk', async () => {
+  mounting('fails with EROFS and a remedy on a read-only disk', async () => {
     mountTmpfs(data, 'size=8m');
     await stored(3);
     spawnSync('mount', ['-o', 'remount,ro', data]);
@@ -179,7 +179,7 @@ describe('verify', () => {
     expect(stderr).toMatch(/^STORE_FAILED: cannot check .*EROFS.*mount it for writing, or .*\n$/);
   });
 
-  asOther('of another user’s data', async () => {
+  asOther('fails with EACCES on another user’s data', async () => {
     await stored(3);
     const { status, stderr } = await run(['verify', directory], { prefix: AS_NOBODY });
     expect(status).toBe(1);
@@ -188,7 +188,7 @@ describe('verify', () => {
 });
 
 describe('restore', () => {
-  mounting('into an empty mount point builds inside it', async () => {
+  mounting('builds the store inside an empty mount point', async () => {
     mountTmpfs(directory, 'size=8m');
     const { status, stderr } = await run(['restore', await backedUp()]);
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
@@ -204,7 +204,7 @@ describe('restore', () => {
     expect(stdout).toMatch(/^whole: 20 entries/);
   });
 
-  mounting('into a mount point that is too small leaves nothing', async () => {
+  mounting('fails and leaves nothing in a mount point that is too small', async () => {
     mountTmpfs(directory, 'size=256k');
     const { status, stderr } = await run(['restore', await backedUp()]);
     expect(status).toBe(1);
@@ -212,7 +212,7 @@ describe('restore', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  test('of a pipe is refused at once', async () => {
+  test('refuses a pipe at once', async () => {
     const pipe = join(home, 'pipe');
     expect(spawnSync('mkfifo', [pipe]).status).toBe(0);
     const { status, signal, stderr } = await run(['restore', pipe]);
@@ -222,10 +222,10 @@ describe('restore', () => {
   });
 });
 
-describe('backup, before a node is asked,', () => {
+describe('backup', () => {
   const unasked = { ...sourceOf([]), head: () => Promise.reject(new Error('the node was asked')) };
 
-  test.each(['a pipe', 'a device'])('refuses %s', async (what) => {
+  test.each(['a pipe', 'a device'])('refuses %s as its target before it contacts a node', async (what) => {
     const out = what === 'a device' ? '/dev/null' : join(home, 'pipe');
     if (what === 'a pipe') spawnSync('mkfifo', [out]);
     await expect(takeBackup(unasked, out)).rejects.toMatchObject({
@@ -247,7 +247,7 @@ describe('backup, before a node is asked,', () => {
     expect(readdirSync(full)).toEqual(['filler']);
   });
 
-  test('and leaves nothing when that fails', async () => {
+  test('leaves no file when the request to the node fails', async () => {
     await expect(takeBackup(unasked, join(home, 'out'))).rejects.toThrow('the node was asked');
     expect(readdirSync(home)).toEqual([]);
   });

@@ -24,7 +24,7 @@ import { openOn } from '../../unit/storage/openOn';
 import { OWNER } from '../../unit/storage/owner';
 import { MOKKA_CLUSTER } from '../../programs';
 
-/** `npm run verify` on stores of real files, damaged as disks damage them (CASES 10). */
+/** `npm run verify` on stores of real files, damaged as disks damage them. */
 
 /** Together more than a journal holds: the first 40 at least are in a segment. */
 const VALUE_BYTES = 60_000;
@@ -57,7 +57,7 @@ function verify(...given: string[]): { status: number | null; stdout: string; st
   });
 }
 
-test('a whole log: how many entries, how large, the head hash', () => {
+test('verify prints the entry count, size and head hash of an intact log', () => {
   const { status, stdout, stderr } = verify(directory);
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
   expect(stdout).toMatch(
@@ -67,7 +67,7 @@ test('a whole log: how many entries, how large, the head hash', () => {
   expect(stdout).toContain(`head hash ${last === undefined ? '' : entryHash(last).toString('hex')}\n`);
 });
 
-test('a backup: whole, or damaged with the status of restore', async () => {
+test('verify accepts an intact backup, and exits with BACKUP_DAMAGED on a truncated one', async () => {
   const file = join(directory, 'log.backup');
   const head = await takeBackup(sourceOf(entries), file);
   expect(verify(file)).toMatchObject({
@@ -84,7 +84,7 @@ test('a backup: whole, or damaged with the status of restore', async () => {
   });
 });
 
-test('of a log of less than a megabyte the bytes are told', async () => {
+test('verify prints the size in bytes for a log under a megabyte', async () => {
   const other = join(directory, 'small');
   const store = await DurableLogStore.open({ directory: other, ...OWNER });
   store.setMembership('voter');
@@ -93,7 +93,7 @@ test('of a log of less than a megabyte the bytes are told', async () => {
   expect(verify(other).stdout).toMatch(/^whole: 5 entries, 4 of them logs, [\d,]+ bytes\n/);
 });
 
-test('of a trimmed log it says where that begins', async () => {
+test('verify prints the remaining range of a trimmed log', async () => {
   const store = await DurableLogStore.open({ directory, ...OWNER });
   const floor = store.entryAt(41);
   if (floor === null) throw new Error('no entry 41');
@@ -106,7 +106,7 @@ test('of a trimmed log it says where that begins', async () => {
   expect(stdout).toContain(`head hash ${last === undefined ? '' : entryHash(last).toString('hex')}\n`);
 });
 
-test('a flipped bit in the index by key of a whole segment', () => {
+test('verify reports a flipped bit in the key index of a closed segment', () => {
   const other = join(directory, 'keyed');
   mkdirSync(other);
   const disk = new SteppedDisk(other);
@@ -130,7 +130,7 @@ test('a flipped bit in the index by key of a whole segment', () => {
   );
 });
 
-test('a flipped bit in a value: the first bad entry is named, and how to rejoin', () => {
+test('verify names the first entry with a flipped bit in its value, and says how to rejoin', () => {
   flipIn(segment, 40);
   flipIn(segment, 20);
   const { status, stdout, stderr } = verify(directory);
@@ -149,14 +149,14 @@ test.each([
   ['half of a journal', () => truncateSync(newest(), statSync(newest()).size >> 1)],
   ['no journal', () => journals.forEach((file) => rmSync(file))],
   ['a marker of noise', () => writeFileSync(join(directory, 'marker.json'), '{')],
-])('%s: named, with how to rejoin', (_name, damage) => {
+])('verify reports DATA_DAMAGED and how to rejoin when it finds %s', (_name, damage) => {
   damage();
   const { status, stdout, stderr } = verify(directory);
   expect({ status, stdout }).toEqual({ status: 1, stdout: '' });
   expect(stderr).toMatch(/^DATA_DAMAGED: [^\n]+remove the directory[^\n]+\n$/);
 });
 
-test('noise all over a segment never passes for a whole log', () => {
+test('verify reports DATA_DAMAGED for a segment with many overwritten blocks', () => {
   for (let at = 2 * 4096; at < readFileSync(segment).length; at += 7 * 4096)
     overwrite(segment, Buffer.alloc(4096, 0xff), at);
   const { status, stderr } = verify(directory);
@@ -164,7 +164,7 @@ test('noise all over a segment never passes for a whole log', () => {
   expect(stderr).toMatch(/^DATA_DAMAGED: .*to rejoin/m);
 });
 
-test('a running node’s directory is refused, and so is one without data', async () => {
+test('verify refuses a directory that is locked, and one without data', async () => {
   const store = await DurableLogStore.open({ directory, ...OWNER });
   expect(verify(directory)).toMatchObject({
     status: 1,

@@ -15,7 +15,7 @@ afterAll(() => cluster.end());
 describe.each(['leader', 'follower'] as const)('a program that embeds the %s', (role) => {
   const pusher = (leader: number): number => (role === 'leader' ? leader : (leader + 1) % 3);
 
-  test('pushes one after the other, and 20,000 at once: each is committed', async () => {
+  test('commits 200 sequential pushes, and 20,000 concurrent ones in order', async () => {
     const before = await cluster.agreed();
     expect(await cluster.push(pusher(before.leader), 'pushInTurn', 200)).toMatchObject({
       codes: { ok: 200 },

@@ -64,7 +64,7 @@ async function followTo(to: number, from = 1): Promise<LogEntry[]> {
   return logs;
 }
 
-test('logs come as they were answered, from memory and from disk, while adds go on and after a restart', async () => {
+test('follow yields the pushed logs in order, during pushes and after a restart', async () => {
   const following = [followTo(12_000), followTo(12_000, 11_000)];
   const pushed = [...(await push(1, 6000)), ...(await push(6001, 12_000))];
   const [all, last] = await Promise.all(following);
@@ -75,7 +75,7 @@ test('logs come as they were answered, from memory and from disk, while adds go 
   expect(await followTo(12_000)).toEqual(pushed);
 });
 
-test('pages lead through the log; the last one is confirmed to be the last', async () => {
+test('entries pages through the log, marks only the last page upToDate, and refuses bad bounds', async () => {
   const pushed = await push(1, LIST_ENTRIES_MAX + 1);
   const first = await mokka.entries();
   expect(first).toEqual({ logs: pushed.slice(0, -1), next: LIST_ENTRIES_MAX + 1, upToDate: false });
@@ -95,7 +95,7 @@ test('pages lead through the log; the last one is confirmed to be the last', asy
     await expect(mokka.entries(page)).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
 });
 
-test('what is trimmed is told by its class, with the floor, also to a reader who is behind', async () => {
+test('reading trimmed logs throws TrimmedError with the floor, also for a reader that has fallen behind', async () => {
   await push(1, LIST_ENTRIES_MAX);
   const reader = mokka.follow();
   expect((await reader.next()).value).toMatchObject({ index: 1 });

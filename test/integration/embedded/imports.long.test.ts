@@ -30,7 +30,7 @@ describe.each(['leader', 'follower'] as const)('a program that embeds the %s', (
     await cluster.expectAdded(before, ROWS, TIMING.electionTimeout);
   });
 
-  test('pushes more than has room: the rest is BUSY before any is committed, and nothing of it is stored', async () => {
+  test('gets BUSY for pushes over the memory limit before any is committed, and those are not stored', async () => {
     const before = await cluster.agreed();
     const { codes, ...order } = await cluster.push(pusher(before.leader), 'import', TOO_MANY);
     const { ok = 0, BUSY: refused = 0 } = codes;

@@ -35,7 +35,7 @@ const tell = async (asked) => console.log(await asked.then(() => 'done', ({ code
 })();
 `;
 
-test('before connect nothing is stored, and a deadline is met; a fatal that nobody listens for ends the process with its error', async () => {
+test('before connect, push and get fail with NODE_UNREACHABLE; an unhandled fatal event ends the process', async () => {
   const other = createServer().listen(0, '127.0.0.1');
   await once(other, 'listening');
   try {
@@ -107,7 +107,7 @@ describe('the program of docs/library.md', () => {
     expect(run).toMatchObject({ status: 0, stdout: '' });
   });
 
-  test('keeps its keys and its log, and is asked by the commands and backed up as any node', async () => {
+  test('keeps its keys and log across kill -9, and serves the cli and backup', async () => {
     const first = await start();
     expect(first.stdout).toMatch(/index: 1,[^]*value: 'test'/);
     expect(run('cli', ['add_log', 'color', 'dark blue'])).toMatchObject({ status: 0 });

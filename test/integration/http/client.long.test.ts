@@ -30,7 +30,7 @@ function client(nodes: readonly number[] = [0, 1, 2]): LogClient {
   return connect({ endpoints, token, underWay: UNDER_WAY, deadline: 300_000 });
 }
 
-test('while each node in turn is killed, every answered append is there once, and a follower sees each once in order', async () => {
+test('while each node in turn is killed, every acknowledged append is stored once, and follow yields each once in order', async () => {
   const log = client();
   const stop = new AbortController();
   const followed: LogEntry[] = [];
@@ -83,7 +83,7 @@ test('while each node in turn is killed, every answered append is there once, an
   process.stdout.write(`${answered.size} appends over ${kills} kills\n`);
 });
 
-test('a program that names its session appends once over its own restarts', async () => {
+test('an append repeated by a new client with the same session is stored once', async () => {
   const token = readFileSync(join(cluster.dataDirectory, 'token'), 'utf8').trim();
   const endpoints = [`http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET}`];
   const before = connect({ endpoints, token, session: 'billing' });
@@ -94,7 +94,7 @@ test('a program that names its session appends once over its own restarts', asyn
   await expect(after.append('once', 'another', saved)).rejects.toMatchObject({ code: 'NONCE_REUSED' });
 });
 
-test('a trim is known to every node, may be asked for again, and takes no log that is not there yet', async () => {
+test('a trim reaches every node, is idempotent, and is refused beyond the last log', async () => {
   const log = client();
   const { index } = await log.append('trimmed', 'kept');
   const floor = index - 1;
@@ -111,7 +111,7 @@ test('a trim is known to every node, may be asked for again, and takes no log th
   }
 });
 
-test('appends are stored where each log is trimmed as it is worked off', async () => {
+test('appends succeed while a consumer trims each log as soon as it has read it', async () => {
   const log = client();
   const worker = client();
   const stop = new AbortController();
@@ -175,7 +175,7 @@ test('under kill -9 of each node in turn, the appends of one client are stored o
   expect(next).toEqual({ ordered: state.count, many: count });
 });
 
-test('long after its since, a stored append returns its index, and one that was never sent is stored once', async () => {
+test('an append with an old since returns its first index if it was stored, and is stored once if not', async () => {
   const log = client();
   const since = await log.since();
   const first = await log.append('late', 'stored', { idempotencyKey: 'first', since });
@@ -203,7 +203,7 @@ test('long after its since, a stored append returns its index, and one that was 
   });
 });
 
-test('after a trim past its since, a late append gets STALE_NONCE from a node that had to send it twice', async () => {
+test('a forwarded append that was resent gets STALE_NONCE when it is repeated after a trim past its since', async () => {
   const log = client();
   const leader = await cluster.leader();
   const follower = client([(leader.options.index + 1) % 3]);

@@ -52,7 +52,7 @@ function health(cluster: Cluster, startPort: number): Promise<Ending> {
 test.each([
   ['the second', false],
   ['the first', true],
-])('two demo clusters, 100 ports apart, of which %s starts last', async (_which, firstIsLast) => {
+])('two demo clusters 100 ports apart both serve when %s starts last', async (_which, firstIsLast) => {
   const ports = await twoStartPorts();
   const order = firstIsLast ? [...ports].reverse() : ports;
   for (const startPort of order) await demo(startPort);
@@ -73,7 +73,7 @@ test.each([
     expect(await health(cluster, ports[at] ?? 0)).toMatchObject({ status: 0, stdout: 'ok\n' });
 });
 
-test('a port that another program has: the nodes go on without HTTP there', async () => {
+test('a node whose default HTTP port is taken runs without HTTP', async () => {
   const startPort = await freeStartPort();
   const other = createServer().listen(startPort + HTTP_PORT_OFFSET, '127.0.0.1');
   await once(other, 'listening');
@@ -84,7 +84,7 @@ test('a port that another program has: the nodes go on without HTTP there', asyn
   other.close();
 });
 
-test('a START_PORT that leaves no ports for HTTP: the cluster serves, and says so', async () => {
+test('a cluster whose START_PORT leaves no ports for HTTP serves, and logs no_http', async () => {
   // Above these of HTTP, and of what the system gives to clients.
   const startPort = 65_434 + 3 * Math.floor(Math.random() * 33);
   const cluster = await demo(startPort);
@@ -93,7 +93,7 @@ test('a START_PORT that leaves no ports for HTTP: the cluster serves, and says s
   expect(await health(cluster, startPort)).toMatchObject({ status: 0 });
 });
 
-test('ports that somebody chose are never given up', async () => {
+test('a node keeps an explicit HTTP_PORT, so a later cluster that needs the port fails with PORT_TAKEN', async () => {
   const [first, second] = await twoStartPorts();
   await demo(first, { HTTP_PORT: String(second) });
   const late = await Cluster.create({ START_PORT: String(second) });
@@ -105,7 +105,7 @@ test('ports that somebody chose are never given up', async () => {
 
 const it = unless(hasTerminals() ? null : 'npm start without HTTP, since tmux is not installed');
 
-it('npm start says in one line that there is no HTTP, and names no page', async () => {
+it('npm start prints one "no HTTP" line and no page address when the HTTP ports are taken', async () => {
   const startPort = await freeStartPort();
   const others = [0, 1, 2].map((index) =>
     createServer().listen(startPort + HTTP_PORT_OFFSET + index, '127.0.0.1'),

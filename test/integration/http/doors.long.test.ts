@@ -20,7 +20,7 @@ function mokkaCluster(env: NodeJS.ProcessEnv, ...words: string[]): { status: num
   return { status, text: (stdout + stderr).trim() };
 }
 
-test('TLS with own files, a token that the command made, and health, on a cluster.json of its own', async () => {
+test('a cluster with its own cluster.json serves HTTPS, accepts a created token, and passes health', async () => {
   cluster = await Cluster.createWithOwnKeys();
   const directory = join(cluster.dataDirectory, 'config');
   const file = join(directory, 'cluster.json');
@@ -71,7 +71,7 @@ test('TLS with own files, a token that the command made, and health, on a cluste
   expect(mokkaCluster(env, 'token', 'remove', 'probe').status).toBe(0);
 });
 
-test('a port that somebody chose and that is taken ends the start with its own code; off does without', async () => {
+test('a node fails with PORT_TAKEN when its explicit HTTP_PORT is taken, and starts with HTTP_PORT=off', async () => {
   cluster = await Cluster.create();
   const port = cluster.startPort + HTTP_PORT_OFFSET;
   const other = createServer().listen(port, '127.0.0.1');

@@ -22,7 +22,7 @@ export type Since = operations['append']['responses'][201]['headers']['Mokka-Sin
 console.log(index, logs.map(({ log }) => log.value.value).join(), missing.error?.code);
 `;
 
-test('a client that openapi-typescript and openapi-fetch make of the document compiles, appends and reads', async () => {
+test('a client generated from the OpenAPI document by openapi-typescript compiles, appends and reads', async () => {
   const opened = await TestServer.open();
   const directory = mkdtempSync(join(tmpdir(), 'mokka-generated-'));
   const at = (name: string) => join(directory, name);

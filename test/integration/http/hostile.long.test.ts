@@ -74,7 +74,7 @@ test.each([
   ['connections that send nothing', 64, () => ''],
   ['heads that do not end', 64, () => 'GET /livez HTTP/1.1\r\nHost: 127.0'],
   ['idle connections', 1000, () => 'GET /livez HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n'],
-])('%s: %d of them change no leader, and take little memory', async (_name, connections, text) => {
+])('%s: %d connections cause no election and little memory growth', async (_name, connections, text) => {
   // What the attacks before it left is garbage, which V8 collects when it needs the room.
   const before = bytesNow();
   attack(connections, text());

@@ -11,7 +11,7 @@ let http: HttpCluster;
 beforeAll(async () => (http = await HttpCluster.started()));
 afterAll(() => http.cluster.end());
 
-test('what is pushed at one node is read at the others, and pushed again at another it is the same log', async () => {
+test('a log pushed at one node is read at the others, where a repeated push returns the same log', async () => {
   const pushed = await http.push(0, 'a', '1', { 'idempotency-key': 'first' });
   const log = (await pushed.json()) as LogEntry;
   for (const index of [1, 2]) {
@@ -22,7 +22,7 @@ test('what is pushed at one node is read at the others, and pushed again at anot
   expect((await http.push(1, 'a', '2', { 'idempotency-key': 'first' })).status).toBe(422);
 });
 
-test('over kill -9 of each node in turn every answered push is there once, and a follower sees each once, in order', async () => {
+test('across kill -9 of each node in turn, every acknowledged push is stored once and streamed once, in order', async () => {
   const answered = new Map<string, number>();
   const pusher = async (name: number): Promise<void> => {
     for (let push = 0; push < PUSHES_EACH; push++)
@@ -53,7 +53,7 @@ test('over kill -9 of each node in turn every answered push is there once, and a
   for (const [value, index] of answered) expect([value, found.get(value)]).toEqual([value, index]);
 });
 
-test('an append whose log was trimmed is the same log when it is tried again, after kill -9 of all nodes too', async () => {
+test('a repeated append returns its first log after that was trimmed, also after kill -9 of all nodes', async () => {
   const headers = { 'idempotency-key': 'trimmed' };
   const log = (await (await http.push(0, 'a', 'kept once', headers)).json()) as LogEntry;
   const { index } = (await (await http.push(1, 'a', 'a later one')).json()) as LogEntry;
@@ -77,7 +77,7 @@ test('an append whose log was trimmed is the same log when it is tried again, af
   expect(await (await http.push(0, 'a', 'the next')).json()).toMatchObject({ index: index + 1 });
 });
 
-test('a node that stops lets its followers go, and ends soon', async () => {
+test('a node with an open log stream exits promptly with status 0 on SIGTERM', async () => {
   const node = http.cluster.node(1);
   const follows = http.fetch(1, '/v1/log?follow=sse');
   await (await follows).body?.getReader().read();

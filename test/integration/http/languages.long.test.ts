@@ -95,7 +95,7 @@ withProgram('python3', '--version')('Python adds, reads and follows', async () =
   expect(program.stderr).toBe('');
 });
 
-test('the command socket answers lines', async () => {
+test('the documented shell example adds and reads a log through the command socket', async () => {
   const text = example('commands', 'From a program, without HTTP', 'bash').replace(
     'data/',
     `${cluster.dataDirectory}/`,

@@ -13,7 +13,7 @@ import { REPOSITORY } from '../cluster/NodeProcess';
 
 const FILE = readFileSync(join(REPOSITORY, 'scripts/deploy/nginx.conf'), 'utf8');
 
-test('our file waits longer than a node is silent', () => {
+test('the read timeout of the shipped nginx file exceeds the longest silence of a node', () => {
   const [, seconds] = /proxy_read_timeout (\d+)s;/.exec(FILE) ?? [];
   expect(Number(seconds)).toBeGreaterThan(Math.max(HTTP_WAIT_S_MAX, FOLLOW_COMMENT_MS / 1000));
 });
@@ -75,15 +75,18 @@ async function read(answer: IncomingMessage, last: string): Promise<void> {
   throw new Error(`it ends: ${text}`);
 }
 
-behindNginx.each(['default', 'ours'] as const)('a stream comes through at once: %s', async (server) => {
-  for (const follow of ['sse', 'ndjson']) {
-    const answer = await answerTo(ask(server, 'GET', `/v1/log?from=1&follow=${follow}`).end());
-    opened.node.add('key', 'comes later');
-    await read(answer, 'comes later');
-  }
-});
+behindNginx.each(['default', 'ours'] as const)(
+  'nginx passes a stream through without buffering, with the configuration: %s',
+  async (server) => {
+    for (const follow of ['sse', 'ndjson']) {
+      const answer = await answerTo(ask(server, 'GET', `/v1/log?from=1&follow=${follow}`).end());
+      opened.node.add('key', 'comes later');
+      await read(answer, 'comes later');
+    }
+  },
+);
 
-behindNginx('our file lets the longest value and a / in a key through', async () => {
+behindNginx('nginx with the shipped file passes the longest value, and a key with a slash', async () => {
   const key = 'a/b';
   const value = 'v'.repeat(1024 * 1024);
   const pushed = await answerTo(ask('ours', 'POST', '/v1/log').end(JSON.stringify({ key, value })));
@@ -93,10 +96,13 @@ behindNginx('our file lets the longest value and a / in a key through', async ()
   await read(found, '"key":"a/b"');
 });
 
-behindNginx('with our file a line is answered before the next one is sent', async () => {
-  const lines = ask('ours', 'POST', '/v1/log', 'application/x-ndjson');
-  lines.write('{"key":"a","value":"the first"}\n');
-  const answer = await answerTo(lines);
-  await read(answer, 'the first');
-  lines.destroy();
-});
+behindNginx(
+  'nginx with the shipped file passes the response to an NDJSON line before the request ends',
+  async () => {
+    const lines = ask('ours', 'POST', '/v1/log', 'application/x-ndjson');
+    lines.write('{"key":"a","value":"the first"}\n');
+    const answer = await answerTo(lines);
+    await read(answer, 'the first');
+    lines.destroy();
+  },
+);

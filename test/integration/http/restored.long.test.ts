@@ -127,18 +127,18 @@ async function valueInBrowser(index: number): Promise<string | undefined> {
 
 const FOREIGN = { code: 'POSITION_FOREIGN' };
 
-test('an append with a since from before returns its first index if the backup has it, and is stale if not', async () => {
+test('an append repeated after a restore returns its first index if the backup has it, and STALE_NONCE if not', async () => {
   const repeat = (idempotencyKey: string) => logOf().append('key', 'first 1', { idempotencyKey, since });
   expect(await repeat('backed up')).toMatchObject({ index: 1 });
   await expect(repeat('lost')).rejects.toMatchObject({ code: 'STALE_NONCE' });
 });
 
-test('while its log is shorter, who has seen more is told so', async () => {
+test('a reader that has seen more logs than the restored cluster holds gets 409', async () => {
   expect(whileShorter.status).toBe(409);
   expect(await whileShorter.json()).toMatchObject(FOREIGN);
 });
 
-test('those who followed meanwhile end, and are given none of the other logs', async () => {
+test('streams that were open during a restore end with an error, and yield no log of the new history', async () => {
   expect(await client).toMatchObject(FOREIGN);
   expect(await shell.ended).toMatchObject({ status: 17 });
   const [error = '', ...others] = shell.lines.slice(SEEN);
@@ -146,7 +146,7 @@ test('those who followed meanwhile end, and are given none of the other logs', a
   expect(others).toEqual([]);
 });
 
-test('who goes on with the identity of before is told that it is another', async () => {
+test('a reader that resumes with the identity from before the restore is refused', async () => {
   expect(await identityNow()).not.toBe(identity);
   for (const follow of ['sse', 'ndjson']) {
     const answer = await resume(follow, `&identity=${identity}`);
@@ -159,7 +159,7 @@ test('who goes on with the identity of before is told that it is another', async
   expect(await run(...tail)).toMatchObject({ status: 17, stdout: '' });
 });
 
-test('with the new identity all goes on', async () => {
+test('a reader that resumes with the new identity gets the new logs', async () => {
   const given = await logOf()
     .follow({ from: SEEN + 1, identity: await identityNow() })
     .next();
@@ -167,7 +167,7 @@ test('with the new identity all goes on', async () => {
 });
 
 (CHROMIUM === null ? test.skip : test)(
-  `a browser shows the log that is there, not the one that it keeps${WITHOUT_BROWSER}`,
+  `a browser shows the restored log, not a cached one${WITHOUT_BROWSER}`,
   async () => {
     expect(await valueInBrowser(SEEN)).toBe(`after ${SEEN}`);
     expect(await valueInBrowser(BACKED_UP)).toBe(`first ${BACKED_UP}`);

@@ -15,7 +15,7 @@ async function found(size: number) {
   return person.cluster;
 }
 
-test('a wiped founder with its first file forms no cluster while members call, and only warns once it has formed one', async () => {
+test('a wiped founder with its first cluster.json forms no cluster while members contact it, and only warns once it has formed one', async () => {
   const cluster = await found(1);
   for (const number of [1, 2]) await person.bringIn(number, 0);
   await person.writeFile(0);
@@ -44,7 +44,7 @@ test('a wiped founder with its first file forms no cluster while members call, a
 });
 
 test.each(['current', 'older'])(
-  'a changed cluster moves by its %s file, and keeps the new addresses',
+  'a cluster whose members have changed moves to new addresses through its %s cluster.json, and keeps them',
   async (age) => {
     const cluster = await found(2);
     await person.bringIn(2, 0);
@@ -70,7 +70,7 @@ test.each(['current', 'older'])(
   },
 );
 
-test('a member that missed a replacement, and the new member, both name the file that lets them elect', async () => {
+test('a member that missed a replacement, and the new member, both say which cluster.json lets them elect a leader', async () => {
   const cluster = await found(3);
   await person.kill(2);
   await person.bringIn(3, 1, ['replace_member', '0']);

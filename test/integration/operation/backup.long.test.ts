@@ -60,14 +60,14 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-test('a backup of a follower or of the leader holds all that was acknowledged before it, as it is', () => {
+test('a backup of a follower or of the leader holds, unchanged, every log acknowledged before it', () => {
   for (const backup of [ofFollower, ofLeader]) {
     expect(logsOf(backup)).toEqual(original.slice(0, backup.logs));
     expect(backup.logs).toBeLessThan(original.length);
   }
 });
 
-test('restored for all members of another cluster: the same logs, adds go on, an old push is known', async () => {
+test('a backup restored on all members of another cluster has the same logs, takes adds, and recognizes a repeated push', async () => {
   const cluster = await Cluster.createWithOwnKeys();
   try {
     const outcomes = await restoreInto(cluster, MEMBERS);
@@ -113,7 +113,7 @@ test('a member that was not restored gets the log from the others and becomes a 
   }
 });
 
-test('of a trimmed cluster: the restored log begins where that one did, also on a member that was not restored', async () => {
+test('a restored backup of a trimmed cluster keeps its floor, also on a member that was not restored', async () => {
   const trimmed = await Cluster.createWithOwnKeys();
   let kept: LogEntry[];
   let head: string;

@@ -52,7 +52,7 @@ async function floors(): Promise<(number | undefined)[]> {
   return (await http.cluster.infos()).map(({ floor }) => floor);
 }
 
-test('one or two clocks that jump remove no log, and info names them; time that passed during a stop counts', async () => {
+test('retention by age removes no log when one or two clocks jump, info reports the jump, and time passed while stopped counts', async () => {
   const value = 'v'.repeat(VALUE_BYTES_MAX);
   // A full store looks each second.
   while ((await http.push(0, 'large', value)).status === 201);

@@ -11,7 +11,7 @@ import { linesWithoutRecords } from '../cluster/notices';
 import { until } from '../cluster/until';
 import { NODE } from '../../programs';
 
-/** Wrong configurations (CASES 18) on real processes: those that end the start, and those that only peers can see. */
+/** Wrong configurations on real processes: those that end the start, and those that only peers can see. */
 
 /** A start that cannot work ends at once, ms; generous, since test machines are shared. */
 const ENDS_WITHIN_MS = 60_000;
@@ -63,20 +63,20 @@ function write(name: string, members: readonly MemberWithKeys[]): string {
   return path.join(directory, name, CLUSTER_FILE_NAME);
 }
 
-describe('a start that cannot work ends with one line', () => {
+describe('a node with a wrong configuration exits with a one-line error', () => {
   test.each([
     ['START_PORT', '65535'],
     ['START_PORT', '0'],
     ['START_PORT', 'abc'],
     ['START_PORT', ''],
     ['LOG_LEVEL', 'loud'],
-  ])('%s=%j', async (name, value) => {
+  ])('for %s=%j', async (name, value) => {
     const { status, line } = await refusal(0, { [name]: value });
     expect(status).toBe(2);
     expect(line).toContain(name);
   });
 
-  test.each(['9', '1.5', '-1', 'abc'])('INDEX=%s', (index) => {
+  test.each(['9', '1.5', '-1', 'abc'])('for INDEX=%s', (index) => {
     // The npm scripts say which INDEX they start, so this one is started without.
     const { status, stdout, stderr } = spawnSync(process.execPath, NODE, {
       cwd: REPOSITORY,
@@ -89,7 +89,7 @@ describe('a start that cannot work ends with one line', () => {
     expect(stderr).toMatch(/^[^\n]*INDEX must be [^\n]*\n$/);
   });
 
-  test('two members with one address', async () => {
+  test('when two members have the same address', async () => {
     const file = write('twice', makeMembers(3));
     const text = readFileSync(file, 'utf8').replace(`:${startPort + 1}`, `:${startPort}`);
     writeFileSync(file, text);
@@ -98,7 +98,7 @@ describe('a start that cannot work ends with one line', () => {
     expect(line).toContain('members[1].address must differ from members[0].address');
   });
 
-  test('two nodes whose START_PORTs make them one address', async () => {
+  test('when different START_PORTs give two nodes the same address', async () => {
     const first = start(1, { START_PORT: String(startPort) });
     await first.info();
     const { status, line } = await refusal(0, { START_PORT: String(startPort + 1) });
@@ -107,7 +107,7 @@ describe('a start that cannot work ends with one line', () => {
     expect(line).toContain('START_PORT');
   });
 
-  test('data of another cluster: the node does not touch it', async () => {
+  test('when its data belong to another cluster, and leaves them intact', async () => {
     const members = makeMembers(1);
     const first = start(0, { CLUSTER_CONFIG: write('first', members) });
     const entry = await first.addLog('kept', 'value');
@@ -121,7 +121,7 @@ describe('a start that cannot work ends with one line', () => {
   });
 });
 
-describe('nodes whose configurations differ refuse each other, and info names the field on both', () => {
+describe('nodes whose configurations differ', () => {
   async function expectRefused(nodes: NodeProcess[], field: string): Promise<void> {
     await until(SERVES_WITHIN_MS, `both name: ${field}`, async () => {
       const infos = await Promise.all(nodes.map((node) => node.info()));
@@ -136,14 +136,14 @@ describe('nodes whose configurations differ refuse each other, and info names th
     return peer?.connected === false && problem?.includes(field) === true;
   }
 
-  test('a file of three members and one of five', async () => {
+  test('refuse each other and report the cluster size, with three members against five', async () => {
     const members = makeMembers(5);
     const three = start(0, { CLUSTER_CONFIG: write('three', members.slice(0, 3)) });
     const five = start(1, { CLUSTER_CONFIG: write('five', members) });
     await expectRefused([three, five], 'cluster size');
   });
 
-  test('another key for one member', async () => {
+  test('refuse each other and report the public keys, when one member’s key differs', async () => {
     const [first, second, third] = makeMembers(3) as [MemberWithKeys, MemberWithKeys, MemberWithKeys];
     const [, , other] = makeMembers(3) as [MemberWithKeys, MemberWithKeys, MemberWithKeys];
     const a = start(0, { CLUSTER_CONFIG: write('a', [first, second, third]) });
@@ -151,7 +151,7 @@ describe('nodes whose configurations differ refuse each other, and info names th
     await expectRefused([a, b], 'public keys differ');
   });
 
-  test('two members with their addresses exchanged', async () => {
+  test('cannot both listen when their addresses are swapped, so the second exits', async () => {
     const [first, second] = makeMembers(2) as [MemberWithKeys, MemberWithKeys];
     const a = start(0, { CLUSTER_CONFIG: write('a', [first, second]) });
     // Node 1 believes to be at the place of node 0 and the other way round; both listen, at each other's address.

@@ -64,8 +64,8 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-describe('printing', () => {
-  test('three pairs as the tutorial prints them, usable, and others each time', async () => {
+describe('gen-keys without --out', () => {
+  test('prints three valid key pairs in the tutorial’s format, different on each run', async () => {
     const runs = [await npmGenKeys(), await npmGenKeys('--', '--nodes', '3')];
     const pairs = runs.flatMap((run) => {
       expect(run).toMatchObject({ status: 0, stderr: '' });
@@ -78,13 +78,13 @@ describe('printing', () => {
     expect(new Set(pairs.map(({ secretKey }) => secretKey)).size).toBe(6);
   });
 
-  test('as many as --nodes says', async () => {
+  test('prints as many pairs as --nodes says', async () => {
     expect(pairsOf(await genKeys('--nodes', '7'))).toHaveLength(7);
   });
 });
 
-describe('writing', () => {
-  test('a cluster that every one of its nodes can start with, and no secret on the screen', async () => {
+describe('gen-keys --out', () => {
+  test('writes a configuration that every node can load, and prints no secret', async () => {
     const out = join(directory, 'a cluster');
     const run = await genKeys(
       '--out',
@@ -118,7 +118,7 @@ describe('writing', () => {
     for (const name of files) expect(run.stdout).toContain(`wrote ${join(out, name)}\n`);
   });
 
-  test('three nodes on this machine, ports from 2000, where nothing else is said', async () => {
+  test('defaults to three nodes on 127.0.0.1, with ports from 2000', async () => {
     const out = join(directory, 'out');
     expect((await genKeys('--out', out)).status).toBe(0);
     const { members } = readConfig({ INDEX: '2', CLUSTER_CONFIG: join(out, 'cluster.json') });
@@ -129,7 +129,7 @@ describe('writing', () => {
     ]);
   });
 
-  test('overwrites nothing: one file in the way, even a dead link, and no file is written', async () => {
+  test('writes nothing if one of its files exists, even as a dangling link', async () => {
     writeFileSync(join(directory, 'node-1.key'), 'precious');
     symlinkSync(join(directory, 'nowhere'), join(directory, 'node-2.key'));
     expectRefusal(await genKeys('--out', directory), /already there: .*node-1\.key, .*node-2\.key$/m);
@@ -139,7 +139,7 @@ describe('writing', () => {
     expect(existsSync(join(directory, 'nowhere'))).toBe(false);
   });
 
-  test('where it cannot, it says why and ends', async () => {
+  test('fails with the reason when the target is a file or its parent is missing', async () => {
     writeFileSync(join(directory, 'file'), '');
     mkdirSync(join(directory, 'present'));
     for (const out of ['file', 'missing/child'])
@@ -147,7 +147,7 @@ describe('writing', () => {
     expect(readdirSync(directory).sort()).toEqual(['file', 'present']);
   });
 
-  test('a write that fails leaves neither a file nor the directory', async () => {
+  test('leaves neither a file nor the directory when a write fails', async () => {
     const out = join(directory, 'out');
     const run = await runHere(
       'sh',
@@ -163,8 +163,8 @@ describe('writing', () => {
   });
 });
 
-describe('joining', () => {
-  test('a key beside cluster.json, and the commands that use it, in order', async () => {
+describe('gen-keys --join', () => {
+  test('writes a key file, and prints the commands that add the member, in order', async () => {
     const out = join(directory, 'a cluster');
     await genKeys('--out', out, '--nodes', '1');
     const clusterFile = join(out, 'cluster.json');
@@ -181,7 +181,7 @@ describe('joining', () => {
     ]);
   });
 
-  test('options that do not go together, and a file that is missing, are refused', async () => {
+  test('refuses conflicting options and a missing cluster.json', async () => {
     const together = /--join FILE and --address tcp:\/\/HOST:PORT stand together, without other options/;
     const address = ['--address', 'tcp://127.0.0.1:2001'];
     for (const options of [address, ['--join', 'x'], ['--join', 'x', ...address, '--nodes', '1']])
@@ -194,7 +194,7 @@ describe('joining', () => {
   });
 });
 
-describe('options that cannot be', () => {
+describe('the options of gen-keys', () => {
   test.each<[string, string[], RegExp]>([
     ['no node', ['--nodes', '0'], /1 to 7 nodes/],
     ['eight nodes', ['--nodes', '8'], /1 to 7 nodes/],
@@ -210,18 +210,18 @@ describe('options that cannot be', () => {
     ['an address nobody can connect to', ['--out', '{out}', '--hosts', '0.0.0.0'], /"0\.0\.0\.0" is no host/],
     ['a port that leaves none for the last', ['--out', '{out}', '--start-port', '65534'], /1 to 65533/],
     ['a port that is none', ['--out', '{out}', '--start-port', '0'], /1 to 65533/],
-  ])('%s: one line, status 2, nothing written', async (_name, options, message) => {
+  ])('are refused in one line with status 2, and nothing is written: %s', async (_name, options, message) => {
     const out = join(directory, 'out');
     expectRefusal(await genKeys(...options.map((option) => option.replace('{out}', out))), message);
     expect(existsSync(out)).toBe(false);
   });
 
-  test('options that npm keeps to itself, since -- is missing, print no secret', async () => {
+  test('are refused with a hint when npm consumes them because -- is missing', async () => {
     expectRefusal(await npmGenKeys('--out=somewhere'), /npm run gen-keys -- --out/);
     expectRefusal(await npmGenKeys('--nodes', '5'), /npm run gen-keys -- --nodes/);
   });
 
-  test('--help says how', async () => {
+  test('are listed by --help', async () => {
     const run = await genKeys('--help');
     expect(run).toMatchObject({ status: 0, stderr: '' });
     expect(run.stdout).toContain('--out DIR');

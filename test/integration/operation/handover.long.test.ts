@@ -36,7 +36,7 @@ function longestGap(times: readonly number[]): number {
   return Math.max(...times.slice(1).map((time, at) => time - (times[at] ?? time)));
 }
 
-test('a rolling restart of all three under load: status 0, no add fails, and the pause is short', async () => {
+test('in a rolling restart under load each node exits with status 0, a leader hands over, and no add fails', async () => {
   const cluster = await Cluster.started();
   const load = new Load();
   const gaps: string[] = [];

@@ -77,7 +77,7 @@ test('a LISTEN_ADDRESS that the machine lacks is named as the cause', async () =
   expect(node.lastWords).toMatch(/CANNOT_LISTEN.*no address 192\.0\.2\.1; check LISTEN_ADDRESS/);
 });
 
-test('start, with one port in LISTEN_ADDRESS for its three nodes, ends with status 2', async () => {
+test('start exits with status 2 when LISTEN_ADDRESS gives one port to its three nodes', async () => {
   const variables = { DATA_DIR: directory, START_PORT: String(port), LISTEN_ADDRESS: `127.0.0.1:${port}` };
   const ending = await runToEnd([process.execPath, ...MOKKA_CLUSTER, 'start'], {
     env: { ...process.env, ...variables },

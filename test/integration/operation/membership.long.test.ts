@@ -6,7 +6,7 @@ import { NodeProcess } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
 
 const ADDED = 100;
-/** CASES 7: a wiped follower is whole again without a write; within this time on a busy machine. */
+/** A wiped follower is whole again without a write; within this time on a busy machine. */
 const WHOLE_WITHIN_MS = 60_000;
 /** How long a thing that must not happen is watched for. */
 const WATCHED_MS = 5_000;
@@ -26,7 +26,7 @@ async function filled(): Promise<Cluster> {
   return cluster;
 }
 
-test('a follower whose directory was removed is whole again without a write (CASES 7)', async () => {
+test('a follower whose directory was removed catches up and votes again without a new write', async () => {
   const cluster = await filled();
   try {
     const { index, hash } = await cluster.converged();
@@ -73,7 +73,7 @@ test('two emptied nodes form no cluster of their own while the third, stopped, h
   }
 });
 
-test('a second process on one data directory ends with 1 and says why (CASES 12)', async () => {
+test('a second process on the same data directory exits with DATA_LOCKED and status 1', async () => {
   const cluster = await Cluster.started();
   try {
     const second = new NodeProcess({
@@ -92,7 +92,7 @@ test('a second process on one data directory ends with 1 and says why (CASES 12)
   }
 });
 
-test(`a node that was alone for ${ALONE_MS} ms disturbs nothing when the rest come (CASES 2)`, async () => {
+test(`a node that runs alone for ${ALONE_MS} ms keeps its term, and serves when the others start`, async () => {
   const cluster = await filled();
   try {
     for (const index of [0, 1, 2]) await cluster.node(index).kill();

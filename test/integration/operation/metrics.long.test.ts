@@ -42,11 +42,11 @@ function valueOf(
   )?.value;
 }
 
-test('nobody is told without a token', async () => {
+test('a request for metrics without a token gets 401', async () => {
   expect((await ask(0, {})).status).toBe(401);
 });
 
-test('Prometheus reads of each node who leads, what was added there and what its disk did', async () => {
+test('the metrics of each node show who leads, its adds and its disk activity', async () => {
   const leader = await cluster.leader();
   const follower = await cluster.follower();
   for (let add = 0; add < ADDS; add++) await follower.addLog('key', `value ${add}`);
@@ -92,7 +92,7 @@ test('a leader reports every metric, label and label value that the shipped aler
   }
 });
 
-test('the leader tells of a peer that is gone, and how far it is behind', async () => {
+test('the leader’s metrics show a killed peer as disconnected and behind', async () => {
   const leader = await cluster.leader();
   const gone = await cluster.follower();
   const peer = String(gone.options.index);

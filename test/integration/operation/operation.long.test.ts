@@ -52,7 +52,7 @@ async function standing(): Promise<{ term: number; leader: number }> {
   return { term: (await leader.info()).currentTerm, leader: leader.options.index };
 }
 
-test('a clock that jumps hours forth and back changes neither leader nor term', async () => {
+test('a clock that jumps hours forward and back changes neither leader nor term', async () => {
   cluster = await Cluster.createWithOwnKeys({}, CALM);
   const shift = path.join(cluster.dataDirectory, 'shift');
   const shim = path.join(cluster.dataDirectory, 'clock.js');
@@ -82,7 +82,7 @@ test('a clock that jumps hours forth and back changes neither leader nor term', 
   }
 });
 
-test('SIGHUP, and a stdout or stderr that nobody reads any more, change nothing and make no node spin', async () => {
+test('SIGHUP, or a closed stdout or stderr, neither stops a node nor makes it spin', async () => {
   cluster = await calm();
   const before = await standing();
   const [hungUp, deaf, mute] = [
@@ -152,7 +152,7 @@ unless(whyNoLimits)(
 );
 
 unless(whyNoLimits).each(['leader', 'follower'] as const)(
-  'a %s without file descriptors left goes on, and takes links again when it has some',
+  'a %s that runs out of file descriptors keeps serving, and accepts links again when it has some',
   async (role) => {
     cluster = await calm();
     const before = await standing();
@@ -190,7 +190,7 @@ unless(whyNoLimits).each(['leader', 'follower'] as const)(
   },
 );
 
-test('input that ends without a line feed: its last line is answered, on the leader and on a follower (CASES 14)', async () => {
+test('a last input line without a line feed is answered, on the leader and on a follower', async () => {
   cluster = await Cluster.started();
   for (const node of [await cluster.leader(), await cluster.follower()]) {
     const answer = node.command('add_log first line');

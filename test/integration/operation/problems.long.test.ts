@@ -43,7 +43,7 @@ function moveMember(inFileOf: number, member: number, address: string): void {
   writeFileSync(file, JSON.stringify(content));
 }
 
-test('a follower that is cut off from its leader alone names the leader, and goes on when the cut is healed', async () => {
+test('a follower cut off from only its leader names that leader in its problem, and recovers when the link heals', async () => {
   const { leader, followers } = await serving();
   const [blind = 0, other = 0] = followers;
   cluster.links.link(leader, blind).cut();
@@ -64,7 +64,7 @@ test('a follower that is cut off from its leader alone names the leader, and goe
   expect((await cluster.node(blind).info()).problem).toBeNull();
 });
 
-test('a node whose own address changed says that nobody reaches it there', async () => {
+test('a node whose own address changed reports that its peers cannot reach it there', async () => {
   const { leader, followers } = await serving();
   const [moved = 0] = followers;
   await cluster.node(moved).kill();
@@ -79,7 +79,7 @@ test('a node whose own address changed says that nobody reaches it there', async
   expect((await cluster.node(leader).info()).problem).toBeNull();
 });
 
-test('a node whose own address changed says so where it could help to make a majority, and the other what it lacks', async () => {
+test('a moved node that is needed for a majority reports that it is unreachable, and its peer reports the missing majority', async () => {
   const { leader, followers } = await serving();
   const [moved = 0, absent = 0] = followers;
   await cluster.node(moved).kill();
@@ -95,7 +95,7 @@ test('a node whose own address changed says so where it could help to make a maj
   await expectProblem(complete, /^1 of 3 members are reachable and 2 are needed/);
 });
 
-test('two that lost their data are named as a lost majority, on all three', async () => {
+test('all three nodes report a lost majority when two have lost their data', async () => {
   cluster = await Cluster.started();
   await cluster.node(0).addLog('before', 'it');
   await cluster.converged();
@@ -107,7 +107,7 @@ test('two that lost their data are named as a lost majority, on all three', asyn
   await expectProblem(cluster.node(1), /^2 of 3 members lost their data \(this node, node 0\), too many/);
 });
 
-test('one that lost its data beside one that is down is told as too few that can vote', async () => {
+test('both running nodes report too few voters when one has lost its data and the third is down', async () => {
   cluster = await Cluster.started();
   await cluster.node(0).addLog('before', 'it');
   await cluster.converged();
@@ -120,7 +120,7 @@ test('one that lost its data beside one that is down is told as too few that can
   await expectProblem(cluster.node(0), words);
 });
 
-test('a name that does not resolve is said to be that', async () => {
+test('a node’s problem names a peer’s host name that does not resolve', async () => {
   const { followers } = await serving();
   const [lonely = 0, other = 0] = followers;
   for (const node of cluster.running) await node.kill();
@@ -131,7 +131,7 @@ test('a name that does not resolve is said to be that', async () => {
   );
 });
 
-test('status at a follower shows how far behind all are, as the leader knows it', async () => {
+test('status at a follower shows each member’s lag as the leader knows it', async () => {
   cluster = await Cluster.started();
   const leader = await cluster.leader();
   const [follower, frozen] = cluster.running.filter((node) => node !== leader);

@@ -14,7 +14,7 @@ import { REPOSITORY } from '../cluster/NodeProcess';
 import { rounds } from '../cluster/checks/rounds';
 import { until } from '../cluster/until';
 
-/** A clean stop forgets nothing that the node knew (CASES 39), on real processes. CASES_ROUNDS_FACTOR=1 does all rounds. */
+/** A clean stop forgets nothing that the node knew, on real processes. CASES_ROUNDS_FACTOR=1 does all rounds. */
 jest.setTimeout(3_600_000);
 
 const ROUNDS = rounds(14, 2);
@@ -38,7 +38,7 @@ function backedUp({ dataDirectory }: Cluster, index: number): number {
 }
 
 test.each(Array.from({ length: ROUNDS }, (_, round) => round + 1))(
-  `stopped by SIGTERM, followers first, the leader alone knows all that was committed (round %d of ${ROUNDS})`,
+  `a leader stopped by SIGTERM after its followers knows every committed log when it restarts alone (round %d of ${ROUNDS})`,
   async () => {
     const started = (cluster = await Cluster.started());
     const leader = await started.leader();
@@ -56,21 +56,24 @@ test.each(Array.from({ length: ROUNDS }, (_, round) => round + 1))(
   },
 );
 
-unless(whyNoTrace())('a last sync that fails at the stop is status 1, and said', async () => {
-  cluster = await Cluster.started();
-  const leader = await cluster.leader();
-  await leader.addLog('key', 'value');
-  const stop = await injectInto(leader.pid, 'fdatasync,fsync:error=EIO');
-  try {
-    process.kill(leader.pid, 'SIGTERM');
-    expect(await leader.exited).toMatchObject({ code: 1 });
-    expect(leader.lastWords).toMatch(
-      /^STORE_FAILED: cannot write to .*(EIO|Input\/output error).*start again$/m,
-    );
-  } finally {
-    stop();
-  }
-});
+unless(whyNoTrace())(
+  'a node whose last sync fails during a stop exits with STORE_FAILED and status 1',
+  async () => {
+    cluster = await Cluster.started();
+    const leader = await cluster.leader();
+    await leader.addLog('key', 'value');
+    const stop = await injectInto(leader.pid, 'fdatasync,fsync:error=EIO');
+    try {
+      process.kill(leader.pid, 'SIGTERM');
+      expect(await leader.exited).toMatchObject({ code: 1 });
+      expect(leader.lastWords).toMatch(
+        /^STORE_FAILED: cannot write to .*(EIO|Input\/output error).*start again$/m,
+      );
+    } finally {
+      stop();
+    }
+  },
+);
 
 describe('an embedded node', () => {
   async function alone(store: MemoryLogStore): Promise<{ node: TCPMokka; port: number }> {
@@ -92,14 +95,14 @@ describe('an embedded node', () => {
     return { node, port };
   }
 
-  test('has saved what is committed once it is disconnected', async () => {
+  test('has saved its commit index once it is disconnected', async () => {
     const store = new MemoryLogStore();
     const { node } = await alone(store);
     await node.disconnect();
     expect(store.commitIndex).toBe(store.last?.index);
   });
 
-  test('rejects its disconnect when that cannot be saved, and has left its port', async () => {
+  test('rejects disconnect when the last save fails, and still frees its port', async () => {
     let broken = false;
     class BreakingStore extends MemoryLogStore {
       override append(entries: readonly Entry[], commitIndex: number, told?: Told): void {

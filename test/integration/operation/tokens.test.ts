@@ -77,7 +77,7 @@ async function holder(): Promise<StartedProgram> {
 }
 
 describe('the lock of the token file', () => {
-  test('token create, six times at once: each printed token is in the file', async () => {
+  test('keeps every token of six concurrent token create commands', async () => {
     const endings = await Promise.all(['a', 'b', 'c', 'd', 'e', 'f'].map(create));
     const printed = endings.map(({ stdout }) => hashToken(stdout.trim()).toString('hex'));
     expect(
@@ -88,7 +88,7 @@ describe('the lock of the token file', () => {
     expect(readdirSync(directory)).toEqual(['tokens.json']);
   });
 
-  test('four processes that count in one file lose no step', async () => {
+  test('loses no update when four processes increment one file', async () => {
     writeFileSync(file, '0');
     const count = `(async () => { for (let step = 0; step < 25; step++)
       await changeText(file, 0o600, () => String(Number(fs.readFileSync(file, 'utf8')) + 1)); })()`;
@@ -96,7 +96,7 @@ describe('the lock of the token file', () => {
     expect(readFileSync(file, 'utf8')).toBe('100');
   });
 
-  test('after kill -9 of the holder, waiting commands go on, and nothing is left', async () => {
+  test('passes to waiting commands after kill -9 of its holder, and leaves no file behind', async () => {
     writeFileSync(file, '{"tokens":[]}', { mode: 0o600 });
     const killed = await holder();
     killed.child.kill('SIGKILL');
@@ -107,7 +107,7 @@ describe('the lock of the token file', () => {
     expect(readdirSync(directory)).toEqual(['tokens.json']);
   });
 
-  test('a slow holder that loses the lock begins again, and brings no removed token back', async () => {
+  test('makes a slow holder that lost it retry, so a removed token stays removed', async () => {
     await create('removed');
     const slow = await holder();
     const removal = await token('remove', 'removed');
@@ -120,7 +120,7 @@ describe('the lock of the token file', () => {
     expect(readFileSync(file, 'utf8')).toMatch(/ $/);
   });
 
-  test('a change that throws leaves the file, and no lock', async () => {
+  test('is released when a change throws, and the file is unchanged', async () => {
     writeFileSync(file, 'old');
     const refuse = (): string => {
       throw new Error('refused');
@@ -149,9 +149,9 @@ describe('a replaced file', () => {
   });
 
   asRoot.each([
-    ['its own, with a group that has no rights, is written', USER, 0o600, 'new'],
-    ['its own, with a foreign group that reads, stays', USER, 0o640, 'old'],
-    ['one of root stays', 0, 0o644, 'old'],
+    ['the user’s own file is written if its group has no rights', USER, 0o600, 'new'],
+    ['the user’s own file is refused if a foreign group may read it', USER, 0o640, 'old'],
+    ['a file of root is refused', 0, 0o644, 'old'],
   ])('changed by a plain user: %s', async (_, uid, mode, text) => {
     writeFileSync(file, 'old');
     chownSync(file, uid, 0);
@@ -177,7 +177,7 @@ describe('a replaced file', () => {
     ]);
   });
 
-  test('a history behind a link is cut at its target', () => {
+  test('a prompt history behind a link is shortened at the link’s target', () => {
     const link = join(directory, 'history');
     writeFileSync(file, 'line\n'.repeat(HISTORY_LINES_MAX + 1));
     symlinkSync(file, link);

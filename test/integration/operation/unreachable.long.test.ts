@@ -36,7 +36,7 @@ function untilPeer(
   return until(SERVES_WITHIN_MS, what, look, () => JSON.stringify(seen));
 }
 
-test('followers between whom packets are lost say so, though they have nothing to say to each other', async () => {
+test('two followers report each other unreachable when their idle link drops all packets', async () => {
   const cluster = await Cluster.createBehindProxies();
   try {
     cluster.startAll();
@@ -86,7 +86,7 @@ class Names {
   }
 }
 
-test('a dead member whose name hangs in DNS holds up no other: a cut that heals, a restart', async () => {
+test('a dead member whose DNS lookup hangs does not stop the others from reconnecting after a cut or a restart', async () => {
   const names = new Names();
   const cluster = await Cluster.createBehindProxies(names.env, { hostOf: (node) => `host-${node}.test` });
   try {

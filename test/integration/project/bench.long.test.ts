@@ -144,7 +144,7 @@ describe('npm run bench', () => {
     expect(restart?.['median_get_log_ms']).toBeGreaterThan(0);
   });
 
-  test('sets the levels of a peers script beside its own', async () => {
+  test('compares its results with those of a peers script', async () => {
     const script = path.join(directory, 'peers.js');
     writeFileSync(
       script,
@@ -165,7 +165,7 @@ describe('npm run bench', () => {
     expect(ratio?.['median_rate']).toBeGreaterThan(1);
   });
 
-  test('sets what one disk alone gives beside adds through the pipe with --peers', async () => {
+  test('compares adds through the pipe with the rate of a single disk under --peers', async () => {
     const { status, stdout } = await bench(...TINY, ...ONE_NODE_ONCE, '--peers');
     expect(status).toBe(0);
     const rows = rowsOf(stdout);
@@ -188,7 +188,7 @@ describe('npm run bench', () => {
   test.each([
     ['SIGINT', 130],
     ['SIGKILL', null],
-  ] as const)('%s ends the nodes and the client with it', async (signal, status) => {
+  ] as const)('stops its nodes and its client on %s', async (signal, status) => {
     const { child, ended } = startBench('--seconds', '300', '--peers-dir', path.join(directory, 'none'));
     const started = await until(RUN_MS_MAX, 'three nodes have data, and the client runs', () => {
       const [run] = readdirSync(directory);
@@ -206,7 +206,7 @@ describe('npm run bench', () => {
   });
 });
 
-test('what HTTP costs stands beside what it is compared with', async () => {
+test('bench --http reports the HTTP measurements beside their baselines', async () => {
   const { status, stdout, stderr } = await bench('--http', '--rounds', '1', ...TINY);
   expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });
   const rows = rowsOf(stdout);

@@ -43,7 +43,7 @@ function build(): SpawnSyncReturns<string> {
 
 const DONE = { status: 0, stdout: '', stderr: '' };
 
-test('compiles what has changed, and nothing where nothing has', () => {
+test('the build compiles only the sources that have changed', () => {
   writeFileSync(source, 'export const said: string = "one";\n');
   expect(build()).toMatchObject(DONE);
   expect(readFileSync(compiled, 'utf8')).toContain('"one"');
@@ -59,7 +59,7 @@ test('compiles what has changed, and nothing where nothing has', () => {
   expect(readFileSync(compiled, 'utf8')).toContain('"two"');
 });
 
-test('where nothing has changed the compiler is not even loaded', () => {
+test('the build does not load the compiler when nothing has changed', () => {
   writeFileSync(source, 'export const said: string = "one";\n');
   expect(build()).toMatchObject(DONE);
   const look = `process.on('exit', () => console.log(Object.keys(require.cache).some((path) => path.endsWith('typescript.js')))); require('./scripts/build')`;
@@ -70,7 +70,7 @@ test('where nothing has changed the compiler is not even loaded', () => {
   expect(loaded()).toBe('true');
 });
 
-test('an error in a source: its place on stderr, status 1, each time until it is mended', () => {
+test('the build prints the position of a type error and exits with status 1, on each run until it is fixed', () => {
   writeFileSync(source, '\nexport const said: string = 1;\n');
   for (let time = 1; time <= 2; time++) {
     const { status, stdout, stderr } = build();
@@ -81,7 +81,7 @@ test('an error in a source: its place on stderr, status 1, each time until it is
   expect(build()).toMatchObject(DONE);
 });
 
-test('three at once: whoever reads what they compile sees no half of a file', async () => {
+test('three concurrent builds never expose a half-written file', async () => {
   const text = (version: number): string =>
     `export const version = ${version};\nexport const long = '${'x'.repeat(4_000_000)}';\n// the end\n`;
   writeFileSync(source, text(0));
@@ -101,7 +101,7 @@ test('three at once: whoever reads what they compile sees no half of a file', as
   expect(readFileSync(compiled, 'utf8').slice(0, 200)).toContain('version = 1;');
 });
 
-test('mokka-cluster is a program after each build', () => {
+test('the mokka-cluster command is executable after each build', () => {
   const program = join(clone, 'dist', 'bin', 'mokkaCluster.js');
   mkdirSync(join(clone, 'src', 'bin'));
   for (const version of [1, 2]) {

@@ -57,18 +57,18 @@ describe('the systemd unit', () => {
   });
   afterEach(() => rmSync(directory, { recursive: true }));
 
-  test('sets variables that there are, and runs a program that there is', () => {
+  test('sets only known variables, and runs an existing program', () => {
     const names = values('Environment').map((value) => value.split('=')[0]);
     expect(names).toEqual(['INDEX', 'CLUSTER_CONFIG', 'DATA_DIR']);
     for (const name of names) expect(variablesOfNode()).toContain(name);
     expect(calledIn(values('ExecStart').join())).toEqual(['node']);
   });
 
-  test('lets the node write where its data are', () => {
+  test('puts DATA_DIR in its StateDirectory', () => {
     expect(values('Environment')).toContain(`DATA_DIR=/var/lib/${values('StateDirectory').join()}`);
   });
 
-  test('starts a node again, but not one that is configured wrongly, and waits for a clean stop', () => {
+  test('restarts a failed node unless its configuration is wrong, and allows time for a clean stop', () => {
     expect(values('Type')).toEqual(['exec']);
     expect(values('Restart')).toEqual(['on-failure']);
     expect(values('RestartPreventExitStatus')).toEqual(['2']);
@@ -80,12 +80,12 @@ describe('the systemd unit', () => {
   const installed = analyze('--version').status === 0;
   const withSystemd = unless(installed ? null : 'systemd-analyze is not installed');
 
-  withSystemd('is accepted by systemd-analyze without a word', () => {
+  withSystemd('is accepted by systemd-analyze without a warning', () => {
     const { status, stdout, stderr } = analyze('verify', unit);
     expect({ status, stdout, stderr }).toEqual({ status: 0, stdout: '', stderr: '' });
   });
 
-  withSystemd('is rated OK', () => {
+  withSystemd('is rated OK by systemd-analyze security', () => {
     const { status, stdout } = analyze('security', '--offline=true', `--threshold=${EXPOSURE_MAX}`, unit);
     expect(stdout).toMatch(/Overall exposure level for .*: [\d.]+ OK/);
     expect(status).toBe(0);
@@ -157,15 +157,18 @@ describe('the compose file', () => {
     expect(service.restart).toBe('unless-stopped');
   });
 
-  test.each(services)('%s names only what there is', (_, service) => {
-    expect(Object.keys(service).sort()).toEqual(SERVICE_OPTIONS);
-    for (const name of Object.keys(service.environment)) expect(variablesOfNode()).toContain(name);
-    expect(Object.keys(compose.secrets)).toEqual(expect.arrayContaining([...service.secrets]));
-    expect(Object.keys(compose.volumes)).toContain(service.volumes[0].split(':')[0]);
-    const [kind, ...command] = service.healthcheck.test;
-    expect(kind).toBe('CMD');
-    expect(calledIn(command.join(' '))).toEqual(['health']);
-  });
+  test.each(services)(
+    '%s uses only known options, variables, secrets, volumes and commands',
+    (_, service) => {
+      expect(Object.keys(service).sort()).toEqual(SERVICE_OPTIONS);
+      for (const name of Object.keys(service.environment)) expect(variablesOfNode()).toContain(name);
+      expect(Object.keys(compose.secrets)).toEqual(expect.arrayContaining([...service.secrets]));
+      expect(Object.keys(compose.volumes)).toContain(service.volumes[0].split(':')[0]);
+      const [kind, ...command] = service.healthcheck.test;
+      expect(kind).toBe('CMD');
+      expect(calledIn(command.join(' '))).toEqual(['health']);
+    },
+  );
 });
 
 describe('the Dockerfile', () => {
@@ -175,7 +178,7 @@ describe('the Dockerfile', () => {
       .filter((line) => line.startsWith(`${instruction} `))
       .map((line) => line.slice(instruction.length + 1));
 
-  test('takes in files that there are, and no others', () => {
+  test('copies only existing files, exactly those that its dockerignore allows', () => {
     const sources = all('COPY')
       .filter((words) => !words.startsWith('--from='))
       .flatMap((words) => words.split(' ').slice(0, -1));
@@ -200,7 +203,7 @@ describe('the Dockerfile', () => {
     expect(all('ENTRYPOINT')).toEqual(['["tini", "--", "mokka-cluster"]']);
   });
 
-  test('has the command where package.json says that it is', () => {
+  test('links the command from the path that package.json declares', () => {
     const manifest = JSON.parse(readFileSync(join(REPOSITORY, 'package.json'), 'utf8')) as {
       bin: Record<string, string>;
       version: string;
@@ -215,14 +218,14 @@ describe('the Dockerfile', () => {
 describe('the Kubernetes manifest', () => {
   const { serviceName, podManagementPolicy, template } = STATEFUL_SET.spec;
 
-  test('starts its pods together, under the names of the page, which they have before they are ready', () => {
+  test('starts its pods in parallel, with the documented host names, published before they are ready', () => {
     expect(podManagementPolicy).toBe('Parallel');
     expect(PAGE).toContain(`--hosts ${POD_HOSTS.join()}\n`);
     const headless = resources('Service').find(({ metadata }) => metadata.name === serviceName);
     expect(headless?.spec).toMatchObject({ clusterIP: 'None', publishNotReadyAddresses: true });
   });
 
-  test('selects its own pods, and lets one go at a time', () => {
+  test('selects its own pods, and allows one to be unavailable at a time', () => {
     const { labels } = template.metadata;
     for (const { spec } of resources('Service')) expect(spec.selector).toEqual(labels);
     expect(resources('PodDisruptionBudget')).toMatchObject([
@@ -230,25 +233,25 @@ describe('the Kubernetes manifest', () => {
     ]);
   });
 
-  test('sets variables that there are, and keeps the init of the image', () => {
+  test('sets only known variables, and keeps the init of the image', () => {
     for (const { name } of CONTAINER.env) expect(variablesOfNode()).toContain(name);
     expect(CONTAINER.command).toBeUndefined();
   });
 
-  test('waits for a clean stop, and for a node that waits for its disk', () => {
+  test('allows time for a clean stop, and for a hung write before the liveness probe fails', () => {
     const { periodSeconds, failureThreshold } = CONTAINER.livenessProbe;
     expect(POD.terminationGracePeriodSeconds * 1000).toBeGreaterThan(STOP_MS_MAX);
     expect(periodSeconds * (failureThreshold - 1) * 1000).toBeGreaterThan(HUNG_WRITE_MS_MAX);
   });
 });
 
-test('docker run on the page sets variables that there are, LISTEN_ADDRESS among them', () => {
+test('the documented docker run sets only known variables, LISTEN_ADDRESS among them', () => {
   const names = [...PAGE.matchAll(/--env (\w+)=/g)].map(([, name]) => name);
   expect(names).toContain('LISTEN_ADDRESS');
   for (const name of names) expect(variablesOfNode()).toContain(name);
 });
 
-test('all of them, and the page, call programs and commands that there are', () => {
+test('the systemd unit, the compose file and their page call only existing programs and commands', () => {
   const called = [UNIT, file('compose.yaml').replaceAll(/', '/g, ' '), PAGE].flatMap(calledIn);
   expect(called).toEqual(expect.arrayContaining(['gen-keys', 'health', 'status']));
   for (const word of called) expect(WORDS).toContain(word);

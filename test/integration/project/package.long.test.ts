@@ -100,7 +100,7 @@ function project(type: 'module' | 'commonjs'): string {
   return directory;
 }
 
-test('holds what a user needs and no more', () => {
+test('the package holds the build, its sources, the pages and the deployment files, and nothing else', () => {
   const names = execFileSync('tar', ['-tzf', packed], { encoding: 'utf8' }).trim().split('\n');
   const files = names.map((name) => name.replace(/^package\//, ''));
   const compiled = files.filter((name) => name.startsWith('dist/'));
@@ -135,13 +135,13 @@ test('holds what a user needs and no more', () => {
   ]);
 });
 
-test('holds the text of the licence that mokka ships', () => {
+test('the package holds the text of the licence that mokka ships', () => {
   const text = execFileSync('tar', ['-xzOf', packed, 'package/dist/AGPL-3.0.txt'], { encoding: 'utf8' });
   expect(text).toContain('GNU AFFERO GENERAL PUBLIC LICENSE');
   expect(text).toBe(readFileSync(join(REPOSITORY, 'node_modules', 'mokka', 'LICENSE'), 'utf8'));
 });
 
-test('every page that its pages link to is in it, and has the chapter', () => {
+test('every relative link in the packaged pages leads to a packaged file and heading', () => {
   const unpacked = join(home, 'pages');
   mkdirSync(unpacked);
   execFileSync('tar', ['-xzf', packed, '-C', unpacked, '--strip-components=1']);
@@ -172,7 +172,7 @@ test('the client and its types import nothing but its own files', () => {
   expect(imported.filter((path) => !/^\.\/\w+$/.test(path))).toEqual([]);
 });
 
-test('its types resolve in every mode of TypeScript, as @arethetypeswrong/cli sees it', () => {
+test('the package’s types resolve in every module mode, according to @arethetypeswrong/cli', () => {
   const attw = join(REPOSITORY, 'node_modules', '.bin', 'attw');
   const { status, stdout } = spawnSync(attw, ['--no-definitely-typed', '--format', 'ascii', packed], {
     encoding: 'utf8',
@@ -198,12 +198,12 @@ describe.each(['module', 'commonjs'] as const)('in a project of type %s', (type)
   let directory: string;
   beforeAll(() => (directory = project(type)));
 
-  test('the programs of the library’s and the client’s page compile, with the package’s types checked too', () => {
+  test('the examples of the library and client pages compile, with the package’s types checked too', () => {
     const { status, stdout } = spawnSync(process.execPath, [TSC], { cwd: directory, encoding: 'utf8' });
     expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
   });
 
-  test('the client is there for import and require', () => {
+  test('the client loads by import and by require', () => {
     const load = (...code: string[]) =>
       spawnSync(process.execPath, code, { cwd: directory, encoding: 'utf8' });
     const print = `console.log(typeof connect, new RequestError('BUSY', '').code)`;
@@ -216,7 +216,7 @@ describe.each(['module', 'commonjs'] as const)('in a project of type %s', (type)
       expect(run).toMatchObject({ status: 0, stdout: 'function BUSY\n', stderr: '' });
   });
 
-  test('it runs as three members, is killed, started again, and stops', async () => {
+  test('the library example runs as three members, keeps its log across kill -9, and stops on SIGTERM', async () => {
     const startPort = await freeStartPort();
     const first = MEMBERS.map((index) => start(directory, index, startPort));
     for (const member of first) await serves(member);
@@ -230,7 +230,7 @@ describe.each(['module', 'commonjs'] as const)('in a project of type %s', (type)
     for (const member of second) expect(await member.ended).toMatchObject({ status: 0 });
   });
 
-  test('npx mokka-cluster is there', () => {
+  test('npx mokka-cluster runs the installed command', () => {
     const npx = (...words: string[]) =>
       spawnSync('npx', ['--offline', PACKAGE, ...words], { cwd: directory, encoding: 'utf8' });
     const help = npx('--help');

@@ -42,13 +42,13 @@ describe('the script node:1', () => {
     write('dist/cluster_node.js', 'process.stdout.write(`${process.pid} ${process.env.INDEX}`)');
   });
 
-  test('after a build puts the node in the place of its shell, with INDEX=1', () => {
+  test('replaces its shell with the node after a build, with INDEX=1', () => {
     write('scripts/build/index.js', '');
     const { pid, stdout } = sh(scripts['node:1']);
     expect(stdout).toBe(`${pid} 1`);
   });
 
-  test('after a failed build starts no node, and has the status of the build', () => {
+  test('starts no node after a failed build, and exits with the build’s status', () => {
     write('scripts/build/index.js', 'process.exit(3)');
     expect(sh(scripts['node:1'])).toMatchObject({ status: 3, stdout: '' });
   });
@@ -66,19 +66,19 @@ describe('the installation of a missing package', () => {
     write('package-lock.json', '{}');
   });
 
-  test('with commands at stdin leaves them to the program, and leaves no lock', () => {
+  test('leaves stdin to the program, and leaves no lock', () => {
     write('bin/npm', `#!/bin/sh\ncat; echo added; ${UNPACK} ${RECORD}`);
     expect(sh(`${INSTALL} && cat`, 'info\n')).toMatchObject({ status: 0, stdout: 'info\n' });
     expect(readdirSync(join(clone, 'dist'))).toEqual([]);
   });
 
-  test('that breaks off does not pass for complete by the record of an earlier one', () => {
+  test('fails when it is interrupted, despite the record of an earlier installation', () => {
     write(RECORD, '');
     write('bin/npm', `#!/bin/sh\n${UNPACK}; kill -9 $$`);
     expect([sh(INSTALL).status, existsSync(join(clone, PACKAGE))]).toEqual([2, true]);
   });
 
-  test('into a finished one removes nothing, also when it has failed before', () => {
+  test('removes nothing from a finished node_modules, even after a failed attempt', () => {
     write(RECORD, 'finished');
     write('bin/npm', '#!/bin/sh\necho "npm $1 $2" >&2; exit 1');
     for (let time = 1; time <= 2; time++) expect(sh(INSTALL).stderr).toMatch(/\nnpm install --no-save\n$/);

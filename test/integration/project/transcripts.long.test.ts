@@ -56,11 +56,11 @@ withTerminals('the transcripts of the pages', () => {
     recorded = await record({ terminals, failover, pipe });
   });
 
-  test('each is one that is recorded, and none is left out', () => {
+  test('are exactly those that the script records', () => {
     expect([...named.keys()].sort()).toEqual([...recorded.keys()].sort());
   });
 
-  test.each([...named])('%s has the shape that it has today', (name, text) => {
+  test.each([...named])('%s matches the shape of a fresh recording', (name, text) => {
     const shown = shapeOf(text);
     const { lines, notes } = shapeOf(recorded.get(name) ?? '');
     expect({ lines: lines.map((line, at) => (LATE.test(line) ? shown.lines[at] : line)), notes }).toEqual(

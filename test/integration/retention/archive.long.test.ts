@@ -29,7 +29,7 @@ function verify(...directories: string[]): Verified {
   return { status, stdout, stderr };
 }
 
-test('files that a trim forgets are archived over kill -9, by a node that was away, and once an archive works again', async () => {
+test('trimmed files are archived across kill -9, by a node that was down, and after a broken archive is repaired', async () => {
   const http = await HttpCluster.calm({ archive: '../archive' });
   const { cluster } = http;
   const archive = join(cluster.dataDirectory, 'archive');

@@ -33,7 +33,7 @@ async function addUntilFull(node: number, known: number): Promise<number> {
   }
 }
 
-test('when it is full nothing is lost, all but adds goes on, and a trim makes room again', async () => {
+test('a full store refuses adds, loses nothing, still serves reads, survives a failover, and takes adds again after a trim', async () => {
   const first = await addUntilFull(0, 0);
   expect(first).toBeGreaterThan((0.8 * STORE_BYTES_MAX) / VALUE_BYTES_MAX);
   expect(first).toBeLessThanOrEqual(STORE_BYTES_MAX / VALUE_BYTES_MAX);

@@ -18,7 +18,7 @@ const LARGE_IN_FILE = SEGMENT_BYTES / VALUE_BYTES_MAX;
 const UNDER_WAY = 8;
 const LINES_A_REQUEST = 256;
 
-test('by bytes: files go until what is left fits', async () => {
+test('retention by bytes removes old files until the rest fits', async () => {
   const bytes = 4 * SEGMENT_BYTES;
   await onRetaining({ bytes }, async (http) => {
     const logs = 6 * LARGE_IN_FILE;
@@ -29,7 +29,7 @@ test('by bytes: files go until what is left fits', async () => {
   });
 });
 
-test('by logs: a file goes once none of its pushes is remembered', async () => {
+test('retention by logs removes a file once its pushes have left the deduplication window', async () => {
   await onRetaining({ logs: 1 }, async (http) => {
     await addLarge(http, LARGE_IN_FILE + 1);
     await addSmall(http, REMEMBERED_PUSHES_MAX);
@@ -39,7 +39,7 @@ test('by logs: a file goes once none of its pushes is remembered', async () => {
   });
 });
 
-test('by bytes, where a store may have hardly more: adds go on for good', async () => {
+test('retention by bytes keeps adds going when storeBytesMax is barely above it', async () => {
   const bytes = 4 * SEGMENT_BYTES;
   const http = await HttpCluster.calm({ retain: { bytes }, storeBytesMax: bytes + 1 });
   try {

@@ -5,7 +5,7 @@ import { until } from '../cluster/until';
 /** A log that forgets its beginning, on three real nodes. */
 jest.setTimeout(120_000);
 
-test('a trim forgets the same on every node, also on one that lost its disk, and over restarts', async () => {
+test('a trim removes the same logs on every node, also on one that lost its disk, and across restarts', async () => {
   const cluster = await Cluster.create();
   try {
     cluster.startAll();

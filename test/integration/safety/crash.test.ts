@@ -4,7 +4,7 @@ import { rounds } from '../cluster/checks/rounds';
 import type { NodeProcess } from '../cluster/NodeProcess';
 import { runs } from '../../runs';
 
-/** CASES_ROUNDS_FACTOR=1 does all that CASES asks for. */
+/** CASES_ROUNDS_FACTOR=1 does all rounds. */
 const ROUNDS = rounds(20, runs(6, 3));
 const IN_FLIGHT = 64;
 /** Each round is killed after this many acknowledgements, so that all its kinds happen under load. */
@@ -73,7 +73,7 @@ async function wholeLog(node: NodeProcess, last: number): Promise<LogEntry[]> {
   return Promise.all(Array.from({ length: last }, (_, at) => node.getLog(at + 1)));
 }
 
-test(`kill -9 of the leader, a follower or all under ${IN_FLIGHT} adds in flight, ${ROUNDS} rounds (CASES 4)`, async () => {
+test(`kill -9 of the leader, a follower or all under ${IN_FLIGHT} adds in flight loses and duplicates no acknowledged log: ${ROUNDS} rounds`, async () => {
   const cluster = await Cluster.started();
   const acknowledged: LogEntry[] = [];
   const sent = new Set<string>();

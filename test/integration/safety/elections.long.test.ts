@@ -6,21 +6,21 @@ import { healthy, onCluster } from '../cluster/onCluster';
 import { printedSeed, rounds } from '../cluster/checks/rounds';
 import { until } from '../cluster/until';
 
-/** Elections of real processes under faults. CASES_ROUNDS_FACTOR=1 does all the rounds that CASES asks for. */
+/** Elections of real processes under faults. CASES_ROUNDS_FACTOR=1 does all rounds. */
 jest.setTimeout(3_600_000);
 
-/** CASES 2: no add takes longer while a follower is away, on a busy machine, ms: none waits for it. */
+/** No add takes longer while a follower is away, on a busy machine, ms: none waits for it. */
 const ADD_MS_MAX = 4000;
 const ISOLATED_MS = 1000 * rounds(60, 4);
 const STALE_ROUNDS = rounds(10, 2);
 const RESTARTS = rounds(10, 1);
-/** Adds in flight during the restarts; idle as well where all of CASES is asked for. */
+/** Adds in flight during the restarts; idle as well when CASES_ROUNDS_FACTOR is set. */
 const RESTART_LOADS = process.env['CASES_ROUNDS_FACTOR'] === undefined ? [2] : [0, 2];
 const VOTER_ROUNDS = rounds(200, 2);
 const KILLED_FOR_MS = 1000 * rounds(60, 4);
 const KILLED_EVERY_MS = 2000;
 
-test(`a leader wakes that was frozen while another was elected: ${STALE_ROUNDS} rounds (CASES 1)`, async () => {
+test(`a frozen leader that wakes after another was elected serves no stale read and commits nothing in its old term: ${STALE_ROUNDS} rounds`, async () => {
   await onCluster(await Cluster.create(), async ({ cluster, recorder }) => {
     for (let round = 0; round < STALE_ROUNDS; round++) {
       const stale = await cluster.leader();
@@ -53,7 +53,7 @@ test(`a leader wakes that was frozen while another was elected: ${STALE_ROUNDS} 
 });
 
 test.each(['silence', 'cut'] as const)(
-  `a follower whose links are lost by %s for ${ISOLATED_MS} ms under adds disturbs nobody when it is back (CASES 2)`,
+  `a follower isolated by %s for ${ISOLATED_MS} ms under load causes no election when it returns`,
   async (how) => {
     await onCluster(
       await Cluster.createBehindProxies({}, { settings: CALM }),
@@ -84,7 +84,7 @@ test.each(['silence', 'cut'] as const)(
 
 /** Adds are typed into all nodes while they restart, or into none. */
 describe.each(RESTART_LOADS)('restarts while each node has %d adds in flight', (workers) => {
-  test(`a follower that restarts takes no leadership: ${RESTARTS} rounds (CASES 3)`, async () => {
+  test(`a follower that restarts causes no change of leader: ${RESTARTS} rounds`, async () => {
     await onCluster(await Cluster.createWithOwnKeys({}, CALM), async ({ cluster, recorder, watch }) => {
       const leader = await healthy(cluster);
       const { currentTerm } = await leader.info();
@@ -101,7 +101,7 @@ describe.each(RESTART_LOADS)('restarts while each node has %d adds in flight', (
     });
   });
 
-  test(`a follower restarts and then the leader stops: ${RESTARTS} rounds (CASES 3)`, async () => {
+  test(`the cluster commits again when a follower restarts and the leader then stops: ${RESTARTS} rounds`, async () => {
     await onCluster((await Cluster.create()).byNpm(), async ({ cluster, recorder }) => {
       const load = new Load(recorder, { workers }).on(...cluster.running);
       for (let round = 0; round < 2 * RESTARTS; round++) {
@@ -122,7 +122,7 @@ describe.each(RESTART_LOADS)('restarts while each node has %d adds in flight', (
     });
   });
 
-  test(`a rolling restart that waits for nothing but info: ${RESTARTS} rounds (CASES 3)`, async () => {
+  test(`a rolling restart that only waits for a healthy info loses no log: ${RESTARTS} rounds`, async () => {
     await onCluster(await Cluster.create(), async ({ cluster, recorder }) => {
       const load = new Load(recorder, { workers }).on(...cluster.running);
       expect(await recorder.add(cluster.node(0), 'before', 'before')).not.toBeNull();
@@ -140,7 +140,7 @@ describe.each(RESTART_LOADS)('restarts while each node has %d adds in flight', (
   });
 });
 
-test(`a voter crashes and is back while a leader is elected: ${VOTER_ROUNDS} rounds (CASES 16)`, async () => {
+test(`no term has two leaders when a voter crashes and restarts during an election: ${VOTER_ROUNDS} rounds`, async () => {
   const random = new Random(printedSeed(), 'voter');
   await onCluster(await Cluster.create(), async ({ cluster, recorder, watch }) => {
     for (let round = 0; round < VOTER_ROUNDS; round++) {
@@ -161,7 +161,7 @@ test(`a voter crashes and is back while a leader is elected: ${VOTER_ROUNDS} rou
   });
 });
 
-test(`kill -9 of the leader every ${KILLED_EVERY_MS} ms for ${KILLED_FOR_MS} ms doubles no add (CASES 17)`, async () => {
+test(`kill -9 of the leader every ${KILLED_EVERY_MS} ms for ${KILLED_FOR_MS} ms duplicates no add`, async () => {
   await onCluster(await Cluster.create(), async ({ cluster, recorder, watch }) => {
     const load = new Load(recorder, { workers: 4 }).on(...cluster.running);
     const end = performance.now() + KILLED_FOR_MS;

@@ -37,7 +37,7 @@ async function rejoinEmpty(index: number): Promise<void> {
   await healthy(cluster);
 }
 
-test('an old copy of a directory, and a majority with it: the node that holds more acknowledges nothing (CASES 31)', async () => {
+test('a node reports HISTORIES_DIFFER when a majority with an old copy of a directory lacks its committed logs', async () => {
   const SHARED = 5;
   cluster.startAll();
   await cluster.leader();
@@ -88,7 +88,7 @@ test('an old copy of a directory, and a majority with it: the node that holds mo
   await rejoinEmpty(0);
 });
 
-test('a disk that was mounted late: nodes of two clusters under one set of keys refuse each other (CASES 32)', async () => {
+test('nodes of two clusters with the same keys, as after a disk was mounted late, refuse each other', async () => {
   cluster.startAll();
   await cluster.leader();
   await add(20);

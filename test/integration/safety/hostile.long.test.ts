@@ -15,7 +15,7 @@ import { NodeProcess, type Answer } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
 import { commandLines } from '../../linuxProcesses';
 
-/** Garbage on a node's port (CASES 11), odd commands (CASES 13), and secrets, on real processes. */
+/** Garbage on a node's port, odd commands, and secrets, on real processes. */
 
 const MiB = 1024 * 1024;
 const GROWTH_BYTES_MAX = 30 * MiB;
@@ -39,7 +39,7 @@ async function termOf(node: NodeProcess): Promise<number> {
   return (await node.info()).currentTerm;
 }
 
-describe('garbage on the port (CASES 11)', () => {
+describe('garbage on the peer port', () => {
   let port: number;
   let sockets: Socket[];
   let strangers: readonly SecureContext[];
@@ -93,7 +93,7 @@ describe('garbage on the port (CASES 11)', () => {
     ['1,000 idle connections', () => times(1000, () => plain())],
   ];
 
-  test('each such connection is closed, memory stays flat, the leader leads on, and adds go on', async () => {
+  test('closes each such connection, while memory stays flat, the leader stays and adds succeed', async () => {
     const node = cluster.node(0);
     const adders = new Adders(cluster.running);
     const leader = await cluster.leader();
@@ -120,7 +120,7 @@ describe('garbage on the port (CASES 11)', () => {
   }
 });
 
-describe('odd arguments and sizes (CASES 13)', () => {
+describe('odd arguments and sizes', () => {
   /** What must be alike on each node: all but the entry's own place and time. */
   function comparable({ command, ok, result, error }: Answer): unknown {
     return {
@@ -179,7 +179,7 @@ describe('odd arguments and sizes (CASES 13)', () => {
   });
 });
 
-test('no secret is in what a node prints at LOG_LEVEL=trace, answers, or is started with', async () => {
+test('no secret appears in a node’s trace log, its answers or its command line', async () => {
   for (const node of cluster.running)
     for (const line of ['info', 'status', 'help', 'add_log secret no', 'get_log 0', 'nonsense', 'list 1 3'])
       output += JSON.stringify(await node.command(line));

@@ -8,7 +8,7 @@ import { healthy, onCluster, type World } from '../cluster/onCluster';
 import { printedSeed, rounds } from '../cluster/checks/rounds';
 import { until } from '../cluster/until';
 
-/** Nodes that come back. CASES_ROUNDS_FACTOR=1 does all the rounds that CASES asks for. */
+/** Nodes that come back. CASES_ROUNDS_FACTOR=1 does all rounds. */
 jest.setTimeout(3_600_000);
 
 const FIRST_BOOTS = rounds(30, 2);
@@ -16,14 +16,14 @@ const BOOT_KILLED_WITHIN_MS = 1500;
 
 const PAUSED_MS = 1000 * rounds(120, 6);
 const VALUE_BYTES = 32 * 1024;
-/** CASES 8: how much a leader's memory may grow by a follower that does not read. */
+/** How much a leader's memory may grow by a follower that does not read. */
 const GROWTH_BYTES_MAX = 200 * 1024 * 1024;
 /** No longer time without an acknowledged add, ms, on a busy machine, though a follower is frozen or catches up. */
 const COMMITS_WITHIN_MS = 6000;
 /** Adds of the two other nodes while one is paused: they must go on, not fill the disk. */
 const PACED_LOAD = { workers: 8, pauseMs: 50 };
 
-describe('stopped during the first boot (CASES 5)', () => {
+describe('a cluster killed during its first boot', () => {
   /** Starts all, kills one or all after a random time, and starts again what was killed. */
   async function killedBoot({ cluster }: World, random: Random): Promise<void> {
     cluster.startAll();
@@ -34,7 +34,7 @@ describe('stopped during the first boot (CASES 5)', () => {
     await cluster.leader();
   }
 
-  test(`the next start is normal and the first log is 1, then 2: ${FIRST_BOOTS} rounds`, async () => {
+  test(`starts normally, and numbers its first logs 1 and 2: ${FIRST_BOOTS} rounds`, async () => {
     const random = new Random(printedSeed(), 'boots');
     for (let round = 0; round < FIRST_BOOTS; round++) {
       const run = async (world: World): Promise<void> => {
@@ -50,7 +50,7 @@ describe('stopped during the first boot (CASES 5)', () => {
   });
 });
 
-describe('logs that were left without a quorum (CASES 6)', () => {
+describe('logs that were left without a quorum', () => {
   const LEFT = 3;
 
   /** Leaves logs on the leader's disk only, all nodes killed; returns the leader's INDEX and the last committed index. */
@@ -70,7 +70,7 @@ describe('logs that were left without a quorum (CASES 6)', () => {
     return { index, last };
   }
 
-  test('are committed, with no add, when their leader and one follower are back', async () => {
+  test('are committed without a new add when their leader and one follower return', async () => {
     await onCluster(await Cluster.create(), async (world) => {
       const { cluster } = world;
       const { index, last } = await leaveLogs(world);
@@ -84,7 +84,7 @@ describe('logs that were left without a quorum (CASES 6)', () => {
     });
   });
 
-  test('are gone, with no add, when the two others were elected before their leader is back', async () => {
+  test('are discarded without a new add when the other two elect a leader before theirs returns', async () => {
     await onCluster(await Cluster.create(), async (world) => {
       const { cluster, recorder } = world;
       const { index, last } = await leaveLogs(world);
@@ -100,7 +100,7 @@ describe('logs that were left without a quorum (CASES 6)', () => {
   });
 });
 
-describe('paused, then far behind (CASES 8)', () => {
+describe('a follower that falls far behind', () => {
   /** The highest resident memory of a node while `work` is done, bytes. */
   async function highestMemory({ pid }: NodeProcess, work: () => Promise<void>): Promise<number> {
     let highest = residentBytes(pid);
@@ -113,7 +113,7 @@ describe('paused, then far behind (CASES 8)', () => {
     }
   }
 
-  test(`a follower frozen for ${PAUSED_MS} ms under adds of ${VALUE_BYTES} bytes costs the leader little and catches up`, async () => {
+  test(`catches up after ${PAUSED_MS} ms frozen under adds of ${VALUE_BYTES} bytes, and costs the leader little memory`, async () => {
     let follower: NodeProcess | undefined;
     const run = async ({ cluster, recorder, watch }: World): Promise<void> => {
       const leader = await healthy(cluster);

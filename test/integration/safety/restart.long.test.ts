@@ -7,7 +7,7 @@ import { healthy, onCluster } from '../cluster/onCluster';
 import { printedSeed, rounds } from '../cluster/checks/rounds';
 import { until } from '../cluster/until';
 
-/** Nodes that are started again at once on the same port and data (CASES 15). CASES_ROUNDS_FACTOR=1 does all rounds. */
+/** Nodes that are started again at once on the same port and data. CASES_ROUNDS_FACTOR=1 does all rounds. */
 jest.setTimeout(3_600_000);
 
 const ROUNDS = rounds(30, 2);
@@ -17,7 +17,7 @@ const STOPS = rounds(10, 1);
 const KILLS = 3;
 const KILLED_WITHIN_MS = 1000;
 
-/** CASES 15: a stopped node's port is free within this. */
+/** A stopped node's port is free within this. */
 const PORT_FREE_WITHIN_MS = 30_000;
 
 /** Ends what stands for a node: npm and all below it, or the node alone, whose npm then ends by itself. */
@@ -26,7 +26,7 @@ function kill(node: NodeProcess, whole: boolean): void {
   else process.kill(node.pid, 'SIGKILL');
 }
 
-test(`kill -9 and start again at once, ${KILLS} times in a row: ${ROUNDS} rounds`, async () => {
+test(`a node serves after ${KILLS} kills in a row, each followed by an immediate restart: ${ROUNDS} rounds`, async () => {
   const random = new Random(printedSeed(), 'restarts');
   await onCluster((await Cluster.create()).byNpm(), async ({ cluster, recorder }) => {
     const load = new Load(recorder, { workers: 4 }).on(...cluster.running);
@@ -54,7 +54,7 @@ test(`kill -9 and start again at once, ${KILLS} times in a row: ${ROUNDS} rounds
   });
 });
 
-test(`all three at once, and at once again: ${STOPS} rounds`, async () => {
+test(`the cluster serves after all three nodes are killed and restarted at once: ${STOPS} rounds`, async () => {
   await onCluster((await Cluster.create()).byNpm(), async ({ cluster, recorder }) => {
     for (let round = 0; round < STOPS; round++) {
       const before = cluster.running;
@@ -68,7 +68,7 @@ test(`all three at once, and at once again: ${STOPS} rounds`, async () => {
   });
 });
 
-test(`SIGTERM to npm alone, and started when the port is free: ${STOPS} rounds`, async () => {
+test(`a leader frees its port after SIGTERM to npm alone, and serves after a restart: ${STOPS} rounds`, async () => {
   await onCluster((await Cluster.create()).byNpm(), async ({ cluster, recorder }) => {
     const load = new Load(recorder, { workers: 4 }).on(...cluster.running);
     for (let round = 0; round < STOPS; round++) {

@@ -51,7 +51,7 @@ function awayOf(name: string, index: number): string {
   return join(cluster.dataDirectory, `${name}-${index}`);
 }
 
-test('each restore makes another cluster, and members of the others are refused and named', async () => {
+test('each restore gives the cluster a new identity, and members with another one are refused and named', async () => {
   cluster.startAll();
   await cluster.leader();
   await add(BACKED_UP);

@@ -7,7 +7,7 @@ import { until } from '../cluster/until';
 
 /** The recovery of docs/backup.md, "Without a majority". */
 
-test('a survivor of kill -9 saves all 50 acknowledged logs with --all, and warns without it', async () => {
+test('a backup of the only survivor of kill -9 holds all 50 acknowledged logs with --all, and warns without it', async () => {
   // The leader must still lead when it takes a log without a quorum.
   const cluster = await Cluster.createWithOwnKeys({}, { heartbeat: 100, electionTimeout: 4000 });
   const { dataDirectory, configDirectory } = cluster;

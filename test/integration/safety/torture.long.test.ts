@@ -2,7 +2,7 @@ import { torture } from '../../torture/torture';
 
 const SECONDS = 30;
 
-test(`${SECONDS} s of kill -9, SIGSTOP, cuts and lost disks on real nodes leave one log that explains all answers`, async () => {
+test(`${SECONDS} s of kill -9, SIGSTOP, cut links and lost disks leave one log that is consistent with all answers`, async () => {
   const seed = Number(process.env['CI_SEED'] ?? 1);
   const said = [`torture --seconds ${SECONDS} --seed ${seed}`];
   const { fault, folder, acknowledged } = await torture({

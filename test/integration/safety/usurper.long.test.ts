@@ -100,7 +100,7 @@ function lie(random: Random, term: number, top: Entry, salt: number): LogMessage
   return random.pick<LogMessage>([append, append, append, answers, readmit, commit]);
 }
 
-test(`a thief who is elected, and whose every append is a lie, neither stops a node nor changes what it has committed (seed ${SEED})`, async () => {
+test(`a leader with a stolen key and forged appends neither stops a node nor changes its committed logs (seed ${SEED})`, async () => {
   const random = new Random(SEED, 'lies');
   const { keys } = cluster.member(2);
   const members = cluster.members.map((member) => member.keys.publicKey);

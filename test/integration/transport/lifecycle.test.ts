@@ -52,7 +52,7 @@ test('disconnect frees the port and leaves no link; connect works again', async 
   await Promise.all([a.disconnect(), b.disconnect()]);
 });
 
-test('what a listener of link throws is uncaught, and the link does what it was about', async () => {
+test('an error thrown by a link listener is rethrown as uncaught, and does not interrupt the link', async () => {
   const members = await makeMembers(2);
   const node = startMember(pick(members, 0), members);
   const [link] = node.sockets.values();
@@ -75,7 +75,7 @@ test('disconnect twice, and before connect, does nothing', async () => {
   await expectFree(pick(members, 0).port);
 });
 
-test('a taken port is fatal, by its code, with the port and what to do', async () => {
+test('a taken port emits fatal with PORT_TAKEN, the port and a remedy', async () => {
   const members = await makeMembers(2);
   const server = createServer().listen(pick(members, 0).port, '127.0.0.1');
   await once(server, 'listening');
@@ -88,7 +88,7 @@ test('a taken port is fatal, by its code, with the port and what to do', async (
   await new Promise((resolve) => server.close(resolve));
 });
 
-test("a secretKey that is not the address's is refused at once, and not shown", async () => {
+test('a secretKey that does not match the address throws BAD_KEY, without showing the key', async () => {
   const members = await makeMembers(2);
   const { secretKey } = pick(members, 1).keys;
   const settings = { address: addressOf(pick(members, 0)), privateKey: '1'.repeat(64), secretKey };
@@ -97,7 +97,7 @@ test("a secretKey that is not the address's is refused at once, and not shown", 
   expect(make).not.toThrow(secretKey.slice(0, 64));
 });
 
-test('the reason says that nobody listens, and then that the link is up', async () => {
+test('a link reports that nothing listens, then emits link events as its peer starts and stops', async () => {
   const members = await makeMembers(2);
   const a = startMember(pick(members, 0), members);
   const changes: unknown[][] = [];
@@ -115,7 +115,7 @@ test('the reason says that nobody listens, and then that the link is up', async 
   await a.disconnect();
 });
 
-test('a link that closes before its next try makes none, though the peer listens by then', async () => {
+test('a link closed before its next retry does not connect, though the peer listens by then', async () => {
   const members = await makeMembers(2);
   const { keys, port } = pick(members, 1);
   const { secureContext } = makeNodeCertificate(pick(members, 0).keys.secretKey);

@@ -53,7 +53,7 @@ afterEach(async () => {
   );
 });
 
-test.each([2, 3])('%i members exchange packets, each known by the key of its link', async (count) => {
+test.each([2, 3])('%i members exchange packets, each attributed to the key of its link', async (count) => {
   const members = await startAll(count);
   const inboxes = members.map(received);
   for (const from of members)
@@ -78,7 +78,7 @@ test('packets of every size arrive whole and in order', async () => {
   sizes.forEach((size, i) => expect(got[i]?.equals(Buffer.alloc(size, i))).toBe(true));
 });
 
-test('what is written to the sender while its packet is handled goes back in the answer', async () => {
+test('packets written to a sender while its packet is handled travel in the response', async () => {
   const [a, b, c] = await startAll(3);
   if (a === undefined || b === undefined || c === undefined) throw new Error('three nodes');
   const inboxes = [received(a), received(c)];
@@ -95,7 +95,7 @@ test('what is written to the sender while its packet is handled goes back in the
   expect(inboxes[0]?.length).toBe(new Set(inboxes[0]).size);
 });
 
-test('write to nobody, to a peer that is away, and of what is too large neither throws nor waits', async () => {
+test('write drops a packet without throwing when the peer is unknown or down, or the packet is too large', async () => {
   const members = await makeMembers(2);
   const node = start(members[0], members);
   const peer = addressOf(members[1] ?? fail()).replace(/\/\w+$/, '');
@@ -176,7 +176,7 @@ test('another node at the address is refused by its key', async () => {
   expect(node.linkState(wrong.publicKey).connected).toBe(false);
 });
 
-test('links are made anew when a member joins later, with the new fingerprint', async () => {
+test('links reconnect with the new fingerprint when a member joins later', async () => {
   const members = await makeMembers(3);
   const [a, b, c] = members;
   const two = members.slice(0, 2);
@@ -193,7 +193,7 @@ test('links are made anew when a member joins later, with the new fingerprint', 
   await untilLinked(nodeA, nodeB, nodeC);
 });
 
-test("a member's second connection takes the place of its first", async () => {
+test('a member’s second connection replaces its first', async () => {
   const members = await makeMembers(2);
   const [a, b] = members;
   const node = start(a, members);

@@ -73,7 +73,7 @@ test('a node listens on each address of its name that its machine has, and on no
   expect(error.code).toBe('ECONNREFUSED');
 });
 
-test('a name none of whose addresses is here, or that does not resolve, ends the start with the reason', async () => {
+test('a listener fails with CANNOT_LISTEN and the reason when its name has no local address or does not resolve', async () => {
   const lookups: [NameLookup, string][] = [
     [() => Promise.resolve([ABSENT]), `this machine has no address ${ABSENT}`],
     [
@@ -92,7 +92,7 @@ test('a name none of whose addresses is here, or that does not resolve, ends the
   }
 });
 
-test('a taken port on one of two addresses ends the start, once', async () => {
+test('a listener fails with PORT_TAKEN when the port is taken on one of its two addresses', async () => {
   const taken = createServer().listen(peer.port, '127.0.0.2');
   await once(taken, 'listening');
   const { tlsOptions, hello } = identityOf(peer);
@@ -107,7 +107,7 @@ test('a taken port on one of two addresses ends the start, once', async () => {
   taken.close();
 });
 
-test('all addresses of a peer are tried; the reason names the one that was', async () => {
+test('a link tries every address of its peer, and its reason names the last one tried', async () => {
   const link = linkBy(() => Promise.resolve(['127.0.0.9', '127.0.0.1']));
   for (const address of ['127.0.0.9', '127.0.0.1'])
     await until(
@@ -118,7 +118,7 @@ test('all addresses of a peer are tried; the reason names the one that was', asy
   await untilUp(link);
 });
 
-test('a link that broke is made again without the name, which hangs by then; the reason names it meanwhile', async () => {
+test('a broken link reconnects to the known address while DNS hangs, and its reason reports the lookup', async () => {
   const { listener } = await listen('127.0.0.1');
   let asked = 0;
   const link = linkBy(() => (asked++ === 0 ? Promise.resolve(['127.0.0.1']) : new Promise(() => undefined)));
@@ -136,7 +136,7 @@ test('a link that broke is made again without the name, which hangs by then; the
   expect(asked).toBe(2);
 });
 
-test('a slow look-up is waited for, beyond the limit of a connect, and once', async () => {
+test('a link waits for a single slow DNS lookup, beyond the connect timeout', async () => {
   await listen('127.0.0.1');
   let asked = 0;
   let answer: (found: string[]) => void = () => undefined;

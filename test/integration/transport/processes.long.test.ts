@@ -65,7 +65,7 @@ test('a packet leaves before write returns: it arrives while the sender blocks i
   }
 });
 
-test('two turns of the event loop, each with a packet and a block: neither packet waits', async () => {
+test('packets written in two blocked turns of the event loop each arrive before their block ends', async () => {
   const ends: number[] = [];
   await new Promise<void>((resolve) => {
     const turn = (): void => {
@@ -80,7 +80,7 @@ test('two turns of the event loop, each with a packet and a block: neither packe
   packets().forEach(({ at }, i) => expect(at).toBeLessThan((ends[i] ?? 0) - 100));
 });
 
-test('a killed peer is known to be down before any time is up, and is linked when it listens again', async () => {
+test('the link to a killed peer goes down before any timeout, and comes up when the peer listens again', async () => {
   const down = new Promise((resolve) => node.once('link', (_key: string, up: boolean) => resolve(up)));
   const killedAt = performance.now();
   child.signal('SIGKILL');
@@ -114,7 +114,7 @@ test('a frozen peer costs a bounded amount of memory, and is linked again when i
   await until('the link is up again', isUp);
 });
 
-test('a frozen peer is given up when its answers are overdue', async () => {
+test('the link to a frozen peer goes down when its responses are overdue', async () => {
   child.signal('SIGSTOP');
   node.write(peerAddress, Buffer.from('are you there?'));
   await until('the link is down', () => !isUp());
@@ -124,7 +124,7 @@ test('a frozen peer is given up when its answers are overdue', async () => {
   expect(node.sockets.get(peerAddress)?.callbacks).toEqual({});
 });
 
-test('a peer that falls silent is known to be away, though nothing is sent to it', async () => {
+test('an idle link to a frozen peer goes down, though no packet is written to it', async () => {
   child.signal('SIGSTOP');
   await until('the link is down', () => !isUp(), 10_000);
   expect(node.linkState(peerKey).reason).toContain('has not answered');
@@ -143,7 +143,7 @@ test('an idle link stays up, and its requests are answered', async () => {
   expect(packets()).toEqual([]);
 });
 
-test('a long block of its own makes a node give up no peer that has answered', async () => {
+test('a node that blocks its own event loop keeps the link to a peer that has answered', async () => {
   let downs = 0;
   node.on('link', () => downs++);
   node.write(peerAddress, Buffer.from('one'));

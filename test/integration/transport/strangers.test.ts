@@ -129,7 +129,7 @@ test('TLS without a certificate, of an older version, or with a key of another k
   }
 });
 
-test("a stranger's certificate is refused, and the stranger's packets are not heard", async () => {
+test('a stranger’s certificate is refused, and its packets are not delivered', async () => {
   const { secretKey } = generateKeyPair();
   const heard = jest.fn();
   victim.on('data', heard);
@@ -143,7 +143,7 @@ test("a stranger's certificate is refused, and the stranger's packets are not he
   victim.off('data', heard);
 });
 
-test("the node's own key is no peer's", async () => {
+test('a connection with the node’s own key is refused', async () => {
   const before = listener().endings.refused;
   const socket = await tlsSocket(members[0]?.keys.secretKey ?? fail());
   socket.write(encodeFrame([encodeHello(clusterHello())]));
@@ -154,7 +154,7 @@ test("the node's own key is no peer's", async () => {
 test.each([
   ['no hello first', encodeRequest(Buffer.from('x'), '1')],
   ['a first frame over its limit', encodeFrame([Buffer.alloc(1000)])],
-])("a member's key and %s: closed as malformed", async (_name, bytes) => {
+])('a connection with a member’s key and %s is closed as malformed', async (_name, bytes) => {
   const before = listener().endings.malformed;
   const socket = await tlsSocket(members[2]?.keys.secretKey ?? fail());
   socket.write(bytes);
@@ -169,7 +169,7 @@ test.each([
   ['__proto__ as id', encodeFrame([Buffer.from('\x01x'), Buffer.from('s:__proto__')])],
   ['a second hello', encodeFrame([encodeHello(helloOf(clusterNameOf(['aa']), null))])],
   ['random bytes', Buffer.concat([Buffer.from([0xff]), randomBytes(50_000)])],
-])("a member's key, a hello, then %s: closed as malformed", async (_name, bytes) => {
+])('a member’s connection that sends a hello and then %s is closed as malformed', async (_name, bytes) => {
   const before = listener().endings.malformed;
   const socket = await thiefSocket();
   socket.write(bytes);
@@ -177,7 +177,7 @@ test.each([
   expect(listener().endings.malformed).toBe(before + 1);
 });
 
-test("a member's first hello said again: closed as malformed, since each one costs work", async () => {
+test('a member’s connection that repeats its first hello is closed as malformed', async () => {
   const before = listener().endings.malformed;
   const socket = await thiefSocket();
   socket.write(encodeFrame([encodeHello(clusterHello())]));
@@ -185,7 +185,7 @@ test("a member's first hello said again: closed as malformed, since each one cos
   expect(listener().endings.malformed).toBe(before + 1);
 });
 
-test('what follows a malformed frame in the same bytes is not heard', async () => {
+test('frames after a malformed one in the same chunk are not delivered', async () => {
   const heard = jest.fn();
   victim.on('data', heard);
   const socket = await thiefSocket();
@@ -201,7 +201,7 @@ test('what follows a malformed frame in the same bytes is not heard', async () =
   victim.off('data', heard);
 });
 
-test('silence is ended: before TLS, within it, before the hello, within a frame', async () => {
+test('a silent connection times out before TLS, during it, before the hello and within a frame', async () => {
   const { endings } = listener();
   const before = endings.timeout;
   const silent: Socket[] = [rawSocket()];
@@ -215,7 +215,7 @@ test('silence is ended: before TLS, within it, before the hello, within a frame'
   expect(endings.timeout).toBe(before + 4);
 });
 
-test('200 idle connections at once hold a bounded number of places and keep no member out', async () => {
+test('200 idle connections hold a bounded number of slots and keep no member out', async () => {
   const before = listener().endings.timeout;
   const idle = await inBatches(200, rawSocket, (count) =>
     until('the oldest are closed', () => listener().endings.timeout - before >= count - HANDSHAKES_MAX),

@@ -111,10 +111,10 @@ const attackers = [
   ["a member's key, after its hello", () => member(1).keys.secretKey, clusterHello],
 ] as const;
 
-describe.each(sides)('%s', (_side, begin) =>
+describe.each(sides)('an attacker as %s', (_side, begin) =>
   describe.each(attackers)('with %s', (_who, secretKey, hello) =>
     test.each(attacks)(
-      '%s, then bytes without end: closed at once, nothing kept',
+      '%s, then endless bytes: the connection is closed, with little memory growth',
       async (_name, said, attack) => {
         const refusedBefore = refusals().length;
         const begun = await begin(secretKey(), hello());

@@ -102,7 +102,7 @@ describe('cluster.json', () => {
     return [];
   }
 
-  test('every field is in the table, and none that there is not', () => {
+  test('the table lists exactly the fields that are accepted', () => {
     const member = { address: 'tcp://a:1', publicKey: generateKeyPair().publicKey, other: 1 };
     const top = allowedFields(() => configWith(undefined, { other: 1 })).filter(
       (name) => name !== 'settings',
@@ -116,19 +116,22 @@ describe('cluster.json', () => {
     expect([...documented.keys()].sort()).toEqual(known.sort());
   });
 
-  test.each(['heartbeat', 'electionTimeout'] as const)('settings.%s: default and range', (name) => {
-    const [unit, fallback, range = ''] = documented.get(`settings.${name}`) ?? [];
-    const [low, high] = rangeOf(range);
-    // The other one as it has to be beside it.
-    const beside = (): object => (name === 'heartbeat' ? { electionTimeout: 60_000 } : { heartbeat: 10 });
-    const read = (ms: number): number => configWith({ ...beside(), [name]: ms })[name];
-    expect([unit, Number(fallback)]).toEqual(['ms', configWith(undefined)[name]]);
-    expect([read(low), read(high)]).toEqual([low, high]);
-    for (const outside of [low - 1, high + 1])
-      expect(() => read(outside)).toThrow(`settings.${name} must be`);
-  });
+  test.each(['heartbeat', 'electionTimeout'] as const)(
+    'settings.%s has the default and the range that the table says',
+    (name) => {
+      const [unit, fallback, range = ''] = documented.get(`settings.${name}`) ?? [];
+      const [low, high] = rangeOf(range);
+      // The other one as it has to be beside it.
+      const beside = (): object => (name === 'heartbeat' ? { electionTimeout: 60_000 } : { heartbeat: 10 });
+      const read = (ms: number): number => configWith({ ...beside(), [name]: ms })[name];
+      expect([unit, Number(fallback)]).toEqual(['ms', configWith(undefined)[name]]);
+      expect([read(low), read(high)]).toEqual([low, high]);
+      for (const outside of [low - 1, high + 1])
+        expect(() => read(outside)).toThrow(`settings.${name} must be`);
+    },
+  );
 
-  test('the timeout is at least three heartbeats; members, ports and keys are as said', () => {
+  test('the limits of electionTimeout, members, ports and keys are those of the table', () => {
     expect(documented.get('settings.electionTimeout')?.[3]).toContain('at least three heartbeats');
     expect(configWith({ heartbeat: 100, electionTimeout: 300 }).electionTimeout).toBe(300);
     expect(() => configWith({ heartbeat: 100, electionTimeout: 299 })).toThrow(/at least 3 heartbeats/);

@@ -14,7 +14,7 @@ test('every bug that docs/consensus.md names is planted', () => {
   for (const name of named) expect([...plants.keys()]).toContain(name);
 });
 
-test('every file and folder that these pages name exists', () => {
+test('every file and folder named in the pages on architecture, storage and consensus exists', () => {
   const text = ['architecture', 'storage', 'consensus'].map((name) => textOf(`docs/${name}.md`)).join('\n');
   const named = [...text.matchAll(/`((?:\w+\/)+\w*)`/g)].map(([, name = '']) => name);
   expect(named.length).toBeGreaterThan(40);
@@ -25,7 +25,7 @@ test('every file and folder that these pages name exists', () => {
   expect(named.filter((name) => !exists(name))).toEqual([]);
 });
 
-test('the window in which a repeated push is known is that of the code', () => {
+test('the documented deduplication window is that of the code', () => {
   const entries = `the last ${REMEMBERED_PUSHES_MAX.toLocaleString('en-US')} entries`;
   expect(section('docs/guarantees.md', 'Once')).toContain(entries);
   expect(section('docs/storage.md', 'Receipts')).toContain(entries);

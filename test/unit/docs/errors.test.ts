@@ -33,7 +33,7 @@ test('the tables have every code, with its exit status', () => {
   expect([...withStatus, ...withoutStatus].sort()).toEqual([['', 0], ...known].sort());
 });
 
-describe('When it does not work', () => {
+describe('the section "When it does not work"', () => {
   const shown = table(PAGE, 'When it does not work', 'what you see').map(([message = '']) =>
     message.slice(1, -1),
   );
@@ -71,9 +71,9 @@ describe('When it does not work', () => {
     forMs: 12_000,
   });
 
-  test('there are ten', () => expect(shown).toHaveLength(10));
+  test('shows ten messages', () => expect(shown).toHaveLength(10));
 
-  test('PORT_TAKEN', async () => {
+  test('shows the real message of PORT_TAKEN', async () => {
     const taken = createServer().listen(0, '127.0.0.1');
     await once(taken, 'listening');
     const { publicKey, secretKey } = generateKeyPair();
@@ -91,20 +91,20 @@ describe('When it does not work', () => {
     taken.close();
   });
 
-  test('DATA_LOCKED', async () => {
+  test('shows the real message of DATA_LOCKED', async () => {
     const lock = await DirectoryLock.acquire(directory);
     expectShown(await failure(() => DirectoryLock.acquire(directory)));
     lock.release();
   });
 
-  test('BAD_KEY', async () => {
+  test('shows the real message of BAD_KEY', async () => {
     const file = join(directory, 'node-0.key');
     writeFileSync(file, generateKeyPair().secretKey);
     chmodSync(file, 0o644);
     expectShown(await failure(() => readKeyFile(file)));
   });
 
-  test('what info says of a cluster that forms, or has lost its majority', () => {
+  test('shows the real problems of a cluster that is forming or has lost its majority', () => {
     const forming = {
       ...CALM,
       membership: 'none',
@@ -115,15 +115,15 @@ describe('When it does not work', () => {
     expectShown(describeProblem({ ...CALM, unreachable: [away('node 1'), away('node 2')] }) ?? '');
   });
 
-  test('members of different clusters', () => {
+  test('shows the real refusal between members of different clusters', () => {
     expectShown(helloMismatch(hello, { ...hello, fingerprint: 'b'.repeat(64) }) ?? '');
   });
 
-  test('NODE_UNREACHABLE', async () => {
+  test('shows the real message of NODE_UNREACHABLE', async () => {
     expectShown(await failure(() => NodeClient.connect(join(directory, 'none'))));
   });
 
-  test('DATA_DAMAGED', async () => {
+  test('shows the real message of DATA_DAMAGED', async () => {
     const error = damagedSegment(
       'data/node-0/log/00000000000000000001.seg',
       'is damaged at position 20: the hash is wrong',
@@ -131,8 +131,11 @@ describe('When it does not work', () => {
     expectShown(await failure(() => Promise.reject(error)));
   });
 
-  test.each(['NO_LEADER', 'UNKNOWN_OUTCOME'])('%s of a push whose time is over', (code) => {
-    const message = shown.find((each) => each.startsWith(`${code}: `))?.slice(code.length + 2) ?? 'none';
-    expect(textOf('src/mokka/pushes/pushErrors.ts')).toContain(`'${message}'`);
-  });
+  test.each(['NO_LEADER', 'UNKNOWN_OUTCOME'])(
+    'shows the real message of %s for a push past its deadline',
+    (code) => {
+      const message = shown.find((each) => each.startsWith(`${code}: `))?.slice(code.length + 2) ?? 'none';
+      expect(textOf('src/mokka/pushes/pushErrors.ts')).toContain(`'${message}'`);
+    },
+  );
 });

@@ -26,7 +26,7 @@ test('the table has each metric with its type', () => {
   );
 });
 
-test('the numbers are those of the limits', () => {
+test('the limits quoted on the metrics page are those of the code', () => {
   expect(PAGE).toContain(`more than ${PUSHES_WAITING_BYTES_MAX / 2 ** 20} MiB, the next one is BUSY`);
   expect(PAGE).toContain(`follow the log of this node, at most ${FOLLOWERS_MAX} `);
 });
@@ -38,7 +38,7 @@ test('the table of alerts has each shipped rule with its severity', () => {
   );
 });
 
-test('alerts are of metrics that there are', () => {
+test('the shipped alerts use only existing metrics', () => {
   for (const { expr } of RULES) {
     const named = expr.match(/mokka_\w+|\bup\b/g) ?? [];
     expect(named).not.toEqual([]);

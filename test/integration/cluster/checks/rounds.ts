@@ -1,6 +1,6 @@
 /**
- * How many rounds, or seconds, of what CASES asks for are done: `few` unless CASES_ROUNDS_FACTOR is set, with which
- * `all` is multiplied (1 does all that CASES asks for).
+ * How many rounds, or seconds, a test case runs: `few` by default, or `all` times CASES_ROUNDS_FACTOR if that is set
+ * (1 gives the full run).
  */
 export function rounds(all: number, few: number): number {
   const factor = process.env['CASES_ROUNDS_FACTOR'];

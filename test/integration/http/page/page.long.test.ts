@@ -27,8 +27,8 @@ function addressOf(node: number): string {
   return `http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET + node}`;
 }
 
-describe('what the page is made of', () => {
-  test('needs no token, tells nothing of the log, and lets nothing else run', async () => {
+describe('the files of the page', () => {
+  test('are served without a token or log position, under a strict content security policy', async () => {
     const answer = await fetch(`${addressOf(0)}/`);
     expect(answer.status).toBe(200);
     expect(Object.fromEntries(answer.headers)).toMatchObject({
@@ -47,7 +47,7 @@ describe('what the page is made of', () => {
   });
 
   test.each(['tsconfig.json', 'nothing.js', '..%2fHttpServer.js', 'constructor'])(
-    '%s is not told',
+    'do not include %s, which gets 404',
     async (file) => {
       expect((await fetch(`${addressOf(0)}/page/${file}`)).status).toBe(404);
     },
@@ -81,7 +81,7 @@ describe('what the page is made of', () => {
     await page.locator('#logs li', { hasText: text }).first().waitFor();
   }
 
-  test('asks for a token, refuses a wrong one with words, and keeps the right one out of the address', async () => {
+  test('asks for a token, explains a wrong one, and keeps the right one out of the URL', async () => {
     const page = await openPage(`${addressOf(0)}/`);
     await page.getByLabel('Token').fill('no-such-token');
     await page.keyboard.press('Enter');
@@ -102,7 +102,7 @@ describe('what the page is made of', () => {
     await other.close();
   });
 
-  test('a log is added by keyboard alone, comes, and is looked up', async () => {
+  test('a log can be added, seen in the list and looked up by keyboard alone', async () => {
     const page = await openPage(`${addressOf(0)}/#token=${token}`);
     const leader = await cluster.leader();
     await page.getByRole('heading', { name: `Node ${leader.options.index} leads` }).waitFor();
@@ -127,29 +127,32 @@ describe('what the page is made of', () => {
   test.each([
     [507, 'STORE_FULL'],
     [403, 'FORBIDDEN'],
-  ])('a refusal (%i) after a try without an answer is no "not added"', async (status, code) => {
-    const page = await openPage(`${addressOf(0)}/#token=${token}`);
-    let tries = 0;
-    await page.route('**/v1/log', async (route) => {
-      // The first is stored, and its answer lost.
-      if (++tries === 1) {
-        await route.fetch();
-        await route.abort();
-      } else if (tries === 2) await route.fulfill({ status, json: { code, detail: 'it was refused' } });
-      else await route.continue();
-    });
-    await page.locator('#add-key').fill(code);
-    await page.locator('#add-value').fill('once');
-    await page.keyboard.press('Enter');
-    await page.getByText('Not known to be added, as a try had no answer.').waitFor();
-    await page.locator('#add-value').press('Enter');
-    await page.getByText(/^Added as #\d+\.$/).waitFor();
-    const answer = await fetch(`${addressOf(0)}/v1/keys/${code}/log`, {
-      headers: { authorization: `Bearer ${token}` },
-    });
-    expect(((await answer.json()) as { logs: unknown[] }).logs).toHaveLength(1);
-    await page.close();
-  });
+  ])(
+    'a refusal (%i) after an unanswered attempt is shown as an unknown outcome, and a retry stores the log once',
+    async (status, code) => {
+      const page = await openPage(`${addressOf(0)}/#token=${token}`);
+      let tries = 0;
+      await page.route('**/v1/log', async (route) => {
+        // The first is stored, and its answer lost.
+        if (++tries === 1) {
+          await route.fetch();
+          await route.abort();
+        } else if (tries === 2) await route.fulfill({ status, json: { code, detail: 'it was refused' } });
+        else await route.continue();
+      });
+      await page.locator('#add-key').fill(code);
+      await page.locator('#add-value').fill('once');
+      await page.keyboard.press('Enter');
+      await page.getByText('Not known to be added, as a try had no answer.').waitFor();
+      await page.locator('#add-value').press('Enter');
+      await page.getByText(/^Added as #\d+\.$/).waitFor();
+      const answer = await fetch(`${addressOf(0)}/v1/keys/${code}/log`, {
+        headers: { authorization: `Bearer ${token}` },
+      });
+      expect(((await answer.json()) as { logs: unknown[] }).logs).toHaveLength(1);
+      await page.close();
+    },
+  );
 
   /** Makes a token with a command, and waits until the node knows it. */
   async function tokenFrom(command: string): Promise<string> {
@@ -167,7 +170,7 @@ describe('what the page is made of', () => {
     return made;
   }
 
-  test('the command that the page advises makes a token for it', async () => {
+  test('the command shown on the token form creates a token that the page accepts', async () => {
     const page = await openPage(`${addressOf(0)}/`);
     const command = await page.locator('#token-form code').first().innerText();
     await page.getByLabel('Token').fill(await tokenFrom(command));
@@ -176,7 +179,7 @@ describe('what the page is made of', () => {
     await page.close();
   });
 
-  test('the ring around a field in focus covers no label', async () => {
+  test('the focus ring of a field does not cover its label', async () => {
     const page = await openPage(`${addressOf(0)}/#token=${token}`);
     await page.locator('#add-key').waitFor();
     for (const id of ['add-key', 'add-value', 'key', 'look-index']) {
@@ -194,7 +197,7 @@ describe('what the page is made of', () => {
     await page.close();
   });
 
-  test('who may only read is shown no fields to add', async () => {
+  test('hides the add form for a read-only token', async () => {
     const reader = await tokenFrom('npx mokka-cluster token create --scope read --name reader');
     const page = await openPage('about:blank');
     const asked = page.waitForResponse((response) => response.status() === 403);
@@ -205,7 +208,7 @@ describe('what the page is made of', () => {
     await page.close();
   });
 
-  test('paused, it shows none that come; then it goes on behind the last one', async () => {
+  test('shows no new logs while paused, and resumes after the last one shown', async () => {
     const page = await openPage(`${addressOf(0)}/#token=${token}`);
     await push('pause', 'before');
     await comes(page, 'before');
@@ -223,7 +226,7 @@ describe('what the page is made of', () => {
     await page.close();
   });
 
-  test('what stands in a log is shown as text, a long value cut, and whole where asked for', async () => {
+  test('shows markup in a log as text, and shortens a long value until the whole is requested', async () => {
     const page = await openPage(`${addressOf(0)}/#token=${token}`);
     await push('<b>key</b>', NASTY);
     await push('long', `${'x'.repeat(5000)}end`);
@@ -240,7 +243,7 @@ describe('what the page is made of', () => {
     await page.close();
   });
 
-  test.each([NARROW, WIDE])('nothing stands out of a window of $width', async (size) => {
+  test.each([NARROW, WIDE])('nothing overflows a window of width $width', async (size) => {
     const page = await openPage(`${addressOf(0)}/#token=${token}`);
     await page.setViewportSize(size);
     await push('k'.repeat(300), 'v'.repeat(5000));
@@ -258,28 +261,31 @@ describe('what the page is made of', () => {
     await page.close();
   });
 
-  test.each(['light', 'dark'] as const)('text can be read in %s', async (colorScheme) => {
-    const page = await openPage(`${addressOf(0)}/#token=${token}`);
-    await page.emulateMedia({ colorScheme });
-    await comes(page, '#1');
-    const colours = await page.evaluate<[string, string, string][]>(
-      `['body', '.hint', '.well', 'a', 'th', 'label', 'button', '#pause', '.at'].map((name) => {
+  test.each(['light', 'dark'] as const)(
+    'text has enough contrast in the %s color scheme',
+    async (colorScheme) => {
+      const page = await openPage(`${addressOf(0)}/#token=${token}`);
+      await page.emulateMedia({ colorScheme });
+      await comes(page, '#1');
+      const colours = await page.evaluate<[string, string, string][]>(
+        `['body', '.hint', '.well', 'a', 'th', 'label', 'button', '#pause', '.at'].map((name) => {
         const element = document.querySelector('#cluster ' + name) ?? document.querySelector(name);
         let ground = element;
         const isClear = () => getComputedStyle(ground).backgroundColor === 'rgba(0, 0, 0, 0)';
         while (isClear()) ground = ground.parentElement;
         return [name, getComputedStyle(element).color, getComputedStyle(ground).backgroundColor];
       })`,
-    );
-    expect(colours.length).toBe(9);
-    for (const [name, text, ground] of colours)
-      expect({ name, enough: contrast(text, ground) >= CONTRAST_MIN }).toEqual({ name, enough: true });
-    const [, , ground = ''] = colours[0] ?? [];
-    expect(luminance(ground) < 0.5).toBe(colorScheme === 'dark');
-    await page.close();
-  });
+      );
+      expect(colours.length).toBe(9);
+      for (const [name, text, ground] of colours)
+        expect({ name, enough: contrast(text, ground) >= CONTRAST_MIN }).toEqual({ name, enough: true });
+      const [, , ground = ''] = colours[0] ?? [];
+      expect(luminance(ground) < 0.5).toBe(colorScheme === 'dark');
+      await page.close();
+    },
+  );
 
-  test('has the level of the cluster where it is above 0', async () => {
+  test('shows the level of the cluster only when it is above 0', async () => {
     const page = await openPage(`${addressOf(0)}/#token=${token}`);
     await page.getByText('No problem.').waitFor();
     expect(await page.locator('#level').textContent()).toBe('');
@@ -295,7 +301,7 @@ describe('what the page is made of', () => {
     await page.close();
   });
 
-  test('says which node is down, what the problem is, and that its own node is lost and back', async () => {
+  test('shows a node that is down, the cluster’s problem, and the loss and return of its own node', async () => {
     const own = await cluster.leader();
     const page = await openPage(`${addressOf(own.options.index)}/#token=${token}`);
     await page.getByText('No problem.').waitFor();

@@ -96,7 +96,7 @@ async function trim(index: number): Promise<void> {
     expect(await focused(page)).toBe('key');
   });
 
-  test('a full page that nothing comes before says so when it is asked', async () => {
+  test('Earlier on a full page without earlier logs says that there are none, and is disabled', async () => {
     await addAll(values('full', PAGE));
     await lookUp('full');
     await page.locator('#key-note', { hasText: `${PAGE} logs` }).waitFor();
@@ -106,7 +106,7 @@ async function trim(index: number): Promise<void> {
     expect(await page.getByRole('button', { name: 'Earlier' }).isDisabled()).toBe(true);
   });
 
-  test('a key of the list is a button, and what its logs have is text, cut, and whole where asked for', async () => {
+  test('a key in the list opens its logs, with markup as text and long values shortened until requested', async () => {
     await addAll([
       { key: '<i>k</i>\u202e\n', value: `${'x'.repeat(5000)}end` },
       { key: '<i>k</i>\u202e\n', value: NASTY },
@@ -145,7 +145,7 @@ async function trim(index: number): Promise<void> {
     await page.getByRole('heading', { name: 'Logs of the key "tea "' }).waitFor();
   });
 
-  test('keys of odd characters are looked up as they are typed', async () => {
+  test('keys with special characters are looked up as typed, and . and .. are refused', async () => {
     await addAll(ODD_KEYS.map((key) => ({ key, value: `of ${key}.` })));
     for (const key of ODD_KEYS) {
       await lookUp(key);
@@ -161,7 +161,7 @@ async function trim(index: number): Promise<void> {
     }
   });
 
-  test('a key without a log, one that is refused, and a node that fails or is lost are told apart', async () => {
+  test('an unknown key, a refused key, an unreachable node and a failed request each get their own message', async () => {
     await addAll(values('told', PAGE + 1));
     await lookUp('no such key');
     await page.getByText('There is no log of this key.').waitFor();
@@ -185,7 +185,7 @@ async function trim(index: number): Promise<void> {
     await page.locator('#key-result', { hasText: 'Not shown: no leader is known.' }).waitFor();
   });
 
-  test('an answer that comes after another key was asked for is not shown', async () => {
+  test('a late response for one key is ignored once another key is selected', async () => {
     await addAll([...values('slow', 1), ...values('quick', 1)]);
     let answer = (): void => undefined;
     const held = new Promise<void>((resolve) => (answer = resolve));
@@ -206,7 +206,7 @@ async function trim(index: number): Promise<void> {
     expect(await page.locator('#key-shown').textContent()).toBe('Logs of the key quick');
   });
 
-  test('behind a trim the list begins at the floor, and a key tells what of it is gone', async () => {
+  test('after a trim the list begins at the floor, and a key’s view says that earlier logs were trimmed', async () => {
     const gone = await addAll(values('gone', 1));
     const indexes = await addAll(values('cut', PAGE + 5));
     await lookUp('cut');

@@ -1,7 +1,7 @@
 import { demoKeys, demoMembers, isDemoKey } from '../../../../src/config/members/demoCluster';
 import { generateKeyPair } from '../../../../src/config/members/keyPair';
 
-/** Worked out from the tutorial's secrets in Python, by DESIGN's rule: no code in common with src/config. */
+/** Worked out from the tutorial's secrets in Python, with no code in common with src/config. */
 const DEMO_PUBLIC_KEYS = [
   '021943336fbe8ac7e41ea5d3eb4d26ab924cd3d3e213933e44741bbe336d6b1446d6c922bc69a0cc059565a80996188d11d29e78ded4115b1d24039ba25e655afb',
   '0205d728aa5a32a85be48d12e79c4335b19382a794af5e7fac864f5d579fdd65a1a757d4dbbeb8564e1a3575ba89a12fccaacf2940d86c453da8b3f881d1fcfdba',

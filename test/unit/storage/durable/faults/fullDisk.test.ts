@@ -7,7 +7,7 @@ import { buildLog, empty, logs } from '../../logFixture';
 import { openOn, SMALL_STEPS } from '../../openOn';
 import { CrashingDisk } from '../../../../CrashingDisk';
 
-/** Disks that are full, or fail once, at any moment of a store's life, its first start included (CASES 9, 42). */
+/** Disks that are full, or fail once, at any moment of a store's life, its first start included. */
 
 const LIMITS = {
   JOURNAL_BYTES: 6144,
