@@ -9,7 +9,7 @@ import { FrameParser } from '../../src/transport/FrameParser';
 import type { Random } from '../simulation/simulator/world/Random';
 import { mutate } from './mutate';
 import { PacketMaker } from './packets';
-import type { Sight } from './Sight';
+import type { Sight } from './ClusterView';
 
 /** Of 1,000 frames: how many are well-formed, have a packet that is not, or are no frames at all; the rest is cut. */
 const WELL_FORMED = 910;

@@ -12,7 +12,7 @@ import { FrameMaker, type FuzzFrame } from './frames';
 import { ImpostorListener } from './ImpostorListener';
 import { MemberConnection } from './MemberConnection';
 import { LITTLE_GARBAGE, residentBytes } from './memory';
-import { Sight } from './Sight';
+import { Sight } from './ClusterView';
 import { Strangers } from './strangers';
 
 /** The honest nodes; the third member's key is stolen. */

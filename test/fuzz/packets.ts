@@ -6,7 +6,7 @@ import { buildEntry, encodePayload, ENTRY_NUMBER_MAX, EntryKind, type Entry } fr
 import { HASH_BYTES, IDENTITY_BYTES } from '../../src/entry/LogPoint';
 import { encodeTrim } from '../../src/entry/trim';
 import type { Random } from '../simulation/simulator/world/Random';
-import type { Sight } from './Sight';
+import type { Sight } from './ClusterView';
 
 /** That of most pushes, as of one process; nonces tell them apart. */
 const SESSION = '00000000000000fe';
