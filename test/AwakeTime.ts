@@ -1,7 +1,7 @@
-const LOOK_EVERY_MS = 25;
+const POLL_MS = 25;
 
-/** Between two looks no more than this counts: a process that did not get to run for longer was held up, as others were. */
-const COUNTED_MS_MAX = 2 * LOOK_EVERY_MS;
+/** The most that counts between two polls: a process that did not run for longer was held up, as others were. */
+const COUNTED_MS_MAX = 2 * POLL_MS;
 
 /**
  * Time since it was made, ms, as far as this process got to run. What the test itself, or others on its machine, took from
@@ -9,11 +9,11 @@ const COUNTED_MS_MAX = 2 * LOOK_EVERY_MS;
  */
 export class AwakeTime {
   private countedMs = 0;
-  private lookedAt = performance.now();
-  private readonly timer = setInterval(() => this.look(), LOOK_EVERY_MS).unref();
+  private polledAt = performance.now();
+  private readonly timer = setInterval(() => this.poll(), POLL_MS).unref();
 
   get ms(): number {
-    this.look();
+    this.poll();
     return this.countedMs;
   }
 
@@ -23,9 +23,9 @@ export class AwakeTime {
     return this.ms;
   }
 
-  private look(): void {
+  private poll(): void {
     const now = performance.now();
-    this.countedMs += Math.min(now - this.lookedAt, COUNTED_MS_MAX);
-    this.lookedAt = now;
+    this.countedMs += Math.min(now - this.polledAt, COUNTED_MS_MAX);
+    this.polledAt = now;
   }
 }

@@ -12,7 +12,7 @@ interface PendingSector {
   readonly bytes: Buffer;
 }
 
-/** What stands under one name: what is on disk, what was written since, and what is read. */
+/** The content under one name: what is on disk, what was written since, and what is read. */
 class Content {
   onDisk: Buffer = Buffer.alloc(0);
   current: Buffer = Buffer.alloc(0);
@@ -32,9 +32,9 @@ interface NameChange {
  */
 export class CrashingDisk implements StoreDisk {
   readonly place = '/simulated';
-  /** Told before each write, sync and change of names; throws to end the process there. */
+  /** Called before each write, sync and change of names; throws to end the process there. */
   beforeChange: (what: string) => void = () => undefined;
-  /** Told when a sync beside the thread ends; throws to let it fail. */
+  /** Called when a sync beside the thread ends; throws to let it fail. */
   beforeLater: () => void = () => undefined;
   /** For planted bugs: whether a sync of this file, or of the names in this folder, does nothing. */
   skipsSync: (name: string) => boolean = () => false;
@@ -169,7 +169,7 @@ export class CrashingDisk implements StoreDisk {
     return new CrashingDisk(names);
   }
 
-  /** What a file holds, to be looked at and changed. */
+  /** What a file holds, for a test to inspect and change. */
   bytesOf(name: string): Buffer {
     const content = this.currentNames.get(name);
     if (content === undefined) throw new Error(`no file ${name}`);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The page with the tables of all variables and all fields of cluster.json. Their units and ranges stand there alone. */
+/** The page with the tables of all variables and fields of cluster.json. Only it gives their units and ranges. */
 const PAGE = 'docs/configuration.md';
 
 /** Columns that programs and their users count on; the others explain. */

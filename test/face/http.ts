@@ -40,7 +40,7 @@ export function httpLines(clone: string): string[] {
   );
 }
 
-/** A document in which each schema stands where it is used, and a stream has the schema of its items. */
+/** A document in which each schema is inlined where it is used, and a stream has the schema of its items. */
 export function inlined(document: object, part: unknown = document): unknown {
   if (Array.isArray(part)) return part.map((each) => inlined(document, each));
   if (typeof part !== 'object' || part === null) return part;

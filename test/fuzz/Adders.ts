@@ -21,11 +21,11 @@ export class Adders {
 
   constructor(nodes: readonly NodeProcess[]) {
     this.running = Promise.all(nodes.map((node) => this.add(node)));
-    // Told by `stop`.
+    // Reported by `stop`.
     this.running.catch(() => undefined);
   }
 
-  /** Ends when the adds under way are answered. Rejects with what was wrong with an answer. */
+  /** Ends when the adds in flight are answered. Rejects with what was wrong with an answer. */
   async stop(): Promise<void> {
     this.stopped = true;
     await this.running;

@@ -7,7 +7,7 @@ import { PROTOCOL_VERSION } from '../../src/transport/hello';
 const MODELS_MAX = 64;
 
 /** What a thief has learned of the cluster by listening with a member's key: so that its lies are near the truth. */
-export class Sight {
+export class ClusterView {
   term = 0;
   proof: string | null = null;
   /** Of the last append that each node sent, by its public key. */

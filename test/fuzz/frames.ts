@@ -9,7 +9,7 @@ import { FrameParser } from '../../src/transport/FrameParser';
 import type { Random } from '../simulation/simulator/world/Random';
 import { mutate } from './mutate';
 import { PacketMaker } from './packets';
-import type { Sight } from './ClusterView';
+import type { ClusterView } from './ClusterView';
 
 /** Of 1,000 frames: how many are well-formed, have a packet that is not, or are no frames at all; the rest is cut. */
 const WELL_FORMED = 910;
@@ -25,7 +25,7 @@ export interface FuzzFrame {
   /** How many frames a node finds in it, the one that it closes the connection for included. */
   readonly count: number;
   /**
-   * `risky`: the node may close the connection for it, and then looks at nothing behind it. `unfinished`: the node waits
+   * `risky`: the node may close the connection for it, and then reads nothing after it. `unfinished`: the node waits
    * for more, so that it must be the last on its connection.
    */
   readonly is: 'fine' | 'risky' | 'unfinished';
@@ -37,7 +37,7 @@ export function payloadDigest(payload: Buffer): string {
 }
 
 /**
- * Makes frames, the same ones for the same random numbers and the same sight.
+ * Makes frames, the same ones for the same random numbers and the same view.
  *
  * Between bursts it holds back what ends the term or puts off the next election: a stolen key may stop progress, and
  * adds are to go on meanwhile.
@@ -49,11 +49,11 @@ export class FrameMaker {
   constructor(
     private readonly random: Random,
     private readonly self: string,
-    private readonly sight: Sight,
+    private readonly view: ClusterView,
     /** Of all pushes in what was made, well-formed by design or by chance. */
     private readonly pushed: Set<string>,
   ) {
-    this.packets = new PacketMaker(random, self, sight);
+    this.packets = new PacketMaker(random, self, view);
   }
 
   /** @param burst whether elections may be disturbed now. */
@@ -90,10 +90,10 @@ export class FrameMaker {
   }
 
   private badPacket(): Buffer {
-    const { random, sight } = this;
+    const { random, view } = this;
     const model =
-      sight.models.length > 0 && random.perMille(200) ? random.pick(sight.models) : this.packets.make();
-    return mutate(model, random, sight.models);
+      view.models.length > 0 && random.perMille(200) ? random.pick(view.models) : this.packets.make();
+    return mutate(model, random, view.models);
   }
 
   private manyPackets(id: string): Buffer {
@@ -133,7 +133,7 @@ export class FrameMaker {
       const decoded = attempt(() => decodeElectionPacket(packet, this.self));
       if (decoded === null) return 'risky';
       const { type, term } = decoded;
-      const disturbs = term > this.sight.term || type === PacketType.VOTE || type === PacketType.PRE_VOTE;
+      const disturbs = term > this.view.term || type === PacketType.VOTE || type === PacketType.PRE_VOTE;
       if (disturbs && !burst) return 'held back';
       return type === PacketType.HEARTBEAT || type === PacketType.HELLO_ANSWER ? 'risky' : 'fine';
     }
@@ -141,7 +141,7 @@ export class FrameMaker {
     if (message === null) return 'risky';
     if (message.type === 'forward')
       for (const { payload } of message.pushes) this.pushed.add(payloadDigest(payload));
-    return message.type === 'appended' && message.matchIndex > this.sight.lastIndex ? 'risky' : 'fine';
+    return message.type === 'appended' && message.matchIndex > this.view.lastIndex ? 'risky' : 'fine';
   }
 }
 

@@ -12,7 +12,7 @@ import { FrameMaker, type FuzzFrame } from './frames';
 import { ImpostorListener } from './ImpostorListener';
 import { MemberConnection } from './MemberConnection';
 import { LITTLE_GARBAGE, residentBytes } from './memory';
-import { Sight } from './ClusterView';
+import { ClusterView } from './ClusterView';
 import { Strangers } from './strangers';
 
 /** The honest nodes; the third member's key is stolen. */
@@ -28,7 +28,7 @@ const WARM_UP = 4;
 /** Memory that fuzzing may cost a node, against its own when it is warmed up, bytes. */
 const GROWTH_BYTES_MAX = 30 * 1024 * 1024;
 
-/** Samples of memory that are looked at together; one is taken after each burst. */
+/** Samples of memory that are evaluated together; one is taken after each burst. */
 const SAMPLES = 3;
 
 /** Frames between two bursts against elections, and frames of a burst. */
@@ -41,8 +41,8 @@ const FRAMES_AT_ONCE = 32;
 /** For so many frames with the stolen key, one visit of a stranger. */
 const FRAMES_A_STRANGER = 50;
 
-/** Progress is told after so many bursts. */
-const TOLD_BURSTS = 5;
+/** Progress is reported after so many bursts. */
+const PROGRESS_BURSTS = 5;
 
 /** The cluster must have a leader and take adds so long after a burst, ms. */
 const RECOVERS_WITHIN_MS = 20_000;
@@ -50,11 +50,11 @@ const RECOVERS_WITHIN_MS = 20_000;
 export interface FuzzOptions {
   readonly frames: number;
   readonly seed: number;
-  /** Told what happens. */
+  /** Called with a line for each event. */
   readonly say: (line: string) => void;
-  /** Told how many frames were sent. */
+  /** Called with the number of frames sent. */
   readonly onProgress?: (frames: number) => void;
-  /** Ends it after the burst under way; the result is then a fault, and its nodes end all the same. */
+  /** Ends it after the current burst; the result is then a fault, and its nodes end all the same. */
   readonly signal?: AbortSignal;
 }
 
@@ -92,7 +92,7 @@ export async function fuzz(options: FuzzOptions): Promise<FuzzResult> {
 }
 
 class Fuzzer {
-  private readonly sight = new Sight();
+  private readonly view = new ClusterView();
   private readonly pushed = new Set<string>();
   private readonly hello: Hello;
   private readonly certificate;
@@ -137,10 +137,10 @@ class Fuzzer {
       const warmUp = Math.floor(this.options.frames / WARM_UP);
       await this.sendUntil(warmUp);
       memoryBefore = this.memory();
-      this.tell(memoryBefore);
+      this.reportProgress(memoryBefore);
       await this.sendUntil(this.options.frames);
       memoryAfter = this.memory();
-      this.tell(memoryAfter);
+      this.reportProgress(memoryAfter);
       await adders.stop();
       await impostor.close();
       fault = tooMuch(memoryBefore, memoryAfter) ?? (await this.checkLogs(adders));
@@ -166,7 +166,7 @@ class Fuzzer {
   }
 
   private maker(part: string): FrameMaker {
-    return new FrameMaker(new Random(this.options.seed, part), this.self, this.sight, this.pushed);
+    return new FrameMaker(new Random(this.options.seed, part), this.self, this.view, this.pushed);
   }
 
   private listen(): Promise<ImpostorListener> {
@@ -176,7 +176,7 @@ class Fuzzer {
     const { secureContext } = this.certificate;
     const { port } = this.cluster.member(STOLEN);
     return ImpostorListener.listen(port, secureContext, this.hello, member, (from, packets) => {
-      for (const packet of packets) this.sight.see(from, packet);
+      for (const packet of packets) this.view.see(from, packet);
       return this.makers[STOLEN]?.answer(this.bursting) ?? [];
     });
   }
@@ -206,7 +206,7 @@ class Fuzzer {
     while (this.sent < end) {
       this.handshakes++;
       const connection = await MemberConnection.open(port, secureContext, this.hello, (packet) =>
-        this.sight.see(keys.publicKey, packet),
+        this.view.see(keys.publicKey, packet),
       );
       if (connection === null) {
         if (this.honest.some((node) => node.hasEnded)) throw new Error('a node has ended');
@@ -279,7 +279,7 @@ class Fuzzer {
   private async recovered(): Promise<void> {
     await until(RECOVERS_WITHIN_MS, 'both nodes name a leader after a burst', async () => {
       const infos = await Promise.all(this.honest.map((node) => node.info()));
-      this.sight.term = Math.max(...infos.map(({ currentTerm }) => currentTerm));
+      this.view.term = Math.max(...infos.map(({ currentTerm }) => currentTerm));
       return infos.every(({ leader }) => leader !== null) ? true : undefined;
     });
     await Promise.all(
@@ -292,7 +292,7 @@ class Fuzzer {
       }),
     );
     const memory = this.memory();
-    if (this.bursts % TOLD_BURSTS === 0) this.tell(memory);
+    if (this.bursts % PROGRESS_BURSTS === 0) this.reportProgress(memory);
   }
 
   private readonly expected = new Set<string>();
@@ -316,7 +316,7 @@ class Fuzzer {
     return this.honest.map((_, at) => Math.min(...this.samples.map((sample) => sample[at] ?? Infinity)));
   }
 
-  private tell(memory: readonly number[]): void {
+  private reportProgress(memory: readonly number[]): void {
     const inMiB = memory.map((bytes) => `${(bytes / 1024 / 1024).toFixed(1)} MiB`).join(', ');
     this.options.say(
       `${this.sent} frames, ${this.handshakes} handshakes, ${this.bursts} bursts, resident ${inMiB}`,

@@ -6,7 +6,7 @@ import { buildEntry, encodePayload, ENTRY_NUMBER_MAX, EntryKind, type Entry } fr
 import { HASH_BYTES, IDENTITY_BYTES } from '../../src/entry/LogPoint';
 import { encodeTrim } from '../../src/entry/trim';
 import type { Random } from '../simulation/simulator/world/Random';
-import type { Sight } from './ClusterView';
+import type { ClusterView } from './ClusterView';
 
 /** That of most pushes, as of one process; nonces tell them apart. */
 const SESSION = '00000000000000fe';
@@ -19,7 +19,7 @@ export class PacketMaker {
     private readonly random: Random,
     /** The stolen identity. */
     private readonly self: string,
-    private readonly sight: Sight,
+    private readonly view: ClusterView,
   ) {}
 
   make(): Buffer {
@@ -30,13 +30,13 @@ export class PacketMaker {
   }
 
   private electionPacket(): Buffer {
-    const { random, sight } = this;
+    const { random, view } = this;
     const packet = {
       type: random.pick(Object.values(PacketType)),
       state: random.below(4),
       term: this.term(),
       publicKey: this.self,
-      proof: random.pick([null, sight.proof, this.proof()]),
+      proof: random.pick([null, view.proof, this.proof()]),
       timestamp: random.pick([0, Date.now(), ENTRY_NUMBER_MAX]),
       data: {
         lastTerm: this.term(),
@@ -49,7 +49,7 @@ export class PacketMaker {
         agrees: random.perMille(500),
         voter: random.perMille(500),
         incarnation: this.incarnation(),
-        termAtLeast: random.pick([0, sight.term + 1, ENTRY_NUMBER_MAX]),
+        termAtLeast: random.pick([0, view.term + 1, ENTRY_NUMBER_MAX]),
         signature: random.pick([null, '0', random.bytes(32).toString('hex')]),
       },
     };
@@ -57,8 +57,8 @@ export class PacketMaker {
   }
 
   private logMessage(): LogMessage {
-    const { random, sight } = this;
-    const epoch = random.pick([...sight.epochs.values(), 1, random.below(10)]);
+    const { random, view } = this;
+    const epoch = random.pick([...view.epochs.values(), 1, random.below(10)]);
     const term = this.term();
     switch (random.below(16)) {
       case 0:
@@ -91,7 +91,7 @@ export class PacketMaker {
         return { type: 'lags', id: random.below(1000), lags: [0, this.index()] };
       case 8:
         // Of a log that is there the nodes would rightly do it.
-        return { type: 'trim', logNumber: random.pick([sight.lastIndex + 1_000_000, ENTRY_NUMBER_MAX]) };
+        return { type: 'trim', logNumber: random.pick([view.lastIndex + 1_000_000, ENTRY_NUMBER_MAX]) };
       case 9:
         return { type: 'trimRefused', logNumber: this.index() };
       default:
@@ -122,8 +122,8 @@ export class PacketMaker {
     const previousIndex = this.index();
     const previousTerm = Math.max(0, term - random.below(2));
     const entries: Entry[] = [];
-    const room = Math.min(random.below(4), ENTRY_NUMBER_MAX - previousIndex);
-    for (let n = 0; n < room; n++)
+    const entryCount = Math.min(random.below(4), ENTRY_NUMBER_MAX - previousIndex);
+    for (let n = 0; n < entryCount; n++)
       entries.push(this.entry(previousIndex + n + 1, term, entries.at(-1) ?? null));
     return {
       type: 'append',
@@ -187,22 +187,15 @@ export class PacketMaker {
   }
 
   private term(): number {
-    const { random, sight } = this;
-    const near = Math.max(0, sight.term + random.between(-1, 1));
-    return random.pick([
-      sight.term,
-      sight.term,
-      sight.term,
-      near,
-      0,
-      random.pick([ENTRY_NUMBER_MAX, 2 ** 31]),
-    ]);
+    const { random, view } = this;
+    const near = Math.max(0, view.term + random.between(-1, 1));
+    return random.pick([view.term, view.term, view.term, near, 0, random.pick([ENTRY_NUMBER_MAX, 2 ** 31])]);
   }
 
   private index(): number {
-    const { random, sight } = this;
-    const near = Math.max(0, sight.lastIndex + random.between(-3, 3));
-    return random.pick([sight.lastIndex, near, random.below(near + 1), 0, ENTRY_NUMBER_MAX]);
+    const { random, view } = this;
+    const near = Math.max(0, view.lastIndex + random.between(-3, 3));
+    return random.pick([view.lastIndex, near, random.below(near + 1), 0, ENTRY_NUMBER_MAX]);
   }
 
   private proof(): string {

@@ -13,7 +13,7 @@ processes_of() {
 
 cat > /dev/null
 for _ in $(seq 100); do
-  # A process that is killed may just have started another one, which the next look finds.
+  # A process that is killed may just have started another one, which the next pass finds.
   left=$(processes_of "$1")
   [ -z "$left" ] && exit
   # One may have ended since.

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 /**
  * Before all tests: starts what ends their processes (nodes, terminals, jest's own workers) when jest has ended, also by a
- * signal to it alone, or by kill -9. It knows them by their environment, which each passes on, and stands in a process
+ * signal to it alone, or by kill -9. It knows them by their environment, which each passes on, and runs in a process
  * group of its own, so that a Ctrl-C does not end it.
  */
 export default function endWithJest(): void {

@@ -28,7 +28,7 @@ test.each(['SIGINT', 'SIGTERM', 'SIGKILL'] as const)(
     // Without pipes, as a StartedProgram has them: what jest leaves behind would hold them open.
     const jest = spawn(process.execPath, [JEST, '--testMatch', ...FILES, '-w', '2'], {
       cwd: ROOT,
-      env: { ...process.env, TELL_CLUSTER: file },
+      env: { ...process.env, HELD_CLUSTER_FILE: file },
       stdio: 'ignore',
     });
     const ended = once(jest, 'exit');

@@ -72,7 +72,7 @@ export class Appenders {
     return this.failed.splice(0);
   }
 
-  /** Resolves when each append under way is stored. */
+  /** Resolves when each append in flight is stored. */
   async stop(): Promise<void> {
     this.stopped = true;
     await this.programs;

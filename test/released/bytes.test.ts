@@ -37,7 +37,7 @@ import { recordsOf, recordsWrittenAgain } from './journalRecords';
 import { KEYS, newFolder, ownerOf, sample, unpack } from './samples';
 
 /**
- * The bytes of release 0.2.0. Whatever is read of a sample is held against values that stand here, and written again: it must
+ * The bytes of release 0.2.0. Whatever is read of a sample is held against the values in this file, and written again: it must
  * be the same bytes. So a field that changes its place is noticed, even where reader and writer change it alike.
  */
 
@@ -280,13 +280,13 @@ describe('a closed segment', () => {
   test('is written again with the same bytes', () => {
     const { first, keys, bytes } = read();
     const entries = decodeEntries(content.subarray(0, bytes));
-    const anew = Segment.begin(first, SMALL.BLOCK_BYTES);
-    const file = disk.create('anew');
+    const rewritten = Segment.begin(first, SMALL.BLOCK_BYTES);
+    const file = disk.create('rewritten');
     const recent = new RecentKeys(first, new KeyHash(keys.keySeed));
     entries.forEach((entry) => recent.add(entry));
-    anew.append(entries, file);
-    new SegmentClosing(anew, recent).end(file);
-    expect(disk.bytesOf('anew').equals(content)).toBe(true);
+    rewritten.append(entries, file);
+    new SegmentClosing(rewritten, recent).end(file);
+    expect(disk.bytesOf('rewritten').equals(content)).toBe(true);
   });
 });
 

@@ -8,7 +8,7 @@ import { BY_TS_NODE, NODE } from '../programs';
 import { StartedProgram } from '../StartedProgram';
 import { earlierKeys, earlierLogs, unpackEarlier } from './earlierSamples';
 
-/** Real nodes on the data of three members of release 0.1.0 that were killed while adds were under way. */
+/** Real nodes on the data of three members of release 0.1.0 that were killed while adds were in flight. */
 
 const MEMBERS = [0, 1, 2];
 const ANSWERED = earlierLogs('three-killed');

@@ -33,8 +33,8 @@ const LARGE = 17;
 /** The last log that is trimmed: the nodes forget a whole segment. */
 const FLOOR = LARGE;
 
-/** Adds under way on each node when all are killed, and how many are answered before. */
-const UNDER_WAY = 20;
+/** Adds in flight on each node when all are killed, and how many are answered before. */
+const IN_FLIGHT = 20;
 const ANSWERED = 600;
 
 const RELEASED = unpackRelease('0.2.0');
@@ -106,7 +106,7 @@ async function killUnderLoad(): Promise<void> {
   };
   const before = answered.length;
   const adding = cluster.running.flatMap((node) =>
-    Array.from({ length: UNDER_WAY }, (_, adder) => add(node, adder)),
+    Array.from({ length: IN_FLIGHT }, (_, adder) => add(node, adder)),
   );
   const ended = Promise.allSettled(adding);
   await until(SERVES_WITHIN_MS, 'logs', () => (answered.length >= before + ANSWERED ? true : undefined));

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 
 const ROOT = resolve(__dirname, '..', '..');
 
-/** The program of the README of 0.1.0, as it stood there, but for its port. */
+/** The program of the README of 0.1.0, as it was printed there, but for its port. */
 export function earlierProgram(port: number): string {
   const readme = readFileSync(join(__dirname, 'ca35129', 'library.md'), 'utf8');
   const program = /```ts\n([^]*?)```/.exec(readme)?.[1];

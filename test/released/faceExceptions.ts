@@ -1,6 +1,6 @@
 import type { Version } from './samples';
 
-/** Types that a released signature names, and the names that stand there today. */
+/** Types that a released signature names, and their names today. */
 export const RENAMED: ReadonlyMap<string, string> = new Map([
   ['DbFace', 'Db'],
   ['LmdbLogStore', 'DurableLogStore'],

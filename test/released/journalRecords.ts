@@ -33,28 +33,33 @@ export function recordsWrittenAgain(content: Buffer): Buffer {
   disk.replace('old', content);
   const fileOf = (name: string): JournalFile =>
     new JournalFile(name, disk.open(name) ?? disk.create(name), content.length, Buffer.alloc(content.length));
-  const [old, anew] = [fileOf('old'), fileOf('new')];
+  const [old, rewritten] = [fileOf('old'), fileOf('new')];
   const found = old.read();
   const drawn = jest.spyOn(crypto, 'randomBytes');
   drawn.mockImplementation(() => content.subarray(0, GENERATION_BYTES));
   try {
-    for (const record of recordsOf(content)) writeAgain(record, old, found, anew);
+    for (const record of recordsOf(content)) writeAgain(record, old, found, rewritten);
   } finally {
     drawn.mockRestore();
   }
   return disk.bytesOf('new');
 }
 
-function writeAgain(record: FoundRecord, old: JournalFile, found: FoundGeneration, anew: JournalFile): void {
+function writeAgain(
+  record: FoundRecord,
+  old: JournalFile,
+  found: FoundGeneration,
+  rewritten: JournalFile,
+): void {
   const { kind, body, commitIndex, stored } = record;
   const state = { commitIndex, stored };
-  if (kind === 'opening') anew.begin(found.opening, state);
-  else if (kind === 'append') anew.write(kind, decodeEntries(body), state);
-  else if (kind === 'hardState') anew.writeHardState(old.hardStateOf(record), state);
-  else if (kind === 'floor') anew.writeFloor(decodePoint(body), state);
+  if (kind === 'opening') rewritten.begin(found.opening, state);
+  else if (kind === 'append') rewritten.write(kind, decodeEntries(body), state);
+  else if (kind === 'hardState') rewritten.writeHardState(old.hardStateOf(record), state);
+  else if (kind === 'floor') rewritten.writeFloor(decodePoint(body), state);
   else if (kind === 'begin') {
     const entries = encodeEntries(decodeEntries(body.subarray(POINT_BYTES)));
-    anew.write(kind, Buffer.concat([encodePoint(decodePoint(body)), entries]), state);
-  } else if (kind === 'seal') anew.seal(state);
-  else anew.close(found.next ?? '', state);
+    rewritten.write(kind, Buffer.concat([encodePoint(decodePoint(body)), entries]), state);
+  } else if (kind === 'seal') rewritten.seal(state);
+  else rewritten.close(found.next ?? '', state);
 }

@@ -15,7 +15,7 @@ function run(words: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<End
   return runToEnd([process.execPath, ...MOKKA_CLUSTER, ...words], { env: { ...process.env, ...env } });
 }
 
-/** Starts all members, and looks whether they hold this many logs, those that programs were answered with among them. */
+/** Starts all members, and checks whether they hold this many logs, those that programs were answered with among them. */
 async function expectServed(cluster: Cluster, floor: number, logs: number): Promise<void> {
   cluster.startAll();
   await cluster.leader();

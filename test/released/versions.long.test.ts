@@ -16,13 +16,13 @@ test('the versions of all members are shown, of one that is down too, until all 
   /** Waits until each upgraded node shows these versions. */
   async function versionsAre(versions: readonly string[]): Promise<void> {
     let shown: unknown;
-    const look = async (): Promise<true | undefined> => {
+    const poll = async (): Promise<true | undefined> => {
       const results = await Promise.all(upgraded.map((index) => cluster.node(index).expectOk('status')));
       const statuses = results.map((result) => (result as { members: readonly MemberStatus[] }).members);
       shown = statuses.map((members) => members.map(({ version }) => version));
       return JSON.stringify(shown) === JSON.stringify(upgraded.map(() => versions)) ? true : undefined;
     };
-    await until(SERVES_WITHIN_MS, `versions ${versions.join()}`, look, () => JSON.stringify(shown));
+    await until(SERVES_WITHIN_MS, `versions ${versions.join()}`, poll, () => JSON.stringify(shown));
   }
 
   try {

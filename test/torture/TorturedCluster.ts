@@ -80,7 +80,7 @@ export class TorturedCluster {
     return path.join(this.folder, `node-${node}.log`);
   }
 
-  /** The process of the node itself, below npm and its shells; null where /proc does not tell. */
+  /** The process of the node itself, below npm and its shells; null where /proc does not show it. */
   private processOf(index: number): number | null {
     try {
       return this.running(index)?.pid ?? null;

@@ -26,7 +26,7 @@ const killAll: Fault = async (cluster) => {
   return true;
 };
 
-/** A voter that crashes and is back while an election may be under way. */
+/** A voter that crashes and is back while an election may be in progress. */
 const killLeaderThenVoter: Fault = async (cluster, random) => {
   const leader = (await cluster.infos()).find((info) => info.state === 'leader')?.node ?? random.below(SIZE);
   await cluster.kill(leader);
@@ -102,7 +102,7 @@ const failingDisk: Fault = async (cluster, random) => {
   return true;
 };
 
-/** All kinds, by name; a kind that stands twice comes twice as often. */
+/** All kinds, by name; a kind that is listed twice comes twice as often. */
 export const FAULTS: readonly (readonly [string, Fault])[] = [
   ['kill one', killOne],
   ['kill one', killOne],

@@ -12,11 +12,11 @@ import { SIZE, TorturedCluster } from './TorturedCluster';
 export interface TortureOptions {
   readonly seconds: number;
   readonly seed: number;
-  /** Told what happens. */
+  /** Called with a line for each event. */
   readonly say: (line: string) => void;
-  /** Told how many seconds of faults are over. */
+  /** Called with the seconds of faults that are over. */
   readonly onProgress?: (seconds: number) => void;
-  /** Ends it after the fault under way; the result is then a fault, and its nodes end all the same. */
+  /** Ends it after the current fault; the result is then a fault, and its nodes end all the same. */
   readonly signal?: AbortSignal;
 }
 
@@ -37,7 +37,7 @@ export interface TortureResult extends Observations {
 const SERVES_WITHIN_MS = 60_000;
 const CALM_MS_MAX = 1500;
 
-/** Who led which term, as `info` tells it. */
+/** Who led which term, as `info` reports it. */
 class Leaders {
   private readonly ofTerm = new Map<number, number>();
   fault: string | null = null;
@@ -46,7 +46,7 @@ class Leaders {
     return Math.max(0, this.ofTerm.size - 1);
   }
 
-  async look(cluster: TorturedCluster): Promise<void> {
+  async poll(cluster: TorturedCluster): Promise<void> {
     for (const { state, node, currentTerm } of await cluster.infos()) {
       if (state !== 'leader') continue;
       const known = this.ofTerm.get(currentTerm) ?? node;
@@ -140,7 +140,7 @@ function restartEnded(cluster: TorturedCluster): void {
 async function watch(cluster: TorturedCluster, leaders: Leaders, stopped: () => boolean): Promise<void> {
   while (!stopped()) {
     // A node that is killed meanwhile does not answer.
-    await leaders.look(cluster).catch(() => undefined);
+    await leaders.poll(cluster).catch(() => undefined);
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
 }

@@ -11,7 +11,7 @@ import { until } from '../cluster/until';
 
 const WITHIN_MS = 120_000;
 
-/** What `npm start` tells of the leader: on a busy machine there may be an election at any time. */
+/** What `npm start` prints about the leader: on a busy machine there may be an election at any time. */
 const LEADER_NOTICE = /^(?:node \d leads, term \d+|no leader)$\n?/gm;
 
 /** The command line of its program. The name of the process is its main thread's on later versions of Node.js. */
@@ -48,17 +48,17 @@ export class PromptTerminal {
     await this.#waitFor(text, () => this.screen);
   }
 
-  /** Waits until it shows what a node may tell at any time. */
+  /** Waits until it shows what a node may print at any time. */
   async showsNotice(text: RegExp): Promise<void> {
     await this.#waitFor(text, () => this.#allRows);
   }
 
-  /** The rows that have something, as they are shown, less what nodes may tell at any time. */
+  /** The rows that have something, as they are shown, less what nodes may print at any time. */
   get screen(): string {
     return withoutNotices(this.#allRows).replace(LEADER_NOTICE, '');
   }
 
-  /** As {@link screen}, with what its colours are told with. */
+  /** As {@link screen}, with the escape codes of its colours. */
   get colored(): string {
     return this.#tmux('capture-pane', '-p', '-e');
   }
@@ -77,8 +77,8 @@ export class PromptTerminal {
   }
 
   async #waitFor(text: RegExp, rows: () => string): Promise<void> {
-    const look = (): true | undefined => (text.test(rows()) ? true : undefined);
-    await until(WITHIN_MS, `${String(text)} on the screen`, look, () => this.#allRows);
+    const poll = (): true | undefined => (text.test(rows()) ? true : undefined);
+    await until(WITHIN_MS, `${String(text)} on the screen`, poll, () => this.#allRows);
   }
 
   get #allRows(): string {

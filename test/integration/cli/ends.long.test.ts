@@ -20,7 +20,7 @@ const STOP_MS = 60_000;
 /** Until three nodes serve. */
 const STARTS_MS = 120_000;
 /** Of a span in which a node that spins would use all. */
-const LOOK_MS = 2000;
+const CPU_SAMPLE_MS = 2000;
 
 let directory: string;
 let port: number;
@@ -38,8 +38,8 @@ afterEach(async () => {
   rmSync(directory, { recursive: true });
 });
 
-const wait = async (ms: number, what: string, look: () => boolean | Promise<boolean>): Promise<void> => {
-  await until(ms, what, async () => ((await look()) ? true : undefined));
+const wait = async (ms: number, what: string, poll: () => boolean | Promise<boolean>): Promise<void> => {
+  await until(ms, what, async () => ((await poll()) ? true : undefined));
 };
 
 /** Nothing of it holds up the end of jest's worker then. */
@@ -164,11 +164,11 @@ describe('a node', () => {
     await node.logged('initializing');
     node.type('info\n');
     const { pid = 0 } = node.child;
-    // Its start may still be under way at first: a node that spins never comes to rest.
+    // It may still be starting at first: a node that spins never comes to rest.
     await wait(STOP_MS, 'a span in which it rests', async () => {
       const before = cpuMs(pid);
-      await new Promise((done) => setTimeout(done, LOOK_MS));
-      return cpuMs(pid) - before < LOOK_MS / 2;
+      await new Promise((done) => setTimeout(done, CPU_SAMPLE_MS));
+      return cpuMs(pid) - before < CPU_SAMPLE_MS / 2;
     });
     expect(node.child.exitCode).toBeNull();
     node.child.kill('SIGTERM');

@@ -3,7 +3,7 @@ import { PUSH_DEADLINE_MS } from '../../../src/limits';
 import { AwakeTime } from '../../AwakeTime';
 import { Cluster } from '../cluster/Cluster';
 
-/** As long as a node tries an add, with much room for a slow machine: less than two such waits in turn. */
+/** As long as a node tries an add, with a wide margin for a slow machine: less than two such waits in turn. */
 const ANSWERS_MS_MAX = 1.9 * PUSH_DEADLINE_MS;
 
 test('without a majority, pipelined adds and infos time out together, not one after another', async () => {

@@ -12,7 +12,7 @@ const ORDERS = [
   [2, 1, 0],
 ];
 
-/** Waits until a node has told of an event, so that the next one starts after it. */
+/** Waits until a node has logged an event, so that the next one starts after it. */
 async function answers(node: NodeProcess): Promise<void> {
   await node.info();
 }

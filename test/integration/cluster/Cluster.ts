@@ -172,7 +172,7 @@ export class Cluster {
   /** The node that leads, once all running nodes, or those given, name it. */
   async leader(among?: readonly NodeProcess[]): Promise<NodeProcess> {
     let infos: NodeInfo[] = [];
-    const look = async (): Promise<NodeProcess | undefined> => {
+    const poll = async (): Promise<NodeProcess | undefined> => {
       infos = await this.infos(among);
       const leader = infos[0]?.leader ?? null;
       const agreed = leader !== null && infos.every((info) => info.leader === leader);
@@ -180,7 +180,7 @@ export class Cluster {
         ? this.node(leader)
         : undefined;
     };
-    return until(SERVES_WITHIN_MS, 'all name one leader', look, () => JSON.stringify(infos));
+    return until(SERVES_WITHIN_MS, 'all name one leader', poll, () => JSON.stringify(infos));
   }
 
   async follower(): Promise<NodeProcess> {

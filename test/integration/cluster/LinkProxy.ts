@@ -43,7 +43,7 @@ export class LinkProxy {
     }
   }
 
-  /** All passes again; what was silent begins anew, as after the retries of TCP gave up. */
+  /** All passes again; silenced connections start over, as after the retries of TCP gave up. */
   heal(): void {
     const wasSilent = this.state === 'silent';
     this.state = 'open';

@@ -79,7 +79,7 @@ export class NodeProcess {
       this.lastLines.push(line);
       if (this.lastLines.length > KEPT_LINES) this.lastLines.shift();
     });
-    // A node that was killed takes no more lines; who waits for an answer is told by `exited`.
+    // A node that was killed takes no more lines; a caller that waits for an answer learns of it through `exited`.
     this.child.stdin.on('error', () => undefined);
   }
 

@@ -10,11 +10,11 @@ log.wrote({ place: '/home/me/data/node-0', writeMs: 1234, heartbeat: 50, electio
 test.each([
   ['a node’s terminal', formatRecord({ time: new Date(0), level: 40, msg: notice })],
   ['the terminal of npm start', `node 2: ${notice}`],
-])('withoutNotices removes a slow-disk notice from %s, at any width', (_name, told) => {
+])('withoutNotices removes a slow-disk notice from %s, at any width', (_name, printed) => {
   for (const columns of [20, 80, 110, 1000]) {
-    const screen = `before\n${wrap(told, columns)}\n${wrap(told, columns)}\nenter command >\nafter`;
+    const screen = `before\n${wrap(printed, columns)}\n${wrap(printed, columns)}\nenter command >\nafter`;
     expect(withoutNotices(screen)).toBe('before\nenter command >\nafter');
-    expect(withoutNotices(wrap(told, columns))).toBe('');
+    expect(withoutNotices(wrap(printed, columns))).toBe('');
   }
 });
 

@@ -1,5 +1,5 @@
 /**
- * What a node may tell at any time, without being asked, where a disk or the machine is slow. Tests of something else
+ * What a node may print at any time, without being asked, where a disk or the machine is slow. Tests of something else
  * compare what is left without it.
  */
 

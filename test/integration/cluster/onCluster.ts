@@ -41,10 +41,10 @@ export async function onCluster(
   }
 }
 
-/** The leader, once all nodes that run name it and tell of no problem, as an operator waits between two restarts. */
+/** The leader, once all nodes that run name it and report no problem, as an operator waits between two restarts. */
 export async function healthy(cluster: Cluster): Promise<NodeProcess> {
   const leader = await cluster.leader();
-  await until(SERVES_WITHIN_MS, 'no node tells of a problem', async () =>
+  await until(SERVES_WITHIN_MS, 'no node reports a problem', async () =>
     (await cluster.infos()).every(({ problem }) => problem === null) ? true : undefined,
   );
   return leader;

@@ -60,17 +60,19 @@ function fillDiskOf({ options }: NodeProcess): string {
   return filler;
 }
 
-/** Waits until a node's info tells of this problem, or of none. */
+/** Waits until a node's info reports this problem, or of none. */
 async function says(node: NodeProcess, problem: RegExp | null): Promise<void> {
-  let told: string | null = null;
+  let reported: string | null = null;
   await until(
     ENDS_WITHIN_MS,
     `problem ${String(problem)}`,
     async () => {
-      ({ problem: told } = await node.info());
-      return (problem === null ? told === null : told !== null && problem.test(told)) ? true : undefined;
+      ({ problem: reported } = await node.info());
+      return (problem === null ? reported === null : reported !== null && problem.test(reported))
+        ? true
+        : undefined;
     },
-    () => String(told),
+    () => String(reported),
   );
 }
 
@@ -132,17 +134,17 @@ mounting(
   async () => {
     await started('small');
     const fillers = cluster.running.map(fillDiskOf);
-    let told: (string | null)[] = [];
+    let reported: (string | null)[] = [];
     await until(
       ENDS_WITHIN_MS,
       'the leader says that nothing can be added',
       async () => {
-        told = await Promise.all(cluster.running.map(async (node) => (await node.info()).problem));
-        return told.some((problem) => problem?.includes(': nothing can be added; ') === true)
+        reported = await Promise.all(cluster.running.map(async (node) => (await node.info()).problem));
+        return reported.some((problem) => problem?.includes(': nothing can be added; ') === true)
           ? true
           : undefined;
       },
-      () => JSON.stringify(told),
+      () => JSON.stringify(reported),
     );
     for (const node of cluster.running) {
       expect(await node.command('add_log super test')).toMatchObject({ error: { code: 'STORE_FULL' } });

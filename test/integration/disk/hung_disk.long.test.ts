@@ -64,10 +64,10 @@ tracing(
     stopping.push(release);
     const hung = victim.command('add_log hung line').catch((error: unknown) => error);
     const hungAt = performance.now();
-    const told = await record(victim, 'disk_hangs');
-    process.stdout.write(`told after ${Math.round(performance.now() - hungAt)} ms\n`);
-    expect(told.directory).toBe(cluster.directoryOf(victim.options.index));
-    expect(told.msg).toMatch(/^a write to .* has not ended since \d{4}-/);
+    const warning = await record(victim, 'disk_hangs');
+    process.stdout.write(`reported after ${Math.round(performance.now() - hungAt)} ms\n`);
+    expect(warning.directory).toBe(cluster.directoryOf(victim.options.index));
+    expect(warning.msg).toMatch(/^a write to .* has not ended since \d{4}-/);
     const info = await cli(victim, ['info']);
     process.stdout.write(`the cli answered after ${Math.round(info.tookMs)} ms\n`);
     expect(info.status).toBe(1);

@@ -10,12 +10,12 @@ import type { EmbeddedSettings, News, Order, Pushed, Sight } from './embeddedNod
 
 /** What the slowest machine may take for anything, ms. */
 const WITHIN_MS = 150_000;
-const LOOK_EVERY_MS = 50;
+const POLL_MS = 50;
 
 /** A program with a node in it, in a process of its own. */
 class EmbeddedNode {
   private readonly news: News[] = [];
-  /** By fork, since it is told what to do by messages. */
+  /** By fork, since it takes its orders as IPC messages. */
   private readonly child: ChildProcess = fork(join(__dirname, 'embeddedNode.ts'), {
     execArgv: [...BY_TS_NODE],
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
@@ -34,7 +34,7 @@ class EmbeddedNode {
     return news as Extract<News, { is: Kind }>;
   }
 
-  tell(order: Order): void {
+  send(order: Order): void {
     this.child.send(order);
   }
 
@@ -73,7 +73,7 @@ export class EmbeddedCluster {
       const own = { publicKey, secretKey, privateKey, library: SOURCES, ...program };
       const settings = { ...place, members: addresses, clusterId, ...own };
       await cluster.node(index).next('ready');
-      cluster.node(index).tell({ do: 'connect', settings });
+      cluster.node(index).send({ do: 'connect', settings });
       await cluster.node(index).next('connected');
     }
     return cluster;
@@ -83,19 +83,19 @@ export class EmbeddedCluster {
   async agreed(): Promise<Sight & { readonly leader: number }> {
     const end = performance.now() + WITHIN_MS;
     for (;;) {
-      const sights = await Promise.all(this.nodes.map((_, index) => this.look(index)));
-      const [sight, ...others] = sights;
-      if (sight !== undefined && sight.leader !== null && others.every((other) => isSame(sight, other))) {
-        const heldUpMs = Math.max(...sights.map((each) => each.heldUpMs));
-        return { ...sight, leader: sight.leader, heldUpMs };
+      const states = await Promise.all(this.nodes.map((_, index) => this.poll(index)));
+      const [state, ...others] = states;
+      if (state !== undefined && state.leader !== null && others.every((other) => isSame(state, other))) {
+        const heldUpMs = Math.max(...states.map((each) => each.heldUpMs));
+        return { ...state, leader: state.leader, heldUpMs };
       }
-      if (performance.now() > end) throw new Error(`no agreement: ${JSON.stringify(sights)}`);
-      await pause(LOOK_EVERY_MS);
+      if (performance.now() > end) throw new Error(`no agreement: ${JSON.stringify(states)}`);
+      await pause(POLL_MS);
     }
   }
 
   async push(index: number, how: 'push' | 'pushInTurn' | 'import', count: number): Promise<Pushed> {
-    this.node(index).tell({ do: how, count });
+    this.node(index).send({ do: how, count });
     const { codes, wasLate, inOrder } = await this.node(index).next('pushed');
     return { codes, wasLate, inOrder };
   }
@@ -121,8 +121,8 @@ export class EmbeddedCluster {
     await rm(this.directory, { recursive: true });
   }
 
-  private look(index: number): Promise<Sight> {
-    this.node(index).tell({ do: 'look' });
+  private poll(index: number): Promise<Sight> {
+    this.node(index).send({ do: 'look' });
     return this.node(index).next('seen');
   }
 

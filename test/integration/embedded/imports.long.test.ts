@@ -5,7 +5,7 @@ jest.setTimeout(900_000);
 
 const TIMING = { heartbeat: 200, electionTimeout: 5_000 };
 const ROWS = 200_000;
-/** More than have room: the key and value of each have over a hundred bytes. */
+/** More than the memory limit allows: the key and value of each have over a hundred bytes. */
 const TOO_MANY = 300_000;
 const HELD_MAX = PUSHES_WAITING_BYTES_MAX / (PUSH_BYTES_OWN + 100);
 

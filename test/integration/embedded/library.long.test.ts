@@ -25,12 +25,12 @@ const mokka = new TCPMokka({
   address, members: [address], heartbeat: 50, electionTimeout: 200, store: new MemoryLogStore(), privateKey, secretKey,
   logger: { error: silent, warn: silent, info: silent, debug: silent, trace: silent },
 });
-const tell = async (asked) => console.log(await asked.then(() => 'done', ({ code }) => code));
+const printOutcome = async (asked) => console.log(await asked.then(() => 'done', ({ code }) => code));
 (async () => {
-  await tell(mokka.logApi.push('key', { value: 'value' }, { deadline: 100 }));
-  await tell(mokka.getDb().getEntry().get(1));
-  await tell(mokka.getDb().getEntry().get('1'));
-  await tell(mokka.getDb().getState().getInfo());
+  await printOutcome(mokka.logApi.push('key', { value: 'value' }, { deadline: 100 }));
+  await printOutcome(mokka.getDb().getEntry().get(1));
+  await printOutcome(mokka.getDb().getEntry().get('1'));
+  await printOutcome(mokka.getDb().getState().getInfo());
   mokka.connect();
 })();
 `;
@@ -127,7 +127,7 @@ describe('the program of docs/library.md', () => {
     expect(await kill(second, 'SIGTERM')).toBe(0);
   });
 
-  /** Runs it until it has told its info. */
+  /** Runs it until it has printed its info. */
   async function start(): Promise<StartedProgram> {
     const file = join(directory, 'run.ts');
     const source = readFileSync(join(directory, 'program.ts'), 'utf8');
@@ -136,7 +136,7 @@ describe('the program of docs/library.md', () => {
     running.push(program);
     await until(
       SERVES_WITHIN_MS,
-      'it tells its info',
+      'it prints its info',
       () => /problem: null/.exec(program.printed) ?? undefined,
       () => program.printed,
     );

@@ -8,8 +8,8 @@ import { until } from '../cluster/until';
 import { runs } from '../../runs';
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** Appends under way at once. */
-const UNDER_WAY = 64;
+/** Appends in flight at once. */
+const IN_FLIGHT = 64;
 
 /** How long nodes are killed, ms. */
 const KILLING_MS = 1000 * runs(60, 30);
@@ -27,7 +27,7 @@ function client(nodes: readonly number[] = [0, 1, 2]): LogClient {
   const endpoints = nodes.map((index) => `http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET + index}`);
   const token = readFileSync(join(cluster.dataDirectory, 'token'), 'utf8').trim();
   // Longer than any start of a node on a busy machine.
-  return connect({ endpoints, token, underWay: UNDER_WAY, deadline: 300_000 });
+  return connect({ endpoints, token, underWay: IN_FLIGHT, deadline: 300_000 });
 }
 
 test('while each node in turn is killed, every acknowledged append is stored once, and follow yields each once in order', async () => {
@@ -41,7 +41,7 @@ test('while each node in turn is killed, every acknowledged append is stored onc
   const answered = new Map<string, LogEntry>();
   const endsAt = performance.now() + KILLING_MS;
   let kills = 0;
-  const adding = Array.from({ length: UNDER_WAY }, async (_, adder) => {
+  const adding = Array.from({ length: IN_FLIGHT }, async (_, adder) => {
     for (let count = 0; performance.now() < endsAt; count++) {
       const value = `${adder}-${count}`;
       answered.set(value, await log.append('key', value));
@@ -71,7 +71,7 @@ test('while each node in turn is killed, every acknowledged append is stored onc
   await following;
 
   expect(kills).toBeGreaterThan(2);
-  expect(answered.size).toBeGreaterThan(UNDER_WAY);
+  expect(answered.size).toBeGreaterThan(IN_FLIGHT);
   const places = new Map(stored.map((entry) => [entry.log.value.value, entry.index]));
   // None twice, and none that was not asked for.
   expect(places.size).toBe(stored.length);

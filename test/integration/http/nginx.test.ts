@@ -9,7 +9,7 @@ import { TestServer } from '../../unit/http/FakeHttpNode';
 import { unless } from '../cluster/disturbances';
 import { REPOSITORY } from '../cluster/NodeProcess';
 
-/** A door behind nginx, as it is by default and with our file. */
+/** A node's HTTP server behind nginx, as it is by default and with our file. */
 
 const FILE = readFileSync(join(REPOSITORY, 'scripts/deploy/nginx.conf'), 'utf8');
 

@@ -100,12 +100,12 @@ export class ChangingCluster {
     await this.command('remove_member', String(number));
   }
 
-  /** Waits until no change is under way, and ends the nodes that are no members any more. */
+  /** Waits until no change is in progress, and ends the nodes that are no members any more. */
   async settled(): Promise<ClusterMembers> {
     let seen: (ClusterMembers | string)[] = [];
     const settled = await until(
       SERVES_WITHIN_MS,
-      'no change of members is under way',
+      'no change of members is in progress',
       async () => {
         const running = this.numbers.filter((number) => this.isRunning(number));
         seen = await Promise.all(running.map((number) => this.ask(number, ['members'])));

@@ -47,7 +47,7 @@ export class Operator {
   /** Repeats a command until it prints this. */
   see(wanted: RegExp, node: number, ...words: string[]): Promise<string> {
     let printed = '';
-    const look = async () => {
+    const poll = async () => {
       printed = await this.type(node, ...words, '--json');
       if (wanted.test(printed)) return printed;
       await delay(PAUSE_MS);
@@ -56,7 +56,7 @@ export class Operator {
     return until(
       SERVES_WITHIN_MS,
       `${words.join(' ')} at node ${node} prints ${wanted}`,
-      look,
+      poll,
       () => printed,
     );
   }

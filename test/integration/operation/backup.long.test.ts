@@ -17,7 +17,7 @@ import { runToEnd, type Ending } from '../../StartedProgram';
 /** `npm run backup` of a cluster under load, and `npm run restore` into others, with other keys. */
 
 const MEMBERS = [0, 1, 2];
-/** Adds that are always under way, and how many are acknowledged before the backups begin. */
+/** Adds that are always in flight, and how many are acknowledged before the backups begin. */
 const IN_FLIGHT = 30;
 const ADDED_BEFORE = 500;
 
@@ -194,7 +194,7 @@ interface Load {
   stop(): Promise<void>;
 }
 
-/** Keeps adds under way on all nodes. */
+/** Keeps adds in flight on all nodes. */
 function loadOf(cluster: Cluster): Load {
   let acknowledged = 0;
   let stopped = false;

@@ -10,7 +10,7 @@ import { HttpCluster } from '../http/HttpCluster';
 
 const MEMBERS = [0, 1, 2];
 const DAYS_AHEAD = 60;
-const LOOKS = 5;
+const POLLS = 5;
 
 const SET_CLOCK = `
 const { readFileSync } = require('node:fs');
@@ -54,7 +54,7 @@ async function floors(): Promise<(number | undefined)[]> {
 
 test('retention by age removes no log when one or two clocks jump, info reports the jump, and time passed while stopped counts', async () => {
   const value = 'v'.repeat(VALUE_BYTES_MAX);
-  // A full store looks each second.
+  // A full store is polled each second.
   while ((await http.push(0, 'large', value)).status === 201);
   const leader = await http.cluster.leader();
   const { index } = leader.options;
@@ -62,7 +62,7 @@ test('retention by age removes no log when one or two clocks jump, info reports 
   await until(SERVES_WITHIN_MS, 'the clock is named', async () =>
     /The clock of this node is 60 days ahead/.test((await leader.info()).problem ?? '') ? true : undefined,
   );
-  await new Promise((resolve) => setTimeout(resolve, LOOKS * RETAIN_FULL_POLL_MS));
+  await new Promise((resolve) => setTimeout(resolve, POLLS * RETAIN_FULL_POLL_MS));
   expect(await floors()).toEqual([0, 0, 0]);
   setClock((index + 1) % MEMBERS.length, DAYS_AHEAD);
   await until(SERVES_WITHIN_MS, 'each node names the pause', async () =>
@@ -72,7 +72,7 @@ test('retention by age removes no log when one or two clocks jump, info reports 
       ? true
       : undefined,
   );
-  await new Promise((resolve) => setTimeout(resolve, LOOKS * RETAIN_FULL_POLL_MS));
+  await new Promise((resolve) => setTimeout(resolve, POLLS * RETAIN_FULL_POLL_MS));
   expect(await floors()).toEqual([0, 0, 0]);
   for (const node of MEMBERS) await http.cluster.node(node).kill();
   for (const node of MEMBERS) {

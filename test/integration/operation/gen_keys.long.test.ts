@@ -22,7 +22,7 @@ import { runToEnd, type Ending } from '../../StartedProgram';
 const RUN_DEADLINE_MS = 60_000;
 const PAIR = /^pair\[(\d)\] \{publicKey: ([0-9a-f]{130}), secretKey: ([0-9a-f]{128})\}$/;
 
-/** `npm run --silent gen-keys` as a user runs it; `rest` stands after the script's name. */
+/** `npm run --silent gen-keys` as a user runs it; `rest` follows the script's name. */
 function npmGenKeys(...rest: string[]): Promise<Ending> {
   return runHere('npm', 'run', '--silent', 'gen-keys', ...rest);
 }

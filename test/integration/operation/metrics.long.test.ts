@@ -18,7 +18,7 @@ function ask(node: number, headers: Record<string, string>): Promise<Response> {
   return fetch(`http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET + node}/metrics`, { headers });
 }
 
-/** What a node tells one that has the token. */
+/** The metrics that a node serves to a caller with the token. */
 async function scrape(node: number): Promise<ReadonlyMap<string, Exposed>> {
   const token = readFileSync(path.join(cluster.dataDirectory, SHARED_TOKEN_NAME), 'utf8').trim();
   const answer = await ask(node, { authorization: `Bearer ${token}` });
@@ -51,8 +51,10 @@ test('the metrics of each node show who leads, its adds and its disk activity', 
   const follower = await cluster.follower();
   for (let add = 0; add < ADDS; add++) await follower.addLog('key', `value ${add}`);
   const scrapes = await until(SERVES_WITHIN_MS, 'all nodes know that the adds are committed', async () => {
-    const told = await Promise.all(cluster.nodes.map((_, node) => scrape(node)));
-    return told.every((metrics) => valueOf(metrics, 'mokka_committed_index') === ADDS) ? told : undefined;
+    const scraped = await Promise.all(cluster.nodes.map((_, node) => scrape(node)));
+    return scraped.every((metrics) => valueOf(metrics, 'mokka_committed_index') === ADDS)
+      ? scraped
+      : undefined;
   });
   for (const [node, metrics] of scrapes.entries()) {
     const isFollower = node === follower.options.index;
@@ -98,7 +100,7 @@ test('the leader’s metrics show a killed peer as disconnected and behind', asy
   const peer = String(gone.options.index);
   await gone.kill();
   await leader.addLog('key', 'without it');
-  await until(SERVES_WITHIN_MS, 'the peer is told to be gone and behind', async () => {
+  await until(SERVES_WITHIN_MS, 'the peer is reported as gone and behind', async () => {
     const metrics = await scrape(leader.options.index);
     const isGone = valueOf(metrics, 'mokka_peer_connected', { peer }) === 0;
     const behind = valueOf(metrics, 'mokka_peer_behind_entries', { peer }) ?? 0;

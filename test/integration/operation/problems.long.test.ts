@@ -7,8 +7,8 @@ import { until } from '../cluster/until';
 /** What `info` says on a node when nothing can be committed at it: each cause in its own words, on real processes. */
 jest.setTimeout(180_000);
 
-/** Until a cause is told rather than that an election is under way. */
-const TOLD_WITHIN_MS = 30_000;
+/** Until a cause is reported, rather than an election in progress. */
+const REPORTED_WITHIN_MS = 30_000;
 
 let cluster: Cluster;
 afterEach(() => cluster.end());
@@ -24,11 +24,11 @@ async function serving(): Promise<{ leader: number; followers: number[] }> {
 
 async function expectProblem(node: NodeProcess, words: RegExp): Promise<void> {
   let info: NodeInfo | null = null;
-  const look = async (): Promise<true | undefined> => {
+  const poll = async (): Promise<true | undefined> => {
     info = await node.info();
     return words.test(info.problem ?? '') ? true : undefined;
   };
-  await until(TOLD_WITHIN_MS, `node ${node.options.index} says ${String(words)}`, look, () =>
+  await until(REPORTED_WITHIN_MS, `node ${node.options.index} says ${String(words)}`, poll, () =>
     JSON.stringify(info),
   );
 }

@@ -105,9 +105,9 @@ describe('an embedded node', () => {
   test('rejects disconnect when the last save fails, and still frees its port', async () => {
     let broken = false;
     class BreakingStore extends MemoryLogStore {
-      override append(entries: readonly Entry[], commitIndex: number, told?: Told): void {
+      override append(entries: readonly Entry[], commitIndex: number, onDurable?: Told): void {
         if (broken) throw new StartError('STORE_FAILED', 'a broken disk');
-        super.append(entries, commitIndex, told);
+        super.append(entries, commitIndex, onDurable);
       }
     }
     const { node, port } = await alone(new BreakingStore());

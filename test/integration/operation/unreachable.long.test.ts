@@ -29,11 +29,11 @@ function untilPeer(
   holds: (peer: PeerInfo) => boolean,
 ): Promise<PeerInfo> {
   let seen: PeerInfo | null = null;
-  const look = async (): Promise<PeerInfo | undefined> => {
+  const poll = async (): Promise<PeerInfo | undefined> => {
     seen = await peerOf(node, peer);
     return holds(seen) ? seen : undefined;
   };
-  return until(SERVES_WITHIN_MS, what, look, () => JSON.stringify(seen));
+  return until(SERVES_WITHIN_MS, what, poll, () => JSON.stringify(seen));
 }
 
 test('two followers report each other unreachable when their idle link drops all packets', async () => {
@@ -51,7 +51,7 @@ test('two followers report each other unreachable when their idle link drops all
     for (const [from, to] of pairs) cluster.links.link(from, to).silence();
     for (const [from, to] of pairs) {
       const node = cluster.node(from);
-      const seen = await untilPeer(node, to, 'the cut is told', ({ connected }) => !connected);
+      const seen = await untilPeer(node, to, 'the cut is reported', ({ connected }) => !connected);
       expect(seen.reason).toEqual(expect.any(String));
       expect(await statusOf(node, to)).toMatchObject({ reachable: false });
       expect((await node.info()).leader).toBe(leader);
@@ -95,7 +95,7 @@ test('a dead member whose DNS lookup hangs does not stop the others from reconne
     names.hold('host-2.test');
     await cluster.node(2).kill();
     for (const node of cluster.running)
-      await untilPeer(node, 2, 'the name is told', ({ reason }) =>
+      await untilPeer(node, 2, 'the name is reported', ({ reason }) =>
         /the name host-2\.test does not resolve \(for \d+ s: no answer\)/.test(reason ?? ''),
       );
 
@@ -104,7 +104,7 @@ test('a dead member whose DNS lookup hangs does not stop the others from reconne
       [0, 1],
       [1, 0],
     ] as const)
-      await untilPeer(cluster.node(from), to, 'the cut is told', ({ connected }) => !connected);
+      await untilPeer(cluster.node(from), to, 'the cut is reported', ({ connected }) => !connected);
     cluster.links.healAll();
     await (await cluster.leader()).addLog('healed', 'yes');
 

@@ -62,9 +62,9 @@ test('the build compiles only the sources that have changed', () => {
 test('the build does not load the compiler when nothing has changed', () => {
   writeFileSync(source, 'export const said: string = "one";\n');
   expect(build()).toMatchObject(DONE);
-  const look = `process.on('exit', () => console.log(Object.keys(require.cache).some((path) => path.endsWith('typescript.js')))); require('./scripts/build')`;
+  const probe = `process.on('exit', () => console.log(Object.keys(require.cache).some((path) => path.endsWith('typescript.js')))); require('./scripts/build')`;
   const loaded = (): string =>
-    spawnSync(process.execPath, ['-e', look], { cwd: clone, encoding: 'utf8' }).stdout.trim();
+    spawnSync(process.execPath, ['-e', probe], { cwd: clone, encoding: 'utf8' }).stdout.trim();
   expect(loaded()).toBe('false');
   writeFileSync(source, 'export const said: string = "two";\n');
   expect(loaded()).toBe('true');

@@ -23,7 +23,7 @@ const PAGE = readFileSync(join(REPOSITORY, 'docs/services.md'), 'utf8');
 /** Exposure, in tenths, up to which systemd-analyze calls a unit OK; ours is at 14. */
 const EXPOSURE_MAX = 20;
 
-/** Variables that a node's configuration looks at, seen by an environment that remembers it. */
+/** Variables that a node's configuration reads, seen by an environment that remembers it. */
 function variablesOfNode(): Set<string> {
   const seen = new Set<string>();
   const get = (env: NodeJS.ProcessEnv, name: string): string | undefined => {

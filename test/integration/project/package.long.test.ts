@@ -45,7 +45,7 @@ let packed: string;
 const running: StartedProgram[] = [];
 beforeAll(() => {
   home = mkdtempSync(join(tmpdir(), 'mokka-package-'));
-  // Its prepare would compile anew what other tests' nodes run from.
+  // Its prepare would recompile what other tests' nodes run from.
   execFileSync('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', home], {
     cwd: REPOSITORY,
   });
@@ -253,11 +253,11 @@ function start(directory: string, index: number, startPort: number): StartedProg
   return program;
 }
 
-/** It has added its log and told of it. */
+/** It has added its log and printed it. */
 async function serves(program: StartedProgram): Promise<void> {
   await until(
     SERVES_WITHIN_MS,
-    'a member tells its info',
+    'a member prints its info',
     () => /problem: /.exec(program.printed) ?? undefined,
     () => program.printed,
   );

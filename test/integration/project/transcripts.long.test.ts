@@ -6,7 +6,7 @@ import { withoutNotices } from '../cluster/notices';
 
 /** The pages show what their commands print today, except for values that differ in each run. */
 
-/** What differs from run to run, and what stands for it. */
+/** What differs from run to run, and its placeholder. */
 const VARYING: readonly (readonly [RegExp, string])[] = [
   [/\b[0-9a-f]{16,}\b/g, 'HEX'],
   [/(?<!^status )\b\d+(?:\.\d+)?/g, '#'],
@@ -17,10 +17,10 @@ const VARYING: readonly (readonly [RegExp, string])[] = [
   [/ {2,}/g, ' '],
 ];
 
-/** Lines that tell of changes in the cluster, whenever these happen, also between a command and its answer. */
+/** Lines that report changes in the cluster, whenever these happen, also between a command and its answer. */
 const NOTES = [/^node # leads, term #$/, /^node # was killed by /];
 
-/** In some elections there is a moment without one, that is looked at. */
+/** In some elections there is a moment without one, which the prompt may see. */
 const SOMETIMES = 'no leader';
 
 /** Three nodes that start may take longer than an add waits, and then it is answered that. */

@@ -65,8 +65,8 @@ test('trimmed files are archived across kill -9, by a node that was down, and af
     await cluster.leader();
     await until(SERVES_WITHIN_MS, 'each node knows the new archive, which a person begins', async () => {
       const problems = (await cluster.infos()).flatMap((info) => info.problem ?? []);
-      for (const told of problems) {
-        const command = /run (mkdir .* && touch .*?)\. Until then/.exec(told)?.[1];
+      for (const problem of problems) {
+        const command = /run (mkdir .* && touch .*?)\. Until then/.exec(problem)?.[1];
         if (command !== undefined) execFileSync('sh', ['-c', command]);
       }
       return problems.length === 0 ? true : undefined;

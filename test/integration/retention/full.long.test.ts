@@ -66,7 +66,7 @@ test('a full store refuses adds, loses nothing, still serves reads, survives a f
   });
   expect(added.index).toBe(last + 1);
   await http.cluster.converged();
-  await until(ROOM_WITHIN_MS, 'no problem is told of', async () => {
+  await until(ROOM_WITHIN_MS, 'no problem is reported', async () => {
     const infos = await Promise.all([0, 1, 2].map(infoOf));
     return infos.every(({ problem }) => problem === null) ? true : undefined;
   });

@@ -11,11 +11,11 @@ import { HttpCluster } from '../http/HttpCluster';
 /** `settings.retain` on three real nodes: nobody trims, and what is too much goes from every disk. */
 
 const MEMBERS = [0, 1, 2];
-/** The leader may have looked just before. */
+/** The leader may have polled just before. */
 const TRIMS_WITHIN_MS = 2 * RETAIN_POLL_MS + SERVES_WITHIN_MS;
 /** How many of the largest values fill a file. */
 const LARGE_IN_FILE = SEGMENT_BYTES / VALUE_BYTES_MAX;
-const UNDER_WAY = 8;
+const IN_FLIGHT = 8;
 const LINES_A_REQUEST = 256;
 
 test('retention by bytes removes old files until the rest fits', async () => {
@@ -58,7 +58,7 @@ test('retention by bytes keeps adds going when storeBytesMax is barely above it'
   }
 });
 
-/** Runs a case on a cluster with these settings, and looks whether logs are taken after it, over restarts too. */
+/** Runs a case on a cluster with these settings, and checks whether logs are taken after it, over restarts too. */
 async function onRetaining(retain: Retain, run: (http: HttpCluster) => Promise<void>): Promise<void> {
   const http = await HttpCluster.calm({ retain });
   try {
@@ -94,7 +94,7 @@ async function sameFloor(http: HttpCluster): Promise<number> {
   );
 }
 
-/** The number of the last log that is forgotten at a node, as whoever reads the first one is told; 0: it is there. */
+/** The number of the last log that is trimmed at a node, as a read of the first one reports it; 0: it is there. */
 async function floorOf(http: HttpCluster, index: number): Promise<number> {
   const answer = await http.fetch(index, '/v1/log/1');
   const body = (await answer.json()) as { code?: string; floor?: number };
@@ -135,5 +135,5 @@ async function eachOf(count: number, step: () => Promise<void>): Promise<void> {
   const run = async (): Promise<void> => {
     while (left-- > 0) await step();
   };
-  await Promise.all(Array.from({ length: UNDER_WAY }, run));
+  await Promise.all(Array.from({ length: IN_FLIGHT }, run));
 }

@@ -128,7 +128,7 @@ test('a wiped member takes the identity from the leader that readmits it, and ke
   await until(SERVES_WITHIN_MS, 'it votes again', async () =>
     (await cluster.node(index).info()).membership === 'voter' ? true : undefined,
   );
-  // All start anew, with the identity that each has kept.
+  // All restart, with the identity that each has kept.
   await stopAll();
   cluster.startAll();
   await cluster.leader();

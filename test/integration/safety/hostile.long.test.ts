@@ -200,7 +200,7 @@ test('no secret appears in a node’s trace log, its answers or its command line
     }
 });
 
-/** The middle of a seed as PEM shows it, wherever it stands there. */
+/** The middle of a seed as PEM shows it, wherever it occurs there. */
 function base64(seed: string): string[] {
   const bytes = Buffer.from(seed, 'hex');
   return [0, 1, 2].map((before) =>

@@ -120,7 +120,7 @@ describe('a follower that falls far behind', () => {
       const { currentTerm } = await leader.info();
       const frozen = (follower = await cluster.follower());
       const load = new Load(recorder, PACED_LOAD).on(...cluster.running.filter((node) => node !== frozen));
-      // Its caches are full before its memory is looked at.
+      // Its caches are full before its memory is measured.
       await until(SERVES_WITHIN_MS, 'the load is on', () => (load.acknowledged >= 500 ? true : undefined));
       const before = residentBytes(leader.pid);
       const committedOn = (node: NodeProcess): number => watch.infos[node.options.index]?.committedIndex ?? 0;

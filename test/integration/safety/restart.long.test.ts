@@ -20,7 +20,7 @@ const KILLED_WITHIN_MS = 1000;
 /** A stopped node's port is free within this. */
 const PORT_FREE_WITHIN_MS = 30_000;
 
-/** Ends what stands for a node: npm and all below it, or the node alone, whose npm then ends by itself. */
+/** Ends a node: npm and all below it, or the node alone, whose npm then ends by itself. */
 function kill(node: NodeProcess, whole: boolean): void {
   if (whole) node.signalGroup('SIGKILL');
   else process.kill(node.pid, 'SIGKILL');

@@ -152,11 +152,11 @@ test(`a leader with a stolen key and forged appends neither stops a node nor cha
     (await node.info()).leader === null ? true : undefined,
   );
   expect(node.hasEnded).toBe(false);
-  // What it said of the log holds only for as long as it leads: an honest leader shows that both agree, and all is told again.
+  // What it said of the log holds only for as long as it leads: an honest leader shows that both agree, and all is served again.
   await impostor.close();
   impostor = undefined;
   await cluster.leader([node, cluster.start(1)]);
-  await until(20_000, 'the first log is told again', async () =>
+  await until(20_000, 'the first log is served again', async () =>
     (await node.command('get_log 1')).ok ? true : undefined,
   );
   for (let n = 1; n <= KEPT; n++) expect((await node.getLog(n)).log.value.value).toBe(`before ${n}`);

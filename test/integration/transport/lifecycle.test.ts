@@ -107,7 +107,7 @@ test('a link reports that nothing listens, then emits link events as its peer st
   const b = startMember(pick(members, 1), members);
   await untilLinked(a, b);
   await b.disconnect();
-  await until('the loss is told', () => changes.length === 2);
+  await until('the loss is reported', () => changes.length === 2);
   expect(changes).toEqual([
     [key, true],
     [key, false],
@@ -144,10 +144,10 @@ test('a node that closes while it tries to connect ends by itself, with nothing 
   const child = new MemberProcess();
   try {
     await child.ready();
-    child.tell({ do: 'start', self: 0, members });
+    child.send({ do: 'start', self: 0, members });
     const peer = startMember(pick(members, 1), members);
     await until('one link is up', () => child.reports.some(({ is }) => is === 'link'));
-    child.tell({ do: 'disconnect' });
+    child.send({ do: 'disconnect' });
     await until('it is closed', () => child.reports.some(({ is }) => is === 'disconnected'));
     expect(await child.end()).toBe(0);
     expect(child.stderr).toBe('');

@@ -90,7 +90,7 @@ test('packets written to a sender while its packet is handled travel in the resp
   });
   a.write(b.address, Buffer.from('question'));
   await until('all packets have come', () => inboxes[0]?.length === 16 && inboxes[1]?.length === 1);
-  // 13 in the answer; two that found no room, and the later one, are requests of their own.
+  // 13 in the answer; two that did not fit, and the later one, are requests of their own.
   expect(sent.map(({ mock }) => mock.calls.length)).toEqual([3, 1, 1]);
   expect(inboxes[0]?.length).toBe(new Set(inboxes[0]).size);
 });

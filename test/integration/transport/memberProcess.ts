@@ -1,6 +1,6 @@
 /**
- * A member in a process of its own, told by messages what to do: to be killed, frozen, or watched as it ends.
- * It tells its parent of links and packets as they come.
+ * A member in a process of its own, controlled by IPC messages: to be killed, frozen, or watched as it ends.
+ * It reports links and packets to its parent as they come.
  */
 import type { EventEmitter } from 'node:events';
 import { Module } from 'node:module';

@@ -98,7 +98,7 @@ export class MemberProcess {
   private readonly ended: Promise<number | null>;
 
   constructor() {
-    // Not a StartedProgram: it is told what to do by messages.
+    // Not a StartedProgram: it takes its commands as IPC messages.
     this.child = fork(join(__dirname, 'memberProcess.ts'), {
       execArgv: [...BY_TS_NODE],
       stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
@@ -120,7 +120,7 @@ export class MemberProcess {
     return pid;
   }
 
-  tell(command: Command): void {
+  send(command: Command): void {
     this.child.send(command);
   }
 

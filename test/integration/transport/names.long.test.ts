@@ -125,7 +125,7 @@ test('a broken link reconnects to the known address while DNS hangs, and its rea
   await untilUp(link);
   await listener.close();
   await until(
-    'the name is told',
+    'the name is reported',
     () => link.state.reason?.includes('the name host-b does not resolve') === true,
   );
   expect(link.state.reason).toMatch(
@@ -144,7 +144,7 @@ test('a link waits for a single slow DNS lookup, beyond the connect timeout', as
     asked++;
     return new Promise((resolve) => (answer = resolve));
   });
-  await until('it is told', () =>
+  await until('it is reported', () =>
     /^the name host-b does not resolve \(for [3-9] s: no answer\)$/.test(link.state.reason ?? ''),
   );
   expect(asked).toBe(1);

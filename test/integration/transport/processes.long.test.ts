@@ -33,7 +33,7 @@ afterEach(async () => {
 async function startChild(): Promise<void> {
   child = new MemberProcess();
   await child.ready();
-  child.tell({ do: 'start', self: 1, members });
+  child.send({ do: 'start', self: 1, members });
   await until('both ends are up', () => isUp() && child.reports.some(({ is }) => is === 'link'));
 }
 
@@ -89,7 +89,7 @@ test('the link to a killed peer goes down before any timeout, and comes up when 
   await child.kill();
   child = new MemberProcess();
   await child.ready();
-  child.tell({ do: 'start', self: 1, members });
+  child.send({ do: 'start', self: 1, members });
   await until('its own link is up', () => child.reports.some(({ is }) => is === 'link'));
   await until('the link to it is up', isUp);
 });

@@ -57,7 +57,7 @@ beforeAll(async () => {
   members = await makeMembers(2);
   victim = new MemberProcess();
   await victim.ready();
-  victim.tell({ do: 'start', self: 0, members });
+  victim.send({ do: 'start', self: 0, members });
   let isListening = false;
   const probe = (): void => {
     const socket = connect(member(0).port, '127.0.0.1', () => (isListening = true));
@@ -126,7 +126,7 @@ describe.each(sides)('an attacker as %s', (_side, begin) =>
         expect({ grown: grown > GROWTH_BYTES_MAX ? grown : 'little' }).toEqual({ grown: 'little' });
         await until('the connection is closed', () => begun.isClosed);
         if (said === null) return;
-        await until('it is told', () => refusals().length > refusedBefore);
+        await until('it is reported', () => refusals().length > refusedBefore);
         expect(refusals().slice(refusedBefore).join()).toMatch(said);
       },
     ),

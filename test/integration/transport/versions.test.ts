@@ -93,7 +93,7 @@ test.each([
     node.write(address, Buffer.from('to the earlier'));
     await until('the earlier process has answered', () => versions.length > 1);
     expect(versions[1]).toEqual(['from the earlier', before, before]);
-    // The packet that found no room in the answer was of the later process's version.
+    // The packet that did not fit into the answer was of the later process's version.
     expect(toEarlier).toEqual(['to the earlier']);
   },
 );

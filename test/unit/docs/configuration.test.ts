@@ -24,7 +24,7 @@ function rangeOf(cell: string): [number, number] {
 describe('environment', () => {
   const documented = rows(PAGE, 'Environment', 'variable');
 
-  /** Variables that a node's configuration looks at, seen by a process environment that remembers it. */
+  /** Variables that a node's configuration reads, seen by a process environment that remembers it. */
   function variablesOfNode(): string[] {
     const seen = new Set<string>();
     const watch = new Proxy<NodeJS.ProcessEnv>(

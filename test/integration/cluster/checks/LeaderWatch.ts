@@ -3,16 +3,16 @@ import { NodeClient } from '../../../../src/cli/client/NodeClient';
 import type { NodeInfo } from '../../../../src/api';
 import type { Cluster } from '../Cluster';
 
-const LOOK_EVERY_MS = 20;
+const POLL_MS = 20;
 
 /**
- * Watches who leads which term, as `info` tells it on each node every 20 ms: through the nodes' sockets, where no line
+ * Watches who leads which term, as `info` reports it on each node every 20 ms: through the nodes' sockets, where no line
  * of a client's is before it.
  */
 export class LeaderWatch {
   /** The first node that was seen to lead a term. */
   readonly leaders = new Map<number, number>();
-  /** What each node told last. */
+  /** What each node reported last. */
   readonly infos: (NodeInfo | undefined)[] = [];
   /** Two leaders of one term; null while there were none. */
   fault: string | null = null;
@@ -25,7 +25,7 @@ export class LeaderWatch {
     size = 3,
   ) {
     this.watching = Promise.all(Array.from({ length: size }, (_, index) => this.watch(index)));
-    // Told by `stop`.
+    // Reported by `stop`.
     this.watching.catch(() => undefined);
   }
 
@@ -42,14 +42,14 @@ export class LeaderWatch {
 
   private async watch(index: number): Promise<void> {
     while (!this.stopped) {
-      // A node that does not run is looked for again.
+      // A node that does not run is polled again.
       const client = await NodeClient.connect(this.cluster.directoryOf(index)).catch(() => null);
       if (client !== null) {
         this.clients.add(client);
         await this.askUntilItEnds(client, index);
         this.clients.delete(client);
       }
-      await delay(LOOK_EVERY_MS);
+      await delay(POLL_MS);
     }
   }
 
@@ -57,7 +57,7 @@ export class LeaderWatch {
     while (!this.stopped && !client.closed) {
       const answer = await client.send('info').catch(() => null);
       if (answer?.ok === true) this.note(index, answer.result as NodeInfo);
-      await delay(LOOK_EVERY_MS);
+      await delay(POLL_MS);
     }
     client.close();
   }

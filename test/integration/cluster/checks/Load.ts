@@ -29,14 +29,14 @@ export class Load {
     for (const node of nodes)
       for (let worker = 0; worker < this.options.workers; worker++) {
         const work = this.work(node, `${this.begun++}`);
-        // Told by `stop`.
+        // Reported by `stop`.
         work.catch(() => undefined);
         this.workers.push(work);
       }
     return this;
   }
 
-  /** Ends when all adds under way are answered. */
+  /** Ends when all adds in flight are answered. */
   async stop(): Promise<void> {
     this.stopped = true;
     await Promise.all(this.workers);

@@ -54,7 +54,7 @@ describe('the files of the page', () => {
   );
 });
 
-// All of it needs a browser; the reason stands in the name, where jest tells what it has skipped.
+// All of it needs a browser; the reason is in the title, which jest prints for skipped tests.
 (CHROMIUM === null ? describe.skip : describe)(`in a browser${WITHOUT_BROWSER}`, () => {
   let browser: Browser;
   beforeAll(async () => (browser = await startBrowser()));
@@ -118,9 +118,9 @@ describe('the files of the page', () => {
     await focusByTab(page, 'look-index');
     await page.keyboard.type(/\d+/.exec(added)?.[0] ?? '');
     await page.keyboard.press('Enter');
-    const looked = page.locator('#look-entry');
-    await looked.getByText('by hand').waitFor();
-    expect(await looked.textContent()).toContain('keytyped');
+    const shown = page.locator('#look-entry');
+    await shown.getByText('by hand').waitFor();
+    expect(await shown.textContent()).toContain('keytyped');
     await page.close();
   });
 
@@ -216,8 +216,8 @@ describe('the files of the page', () => {
     await button.press('Space');
     await page.getByText('Paused: those that come are not shown.').waitFor();
     await push('pause', 'meanwhile');
-    // Two looks at the node later it would be there.
-    for (let looks = 0; looks < 2; looks++) await page.waitForResponse(/\/v1\/status$/);
+    // Two polls of the node later it would be there.
+    for (let polls = 0; polls < 2; polls++) await page.waitForResponse(/\/v1\/status$/);
     expect(await page.locator('#logs li', { hasText: 'meanwhile' }).count()).toBe(0);
     expect(await button.getAttribute('aria-pressed')).toBe('true');
     await button.press('Space');

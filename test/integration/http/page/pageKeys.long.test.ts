@@ -34,7 +34,7 @@ async function trim(index: number): Promise<void> {
   expect((await http.fetch(0, '/v1/trim', { method: 'POST', headers, body })).status).toBe(200);
 }
 
-// All of it needs a browser; the reason stands in the name, where jest tells what it has skipped.
+// All of it needs a browser; the reason is in the title, which jest prints for skipped tests.
 (CHROMIUM === null ? describe.skip : describe)(`keys in a browser${WITHOUT_BROWSER}`, () => {
   let browser: Browser;
   beforeAll(async () => (browser = await startBrowser()));
