@@ -188,7 +188,7 @@ test.each([
   ['npm’s scripts in a clone', ['scripts/build']],
   ['npm’s scripts from the source', ['scripts/build/install.js']],
   ['mokka-cluster', [...MOKKA_CLUSTER, 'node']],
-])('an old Node.js is told in one line by %s', (_who, program) => {
+])('%s reports an old Node.js in one line', (_who, program) => {
   const old = join(home, 'old.js');
   writeFileSync(old, "Object.defineProperty(process, 'versions', { value: { node: '18.20.8' } });");
   const { status, stdout, stderr } = run(process.execPath, ['-r', old, ...program], REPOSITORY);
@@ -210,13 +210,16 @@ test.each([
   ['scripts/build/checkNode.js', 'ES5'],
   ['dist/bin/mokkaCluster.js', 'ES2015'],
   ['dist/bin/requireNode.js', 'ES2015'],
-] as const)('what tells it is read by an old Node.js: no syntax in %s that came after %s', (name, age) => {
-  const ts = jest.requireActual<typeof import('typescript')>('typescript');
-  const text = readFileSync(join(REPOSITORY, name), 'utf8');
-  const { outputText } = ts.transpileModule(text, {
-    compilerOptions: { target: ts.ScriptTarget[age], removeComments: false },
-  });
-  const tokens = (code: string): string =>
-    code.replace(/^\s*"use strict";|^\s*'use strict';|\/\/# sourceMappingURL.*/gm, '').replace(/\s+/g, '');
-  expect(tokens(outputText)).toBe(tokens(text));
-});
+] as const)(
+  'an old Node.js can read the check of its version: %s has no syntax that came after %s',
+  (name, age) => {
+    const ts = jest.requireActual<typeof import('typescript')>('typescript');
+    const text = readFileSync(join(REPOSITORY, name), 'utf8');
+    const { outputText } = ts.transpileModule(text, {
+      compilerOptions: { target: ts.ScriptTarget[age], removeComments: false },
+    });
+    const tokens = (code: string): string =>
+      code.replace(/^\s*"use strict";|^\s*'use strict';|\/\/# sourceMappingURL.*/gm, '').replace(/\s+/g, '');
+    expect(tokens(outputText)).toBe(tokens(text));
+  },
+);

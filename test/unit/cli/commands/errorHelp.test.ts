@@ -67,12 +67,12 @@ describe('errors', () => {
     for (const { happened, advice } of listed) expect(happened.length * advice.length).toBeGreaterThan(0);
   });
 
-  test('errors.ts has no other code than these and the internal PROTOCOL', () => {
+  test('errors.ts has no other code than these and the internal PROTOCOL and MALFORMED_ENTRY', () => {
     const written = readFileSync(
       join(__dirname, '..', '..', '..', '..', 'src', 'errors.ts'),
       'utf8',
     ).matchAll(/'([A-Z]+(?:_[A-Z]+)*)'/g);
-    const known = [...statuses.keys(), 'PROTOCOL'];
+    const known = [...statuses.keys(), 'PROTOCOL', 'MALFORMED_ENTRY'];
     expect([...new Set([...written].map(([, code]) => code))].sort()).toEqual(known.sort());
   });
 });
