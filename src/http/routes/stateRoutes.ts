@@ -21,7 +21,8 @@ export const statusRoute: Route = {
   path: '/v1/status',
   operationId: 'getStatus',
   scope: 'read',
-  summary: 'A row a member: role, whether it is reachable, how far it is behind, its clock, its HTTP address.',
+  summary:
+    'A row a member: role, whether it is reachable, how far it is behind, its clock, its HTTP address.',
   querySchema: noQuerySchema,
   answers: { 200: { description: 'As status at the prompt', content: { [JSON_TYPE]: statusSchema } } },
   serve: async (exchange, { node, memberUrls }) => {
