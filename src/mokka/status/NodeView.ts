@@ -137,7 +137,7 @@ export class NodeView {
   }
 
   /** A member's INDEX. */
-  memberIndex(publicKey: string): number {
+  private memberIndex(publicKey: string): number {
     return this.options.members.numberOf(publicKey);
   }
 
