@@ -169,14 +169,14 @@ export class CrashingDisk implements StoreDisk {
     return new CrashingDisk(names);
   }
 
-  /** What a file holds, for a test to inspect and change. */
+  /** The bytes of a file, for a test to inspect and change. */
   bytesOf(name: string): Buffer {
     const content = this.currentNames.get(name);
     if (content === undefined) throw new Error(`no file ${name}`);
     return content.current;
   }
 
-  /** What a file holds after a crash now, but for chance. */
+  /** The bytes of a file that are certain to survive a crash now. */
   durableBytesOf(name: string): Buffer {
     this.settle();
     return Buffer.from(this.currentNames.get(name)?.onDisk ?? Buffer.alloc(0));

@@ -41,7 +41,7 @@ const FRAMES_AT_ONCE = 32;
 /** For so many frames with the stolen key, one visit of a stranger. */
 const FRAMES_A_STRANGER = 50;
 
-/** Progress is reported after so many bursts. */
+/** The number of bursts between two reports of progress. */
 const PROGRESS_BURSTS = 5;
 
 /** The cluster must have a leader and take adds so long after a burst, ms. */

@@ -11,7 +11,7 @@ import { until } from '../cluster/until';
 
 const WITHIN_MS = 120_000;
 
-/** What `npm start` prints about the leader: on a busy machine there may be an election at any time. */
+/** The lines of `npm start` about the leader. On a busy machine there may be an election at any time. */
 const LEADER_NOTICE = /^(?:node \d leads, term \d+|no leader)$\n?/gm;
 
 /** The command line of its program. The name of the process is its main thread's on later versions of Node.js. */

@@ -69,7 +69,7 @@ export async function injectInto(pid: number, injection: string): Promise<() => 
   return () => tracer.child.kill('SIGTERM');
 }
 
-/** A command that runs a program whose every sync takes so much longer, from its first one on. */
+/** A command that runs a program and delays each of its syncs by `ms`, from the first one on. */
 export function withDelayedSyncs(ms: number): string[] {
   const calls = 'fsync,fdatasync';
   // With the filter, strace stops the program at no other call.

@@ -1,6 +1,6 @@
 /**
- * What a node may print at any time, without being asked, where a disk or the machine is slow. Tests of something else
- * compare what is left without it.
+ * The notices that a node may print at any time if a disk or the machine is slow. Tests of other subjects compare its
+ * output without them.
  */
 
 /** By the words that people read. */

@@ -75,7 +75,7 @@ test.each([
   ['heads that do not end', 64, () => 'GET /livez HTTP/1.1\r\nHost: 127.0'],
   ['idle connections', 1000, () => 'GET /livez HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n'],
 ])('%s: %d connections cause no election and little memory growth', async (_name, connections, text) => {
-  // What the attacks before it left is garbage, which V8 collects when it needs the memory.
+  // The earlier attacks left garbage, which V8 collects when it needs the memory.
   const before = bytesNow();
   attack(connections, text());
   expect((await peak()) - before).toBeLessThan(GROWTH_MIB_MAX * MiB);

@@ -6,7 +6,7 @@ import { withoutNotices } from '../cluster/notices';
 
 /** The pages show what their commands print today, except for values that differ in each run. */
 
-/** What differs from run to run, and its placeholder. */
+/** The parts of the output that differ from run to run, each with its placeholder. */
 const VARYING: readonly (readonly [RegExp, string])[] = [
   [/\b[0-9a-f]{16,}\b/g, 'HEX'],
   [/(?<!^status )\b\d+(?:\.\d+)?/g, '#'],

@@ -152,7 +152,7 @@ test(`a leader with a stolen key and forged appends neither stops a node nor cha
     (await node.info()).leader === null ? true : undefined,
   );
   expect(node.hasEnded).toBe(false);
-  // What it said of the log holds only for as long as it leads: an honest leader shows that both agree, and all is served again.
+  // The impostor's claims count only while it leads. An honest leader shows that the logs agree, and all logs are served again.
   await impostor.close();
   impostor = undefined;
   await cluster.leader([node, cluster.start(1)]);

@@ -117,7 +117,7 @@ export class Scenario {
       Object.assign(this.cluster.machine(node), { diskDelay: ms * MS, diskDelayMin: ms * MS });
   }
 
-  /** From now on the disks of these nodes report an append so long after it. */
+  /** From now on the disks of these nodes report each append `ms` after its call. */
   reportLate(ms: number, nodes: readonly number[]): void {
     for (const node of nodes) this.cluster.machine(node).reportDelays = [ms * MS];
   }

@@ -25,7 +25,7 @@ export interface Machine {
   /** Until when the disk hangs, µs. */
   diskHangsUntil: number;
   failsNextWrite: boolean;
-  /** What it takes until an append is reported, µs: one of these each time. */
+  /** Delays until an append is reported, µs. Each append gets one of them at random. */
   reportDelays: readonly number[];
   /** What happens as soon as its process has voted; null: nothing. */
   afterVote: (() => void) | null;

@@ -19,7 +19,7 @@ export interface DiskHealth {
   syncTime(): number;
   /** µs after which an append is reported to be on disk; 0: in its call. */
   reportDelay(): number;
-  /** How many of the last so many appends that were not reported a crash undoes. */
+  /** Of `count` appends that are not reported yet, the number of last ones that a crash undoes. */
   undoneOf(count: number): number;
   /** Whether the next write fails. */
   failsNext(): boolean;
@@ -29,8 +29,8 @@ export interface DiskHealth {
 
 /**
  * The disk of a node: a MemoryLogStore that outlives processes, and a journal of the writes that a crash may undo.
- * What a process writes counts as done when its call returns, an append when it is reported; a crash in the middle of an event
- * cuts the journal.
+ * A write counts as done when its call returns, and an append when it is reported. A crash in the middle of an event cuts
+ * the journal.
  *
  * With a {@link SimulatedStore} the process has the store that users run. The one in memory is then the model that it
  * must be like after each crash.
@@ -57,7 +57,7 @@ export class SimulatedDisk implements LogStore {
   private unreported: { readonly write: DiskWrite; readonly onDurable: Told }[] = [];
   /** Called with each write and the µs that it takes, before it is done. */
   onWrite: (write: DiskWrite, takes: number) => void = () => undefined;
-  /** Lets the process handle the disk’s report, so many µs after what it does now. */
+  /** Lets the process handle the disk’s report, `after` µs from the process's present time. */
   onReport: (after: number, report: () => void) => void = () => undefined;
 
   /** For planted bugs: how many of the writes in the journal a crash keeps in truth. */

@@ -4,7 +4,7 @@ import { buildEntry, encodePayload, type Entry } from '../../../src/entry/Entry'
 import type { LogPoint } from '../../../src/entry/LogPoint';
 import type { LogStore } from '../../../src/storage/LogStore';
 
-/** One entry of a test's log: empty, or a log of a key, 'key' by default, with a value of so many bytes. */
+/** Describes one entry of a test's log: an empty one, or a log with a key ('key' by default) and the size of its value. */
 export interface EntrySpec {
   readonly term: number;
   readonly empty?: boolean;

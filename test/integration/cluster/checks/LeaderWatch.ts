@@ -12,7 +12,7 @@ const POLL_MS = 20;
 export class LeaderWatch {
   /** The first node that was seen to lead a term. */
   readonly leaders = new Map<number, number>();
-  /** What each node reported last. */
+  /** The last report of each node. */
   readonly infos: (NodeInfo | undefined)[] = [];
   /** Two leaders of one term; null while there were none. */
   fault: string | null = null;

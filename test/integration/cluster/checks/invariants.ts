@@ -8,7 +8,7 @@ import type { Recorder } from './Recorder';
 const ANSWER_MS_MAX = 20_000;
 
 /**
- * What holds after every case, once all nodes run: each holds the same log, with every acknowledged add
+ * Checks the invariants after a case, once all nodes run: each holds the same log, with every acknowledged add
  * at its index once and every other at most once; the clients' history is one that such a log explains; no term had
  * two leaders; no line waited for more than 20 s. Ends the watch.
  *

@@ -4,8 +4,8 @@ import type { Scenario } from '../Scenario';
 const REPORTED_AFTER = 5000;
 
 /**
- * A follower's disk has entries of a leader, and has not reported them. The next leader puts its own in their place. What the
- * disk then reports of the first ones is nothing of those, which a crash may still undo.
+ * A follower's disk has entries of a leader, and has not reported them. The next leader replaces them. The disk's late
+ * report of the first entries must not count for the new ones, which a crash may still undo.
  */
 export function lateSaveOfReplaced(it: Scenario): boolean {
   const leader = it.leader();

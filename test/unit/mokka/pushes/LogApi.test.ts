@@ -228,7 +228,7 @@ test('a follower limits its bytes in flight and per message, and sends more as a
   const total = (): number => bytesSent().reduce((sum, bytes) => sum + bytes, 0);
   for (let nonce = 1; nonce <= 2 * inFlight; nonce++) {
     const answered = (nonce - 1) * value.length;
-    // What is in flight may exceed the limit by one message.
+    // The bytes in flight may exceed the limit by one message.
     expect(total() - answered).toBeGreaterThan(FORWARD_BYTES_IN_FLIGHT_MAX - FORWARD_BYTES_MAX);
     expect(total() - answered).toBeLessThan(FORWARD_BYTES_IN_FLIGHT_MAX + 2 * FORWARD_BYTES_MAX);
     commit(entryOf({ session: SESSION, nonce }, value));
