@@ -67,7 +67,11 @@ export class LogClient {
   private waitingAppends = 0;
 
   /** @throws RequestError BAD_ARGUMENT */
-  constructor(options: ConnectArguments) {
+  constructor(options: ConnectArguments);
+  /** @internal The shell brings its own requests, which are sent by `node:http`. */
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- the build leaves this one out of the declarations
+  constructor(options: ConnectArguments, requests: NodeRequests);
+  constructor(options: ConnectArguments, requests?: NodeRequests) {
     checkOptions('connect', options);
     const { token, session, fetch: fetcher } = options;
     const { deadline = CLIENT_DEADLINE_MS, idle = CLIENT_IDLE_MS, underWay = CLIENT_IN_FLIGHT_MAX } = options;
@@ -80,7 +84,8 @@ export class LogClient {
     const byFetch = fetchTransport(fetcher ?? ((input, init) => fetch(input, init)));
     const byNode = fetcher === undefined ? nodeTransport(byFetch) : null;
     const bearer = token === undefined ? undefined : headerText('token', token);
-    this.requests = new NodeRequests(new Endpoints(options.endpoints), bearer, idle, byNode ?? byFetch);
+    this.requests =
+      requests ?? new NodeRequests(new Endpoints(options.endpoints), bearer, idle, byNode ?? byFetch);
     this.slots = new RequestSlots(underWay);
     this.appendsMax = underWay + CLIENT_WAITING_MAX;
     this.deadline = deadline;
@@ -90,7 +95,7 @@ export class LogClient {
       (made ??= session === undefined ? randomSession() : namedSession(session));
     this.appends = new AppendQueue(
       this.requests.endpoints,
-      new AppendSender(this.requests, sessionOf, byNode !== null),
+      new AppendSender(this.requests, sessionOf, byNode !== null || requests !== undefined),
     );
   }
 

@@ -27,7 +27,9 @@ export function nodeTransport(redirected: Transport): Transport | null {
   if (getBuiltinModule === undefined || (versions?.['bun'] ?? versions?.['deno']) !== undefined) return null;
   return (url, request) => {
     const http = getBuiltinModule(url.startsWith('https:') ? 'node:https' : 'node:http') as HttpModule;
-    let transfer: Transfer = new NodeTransfer(http, url, request);
+    let agent = agents.get(http);
+    if (agent === undefined) agents.set(http, (agent = new http.Agent({ keepAlive: true })));
+    let transfer: Transfer = new NodeTransfer(http, agent, url, request);
     const head = transfer.head.then((first) => {
       if (request.staysOpen || !REDIRECTS.includes(first.status)) return first;
       transfer.abort();
@@ -43,7 +45,8 @@ export function nodeTransport(redirected: Transport): Transport | null {
   };
 }
 
-class NodeTransfer implements Transfer {
+/** One request by `node:http` or `node:https`. It follows no redirect. */
+export class NodeTransfer implements Transfer {
   readonly head: Promise<AnswerHead>;
   private readonly outgoing: ClientRequest;
   private answer: IncomingMessage | null = null;
@@ -52,9 +55,12 @@ class NodeTransfer implements Transfer {
   private end: 'whole' | Error | null = null;
   private wake: () => void = () => undefined;
 
-  constructor(http: HttpModule, url: string, { method, headers, body, staysOpen }: OutgoingRequest) {
-    let agent = agents.get(http);
-    if (agent === undefined) agents.set(http, (agent = new http.Agent({ keepAlive: true })));
+  constructor(
+    http: HttpModule,
+    agent: Agent,
+    url: string,
+    { method, headers, body, staysOpen }: OutgoingRequest,
+  ) {
     const outgoing = (this.outgoing = http.request(url, { method, headers, agent }));
     let isConnected = outgoing.reusedSocket;
     if (!isConnected)

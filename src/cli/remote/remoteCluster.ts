@@ -1,0 +1,106 @@
+/** The options with which a program at the shell names a cluster on other machines. */
+import { X509Certificate } from 'node:crypto';
+import { LogClient } from '../../client';
+import { readTextFile } from '../../config/input/textFile';
+import { RequestError, StartError, toError } from '../../errors';
+import { ShellRequests, type RemoteCluster } from './ShellRequests';
+
+export type { RemoteCluster };
+
+/** For parseArgs. A token is no option, since every user of a machine can read the arguments of its processes. */
+export const REMOTE_OPTIONS = {
+  url: { type: 'string' },
+  'token-file': { type: 'string' },
+  ca: { type: 'string' },
+} as const;
+
+/** One row for each of them, for --help. */
+export const REMOTE_OPTIONS_HELP = [
+  { usage: '--url A,B,C', summary: 'the HTTP addresses of the nodes, on any machine (default: MOKKA_URL)' },
+  { usage: '--token-file FILE', summary: 'a file with the token (default: the token in MOKKA_TOKEN)' },
+  { usage: '--ca FILE', summary: 'the certificate that https trusts, if it is one of your own, as PEM' },
+] as const;
+
+/** The values that parseArgs returns for {@link REMOTE_OPTIONS}. */
+export type RemoteValues = { readonly [Name in keyof typeof REMOTE_OPTIONS]?: string | undefined };
+
+/** The characters of a bearer token, by RFC 6750. */
+const TOKEN = /^[\w.~+/-]+=*$/;
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
+
+/** The cluster of --url or MOKKA_URL; null without both. An empty variable is not set. @throws RequestError BAD_ARGUMENT */
+export function remoteClusterOf(values: RemoteValues, env: NodeJS.ProcessEnv): RemoteCluster | null {
+  const urls = values.url ?? variable(env, 'MOKKA_URL');
+  if (urls === undefined) return null;
+  return {
+    endpoints: endpointsOf(urls, values.url === undefined ? 'MOKKA_URL' : '--url'),
+    token: givenToken(values, env),
+    ca: values.ca === undefined ? undefined : certificatesIn(values.ca),
+  };
+}
+
+/** The token of --token-file, or else of MOKKA_TOKEN. No error contains it. @throws RequestError BAD_ARGUMENT */
+export function givenToken(values: RemoteValues, env: NodeJS.ProcessEnv): string | undefined {
+  const path = values['token-file'];
+  // The path is in no message either: the user may have given the token in its place.
+  const source = path === undefined ? 'MOKKA_TOKEN' : 'the file of --token-file';
+  const token = path === undefined ? variable(env, 'MOKKA_TOKEN') : textIn(path, source).trim();
+  if (token === undefined || TOKEN.test(token)) return token;
+  throw badArgument(
+    `${source} ${token === '' ? 'is empty' : 'holds something other than a token'}: ` +
+      'it takes the one word that mokka-cluster token create printed',
+  );
+}
+
+/** A client whose errors name the options of the shell. It sends nothing yet. */
+export function connectTo(cluster: RemoteCluster, { deadline }: { readonly deadline: number }): LogClient {
+  return new LogClient({ endpoints: cluster.endpoints, deadline }, new ShellRequests(cluster));
+}
+
+/** The value of a variable without white space at its ends; undefined if nothing is left. */
+export function variable(env: NodeJS.ProcessEnv, name: 'MOKKA_URL' | 'MOKKA_TOKEN'): string | undefined {
+  const value = env[name]?.trim();
+  return value === '' ? undefined : value;
+}
+
+function endpointsOf(urls: string, source: string): readonly string[] {
+  const example = 'http://10.0.0.1:2100,http://10.0.0.2:2100';
+  // These parts of an address may hold a secret, so the address is not quoted.
+  if (/[@?#]/.test(urls))
+    throw badArgument(
+      `${source} takes addresses without @, ? and #, like ${example}: a token goes in MOKKA_TOKEN or --token-file`,
+    );
+  const given = urls.split(/[\s,]+/).filter((url) => url !== '');
+  if (given.length === 0) throw badArgument(`${source} names no node: it takes addresses like ${example}`);
+  const wrong = given.find((url) => !/^https?:\/\//i.test(url) || !URL.canParse(url));
+  if (wrong !== undefined)
+    throw badArgument(`${source} takes addresses like ${example}, not ${JSON.stringify(wrong)}`);
+  return [...new Set(given.map((url) => new URL(url).href.replace(/\/+$/, '')))];
+}
+
+/** Node.js ignores a `ca` that it cannot read, and would then report the node's certificate as the fault. */
+function certificatesIn(path: string): string {
+  const source = `the file of --ca, ${JSON.stringify(path)},`;
+  const found = textIn(path, source).match(CERTIFICATE);
+  if (found === null)
+    throw badArgument(
+      `${source} has no certificate: it takes PEM, with the line -----BEGIN CERTIFICATE-----`,
+    );
+  try {
+    return found.map((pem) => new X509Certificate(pem).toString()).join('');
+  } catch {
+    throw badArgument(`${source} has a damaged certificate: copy the file again`);
+  }
+}
+
+function textIn(path: string, source: string): string {
+  try {
+    return readTextFile(path, (reason) => new StartError('BAD_CONFIG', `${source} ${reason}`));
+  } catch (thrown) {
+    throw badArgument(toError(thrown).message);
+  }
+}
+
+function badArgument(message: string): RequestError {
+  return new RequestError('BAD_ARGUMENT', message);
+}
