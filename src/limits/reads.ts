@@ -55,6 +55,22 @@ export const FOLLOW_SHARED_BYTES_MAX = 128 * KiB;
 export const KEY_STEPS_A_TURN = 16;
 export const KEY_STEP_BYTES = 16 * KiB;
 
+/** Entries that such a step reads in a store without an index by key. */
+export const KEY_STEP_ENTRIES = 16;
+
+/**
+ * Entries that a page with a `keyPrefix` scans in one turn of the event loop, and their bytes: half a ms of work. So an add
+ * waits for no more than that at each of its steps.
+ */
+export const SCAN_TURN_ENTRIES_MAX = 256;
+export const SCAN_TURN_BYTES_MAX = 64 * KiB;
+
+/**
+ * How long a page with a filter is searched, ms. Then it is returned with the logs found so far, long before a client or a
+ * proxy gives up.
+ */
+export const FILTERED_PAGE_MS_MAX = 1000;
+
 /** Reads by key on one node, running and waiting. Further ones are refused (BUSY). */
 export const KEY_READS_MAX = 1024;
 

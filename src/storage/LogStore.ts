@@ -188,6 +188,14 @@ export interface LogStore {
   lastOfKey(key: Buffer, below: number): Entry | number;
 
   /**
+   * The same forwards: one step of a search for the first log with a key from an index on, which must be an entry's. Returns the
+   * log, or the index from which the search must go on. A store without an index by key leaves this out. Its log is scanned.
+   *
+   * @throws StartError DATA_DAMAGED when data on disk have a wrong hash.
+   */
+  firstOfKey?(key: Buffer, from: number): Entry | number;
+
+  /**
    * Closes the files and releases the lock. Only `close` may be called afterwards, and then does nothing.
    *
    * @throws StartError STORE_FAILED when a last write fails. The data of earlier calls are on disk.

@@ -1,4 +1,5 @@
 import { invariant } from '../errors';
+import { KEY_STEP_ENTRIES } from '../limits/reads';
 import { EmptyEntries } from './EmptyEntries';
 import { entryHash, entryHashHex, EntryKind, hasKey, parseEntry, type Entry } from '../entry/Entry';
 import { GENESIS, IDENTITY_BYTES, type LogPoint } from '../entry/LogPoint';
@@ -36,9 +37,6 @@ export interface StoreSnapshot {
   readonly receipts?: Receipts | null;
   readonly entries: readonly Entry[];
 }
-
-/** Entries that one step of a search for a key reads. */
-const KEY_STEP_ENTRIES = 16;
 
 /**
  * A LogStore for tests and simulation. It behaves like a real one, but its data only survive in a {@link snapshot}.

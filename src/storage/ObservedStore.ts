@@ -4,6 +4,7 @@ import type { LogPoint } from '../entry/LogPoint';
 import type { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { Membership } from '../api';
+import { firstOfKey } from './firstOfKey';
 import type { HardState, LogPart, LogStore, Room, StoredReceipts, Told } from './LogStore';
 import type { MemberRegister } from './MemberRegister';
 
@@ -149,6 +150,10 @@ export class ObservedStore implements LogStore {
 
   lastOfKey(key: Buffer, below: number): Entry | number {
     return this.store.lastOfKey(key, below);
+  }
+
+  firstOfKey(key: Buffer, from: number): Entry | number {
+    return firstOfKey(this.store, key, from);
   }
 
   close(): void {

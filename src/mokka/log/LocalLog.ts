@@ -15,6 +15,7 @@ import { decodePoint, encodePoint, type LogPoint, type PushedEntry } from '../..
 import type { Receipts } from '../../entry/Receipts';
 import { restoredIdentity } from '../../entry/RestoredEnd';
 import { encodeTrim } from '../../entry/trim';
+import { firstOfKey } from '../../storage/firstOfKey';
 import type { LogStore, Room, Told } from '../../storage/LogStore';
 import { chainFault } from '../../storage/storeRules';
 import { Deque } from '../../collections/Deque';
@@ -184,6 +185,11 @@ export class LocalLog {
   /** One step of a search for the last committed log of a key below an index: see {@link LogStore.lastOfKey}. */
   lastOfKey(key: Buffer, below: number): Entry | number {
     return this.store.lastOfKey(key, Math.min(below, this.commitIndex + 1));
+  }
+
+  /** One step of a search for the first log of a key from a written index on. The log may not be committed. */
+  firstOfKey(key: Buffer, from: number): Entry | number {
+    return firstOfKey(this.store, key, from);
   }
 
   /**

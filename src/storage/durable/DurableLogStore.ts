@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 import type { ClusterOfFile } from '../../config/members/clusterFingerprint';
 import { invariant, type StartError } from '../../errors';
-import { EntryKind, type Entry, hasKey } from '../../entry/Entry';
+import { EntryKind, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { splitEntries } from '../../entry/entryFrames';
 import type { Receipts } from '../../entry/Receipts';
@@ -39,6 +39,7 @@ import {
 } from '../storeRules';
 import { asStoreFailed, writeFailed } from '../storeErrors';
 import { CheckedEntries } from './CheckedEntries';
+import { KeySearch } from './KeySearch';
 import { type Loaded, openParts, type Parts } from './openParts';
 
 /** The directory of a node's data, and its owner. */
@@ -351,7 +352,13 @@ export class DurableLogStore implements LogStore {
 
   lastOfKey(key: Buffer, below: number): Entry | number {
     this.checkUsable();
-    return this.keys.step(key, below);
+    return this.keys.last(key, below);
+  }
+
+  firstOfKey(key: Buffer, from: number): Entry | number {
+    this.checkUsable();
+    invariant(from > this.floor.index, () => `search from position ${from}, floor ${this.floor.index}`);
+    return this.keys.first(key, from);
   }
 
   /** For a check: all entries that still exist here, from {@link firstHeld} on, even if they are trimmed. */
@@ -554,27 +561,5 @@ export class DurableLogStore implements LogStore {
   /** For earlier releases: the name of {@link indexOfLog} in 0.1.0. */
   positionOfIndex(index: number): number | null {
     return this.indexOfLog(index);
-  }
-}
-
-/** Finds logs by key, from the end of a store backwards. */
-class KeySearch {
-  constructor(
-    private readonly segments: Segments,
-    private readonly entries: CheckedEntries,
-    /** Has the log's current floor. */
-    private readonly start: { readonly floor: LogPoint },
-  ) {}
-
-  /**
-   * See {@link LogStore.lastOfKey}. A step searches one closed segment, or all entries that no closed segment has.
-   */
-  step(key: Buffer, below: number): Entry | number {
-    const { index, searchedTo } = this.segments.lastOfKey(key, below);
-    const first = this.start.floor.index + 1;
-    if (index < first) return Math.max(searchedTo, first);
-    const entry = this.entries.entryAt(index);
-    // Otherwise it has another key with the same hash.
-    return hasKey(entry, key) ? entry : index;
   }
 }

@@ -53,25 +53,38 @@ export function isKeyPageWhole({ keySeed, keyFirsts }: KeyPagesInfo, page: numbe
   );
 }
 
-/** The only page that can have the last pair with this hash and an ordinal below `below`; -1: none can. */
-export function keyPageOf({ keyFirsts }: KeyPagesInfo, hash: number, below: number): number {
-  const bound = hash * ORDINALS + Math.min(below, ORDINALS);
+/** The pair of a hash and an ordinal. An ordinal after the last one gives a bound for all pairs of the hash. */
+export function pairOf(hash: number, ordinal: number): number {
+  return hash * ORDINALS + Math.min(ordinal, ORDINALS);
+}
+
+/** The ordinal of a pair; -1 if there is no pair, or it has another hash. */
+export function ordinalOf(pair: number | undefined, hash: number): number {
+  return pair !== undefined && Math.floor(pair / ORDINALS) === hash ? pair % ORDINALS : -1;
+}
+
+/** The page with the last pair below a bound; -1: there is no such pair. */
+export function keyPageOf({ keyFirsts }: KeyPagesInfo, bound: number): number {
   return countLeading(keyFirsts, (first) => first < bound) - 1;
 }
 
-/** The highest ordinal below `below` that a page has for a hash; -1: there is none. */
-export function lastInKeyPage(bytes: Buffer, hash: number, below: number): number {
-  const bound = hash * ORDINALS + Math.min(below, ORDINALS);
+/** The last pair of a page below a bound, and the first one from the bound on. */
+export function pairsAround(
+  bytes: Buffer,
+  bound: number,
+): [before?: number | undefined, after?: number | undefined] {
+  const count = (bytes.length - HASH_BYTES) / PAIR_BYTES;
   let low = 0;
-  let high = (bytes.length - HASH_BYTES) / PAIR_BYTES;
+  let high = count;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (pairAt(bytes, middle * PAIR_BYTES) < bound) low = middle + 1;
     else high = middle;
   }
-  if (low === 0) return -1;
-  const pair = pairAt(bytes, (low - 1) * PAIR_BYTES);
-  return Math.floor(pair / ORDINALS) === hash ? pair % ORDINALS : -1;
+  return [
+    low === 0 ? undefined : pairAt(bytes, (low - 1) * PAIR_BYTES),
+    low === count ? undefined : pairAt(bytes, low * PAIR_BYTES),
+  ];
 }
 
 /** The pair at an offset, as a number. */

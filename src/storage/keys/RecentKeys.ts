@@ -72,6 +72,12 @@ export class RecentKeys {
     return slot === -1 ? 0 : this.from + slot;
   }
 
+  /** The first entry from an index on whose key has this hash, as an index; 0: there is none. */
+  firstFrom(hash: number, from: number): number {
+    const slot = this.hashes.subarray(0, this.count).indexOf(hash, from - this.from);
+    return slot === -1 ? 0 : this.from + slot;
+  }
+
   private grow(): void {
     const { hashes } = this;
     this.hashes = new Int32Array(2 * hashes.length);

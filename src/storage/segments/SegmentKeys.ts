@@ -1,5 +1,13 @@
 import { EntryKind, KEY_AT, keyEnd } from '../../entry/Entry';
-import { isKeyPageWhole, keyPageOf, keyPageRange, keyPagesBytes, lastInKeyPage } from '../keys/KeyPages';
+import {
+  isKeyPageWhole,
+  keyPageOf,
+  keyPageRange,
+  keyPagesBytes,
+  ordinalOf,
+  pairOf,
+  pairsAround,
+} from '../keys/KeyPages';
 import { KeyHash } from '../keys/KeyHash';
 import { KeyPagesWriter } from '../keys/KeyPagesWriter';
 import { NO_KEY } from '../keys/RecentKeys';
@@ -24,12 +32,12 @@ export class SegmentKeys {
    * @throws StartError DATA_DAMAGED
    */
   lastBelow(segment: Segment, file: ReadableFile, key: Buffer, below: number): number {
-    const { first, keys } = segment;
-    const hash = this.hashOf(keys.keySeed).of(key, 0, key.length);
-    const page = keyPageOf(keys, hash, below - first);
-    if (page === -1) return 0;
-    const ordinal = lastInKeyPage(this.read(segment, file, page), hash, below - first);
-    return ordinal === -1 ? 0 : first + ordinal;
+    return this.around(segment, file, key, below)[0];
+  }
+
+  /** The same for the first entry from an index on. @throws StartError DATA_DAMAGED */
+  firstFrom(segment: Segment, file: ReadableFile, key: Buffer, from: number): number {
+    return this.around(segment, file, key, from)[1];
   }
 
   /**
@@ -53,6 +61,19 @@ export class SegmentKeys {
     }
     if (made.length !== keyPagesBytes(keys.keyCount))
       throw this.damagedAs(file.path, 'is damaged: its index by key is not that of its entries');
+  }
+
+  /** The results of {@link lastBelow} and {@link firstFrom}. Both come from the same page. */
+  private around(segment: Segment, file: ReadableFile, key: Buffer, index: number): [number, number] {
+    const { first, keys } = segment;
+    const hash = this.hashOf(keys.keySeed).of(key, 0, key.length);
+    const bound = pairOf(hash, index - first);
+    const page = keyPageOf(keys, bound);
+    // After a page's last pair comes the first one of the next page, which the footer has.
+    const [before, after = keys.keyFirsts[page + 1]] =
+      page === -1 ? [] : pairsAround(this.read(segment, file, page), bound);
+    const indexOf = (ordinal: number): number => (ordinal === -1 ? 0 : first + ordinal);
+    return [indexOf(ordinalOf(before, hash)), indexOf(ordinalOf(after, hash))];
   }
 
   private hashOf(seed: string): KeyHash {

@@ -271,6 +271,22 @@ export class Segments {
   }
 
   /**
+   * The same forwards: searches the part with the entry at `from`. Returns the index of the first entry there, from `from` on,
+   * whose key may be this one (0: none), and the index after the searched part.
+   *
+   * @throws StartError DATA_DAMAGED
+   */
+  firstOfKey(key: Buffer, from: number): { readonly index: number; readonly searchedTo: number } {
+    const { recentKeys } = this;
+    const { first, hash, end } = recentKeys;
+    const segment = from < first ? this.segmentOf(from) : undefined;
+    if (segment === undefined)
+      return { index: recentKeys.firstFrom(hash.of(key, 0, key.length), from), searchedTo: end };
+    const index = this.closedKeys.firstFrom(segment, this.fileOf(segment.name), key, from);
+    return { index, searchedTo: segment.last + 1 };
+  }
+
+  /**
    * Checks the index by key of the closed segment with this entry. All its entries must have been checked. Returns
    * the index after the segment's last entry; null when the entry is in no closed segment.
    *

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { KEY_BYTES_MAX } from '../../../src/limits';
 import { buildEntry, encodePayload, type Entry } from '../../../src/entry/Entry';
 import type { LogPoint } from '../../../src/entry/LogPoint';
+import { firstOfKey } from '../../../src/storage/firstOfKey';
 import type { LogStore } from '../../../src/storage/LogStore';
 
 /** Describes one entry of a test's log: an empty one, or a log with a key ('key' by default) and the size of its value. */
@@ -51,12 +52,27 @@ export function lastOfKey(store: LogStore, key: string, below: number): Entry | 
   return null;
 }
 
-/** The indexes of all logs of a key, the latest first. */
+/** The indexes of all logs of a key, the latest first. It throws if a search forwards finds others. */
 export function indexesOfKey(store: LogStore, key: string): number[] {
   const indexes: number[] = [];
   for (let found = lastOfKey(store, key, Infinity); found !== null;) {
     indexes.push(found.index);
     found = lastOfKey(store, key, found.index);
+  }
+  const forwards = indexesForwards(store, Buffer.from(key)).reverse();
+  if (String(forwards) !== String(indexes))
+    throw new Error(`forwards the key has ${String(forwards)}, and backwards ${String(indexes)}`);
+  return indexes;
+}
+
+function indexesForwards(store: LogStore, key: Buffer): number[] {
+  const indexes: number[] = [];
+  for (let at = store.floor.index + 1; at <= (store.last?.index ?? 0);) {
+    const found = firstOfKey(store, key, at);
+    if (typeof found !== 'number') indexes.push(found.index);
+    const next = typeof found === 'number' ? found : found.index + 1;
+    if (next <= at) throw new Error(`a step from ${at} leads to ${next}`);
+    at = next;
   }
   return indexes;
 }

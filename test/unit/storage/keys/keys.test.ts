@@ -6,7 +6,9 @@ import {
   keyPageOf,
   keyPageRange,
   keyPagesBytes,
-  lastInKeyPage,
+  ordinalOf,
+  pairOf,
+  pairsAround,
 } from '../../../../src/storage/keys/KeyPages';
 import { KeyPagesWriter } from '../../../../src/storage/keys/KeyPagesWriter';
 import { NO_KEY, RecentKeys } from '../../../../src/storage/keys/RecentKeys';
@@ -28,7 +30,7 @@ const hash = fc.oneof(
 jest.setTimeout(runs(600_000, 120_000));
 
 describe('the paged key index', () => {
-  test('finds what a plain search finds, below any ordinal', () => {
+  test('finds what a plain search finds, below and from any ordinal', () => {
     fc.assert(
       fc.property(
         fc.array(hash, { maxLength: 3000, size: 'max' }),
@@ -48,9 +50,12 @@ describe('the paged key index', () => {
           for (const below of [...bounds, 0, 1, list.length, Infinity])
             for (const wanted of new Set([...list.slice(0, 20), 3, 7])) {
               if (wanted === NO_KEY) continue;
-              const page = keyPageOf(info, wanted, below);
-              const found = page === -1 ? -1 : lastInKeyPage(pages[page] ?? Buffer.alloc(0), wanted, below);
-              expect(found).toBe(list.slice(0, below).lastIndexOf(wanted));
+              const bound = pairOf(wanted, below);
+              const page = keyPageOf(info, bound);
+              const [before, after = info.keyFirsts[page + 1]] =
+                page === -1 ? [] : pairsAround(pages[page] ?? Buffer.alloc(0), bound);
+              expect(ordinalOf(before, wanted)).toBe(list.slice(0, below).lastIndexOf(wanted));
+              expect(ordinalOf(after, wanted)).toBe(list.indexOf(wanted, below));
             }
         },
       ),
