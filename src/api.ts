@@ -214,10 +214,20 @@ export interface LogHistory {
   readonly logs: readonly LogEntry[];
   /** Pass this as `before` to get the next logs; null: there are no more. */
   readonly next: number | null;
+  /** Only if the log is trimmed: index of the last trimmed log. The key may have had logs up to there. */
+  readonly floor?: number;
+}
+
+/** Selects logs by their keys. At most one of the two may be given. */
+export interface KeyOptions {
+  /** Only the logs of this key. They are found by the index. */
+  readonly key?: string | undefined;
+  /** Only the logs whose keys begin with this text. The log is scanned for them. */
+  readonly keyPrefix?: string | undefined;
 }
 
 /** Selects the logs to follow. */
-export interface FollowOptions {
+export interface FollowOptions extends KeyOptions {
   /** Index of the first log; 1 by default. That log need not exist yet. */
   readonly from?: number;
   /** Ends the following. */
@@ -225,18 +235,21 @@ export interface FollowOptions {
 }
 
 /** Selects the logs to read. */
-export interface PageOptions {
+export interface PageOptions extends KeyOptions {
   /** Index of the first log; 1 by default. */
   readonly from?: number;
   /** The most logs to return, 1 to 1000; 1000 by default. */
   readonly limit?: number;
 }
 
-/** Some logs in order, without gaps. */
+/** Some logs in order: all selected ones from `from` to `next`. */
 export interface LogPage {
-  /** At most `limit` logs and 1 MiB of entries, but at least one log if there is one. */
+  /**
+   * At most `limit` logs and 1 MiB of entries, but at least one log if there is one. With `key` or `keyPrefix`, a long
+   * search may return fewer, or none: continue until `upToDate`.
+   */
   readonly logs: readonly LogEntry[];
-  /** Pass this as `from` to get the next logs. */
+  /** Pass this as `from` to get the next logs. It moves on over logs of other keys. */
   readonly next: number;
   /** Whether the page reaches the end of the log. The leader has confirmed that with a quorum. */
   readonly upToDate: boolean;
@@ -245,7 +258,7 @@ export interface LogPage {
 /** Reads committed logs in order. A committed log never changes. */
 export interface LogReader {
   /**
-   * Yields the logs from an index on, each once and without gaps, then new logs as they are committed. It ends when
+   * Yields the selected logs from an index on, each once and in order, then new logs as they are committed. It ends when
    * `signal` is aborted. Logs are read in pages, on demand: a reader that pauses costs one page of memory.
    *
    * @throws RequestError for the first log: BAD_ARGUMENT, BUSY (too many readers follow); for any log:
@@ -272,6 +285,14 @@ export interface StoredHistory extends Omit<LogHistory, 'logs'> {
   readonly entries: readonly Entry[];
 }
 
+/** How pages of stored logs are followed. */
+export interface PageFollowOptions extends FollowOptions {
+  /** The caller has already called {@link StoredLogs.takePlace}. Otherwise a slot is taken while the generator runs. */
+  readonly hasPlace?: boolean;
+  /** Called when logs of other keys were skipped: all selected logs before `next` have been yielded. */
+  readonly onSkip?: (next: number) => void;
+}
+
 /**
  * Committed logs in their stored form, for code that sends them on: a long log is not decoded to text. Limits and
  * errors are those of {@link LogReader} and {@link Db}.
@@ -281,10 +302,8 @@ export interface StoredLogs {
   page(options?: PageOptions): Promise<StoredPage>;
   latest(key: string): Promise<Entry | null>;
   history(key: string, options?: HistoryOptions): Promise<StoredHistory>;
-  /** Yields pages of at least one log. `hasPlace`: the caller has already called {@link takePlace}. */
-  follow(
-    options?: FollowOptions & { readonly hasPlace?: boolean },
-  ): AsyncGenerator<readonly Entry[], void, undefined>;
+  /** Yields pages of at least one log. */
+  follow(options?: PageFollowOptions): AsyncGenerator<readonly Entry[], void, undefined>;
   /**
    * Reserves one of the slots for readers that follow, for a caller that ends one `follow` and begins the next.
    * Returns a function that releases the slot; call it once.

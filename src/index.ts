@@ -21,6 +21,7 @@ export type {
   Db,
   FollowOptions,
   HistoryOptions,
+  KeyOptions,
   LogHistory,
   LogPage,
   LogReader,

@@ -3,6 +3,7 @@ import { AppendQueue } from './AppendQueue';
 import { NO_APPENDS } from './appendRequests';
 import { AppendSender } from './AppendSender';
 import {
+  askedKeyOf,
   checkOptions,
   headerText,
   idempotencyKeyOf,
@@ -12,7 +13,14 @@ import {
   wrongType,
 } from './checkArguments';
 import { badArgument, RequestError } from './clientErrors';
-import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_IN_FLIGHT_MAX, CLIENT_WAITING_MAX } from './clientLimits';
+import {
+  CLIENT_DEADLINE_MS,
+  CLIENT_IDLE_MS,
+  CLIENT_IN_FLIGHT_MAX,
+  CLIENT_WAITING_MAX,
+  PAGE_LOGS_DEFAULT,
+  PAGE_LOGS_MAX,
+} from './clientLimits';
 import type {
   Appended,
   AppendManyOptions,
@@ -31,6 +39,8 @@ import type {
 } from './contract';
 import { Endpoints, NodeRequests, type RequestContent } from './NodeRequests';
 import { fetchTransport } from './fetchTransport';
+import { KeyFilter } from './KeyFilter';
+import { LogPages, type SendRequest } from './LogPages';
 import { LogStream } from './LogStream';
 import { ManyAppends } from './ManyAppends';
 import { nodeTransport } from './nodeTransport';
@@ -45,10 +55,6 @@ const TRIM = {
   headers: { 'content-type': 'application/json' },
   doubt: 'an earlier try may have trimmed the log, or may yet: ask again, which does no harm',
 } as const;
-const PAGE_DEFAULT = 100;
-
-/** A full page does not say whether there are more logs. */
-type PageAnswer = Omit<LogPage, 'upToDate'> & Partial<Pick<LogPage, 'upToDate'>>;
 
 /**
  * The log of a cluster over HTTP, from any node that answers. Each call is retried until it succeeds, its deadline
@@ -189,20 +195,38 @@ export class LogClient {
    */
   async history(key: string, options: HistoryOptions = {}): Promise<LogHistory> {
     checkOptions('history', options);
-    const { limit = PAGE_DEFAULT, before } = options;
+    const { limit = PAGE_LOGS_DEFAULT, before } = options;
     const range = before === undefined ? '' : `&before=${wholeNumber('before', before)}`;
     return this.read(`${pathOf(key)}/log?limit=${wholeNumber('limit', limit)}${range}`, options, isHistory);
   }
 
-  /** A page of logs. Pass `from: next` to get more. @throws TrimmedError; RequestError; the signal's reason. */
+  /**
+   * A page of logs, of all keys or of some. Pass `from: next` to get more.
+   *
+   * @throws TrimmedError when the log at `from` is trimmed; RequestError; the signal's reason.
+   */
   async entries(options: EntriesOptions = {}): Promise<LogPage> {
     checkOptions('entries', options);
-    const { from = 1, limit = PAGE_DEFAULT, identity = null } = options;
-    checkIdentity(identity);
-    const cluster = identity === null ? '' : `&identity=${identity}`;
-    const path = `/v1/log?from=${wholeNumber('from', from)}&limit=${wholeNumber('limit', limit)}${cluster}`;
-    const { logs, next, upToDate = false } = await this.read(path, options, isPage);
-    return { logs, next, upToDate };
+    const { from = 1, limit = PAGE_LOGS_DEFAULT, wait = 0 } = options;
+    if (typeof wait !== 'number' || !(wait >= 0)) throw wrongType('wait is a number of ms', wait);
+    return this.pagesOf(options).read(wholeNumber('from', from), wholeNumber('limit', limit), wait);
+  }
+
+  /**
+   * Yields the selected logs in order from `from` on, and ends at the end of the log. No log is missing that was committed
+   * before the call. The deadline counts for each page.
+   *
+   * @throws TrimmedError when the next log is trimmed; RequestError; the signal's reason.
+   */
+  async *scan(options: FollowOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
+    checkOptions('scan', options);
+    const pages = this.pagesOf(options);
+    for (let from = wholeNumber('from', options.from ?? 1); ;) {
+      const { logs, next, upToDate } = await pages.read(from, PAGE_LOGS_MAX);
+      yield* logs;
+      if (upToDate) return;
+      from = next;
+    }
   }
 
   /**
@@ -238,7 +262,7 @@ export class LogClient {
   }
 
   /**
-   * Yields each log once and in order from `from` on, then new logs. It reconnects when nodes or connections fail. It
+   * Yields each selected log once and in order from `from` on, then new logs. It reconnects when nodes or connections fail. It
    * reads no more logs than the loop takes, and ends with its signal.
    *
    * @throws TrimmedError when the next log is trimmed; RequestError when no node sends anything for `deadline` ms, or
@@ -252,7 +276,10 @@ export class LogClient {
       throw wrongType('from is the index of a log, a number from 1 on', from);
     checkIdentity(identity);
     const retries = new Retries(deadline, signal);
-    const stream = new LogStream(this.requests, retries, signal, { next: from, identity });
+    const stream = new LogStream(this.requests, retries, signal, new KeyFilter(options), {
+      next: from,
+      identity,
+    });
     try {
       for (;;) {
         const entry = await stream.take();
@@ -262,6 +289,18 @@ export class LogClient {
     } finally {
       stream.close();
     }
+  }
+
+  private pagesOf(options: FollowOptions): LogPages {
+    const { identity = null, deadline = this.deadline, signal } = options;
+    checkIdentity(identity);
+    const send: SendRequest = (path, waitMs, read) =>
+      this.request(
+        { path },
+        { deadline: waitMs === 0 ? deadline : msOf(deadline) + waitMs, ...(signal && { signal }) },
+        read,
+      );
+    return new LogPages(send, new KeyFilter(options), identity, this.requests.idle);
   }
 
   private read<T extends object>(
@@ -348,20 +387,13 @@ function isEntry(content: object): content is LogEntry {
   return 'index' in content && 'hash' in content && 'log' in content;
 }
 
-function isPage(content: object): content is PageAnswer {
-  return 'logs' in content && 'next' in content;
-}
-
 function isHistory(content: object): content is LogHistory {
   return 'logs' in content && 'next' in content;
 }
 
 /** The path of a key. @throws RequestError BAD_ARGUMENT for a key that a path cannot hold. */
-function pathOf(key: unknown): string {
-  // A Buffer, unlike another Uint8Array, has its text as its string.
-  const isBuffer = key instanceof Uint8Array && key.toString !== Uint8Array.prototype.toString;
-  if (typeof key === 'number' || typeof key === 'bigint' || isBuffer) return pathOf(String(key));
-  if (typeof key !== 'string') return pathOf(textOf('key', key));
+function pathOf(given: unknown): string {
+  const key = askedKeyOf(given);
   if (key === '' || key === '.' || key === '..' || /\p{Surrogate}/u.test(key))
     throw badArgument('a key that is asked for is a text of its own, and not . or ..');
   return `/v1/keys/${encodeURIComponent(key)}`;

@@ -3,6 +3,7 @@ import { Fault, RequestError } from './clientErrors';
 import { CLIENT_ANSWER_LENGTH_MAX } from './clientLimits';
 import type { LogEntry } from './contract';
 import type { HttpRequest } from './HttpRequest';
+import type { KeyFilter } from './KeyFilter';
 import { faultOf, type NodeRequests } from './NodeRequests';
 import type { Retries } from './Retries';
 
@@ -17,6 +18,9 @@ interface Position {
   readonly identity: string | null;
 }
 
+/** A log, the position after skipped logs, or the error that ends the stream. */
+type StreamLine = Partial<LogEntry> & { readonly next?: number; readonly error?: object };
+
 interface Connection {
   readonly node: string;
   readonly exchange: HttpRequest;
@@ -26,7 +30,7 @@ interface Connection {
 
 /**
  * Yields the logs from an index on, then new logs, over one connection after another. Each connection begins after
- * the last log that the caller got. Nothing is read until the caller requests the next log.
+ * the last log that the caller got, or that was skipped. Nothing is read until the caller requests the next log.
  */
 export class LogStream {
   private connection: Connection | null = null;
@@ -37,13 +41,16 @@ export class LogStream {
   private identity: string | null;
   /** Whether the caller named the cluster. */
   private readonly isNamed: boolean;
-  /** The last log that the caller got. */
+  /** Whether `next` has moved since the start. */
+  private hasMoved = false;
+  /** The log before `next`; null if it was not received. */
   private last: Pick<LogEntry, 'index' | 'hash'> | null = null;
 
   constructor(
     private readonly requests: NodeRequests,
     private readonly retries: Retries,
     private readonly signal: AbortSignal | undefined,
+    private readonly filter: KeyFilter,
     { next, identity }: Position,
   ) {
     this.next = next;
@@ -59,7 +66,8 @@ export class LogStream {
       try {
         const line = this.line();
         if (line === null) await this.read();
-        else if (line !== '') return this.entryOf(line, node);
+        const entry = line === null || line === '' ? null : this.entryOf(line, node);
+        if (entry !== null && this.filter.selects(entry)) return entry;
       } catch (thrown) {
         this.close();
         await this.recover(node, thrown);
@@ -99,7 +107,7 @@ export class LogStream {
 
   private async read(): Promise<void> {
     this.retries.begin();
-    const connection = (this.connection ??= await this.open());
+    const connection = (this.connection ??= await this.connect());
     let piece: string | null;
     try {
       piece = await connection.exchange.read(this.requests.timeout(this.retries));
@@ -115,10 +123,17 @@ export class LogStream {
     if (++connection.pieces > 1) this.retries.succeeded();
   }
 
-  private async open(): Promise<Connection> {
-    const path = `/v1/log?follow=ndjson&from=${this.next}`;
+  private connect(): Promise<Connection> {
+    return this.open(this.filter.query).catch((thrown: unknown) => {
+      if (!this.filter.isUnknownTo(thrown)) throw thrown;
+      return this.open('');
+    });
+  }
+
+  private async open(query: string): Promise<Connection> {
+    const path = `/v1/log?follow=ndjson&from=${this.next}${query}`;
     const { requests, retries, signal } = this;
-    const isSeen = this.next > 1 && (this.isNamed || this.last !== null);
+    const isSeen = this.next > 1 && (this.isNamed || this.hasMoved);
     const headers = isSeen ? { 'last-event-id': String(this.next - 1) } : {};
     const { node, exchange, status, identity } = await requests.open({ path, headers }, retries, signal);
     if (status === 200) {
@@ -143,7 +158,7 @@ export class LogStream {
   /**
    * Checks that a node's logs continue those that the caller got. The identity of a cluster changes when its data are
    * restored. If the caller did not name a cluster, following continues in the restored one, provided that it has the
-   * last log that the caller got.
+   * last log that was received, and no later one was skipped.
    *
    * @throws RequestError POSITION_FOREIGN; Fault
    */
@@ -178,18 +193,28 @@ export class LogStream {
     }
   }
 
-  private entryOf(line: string, node: string): LogEntry {
-    const content = parse(line) as (Partial<LogEntry> & { readonly error?: object }) | null;
+  /** Moves on by a line. Returns its log; null if it only has a position. */
+  private entryOf(line: string, node: string): LogEntry | null {
+    const content = parse(line) as StreamLine | null;
     const reported = reportedError(content?.error ?? null, 'message');
     if (reported !== null)
       throw RETRIED_ELSEWHERE.includes(reported.code) ? new Fault(reported, false) : reported;
-    if (content?.index !== this.next)
+    const entry = content?.index === undefined ? null : (content as LogEntry);
+    const next = entry === null ? content?.next : entry.index + 1;
+    if (!this.mayMoveTo(next, entry))
       throw new Fault(unreachable(node, `it told something else than log ${this.next}`), false);
-    this.next++;
+    this.next = next;
+    this.hasMoved = true;
     this.retries.succeeded();
-    const entry = content as LogEntry;
-    this.last = { index: entry.index, hash: entry.hash };
+    this.last = entry && { index: entry.index, hash: entry.hash };
     return entry;
+  }
+
+  /** Without a filter there are no gaps. With one, the stream only moves forwards. */
+  private mayMoveTo(next: number | undefined, entry: Partial<LogEntry> | null): next is number {
+    if (this.filter.selectsAll) return entry?.index === this.next;
+    const isWhole = entry === null || typeof entry.log?.key === 'string';
+    return isWhole && next !== undefined && Number.isSafeInteger(next) && next > this.next;
   }
 }
 

@@ -81,6 +81,11 @@ export function sinceIn(answer: NodeAnswer): string {
   throw new Fault(error, false);
 }
 
+/** The identity of the cluster, with which a since begins; null if there is none. */
+export function identityIn(since: string | null): string | null {
+  return /^[0-9a-f]{32}(?=-)/.exec(since ?? '')?.[0] ?? null;
+}
+
 /** The fault for an answer that is not one of a node. */
 export function noAnswer({ url, status }: NodeAnswer): Fault {
   return new Fault(unreachable(url, `what it answered (${status}) is no answer of a node`), true);

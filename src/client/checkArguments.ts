@@ -6,6 +6,7 @@ import { isAscii } from './sessions';
 
 const REQUEST = ['signal', 'deadline'];
 const CONDITIONS = ['ifLast', 'ifKeyLast'];
+const KEYS = ['key', 'keyPrefix'];
 const NAME = ['idempotencyKey', 'nonce', 'since'];
 
 /** For each call: its own options, and those of other calls that it would ignore with another result. */
@@ -23,8 +24,9 @@ const OPTIONS = {
   get: { own: REQUEST, foreign: ['identity'] },
   latest: { own: REQUEST, foreign: ['before', 'from', 'identity'] },
   history: { own: [...REQUEST, 'limit', 'before'], foreign: ['from', 'identity'] },
-  entries: { own: [...REQUEST, 'from', 'limit', 'identity'], foreign: ['before'] },
-  follow: { own: [...REQUEST, 'from', 'identity'], foreign: ['limit', 'before'] },
+  entries: { own: [...REQUEST, ...KEYS, 'from', 'limit', 'identity', 'wait'], foreign: ['before'] },
+  follow: { own: [...REQUEST, ...KEYS, 'from', 'identity'], foreign: ['limit', 'before'] },
+  scan: { own: [...REQUEST, ...KEYS, 'from', 'identity'], foreign: ['limit', 'before', 'wait'] },
   trim: { own: REQUEST, foreign: [...CONDITIONS, 'identity'] },
   info: { own: REQUEST, foreign: [] },
   since: { own: REQUEST, foreign: [] },
@@ -95,6 +97,15 @@ export function textOf(name: 'key' | 'value', given: unknown): string {
       : (given as { toJSON?: () => unknown } | null | undefined)?.toJSON?.();
   if (typeof json === 'string') return json;
   throw wrongType(`the ${name} of a log is a string`, given);
+}
+
+/** Returns a key that is asked for. A number counts as its digits, and a Buffer as its text. @throws RequestError */
+export function askedKeyOf(given: unknown): string {
+  // A Buffer, unlike another Uint8Array, has its text as its string.
+  const isBuffer = given instanceof Uint8Array && given.toString !== Uint8Array.prototype.toString;
+  return typeof given === 'number' || typeof given === 'bigint' || isBuffer
+    ? String(given)
+    : textOf('key', given);
 }
 
 /** Returns a text that a header can hold, without white space at its ends. @throws RequestError BAD_ARGUMENT */

@@ -77,6 +77,13 @@ export const CLIENT_STREAM_PROBE_PAUSE_MS = 60_000;
 /** Characters of an answer that are received before the caller reads them. Then the node must wait. */
 export const CLIENT_READ_AHEAD_LENGTH = 64 * 1024;
 
+/** Logs in a page by default, and at most, as nodes allow. */
+export const PAGE_LOGS_DEFAULT = 100;
+export const PAGE_LOGS_MAX = 1000;
+
+/** Seconds that one request for a page may wait at a node, as nodes allow. A longer wait takes several requests. */
+export const PAGE_WAIT_S_MAX = 50;
+
 /** Bytes of an idempotency key, as nodes allow. */
 export const IDEMPOTENCY_KEY_BYTES_MAX = 255;
 

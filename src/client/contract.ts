@@ -23,12 +23,18 @@ export interface LogHistory {
   readonly logs: readonly LogEntry[];
   /** Pass this as `before` to get the next logs; null: there are no more. */
   readonly next: number | null;
+  /**
+   * Only if the log is trimmed: index of the last trimmed log. The key may have had logs up to there. Releases before 0.4.0
+   * do not report it.
+   */
+  readonly floor?: number;
 }
 
-/** Some logs in order, without gaps. */
+/** Some logs in order: all selected ones from `from` to `next`. */
 export interface LogPage {
+  /** With `key` or `keyPrefix`, a long search may return few logs, or none: continue until `upToDate`. */
   readonly logs: readonly LogEntry[];
-  /** Pass this as `from` to get the next logs. */
+  /** Pass this as `from` to get the next logs. It moves on over logs of other keys. */
   readonly next: number;
   /** Whether the page reaches the end of the log, as a quorum confirmed. */
   readonly upToDate: boolean;
@@ -172,8 +178,16 @@ export interface Appended {
   readonly last: LogEntry | null;
 }
 
-/** Selects the logs to follow. */
-export interface FollowOptions extends RequestOptions {
+/** Selects logs by their keys. At most one of the two may be given. */
+export interface KeyOptions {
+  /** Only the logs of this key. Nodes find them by an index. */
+  readonly key?: string | undefined;
+  /** Only the logs whose keys begin with this text. Nodes scan the log for them. */
+  readonly keyPrefix?: string | undefined;
+}
+
+/** Selects the logs to follow, or to scan. */
+export interface FollowOptions extends RequestOptions, KeyOptions {
   /** Index of the first log; 1 by default. That log need not exist yet. */
   readonly from?: number;
   /**
@@ -193,11 +207,16 @@ export interface HistoryOptions extends RequestOptions {
 }
 
 /** Selects the logs of a page. */
-export interface EntriesOptions extends RequestOptions {
+export interface EntriesOptions extends RequestOptions, KeyOptions {
   /** Index of the first log; 1 by default. */
   readonly from?: number;
   /** As in {@link FollowOptions}: if the identity has changed, the request fails with POSITION_FOREIGN. */
   readonly identity?: string | null | undefined;
   /** The most logs to return, up to 1000; 100 by default. */
   readonly limit?: number;
+  /**
+   * If there is no selected log yet, waits this long for one, ms, rounded up to whole seconds. Then the page may be empty.
+   * The time is added to the deadline.
+   */
+  readonly wait?: number;
 }

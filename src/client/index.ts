@@ -17,6 +17,7 @@ export type {
   EntriesOptions,
   FollowOptions,
   HistoryOptions,
+  KeyOptions,
   LogEntry,
   LogHistory,
   LogPage,

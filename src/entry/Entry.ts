@@ -335,6 +335,12 @@ export function hasKey({ kind, bytes }: Entry, key: Buffer): boolean {
   return kind === EntryKind.Log && key.equals(bytes.subarray(KEY_AT, keyEnd(bytes)));
 }
 
+/** Whether an entry is a log whose key begins with these bytes. */
+export function hasKeyPrefix({ kind, bytes }: Entry, prefix: Buffer): boolean {
+  const end = KEY_AT + prefix.length;
+  return kind === EntryKind.Log && end <= keyEnd(bytes) && prefix.compare(bytes, KEY_AT, end) === 0;
+}
+
 /** The key of a log, and its value as UTF-8 bytes. Only for entries of kind Log. */
 export function logParts({ bytes }: Entry): { key: string; value: Buffer } {
   const valueAt = keyEnd(bytes);

@@ -80,6 +80,12 @@ export const FOLLOW_CHECKS_WITHOUT_LEADER_MAX = 2;
  */
 export const FOLLOW_POSITION_MS = 1000;
 
+/**
+ * A stream with a filter sends its position when it has skipped this many logs, and otherwise instead of its comments. So a
+ * reader that continues elsewhere repeats a few ms of scanning, and thousands of idle readers cost few writes.
+ */
+export const FOLLOW_SKIPPED_MAX = 10_000;
+
 /** A connection on which nothing is sent or received for this time, ms, is closed, since it occupies a slot. */
 export const HTTP_IDLE_MS = 60_000;
 

@@ -15,7 +15,8 @@ export function entryJson(entry: LogEntry): TextPieces {
 }
 
 /** The same JSON as JSON.stringify makes of a list of logs, in pieces. */
-export function* listJson({ logs, next }: LogList | LogHistory): Generator<string> {
+export function* listJson(list: LogList | LogHistory): Generator<string> {
+  const { logs, ...rest } = list;
   yield '{"logs":[';
   for (const [at, entry] of logs.entries()) {
     if (at > 0) yield ',';
@@ -23,7 +24,7 @@ export function* listJson({ logs, next }: LogList | LogHistory): Generator<strin
     if (typeof json === 'string') yield json;
     else yield* json;
   }
-  yield `],"next":${next}}`;
+  yield `],${JSON.stringify(rest).slice(1)}`;
 }
 
 function* longEntryJson(entry: LogEntry): Generator<string> {

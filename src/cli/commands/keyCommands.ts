@@ -45,7 +45,13 @@ export const history: Command<HistoryWords, LogHistory> = {
       .getEntry()
       .history(key, { limit: count, ...(before === null ? {} : { before }) }),
   json: listJson,
-  render: ({ logs }, style) => (logs.length === 0 ? 'no log of this key there' : renderLogs(logs, style)),
+  render: ({ logs, floor }, style) =>
+    [
+      logs.length === 0 ? 'no log of this key there' : renderLogs(logs, style),
+      ...(floor === undefined
+        ? []
+        : [`the logs up to ${floor} are trimmed: this key may have had earlier ones`]),
+    ].join('\n'),
   note: ({ next }) => (next === null ? null : `older ones: --before ${next}`),
 };
 

@@ -13,6 +13,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   LogEntry: schemas.entrySchema,
   LogPage: schemas.pageSchema,
   LogHistory: schemas.historySchema,
+  StreamLine: schemas.streamLineSchema,
   NewLog: schemas.appendSchema,
   NewLogLine: schemas.appendLineSchema,
   AnswerLine: schemas.answerLineSchema,

@@ -27,7 +27,7 @@ export const entrySchema = z
 export const pageSchema = z
   .object({
     logs: z.array(entrySchema),
-    next: index.describe('the index to go on from'),
+    next: index.describe('the index to go on from; with key or keyPrefix it moves on over other logs'),
     upToDate: z
       .boolean()
       .optional()
@@ -37,10 +37,19 @@ export const pageSchema = z
   })
   .describe('Logs one after the other: at most `limit`, and 1 MiB of them.');
 
+export const streamLineSchema = z
+  .union([entrySchema, z.object({ next: index.describe('the index to go on from') })])
+  .describe('A log. With key or keyPrefix also a position, after logs of other keys were skipped.');
+
 export const historySchema = z
   .object({
     logs: z.array(entrySchema),
     next: index.nullable().describe('the `before` to go on with; null: there are no more'),
+    floor: index
+      .optional()
+      .describe(
+        'only if the log is trimmed: index of the last trimmed log; the key may have had earlier logs',
+      ),
   })
   .describe('Logs of a key, the latest first: at most `limit`, and 1 MiB of them.');
 
@@ -240,6 +249,11 @@ export const readQuerySchema = z.strictObject({
   limit: numberIn(1, LIST_ENTRIES_MAX)
     .optional()
     .describe(`at most so many logs; ${HTTP_PAGE_DEFAULT} by default`),
+  key: z.string().optional().describe('only the logs of this key, which an index finds'),
+  keyPrefix: z
+    .string()
+    .optional()
+    .describe('only the logs whose keys begin with this text; the log is scanned'),
   wait: numberIn(0, HTTP_WAIT_S_MAX)
     .optional()
     .describe(

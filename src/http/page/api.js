@@ -108,22 +108,6 @@ export function keyPage(key, before) {
   return requestJson(`/v1/keys/${encodeURIComponent(key)}/log?limit=${KEY_LOGS_MAX}${range}`);
 }
 
-/**
- * Index of the last trimmed log; 0 if there is none. The node reports it when a page requests logs before the first
- * one.
- *
- * @param {string} key
- */
-export async function floor(key) {
-  try {
-    await keyPage(key, 1);
-    return 0;
-  } catch (thrown) {
-    if (thrown instanceof Refusal && thrown.floor > 0) return thrown.floor;
-    throw thrown;
-  }
-}
-
 /** Whether the token may append. The page tries it with an NDJSON request without a log, which stores nothing. */
 export async function mayAppend() {
   try {

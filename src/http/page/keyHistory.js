@@ -53,17 +53,17 @@ export async function lookUpKey(key) {
   }
   say('key-result', 'Looking…');
   try {
-    const [page, floor] = await pageOf(key, null);
+    const page = await pageOf(key, null);
     if (mine !== generation) return;
     const [latest = null] = page.logs;
     if (latest === null) {
-      say('key-result', noneOfKey(floor), 'bad');
+      say('key-result', noneOfKey(page.floor ?? 0), 'bad');
       input.focus();
       return;
     }
     say('key-result', '');
     say('key-shown', `Logs of the key ${shortKey(key)}`);
-    show(key, [null], page, floor);
+    show(key, [null], page);
     part('key-section').hidden = false;
     // With the title in view, the logs below it are in view too.
     part('key-section').scrollIntoView();
@@ -89,11 +89,11 @@ async function turn(befores) {
   const mine = ++generation;
   say('key-note', 'Looking…', 'hint');
   try {
-    const [page, floor] = await pageOf(key, befores.at(-1) ?? null);
+    const page = await pageOf(key, befores.at(-1) ?? null);
     if (mine !== generation) return;
-    if (page.logs.length > 0) show(key, befores, page, floor);
+    if (page.logs.length > 0) show(key, befores, page);
     else {
-      say('key-note', noneBefore(floor), 'bad');
+      say('key-note', noneBefore(page.floor ?? 0), 'bad');
       button('key-earlier').disabled = true;
     }
     keepFocus();
@@ -103,31 +103,31 @@ async function turn(befores) {
 }
 
 /**
- * A page. If it is the earliest one, also the index of the last trimmed log; otherwise 0.
+ * A page. It is empty if its logs are trimmed.
  *
  * @param {string} key
  * @param {number | null} before
- * @returns {Promise<[import('./words.js').KeyPage, number]>}
+ * @returns {Promise<import('./words.js').KeyPage>}
  */
 async function pageOf(key, before) {
   try {
-    const page = await api.keyPage(key, before);
-    return [page, page.next === null ? await api.floor(key) : 0];
+    return await api.keyPage(key, before);
   } catch (thrown) {
-    if (thrown instanceof api.Refusal && thrown.floor > 0) return [{ logs: [], next: null }, thrown.floor];
+    if (thrown instanceof api.Refusal && thrown.floor > 0)
+      return { logs: [], next: null, floor: thrown.floor };
     throw thrown;
   }
 }
 
-/** @param {string} key @param {(number | null)[]} befores @param {import('./words.js').KeyPage} page @param {number} floor */
-function show(key, befores, page, floor) {
+/** @param {string} key @param {(number | null)[]} befores @param {import('./words.js').KeyPage} page */
+function show(key, befores, page) {
   shown = { key, befores, next: page.next };
   const isFirst = befores.length === 1;
   showEntry('key-entry', isFirst ? (page.logs[0] ?? null) : null);
   showKeyLogs(page.logs, whole);
   button('key-earlier').disabled = page.next === null;
   button('key-later').disabled = isFirst;
-  say('key-note', `${keyPageSentence(page, floor)} Seen at ${timeOfDay(Date.now())}.`, 'hint');
+  say('key-note', `${keyPageSentence(page)} Seen at ${timeOfDay(Date.now())}.`, 'hint');
 }
 
 /** A button that is disabled loses the focus. Then the other button gets it, or the title. */

@@ -11,7 +11,7 @@ const OTHER_SPACES = /(?! )\p{Zs}/gu;
 /** @typedef {{ node: number, address: string, role: string, reachable: boolean, reason?: string, behind: number | null, clockOffset: number | null, version: string | null, http: string | null }} Member */
 /** @typedef {{ index: number, term: number, hash: string, createdAt: number, log: { key: string, value: { value: string, nonce: number } } }} Entry */
 
-/** @typedef {{ logs: Entry[], next: number | null }} KeyPage */
+/** @typedef {{ logs: Entry[], next: number | null, floor?: number }} KeyPage */
 
 /**
  * Returns a text with nothing hidden, on one line or with its own lines.
@@ -124,14 +124,13 @@ export function noneBefore(floor) {
  * Says which logs of a key a page has, and what comes before them.
  *
  * @param {KeyPage} page
- * @param {number} floor as of beginSentence
  */
-export function keyPageSentence({ logs, next }, floor) {
+export function keyPageSentence({ logs, next, floor = 0 }) {
   const [latest, earliest] = [logs.at(0), logs.at(-1)].map((entry) => `#${number(entry?.index ?? 0)}`);
   const range =
     logs.length < 2 ? `1 log, ${latest}` : `${counted(logs.length, 'log')}, ${latest} to ${earliest}`;
   // Whether there is a log before a full page is known only when the next page is requested.
-  if (next !== null) return `${range}.`;
+  if (next !== null && floor === 0) return `${range}.`;
   return `${range}. ${noneBefore(floor)}`;
 }
 

@@ -1,8 +1,14 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import type { KeyOptions } from '../../api';
 import { RecentValues } from '../../collections/RecentValues';
 import type { Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
-import { FOLLOW_COMMENT_MS, FOLLOW_CHECKS_WITHOUT_LEADER_MAX, FOLLOW_POSITION_MS } from '../../limits/http';
+import {
+  FOLLOW_COMMENT_MS,
+  FOLLOW_CHECKS_WITHOUT_LEADER_MAX,
+  FOLLOW_POSITION_MS,
+  FOLLOW_SKIPPED_MAX,
+} from '../../limits/http';
 import { FOLLOW_SHARED_BYTES_MAX, FOLLOW_SHARED_PAGES_MAX } from '../../limits';
 import type { Release } from '../answers/MemoryBudget';
 import { STREAMED, NDJSON_TYPE, SSE_TYPE } from '../answers/jsonAnswer';
@@ -28,6 +34,8 @@ export interface StreamFormat {
   /** The text before the JSON of the log with this index. `after` is the text after it. */
   before(index: number): string;
   readonly after: string;
+  /** Sent after skipped logs: the reader continues from this index. */
+  position(next: number): string;
   /** The last text of the stream, sent when the node cannot continue. */
   problem(problem: Problem): string;
   /** Readers at the same position get the same page, and share its text. */
@@ -41,6 +49,8 @@ export const SSE: StreamFormat = {
   noLeader: ': no leader\n\n',
   before: (index) => `id: ${index}\ndata: `,
   after: '\n\n',
+  // A browser takes the id of an event without data, and reports no event.
+  position: (next) => `id: ${next - 1}\n\n`,
   problem: (problem) => `event: problem\ndata: ${JSON.stringify(problem)}\n\n`,
   texts: new RecentValues(FOLLOW_SHARED_PAGES_MAX, FOLLOW_SHARED_BYTES_MAX),
 };
@@ -54,6 +64,7 @@ export const NDJSON: StreamFormat = {
   noLeader: '\n',
   before: () => '',
   after: '\n',
+  position: (next) => `{"next":${next}}\n`,
   problem: ({ code, detail, floor }) =>
     `${JSON.stringify({ error: { code, message: detail, ...(floor === undefined ? {} : { floor }) } })}\n`,
   texts: new RecentValues(FOLLOW_SHARED_PAGES_MAX, FOLLOW_SHARED_BYTES_MAX),
@@ -74,11 +85,16 @@ export class FollowStream {
   private seen = 0;
   /** The error if the reader's position belongs to another cluster. */
   private foreign: RequestError | null = null;
+  /** Index of the next log to read. */
+  private next = 1;
+  /** The index from which the reader would continue. It is lower than `next` after skipped logs. */
+  private readersNext = 1;
 
   constructor(
     private readonly exchange: HttpExchange,
     private readonly context: Pick<RouteContext, 'node' | 'readBytes'>,
     private readonly format: StreamFormat,
+    private readonly keys: KeyOptions = {},
   ) {}
 
   /**
@@ -90,12 +106,12 @@ export class FollowStream {
   async run(from: number, seen = 0): Promise<void> {
     const { signal, outgoing } = this.exchange;
     this.seen = seen;
-    let next = from;
+    this.next = this.readersNext = from;
     const comments = setInterval(() => void this.comment(), FOLLOW_COMMENT_MS);
     this.exchange.onProbe = () => this.probeClient();
     try {
       while (!signal.aborted) {
-        next = await this.follow(next);
+        await this.follow();
         await this.waitUntilWritable();
       }
       if (this.foreign !== null) throw this.foreign;
@@ -103,6 +119,7 @@ export class FollowStream {
       if (!this.exchange.gone && !this.exchange.isHead) throw stops();
     } catch (thrown) {
       if (!outgoing.headersSent) throw thrown;
+      this.sendPosition();
       if (!this.exchange.gone) this.write(this.format.problem(problemOf(thrown)));
     } finally {
       clearInterval(comments);
@@ -111,24 +128,39 @@ export class FollowStream {
     outgoing.end();
   }
 
-  /**
-   * Sends logs until the reader must take them first, or until there is no memory for the next one. Returns the index to continue from.
-   */
-  private async follow(from: number): Promise<number> {
+  /** Sends logs until the reader must take them first, or until there is no memory for the next one. */
+  private async follow(): Promise<void> {
     const { signal, outgoing } = this.exchange;
-    const pages = this.context.node.storedLogs.follow({ from, signal, hasPlace: true });
-    let next = from;
+    const pages = this.context.node.storedLogs.follow({
+      from: this.next,
+      ...this.keys,
+      signal,
+      hasPlace: true,
+      onSkip: this.skipped,
+    });
     try {
       for (let page = await this.begin(pages.next()); page.done !== true; page = await pages.next()) {
         if (signal.aborted || !this.send(page.value)) break;
-        next += page.value.length;
+        this.next = this.readersNext = (page.value.at(-1)?.logNumber ?? 0) + 1;
         // The page is dropped while the reader takes its text.
         if (outgoing.writableNeedDrain) break;
       }
-      return next;
     } finally {
       await pages.return();
     }
+  }
+
+  private readonly skipped = (next: number): void => {
+    this.next = next;
+    if (next - this.readersNext >= FOLLOW_SKIPPED_MAX) this.sendPosition();
+  };
+
+  /** Sends the position if logs were skipped since the reader last got one. Returns whether it did. */
+  private sendPosition(): boolean {
+    if (this.next === this.readersNext || !this.takesComments) return false;
+    this.readersNext = this.next;
+    this.write(this.format.position(this.next));
+    return true;
   }
 
   /**
@@ -232,7 +264,8 @@ export class FollowStream {
     if (!isQuiet()) return;
     this.checksWithoutLeader = info?.leader === null ? this.checksWithoutLeader + 1 : 0;
     if (this.checksWithoutLeader >= FOLLOW_CHECKS_WITHOUT_LEADER_MAX) this.exchange.end();
-    else outgoing.write(this.checksWithoutLeader > 0 ? this.format.noLeader : this.format.comment);
+    else if (this.checksWithoutLeader > 0) outgoing.write(this.format.noLeader);
+    else if (!this.sendPosition()) outgoing.write(this.format.comment);
   }
 }
 

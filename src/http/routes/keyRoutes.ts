@@ -51,8 +51,8 @@ export const keyHistoryRoute: Route = {
     const { limit = HTTP_PAGE_DEFAULT, before } = checked(exchange.query, historyQuerySchema);
     return respondWithinBudget(exchange, readBytes, async () => {
       const range = { limit, ...(before === undefined ? {} : { before }) };
-      const { entries, next } = await node.storedLogs.history(key, range);
-      return found(logsJson(entries, `"next":${next ?? 'null'}`));
+      const { entries, next, floor } = await node.storedLogs.history(key, range);
+      return found(logsJson(entries, { next, floor }));
     });
   },
 };

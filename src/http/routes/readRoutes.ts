@@ -1,3 +1,4 @@
+import type { KeyOptions } from '../../api';
 import { entryHashHex, type Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
 import { HTTP_IDLE_MS, HTTP_PAGE_DEFAULT } from '../../limits/http';
@@ -13,8 +14,10 @@ import {
   noQuerySchema,
   pageSchema,
   readQuerySchema,
+  streamLineSchema,
 } from '../contract/schemas';
 import { FollowStream, NDJSON, SSE } from './FollowStream';
+import { keyOptionsIn } from '../requests/keyOptions';
 import { checkIdentity, checkSeen } from '../requests/position';
 import { checked } from '../requests/requestBody';
 
@@ -58,7 +61,8 @@ export const logRoute: Route = {
   path: '/v1/log',
   operationId: 'getLogs',
   scope: 'read',
-  summary: 'Logs in order: a page; with wait, as soon as there are some; with follow, those that come too.',
+  summary:
+    'Logs in order, of all keys or of some: a page; with wait, as soon as there are some; with follow, those that come too.',
   querySchema: readQuerySchema,
   headers: {
     'Last-Event-ID': 'with follow: index of the last log that was seen; stands above from',
@@ -69,7 +73,11 @@ export const logRoute: Route = {
       description:
         'A page; or, with follow, events whose id is the index and whose data is a log, or a log a line. The last may be a problem: NO_LEADER at a node that has known none for 10 to 20 s, POSITION_FOREIGN where a log that was seen is not there',
       headers: { ETag: 'of a full page: the hash of its last log' },
-      content: { [JSON_TYPE]: pageSchema, [SSE.contentType]: entrySchema, [NDJSON.contentType]: entrySchema },
+      content: {
+        [JSON_TYPE]: pageSchema,
+        [SSE.contentType]: entrySchema,
+        [NDJSON.contentType]: streamLineSchema,
+      },
     },
     304: { description: 'The page is what the ETag names' },
   },
@@ -79,13 +87,20 @@ export const logRoute: Route = {
     if (follow !== undefined && (limit !== undefined || wait !== undefined))
       throw new RequestError('BAD_ARGUMENT', 'follow takes neither limit nor wait');
     const resumed = follow === undefined ? null : seenIn(exchange);
+    const keys = keyOptionsIn(exchange);
     if (identity !== undefined) await checkIdentity(context.node, identity);
     // A client that names the cluster of its position has seen the log before that position.
     const seen = resumed ?? (identity === undefined ? 0 : from - 1);
     if (follow === undefined)
-      await readPage(exchange, context, { from, limit: limit ?? HTTP_PAGE_DEFAULT, wait, seen });
+      await readPage(exchange, context, {
+        from,
+        limit: limit ?? HTTP_PAGE_DEFAULT,
+        wait: wait ?? 0,
+        seen,
+        keys,
+      });
     else
-      await new FollowStream(exchange, context, follow === 'sse' ? SSE : NDJSON).run(
+      await new FollowStream(exchange, context, follow === 'sse' ? SSE : NDJSON, keys).run(
         resumed === null ? from : resumed + 1,
         seen,
       );
@@ -95,55 +110,57 @@ export const logRoute: Route = {
 interface PageRequest {
   readonly from: number;
   readonly limit: number;
-  readonly wait: number | undefined;
+  /** Seconds. */
+  readonly wait: number;
   /** Index of a log that the reader says it has seen; 0: none. */
   readonly seen: number;
+  readonly keys: KeyOptions;
 }
 
 async function readPage(
   exchange: HttpExchange,
   { node, readBytes }: RouteContext,
-  { from, limit, wait, seen }: PageRequest,
+  request: PageRequest,
 ): Promise<void> {
-  if (wait !== undefined && wait > 0 && !exchange.isHead) await committed(exchange, node, from, wait);
+  const { limit, wait, seen, keys } = request;
+  const from = wait > 0 && !exchange.isHead ? await committed(exchange, node, request) : request.from;
   await respondWithinBudget(exchange, readBytes, async (): Promise<HttpAnswer> => {
-    const { entries, next, upToDate } = await node.storedLogs.page({ from, limit });
+    const { entries, next, upToDate } = await node.storedLogs.page({ from, limit, ...keys });
     const last = entries.at(-1);
     if (last === undefined && seen > 0) await checkSeen(node, seen);
     if (last !== undefined && entries.length === limit)
-      return revalidated(entryHashHex(last), exchange.incoming.headers, () =>
-        logsJson(entries, `"next":${next}`),
-      );
+      return revalidated(entryHashHex(last), exchange.incoming.headers, () => logsJson(entries, { next }));
     return {
       status: 200,
       headers: { ...NOT_STORED, 'content-type': JSON_TYPE },
-      body: logsJson(entries, `"next":${next},"upToDate":${upToDate}`),
+      body: logsJson(entries, { next, upToDate }),
     };
   });
 }
 
 /** Logs as JSON, followed by more fields. */
-export function logsJson(entries: readonly Entry[], fields: string): JsonText {
+export function logsJson(entries: readonly Entry[], fields: object): JsonText {
   const json = new JsonText().add('{"logs":[');
   for (const [at, entry] of entries.entries()) {
     if (at > 0) json.add(',');
     json.addLog(entry);
   }
-  return json.add(`],${fields}}`);
+  return json.add(`],${JSON.stringify(fields).slice(1)}`);
 }
 
 /**
- * Waits until the log with this index is committed, for this number of seconds at most. Ends earlier if the client is
- * gone.
+ * Waits until the first log of a page is committed, for `wait` seconds at most. Ends earlier if the client is gone. Returns
+ * the index at which the page can begin, so that skipped logs are not scanned again.
  */
 async function committed(
   exchange: HttpExchange,
   node: RouteContext['node'],
-  from: number,
-  seconds: number,
-): Promise<void> {
+  { from, wait: seconds, keys }: PageRequest,
+): Promise<number> {
   const { signal, incoming } = exchange;
-  const logs = node.storedLogs.follow({ from, signal, hasPlace: true });
+  let skippedTo = from;
+  const onSkip = (next: number): void => void (skippedTo = next);
+  const logs = node.storedLogs.follow({ from, ...keys, signal, hasPlace: true, onSkip });
   // Nothing is sent or received meanwhile, and the connection must stay open.
   incoming.socket.setTimeout(HTTP_IDLE_MS + 1000 * seconds);
   const end = (): void => void logs.return();
@@ -152,7 +169,8 @@ async function committed(
   // may be.
   if (exchange.isHttp10) exchange.onProbe = end;
   try {
-    await logs.next();
+    const first = await logs.next();
+    return first.value?.[0]?.logNumber ?? skippedTo;
   } finally {
     clearTimeout(timer);
     incoming.socket.setTimeout(HTTP_IDLE_MS);

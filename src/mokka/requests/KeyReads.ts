@@ -1,19 +1,24 @@
 import { RequestError, TrimmedError } from '../../errors';
 import {
+  FILTERED_PAGE_MS_MAX,
   KEY_PAGES_MAX,
   KEY_READS_MAX,
   KEY_STEP_BYTES,
   KEY_STEPS_A_TURN,
   LIST_BYTES_MAX,
   LIST_ENTRIES_MAX,
+  SCAN_TURN_BYTES_MAX,
+  SCAN_TURN_ENTRIES_MAX,
 } from '../../limits';
-import type { HistoryOptions, StoredHistory } from '../../api';
-import { keyBytes, type Entry } from '../../entry/Entry';
+import type { HistoryOptions, StoredHistory, StoredPage } from '../../api';
+import { hasKeyPrefix, keyBytes, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { checkIndex, checkLimit, checkObject } from './checkRead';
+import type { KeyFilter, Selected } from './keyFilter';
+import type { FollowedLogs } from './Subscriptions';
 
-/** The committed logs of a node, as far as reads may return them. */
-export interface SearchedLogs {
+/** The committed logs of a node, with the parts that a search needs. */
+export interface SearchedLogs extends FollowedLogs {
   /**
    * Resolves when this node knows all that was committed before the call.
    *
@@ -30,6 +35,16 @@ export interface SearchedLogs {
   entryIndexOf(logNumber: number): number;
   /** A step of a search among committed logs: see {@link LogStore.lastOfKey}. @throws RequestError */
   lastOfKey(key: Buffer, below: number): Entry | number;
+}
+
+/** Where a page begins, and when it ends. */
+interface PageBounds {
+  readonly from: number;
+  /** The number of the last log that was committed before the request. */
+  readonly end: number;
+  readonly limit: number;
+  /** Monotonic ms. */
+  readonly endsAt: number;
 }
 
 /**
@@ -61,13 +76,7 @@ export class KeyReads {
     const { limit = LIST_ENTRIES_MAX, before } = options;
     checkLimit(limit);
     if (before !== undefined) checkIndex('before', before);
-    if (this.inFlight >= KEY_READS_MAX)
-      throw new RequestError(
-        'BUSY',
-        `${KEY_READS_MAX} reads by key are under way: ask again when some are done`,
-      );
-    this.inFlight++;
-    try {
+    return this.withinReadLimit(async () => {
       // All logs before a known committed log are known too.
       if (before === undefined || before > this.logs.committedLogNumber) await this.logs.confirmed();
       const search = (): Promise<StoredHistory> => this.lastLogs(bytes, before ?? Infinity, limit);
@@ -75,13 +84,36 @@ export class KeyReads {
       const trimmed = found.entries.length === 0 ? this.trimmedOf(before) : null;
       if (trimmed !== null) throw trimmed;
       return found;
+    });
+  }
+
+  /** A page of the logs that a filter selects, the oldest first. @throws TrimmedError where `from` is trimmed */
+  page(filter: KeyFilter, from: number, limit: number): Promise<StoredPage> {
+    return this.withinReadLimit(async () => {
+      await this.logs.confirmed();
+      // The time counts while the page waits for others, so that long scans do not add up.
+      const endsAt = performance.now() + FILTERED_PAGE_MS_MAX;
+      const end = this.logs.committedLogNumber;
+      return this.withinPageLimit(() => this.firstLogs(filter, { from, end, limit, endsAt }));
+    });
+  }
+
+  private async withinReadLimit<T>(read: () => Promise<T>): Promise<T> {
+    if (this.inFlight >= KEY_READS_MAX)
+      throw new RequestError(
+        'BUSY',
+        `${KEY_READS_MAX} reads by key are under way: ask again when some are done`,
+      );
+    this.inFlight++;
+    try {
+      return await read();
     } finally {
       this.inFlight--;
     }
   }
 
   /** Collects a page as soon as fewer than KEY_PAGES_MAX others are collected. */
-  private async withinPageLimit(collect: () => Promise<StoredHistory>): Promise<StoredHistory> {
+  private async withinPageLimit<T>(collect: () => Promise<T>): Promise<T> {
     if (this.pages < KEY_PAGES_MAX) this.pages++;
     else await new Promise<void>((resolve) => this.waiting.push(resolve));
     try {
@@ -91,6 +123,32 @@ export class KeyReads {
       if (next === undefined) this.pages--;
       else next();
     }
+  }
+
+  /** Collects logs until the page is full, its time is up, or the search has passed the log `end`. */
+  private async firstLogs(filter: KeyFilter, { from, end, limit, endsAt }: PageBounds): Promise<StoredPage> {
+    const entries: Entry[] = [];
+    let bytes = 0;
+    let next = from;
+    do {
+      await this.logs.turn();
+      const step = filter.isPrefix ? this.scan(filter.bytes, next) : this.logs.readOfKey(filter.bytes, next);
+      for (const entry of step.entries) {
+        bytes += entry.bytes.length;
+        if (entries.length > 0 && bytes > LIST_BYTES_MAX)
+          return { entries, next: entry.logNumber, upToDate: false };
+        entries.push(entry);
+        // A full page ends with its last log, so that it never changes.
+        if (entries.length === limit) return { entries, next: entry.logNumber + 1, upToDate: false };
+      }
+      next = step.next;
+    } while (next <= end && performance.now() < endsAt);
+    return { entries, next, upToDate: next > end };
+  }
+
+  private scan(prefix: Buffer, from: number): Selected {
+    const read = this.logs.readFrom(from, SCAN_TURN_BYTES_MAX, SCAN_TURN_ENTRIES_MAX);
+    return { entries: read.filter((entry) => hasKeyPrefix(entry, prefix)), next: from + read.length };
   }
 
   /** The answer when no log was found: null, or an error if there may have been one that is trimmed. */
@@ -141,6 +199,7 @@ export class KeyReads {
     }
     const { floor } = this.logs;
     const last = entries.at(-1)?.logNumber ?? 1;
-    return { entries, next: at > floor.index + 1 && last > floor.logNumber + 1 ? last : null };
+    const next = at > floor.index + 1 && last > floor.logNumber + 1 ? last : null;
+    return { entries, next, ...(floor.logNumber === 0 ? {} : { floor: floor.logNumber }) };
   }
 }

@@ -10,8 +10,9 @@ import { EntryKind, toLogEntry, type Entry, type LogEntry } from '../../entry/En
 import type { LogPoint } from '../../entry/LogPoint';
 import type { CommittedLog, Db, LogPage, PageOptions, StoredLogs, StoredPage } from '../../api';
 import { checkIndex, checkLimit, checkObject, noNumber } from './checkRead';
-import { type FollowedLogs, Subscriptions } from './Subscriptions';
+import { Subscriptions } from './Subscriptions';
 import { KeyReads, type SearchedLogs } from './KeyReads';
+import { keyFilterOf, searchForwards, type Selected } from './keyFilter';
 import type { ConfirmedReads } from './ConfirmedReads';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { AnsweredLogs } from '../pushes/AnsweredLogs';
@@ -36,7 +37,7 @@ export interface NodeReadsParts {
 const STOPPED = 'This node has stopped, and this is what it last knew: ask another node, or start it anew.';
 
 /** All reads of a node: `getDb()` of the tutorial, its logs in order, and the log as it is stored. */
-export class NodeReads implements FollowedLogs, SearchedLogs {
+export class NodeReads implements SearchedLogs {
   readonly subscriptions = new Subscriptions(this);
   private readonly byKey = new KeyReads(this);
   private lastWasLong = false;
@@ -54,8 +55,8 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
         return entry === null ? null : toLogEntry(entry);
       },
       history: async (key, options) => {
-        const { entries, next } = await this.byKey.history(key, options);
-        return { logs: entries.map(toLogEntry), next };
+        const { entries, ...rest } = await this.byKey.history(key, options);
+        return { logs: entries.map(toLogEntry), ...rest };
       },
     }),
     getState: () => ({
@@ -133,16 +134,30 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
   readFrom(logNumber: number, maxBytes: number, maxCount: number): Entry[] {
     return this.readNow(() => {
       const { gate, log } = this.parts;
-      const refusal = gate.historiesDiffer(logNumber);
-      if (refusal !== null) throw refusal;
-      const { floor } = log.localLog;
-      if (logNumber <= floor.logNumber) throw new TrimmedError(floor.logNumber);
+      this.checkReadable(logNumber);
       const first = log.localLog.committedLog(logNumber);
       if (first === null) return [];
       return log
         .readCommitted(first.index, maxBytes, maxCount)
         .filter((entry) => entry.kind === EntryKind.Log && gate.historiesDiffer(entry.logNumber) === null);
     });
+  }
+
+  readOfKey(key: Buffer, logNumber: number): Selected {
+    return this.readNow(() => {
+      const { localLog, sharedIndex } = this.parts.log;
+      this.checkReadable(logNumber);
+      if (logNumber > localLog.committedLogNumber) return { entries: [], next: logNumber };
+      const to = Math.min(localLog.commitIndex, sharedIndex ?? Infinity);
+      return searchForwards(localLog, key, localLog.indexOfCommitted(logNumber), to);
+    });
+  }
+
+  /** @throws RequestError HISTORIES_DIFFER, TRIMMED */
+  private checkReadable(logNumber: number): void {
+    const refusal = this.parts.gate.historiesDiffer(logNumber);
+    if (refusal !== null) throw refusal;
+    if (logNumber <= this.floor.logNumber) throw new TrimmedError(this.floor.logNumber);
   }
 
   async confirmed(): Promise<void> {
@@ -187,6 +202,8 @@ export class NodeReads implements FollowedLogs, SearchedLogs {
     const { from = 1, limit = LIST_ENTRIES_MAX } = options;
     checkIndex('from', from);
     checkLimit(limit);
+    const filter = keyFilterOf(options);
+    if (filter !== null) return this.byKey.page(filter, from, limit);
     const read = async (): Promise<Entry[]> => {
       await this.subscriptions.turn();
       return this.readFrom(from, LIST_BYTES_MAX, limit);

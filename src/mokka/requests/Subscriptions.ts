@@ -10,19 +10,14 @@ import {
   FOLLOW_TURN_BYTES_MAX,
   FOLLOW_TURN_PAGES_MAX,
 } from '../../limits';
-import type { FollowOptions } from '../../api';
+import type { FollowOptions, PageFollowOptions } from '../../api';
 import { DecodedEntries } from '../../entry/DecodedEntries';
-import type { Entry, LogEntry } from '../../entry/Entry';
+import { hasKeyPrefix, type Entry, type LogEntry } from '../../entry/Entry';
 import { Deque } from '../../collections/Deque';
 import { RecentValues } from '../../collections/RecentValues';
 import { badArgument } from '../pushes/checkPush';
 import { checkIndex, checkObject } from './checkRead';
-
-/** How pages are followed. */
-export interface PageFollowOptions extends FollowOptions {
-  /** The caller has reserved a subscription. Otherwise one is reserved while the generator runs. */
-  readonly hasPlace?: boolean;
-}
+import { keyFilterOf, type KeyFilter, type Selected } from './keyFilter';
 
 /** One reader that follows. */
 interface Subscriber {
@@ -104,9 +99,10 @@ export class Subscriptions {
     subscriber: Subscriber,
   ): AsyncGenerator<readonly Entry[], void, undefined> {
     checkObject(options);
-    const { from = 1, signal, hasPlace = false } = options;
+    const { from = 1, signal, hasPlace = false, onSkip } = options;
     checkIndex('from', from);
     checkSignal(signal);
+    const filter = keyFilterOf(options);
     const leave = hasPlace ? null : this.reserve();
     const wake = (): void => subscriber.wake();
     if (signal !== undefined) setMaxListeners(0, signal);
@@ -120,10 +116,12 @@ export class Subscriptions {
           this.pages.pass();
           return;
         }
-        const page = this.pages.read(next);
-        next += page.length;
-        if (page.length > 0) yield page;
-        else await this.committed(next, subscriber);
+        const { entries, next: after } = this.pages.select(next, filter);
+        if (after === next) await this.committed(next, subscriber);
+        if (entries.length > 0) yield entries;
+        const afterYielded = (entries.at(-1)?.logNumber ?? next - 1) + 1;
+        if (after > afterYielded) onSkip?.(after);
+        next = after;
       }
     } finally {
       signal?.removeEventListener('abort', wake);
@@ -182,6 +180,11 @@ export interface FollowedLogs {
    * @throws RequestError NODE_UNREACHABLE, HISTORIES_DIFFER
    */
   readFrom(logNumber: number, maxBytes: number, maxCount: number): Entry[];
+  /**
+   * One step of a search for the logs of a key from this number on. `next` is the same number only if this node knows no
+   * such log yet. The errors are those of {@link readFrom}.
+   */
+  readOfKey(key: Buffer, logNumber: number): Selected;
 }
 
 /**
@@ -201,23 +204,19 @@ export class FollowedPages {
 
   constructor(private readonly logs: FollowedLogs) {}
 
-  /** Null if the caller may read now; else resolves when it may. Then it must call {@link read} or {@link pass}. */
+  /** Null if the caller may read now; else resolves when it may. Then it must call {@link select} or {@link pass}. */
   turn(): Promise<void> | null {
     if (this.waiting.length === 0 && this.bytesLeft > 0) return null;
     return new Promise((resolve) => this.waiting.push(resolve));
   }
 
-  /** Returns the page from this log on; it is empty if there is no such log yet. */
-  read(from: number): readonly Entry[] {
+  /** Returns the next selected logs from this one on. `next` is `from` if there is no such log yet. */
+  select(from: number, filter: KeyFilter | null): Selected {
     try {
-      const known = this.shared.get(from);
-      // A known page is returned only if its logs may still be read.
-      const read = this.logs.readFrom(from, FOLLOW_PAGE_BYTES_MAX, known ? 1 : FOLLOW_PAGE_ENTRIES_MAX);
-      if (read.length === 0) return read;
-      const cost = costOf(known ?? read);
-      if (known === undefined) this.shared.add(from, read, cost);
-      this.spend(cost);
-      return known ?? read;
+      if (filter?.isPrefix === false) return this.search(filter.bytes, from);
+      const page = this.read(from);
+      const entries = filter === null ? page : page.filter((entry) => hasKeyPrefix(entry, filter.bytes));
+      return { entries, next: from + page.length };
     } finally {
       this.pass();
     }
@@ -226,6 +225,24 @@ export class FollowedPages {
   /** Lets the next reader go on. */
   pass(): void {
     if (this.bytesLeft > 0) this.waiting.shift()?.();
+  }
+
+  private read(from: number): readonly Entry[] {
+    const known = this.shared.get(from);
+    // A known page is returned only if its logs may still be read.
+    const read = this.logs.readFrom(from, FOLLOW_PAGE_BYTES_MAX, known ? 1 : FOLLOW_PAGE_ENTRIES_MAX);
+    if (read.length === 0) return read;
+    const cost = costOf(known ?? read);
+    if (known === undefined) this.shared.add(from, read, cost);
+    this.spend(cost);
+    return known ?? read;
+  }
+
+  private search(key: Buffer, from: number): Selected {
+    const found = this.logs.readOfKey(key, from);
+    // Logs that are far apart are read from the disk one by one, which takes as long as a page each.
+    if (found.next > from) this.spend(costOf(found.entries) + found.entries.length * FOLLOW_PAGE_BYTES_MAX);
+    return found;
   }
 
   private spend(bytes: number): void {

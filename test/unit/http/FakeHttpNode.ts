@@ -7,6 +7,7 @@ import type {
   MemberApi,
   MemberStatus,
   NodeInfo,
+  PageFollowOptions,
   PageOptions,
   PushOptions,
   StoredHistory,
@@ -18,6 +19,7 @@ import {
   buildEntry,
   encodePayload,
   hasKey,
+  hasKeyPrefix,
   keyBytes,
   toLogEntry,
   type Entry,
@@ -28,8 +30,12 @@ import { type Scope, formatTokenFile, hashToken } from '../../../src/http/access
 import type { HttpNode } from '../../../src/http/contract/Route';
 import { openHttp, type HttpOptions, type OpenHttp } from '../../../src/http/openHttp';
 import { FOLLOWERS_MAX } from '../../../src/limits';
-import { Subscriptions, type PageFollowOptions } from '../../../src/mokka/requests/Subscriptions';
+import { keyFilterOf } from '../../../src/mokka/requests/keyFilter';
+import { Subscriptions } from '../../../src/mokka/requests/Subscriptions';
 import { CALM_INFO } from '../calmInfo';
+
+/** Logs that one step of a search for a key covers. */
+const STEP_LOGS = 1000;
 
 /** A log in memory that answers as a node does, and fails as a test says. */
 export class FakeHttpNode implements HttpNode {
@@ -54,6 +60,10 @@ export class FakeHttpNode implements HttpNode {
   orderedApi?: NonNullable<HttpNode['orderedApi']>;
   /** Index of the last trimmed log. */
   floor = 0;
+  /** Whether `key` and `keyPrefix` have no effect, as in a program's own node. */
+  ignoresKeys = false;
+  /** The `from` of each page. */
+  readonly pagesFrom: number[] = [];
   private readonly known = new Map<string, LogEntry>();
   private readonly followers = new Subscriptions({
     readFrom: (index, maxBytes, count) => {
@@ -61,6 +71,11 @@ export class FakeHttpNode implements HttpNode {
       let bytes = 0;
       const all = this.stored.slice(index - 1, index - 1 + count);
       return all.filter((entry, at) => (bytes += entry.bytes.length) <= maxBytes || at === 0);
+    },
+    readOfKey: (key, index) => {
+      this.checkFloor(index);
+      const step = this.stored.slice(index - 1, index - 1 + STEP_LOGS);
+      return { entries: step.filter((entry) => hasKey(entry, key)), next: index + step.length };
     },
   });
 
@@ -137,11 +152,20 @@ export class FakeHttpNode implements HttpNode {
       this.checkFloor(index);
       return this.stored[index - 1] ?? null;
     },
-    page: async ({ from = 1, limit = 1000 }: PageOptions = {}): Promise<StoredPage> => {
+    page: async ({ from = 1, limit = 1000, ...keys }: PageOptions = {}): Promise<StoredPage> => {
       await Promise.resolve();
       this.checkFloor(from);
-      const entries = this.stored.slice(from - 1, from - 1 + limit);
-      return { entries, next: from + entries.length, upToDate: entries.length < limit };
+      this.pagesFrom.push(from);
+      const filter = this.ignoresKeys ? null : keyFilterOf(keys);
+      const selects = (entry: Entry): boolean =>
+        filter === null || (filter.isPrefix ? hasKeyPrefix : hasKey)(entry, filter.bytes);
+      const entries = this.stored
+        .slice(from - 1)
+        .filter(selects)
+        .slice(0, limit);
+      const upToDate = entries.length < limit;
+      const last = upToDate ? this.stored.length : (entries.at(-1)?.logNumber ?? 0);
+      return { entries, next: Math.max(from, last + 1), upToDate };
     },
     latest: async (key: string): Promise<Entry | null> => {
       const { entries } = await this.storedLogs.history(key, { limit: 1 });
@@ -155,11 +179,13 @@ export class FakeHttpNode implements HttpNode {
       const all = this.stored.filter((entry) => entry.logNumber < before && hasKey(entry, bytes)).reverse();
       const entries = all.slice(0, limit);
       const next = entries.length < all.length ? (entries.at(-1)?.logNumber ?? null) : null;
-      return Promise.resolve({ entries, next });
+      return Promise.resolve({ entries, next, ...(this.floor > 0 && { floor: this.floor }) });
     },
     follow: (options?: PageFollowOptions): AsyncGenerator<readonly Entry[], void, undefined> => {
       this.follows++;
-      return this.followers.followPages(options);
+      return this.followers.followPages(
+        this.ignoresKeys ? { ...options, key: undefined, keyPrefix: undefined } : options,
+      );
     },
     takePlace: () => this.followers.reserve(),
   };

@@ -64,7 +64,7 @@ test('the document lists exactly the served routes, with their parameters', () =
   );
   const read = document.paths['/v1/log']?.['get'];
   const query = read?.parameters.filter((parameter) => parameter.in === 'query').map(({ name }) => name);
-  expect(query).toEqual(['from', 'limit', 'wait', 'follow', 'identity']);
+  expect(query).toEqual(['from', 'limit', 'key', 'keyPrefix', 'wait', 'follow', 'identity']);
   expect(document.paths['/v1/log/{index}']?.['get']?.parameters[0]).toMatchObject({
     in: 'path',
     required: true,

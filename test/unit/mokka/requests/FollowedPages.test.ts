@@ -7,15 +7,15 @@ const PAGE = buildLog(logs(1));
 
 test('a shared page is not returned once its logs may not be read', () => {
   let readable = PAGE;
-  const pages = new FollowedPages({ readFrom: () => readable });
-  expect(pages.read(1)).toBe(PAGE);
+  const pages = new FollowedPages({ readFrom: () => readable, readOfKey: jest.fn() });
+  expect(pages.select(1, null).entries).toBe(PAGE);
   readable = [];
-  expect(pages.read(1)).toEqual([]);
+  expect(pages.select(1, null).entries).toEqual([]);
 });
 
 test('a new reader waits behind earlier ones, even if the turn has bytes left', async () => {
-  const pages = new FollowedPages({ readFrom: () => PAGE });
-  for (let count = 0; count < FOLLOW_TURN_PAGES_MAX; count++) pages.read(1);
+  const pages = new FollowedPages({ readFrom: () => PAGE, readOfKey: jest.fn() });
+  for (let count = 0; count < FOLLOW_TURN_PAGES_MAX; count++) pages.select(1, null);
   expect([pages.turn(), pages.turn()]).not.toContain(null);
   await nextTurn();
   expect(pages.turn()).not.toBeNull();

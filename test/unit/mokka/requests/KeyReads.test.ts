@@ -1,7 +1,9 @@
 import { KEY_PAGES_MAX, KEY_READS_MAX, KEY_STEPS_A_TURN, LIST_BYTES_MAX } from '../../../../src/limits';
-import { hasKey, type Entry } from '../../../../src/entry/Entry';
+import { EntryKind, hasKey, type Entry } from '../../../../src/entry/Entry';
 import type { LogPoint } from '../../../../src/entry/LogPoint';
 import { KeyReads, type SearchedLogs } from '../../../../src/mokka/requests/KeyReads';
+import { searchForwards, type Selected } from '../../../../src/mokka/requests/keyFilter';
+import { firstOfKey } from '../../../../src/storage/firstOfKey';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { buildLog, empty, KEYS, logs, type EntrySpec } from '../../storage/logFixture';
 
@@ -64,6 +66,23 @@ class FakeLogs implements SearchedLogs {
     return index ?? this.committed + 1;
   }
 
+  readFrom(logNumber: number, maxBytes: number, maxCount: number): Entry[] {
+    const read = this.store.read(this.entryIndexOf(logNumber), maxBytes, maxCount);
+    return read.filter(({ index, kind }) => index <= this.committed && kind === EntryKind.Log);
+  }
+
+  readOfKey(key: Buffer, logNumber: number): Selected {
+    if (logNumber > this.committedLogNumber) return { entries: [], next: logNumber };
+    const log = {
+      firstOfKey: (bytes: Buffer, from: number) => {
+        this.mostSteps = Math.max(this.mostSteps, ++this.stepsInTurn);
+        return firstOfKey(this.store, bytes, from);
+      },
+      logNumberAt: (index: number) => this.store.entryAt(index)?.logNumber ?? 0,
+    };
+    return searchForwards(log, key, this.entryIndexOf(logNumber), this.committed);
+  }
+
   lastOfKey(key: Buffer, below: number): Entry | number {
     this.mostSteps = Math.max(this.mostSteps, ++this.stepsInTurn);
     return this.store.lastOfKey(key, Math.min(below, this.committed + 1));
@@ -93,7 +112,7 @@ test('trimmed logs are not found, and a key without a later log is reported as T
   await expect(reads.latest('a')).rejects.toMatchObject({ code: 'TRIMMED', floor: 19 });
   expect((await reads.latest('b'))?.logNumber).toBe(42);
   const page = await reads.history('key', { before: 22 });
-  expect([numbersOf(page), page.next]).toEqual([[21, 20], null]);
+  expect([numbersOf(page), page.next, page.floor]).toEqual([[21, 20], null, 19]);
   for (const before of [10, 19, 20])
     await expect(reads.history('key', { before })).rejects.toMatchObject({ code: 'TRIMMED', floor: 19 });
   await expect(reads.history('a')).rejects.toMatchObject({ code: 'TRIMMED', floor: 19 });

@@ -17,6 +17,7 @@ class CountedLogs implements FollowedLogs {
   reads = 0;
   returned = 0;
   stopped = false;
+  readonly readOfKey = jest.fn();
 
   readFrom(index: number, _maxBytes: number, maxCount: number): Entry[] {
     if (this.stopped) throw new RequestError('NODE_UNREACHABLE', 'this node has stopped');

@@ -1,0 +1,81 @@
+import { contentOf, identityIn, type NodeAnswer } from './answers';
+import { RequestError } from './clientErrors';
+import { PAGE_LOGS_MAX, PAGE_WAIT_S_MAX } from './clientLimits';
+import type { LogPage } from './contract';
+import type { KeyFilter } from './KeyFilter';
+
+/** Sends a request until a node answers it. The node may take `waitMs` longer than the deadline allows. */
+export type SendRequest = <T>(path: string, waitMs: number, read: (answer: NodeAnswer) => T) => Promise<T>;
+
+/** A full page does not say whether there are more logs. */
+type PageAnswer = Omit<LogPage, 'upToDate'> & Partial<Pick<LogPage, 'upToDate'>>;
+
+/** The pages of one call. They all come from the same cluster. */
+export class LogPages {
+  /** The cluster of the pages so far; null until a node has named it. */
+  private cluster: string | null = null;
+
+  /**
+   * @param identity the cluster that the caller has named; null: none
+   * @param idle see {@link ConnectOptions.idle}
+   */
+  constructor(
+    private readonly send: SendRequest,
+    private readonly filter: KeyFilter,
+    private readonly identity: string | null,
+    private readonly idle: number,
+  ) {}
+
+  /** Returns a page. If it has no log, waits up to `wait` ms for one. @throws RequestError */
+  async read(from: number, limit: number, wait = 0): Promise<LogPage> {
+    const endsAt = performance.now() + wait;
+    // A node sends nothing while it waits, so one request must end well before it counts as idle.
+    const secondsMax = Math.min(PAGE_WAIT_S_MAX, Math.max(1, Math.floor(this.idle / 2000)));
+    for (let next = from, left = wait; ;) {
+      const page = await this.selected(next, limit, Math.min(secondsMax, Math.ceil(left / 1000)));
+      left = endsAt - performance.now();
+      if (page.logs.length > 0 || left <= TIMER_ERROR_MS) return page;
+      next = page.next;
+    }
+  }
+
+  private async selected(from: number, limit: number, seconds: number): Promise<LogPage> {
+    const { filter } = this;
+    const page = await this.request(`from=${from}&limit=${limit}${filter.query}`, seconds).catch(
+      (thrown: unknown) => {
+        if (!filter.isUnknownTo(thrown)) throw thrown;
+        return this.request(`from=${from}&limit=${PAGE_LOGS_MAX}`, seconds);
+      },
+    );
+    const logs = page.logs.filter((entry) => filter.selects(entry));
+    const surplus = logs[limit];
+    if (surplus !== undefined) return { logs: logs.slice(0, limit), next: surplus.index, upToDate: false };
+    return { logs, next: page.next, upToDate: page.upToDate ?? false };
+  }
+
+  private request(query: string, seconds: number): Promise<PageAnswer> {
+    const identity = this.identity === null ? '' : `&identity=${this.identity}`;
+    const path = `/v1/log?${query}${identity}${seconds === 0 ? '' : `&wait=${seconds}`}`;
+    return this.send(path, 1000 * seconds, (answer) => {
+      const page = contentOf(answer, isPage);
+      this.checkCluster(identityIn(answer.since));
+      return page;
+    });
+  }
+
+  private checkCluster(identity: string | null): void {
+    this.cluster ??= identity;
+    if (identity !== null && identity !== this.cluster)
+      throw new RequestError(
+        'POSITION_FOREIGN',
+        `the earlier pages were of the cluster ${this.cluster ?? ''}, and this one is of ${identity}: its data were restored from a backup, or removed; read again from the beginning`,
+      );
+  }
+}
+
+/** The node's timer may end a little early by the client's clock. That is no reason to wait for another second. */
+const TIMER_ERROR_MS = 50;
+
+function isPage(content: object): content is PageAnswer {
+  return 'logs' in content && 'next' in content;
+}

@@ -1,0 +1,32 @@
+import type { KeyOptions } from '../../api';
+import { RequestError } from '../../errors';
+import type { HttpExchange } from '../answers/HttpExchange';
+
+/**
+ * The `key` and `keyPrefix` of a query. A query is read leniently: the first of two values counts, and bytes that are not UTF-8
+ * are replaced. Both would silently select the logs of another key, so they are refused here.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function keyOptionsIn({ query: { key, keyPrefix }, incoming }: HttpExchange): KeyOptions {
+  if (key === undefined && keyPrefix === undefined) return {};
+  const { url = '' } = incoming;
+  const query = url.slice(url.indexOf('?') + 1);
+  if (new Set(new URLSearchParams(query).getAll(key === undefined ? 'keyPrefix' : 'key')).size > 1)
+    throw new RequestError('BAD_ARGUMENT', 'a request selects one key or one keyPrefix: send one for each');
+  if (!isEncoded(query))
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      'write the key as percent-encoded UTF-8: a % is %25, and é is %C3%A9',
+    );
+  return { key, keyPrefix };
+}
+
+function isEncoded(query: string): boolean {
+  try {
+    decodeURIComponent(query);
+    return !/[^ -~]/.test(query);
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,58 @@
+/** Reads forwards that return only the logs of a key, or of the keys with a prefix. */
+import type { KeyOptions } from '../../api';
+import { keyBytes, type Entry } from '../../entry/Entry';
+import { RequestError } from '../../errors';
+import { KEY_STEP_BYTES, KEY_STEPS_A_TURN } from '../../limits';
+import type { LocalLog } from '../log/LocalLog';
+import { badArgument } from '../pushes/checkPush';
+
+/** Checked {@link KeyOptions}. */
+export interface KeyFilter {
+  /** The key or the prefix, UTF-8. */
+  readonly bytes: Buffer;
+  readonly isPrefix: boolean;
+}
+
+/** The result of one step of a read: the selected logs of a range, and the number of the log after the range. */
+export interface Selected {
+  readonly entries: readonly Entry[];
+  readonly next: number;
+}
+
+/** Returns null if all logs are selected. @throws RequestError BAD_ARGUMENT, TOO_LARGE */
+export function keyFilterOf({ key, keyPrefix }: KeyOptions): KeyFilter | null {
+  if (key !== undefined && keyPrefix !== undefined)
+    throw new RequestError('BAD_ARGUMENT', 'give a key or a keyPrefix, not both');
+  if (key !== undefined) return { bytes: keyBytes(key), isPrefix: false };
+  if (keyPrefix === undefined || keyPrefix === '') return null;
+  if (typeof keyPrefix !== 'string') throw badArgument('keyPrefix is a string', keyPrefix);
+  return { bytes: keyBytes(keyPrefix), isPrefix: true };
+}
+
+/**
+ * Searches the index for logs of a key, for one turn of the event loop.
+ *
+ * @param from Raft's index of the first entry to search
+ * @param to that of the last one
+ */
+export function searchForwards(
+  log: Pick<LocalLog, 'firstOfKey' | 'logNumberAt'>,
+  key: Buffer,
+  from: number,
+  to: number,
+): Selected {
+  const entries: Entry[] = [];
+  let at = from;
+  for (let left = KEY_STEPS_A_TURN; left > 0 && at <= to; left--) {
+    const found = log.firstOfKey(key, at);
+    if (typeof found === 'number') at = found;
+    else {
+      if (found.index <= to) entries.push(found);
+      left -= Math.floor(found.bytes.length / KEY_STEP_BYTES);
+      at = found.index + 1;
+    }
+  }
+  const searchedTo = Math.min(at - 1, to);
+  const last = entries.at(-1);
+  return { entries, next: (last?.index === searchedTo ? last.logNumber : log.logNumberAt(searchedTo)) + 1 };
+}
