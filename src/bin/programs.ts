@@ -75,6 +75,18 @@ export const PROGRAMS: readonly Program[] = [
     run: async (args) => (await import('./members/changeMembers')).run('replace_member', args),
   },
   {
+    name: 'import',
+    usage: 'import FILE',
+    summary: 'appends the logs in a file of NDJSON, each once and in order',
+    run: async (args) => (await import('./importLogs')).run(args),
+  },
+  {
+    name: 'export',
+    usage: 'export',
+    summary: 'writes the logs to stdout as NDJSON',
+    run: async (args) => (await import('./exportLogs')).run(args),
+  },
+  {
     name: 'backup',
     usage: 'backup OUT',
     summary: 'copies the committed log of a running node to a file',

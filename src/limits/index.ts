@@ -14,3 +14,4 @@ export * from './connections';
 export * from './disk';
 export * from './prompt';
 export * from './process';
+export * from './transfer';

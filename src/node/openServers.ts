@@ -7,6 +7,7 @@ import { StartError } from '../errors';
 import { openHttp, type OpenHttp, pageLine } from '../http/openHttp';
 import { NodeMetrics } from '../metrics/NodeMetrics';
 import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
+import { localHttpAddress } from './localHttpAddress';
 
 const ADVICE = 'HTTP_PORT chooses other ports';
 
@@ -14,6 +15,11 @@ const ADVICE = 'HTTP_PORT chooses other ports';
 export interface OpenServers extends Pick<Prompt, 'stop'> {
   /** A line for a terminal with the address for a browser; null if the node serves no HTTP. */
   readonly page: string | null;
+}
+
+interface OpenHttpServer extends OpenServers {
+  /** null: the server has given its port to another process. */
+  address(): string | null;
 }
 
 /**
@@ -24,14 +30,15 @@ export interface OpenServers extends Pick<Prompt, 'stop'> {
  */
 export async function openServers(
   mokka: ReplicatedMokka,
-  { dataDirectory, http, whyNoHttp }: NodeConfig,
+  { index, dataDirectory, http, whyNoHttp }: NodeConfig,
   logger: Logger,
   options: Omit<CommandSocketOptions, 'dataDirectory'>,
 ): Promise<OpenServers> {
   if (whyNoHttp !== undefined) warnNoHttp(logger, `${whyNoHttp}; ${ADVICE}`);
-  const server = http === null ? null : await openHttpServer(mokka, http, dataDirectory, logger);
+  const server = http === null ? null : await openHttpServer(mokka, http, { index, dataDirectory }, logger);
+  const httpAddress = (): string | null => server?.address() ?? null;
   // Opened last, so that `npm start` shows the address of the page before the node answers commands.
-  const socket = await openCommandSocket(mokka, { ...options, dataDirectory });
+  const socket = await openCommandSocket(mokka, { ...options, dataDirectory, httpAddress });
   return {
     page: server?.page ?? null,
     stop: async (deadline) => {
@@ -44,11 +51,15 @@ export async function openServers(
 async function openHttpServer(
   mokka: ReplicatedMokka,
   http: HttpSettings,
-  dataDirectory: string,
+  { index, dataDirectory }: Pick<NodeConfig, 'index' | 'dataDirectory'>,
   logger: Logger,
-): Promise<OpenServers | null> {
+): Promise<OpenHttpServer | null> {
+  let address: string | null = localHttpAddress(http, index);
   const unexpected = (err: Error): void => logger.error({ event: 'http_failed', err }, err.message);
-  const portLeft = (): void => warnNoHttp(logger, `another process was given port ${http.port}; ${ADVICE}`);
+  const portLeft = (): void => {
+    address = null;
+    warnNoHttp(logger, `another process was given port ${http.port}; ${ADVICE}`);
+  };
   const expires = (problem: string): void => logger.warn({ event: 'certificate_expires' }, problem);
   let certificate: OpenHttp['certificate'] = null;
   const certificateExpiresAt = (): number | null => certificate?.expiresAt ?? null;
@@ -60,6 +71,7 @@ async function openHttpServer(
     logger.info({ event: 'http' }, `HTTP on ${server.address}`);
     return {
       page: pageLine(http),
+      address: () => address,
       stop: async (deadline) => {
         await server.stop(deadline);
         metrics.close();

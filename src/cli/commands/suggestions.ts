@@ -56,6 +56,8 @@ const PROGRAM_NAMES = [
   'add_member',
   'remove_member',
   'replace_member',
+  'import',
+  'export',
   'backup',
   'restore',
   'verify',

@@ -12,7 +12,8 @@ const HOUR_S = 3600;
  * the line before writing anything else to the terminal.
  */
 export class ProgressLine {
-  private readonly startedAt = performance.now();
+  private startedAt = performance.now();
+  private doneAtStart = 0;
   private drawnAt = -Infinity;
   private shown = false;
 
@@ -22,7 +23,13 @@ export class ProgressLine {
   count(done: number, total: number, unit: string, detail = ''): void {
     const elapsed = performance.now() - this.startedAt;
     if (elapsed < QUIET_MS) return;
-    this.show(describeProgress({ done, total, unit, elapsed }) + detail);
+    this.show(describeProgress({ done, from: this.doneAtStart, total, unit, elapsed }) + detail);
+  }
+
+  /** Other work begins, of which this amount is done already. The remaining time is estimated anew. */
+  restart(done = 0): void {
+    this.startedAt = performance.now();
+    this.doneAtStart = done;
   }
 
   show(text: string): void {

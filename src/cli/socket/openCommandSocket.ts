@@ -2,6 +2,7 @@ import type { ReplicatedMokka } from '../../mokka/ReplicatedMokka';
 import { backupCommands } from '../commands/backupCommands';
 import { memberCommands } from '../commands/memberCommands';
 import { CommandSocket } from './CommandSocket';
+import { httpAddressCommand } from './httpAddressCommand';
 import type { CommandLoad } from '../answers/CommandLoad';
 import { COMMANDS } from '../commands/CommandTable';
 
@@ -16,6 +17,8 @@ export interface CommandSocketOptions {
   readonly unexpected?: (error: Error) => void;
   /** Limits shared with the process's other prompts, if there are any. */
   readonly load?: CommandLoad;
+  /** @internal Where programs of this machine reach the node's HTTP; null while it serves none. */
+  readonly httpAddress?: () => string | null;
 }
 
 /**
@@ -25,12 +28,18 @@ export interface CommandSocketOptions {
  */
 export function openCommandSocket(
   mokka: ReplicatedMokka,
-  { dataDirectory, unexpected = (error) => mokka.emit('error', error), load }: CommandSocketOptions,
+  {
+    dataDirectory,
+    unexpected = (error) => mokka.emit('error', error),
+    load,
+    ...internal
+  }: CommandSocketOptions,
 ): Promise<CommandSocket> {
   const node = mokka.served;
   const commands = [
     ...COMMANDS,
     ...backupCommands(mokka.getCommittedLog(), mokka.clusterName.fingerprint),
+    httpAddressCommand(internal.httpAddress ?? (() => null)),
     ...(node.memberApi === undefined ? [] : memberCommands(node.memberApi)),
   ];
   return CommandSocket.open(

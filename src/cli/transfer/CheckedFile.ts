@@ -1,0 +1,136 @@
+import { createHash } from 'node:crypto';
+import { realpathSync, statSync } from 'node:fs';
+import { open, type FileHandle } from 'node:fs/promises';
+import { BackupError, RequestError, toError } from '../../errors';
+import { IMPORT_BLOCK_BYTES } from '../../limits';
+import { isMissing } from '../../storage/directory/durableFile';
+import type { InputLog } from './logOfLine';
+import { readLogs } from './readLogs';
+
+/** Identifies the content of a file. */
+export interface Content {
+  readonly bytes: number;
+  /** The SHA-256 of the SHA-256 of each block, in base64. */
+  readonly fingerprint: string;
+}
+
+/** A file whose lines are all good. It is read a second time for its logs, and yields none that the check has not seen. */
+export class CheckedFile implements Content {
+  /** Only this class sets these. */
+  bytes = 0;
+  fingerprint = '';
+  logCount = 0;
+  /** Of each block, in base64. The last block is shorter than the others, and may be empty. */
+  private readonly hashes: string[] = [];
+
+  /**
+   * @param name as the user gave it, in quotes
+   * @param path absolute, without links
+   */
+  private constructor(
+    readonly name: string,
+    readonly path: string,
+    private readonly handle: FileHandle,
+  ) {}
+
+  /**
+   * Opens a file, and checks all its lines. Call {@link close} in the end.
+   *
+   * @param onProgress is called with the bytes that are checked, and those of the file
+   * @throws RequestError BAD_ARGUMENT or TOO_LARGE; BackupError FILE_FAILED
+   */
+  static async check(given: string, onProgress: (done: number, total: number) => void): Promise<CheckedFile> {
+    const name = JSON.stringify(given);
+    const stats = await reading(name, () => statSync(given));
+    if (stats.isDirectory())
+      throw new RequestError('BAD_ARGUMENT', `${name} is a directory: name a file of NDJSON`);
+    if (!stats.isFile())
+      throw new RequestError(
+        'BAD_ARGUMENT',
+        `${name} is a pipe or a device, which cannot be checked first: save it to a file, or pipe it into  import -`,
+      );
+    const file = await reading(
+      name,
+      async () => new CheckedFile(name, realpathSync(given), await open(given)),
+    );
+    try {
+      for await (const logs of readLogs(file.firstBlocks(), name)) {
+        file.logCount += logs.length;
+        onProgress(file.bytes, stats.size);
+      }
+    } catch (thrown) {
+      await file.close();
+      throw thrown;
+    }
+    file.fingerprint = hashOf(file.hashes.join());
+    return file;
+  }
+
+  /** @throws RequestError BAD_ARGUMENT when the file has changed; BackupError FILE_FAILED */
+  logs(): AsyncGenerator<InputLog[]> {
+    return readLogs(this.sameBlocks(), this.name);
+  }
+
+  /** Whether this file is that content with more bytes after it. */
+  async continues({ bytes, fingerprint }: Content): Promise<boolean> {
+    if (bytes >= this.bytes) return false;
+    const whole = Math.floor(bytes / IMPORT_BLOCK_BYTES);
+    const rest = (await this.block(whole)).subarray(0, bytes % IMPORT_BLOCK_BYTES);
+    return hashOf([...this.hashes.slice(0, whole), hashOf(rest)].join()) === fingerprint;
+  }
+
+  close(): Promise<void> {
+    return this.handle.close();
+  }
+
+  private async *firstBlocks(): AsyncGenerator<Buffer> {
+    for (let isLast = false; !isLast;) {
+      const block = await this.block(this.hashes.length);
+      this.hashes.push(hashOf(block));
+      this.bytes += block.length;
+      isLast = block.length < IMPORT_BLOCK_BYTES;
+      yield block;
+    }
+  }
+
+  private async *sameBlocks(): AsyncGenerator<Buffer> {
+    for (const [number, hash] of this.hashes.entries()) {
+      const block = await this.block(number);
+      if (hashOf(block) !== hash)
+        throw new RequestError(
+          'BAD_ARGUMENT',
+          `${this.name} has changed during the import: put back the ${this.bytes} bytes that it had`,
+        );
+      yield block;
+    }
+  }
+
+  private block(number: number): Promise<Buffer> {
+    return reading(this.name, async () => {
+      const block = Buffer.allocUnsafe(IMPORT_BLOCK_BYTES);
+      let length = 0;
+      while (length < block.length) {
+        const position = number * IMPORT_BLOCK_BYTES + length;
+        const { bytesRead } = await this.handle.read(block, length, block.length - length, position);
+        if (bytesRead === 0) break;
+        length += bytesRead;
+      }
+      return block.subarray(0, length);
+    });
+  }
+}
+
+function hashOf(data: Buffer | string): string {
+  return createHash('sha256').update(data).digest('base64');
+}
+
+async function reading<T>(name: string, step: () => T | Promise<T>): Promise<T> {
+  try {
+    return await step();
+  } catch (cause) {
+    const why = isMissing(cause)
+      ? 'does not exist: check its name'
+      : `cannot be read (${toError(cause).message})`;
+    throw new BackupError('FILE_FAILED', `${name} ${why}`, { cause });
+  }
+}

@@ -1,0 +1,198 @@
+import { randomUUID } from 'node:crypto';
+import { AppendManyError, RequestError as ClientError, type LogClient } from '../../client';
+import { BackupError, RequestError } from '../../errors';
+import { IMPORT_PART_LENGTH_MAX, IMPORT_PART_LOGS_MAX, TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
+import { grouped } from '../process/ProgressLine';
+import type { CheckedFile } from './CheckedFile';
+import type { InputLog } from './logOfLine';
+import { identityIn, type Progress, type ProgressFile } from './ProgressFile';
+import { withEnding } from './transferErrors';
+
+/** The calls of the client that an import uses. */
+export type ImportClient = Pick<LogClient, 'appendMany' | 'get' | 'since'>;
+
+/** The surroundings of an import. */
+export interface ImportParts {
+  /** A client of the cluster, with this session. */
+  connect(session: string): ImportClient;
+  readonly signal: AbortSignal;
+  /** Is called with the number of logs that are stored, and of those that an earlier run has stored. */
+  onProgress(stored: number, skipped: number): void;
+  /** Is called with a sentence for the user. */
+  note(text: string): void;
+}
+
+/**
+ * Stores each log of a file once, in the order of the file, however often the process is killed and started again.
+ *
+ * A log is named by the import's session and the number of its line. The file is sent in parts. Before a part is sent, the progress
+ * is saved: all earlier lines are stored, and this part has this `since`. The next run sends that part again with that `since`,
+ * and the cluster stores only what it lacks. Later parts get a new `since`, so nodes search their logs for one part at most.
+ *
+ * Imports that run at the same time share the progress file, and so the session and each `since`. Together they store each log once.
+ */
+export class FileImport {
+  /** Logs from the beginning of the file that are known to be stored, and those that this run did not have to send. */
+  private stored = 0;
+  private skipped = 0;
+
+  constructor(
+    private readonly file: CheckedFile,
+    private readonly progressFile: ProgressFile,
+    private readonly parts: ImportParts,
+  ) {}
+
+  /** Resolves with the number of logs that were known to be stored already. @throws RequestError; BackupError */
+  async run(): Promise<number> {
+    const progress = await this.begin().catch((thrown: unknown) => {
+      throw withEnding(thrown, 'this run has stored nothing');
+    });
+    if (progress.isComplete) return this.file.logCount;
+    if (progress.sentTo > 0) this.parts.note(`continuing the import after line ${progress.storedTo}`);
+    try {
+      await this.storeRest(progress);
+    } catch (thrown) {
+      throw this.interrupted(thrown);
+    }
+    return this.skipped;
+  }
+
+  /** Returns the saved progress if it is of this import. Otherwise it saves that of a new one. */
+  private async begin(): Promise<Progress> {
+    const { file, progressFile, parts } = this;
+    const session = randomUUID();
+    const client = parts.connect(session);
+    const since = await client.since({ signal: parts.signal, deadline: TRANSFER_FIRST_DEADLINE_MS });
+    const isThisImport = (saved: Progress): boolean =>
+      saved.fingerprint === file.fingerprint && identityIn(saved.since) === identityIn(since);
+    const earlier = progressFile.read();
+    if (earlier !== null && isThisImport(earlier)) return earlier;
+    if (earlier !== null) await this.checkNewImport(earlier, client, identityIn(since));
+    const { bytes, fingerprint } = file;
+    return progressFile.change((saved) => {
+      if (saved !== null && isThisImport(saved)) return saved;
+      if (saved?.session !== earlier?.session) throw this.replaced();
+      return { bytes, fingerprint, session, storedTo: 0, sentTo: 0, since, isComplete: false };
+    });
+  }
+
+  /** Refuses a new import while another one of this file is unfinished, or if it may repeat the logs of a complete one. */
+  private async checkNewImport(earlier: Progress, client: ImportClient, identity: string): Promise<void> {
+    const { file } = this;
+    const anew = `remove ${this.progressFile.name}`;
+    const isChanged = earlier.fingerprint !== file.fingerprint;
+    if (isChanged && !earlier.isComplete)
+      throw new RequestError(
+        'BAD_ARGUMENT',
+        `${file.name} has changed since its import began, which stored its lines up to ${earlier.storedTo}, and perhaps up to ${earlier.sentTo}: put back the ${earlier.bytes} bytes that it had, or ${anew} to import all its lines`,
+      );
+    if (isChanged && !(await file.continues(earlier))) return;
+    if (identityIn(earlier.since) === identity)
+      throw new RequestError(
+        'BAD_ARGUMENT',
+        `${file.name} has grown since its lines up to ${earlier.storedTo} were imported: import the later lines from another file, or ${anew} to import all its lines`,
+      );
+    if (earlier.isComplete && (await isEmpty(client, this.parts.signal))) return;
+    throw new RequestError(
+      'POSITION_FOREIGN',
+      `${file.name} was ${earlier.isComplete ? '' : 'partly '}imported into the cluster ${identityIn(earlier.since)}, and this one is ${identity}. If it was restored from a backup, it may have these logs. To import all lines here, ${anew}, or name another file by --progress`,
+    );
+  }
+
+  private async storeRest(first: Progress): Promise<void> {
+    const { signal } = this.parts;
+    const client = this.parts.connect(first.session);
+    let progress = first;
+    for await (const part of partsOf(this.file.logs())) {
+      signal.throwIfAborted();
+      const [from, to] = [part[0]?.line ?? 0, part.at(-1)?.line ?? 0];
+      if (to > progress.storedTo)
+        progress = await this.saveSending(progress, from, to, await client.since({ signal }));
+      const { storedTo, since } = progress;
+      const logs = part
+        .filter(({ line }) => line > storedTo)
+        .map(({ key, value, line }) => ({ key, value, nonce: line }));
+      this.skipped += part.length - logs.length;
+      this.stored += part.length - logs.length;
+      await client.appendMany(logs, { since, signal });
+      this.stored += logs.length;
+      this.parts.onProgress(this.stored, this.skipped);
+    }
+    await this.save(progress, (saved) => ({ ...saved, storedTo: saved.sentTo, isComplete: true }));
+  }
+
+  /** Saves that the lines before `from` are stored, and that those up to `to` are sent next. */
+  private saveSending(progress: Progress, from: number, to: number, fresh: string): Promise<Progress> {
+    if (identityIn(fresh) !== identityIn(progress.since))
+      throw new RequestError(
+        'POSITION_FOREIGN',
+        `the cluster was restored or replaced during the import, and may lack logs that were stored: see which it has, and import the others from another file`,
+      );
+    return this.save(progress, (saved) => ({
+      ...saved,
+      storedTo: Math.max(saved.storedTo, from - 1),
+      sentTo: Math.max(saved.sentTo, to),
+      since: saved.sentTo >= from ? saved.since : fresh,
+    }));
+  }
+
+  private save({ session }: Progress, next: (saved: Progress) => Progress): Promise<Progress> {
+    return this.progressFile.change((saved) => {
+      if (saved?.session !== session) throw this.replaced();
+      return next(saved);
+    });
+  }
+
+  private replaced(): BackupError {
+    return new BackupError(
+      'FILE_FAILED',
+      `${this.progressFile.name} was removed or replaced during the import, so it cannot continue: import the remaining lines from another file`,
+    );
+  }
+
+  /** Adds to an error how far the import has come. */
+  private interrupted(thrown: unknown): Error {
+    const isOfAppend = thrown instanceof AppendManyError;
+    const stored = this.stored + (isOfAppend ? thrown.stored : 0);
+    const state = `at least the first ${grouped(stored)} of ${grouped(this.file.logCount)} logs are stored`;
+    const cause = isOfAppend ? thrown.cause : thrown;
+    if (isOfAppend && isStale(cause))
+      return new RequestError(
+        'STALE_NONCE',
+        `the log was trimmed or restored since the next lines were first sent, and cannot show whether they are stored; ${state}, and ${this.progressFile.name} has the last line that was sent as sentTo: import the lines that are missing from another file`,
+      );
+    const canContinue = cause instanceof ClientError || this.parts.signal.aborted;
+    return withEnding(cause, canContinue ? `${state}, and the same command continues the import` : state);
+  }
+}
+
+/** After a try without an answer, the client reports a refusal as UNKNOWN_OUTCOME. */
+function isStale(error: unknown): boolean {
+  return error instanceof ClientError && (error.code === 'STALE_NONCE' || isStale(error.cause));
+}
+
+/** Whether a quorum confirms that the cluster never had a log. A token that may only append cannot find out. */
+async function isEmpty(client: ImportClient, signal: AbortSignal): Promise<boolean> {
+  try {
+    return (await client.get(1, { signal })) === null;
+  } catch (thrown) {
+    if (thrown instanceof ClientError && ['TRIMMED', 'FORBIDDEN'].includes(thrown.code)) return false;
+    throw thrown;
+  }
+}
+
+/** Groups logs into parts, of which none is empty. */
+async function* partsOf(chunks: AsyncIterable<readonly InputLog[]>): AsyncGenerator<readonly InputLog[]> {
+  let part: InputLog[] = [];
+  let length = 0;
+  for await (const logs of chunks)
+    for (const log of logs) {
+      part.push(log);
+      length += log.key.length + log.value.length;
+      if (part.length < IMPORT_PART_LOGS_MAX && length < IMPORT_PART_LENGTH_MAX) continue;
+      yield part;
+      part = [];
+      length = 0;
+    }
+  if (part.length > 0) yield part;
+}

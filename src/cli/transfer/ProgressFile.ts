@@ -1,0 +1,99 @@
+import { statSync } from 'node:fs';
+import { z } from 'zod';
+import { readTextFile } from '../../config/input/textFile';
+import { BackupError, StartError, toError } from '../../errors';
+import { changeText } from '../files/changeText';
+
+/** The name of the progress file is that of the input with this ending, unless the user gives another. */
+export const PROGRESS_ENDING = '.progress';
+
+/** It holds no secret. */
+const MODE = 0o666;
+
+const progressSchema = z.object({
+  /** The content of the input. */
+  bytes: z.int().nonnegative(),
+  fingerprint: z.string(),
+  /** Names each log together with the number of its line, so that it is stored once. */
+  session: z.string().min(1),
+  /** The lines up to this one are stored. */
+  storedTo: z.int().nonnegative(),
+  /** No line after this one was sent. */
+  sentTo: z.int().nonnegative(),
+  /** From before the first try of any line after `storedTo`. It begins with the cluster's identity. */
+  since: z.string().regex(/^[0-9a-f]{32}-\d+$/),
+  isComplete: z.boolean(),
+});
+
+/** How far the import of one content into one cluster has come. */
+export type Progress = Readonly<z.infer<typeof progressSchema>>;
+
+/** The file in which an import saves its progress. It stays after the import, so that a repeated command stores nothing. */
+export class ProgressFile {
+  /** For messages. */
+  readonly name: string;
+
+  constructor(private readonly path: string) {
+    this.name = JSON.stringify(path);
+  }
+
+  /** null: there is no such file. @throws BackupError FILE_FAILED, or TARGET_EXISTS if it holds something else */
+  read(): Progress | null {
+    let text: string;
+    try {
+      if (statSync(this.path, { throwIfNoEntry: false }) === undefined) return null;
+      text = readTextFile(this.path, (reason) => new StartError('BAD_CONFIG', `it ${reason}`));
+    } catch (cause) {
+      throw new BackupError(
+        'FILE_FAILED',
+        `the progress cannot be read from ${this.name} (${toError(cause).message}): --progress names another file`,
+        { cause },
+      );
+    }
+    try {
+      return progressSchema.parse(JSON.parse(text));
+    } catch (cause) {
+      throw new BackupError(
+        'TARGET_EXISTS',
+        `${this.name} is not the progress of an import: move it away, or name another file by --progress`,
+        { cause },
+      );
+    }
+  }
+
+  /**
+   * Saves the result of `next` durably, and returns it. No other process changes the file between its reading and that.
+   *
+   * @throws the errors of `next` and of {@link read}; BackupError FILE_FAILED
+   */
+  async change(next: (saved: Progress | null) => Progress): Promise<Progress> {
+    const step: { result?: Progress; failure?: Error } = {};
+    try {
+      await changeText(this.path, MODE, () => {
+        try {
+          step.result = next(this.read());
+        } catch (thrown) {
+          throw (step.failure = toError(thrown));
+        }
+        return `${JSON.stringify(step.result)}\n`;
+      });
+    } catch (cause) {
+      throw step.failure ?? this.notSaved(toError(cause));
+    }
+    return progressSchema.parse(step.result);
+  }
+
+  private notSaved(error: Error): BackupError {
+    const { code, message }: NodeJS.ErrnoException = toError(error.cause ?? error);
+    return new BackupError(
+      'FILE_FAILED',
+      `the progress cannot be saved in ${this.name} (${code ?? message}): allow writing there, or begin the import with --progress FILE in another directory`,
+      { cause: error },
+    );
+  }
+}
+
+/** The cluster that a `since` belongs to. */
+export function identityIn(since: string): string {
+  return since.slice(0, since.indexOf('-'));
+}

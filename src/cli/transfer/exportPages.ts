@@ -1,0 +1,114 @@
+import { TrimmedError, type LogClient, type LogEntry, type LogPage } from '../../client';
+import { LIST_ENTRIES_MAX, TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
+import { withEnding } from './transferErrors';
+
+/** The calls of the client that an export uses. */
+export type ExportClient = Pick<LogClient, 'entries' | 'get' | 'info'>;
+
+/** The logs that the user wants. */
+export interface Selection {
+  /** undefined: from the first log that is not trimmed. */
+  readonly from: number | undefined;
+  /** The last index; undefined: up to the end of the log. */
+  readonly to: number | undefined;
+  readonly key: string | undefined;
+}
+
+/** Where an export goes. */
+export interface ExportOutput {
+  /** Resolves when more logs may follow. */
+  write(logs: readonly LogEntry[]): Promise<void>;
+  /** Is called with the number of indexes that are done, and of all. */
+  onProgress(done: number, total: number): void;
+  /** Is called with a sentence for the user. */
+  note(text: string): void;
+}
+
+/**
+ * Writes the selected logs among those that are committed when it begins, oldest first, and all from one cluster.
+ *
+ * @throws RequestError, whose message says how far the export has come
+ */
+export async function exportPages(
+  client: ExportClient,
+  selection: Selection,
+  output: ExportOutput,
+): Promise<void> {
+  const { key, to = Infinity } = selection;
+  let writtenTo: number | null = null;
+  try {
+    const info = await client.info({ deadline: TRANSFER_FIRST_DEADLINE_MS });
+    const end = to <= info.committedIndex ? to : Math.min(to, await lastIndex(client, info.committedIndex));
+    // A node that has just started may have learnt it meanwhile.
+    const identity = info.identity ?? (await client.info()).identity;
+    const read = async (from: number): Promise<LogPage> => {
+      if (from > end) return { logs: [], next: from, upToDate: true };
+      return client.entries({
+        from,
+        limit: LIST_ENTRIES_MAX,
+        identity,
+        ...(key === undefined ? {} : { key }),
+      });
+    };
+    const { from, page: first } = await firstPage(read, selection);
+    if (selection.from === undefined && from > 1)
+      output.note(`the logs up to ${from - 1} are trimmed: the export begins after them`);
+    for (let page: LogPage | null = first; page !== null;) {
+      const { logs, next, upToDate }: LogPage = page;
+      const following: Promise<LogPage> | null = upToDate ? null : read(next);
+      // Its failure is reported after this page is written.
+      following?.catch(() => undefined);
+      await output.write(logs.filter(({ index }) => index <= end));
+      writtenTo = Math.min(next - 1, end);
+      output.onProgress(writtenTo - from + 1, end - from + 1);
+      page = await following;
+    }
+  } catch (thrown) {
+    throw withEnding(
+      thrown,
+      writtenTo === null
+        ? 'nothing was exported'
+        : `the export is incomplete: it has the logs up to ${writtenTo}`,
+    );
+  }
+}
+
+/** Without `from` it begins after the floor, which may rise meanwhile. */
+async function firstPage(
+  read: (from: number) => Promise<LogPage>,
+  { from: given, to = Infinity }: Selection,
+): Promise<{ readonly from: number; readonly page: LogPage }> {
+  for (let from = given ?? 1; ;) {
+    try {
+      return { from, page: await read(from) };
+    } catch (thrown) {
+      if (given !== undefined || !(thrown instanceof TrimmedError) || thrown.floor >= to) throw thrown;
+      from = thrown.floor + 1;
+    }
+  }
+}
+
+/**
+ * The index of a log that is not before any log that was committed at the call. The `committedIndex` of a node may be stale, but a
+ * quorum confirms each missing log. The steps double, so that the search ends while logs are being added.
+ *
+ * @param known the index of a committed log, or 0
+ */
+async function lastIndex(client: ExportClient, known: number): Promise<number> {
+  let [present, missing] = [known, Infinity];
+  for (let step = 1; present + 1 < missing; step *= 2) {
+    const index = Math.min(present + step, Math.floor((present + missing) / 2));
+    if (await exists(client, index)) present = index;
+    else missing = index;
+  }
+  return present;
+}
+
+async function exists(client: ExportClient, index: number): Promise<boolean> {
+  try {
+    return (await client.get(index)) !== null;
+  } catch (thrown) {
+    if (thrown instanceof TrimmedError) return true;
+    throw thrown;
+  }
+}

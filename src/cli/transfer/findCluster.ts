@@ -1,0 +1,102 @@
+/** Finds the cluster of an import or export: that of --url, or else that of the nodes which run in DATA_DIR. */
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { SHARED_TOKEN_NAME } from '../../config/httpConfig';
+import { readTextFile } from '../../config/input/textFile';
+import { RequestError, StartError, toError } from '../../errors';
+import { NodeClient } from '../client/NodeClient';
+import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';
+import { HTTP_ADDRESS, httpAddressSchema } from '../socket/httpAddressCommand';
+
+const NODE_DIRECTORY = /^node-\d+$/;
+const infoSchema = z.object({ identity: z.string().nullish() });
+
+/** A node that answers at its socket. */
+interface LocalNode {
+  readonly address: string | null;
+  readonly identity: string | null;
+}
+
+/**
+ * The nodes are asked for their addresses. A port from the configuration may belong to another cluster.
+ *
+ * @throws RequestError NODE_UNREACHABLE or BAD_ARGUMENT; StartError BAD_CONFIG or BAD_KEY
+ */
+export async function findCluster(values: RemoteValues, env: NodeJS.ProcessEnv): Promise<RemoteCluster> {
+  const remote = remoteClusterOf(values, env);
+  if (remote !== null) return remote;
+  const directory = env['DATA_DIR'] ?? 'data';
+  const addresses = await addressesIn(directory);
+  const local = remoteClusterOf({ ...values, url: addresses.join() }, env);
+  return { endpoints: addresses, ca: local?.ca, token: local?.token ?? sharedTokenIn(directory) };
+}
+
+async function addressesIn(directory: string): Promise<string[]> {
+  const answers = await Promise.all(nodeDirectories(directory).map((each) => ask(each).catch(toError)));
+  const nodes = answers.filter((answer): answer is LocalNode => 'address' in answer);
+  if (nodes.length === 0) {
+    const [failure] = answers.filter((answer): answer is Error => 'message' in answer && !isDown(answer));
+    throw new RequestError(
+      'NODE_UNREACHABLE',
+      failure?.message ??
+        `no node runs in ${JSON.stringify(directory)}: start the cluster, give its DATA_DIR, or give its addresses by --url`,
+    );
+  }
+  if (new Set(nodes.flatMap(({ identity }) => identity ?? [])).size > 1)
+    throw new StartError(
+      'BAD_CONFIG',
+      `nodes of several clusters run in ${JSON.stringify(directory)}: choose one by --url`,
+    );
+  const addresses = nodes.flatMap(({ address }) => address ?? []);
+  if (addresses.length > 0) return addresses;
+  throw new StartError(
+    'BAD_CONFIG',
+    `no node in ${JSON.stringify(directory)} reports an address for HTTP, which this command uses: restart them with a free HTTP_PORT or with settings.http, or give the addresses by --url`,
+  );
+}
+
+function nodeDirectories(directory: string): string[] {
+  try {
+    return readdirSync(directory)
+      .filter((name) => NODE_DIRECTORY.test(name))
+      .map((name) => join(directory, name));
+  } catch (cause) {
+    throw new RequestError(
+      'NODE_UNREACHABLE',
+      `no node can be found in ${JSON.stringify(directory)} (${toError(cause).message}): give the cluster's DATA_DIR, or its addresses by --url`,
+      { cause },
+    );
+  }
+}
+
+/** Whether a connection failed because nothing listens. Other failures have advice of their own. */
+function isDown({ cause }: Error): boolean {
+  const { code }: NodeJS.ErrnoException = toError(cause);
+  return code === 'ENOENT' || code === 'ECONNREFUSED';
+}
+
+async function ask(directory: string): Promise<LocalNode> {
+  const client = await NodeClient.connect(directory);
+  try {
+    const [http, info] = await Promise.all([client.send(HTTP_ADDRESS), client.request('info')]);
+    // For earlier releases: their nodes do not know the command.
+    const address = http.ok ? httpAddressSchema.parse(http.result).address : null;
+    return { address, identity: infoSchema.parse(info).identity ?? null };
+  } finally {
+    client.close();
+  }
+}
+
+function sharedTokenIn(directory: string): string {
+  const path = join(directory, SHARED_TOKEN_NAME);
+  if (!existsSync(path))
+    throw new StartError(
+      'BAD_CONFIG',
+      'this command uses HTTP, and needs a token: give it by MOKKA_TOKEN or --token-file; npx mokka-cluster token create makes one',
+    );
+  return readTextFile(
+    path,
+    (reason) => new StartError('BAD_KEY', `token file ${JSON.stringify(path)} ${reason}`),
+  ).trim();
+}

@@ -1,0 +1,50 @@
+import { AppendManyError, type LogClient, type NewLog } from '../../client';
+import { BackupError, toError } from '../../errors';
+import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
+import { grouped } from '../process/ProgressLine';
+import { readLogs } from './readLogs';
+import { withEnding } from './transferErrors';
+
+/**
+ * Stores the logs of stdin as they come, and resolves with their number. It stops at the first bad line.
+ *
+ * @param onProgress is called with the number of logs that are read
+ * @throws RequestError or BackupError, whose message says how many logs are stored
+ */
+export async function importStream(
+  input: AsyncIterable<Buffer>,
+  client: Pick<LogClient, 'appendMany' | 'since'>,
+  signal: AbortSignal,
+  onProgress: (read: number) => void,
+): Promise<number> {
+  async function* logs(): AsyncGenerator<NewLog> {
+    let read = 0;
+    for await (const some of readLogs(chunksOf(input), 'stdin')) {
+      for (const { key, value } of some) yield { key, value };
+      onProgress((read += some.length));
+    }
+  }
+  try {
+    // A wrong address or token is reported before the first line comes.
+    await client.since({ signal, deadline: TRANSFER_FIRST_DEADLINE_MS });
+    return (await client.appendMany(logs(), { signal })).count;
+  } catch (thrown) {
+    if (!(thrown instanceof AppendManyError)) throw withEnding(thrown, 'nothing was stored');
+    throw withEnding(thrown.cause, storedInWords(thrown));
+  }
+}
+
+function storedInWords({ stored, uncertain }: AppendManyError): string {
+  if (stored === 0)
+    return uncertain === 0 ? 'nothing was stored' : `up to ${grouped(uncertain)} logs may be stored`;
+  const first = stored === 1 ? 'the first log is' : `the first ${grouped(stored)} logs are`;
+  return `${first} stored, and ${uncertain === 0 ? 'no later one is' : `the next ${grouped(uncertain)} may be`}`;
+}
+
+async function* chunksOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  try {
+    yield* input;
+  } catch (cause) {
+    throw new BackupError('FILE_FAILED', `stdin cannot be read (${toError(cause).message})`, { cause });
+  }
+}

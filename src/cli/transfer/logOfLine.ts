@@ -1,0 +1,129 @@
+/** Reads the log in one line of an import. It refuses all that a node would refuse. */
+import { RequestError, toError } from '../../errors';
+import { HTTP_BODY_BYTES_MAX } from '../../limits/http';
+import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../../limits/log';
+import { IMPORT_REQUEST_BYTES_OWN } from '../../limits/transfer';
+import { jsonFields, stringOf, type JsonField } from './jsonFields';
+
+/** A log of the input. */
+export interface InputLog {
+  readonly key: string;
+  readonly value: string;
+  /** The number of its line, from 1. Blank lines count. */
+  readonly line: number;
+}
+
+const OF_LOG = ['key', 'value'];
+/** Only `log` is imported. The cluster makes the others anew. */
+const OF_ENTRY = ['log', 'index', 'term', 'hash', 'createdAt'];
+const OF_ENTRY_VALUE = ['value', 'nonce'];
+
+/** Fields of a line in a request over HTTP. */
+const OF_APPEND = ['ifLast', 'ifKeyLast', 'idempotencyKey', 'session', 'nonce', 'since'];
+
+/** A character of a string has at most this many bytes in UTF-8, and as JSON. */
+const UTF8_BYTES_A_CHARACTER = 3;
+const JSON_BYTES_A_CHARACTER = 6;
+
+/** An error quotes at most this many characters of a field's name. */
+const NAME_LENGTH_SHOWN = 40;
+
+const HALF_PAIR = /\p{Surrogate}/u;
+
+/**
+ * @param text `{"key":…,"value":…}` or an entry of an export, without white space at its ends
+ * @throws RequestError BAD_ARGUMENT or TOO_LARGE, whose message continues "line N: "
+ */
+export function logOfLine(text: string, line: number): InputLog {
+  try {
+    JSON.parse(text);
+  } catch (thrown) {
+    throw bad(`it is not JSON (${toError(thrown).message})`);
+  }
+  const fields = fieldsOf(text, 'it');
+  const [keySource, valueSource] = fields.some(({ name }) => name === 'log')
+    ? sourcesOfEntry(fields)
+    : sourcesOfLog(fields);
+  if (!keySource.startsWith('"')) throw bad('the key is not a string: put it in double quotes');
+  const key = stringOf(keySource);
+  const value = valueSource.startsWith('"') ? stringOf(valueSource) : valueSource;
+  if (key === '') throw bad('the key is empty: give one of at least one character');
+  checkText('key', key, KEY_BYTES_MAX);
+  checkText('value', value, VALUE_BYTES_MAX);
+  checkRequest(key, value);
+  return { key, value, line };
+}
+
+function fieldsOf(source: string, subject: string): JsonField[] {
+  if (!source.startsWith('{')) throw bad(`${subject} is not a JSON object: write {"key":…,"value":…}`);
+  return jsonFields(source);
+}
+
+function sourcesOfLog(fields: readonly JsonField[]): [key: string, value: string] {
+  const sources: [string, string] = [sourceOf(fields, 'key'), sourceOf(fields, 'value')];
+  refuseOthers(fields, OF_LOG);
+  return sources;
+}
+
+function sourcesOfEntry(fields: readonly JsonField[]): [key: string, value: string] {
+  refuseOthers(fields, OF_ENTRY);
+  const [key, withNonce] = sourcesOfLog(fieldsOf(sourceOf(fields, 'log'), '"log"'));
+  if (!withNonce.startsWith('{'))
+    throw bad(
+      'in an export, "value" of "log" is {"value":…}: write that, or {"key":…,"value":…} as the line',
+    );
+  const inner = jsonFields(withNonce);
+  refuseOthers(inner, OF_ENTRY_VALUE);
+  return [key, sourceOf(inner, 'value')];
+}
+
+function sourceOf(fields: readonly JsonField[], wanted: string): string {
+  let found: string | null = null;
+  for (const { name, source } of fields) {
+    if (name !== wanted) continue;
+    if (found !== null) throw bad(`it has "${wanted}" twice: remove one of them`);
+    found = source;
+  }
+  if (found === null) throw bad(`it has no "${wanted}": write {"key":…,"value":…}`);
+  return found;
+}
+
+/** An ignored field would be lost data, or a condition that the user relies on. */
+function refuseOthers(fields: readonly JsonField[], known: readonly string[]): void {
+  for (const { name } of fields) {
+    if (known.includes(name)) continue;
+    throw bad(
+      OF_APPEND.includes(name)
+        ? `import does not apply "${name}": remove it, or send these lines by the client or over HTTP`
+        : `the field ${JSON.stringify(name.slice(0, NAME_LENGTH_SHOWN))} would not be stored: move it into "value", or remove it`,
+    );
+  }
+}
+
+function checkText(name: string, text: string, bytesMax: number): void {
+  if (HALF_PAIR.test(text))
+    throw bad(`the ${name} has half a surrogate pair, which UTF-8 cannot encode: remove it`);
+  if (UTF8_BYTES_A_CHARACTER * text.length <= bytesMax) return;
+  const bytes = Buffer.byteLength(text);
+  if (bytes > bytesMax)
+    throw new RequestError(
+      'TOO_LARGE',
+      `the ${name} has ${bytes} bytes, and at most ${bytesMax} are allowed`,
+    );
+}
+
+/** A value of mostly quotes or control characters may be within its limit, and too long for a request. */
+function checkRequest(key: string, value: string): void {
+  const bytesMax = HTTP_BODY_BYTES_MAX - IMPORT_REQUEST_BYTES_OWN;
+  if (JSON_BYTES_A_CHARACTER * (key.length + value.length) <= bytesMax) return;
+  const bytes = Buffer.byteLength(JSON.stringify(key + value));
+  if (bytes > bytesMax)
+    throw new RequestError(
+      'TOO_LARGE',
+      `with the escapes of JSON, key and value have ${bytes} bytes, and at most ${bytesMax} can be sent over HTTP`,
+    );
+}
+
+function bad(message: string): RequestError {
+  return new RequestError('BAD_ARGUMENT', message);
+}

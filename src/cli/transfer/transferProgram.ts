@@ -1,0 +1,43 @@
+/** The frame of the programs `import` and `export`: their common options, help, progress and errors. */
+import { ProgressLine } from '../process/ProgressLine';
+import { REMOTE_OPTIONS, REMOTE_OPTIONS_HELP } from '../remote/remoteCluster';
+import { failedScript, printResult } from '../shell/fileScript';
+
+/** For parseArgs. */
+export const TRANSFER_OPTIONS = {
+  ...REMOTE_OPTIONS,
+  json: { type: 'boolean' },
+  help: { type: 'boolean', short: 'h' },
+} as const;
+
+interface OptionHelp {
+  readonly usage: string;
+  readonly summary: string;
+}
+
+/** The end of the output of --help. */
+export function optionsHelp(own: readonly OptionHelp[]): string {
+  const rows = [...own, ...REMOTE_OPTIONS_HELP];
+  const width = Math.max(...rows.map(({ usage }) => usage.length));
+  return [
+    ...rows.map(({ usage, summary }) => `  ${usage.padEnd(width)}  ${summary}`),
+    'Without --url it uses the nodes that run in DATA_DIR, and without a token that of npm start.',
+  ].join('\n');
+}
+
+/** Runs a program, prints the text that it resolves with or its error, and sets the exit status. */
+export async function runTransfer(
+  name: string,
+  args: readonly string[],
+  program: (progress: ProgressLine) => Promise<string | null>,
+): Promise<void> {
+  const progress = new ProgressLine();
+  // A closed stdout ends the process at once.
+  process.once('exit', () => progress.clear());
+  const result = await program(progress).then(
+    (stdout) => ({ status: 0, ...(stdout === null ? {} : { stdout }) }),
+    (thrown: unknown) => failedScript(name, args.includes('--json'), thrown),
+  );
+  progress.clear();
+  printResult(result);
+}

@@ -1,0 +1,31 @@
+/** The programs `import` and `export`. */
+
+import { KiB, MiB } from './bytes';
+
+/** One line of an import, bytes: the largest key and value with each character escaped, and the other fields of an export. */
+export const IMPORT_LINE_BYTES_MAX = 8 * MiB;
+
+/** Bytes that a log's line in a request has beside its key and value: field names, a nonce and a since, rounded up. */
+export const IMPORT_REQUEST_BYTES_OWN = 128;
+
+/** The first bytes of the input, from which an error names its format. They hold the first lines of most files. */
+export const IMPORT_HEAD_BYTES = 4 * KiB;
+
+/**
+ * A file is read and hashed in blocks of this many bytes. The hashes of a file of 10 GB take 3 MB. A saved fingerprint depends on
+ * this number, so another one would make an unfinished import refuse its file.
+ */
+export const IMPORT_BLOCK_BYTES = 256 * KiB;
+
+/**
+ * An import saves its progress after this many logs, or characters of keys and values; at least one log. A save takes a few ms,
+ * and these logs some hundred. They are the only ones that a node must search for when the import continues.
+ */
+export const IMPORT_PART_LOGS_MAX = 16_384;
+export const IMPORT_PART_LENGTH_MAX = 4 * MiB;
+
+/** How long the first request of an import or export is retried, ms: enough for an election, and soon reported at a terminal. */
+export const TRANSFER_FIRST_DEADLINE_MS = 10_000;
+
+/** How long each later request is retried, ms: enough for a restart of all nodes. */
+export const TRANSFER_DEADLINE_MS = 60_000;
