@@ -1,4 +1,4 @@
-/** Finds the servers and the npm clients of peers. None of them is a dependency of this package. */
+/** Finds the servers and the npm clients of peers. Only the peers' directory counts for a client. */
 import { execFileSync } from 'node:child_process';
 import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

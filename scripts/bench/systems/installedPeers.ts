@@ -5,7 +5,7 @@ import { packageVersion, serverPath, serverVersion } from '../peers/installed';
 import type { Run } from '../Run';
 import { startEtcd } from './etcd';
 import { hasSyncInterval, startNats } from './nats';
-import { postgresCanEnter, startPostgres } from './postgres';
+import { startPostgres, whyNotPostgresIn } from './postgres';
 import { MAJORITY_SYNCED, type Servers, type System } from './System';
 
 /** A peer's requirements, and how it is started. */
@@ -53,10 +53,7 @@ const PEERS: readonly Peer[] = [
     program: 'postgres',
     debianPackage: 'postgresql',
     npmPackages: [POSTGRES_PACKAGE],
-    whyNot: (_, directory) =>
-      postgresCanEnter(directory)
-        ? null
-        : `it runs as nobody, who cannot enter ${directory}: choose another --dir`,
+    whyNot: (_, directory) => whyNotPostgresIn(directory),
     start: startPostgres,
   },
 ];

@@ -12,7 +12,7 @@ import { until } from '../until';
 import { PEER_SIZE, type Servers } from './System';
 
 /** PostgreSQL does not run as root. A bench of root starts it as the user nobody. */
-const NOBODY = { uid: 65_534, gid: 65_534 };
+export const NOBODY = { uid: 65_534, gid: 65_534 };
 
 /** Its immediate shutdown. After SIGKILL its shared memory would stay behind. */
 const END_SIGNAL = 'SIGQUIT';
@@ -26,9 +26,10 @@ const SETTINGS = [
 
 const QUORUM_STANDBYS = "SELECT pid FROM pg_stat_replication WHERE sync_state = 'quorum'";
 
-/** Whether the user that PostgreSQL runs as can enter a directory. */
-export function postgresCanEnter(directory: string): boolean {
-  return !isRoot() || spawnSync('test', ['-x', directory], NOBODY).status === 0;
+/** Why PostgreSQL cannot have its data in a directory; null when it can. */
+export function whyNotPostgresIn(directory: string): string | null {
+  const canEnter = !isRoot() || spawnSync('test', ['-x', directory], NOBODY).status === 0;
+  return canEnter ? null : `it runs as nobody, who cannot enter ${directory}: choose another --dir`;
 }
 
 /** A primary and two standbys. Only the primary takes inserts, so it is loaded whatever `--node` says. */
@@ -76,6 +77,6 @@ export async function startPostgres(run: Run, server: string): Promise<Servers> 
   return { target: { client: 'postgres', port, peersDirectory }, role: 'leader', end };
 }
 
-function isRoot(): boolean {
+export function isRoot(): boolean {
   return process.getuid?.() === 0;
 }

@@ -100,7 +100,7 @@ function project(type: 'module' | 'commonjs'): string {
   return directory;
 }
 
-test('the package holds the build, its sources, the pages and the deployment files, and nothing else', () => {
+test('the package holds the build, its sources, the pages, the deployment files and the examples, and nothing else', () => {
   const names = execFileSync('tar', ['-tzf', packed], { encoding: 'utf8' }).trim().split('\n');
   const files = names.map((name) => name.replace(/^package\//, ''));
   const compiled = files.filter((name) => name.startsWith('dist/'));
@@ -123,6 +123,7 @@ test('the package holds the build, its sources, the pages and the deployment fil
     'scripts/deploy/kubernetes.yaml',
     'scripts/deploy/mokka-cluster@.service',
     'scripts/deploy/nginx.conf',
+    ...['consumer.ts', 'outbox.sql', 'relay.ts', 'wallet.ts'].map((name) => `scripts/examples/${name}`),
   ]);
   const isOfSource = (name: string): boolean =>
     existsSync(join(REPOSITORY, name.replace(/^dist/, 'src').replace(/(?:\.d\.ts|\.js)$/, '.ts')));

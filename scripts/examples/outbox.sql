@@ -1,0 +1,27 @@
+-- The tables of the outbox recipe: see docs/recipes.md.
+
+CREATE TABLE outbox (
+  id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+  -- The limits of a log. A row beyond them would stop the relay.
+  key text NOT NULL CHECK (octet_length(key) BETWEEN 1 AND 1024),
+  value text NOT NULL CHECK (octet_length(value) <= 1048576),
+  since text,
+  sent boolean NOT NULL DEFAULT false
+);
+CREATE INDEX outbox_unsent ON outbox (id) WHERE NOT sent;
+
+-- The application: a table, and a change of it.
+CREATE TABLE accounts (name text PRIMARY KEY, balance bigint NOT NULL);
+
+CREATE FUNCTION deposit(account text, amount bigint) RETURNS void LANGUAGE sql AS $$
+  -- This comes first: it locks the account's row, so the rows of one key commit in the order of their ids.
+  INSERT INTO accounts VALUES (account, amount)
+    ON CONFLICT (name) DO UPDATE SET balance = accounts.balance + amount;
+  INSERT INTO outbox (key, value) VALUES ('account/' || account, amount::text);
+$$;
+
+-- The consumer: its read model and its position. These two may be in another database.
+CREATE TABLE balances (name text PRIMARY KEY, balance bigint NOT NULL);
+
+CREATE TABLE positions (consumer text PRIMARY KEY, next bigint NOT NULL DEFAULT 1, identity text);
+INSERT INTO positions (consumer) VALUES ('balances');

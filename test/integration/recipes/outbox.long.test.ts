@@ -1,0 +1,272 @@
+import { delimiter } from 'node:path';
+import { serverPath } from '../../../scripts/bench/peers/installed';
+import type { LogClient } from '../../../src/client';
+import { KEY_BYTES_MAX, REMEMBERED_PUSHES_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
+import { formatSince } from '../../../src/mokka/pushes/checkPush';
+import { Random } from '../../simulation/simulator/world/Random';
+import { runToEnd, StartedProgram } from '../../StartedProgram';
+import { printedSeed } from '../cluster/checks/rounds';
+import { REPOSITORY } from '../cluster/NodeProcess';
+import { until } from '../cluster/until';
+import { HttpCluster } from '../http/HttpCluster';
+import { Bank } from './Bank';
+import { clientOf, commandsOf, environmentOf, STEP_MS_MAX } from './examples';
+import { compiled, Supervised } from './Supervised';
+
+const SERVER = serverPath('postgres', REPOSITORY);
+const REASON = SERVER === null ? ' (skipped: the program postgres is not installed)' : '';
+
+const RELAY = compiled('relay.ts');
+const CONSUMER = compiled('consumer.ts');
+const OTHER_LOGS = 200_000;
+const OTHER_IDENTITY = 'f'.repeat(32);
+
+let seed: number;
+let http: HttpCluster;
+let log: LogClient;
+let bank: Bank;
+let env: NodeJS.ProcessEnv;
+const programs: Supervised[] = [];
+
+function start(command: readonly string[]): Supervised {
+  const program = new Supervised(command, env);
+  programs.push(program);
+  return program;
+}
+
+async function stopAll(): Promise<void> {
+  await Promise.all(programs.splice(0).map((program) => program.stop()));
+}
+
+async function deposit(account: string): Promise<void> {
+  await bank.postgres.query(bank.nextDeposit(account));
+}
+
+/** Each log of an account as `key value`, in the log's order, and the index of the last one. */
+async function accountLogs(): Promise<{ lines: string[]; last: number }> {
+  const lines: string[] = [];
+  let last = 0;
+  for await (const entry of log.scan({ keyPrefix: 'account/' })) {
+    lines.push(`${entry.log.key} ${entry.log.value.value}`);
+    last = entry.index;
+  }
+  return { lines, last };
+}
+
+/** Waits for relay and consumer. Each row is then in the log once, those of a key in order, and the read model is right. */
+async function expectDelivered(): Promise<void> {
+  const { postgres } = bank;
+  const withErrors = (cause: unknown): never => {
+    throw new Error([String(cause), ...programs.map(({ lastError }) => lastError)].join('\n'));
+  };
+  await bank.untilAllSent().catch(withErrors);
+  const { lines, last } = await accountLogs();
+  await bank.untilRow(`SELECT FROM positions WHERE next > ${last}`).catch(withErrors);
+
+  const rows = await postgres.query<{ line: string }>(
+    "SELECT key || ' ' || value AS line FROM outbox ORDER BY id",
+  );
+  expect([rows.length, lines.length]).toEqual([bank.deposits, bank.deposits]);
+  expect(byKey(lines)).toEqual(byKey(rows.map(({ line }) => line)));
+  expect(await postgres.query('TABLE balances ORDER BY name')).toEqual(
+    await postgres.query('TABLE accounts ORDER BY name'),
+  );
+}
+
+/** The lines of one key keep their order. */
+function byKey(lines: readonly string[]): string[] {
+  const keyOf = (line: string): string => line.slice(0, line.indexOf(' '));
+  return lines.toSorted((one, other) => keyOf(one).localeCompare(keyOf(other)));
+}
+
+/** Writes 4,800 rows. Meanwhile it kills a relay, a consumer, the leader and the database twice each, in a random order. */
+async function writeUnderKills(part: string, relay: Supervised, consumer: Supervised): Promise<void> {
+  const rowsEach = 600;
+  const killLeader = async (): Promise<void> => {
+    const leader = await http.cluster.leader();
+    await leader.kill();
+    http.start(leader.options.index);
+  };
+  const killDatabase = async (): Promise<void> => {
+    await bank.postgres.stop('KILL');
+    await bank.postgres.start();
+  };
+  const kills = [() => relay.kill(), () => consumer.kill(), killLeader, killDatabase];
+  const random = new Random(seed, `kills ${part}`);
+  for (const [round, kill] of random.shuffle([...kills, ...kills]).entries()) {
+    const moment = bank.deposits + random.below(rowsEach);
+    const writing = bank.write(rowsEach, new Random(seed, `rows ${part} ${round}`));
+    const killing = until(STEP_MS_MAX, 'rows are written', () => bank.deposits > moment || undefined).then(
+      kill,
+    );
+    await Promise.all([writing, killing]);
+    // So each kill meets programs that work.
+    await bank.untilAllSent();
+  }
+}
+
+/** Kills a program while it waits to write to a table. That write is lost. */
+async function killAtWrite(command: readonly string[], table: string): Promise<void> {
+  const held = await bank.holdWrites(table);
+  try {
+    const program = start(command);
+    await held.waiting(1);
+    await program.stop();
+    await held.discard();
+  } finally {
+    await held.release();
+  }
+}
+
+async function expectExit(command: readonly string[], code: string): Promise<void> {
+  expect(await runToEnd(command, { env, timeout: STEP_MS_MAX })).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining(`code: '${code}'`) as string,
+  });
+}
+
+// The tests share the log and the tables, so each also checks the rows of those before it.
+(SERVER === null ? describe.skip : describe)(`the outbox recipe${REASON}`, () => {
+  beforeAll(async () => {
+    seed = printedSeed();
+    bank = await Bank.onServer(SERVER ?? '');
+    await bank.open();
+    http = await HttpCluster.calm({ electionTimeout: 600 });
+    log = clientOf(http);
+    env = { ...environmentOf(http), DATABASE_URL: bank.postgres.url };
+  });
+  afterEach(stopAll);
+  afterAll(async () => {
+    await bank.end();
+    await http.cluster.end();
+  });
+
+  test('the relay sends a row that commits after a row with a higher id was sent', async () => {
+    start(RELAY);
+    start(CONSUMER);
+    const slow = await bank.postgres.connect();
+    await slow.query(`BEGIN; ${bank.nextDeposit('slow')}`);
+    await deposit('fast');
+    await bank.untilRow("SELECT FROM outbox WHERE key = 'account/fast' AND sent");
+    await slow.query('COMMIT');
+    await slow.end();
+    await deposit('later');
+    await bank.untilRow("SELECT FROM outbox WHERE key = 'account/later' AND sent");
+    expect(await bank.postgres.query('SELECT key FROM outbox WHERE NOT sent')).toEqual([]);
+    await expectDelivered();
+  });
+
+  test.each(['balances', 'positions'])(
+    'a consumer that is killed at its write to %s applies each log once',
+    async (table) => {
+      start(RELAY);
+      await deposit('killed');
+      await bank.untilAllSent();
+      await killAtWrite(CONSUMER, table);
+      start(CONSUMER);
+      await expectDelivered();
+    },
+  );
+
+  test('two relays with the same row, and two consumers with the same page, deliver it once', async () => {
+    await deposit('twice');
+    for (const [command, table] of [
+      [RELAY, 'marks'],
+      [CONSUMER, 'positions'],
+    ] as const) {
+      const held = await bank.holdWrites(table);
+      start(command);
+      start(command);
+      await held.waiting(2).finally(held.release);
+    }
+    await expectDelivered();
+  });
+
+  test('10,000 rows arrive once and in order, under kill -9 of each part and with a relay away for 200,000 logs', async () => {
+    const [relay, consumer] = [start(RELAY), start(CONSUMER)];
+    await writeUnderKills('one of each', relay, consumer);
+
+    await relay.stop();
+    await bank.write(400, new Random(seed, 'rows of the absence'));
+    await killAtWrite(RELAY, 'marks');
+    expect((await accountLogs()).lines).toHaveLength(bank.deposits);
+    expect(await bank.postgres.query('SELECT FROM outbox WHERE NOT sent')).toHaveLength(400);
+    expect(OTHER_LOGS).toBeGreaterThan(REMEMBERED_PUSHES_MAX);
+    await log.appendMany(
+      Array.from({ length: OTHER_LOGS }, (_, at) => ({ key: `other/${at % 100}`, value: 'x' })),
+    );
+
+    start(RELAY);
+    start(CONSUMER);
+    await writeUnderKills('two of each', start(RELAY), consumer);
+    await expectDelivered();
+  });
+
+  test('the table refuses a row that is too large for a log, and the relay sends the largest other one', async () => {
+    const insert = (keyBytes: number, valueBytes: number): Promise<unknown> =>
+      bank.postgres.query(
+        `INSERT INTO outbox (key, value) VALUES (repeat('k', ${keyBytes}), repeat('v', ${valueBytes}))`,
+      );
+    await bank.postgres.query('DROP INDEX once');
+    await expect(insert(0, 1)).rejects.toThrow('outbox_key_check');
+    await expect(insert(KEY_BYTES_MAX + 1, 1)).rejects.toThrow('outbox_key_check');
+    await expect(insert(1, VALUE_BYTES_MAX + 1)).rejects.toThrow('outbox_value_check');
+    await insert(KEY_BYTES_MAX, VALUE_BYTES_MAX);
+    await insert(1, 0);
+    start(RELAY);
+    await bank.untilAllSent();
+    await bank.postgres.query("DELETE FROM outbox WHERE key LIKE 'k%'");
+  });
+
+  test('a relay whose row has the since of another cluster exits with STALE_NONCE, and sends the row once that is removed', async () => {
+    const foreign = formatSince({ identity: OTHER_IDENTITY, index: 1 });
+    await deposit('foreign');
+    await bank.postgres.query(`UPDATE outbox SET since = '${foreign}' WHERE NOT sent`);
+    await expectExit(RELAY, 'STALE_NONCE');
+    await bank.postgres.query('UPDATE outbox SET since = NULL WHERE NOT sent');
+    start(RELAY);
+    start(CONSUMER);
+    await expectDelivered();
+  });
+
+  test('the commands of the page, run in an empty database, fill the read model', async () => {
+    await bank.postgres.query('CREATE DATABASE page');
+    const { hostname, port, username } = new URL(bank.postgres.url);
+    const pageEnv = {
+      ...environmentOf(http),
+      ...{ PGHOST: hostname, PGPORT: port, PGUSER: username, PGDATABASE: 'page' },
+      PATH: [process.env['PATH'], bank.postgres.programs].join(delimiter),
+    };
+    const [schema = '', relay = '', consumer = '', write = '', read = ''] = commandsOf('Outbox');
+    const run = (line: string) => runToEnd(['sh', '-c', line], { env: pageEnv });
+    expect(await run(schema)).toMatchObject({ status: 0, stderr: '' });
+    // The names of the first ids are taken by the other database.
+    await run('psql -c "ALTER TABLE outbox ALTER id RESTART 1000000"');
+    const started = [relay, consumer].map(
+      (line) => new StartedProgram(['sh', '-c', line], { env: pageEnv, detached: true }),
+    );
+    try {
+      expect(await run(write)).toMatchObject({ status: 0, stderr: '' });
+      await until(
+        STEP_MS_MAX,
+        'the balance appears',
+        async () => /alice +\| +100\n/.exec((await run(read)).stdout) ?? undefined,
+        () => started.map(({ printed }) => printed).join('\n'),
+      );
+    } finally {
+      for (const { child } of started)
+        if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGKILL');
+      await Promise.all(started.map(({ ended }) => ended));
+    }
+  });
+
+  test('a consumer exits with POSITION_FOREIGN at the position of another cluster, and with TRIMMED below the floor', async () => {
+    const { identity, committedIndex } = await log.info();
+    expect(await bank.postgres.query('SELECT identity FROM positions')).toEqual([{ identity }]);
+    await bank.postgres.query(`UPDATE positions SET identity = '${OTHER_IDENTITY}'`);
+    await expectExit(CONSUMER, 'POSITION_FOREIGN');
+    await log.trim(committedIndex);
+    await bank.postgres.query('UPDATE positions SET next = 1, identity = NULL');
+    await expectExit(CONSUMER, 'TRIMMED');
+  });
+});
