@@ -4,7 +4,7 @@ import type * as Client from '../../src/client';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig';
 import { Cluster, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
 import { until } from '../integration/cluster/until';
-import { releasePairs } from './Release';
+import { releasePairs, TODAY } from './Release';
 
 /** A program with the client of one release, and the nodes of another. */
 
@@ -88,6 +88,29 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
     const logs = ['a', 'é'].map((name) => ({ key: 'named', value: name, idempotencyKey: name }));
     expect(await log.appendMany(logs)).toEqual(await connect().appendMany(logs));
   });
+
+  // Earlier clients have no filter.
+  if (program === TODAY)
+    test('a key and a prefix select their logs, also while nodes are killed', async () => {
+      const log = connect();
+      const { index: from } = await log.append('other', 'from here');
+      const followed = connect().follow({ from, key: 'order-1' });
+      const wanted: Client.LogEntry[] = [];
+      for (const node of [0, 1, 2]) {
+        await log.appendMany(Array.from({ length: 20 }, () => ({ key: 'order-17', value: '' })));
+        wanted.push(await log.append('order-1', `before ${node} is killed`));
+        expect((await followed.next()).value).toEqual(wanted.at(-1));
+        await cluster.node(node).kill();
+        cluster.start(node, {}, nodes.node);
+        await cluster.leader();
+      }
+      await followed.return();
+      const scanned: Client.LogEntry[] = [];
+      for await (const entry of log.scan({ from, key: 'order-1' })) scanned.push(entry);
+      expect(scanned).toEqual(wanted);
+      const { logs } = await log.entries({ from, keyPrefix: 'order-', limit: 21, wait: 1000 });
+      expect([logs.length, logs.at(-1)]).toEqual([21, wanted[0]]);
+    });
 
   test('an append of a named session is stored once', async () => {
     const saved = { nonce: 17, since: await connect('billing').since() };

@@ -8,6 +8,7 @@ import {
   TCPMokka,
   TrimmedError,
   type LogEntry,
+  type PageOptions,
 } from '../../../src/index';
 import { LIST_ENTRIES_MAX } from '../../../src/limits';
 import { freePort } from '../transport/members';
@@ -110,6 +111,40 @@ test('reading trimmed logs throws TrimmedError with the floor, also for a reader
     expect(thrown).toMatchObject({ floor: LIST_ENTRIES_MAX - 1 });
   }
   await atOnce.toBeInstanceOf(TrimmedError);
+});
+
+test('entries and follow return the logs of a key or a prefix, across segments, a restart and a trim', async () => {
+  const other = 'v'.repeat(1_000_000);
+  const wanted: LogEntry[] = [];
+  const following = mokka.follow({ key: 'order-1' });
+  const first = following.next();
+  for (let round = 0; round < 5; round++) {
+    wanted.push(await mokka.logApi.push('order-1', { value: `event ${round}` }));
+    await mokka.logApi.push('order-17', { value: 'of a longer key' });
+    await Promise.all(
+      Array.from({ length: 8 }, () => mokka.logApi.push('other', { value: other }, { deadline: Infinity })),
+    );
+  }
+  expect([(await first).value, (await following.next()).value]).toEqual(wanted.slice(0, 2));
+  await following.return();
+  await stop();
+  await start();
+  const scan = async (options: PageOptions): Promise<number[]> => {
+    const { logs, next, upToDate } = await mokka.entries(options);
+    return [...logs.map(({ index }) => index), ...(upToDate ? [] : await scan({ ...options, from: next }))];
+  };
+  expect(store.trimmable().length).toBeGreaterThan(0);
+  const read = jest.spyOn(store, 'read');
+  expect(await scan({ key: 'order-1' })).toEqual([1, 11, 21, 31, 41]);
+  expect(read).not.toHaveBeenCalled();
+  expect(await scan({ keyPrefix: 'order-1', from: 22 })).toEqual([22, 31, 32, 41, 42]);
+
+  await mokka.trim(21);
+  await expect(mokka.entries({ key: 'order-1' })).rejects.toMatchObject({ code: 'TRIMMED', floor: 21 });
+  await expect(mokka.follow({ key: 'order-1', from: 21 }).next()).rejects.toBeInstanceOf(TrimmedError);
+  expect(await scan({ key: 'order-1', from: 22 })).toEqual([31, 41]);
+  const history = await mokka.getDb().getEntry().history('order-1');
+  expect(history).toEqual({ logs: wanted.slice(3).reverse(), next: null, floor: 21 });
 });
 
 test('a node that stops ends its readers with NODE_UNREACHABLE', async () => {

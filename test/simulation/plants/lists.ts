@@ -21,3 +21,26 @@ export const listSkipsNeighbour: Plant = {
     };
   },
 };
+
+export const positionSkipsLog: Plant = {
+  name: 'position-skips-log',
+  story: 'A read of a key moves its position over one log that it has not looked at.',
+  onStart(mokka) {
+    const nodeReads = mokka['nodeReads'];
+    const readOfKey = nodeReads.readOfKey.bind(nodeReads);
+    nodeReads.readOfKey = (key, from) => readOfKey(key, from + 1);
+  },
+};
+
+export const historyHidesFloor: Plant = {
+  name: 'history-hides-floor',
+  story: 'The history of a key ends at the floor without reporting it, so it looks complete.',
+  onStart(mokka) {
+    const byKey = mokka['nodeReads']['byKey'];
+    const history = byKey.history.bind(byKey);
+    byKey.history = async (key, options) => {
+      const { entries, next } = await history(key, options);
+      return { entries, next };
+    };
+  },
+};

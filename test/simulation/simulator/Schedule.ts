@@ -203,6 +203,7 @@ class Schedule {
   ): void {
     if (what === 'latest') this.lists.latest(node, key);
     else if (what === 'page') this.lists.page(node, 1 + (draw % (known + 2)), limit);
+    else if (draw % 4 === 0) this.lists.first(node, key, limit, 1 + (draw % (known + 2)), draw % 8 === 0);
     else this.lists.last(node, key, limit, draw % 2 === 0 || known === 0 ? null : 1 + (draw % known));
   }
 

@@ -3,6 +3,7 @@ import { StartError } from '../../../src/errors';
 import type { Entry } from '../../../src/entry/Entry';
 import type { LogPoint } from '../../../src/entry/LogPoint';
 import type { Membership } from '../../../src/api';
+import { firstOfKey } from '../../../src/storage/firstOfKey';
 import type { HardState, LogPart, LogStore, Room, StoredReceipts, Told } from '../../../src/storage/LogStore';
 import type { MemberRegister } from '../../../src/storage/MemberRegister';
 import type { Receipts } from '../../../src/entry/Receipts';
@@ -193,6 +194,10 @@ export class SimulatedDisk implements LogStore {
 
   lastOfKey(key: Buffer, below: number): Entry | number {
     return this.visible.lastOfKey(key, below);
+  }
+
+  firstOfKey(key: Buffer, from: number): Entry | number {
+    return firstOfKey(this.visible, key, from);
   }
 
   /** µs that the next sync beside the thread takes. */

@@ -12,7 +12,7 @@ type Answer = Pick<ListRecord, 'after' | 'before' | 'logs'>;
 /** Codes of errors that a list may be answered with at any time. */
 const MAY_FAIL_WITH: readonly string[] = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE'];
 
-/** Clients that ask for several logs at once: pages of the log, and the last logs of a key. */
+/** Clients that ask for several logs at once: pages of the log, and the first or last logs of a key. */
 export class ListClients {
   constructor(
     private readonly cluster: SimulatedCluster,
@@ -33,12 +33,30 @@ export class ListClients {
     const what = `${limit} logs of ${key} before ${before ?? 'the end'}`;
     this.ask(node, { what, key, before }, async (mokka) => {
       const options = before === null ? { limit } : { limit, before };
-      const { logs, next } = await mokka.getDb().getEntry().history(key, options);
+      const { logs, next, floor = 0 } = await mokka.getDb().getEntry().history(key, options);
+      if (floor > this.cluster.checks.trimmedTo) throw new Error(`it has the floor ${floor}`);
       if (next !== null && next !== logs.at(-1)?.index)
         throw new Error(`it goes on before ${next}, and ends with ${String(logs.at(-1)?.index)}`);
-      // Of what is not there any more it says nothing.
-      const after = next === null ? this.cluster.checks.trimmedTo : next - 1;
+      // The last page has all logs after its own floor.
+      const after = next === null ? floor : next - 1;
       return { after, before, logs: logs.toReversed() };
+    });
+  }
+
+  /** Asks for the logs of a key from an index on. No key of a schedule begins with another, so it may be given as a prefix. */
+  first(node: number, key: string, limit: number, from: number, asPrefix: boolean): void {
+    const what = `${limit} logs of ${key}${asPrefix ? '…' : ''} from ${from} on`;
+    this.ask(node, { what, key, before: null }, async (mokka) => {
+      const page = mokka.entries({ from, limit, ...(asPrefix ? { keyPrefix: key } : { key }) });
+      try {
+        const { logs, next, upToDate } = await page;
+        return { after: from - 1, before: upToDate ? null : next, logs };
+      } catch (thrown) {
+        const isTrimmed = thrown instanceof TrimmedError && thrown.floor <= this.cluster.checks.trimmedTo;
+        if (!isTrimmed) throw thrown;
+        if (from > thrown.floor) throw new Error(`it reports the floor ${thrown.floor}`, { cause: thrown });
+        return { after: from - 1, before: from, logs: [] };
+      }
     });
   }
 

@@ -82,4 +82,11 @@ describe('at a node', () => {
       expect(JSON.parse(typeof json === 'string' ? json : [...json].join(''))).toEqual(result);
     }
   });
+
+  test('history of a trimmed log shows the floor, in text and in JSON', async () => {
+    const command = findCommand('history');
+    const result = { ...((await run(node, 'history "my key" 1')) as LogHistory), floor: 4 };
+    expect(command.render(result, style)).toMatch(/\nthe logs up to 4 are trimmed: .*$/);
+    expect(JSON.parse([...(command.json?.(result) ?? '')].join(''))).toEqual(result);
+  });
 });

@@ -1,8 +1,17 @@
-import { KEY_PAGES_MAX, KEY_READS_MAX, KEY_STEPS_A_TURN, LIST_BYTES_MAX } from '../../../../src/limits';
+import fc from 'fast-check';
+import {
+  FILTERED_PAGE_MS_MAX,
+  KEY_PAGES_MAX,
+  KEY_READS_MAX,
+  KEY_STEP_ENTRIES,
+  KEY_STEPS_A_TURN,
+  LIST_BYTES_MAX,
+  SCAN_TURN_ENTRIES_MAX,
+} from '../../../../src/limits';
 import { EntryKind, hasKey, type Entry } from '../../../../src/entry/Entry';
 import type { LogPoint } from '../../../../src/entry/LogPoint';
 import { KeyReads, type SearchedLogs } from '../../../../src/mokka/requests/KeyReads';
-import { searchForwards, type Selected } from '../../../../src/mokka/requests/keyFilter';
+import { searchForwards, type KeyFilter, type Selected } from '../../../../src/mokka/requests/keyFilter';
 import { firstOfKey } from '../../../../src/storage/firstOfKey';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { buildLog, empty, KEYS, logs, type EntrySpec } from '../../storage/logFixture';
@@ -258,4 +267,74 @@ test.each<[string, string, unknown]>([
 ])('%s for the key %p and %p', async (code, key, options) => {
   const reads = new KeyReads(new FakeLogs(logs(1), 1));
   await expect(reads.history(key, options as object)).rejects.toMatchObject({ code });
+});
+
+describe('a page with a filter', () => {
+  const filterOf = (text: string, isPrefix = false): KeyFilter => ({ bytes: Buffer.from(text), isPrefix });
+
+  test('has exactly the selected committed logs, whatever the log, the limit and the start', async () => {
+    const key = fc.constantFrom('a', 'ab', 'b', 'rare');
+    const spec = fc.record({ term: fc.constant(1), key, empty: fc.boolean() });
+    const run = fc.tuple(spec, fc.constantFrom(1, 1, 3, 300)).map(([one, count]) => Array(count).fill(one));
+    const bounds = [fc.integer({ min: 1, max: 400 }), fc.integer({ min: 1, max: 400 }), fc.nat(20)] as const;
+    await fc.assert(
+      fc.asyncProperty(
+        fc.array(run),
+        key,
+        fc.boolean(),
+        ...bounds,
+        async (runs, text, isPrefix, from, limit, open) => {
+          const specs = runs.flat() as EntrySpec[];
+          const committed = Math.max(0, specs.length - open);
+          const reads = new KeyReads(new FakeLogs(specs, committed, 0));
+          const keys = specs
+            .slice(0, committed)
+            .flatMap((each) => (each.empty === true ? [] : [each.key ?? '']));
+          const wanted = keys.flatMap((each, at) =>
+            at + 1 >= from && (isPrefix ? each.startsWith(text) : each === text) ? [at + 1] : [],
+          );
+          const found: number[] = [];
+          let page = { next: from, upToDate: false, entries: [] as readonly Entry[] };
+          while (!page.upToDate) {
+            page = await reads.page(filterOf(text, isPrefix), page.next, limit);
+            expect(page.entries.length).toBeLessThanOrEqual(limit);
+            found.push(...numbersOf(page));
+          }
+          expect([found, page.next]).toEqual([wanted, Math.max(from, keys.length + 1)]);
+        },
+      ),
+      { seed: 40, numRuns: 150 },
+    );
+  });
+
+  test.each([false, true])(
+    'ends when its time is up, after the skipped logs (prefix: %p)',
+    async (isPrefix) => {
+      const node = new FakeLogs([...logs(2000), { term: 1, key: 'a' }], 2001);
+      const now = jest
+        .spyOn(performance, 'now')
+        .mockImplementation(() => (node.turns * FILTERED_PAGE_MS_MAX) / 2);
+      const page = await new KeyReads(node)
+        .page(filterOf('a', isPrefix), 1, 10)
+        .finally(() => now.mockRestore());
+      const turnLogs = isPrefix ? SCAN_TURN_ENTRIES_MAX : KEY_STEPS_A_TURN * KEY_STEP_ENTRIES;
+      expect(page).toEqual({ entries: [], next: 2 * turnLogs + 1, upToDate: false });
+    },
+  );
+
+  test('has at most a mebibyte, and continues with the log that did not fit', async () => {
+    const long = { term: 1, key: 'a', valueBytes: LIST_BYTES_MAX / 2 };
+    const node = new FakeLogs([long, ...logs(3), long], 5);
+    const page = await new KeyReads(node).page(filterOf('a'), 1, 10);
+    expect([numbersOf(page), page.next, page.upToDate, node.turns]).toEqual([[1], 5, false, 2]);
+  });
+
+  test('ends although logs come faster than it scans them', async () => {
+    const node = new FakeLogs(logs(1000), 1000);
+    const turn = node.turn.bind(node);
+    node.turn = () => (node.add(logs(2 * SCAN_TURN_ENTRIES_MAX)), turn());
+    const now = jest.spyOn(performance, 'now').mockImplementation(() => (node.turns < 10 ? 0 : Infinity));
+    const page = await new KeyReads(node).page(filterOf('a', true), 1, 10).finally(() => now.mockRestore());
+    expect(page.upToDate).toBe(true);
+  });
 });
