@@ -14,8 +14,9 @@ import {
   type FileResult,
   type OptionValues,
 } from '../cli/shell/fileScript';
-import { NodeClient } from '../cli/client/NodeClient';
-import { nodeNumber } from '../cli/shell/shellWords';
+import type { NodeClient } from '../cli/client/NodeClient';
+import { connectToChosen } from '../cli/client/runningNodes';
+import { nodeNumber } from '../cli/shell/chosenNode';
 
 const USAGE = `npx mokka-cluster backup [--node N] [--unconfirmed] [--all] [--json] OUT
 
@@ -35,7 +36,7 @@ let interrupted: NodeJS.Signals | null = null;
 
 const backup = async (file: string, values: OptionValues, onProgress: OnProgress): Promise<FileResult> => {
   const node = nodeNumber(String(values['node'] ?? env['INDEX'] ?? '0'));
-  client = await NodeClient.connect(join(env['DATA_DIR'] ?? 'data', `node-${node}`));
+  client = await connectToChosen(join(env['DATA_DIR'] ?? 'data', `node-${node}`));
   try {
     const extent =
       values['all'] === true ? 'all' : values['unconfirmed'] === true ? 'unconfirmed' : 'confirmed';

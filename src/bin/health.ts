@@ -7,7 +7,7 @@ import type { MemberStatus, NodeInfo } from '../api';
 import { NodeClient } from '../cli/client/NodeClient';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { endWithError } from '../cli/shell/programFailure';
-import { nodeNumber } from '../cli/shell/shellWords';
+import { nodeNumber } from '../cli/shell/chosenNode';
 import { readConfig } from '../config/ClusterConfig';
 import type { HttpSettings } from '../config/HttpSettings';
 import { readyChecks } from '../http/routes/probeRoutes';

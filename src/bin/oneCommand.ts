@@ -1,17 +1,16 @@
 /**
  * `mokka-cluster [--node N] [--json] COMMAND…`: runs one command on a running node of this machine, through the
- * socket in its data directory (DATA_DIR). The exit status is that of the command's outcome.
+ * socket in its data directory (DATA_DIR). With --url it goes over HTTP. The exit status is that of the command's outcome.
  */
 import { isUtf8 } from 'node:buffer';
-import { join } from 'node:path';
 import { whyNpmTookOptions } from '../cli/shell/parseOptions';
 import { fail, failureOf, runOneShot } from '../cli/shell/oneShot';
 import { COMMANDS, isCommand, shownCommands, unknownCommand } from '../cli/commands/CommandTable';
 import { shellStyle } from '../cli/render/render';
 import { checkLeadingOptions, optionNames, parseOneShot, shapeOf } from '../cli/shell/shellWords';
-import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { RequestError, toError } from '../errors';
 import { ownCommandLine } from '../system/processes';
+import { whyNoUrl } from './localPrograms';
 import { PROGRAMS } from './programs';
 
 const { stdin, stdout, stderr, env } = process;
@@ -33,23 +32,28 @@ const statusOf = async (words: readonly string[], signal: AbortSignal): Promise<
     if (taken !== null) throw new RequestError('BAD_ARGUMENT', taken);
     requireUtf8(words);
     checkLeadingOptions(words);
-    requireCommand(shapeOf(words).words[0]);
-    const shot = parseOneShot(words, env);
-    const directory = join(env['DATA_DIR'] ?? 'data', `node-${shot.node}`);
-    if (!shot.help && shot.words[0] !== 'help') requireWorkingDirectory(directory);
-    return await runOneShot(shot, { directory, style, input: stdin, out, err, signal, programs: PROGRAMS });
+    requireCommand(shapeOf(words).words[0], words);
+    return await runOneShot(parseOneShot(words), {
+      env,
+      style,
+      input: stdin,
+      out,
+      err,
+      signal,
+      programs: PROGRAMS,
+    });
   } catch (thrown) {
     return fail(failureOf(toError(thrown)), shapeOf(words), { out, err, style });
   }
 };
 
 /** This check is here, since the user may have meant the name of a program. */
-const requireCommand = (name: string | undefined): void => {
+const requireCommand = (name: string | undefined, words: readonly string[]): void => {
   if (name === undefined || isCommand(name)) return;
   if (PROGRAMS.some((program) => program.name === name))
     throw new RequestError(
       'BAD_ARGUMENT',
-      `the options of ${name} stand after it: ${name} --help lists them`,
+      whyNoUrl(name, words, env) ?? `the options of ${name} stand after it: ${name} --help lists them`,
     );
   throw unknownCommand(
     name,

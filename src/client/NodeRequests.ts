@@ -2,7 +2,7 @@ import { type NodeAnswer, unreachable } from './answers';
 import { Fault, RequestError, badArgument } from './clientErrors';
 import { HttpRequest } from './HttpRequest';
 import type { Retries } from './Retries';
-import { NotSent, reasonOf, type AnswerHead, type Transport } from './Transport';
+import { NotSent, reasonOf, type AnswerHead, type OutgoingRequest, type Transport } from './Transport';
 import { wrongType } from './checkArguments';
 import { CLIENT_SINCE_MS } from './clientLimits';
 
@@ -13,7 +13,7 @@ const IDENTITY = /^[0-9a-f]{32}(?=-)/;
 /** A request that any node can answer. */
 export interface RequestContent {
   readonly path: string;
-  readonly method?: 'GET' | 'POST';
+  readonly method?: OutgoingRequest['method'];
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   /** See {@link OutgoingRequest.staysOpen}. */

@@ -1,6 +1,6 @@
 /** A request to one node. */
 export interface OutgoingRequest {
-  readonly method: 'GET' | 'POST';
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | undefined;
   /** Whether more of the body follows, by {@link Transfer.write}. */

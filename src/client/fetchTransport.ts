@@ -21,7 +21,12 @@ export function fetchTransport(fetcher: typeof fetch): Transport {
     const ending = new AbortController();
     const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
     let reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
-    const init = { method, headers, ...(body === undefined ? {} : { body }), ...CACHE[method] };
+    const init = {
+      method,
+      headers,
+      ...(body === undefined ? {} : { body }),
+      ...CACHE[method === 'GET' ? method : 'POST'],
+    };
     const head = fetcher(url, { ...init, signal: ending.signal }).then(
       (answer) => {
         reader = answer.body?.getReader();

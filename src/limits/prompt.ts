@@ -87,3 +87,24 @@ export const CLIENT_PROBE_STEPS = 12;
 
 /** On Windows, how long each end of a named pipe waits for the other's secret, ms: as long as that check waits. */
 export const PIPE_SECRET_MS_MAX = CLIENT_PROBE_MS_MAX;
+
+/**
+ * How long the shell waits for an address of --url to answer whether its node is ready, ms: as long as it takes to notice a
+ * silent node of this machine, and a little more for the way.
+ */
+export const REMOTE_PROBE_MS_MAX = 5000;
+
+/**
+ * When a node is ready, the addresses before it in --url get this much more time, ms. So the same node answers each command,
+ * and a machine that is off delays none by more.
+ */
+export const REMOTE_ORDER_MS = 250;
+
+/**
+ * After this time, ms, a command with --url that fails is only repeated if some node is ready. That is several elections. It
+ * is less than the 10 s that a node waits for a leader, so that the command ends with that node's first refusal.
+ */
+export const REMOTE_RETRY_MS_MAX = 8000;
+
+/** The deadline of each request of such a command, ms: 20 s at a node that falls silent, and 10 s at the next one. */
+export const REMOTE_DEADLINE_MS = 35_000;

@@ -1,6 +1,6 @@
 /**
- * `mokka-cluster add_member|remove_member|replace_member`: has a running node of this machine change the members of its
- * cluster. It uses the socket in the node's data directory. The answer comes as soon as the cluster has saved the change.
+ * `mokka-cluster add_member|remove_member|replace_member`: has a running node change the members of its
+ * cluster. It uses the socket in the node's data directory, or HTTP. The answer comes as soon as the cluster has saved the change.
  */
 import { checkChange } from '../../cli/commands/memberCommands';
 import { printResult } from '../../cli/shell/fileScript';
@@ -54,7 +54,7 @@ export function changeProgram(name: ChangeName): MemberProgram {
   const usage = `${name} ${takes.join(' ')}`;
   return {
     name,
-    usage: `npx mokka-cluster ${usage} [--node N] [--json]\n\n${does}\n\n${REPEATED}\n${OPTIONS_HELP}`,
+    usage: `npx mokka-cluster ${usage} [--node N | --url A,B,C] [--json]\n\n${does}\n\n${REPEATED}\n${OPTIONS_HELP}`,
     changeOf: (words) => {
       if (words.length === takes.length) return checkChange(changeOf(words));
       throw new RequestError('BAD_ARGUMENT', `write ${usage}; ${name} --help explains it`);

@@ -1,20 +1,32 @@
-import { join } from 'node:path';
 import type { ClusterMembers, MemberChange } from '../../api';
-import { NodeClient, NodeUnreachableError } from '../../cli/client/NodeClient';
+import { NodeUnreachableError } from '../../cli/client/NodeClient';
+import { connectToChosen } from '../../cli/client/runningNodes';
 import { CHANGE, SHOW } from '../../cli/commands/memberCommands';
+import { HttpNode } from '../../cli/remote/HttpNode';
+import { REMOTE_OPTIONS, REMOTE_OPTIONS_HELP, type RemoteCluster } from '../../cli/remote/remoteCluster';
 import { renderMembers } from '../../cli/render/renderTables';
 import type { Style } from '../../cli/render/render';
 import { failedScript, type OptionValues, type ScriptResult } from '../../cli/shell/fileScript';
 import { whyNpmTookOptions, parseOptions } from '../../cli/shell/parseOptions';
-import { nodeNumber } from '../../cli/shell/shellWords';
-import { requireWorkingDirectory } from '../../config/input/workingDirectory';
+import { chosenNode } from '../../cli/shell/chosenNode';
+import { programFailure } from '../../cli/shell/programFailure';
 import { RequestError } from '../../errors';
 
-const OPTIONS = { node: { type: 'string' }, json: { type: 'boolean' }, help: { type: 'boolean' } } as const;
+const OPTIONS = {
+  node: { type: 'string' },
+  ...REMOTE_OPTIONS,
+  json: { type: 'boolean' },
+  help: { type: 'boolean' },
+} as const;
 
 /** The help for the options that all these programs have. */
-export const OPTIONS_HELP = `  --node N      the number in DATA_DIR of the node that is asked (default INDEX, else 0)
-  --json        one line of JSON, errors too`;
+export const OPTIONS_HELP = [
+  { usage: '--node N', summary: 'the number in DATA_DIR of the node that is asked (default INDEX, else 0)' },
+  ...REMOTE_OPTIONS_HELP,
+  { usage: '--json', summary: 'one line of JSON, errors too' },
+]
+  .map(({ usage, summary }) => `  ${usage.padEnd(17)}  ${summary}`)
+  .join('\n');
 
 /** The environment of a program. */
 export interface ProgramEnvironment {
@@ -53,7 +65,10 @@ export async function runMemberProgram(
     const { values, positionals } = parseOptions({ args, options: all, allowPositionals: true });
     if (values.help === true) return { status: 0, stdout: usage };
     const change = changeOf(positionals);
-    const members = await requestMembers(directoryOf(values.node, env), change);
+    const chosen = chosenNode(values, env);
+    const members = await ('cluster' in chosen
+      ? overHttp(chosen.cluster, change)
+      : overSocket(chosen.directory, change));
     const used = use?.(members, values, env) ?? null;
     if (json)
       return {
@@ -69,25 +84,36 @@ export async function runMemberProgram(
   }
 }
 
-function directoryOf(node: string | undefined, env: NodeJS.ProcessEnv): string {
-  const directory = join(env['DATA_DIR'] ?? 'data', `node-${nodeNumber(node ?? env['INDEX'] ?? '0')}`);
-  requireWorkingDirectory(directory);
-  return directory;
+/** As {@link overSocket}, at any node of a cluster. */
+async function overHttp(cluster: RemoteCluster, change: MemberChange | null): Promise<ClusterMembers> {
+  const node = new HttpNode(cluster);
+  try {
+    return await (change === null ? node.getMembers() : node.changeMembers(change));
+  } catch (thrown) {
+    const { code, message } = programFailure(thrown);
+    // For earlier releases: their nodes do not have these paths.
+    if (code === 'BAD_COMMAND' && message.includes('no such path')) throw earlierRelease('the node');
+    throw thrown;
+  }
+}
+
+function earlierRelease(node: string): RequestError {
+  return new RequestError(
+    'BAD_COMMAND',
+    `${node} runs an earlier release, which cannot show or change the members: upgrade it first`,
+  );
 }
 
 /** Has a node make the change, if there is one, and resolves with the members. */
-async function requestMembers(directory: string, change: MemberChange | null): Promise<ClusterMembers> {
-  const client = await NodeClient.connect(directory);
+async function overSocket(directory: string, change: MemberChange | null): Promise<ClusterMembers> {
+  const client = await connectToChosen(directory);
   try {
     const line = change === null ? SHOW : `${CHANGE} ${JSON.stringify(change)}`;
     return (await client.request(line)) as ClusterMembers;
   } catch (thrown) {
     // For earlier releases: their nodes do not know these commands.
     if (thrown instanceof RequestError && thrown.code === 'BAD_COMMAND')
-      throw new RequestError(
-        'BAD_COMMAND',
-        `the node on ${directory} runs an earlier release, which cannot show or change the members: upgrade it first`,
-      );
+      throw earlierRelease(`the node on ${directory}`);
     if (change !== null && thrown instanceof NodeUnreachableError && thrown.sent)
       throw new RequestError(
         'UNKNOWN_OUTCOME',

@@ -1,4 +1,4 @@
-/** `mokka-cluster members`: shows the members of the cluster, as a running node of this machine knows them. */
+/** `mokka-cluster members`: shows the members of the cluster, as a running node knows them. */
 import type { ClusterMembers } from '../../api';
 import { printResult } from '../../cli/shell/fileScript';
 import { shellStyle } from '../../cli/render/render';
@@ -9,13 +9,13 @@ import { writeClusterFile } from './writeClusterFile';
 
 export const showMembers: MemberProgram = {
   name: 'members',
-  usage: `npx mokka-cluster members [--write FILE] [--node N] [--json]
+  usage: `npx mokka-cluster members [--write FILE] [--node N | --url A,B,C] [--json]
 
 Shows the members of the cluster: number, role, whether the node has a link to it, how many entries it is behind the leader,
 release and address. A learner receives the log and becomes a voter by itself. A member that is leaving will be removed. The
 last line says what the change under way waits for.
-  --write FILE  writes a cluster.json with the present members. It keeps the settings of FILE, or, if there is no FILE yet,
-                those of the cluster.json that CLUSTER_CONFIG names
+  --write FILE       writes a cluster.json with the present members. It keeps the settings of FILE, or, if there is no FILE yet,
+                     those of the cluster.json that CLUSTER_CONFIG names
 ${OPTIONS_HELP}`,
   options: { write: { type: 'string' } },
   changeOf: (words) => {

@@ -61,10 +61,10 @@ function valid(path: string, text: string, { founders, version }: ClusterMembers
   if (foundersOf(file).fingerprint !== founders.fingerprint)
     throw refused(
       path,
-      'is of another cluster than the asked node: name another file, or another node by --node',
+      'is of another cluster than the asked node: name another file, or another node by --node or --url',
     );
   if ((file.changed?.version ?? 0) > version)
-    throw refused(path, 'has later members than the asked node knows: ask another node by --node');
+    throw refused(path, 'has later members than the asked node knows: ask another node by --node or --url');
   return text;
 }
 

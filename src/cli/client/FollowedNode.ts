@@ -7,6 +7,7 @@ import type { LogEntry } from '../../entry/Entry';
 import type { TailedLog } from '../commands/logLists';
 import type { LogList } from '../render/renderTables';
 import { NodeClient, NodeUnreachableError } from './NodeClient';
+import { otherNodesAdvice } from './runningNodes';
 
 /** Where following begins. */
 interface Position {
@@ -80,7 +81,7 @@ export class FollowedNode implements TailedLog {
         if (this.signal.aborted || !isTransient(thrown)) throw thrown;
         this.client?.close();
         this.client = null;
-        if (!this.hasNotified) this.notify(this.whyWaiting(thrown));
+        if (!this.hasNotified) this.notify(await this.whyWaiting(thrown));
         this.hasNotified = true;
         await pause(FOLLOW_RETRY_MS, undefined, { signal: this.signal });
       }
@@ -139,9 +140,12 @@ export class FollowedNode implements TailedLog {
   }
 
   /** Before the first answer, the message names the directory, which may be the wrong one. */
-  private whyWaiting({ message }: Error): string {
+  private async whyWaiting(error: Error): Promise<string> {
     if (this.hasAnswered) return 'the node does not answer; when it does, the logs go on here';
-    return escapeControls(`${message}; when it answers, its logs are shown here (Ctrl-C ends this)`);
+    const others = error instanceof NodeUnreachableError ? await otherNodesAdvice(this.directory) : '';
+    return escapeControls(
+      `${error.message}; when it answers, its logs are shown here${others} (Ctrl-C ends this)`,
+    );
   }
 }
 

@@ -1,8 +1,15 @@
 /** The contract of a command, which every prompt, pipe and socket runs. */
-import type { ClusterNode } from '../../api';
+import type { ClusterNode, MemberStatus } from '../../api';
 import type { TextPieces } from '../answers/AnswerWriter';
 import type { CommandLoad } from '../answers/CommandLoad';
 import type { Style } from '../render/render';
+import type { LogSource } from './logLists';
+
+/** The result of `status`. */
+export interface ClusterStatus {
+  readonly members: readonly MemberStatus[];
+  readonly level?: number;
+}
 
 /** The environment in which a command runs. */
 export interface CommandContext {
@@ -11,6 +18,10 @@ export interface CommandContext {
   readonly commands?: readonly Command[];
   /** Limits shared by all prompts of a process. If left out, the prompt has its own. */
   readonly load?: CommandLoad;
+  /** For a node over HTTP: the logs of `list` and `tail`. If left out, they are read from the node one by one. */
+  readonly logs?: LogSource;
+  /** For a node over HTTP: the result of `status` from one answer. If left out, it takes two calls of the node. */
+  readonly status?: () => Promise<ClusterStatus>;
 }
 
 /**

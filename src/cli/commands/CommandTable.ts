@@ -2,7 +2,7 @@
 import { RequestError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
 import { LIST_ENTRIES_DEFAULT, LIST_ENTRIES_MAX } from '../../limits';
-import type { MemberStatus, NodeInfo, Trimmed } from '../../api';
+import type { NodeInfo, Trimmed } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { renderEntry, renderHelp, renderInfo, type HelpResult } from '../render/render';
 import { renderList, renderStatus, type LogList } from '../render/renderTables';
@@ -12,7 +12,7 @@ import { exactKeyCommands, get, history } from './keyCommands';
 import { listLogs, tailLogs } from './logLists';
 import { parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
 import { nearestName, JoinedCommands, separatorAdvice, isProgram, shellAdvice } from './suggestions';
-import { wholeNumber, type Command } from './Command';
+import { wholeNumber, type ClusterStatus, type Command } from './Command';
 
 const addLog: Command<AddWords, LogEntry> = {
   name: 'add_log',
@@ -87,7 +87,7 @@ const list: Command<{ from: number; count: number }, LogList> = {
   details: `COUNT is ${LIST_ENTRIES_DEFAULT} where it is left out, at most ${LIST_ENTRIES_MAX}.`,
   effect: 'read',
   parse: parseFromAndCount,
-  run: ({ node }, { from, count }) => listLogs(node, from, count),
+  run: ({ node, logs }, { from, count }) => listLogs(node, from, count, logs),
   json: listJson,
   render: renderList,
 };
@@ -99,7 +99,7 @@ const tail: Command<number, LogList> = {
   details: `N is ${LIST_ENTRIES_DEFAULT} where it is left out, at most ${LIST_ENTRIES_MAX}.`,
   effect: 'read',
   parse: (text) => (isBlankText(text) ? LIST_ENTRIES_DEFAULT : parseCount(text, 'tail')),
-  run: ({ node }, count) => tailLogs(node, count),
+  run: ({ node, logs }, count) => tailLogs(node, count, logs),
   json: listJson,
   render: ({ logs, next }, style) => (logs.length === 0 ? 'no log yet' : renderList({ logs, next }, style)),
   follow: ({ next }) => next,
@@ -131,7 +131,7 @@ const info: Command<undefined, NodeInfo> = {
   render: renderInfo,
 };
 
-const status: Command<undefined, { members: readonly MemberStatus[]; level?: number }> = {
+const status: Command<undefined, ClusterStatus> = {
   name: 'status',
   usage: 'status',
   summary: 'show all members, a line each, as this node sees them',
@@ -139,8 +139,9 @@ const status: Command<undefined, { members: readonly MemberStatus[]; level?: num
     'Of each its role, whether it is reachable and if not why, how many entries it is behind the leader, and how its clock differs from this node’s.',
   effect: 'inspect',
   parse: parseNothing,
-  run: async ({ node }) => {
-    const state = node.getDb().getState();
+  run: async (context) => {
+    if (context.status !== undefined) return context.status();
+    const state = context.node.getDb().getState();
     const [members, { level = 0 }] = await Promise.all([state.getStatus(), state.getInfo()]);
     return { members, level };
   },

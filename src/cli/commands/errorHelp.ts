@@ -83,7 +83,7 @@ const ROWS: Rows = {
   UNAUTHENTICATED: [
     null,
     'HTTP only: the request has no token, or one that the node does not know',
-    'mokka-cluster token create makes one',
+    'mokka-cluster token create makes one; a command with --url takes it from MOKKA_TOKEN or --token-file',
   ],
   FORBIDDEN: [
     null,
@@ -93,7 +93,7 @@ const ROWS: Rows = {
   NODE_UNREACHABLE: [
     1,
     'no node runs there, it is not connected, has stopped, or does not answer',
-    'start it, or name its directory by DATA_DIR and --node',
+    'start it, or name its directory by DATA_DIR and --node, or its address by --url',
   ],
   BAD_CONFIG: [
     2,

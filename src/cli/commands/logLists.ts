@@ -8,6 +8,16 @@ import type { LogList } from '../render/renderTables';
 /** An index that no log has. After reading it, this node knows all logs that were committed before. */
 const NO_INDEX = Number.MAX_SAFE_INTEGER;
 
+/** The committed logs, as `list` and `tail` read them. */
+export interface LogSource {
+  /** Index of a committed log, or 0. No later log was committed before the call. */
+  lastIndex(): Promise<number>;
+  /** At most `count` logs from an index on. They end at a trimmed log. @throws TrimmedError if that is the first one */
+  upwards(from: number, count: number): AsyncIterable<LogEntry>;
+  /** At most `count` logs from a committed one back. They end at a trimmed log. */
+  downwards(from: number, count: number): AsyncIterable<LogEntry>;
+}
+
 /**
  * Committed logs from an index on: at most `count` logs and LIST_BYTES_MAX bytes of keys and values, but at least one
  * log if there is one. As with `get_log`, no log is missing that was committed before the call.
@@ -15,8 +25,13 @@ const NO_INDEX = Number.MAX_SAFE_INTEGER;
  * @throws RequestError NO_LEADER when the end of the log cannot be confirmed in time; TRIMMED when the first log is
  * trimmed.
  */
-export async function listLogs(node: ClusterNode, from: number, count: number): Promise<LogList> {
-  const logs = await readLogs(node, from, 1, count);
+export async function listLogs(
+  node: ClusterNode,
+  from: number,
+  count: number,
+  source = oneByOne(node),
+): Promise<LogList> {
+  const logs = await fittingLogs(source.upwards(from, count));
   return { logs, next: from + logs.length };
 }
 
@@ -26,11 +41,15 @@ export async function listLogs(node: ClusterNode, from: number, count: number): 
  *
  * @throws RequestError NO_LEADER when the end of the log cannot be confirmed in time.
  */
-export async function tailLogs(node: ClusterNode, count: number): Promise<LogList> {
-  await node.getDb().getEntry().get(NO_INDEX);
-  const { committedIndex } = await node.getDb().getState().getInfo();
-  const logs = await readLogs(node, committedIndex, -1, count);
-  return { logs: logs.reverse(), next: committedIndex + 1 };
+export async function tailLogs(node: ClusterNode, count: number, source = oneByOne(node)): Promise<LogList> {
+  const last = await source.lastIndex();
+  const logs = await fittingLogs(source.downwards(last, count));
+  return { logs: logs.reverse(), next: last + 1 };
+}
+
+/** The bytes of a log that count towards LIST_BYTES_MAX. */
+export function bytesOf({ log }: LogEntry): number {
+  return Buffer.byteLength(log.key) + Buffer.byteLength(log.value.value);
 }
 
 /** The log that a `tail` follows. */
@@ -70,25 +89,44 @@ export function sourceOf(node: ClusterNode): TailedLog {
   };
 }
 
-/**
- * Reads logs one by one, upwards or downwards. A page of the node would not do: it is read upwards only, and its limit
- * counts leaders' empty entries too.
- */
-async function readLogs(node: ClusterNode, from: number, step: 1 | -1, count: number): Promise<LogEntry[]> {
-  const entries = node.getDb().getEntry();
+/** The first logs, as many as fit into a list. */
+async function fittingLogs(all: AsyncIterable<LogEntry>): Promise<LogEntry[]> {
   const logs: LogEntry[] = [];
   let bytes = 0;
-  for (let index = from; index > 0 && logs.length < count; index += step) {
-    const entry = await entries.get(index).catch((thrown: unknown) => {
-      const isTrimmed = thrown instanceof RequestError && thrown.code === 'TRIMMED';
-      // The logs end at a trimmed one. Only a list that begins with it fails.
-      if (isTrimmed && (step < 0 || logs.length > 0)) return null;
-      throw thrown;
-    });
-    if (entry === null) break;
-    bytes += Buffer.byteLength(entry.log.key) + Buffer.byteLength(entry.log.value.value);
+  for await (const entry of all) {
+    bytes += bytesOf(entry);
     if (logs.length > 0 && bytes > LIST_BYTES_MAX) break;
     logs.push(entry);
   }
   return logs;
+}
+
+/** The logs of a node in this process, where a call for each log costs little. */
+function oneByOne(node: ClusterNode): LogSource {
+  return {
+    lastIndex: async () => {
+      await node.getDb().getEntry().get(NO_INDEX);
+      return (await node.getDb().getState().getInfo()).committedIndex;
+    },
+    upwards: (from, count) => readLogs(node, from, 1, count),
+    downwards: (from, count) => readLogs(node, from, -1, count),
+  };
+}
+
+async function* readLogs(
+  node: ClusterNode,
+  from: number,
+  step: 1 | -1,
+  count: number,
+): AsyncGenerator<LogEntry> {
+  const entries = node.getDb().getEntry();
+  for (let index = from, read = 0; index > 0 && read < count; index += step, read++) {
+    const entry = await entries.get(index).catch((thrown: unknown) => {
+      const isTrimmed = thrown instanceof RequestError && thrown.code === 'TRIMMED';
+      if (isTrimmed && (step < 0 || read > 0)) return null;
+      throw thrown;
+    });
+    if (entry === null) return;
+    yield entry;
+  }
 }

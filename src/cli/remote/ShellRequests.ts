@@ -1,9 +1,12 @@
 import http from 'node:http';
 import https from 'node:https';
+import { refusalOf, unreachable, type NodeAnswer } from '../../client/answers';
+import { Fault, RequestError } from '../../client/clientErrors';
 import { CLIENT_IDLE_MS } from '../../client/clientLimits';
-import { Endpoints, NodeRequests } from '../../client/NodeRequests';
+import { Endpoints, NodeRequests, type RequestContent } from '../../client/NodeRequests';
 import { NodeTransfer } from '../../client/nodeTransport';
-import type { Transport } from '../../client/Transport';
+import type { AnswerHead, Transport } from '../../client/Transport';
+import { bestOf, describeProbes, probeNodes, type Probe } from './probeNodes';
 
 /** A cluster that is reached over HTTP. */
 export interface RemoteCluster {
@@ -13,10 +16,135 @@ export interface RemoteCluster {
   readonly ca: string | undefined;
 }
 
-/** The requests of a program at the shell. */
+/** When requests end before their deadline. By default they do if no address answers at the start. */
+export interface Patience {
+  /** From this long after the start, ms, a failed request is only repeated if a node is ready. */
+  readonly retryMs?: number;
+  /** With this, requests wait for the nodes at the start too. It is called once each time that all nodes are lost. */
+  readonly onWait?: (why: string) => void;
+}
+
+/** Begins with the first address, and notes when the node in use has failed. */
+class ShellEndpoints extends Endpoints {
+  isChecked = false;
+
+  constructor(urls: readonly string[]) {
+    super(urls);
+    this.prefer(this.urls[0] ?? '');
+  }
+
+  /** All addresses, from the current one on. */
+  get inTurn(): readonly string[] {
+    const at = this.urls.indexOf(this.current);
+    return [...this.urls.slice(at), ...this.urls.slice(0, at)];
+  }
+
+  override failed(url: string): void {
+    if (url === this.current) this.isChecked = false;
+    super.failed(url);
+  }
+}
+
+/**
+ * The requests of a program at the shell, for which a person waits. Before the first one, and after each failure, all
+ * addresses are checked at once. So no time is lost at a node that is silent or has no leader, and an error names every
+ * address. Errors name the options that help.
+ */
 export class ShellRequests extends NodeRequests {
-  constructor({ endpoints, token, ca }: RemoteCluster) {
-    super(new Endpoints(endpoints), token, CLIENT_IDLE_MS, transportTrusting(ca));
+  declare readonly endpoints: ShellEndpoints;
+  private readonly probeTransport: Transport;
+  private readonly hasToken: boolean;
+  private readonly startedAt = performance.now();
+  private hasAnswered = false;
+  private isWaiting = false;
+  /** The error in the last answer, if a retry may get past it. */
+  private lastRefusal: RequestError | null = null;
+
+  constructor(
+    { endpoints, token, ca }: RemoteCluster,
+    private readonly patience: Patience = {},
+  ) {
+    const transport = transportTrusting(ca);
+    super(new ShellEndpoints(endpoints), token, CLIENT_IDLE_MS, transport);
+    this.probeTransport = transport;
+    this.hasToken = token !== undefined;
+  }
+
+  /** @throws Fault; RequestError when no retry can help */
+  override async begin(
+    node: string,
+    content: RequestContent,
+    signal: AbortSignal | undefined,
+    ms: number,
+  ): ReturnType<NodeRequests['begin']> {
+    if (!this.endpoints.isChecked && node === this.endpoints.current) await this.check(node, signal);
+    const begun = await super.begin(node, content, signal, ms);
+    const refusal = this.refusalIn(begun.head, node);
+    if (refusal === null) return begun;
+    begun.exchange.close();
+    throw refusal;
+  }
+
+  override async requestOnce(...request: Parameters<NodeRequests['requestOnce']>): Promise<NodeAnswer> {
+    const answer = await super.requestOnce(...request);
+    const refusal = answer.status >= 500 ? refusalOf(answer) : null;
+    if (refusal instanceof Fault) this.lastRefusal = refusal.error;
+    return answer;
+  }
+
+  /** Chooses the node for the next requests. @throws Fault if that is not `node`; RequestError to end the retries */
+  private async check(node: string, signal: AbortSignal | undefined): Promise<void> {
+    const { endpoints } = this;
+    const probes = await probeNodes(endpoints.inTurn, this.probeTransport, signal);
+    const best = bestOf(probes);
+    const all = describeProbes(endpoints.urls.flatMap((url) => probes.filter((probe) => probe.url === url)));
+    const isLate = performance.now() - this.startedAt >= (this.patience.retryMs ?? Infinity);
+    if (best === undefined) throw this.noneAnswers(probes, all, isLate);
+    if (isLate && best.state !== 'ready')
+      throw (
+        this.lastRefusal ?? new RequestError(best.state === 'unready' ? 'NO_LEADER' : 'NODE_UNREACHABLE', all)
+      );
+    this.hasAnswered = true;
+    this.isWaiting = false;
+    endpoints.prefer(best.url);
+    endpoints.isChecked = true;
+    if (best.url !== node) throw new Fault(unreachable(node, 'the node is not ready'), false);
+  }
+
+  private noneAnswers(probes: readonly Probe[], causes: string, isLate: boolean): RequestError | Fault {
+    const { onWait } = this.patience;
+    const error = new RequestError('NODE_UNREACHABLE', `no node answers: ${causes}`);
+    const waits = this.hasAnswered || onWait !== undefined;
+    if (isLate || !waits || probes.every(({ state }) => state === 'wrong')) return error;
+    if (!this.isWaiting) onWait?.(error.message);
+    this.isWaiting = true;
+    return new Fault(error, false);
+  }
+
+  /** The error for an answer that other options would avoid; null for all other answers. */
+  private refusalIn(head: AnswerHead, node: string): RequestError | null {
+    const option = 'in MOKKA_TOKEN or by --token-file FILE';
+    if (head.status === 401)
+      return new RequestError(
+        'UNAUTHENTICATED',
+        `${node} ${this.hasToken ? 'does not know the token' : 'needs a token'}: give one of its cluster ${option}; ` +
+          'mokka-cluster token create makes one on a node’s machine, and that of npm start is in data/token',
+      );
+    const scope = /scope="(\w+)"/.exec(head.header('www-authenticate') ?? '')?.[1];
+    if (head.status === 403 && scope !== undefined)
+      return new RequestError(
+        'FORBIDDEN',
+        `the token lacks the scope ${scope}: give another ${option}; ` +
+          `mokka-cluster token create --scope ${scope} makes one on a node’s machine`,
+      );
+    const location = head.status >= 300 && head.status < 400 ? head.header('location') : null;
+    // The token goes to no address that the user has not given.
+    if (location !== null)
+      return unreachable(
+        node,
+        `it redirects to ${location.replace(/\/v1\/.*|\?.*/, '')}: give a node’s address in --url`,
+      );
+    return null;
   }
 }
 

@@ -30,7 +30,7 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g
 
 /** The cluster of --url or MOKKA_URL; null without both. An empty variable is not set. @throws RequestError BAD_ARGUMENT */
 export function remoteClusterOf(values: RemoteValues, env: NodeJS.ProcessEnv): RemoteCluster | null {
-  const urls = values.url ?? variable(env, 'MOKKA_URL');
+  const urls = values.url ?? nonEmpty(env['MOKKA_URL']);
   if (urls === undefined) return null;
   return {
     endpoints: endpointsOf(urls, values.url === undefined ? 'MOKKA_URL' : '--url'),
@@ -44,7 +44,7 @@ export function givenToken(values: RemoteValues, env: NodeJS.ProcessEnv): string
   const path = values['token-file'];
   // The path is in no message either: the user may have given the token in its place.
   const source = path === undefined ? 'MOKKA_TOKEN' : 'the file of --token-file';
-  const token = path === undefined ? variable(env, 'MOKKA_TOKEN') : textIn(path, source).trim();
+  const token = path === undefined ? nonEmpty(env['MOKKA_TOKEN']) : textIn(path, source).trim();
   if (token === undefined || TOKEN.test(token)) return token;
   throw badArgument(
     `${source} ${token === '' ? 'is empty' : 'holds something other than a token'}: ` +
@@ -52,14 +52,17 @@ export function givenToken(values: RemoteValues, env: NodeJS.ProcessEnv): string
   );
 }
 
-/** A client whose errors name the options of the shell. It sends nothing yet. */
+/**
+ * A client whose errors name the options of the shell. It sends nothing yet. Calls fail at once while no node has ever
+ * answered; later they are retried until their deadline.
+ */
 export function connectTo(cluster: RemoteCluster, { deadline }: { readonly deadline: number }): LogClient {
   return new LogClient({ endpoints: cluster.endpoints, deadline }, new ShellRequests(cluster));
 }
 
 /** The value of a variable without white space at its ends; undefined if nothing is left. */
-export function variable(env: NodeJS.ProcessEnv, name: 'MOKKA_URL' | 'MOKKA_TOKEN'): string | undefined {
-  const value = env[name]?.trim();
+function nonEmpty(variable: string | undefined): string | undefined {
+  const value = variable?.trim();
   return value === '' ? undefined : value;
 }
 

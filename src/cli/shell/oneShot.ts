@@ -1,16 +1,12 @@
 import type { Readable } from 'node:stream';
 import { RequestError, toError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
-import type { NodeInfo } from '../../api';
 import { encodePayload, type LogEntry } from '../../entry/Entry';
-import type { Command } from '../commands/Command';
 import { findCommand, helpOf, isCommand, parseArguments, splitLine } from '../commands/CommandTable';
 import { statusOfCode } from '../commands/errorHelp';
-import { followLogs } from '../commands/logLists';
-import { NodeClient, NodeUnreachableError, type ClientAnswer } from '../client/NodeClient';
+import { NodeUnreachableError } from '../client/NodeClient';
 import { paint, renderError, type CommandHelp, type HelpResult, type Style } from '../render/render';
 import { renderLogs } from '../render/renderTables';
-import { FollowedNode } from '../client/FollowedNode';
 import { endedWait, reportWhyWaiting } from '../commands/InterruptibleNode';
 import {
   exactAddLine,
@@ -19,9 +15,13 @@ import {
   storesItsWords,
   toBase64,
 } from '../commands/addWords';
+import { chosenNode } from './chosenNode';
+import type { CommandRunner, Failure, ParsedCommand, Success } from './CommandRunner';
+import { httpRunner } from './httpRunner';
 import { programFailure } from './programFailure';
 import { shellHelp, type HelpRow } from './shellHelp';
 import type { OneShot } from './shellWords';
+import { socketRunner } from './socketRunner';
 import { valueFromInput } from './valueFromInput';
 
 const ENDED_READ = 'you ended the wait for the node’s answer';
@@ -31,7 +31,7 @@ const NO_PUSH = { session: '0'.repeat(16), nonce: 0 };
 
 /** The environment of a command. */
 export interface OneShotEnvironment {
-  readonly directory: string;
+  readonly env: NodeJS.ProcessEnv;
   readonly style: Style;
   /** The input for a value of `-`. */
   readonly input: Readable;
@@ -43,30 +43,24 @@ export interface OneShotEnvironment {
   readonly programs: readonly HelpRow[];
 }
 
-/** A command, and the line that is sent to the node. */
-interface ParsedCommand {
-  readonly command: Command;
-  readonly line: string;
-}
-
 /** Runs one command on a running node. Resolves with the exit status. */
 export async function runOneShot(shot: OneShot, environment: OneShotEnvironment): Promise<number> {
-  let client: NodeClient | null = null;
   try {
     if (shot.help) {
       environment.out(shellHelp(shot.words, environment));
       return 0;
     }
-    const parsed = storesItsWords(shot.words[0])
-      ? await parseAdd(shot.words, environment)
-      : parseCommand(shot.words);
-    if (parsed.command.name === 'help') {
-      environment.out(helpHere(parsed, shot, environment));
+    const plain = storesItsWords(shot.words[0]) ? null : parseCommand(shot.words);
+    if (plain?.command.name === 'help') {
+      environment.out(helpHere(plain, shot, environment));
       return 0;
     }
-    if (shot.follow) return await follow(parsed, shot, environment);
-    client = await NodeClient.connect(environment.directory);
-    const answer = await send(client, parsed, environment);
+    // Wrong options are reported before an add waits for its value on stdin.
+    const chosen = chosenNode(shot.choice, environment.env);
+    const runner = 'cluster' in chosen ? httpRunner(chosen.cluster) : socketRunner(chosen.directory);
+    const parsed = plain ?? (await parseAdd(shot.words, environment));
+    if (shot.follow) return await follow(runner, parsed, shot, environment);
+    const answer = await send(runner, parsed, environment);
     if (!answer.ok) return fail(answer, shot, environment);
     const { command } = parsed;
     environment.out(
@@ -75,8 +69,6 @@ export async function runOneShot(shot: OneShot, environment: OneShotEnvironment)
     return 0;
   } catch (thrown) {
     return fail(failureOf(toError(thrown)), shot, environment);
-  } finally {
-    client?.close();
   }
 }
 
@@ -118,9 +110,6 @@ export function fail(
   return statusOfCode(error.code);
 }
 
-type Failure = Pick<ClientAnswer & { ok: false }, 'ok' | 'error'>;
-type Success = Pick<ClientAnswer & { ok: true }, 'ok' | 'result'>;
-
 /** The JSON line of an answer. It is like the node's own, but has the name that the user gave the command. */
 function jsonOf([name = '']: readonly string[], answer: Success | Failure): string {
   const rest = answer.ok ? { result: answer.result } : { error: answer.error };
@@ -140,8 +129,7 @@ function parseCommand(words: readonly string[]): ParsedCommand {
     );
   if (line.includes('\n'))
     throw new RequestError('BAD_ARGUMENT', 'only add_log takes words of several lines');
-  parseArguments(command, split.text);
-  return { command, line };
+  return { command, line, given: parseArguments(command, split.text) };
 }
 
 /** Makes a line of these words. A key is always one word of the shell, whatever characters it contains. */
@@ -168,63 +156,44 @@ async function parseAdd(
   const value = rest.length === 1 && rest[0] === '-' ? await valueFromInput(input, signal) : rest.join(' ');
   // Throws when key or value are too large, as the node would, but before they are sent.
   encodePayload(NO_PUSH, key, value);
-  return { command, line: exactAddLine({ key, value, condition }) };
+  const given = { key, value, condition };
+  return { command, line: exactAddLine(given), given };
 }
 
 async function send(
-  client: NodeClient,
-  { command, line }: ParsedCommand,
-  { directory, err, signal }: OneShotEnvironment,
-): Promise<ClientAnswer> {
-  const writes = command.effect === 'write';
+  runner: CommandRunner,
+  parsed: ParsedCommand,
+  { err, signal }: OneShotEnvironment,
+): Promise<Success | Failure> {
+  const writes = parsed.command.effect === 'write';
   const interrupted = new Promise<never>((_resolve, reject) => {
     const end = (): void => reject(writes ? endedWait() : new NodeUnreachableError(ENDED_READ, true));
     signal.addEventListener('abort', end, { once: true });
   });
-  const stopWatching = writes ? reportWhyWaiting(() => infoOf(directory), err) : () => undefined;
+  const done = new AbortController();
+  const stopWatching = writes ? reportWhyWaiting(() => runner.info(done.signal), err) : () => undefined;
   try {
-    return await Promise.race([client.send(line), interrupted]);
-  } catch (thrown) {
-    if (writes && thrown instanceof NodeUnreachableError && thrown.sent)
-      throw new RequestError('UNKNOWN_OUTCOME', `${thrown.message}; it may or may not be committed`);
-    throw thrown;
+    return await Promise.race([runner.run(parsed, done.signal), interrupted]);
   } finally {
     stopWatching();
-  }
-}
-
-/** Uses a connection of its own. On the connection of the add, the answer would wait for that of the add. */
-async function infoOf(directory: string): Promise<NodeInfo> {
-  const client = await NodeClient.connect(directory);
-  try {
-    return (await client.request('info')) as NodeInfo;
-  } finally {
-    client.close();
+    done.abort();
   }
 }
 
 /** Shows existing and new logs, one line for each, until the signal ends it. Waits for the node. */
 async function follow(
+  runner: CommandRunner,
   parsed: ParsedCommand,
-  shot: OneShot,
-  { directory, out, err, signal, style }: OneShotEnvironment,
+  { json, from, identity }: OneShot,
+  { out, err, signal, style }: OneShotEnvironment,
 ): Promise<number> {
   const show = (logs: readonly LogEntry[]): void => {
-    for (const entry of logs) out(shot.json ? JSON.stringify(entry) : renderLogs([entry], style));
+    for (const entry of logs) out(json ? JSON.stringify(entry) : renderLogs([entry], style));
   };
-  const node = new FollowedNode(directory, err, signal, shot);
   try {
-    let next = shot.from;
-    if (next === null) {
-      const { logs, next: after } = await node.logsOf(parsed.line);
-      show(logs);
-      next = after;
-    }
-    await followLogs(node, next, show, signal);
+    await runner.follow(parsed, { from, identity, show, notify: err }, signal);
   } catch (thrown) {
     if (!signal.aborted) throw thrown;
-  } finally {
-    node.close();
   }
   return 0;
 }

@@ -73,8 +73,13 @@ export function whyNpmTookOptions(
   env: NodeJS.ProcessEnv,
 ): string | null {
   if (env['npm_lifecycle_event'] !== script) return null;
-  const taken = options.find((name) => env[`npm_config_${name.replaceAll('-', '_')}`] !== undefined);
+  const taken = options.find((name) => isTaken(name, env[`npm_config_${name.replaceAll('-', '_')}`]));
   return taken === undefined
     ? null
     : `npm took --${taken} for itself: write  npm run ${script} -- --${taken} …`;
+}
+
+/** `ca` is also a setting of npm, which users may have in their .npmrc. That one holds certificates, and no path. */
+function isTaken(name: string, value: string | undefined): boolean {
+  return value !== undefined && !(name === 'ca' && /^(null)?$|-----BEGIN /.test(value));
 }

@@ -1,3 +1,4 @@
+import { RequestError as ClientError } from '../../client/clientErrors';
 import { escapeControls } from '../../text/escapeControls';
 import { BackupError, InvariantError, RequestError, StartError, toError } from '../../errors';
 import { NodeUnreachableError } from '../client/NodeClient';
@@ -17,7 +18,10 @@ export function programFailure(thrown: unknown): ProgramFailure {
   if (error instanceof BackupError || error instanceof StartError)
     return { code: error.code, message, status: error.exitStatus };
   const known =
-    error instanceof RequestError || error instanceof NodeUnreachableError || error instanceof InvariantError;
+    error instanceof RequestError ||
+    error instanceof ClientError ||
+    error instanceof NodeUnreachableError ||
+    error instanceof InvariantError;
   const code = known ? error.code : 'INTERNAL';
   return { code, message, status: statusOfCode(code) };
 }

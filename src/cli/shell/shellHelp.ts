@@ -1,4 +1,5 @@
 import { findCommand, shownCommands, COMMANDS } from '../commands/CommandTable';
+import { REMOTE_OPTIONS_HELP } from '../remote/remoteCluster';
 import { renderHelp, type Style } from '../render/render';
 
 /** One line of the help. */
@@ -10,6 +11,7 @@ export interface HelpRow {
 
 const OPTIONS = [
   { usage: '--node N', summary: 'the node of this machine that is asked (default: INDEX, or 0)' },
+  ...REMOTE_OPTIONS_HELP,
   { usage: '--json', summary: 'the answer as one line of JSON, errors too' },
   { usage: '--help', summary: 'this, or what is to know of one COMMAND' },
   { usage: '--version', summary: 'the version of this program' },
@@ -39,14 +41,14 @@ export function shellHelp(
 ): string {
   if (name !== undefined) {
     const { usage, summary } = findCommand(name);
-    return [`npx mokka-cluster [--node N] [--json] ${usage}`, summary, NOTES[name] ?? '']
+    return [`npx mokka-cluster [--node N | --url A,B,C] [--json] ${usage}`, summary, NOTES[name] ?? '']
       .join('\n')
       .trimEnd();
   }
   const commands = shownCommands(COMMANDS).filter(({ effect }) => effect !== 'exit');
   const rows = [...commands, ...OPTIONS].map(({ usage, summary }) => ({ name: usage, usage, summary }));
   return [
-    'npx mokka-cluster [--node N] [--json] COMMAND…   has a running node of this machine do one command:',
+    'npx mokka-cluster [--node N | --url A,B,C] [--json] COMMAND…   has a running node do one command:',
     renderHelp({ commands: rows }, style),
     '',
     'npx mokka-cluster PROGRAM…   runs one of these, each with a --help of its own:',

@@ -1,13 +1,14 @@
 import { parseArgs } from 'node:util';
 import { RequestError } from '../../errors';
-import { MEMBER_NUMBER_MAX } from '../../limits';
 import { storesItsWords } from '../commands/addWords';
+import { REMOTE_OPTIONS } from '../remote/remoteCluster';
+import type { NodeChoice } from './chosenNode';
 import { parseOptions } from './parseOptions';
 
 /** The parsed arguments of `mokka-cluster`. */
 export interface OneShot {
-  /** The node's number in DATA_DIR. */
-  readonly node: number;
+  /** The options that choose the node. */
+  readonly choice: NodeChoice;
   readonly json: boolean;
   readonly follow: boolean;
   /** Index of the first log for a `tail` that follows; null: it begins with the last logs. */
@@ -21,6 +22,7 @@ export interface OneShot {
 
 const OPTIONS = {
   node: { type: 'string' },
+  ...REMOTE_OPTIONS,
   json: { type: 'boolean' },
   follow: { type: 'boolean' },
   from: { type: 'string' },
@@ -45,7 +47,7 @@ export function optionNames(given: readonly string[]): readonly string[] {
  *
  * @throws RequestError BAD_ARGUMENT
  */
-export function parseOneShot(given: readonly string[], env: NodeJS.ProcessEnv): OneShot {
+export function parseOneShot(given: readonly string[]): OneShot {
   const commandAt = commandIndex(given);
   const stores = storesItsWords(given[commandAt]);
   const { values, positionals } = parseOptions({
@@ -62,7 +64,8 @@ export function parseOneShot(given: readonly string[], env: NodeJS.ProcessEnv): 
   checkOptionsFitCommand({ ...values, follow }, words);
   const from = values.from === undefined ? null : indexOf(values.from);
   const identity = values.identity === undefined ? null : identityOf(values.identity);
-  return { node: nodeNumber(values.node ?? env['INDEX'] ?? '0'), json, follow, from, identity, help, words };
+  const choice = { node: values.node, url: values.url, 'token-file': values['token-file'], ca: values.ca };
+  return { choice, json, follow, from, identity, help, words };
 }
 
 /**
@@ -111,12 +114,6 @@ export function shapeOf(given: readonly string[]): { words: readonly string[]; j
   const commandAt = commandIndex(given);
   const options = storesItsWords(given[commandAt]) ? given.slice(0, commandAt) : given;
   return { words: given.slice(commandAt), json: options.includes('--json') };
-}
-
-/** Parses the number of a node of this machine, with any spaces around it. @throws RequestError BAD_ARGUMENT */
-export function nodeNumber(text: string): number {
-  if (/^(0|[1-9]\d*)$/.test(text.trim()) && Number(text) <= MEMBER_NUMBER_MAX) return Number(text);
-  throw new RequestError('BAD_ARGUMENT', '--node (or INDEX) is a number of a node: 0, 1, …');
 }
 
 function commandIndex(given: readonly string[]): number {

@@ -1,5 +1,5 @@
 import { readConfig, type NodeConfig } from '../../../src/config/ClusterConfig';
-import { parseOneShot } from '../../../src/cli/shell/shellWords';
+import { nodeNumber } from '../../../src/cli/shell/chosenNode';
 import { readEnvironment } from '../../../src/config/environment';
 
 /** The configuration of node 2 of the demo cluster. */
@@ -40,7 +40,7 @@ test.each([
     httpPort: 4000,
   });
   expect(readEnvironment({ ...env, HTTP_PORT: spaced('off') }).httpPort).toBe('off');
-  expect(parseOneShot(['info'], env).node).toBe(1);
+  expect(nodeNumber(env.INDEX)).toBe(1);
 });
 
 test('a path keeps its spaces, because a directory may have them', () => {

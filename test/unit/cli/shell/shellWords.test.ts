@@ -5,12 +5,12 @@ import {
   shapeOf,
 } from '../../../../src/cli/shell/shellWords';
 
-const parse = (...words: string[]): unknown => parseOneShot(words, {});
-const NOTHING_ELSE = { node: 0, json: false, follow: false, from: null, identity: null, help: false };
+const parse = (...words: string[]): unknown => parseOneShot(words);
+const NOTHING_ELSE = { choice: {}, json: false, follow: false, from: null, identity: null, help: false };
 
 test('options may precede the command, or follow one that stores nothing', () => {
   expect(parse('--json', '--node', '2', 'info')).toEqual({
-    ...{ ...NOTHING_ELSE, node: 2, json: true },
+    ...{ ...NOTHING_ELSE, choice: { node: '2' }, json: true },
     words: ['info'],
   });
   expect(parse('tail', '3', '--follow', '--json')).toEqual({
@@ -20,8 +20,10 @@ test('options may precede the command, or follow one that stores nothing', () =>
 });
 
 test('an option takes its value after = too', () => {
-  expect(parse('--node=2', 'info')).toMatchObject({ node: 2, words: ['info'] });
-  expect(parse('--node=99999', 'info')).toMatchObject({ node: 99_999, words: ['info'] });
+  expect(parse('--node=2', 'info')).toMatchObject({ choice: { node: '2' }, words: ['info'] });
+  expect(parse('--url=http://a', '--ca=b', '--token-file=c', 'info')).toMatchObject({
+    choice: { url: 'http://a', ca: 'b', 'token-file': 'c' },
+  });
   expect(parse('tail', '--follow', '--from=17')).toMatchObject({ from: 17, follow: true, words: ['tail'] });
   const identity = 'ab'.repeat(16);
   expect(parse('tail', '--follow', '--from=17', '--identity', identity)).toMatchObject({
@@ -36,7 +38,7 @@ test('the words after add_log are kept unchanged, even if they look like options
     words: ['add_log', '--json', '--node', '-v'],
   });
   expect(parse('--node', '1', 'add_log', 'my key', 'my  value', '')).toMatchObject({
-    node: 1,
+    choice: { node: '1' },
     words: ['add_log', 'my key', 'my  value', ''],
   });
 });
@@ -67,16 +69,8 @@ test('--help asks for help wherever it cannot be stored', () => {
   expect(parse('add_log', 'key', '--help')).toMatchObject({ help: false });
 });
 
-test('INDEX is the node where --node is not given', () => {
-  expect(parseOneShot(['info'], { INDEX: '1' })).toMatchObject({ node: 1 });
-  expect(parseOneShot(['--node', '2', 'info'], { INDEX: '1' })).toMatchObject({ node: 2 });
-});
-
 test.each([
   [['--jsn', 'info']],
-  [['--node', 'x', 'info']],
-  [['--node', '100000', 'info']],
-  [['--node', '../etc', 'info']],
   [['--node']],
   [['--node', '--json', 'info']],
   [['info', '--follow']],
@@ -110,7 +104,7 @@ test.each([
 
 test('a flag may be repeated, and an option after add_log is no repetition', () => {
   expect(parse('--json', '--json', 'info')).toMatchObject({ json: true });
-  expect(parse('--node', '1', 'add_log', '--node', '2')).toMatchObject({ node: 1 });
+  expect(parse('--node', '1', 'add_log', '--node', '2')).toMatchObject({ choice: { node: '1' } });
 });
 
 test('an unknown option before the command is refused by its name; after a key it is part of the value', () => {

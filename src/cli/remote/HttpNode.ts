@@ -1,0 +1,113 @@
+import type {
+  ClusterMembers,
+  ClusterNode,
+  Db,
+  MemberApi,
+  MemberChange,
+  MemberStatus,
+  PushApi,
+  Trimmed,
+} from '../../api';
+import { LogClient } from '../../client';
+import { contentOf } from '../../client/answers';
+import type { RequestContent } from '../../client/NodeRequests';
+import { Retries } from '../../client/Retries';
+import { REMOTE_DEADLINE_MS, REMOTE_RETRY_MS_MAX } from '../../limits';
+import type { ClusterStatus, CommandContext } from '../commands/Command';
+import { PagedLogs } from './PagedLogs';
+import { ShellRequests, type RemoteCluster } from './ShellRequests';
+
+const CHANGE_IN_DOUBT = 'the members may be changed: give the command again, which does no harm';
+
+/** The answer to `GET /v1/status`. */
+interface StatusAnswer {
+  readonly members: readonly (MemberStatus & { readonly http?: string | null })[];
+  readonly level?: number;
+}
+
+/**
+ * A cluster over HTTP, as the node of one command. Its calls fail over to any address, and reject with the errors of the
+ * client.
+ */
+export class HttpNode implements ClusterNode, MemberApi {
+  readonly client: LogClient;
+  private readonly requests: ShellRequests;
+  private readonly deadline: number;
+
+  /**
+   * @param signal ends all calls
+   * @param onWait with this, calls wait for the nodes for ever, and report when all are lost
+   */
+  constructor(
+    cluster: RemoteCluster,
+    private readonly signal: AbortSignal = new AbortController().signal,
+    onWait?: (why: string) => void,
+  ) {
+    this.deadline = onWait === undefined ? REMOTE_DEADLINE_MS : Infinity;
+    this.requests = new ShellRequests(
+      cluster,
+      onWait === undefined ? { retryMs: REMOTE_RETRY_MS_MAX } : { onWait },
+    );
+    this.client = new LogClient({ endpoints: cluster.endpoints, deadline: this.deadline }, this.requests);
+  }
+
+  /** The context in which the table's commands run on this cluster. */
+  get context(): CommandContext {
+    return { node: this, logs: new PagedLogs(this.client, this.signal), status: () => this.status() };
+  }
+
+  readonly logApi: PushApi = {
+    push: (key, { value }, condition) =>
+      this.client.append(key, value, { ...condition, signal: this.signal }),
+  };
+
+  trim(index: number): Promise<Trimmed> {
+    return this.client.trim(index, { signal: this.signal });
+  }
+
+  getDb(): Db {
+    const { client, signal } = this;
+    return {
+      getEntry: () => ({
+        get: (index) => client.get(index, { signal }),
+        latest: (key) => client.latest(key, { signal }),
+        history: (key, options) => client.history(key, { ...options, signal }),
+      }),
+      getState: () => ({
+        getInfo: () => client.info({ signal }),
+        getStatus: async () => (await this.status()).members,
+      }),
+    };
+  }
+
+  getMembers(): Promise<ClusterMembers> {
+    return this.request({ path: '/v1/members' });
+  }
+
+  changeMembers(change: MemberChange): Promise<ClusterMembers> {
+    const path = change.type === 'add' ? '/v1/members' : `/v1/members/${change.node}`;
+    if (change.type === 'remove') return this.request({ path, method: 'DELETE', doubt: CHANGE_IN_DOUBT });
+    return this.request({
+      path,
+      method: change.type === 'add' ? 'POST' : 'PUT',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ address: change.address }),
+      doubt: CHANGE_IN_DOUBT,
+    });
+  }
+
+  /** Leaves out the members' HTTP addresses, which the command does not have at a prompt. */
+  private async status(): Promise<ClusterStatus> {
+    const { members, level = 0 } = await this.request<StatusAnswer>({ path: '/v1/status' });
+    for (const member of members) Reflect.deleteProperty(member, 'http');
+    return { members, level };
+  }
+
+  private request<T extends { readonly members: unknown }>(content: RequestContent): Promise<T> {
+    const { requests, deadline, signal } = this;
+    const hasMembers = (answer: object): answer is T => 'members' in answer;
+    return requests.request(content, new Retries(deadline, signal), signal, (answer) =>
+      contentOf(answer, hasMembers),
+    );
+  }
+}

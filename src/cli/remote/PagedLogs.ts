@@ -1,0 +1,97 @@
+import { RequestError, TrimmedError, type LogClient, type LogEntry } from '../../client';
+import { LIST_BYTES_MAX } from '../../limits';
+import { bytesOf, type LogSource } from '../commands/logLists';
+
+/**
+ * Reads the logs of `list` and `tail` in pages. Each request may be answered by another node, after a failure or behind a
+ * proxy. So it relies only on answers that are true for the whole cluster: a committed log, or a miss that a quorum confirmed.
+ */
+export class PagedLogs implements LogSource {
+  constructor(
+    private readonly client: Pick<LogClient, 'info' | 'get' | 'entries'>,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /**
+   * The node that answers `info` may lag. So this searches on from its last log, in steps that double and then halve, until
+   * the next log is missing. That takes one step if the node is up to date and nobody adds.
+   */
+  async lastIndex(): Promise<number> {
+    let present = (await this.client.info({ signal: this.signal })).committedIndex;
+    let missing = Infinity;
+    for (let step = 1; missing > present + 1; step *= 2) {
+      const index = Math.min(present + step, Math.floor((present + missing) / 2));
+      if (await this.isCommitted(index)) present = index;
+      else missing = index;
+    }
+    return present;
+  }
+
+  async *upwards(from: number, count: number): AsyncGenerator<LogEntry> {
+    for (let next = from; next - from < count;) {
+      const page = await this.page(next, count - (next - from)).catch((thrown: unknown) => {
+        if (thrown instanceof TrimmedError && next > from) return null;
+        throw thrown;
+      });
+      if (page === null) return;
+      yield* page.logs;
+      if (page.upToDate || page.logs.length === 0) return;
+      next = page.next;
+    }
+  }
+
+  /** Pages only go upwards. A range with more bytes than a list may have is halved, so that few logs are read in vain. */
+  async *downwards(from: number, count: number): AsyncGenerator<LogEntry> {
+    let lowest = Math.max(1, from - count + 1);
+    let size = count;
+    for (let last = from; last >= lowest;) {
+      const first = Math.max(lowest, last - size + 1);
+      try {
+        const logs = await this.range(first, last);
+        if (logs === null) size = Math.ceil((last - first + 1) / 2);
+        else {
+          yield* logs.reverse();
+          last = first - 1;
+        }
+      } catch (thrown) {
+        if (!(thrown instanceof TrimmedError)) throw thrown;
+        lowest = Math.max(first, thrown.floor) + 1;
+      }
+    }
+  }
+
+  /** These committed logs; null if those before the last page have too many bytes already. */
+  private async range(first: number, last: number): Promise<LogEntry[] | null> {
+    const logs: LogEntry[] = [];
+    let bytes = 0;
+    for (let next = first; next <= last;) {
+      if (bytes > LIST_BYTES_MAX) return null;
+      const page = await this.page(next, last - next + 1);
+      if (page.logs.length === 0) throw lostLog(next);
+      logs.push(...page.logs);
+      for (const entry of page.logs) bytes += bytesOf(entry);
+      next = page.next;
+    }
+    return logs;
+  }
+
+  private page(from: number, limit: number): ReturnType<LogClient['entries']> {
+    return this.client.entries({ from, limit, signal: this.signal });
+  }
+
+  private async isCommitted(index: number): Promise<boolean> {
+    try {
+      return (await this.client.get(index, { signal: this.signal })) !== null;
+    } catch (thrown) {
+      if (thrown instanceof TrimmedError) return true;
+      throw thrown;
+    }
+  }
+}
+
+function lostLog(index: number): RequestError {
+  return new RequestError(
+    'POSITION_FOREIGN',
+    `log ${index} was there a moment ago, and is missing now: the data were restored, or the addresses are of different clusters; check --url, and try again`,
+  );
+}

@@ -1,0 +1,110 @@
+/** Checks all addresses of a cluster at once, and explains why one cannot be used. */
+import { parse } from '../../client/answers';
+import { HttpRequest } from '../../client/HttpRequest';
+import { fieldsOf, NotSent, reasonOf, type Transport } from '../../client/Transport';
+import { REMOTE_ORDER_MS, REMOTE_PROBE_MS_MAX } from '../../limits';
+
+/**
+ * The states of an address, the best first:
+ * - `ready`: its node can serve.
+ * - `unready`: its node answers. Mostly it knows no leader.
+ * - `other`: something else answers. It may be a proxy that passes only some paths to a node.
+ * - `down`: nothing answers now.
+ * - `wrong`: TLS fails, and will fail again.
+ */
+const STATES = ['ready', 'unready', 'other', 'down', 'wrong'] as const;
+
+/** The result for one address. */
+export interface Probe {
+  readonly url: string;
+  readonly state: (typeof STATES)[number];
+  /** The state in words, with advice. */
+  readonly cause: string;
+}
+
+const READINESS = { method: 'GET', headers: {}, body: undefined, staysOpen: false } as const;
+
+/** OpenSSL's codes for a certificate that no trusted authority has signed. */
+const NOT_TRUSTED = /SELF_SIGNED|^UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|^CERT_(UNTRUSTED|SIGNATURE_FAILURE)/;
+
+/**
+ * Returns a result for each address, in their order. It ends early when a node is ready; the addresses that have not answered
+ * by then count as down. No token is sent.
+ */
+export async function probeNodes(
+  urls: readonly string[],
+  transport: Transport,
+  signal: AbortSignal | undefined,
+): Promise<Probe[]> {
+  const requests = urls.map((url) => ({ url, ending: new AbortController() }));
+  const endFrom = (first: number): void => requests.slice(first).forEach(({ ending }) => ending.abort());
+  const endAll = (): void => endFrom(0);
+  signal?.throwIfAborted();
+  signal?.addEventListener('abort', endAll);
+  let timer: NodeJS.Timeout | undefined;
+  const probes = await Promise.all(
+    requests.map(async ({ url, ending }, at) => {
+      const probe = await probeNode(url, new HttpRequest(transport, ending.signal));
+      if (probe.state !== 'ready') return probe;
+      endFrom(at + 1);
+      timer ??= setTimeout(endAll, REMOTE_ORDER_MS);
+      return probe;
+    }),
+  );
+  clearTimeout(timer);
+  signal?.removeEventListener('abort', endAll);
+  signal?.throwIfAborted();
+  return probes;
+}
+
+/** The first of the results with the best state; undefined if nothing answers. */
+export function bestOf(probes: readonly Probe[]): Probe | undefined {
+  const sorted = STATES.flatMap((state) => probes.filter((probe) => probe.state === state));
+  return sorted.find(({ state }) => state !== 'down' && state !== 'wrong');
+}
+
+/** Names each address and its cause. Addresses with the same cause share it. */
+export function describeProbes(probes: readonly Probe[]): string {
+  const urlsOf = (cause: string): string[] =>
+    probes.filter((probe) => probe.cause === cause).map(({ url }) => url);
+  const causes = new Set(probes.map(({ cause }) => cause));
+  return [...causes].map((cause) => `${urlsOf(cause).join(', ')}: ${cause}`).join('; ');
+}
+
+async function probeNode(url: string, request: HttpRequest): Promise<Probe> {
+  const endsAt = performance.now() + REMOTE_PROBE_MS_MAX;
+  try {
+    const { status } = await request.open(`${url}/readyz`, READINESS, REMOTE_PROBE_MS_MAX);
+    const content = parse(await request.readAll(() => Math.max(1, endsAt - performance.now())));
+    const said = content !== null && 'status' in content ? content.status : null;
+    if (said === 'ready') return { url, state: 'ready', cause: 'the node is ready' };
+    if (said === 'not ready') return { url, state: 'unready', cause: 'the node is not ready' };
+    return { url, state: 'other', cause: `the answer (${status}) is not that of a node` };
+  } catch (thrown) {
+    return { url, ...explain(url, thrown instanceof NotSent ? thrown.cause : thrown) };
+  } finally {
+    request.close();
+  }
+}
+
+function explain(url: string, thrown: unknown): Pick<Probe, 'state' | 'cause'> {
+  const code = String(fieldsOf(thrown).code);
+  const reason = reasonOf(thrown).trim();
+  const wrong = (cause: string): Pick<Probe, 'state' | 'cause'> => ({ state: 'wrong', cause });
+  const down = (cause: string): Pick<Probe, 'state' | 'cause'> => ({ state: 'down', cause });
+  if (NOT_TRUSTED.test(code))
+    return wrong(`the certificate is not trusted (${code}): give it, or that of its authority, by --ca FILE`);
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return wrong(`the certificate is for another host: use a name in --url that it has (${reason})`);
+  if (code.includes('CERT_'))
+    return wrong(`the certificate cannot be used (${reason}): give the node a new one`);
+  if (/wrong version number|packet length too long/.test(reason))
+    return wrong('the port does not serve TLS: write http:// in --url');
+  if (code === 'ECONNREFUSED') return down('nothing listens there (ECONNREFUSED)');
+  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return down(`the host name is not known (${code})`);
+  if (code === 'ECONNRESET' || code.startsWith('HPE_')) {
+    const tls = url.startsWith('http:') ? ', and write https:// if it serves TLS' : '';
+    return down(`the connection ended without an answer: give the node’s port for HTTP in --url${tls}`);
+  }
+  return down(reason);
+}

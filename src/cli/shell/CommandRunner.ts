@@ -1,0 +1,35 @@
+import type { NodeInfo } from '../../api';
+import type { LogEntry } from '../../entry/Entry';
+import type { ClientAnswer } from '../client/NodeClient';
+import type { Command } from '../commands/Command';
+
+/** A command, with its line for a node's socket, and its parsed arguments. */
+export interface ParsedCommand {
+  readonly command: Command;
+  readonly line: string;
+  readonly given: unknown;
+}
+
+export type Failure = Pick<ClientAnswer & { ok: false }, 'ok' | 'error'>;
+export type Success = Pick<ClientAnswer & { ok: true }, 'ok' | 'result'>;
+
+/** A `tail` that follows. */
+export interface Following {
+  /** Index of the first log; null: begin with the result of the `tail`. */
+  readonly from: number | null;
+  /** The cluster that the logs before `from` were read from; null: not given. */
+  readonly identity: string | null;
+  readonly show: (logs: readonly LogEntry[]) => void;
+  /** Gets the reason when no node answers. */
+  readonly notify: (text: string) => void;
+}
+
+/** The way from the shell to a node: its socket, or HTTP. */
+export interface CommandRunner {
+  /** Runs a command. It need not settle after `signal` is aborted, but keeps no connection. */
+  run(parsed: ParsedCommand, signal: AbortSignal): Promise<Success | Failure>;
+  /** The node's `info`, while a command waits. */
+  info(signal: AbortSignal): Promise<NodeInfo>;
+  /** Shows logs until `signal` is aborted, and may reject then. Waits while no node answers. */
+  follow(tail: ParsedCommand, following: Following, signal: AbortSignal): Promise<void>;
+}

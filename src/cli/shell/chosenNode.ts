@@ -1,0 +1,42 @@
+/** Decides from options and environment where a command goes: to a node of this machine, or over HTTP. */
+import { join } from 'node:path';
+import { requireWorkingDirectory } from '../../config/input/workingDirectory';
+import { RequestError } from '../../errors';
+import { MEMBER_NUMBER_MAX } from '../../limits';
+import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';
+
+/** The options that choose. */
+export type NodeChoice = RemoteValues & { readonly node?: string | undefined };
+
+/** The data directory of a node of this machine, or a cluster over HTTP. */
+export type ChosenNode = { readonly directory: string } | { readonly cluster: RemoteCluster };
+
+/**
+ * An option counts before a variable, and MOKKA_URL before INDEX.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function chosenNode(choice: NodeChoice, env: NodeJS.ProcessEnv): ChosenNode {
+  if (choice.node !== undefined && choice.url !== undefined)
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      '--node chooses a node of this machine, and --url nodes by their addresses: give one of the two',
+    );
+  const cluster = choice.node === undefined ? remoteClusterOf(choice, env) : null;
+  if (cluster !== null) return { cluster };
+  const unused = (['token-file', 'ca'] as const).find((name) => choice[name] !== undefined);
+  if (unused !== undefined)
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      `--${unused} is for --url or MOKKA_URL: a node of this machine is reached without it`,
+    );
+  const directory = join(env['DATA_DIR'] ?? 'data', `node-${nodeNumber(choice.node ?? env['INDEX'] ?? '0')}`);
+  requireWorkingDirectory(directory);
+  return { directory };
+}
+
+/** Parses the number of a node of this machine, with any spaces around it. @throws RequestError BAD_ARGUMENT */
+export function nodeNumber(text: string): number {
+  if (/^(0|[1-9]\d*)$/.test(text.trim()) && Number(text) <= MEMBER_NUMBER_MAX) return Number(text);
+  throw new RequestError('BAD_ARGUMENT', '--node (or INDEX) is a number of a node: 0, 1, …');
+}

@@ -1,0 +1,38 @@
+import { ConditionFailedError, RequestError, TrimmedError } from '../../client';
+import { escapeControls } from '../../text/escapeControls';
+import { HttpNode } from '../remote/HttpNode';
+import type { RemoteCluster } from '../remote/remoteCluster';
+import type { LogList } from '../render/renderTables';
+import type { CommandRunner, Failure } from './CommandRunner';
+
+/** Runs commands in this process, on a cluster over HTTP. */
+export function httpRunner(cluster: RemoteCluster): CommandRunner {
+  return {
+    run: async ({ command, given }, signal) => {
+      try {
+        return { ok: true, result: await command.run(new HttpNode(cluster, signal).context, given) };
+      } catch (thrown) {
+        if (thrown instanceof RequestError) return failureOf(thrown);
+        throw thrown;
+      }
+    },
+    info: (signal) => new HttpNode(cluster, signal).getDb().getState().getInfo(),
+    follow: async ({ command, given }, { from, identity, show, notify }, signal) => {
+      const { client, context } = new HttpNode(cluster, signal, (why) =>
+        notify(escapeControls(`${why}; when one does, its logs are shown here (Ctrl-C ends this)`)),
+      );
+      const { logs, next } =
+        from === null ? ((await command.run(context, given)) as LogList) : { logs: [], next: from };
+      show(logs);
+      for await (const entry of client.follow({ from: next, identity, signal })) show([entry]);
+    },
+  };
+}
+
+/** An error of the client, with the fields that it has in the answer of a node's socket. */
+function failureOf(error: RequestError): Failure {
+  const { code, message } = error;
+  const lastIndex = error instanceof ConditionFailedError ? error.lastIndex : undefined;
+  const floor = error instanceof TrimmedError ? error.floor : undefined;
+  return { ok: false, error: { code, message, lastIndex, floor } };
+}

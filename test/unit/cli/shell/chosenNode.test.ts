@@ -1,0 +1,36 @@
+import { join } from 'node:path';
+import { chosenNode, type NodeChoice } from '../../../../src/cli/shell/chosenNode';
+import { whyNpmTookOptions } from '../../../../src/cli/shell/parseOptions';
+
+const local = (node: number): object => ({ directory: join('data', `node-${node}`) });
+const remote = (url: string): object => ({ cluster: { endpoints: [url] } });
+
+test.each<[NodeChoice, NodeJS.ProcessEnv, object]>([
+  [{}, {}, local(0)],
+  [{}, { INDEX: '1' }, local(1)],
+  [{ node: '99999' }, { INDEX: '1' }, local(99_999)],
+  [{}, { MOKKA_URL: ' ', MOKKA_TOKEN: 'no token' }, local(0)],
+  [{ node: '2' }, { MOKKA_URL: 'no address' }, local(2)],
+  [{}, { MOKKA_URL: 'http://a', INDEX: 'x' }, remote('http://a')],
+  [{ url: 'http://b' }, { MOKKA_URL: 'http://a' }, remote('http://b')],
+])('the options %j in the environment %j choose %j', (choice, env, chosen) => {
+  expect(chosenNode(choice, env)).toEqual(chosen);
+});
+
+test.each<[NodeChoice, string]>([
+  [{ node: 'x' }, 'is a number of a node'],
+  [{ node: '100000' }, 'is a number of a node'],
+  [{ node: '../etc' }, 'is a number of a node'],
+  [{ node: '1', url: 'http://a' }, 'give one of the two'],
+  [{ ca: 'ca.pem' }, '--ca is for --url'],
+  [{ 'token-file': 'token' }, '--token-file is for --url'],
+])('the options %j are refused with "%s"', (choice, message) => {
+  expect(() => chosenNode(choice, {})).toThrow(message);
+});
+
+test('npm is suspected of taking --ca when it has a path, and not when its settings have a certificate', () => {
+  const why = (ca: string): string | null =>
+    whyNpmTookOptions('cli', ['ca'], { npm_lifecycle_event: 'cli', npm_config_ca: ca });
+  expect(why('ca.pem')).toContain('npm took --ca');
+  expect(['', 'null', '-----BEGIN CERTIFICATE-----\nAA'].map(why)).toEqual([null, null, null]);
+});
