@@ -12,9 +12,12 @@ import { compareClients } from './bench/measures/clients';
 import { measureFailover } from './bench/measures/failover';
 import { measureGrow } from './bench/measures/grow';
 import { measureHttp } from './bench/measures/http';
+import { measureKeys } from './bench/measures/keys';
 import { measureLoads } from './bench/measures/loads';
+import { measureOutbox } from './bench/measures/outbox';
 import { measureReaders } from './bench/measures/readers';
 import { measureRestart } from './bench/measures/restart';
+import { measureTransfer } from './bench/measures/transfer';
 import { type BenchOptions, readOptions, USAGE } from './bench/options';
 import { panelsOf, plotSvg } from './bench/report/plot';
 import type { Row, Run } from './bench/Run';
@@ -61,6 +64,10 @@ async function measure(options: BenchOptions, life: RunLife, progress: ProgressL
 
 async function runMeasures(run: Run): Promise<void> {
   const { get, failover, catchUp, restart, readers, grow, http, peers, mode } = run.options;
+  const { keys, import: lines, outbox } = run.options;
+  if (keys > 0) await measureKeys(run);
+  if (lines > 0) await measureTransfer(run);
+  if (outbox > 0) await measureOutbox(run);
   if (http) await measureHttp(run);
   if (readers > 0) await measureReaders(run);
   if (grow) await measureGrow(run);
@@ -68,7 +75,7 @@ async function runMeasures(run: Run): Promise<void> {
   if (failover > 0 && peers) await compareFailover(run);
   if (catchUp > 0) await measureCatchUp(run);
   if (restart > 0) await measureRestart(run);
-  const others = http || grow || failover + catchUp + restart + readers > 0;
+  const others = http || grow || failover + catchUp + restart + readers + keys + lines + outbox > 0;
   if (peers && !others) await comparePeers(run);
   else if (mode === 'client' && !others) await compareClients(run);
   else if (get || !others) await measureLoads(run);

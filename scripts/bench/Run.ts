@@ -24,6 +24,9 @@ export interface Row {
     | 'http'
     | 'followers'
     | 'readers'
+    | 'keys'
+    | 'import'
+    | 'outbox'
     | 'idle';
   readonly [column: string]: Cell;
 }

@@ -28,11 +28,14 @@ export interface BenchOptions {
   readonly get: boolean;
   /** Entries that are there before gets are measured. */
   readonly entries: number;
-  /** 0: not requested. The same holds for the three below. */
+  /** 0: not requested. The same holds for the six below. */
   readonly failover: number;
   readonly catchUp: number;
   readonly restart: number;
   readonly readers: number;
+  readonly keys: number;
+  readonly import: number;
+  readonly outbox: number;
   readonly grow: boolean;
   readonly growTo: number;
   readonly http: boolean;
@@ -49,6 +52,9 @@ export interface BenchOptions {
 
 /** A key is long enough for a number that distinguishes it from millions of others. */
 const KEY_BYTES_MIN = 8;
+
+/** A shorter log has no room for the keys that --keys reads. */
+const KEYS_LOGS_MIN = 400;
 
 const COUNT_MAX = 10_000_000;
 const INFLIGHT_MAX = 65_536;
@@ -67,6 +73,9 @@ const PEERS_DIRECTORY = 'data/peers';
 /** The measures that talk to a node's stdin, or to its library: the client is not for them. */
 const WITHOUT_CLIENT = ['get', 'failover', 'catch-up', 'restart', 'grow', 'http', 'peers'] as const;
 
+/** The measures that need the client. */
+const WITH_CLIENT = ['readers', 'keys', 'import', 'outbox'] as const;
+
 export const USAGE = `npm run bench -- [options]
 
 Starts a cluster of real nodes with keys, ports and data of its own, loads it, and removes it.
@@ -76,6 +85,10 @@ each answer and without, and PostgreSQL with two standbys. A note says how to in
 Other measures:
   --readers N       ms from append at the leader until follow has the log: one reader at the leader and one at a
                     follower, alternating in --rounds N; then the last of N readers of one node, and its memory
+  --keys N          among N logs, such as 1000000: entries and history of a key with 10 logs; scan of keys with N/40, N/20
+                    and N/10 logs; scan of a keyPrefix, and single appends without and with it
+  --import N        the commands import and export with N lines, beside appendMany, in --rounds N: rates and peak memory
+  --outbox N        rows a second through the relay of docs/recipes.md, when N rows wait. It needs PostgreSQL
   --get             get_log of random committed entries, after a fill of --entries N (default 100000)
   --failover N      kill -9 of the leader, N times: ms to the next committed add
   --catch-up N      a member that is N entries behind, while 1,000 adds a second go on
@@ -115,6 +128,9 @@ const OPTIONS = {
   'catch-up': { type: 'string' },
   restart: { type: 'string' },
   readers: { type: 'string' },
+  keys: { type: 'string' },
+  import: { type: 'string' },
+  outbox: { type: 'string' },
   grow: { type: 'boolean', default: false },
   'grow-to': { type: 'string', default: '1000000' },
   http: { type: 'boolean', default: false },
@@ -153,6 +169,9 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     catchUp: countOf('catch-up', values['catch-up'], COUNT_MAX),
     restart: countOf('restart', values.restart, COUNT_MAX),
     readers: countOf('readers', values.readers, READERS_MAX),
+    keys: countOf('keys', values.keys, COUNT_MAX, KEYS_LOGS_MIN),
+    import: countOf('import', values.import, COUNT_MAX),
+    outbox: countOf('outbox', values.outbox, COUNT_MAX),
     grow: values.grow,
     growTo: wholeNumber('grow-to', values['grow-to'], 1000, COUNT_MAX),
     http: values.http,
@@ -205,26 +224,17 @@ function modeOf(values: Parsed['values']): Mode {
   return mode;
 }
 
-function checkTogether({
-  size,
-  node,
-  failover,
-  catchUp,
-  restart,
-  readers,
-  mode,
-  get,
-  http,
-  peers,
-}: BenchOptions): void {
+function checkTogether(options: BenchOptions): void {
+  const { size, node, failover, catchUp, restart, readers, mode, get, http, peers } = options;
   if (node === 'follower' && size === 1)
     throw badOption('--node follower needs --size 2 or more: one node alone leads');
   if (size < SIZE_THAT_LOSES_ONE && failover + catchUp > 0)
     throw badOption(`--failover and --catch-up need --size 3 or more: ${size} cannot lose one`);
   if (size < 2 && restart > 0) throw badOption('--restart needs --size 2 or more');
   if (size < 2 && readers > 0) throw badOption('--readers needs --size 2 or more: one reads at a follower');
-  if (readers > 0 && mode !== 'client')
-    throw badOption('--readers uses the client: leave out --mode and the other measures');
+  const measure = WITH_CLIENT.find((name) => options[name] > 0);
+  if (measure !== undefined && mode !== 'client')
+    throw badOption(`--${measure} uses the client: leave out --mode and the other measures`);
   if (mode === 'library' && peers)
     throw badOption('--peers needs --mode pipe: peers are loaded from another process too');
   if (http && mode === 'library') throw badOption('--http is compared with --mode pipe');
@@ -237,8 +247,8 @@ function wholeNumber(name: string, text: string, min: number, max: number): numb
   throw badOption(`--${name} must be a whole number from ${min} to ${max} (it is ${quote(text)})`);
 }
 
-function countOf(name: string, text: string | undefined, max: number): number {
-  return text === undefined ? 0 : wholeNumber(name, text, 1, max);
+function countOf(name: string, text: string | undefined, max: number, min = 1): number {
+  return text === undefined ? 0 : wholeNumber(name, text, min, max);
 }
 
 function secondsOf(name: string, text: string, min: number): number {

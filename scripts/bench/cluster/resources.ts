@@ -30,6 +30,11 @@ export function memoryOf(pid: number | undefined): Memory {
   return { rss_mb: Number.isNaN(kib) ? null : rounded(kib / KIB_PER_MB, 1), file_pages_mb: null };
 }
 
+/** The most that a running process has had resident, MB; null where the system does not report it. */
+export function peakMemoryOf(pid: number | undefined): number | null {
+  return fieldMb(processFile(pid ?? 0, 'status') ?? '', 'VmHWM');
+}
+
 /** Bytes that a directory's files take on the disk, but for a node's reserve. */
 export function diskBytes(directory: string): number {
   let bytes = 0;

@@ -1,7 +1,17 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { serverPath } from '../../../scripts/bench/peers/installed';
+import { unless } from '../cluster/disturbances';
 import { until } from '../cluster/until';
 import { BY_TS_NODE } from '../../programs';
 import { StartedProgram, type Ending } from '../../StartedProgram';
@@ -115,6 +125,45 @@ describe('npm run bench', () => {
       { measure: 'ratio', of: 'reader at a follower', rounds: 1 },
     ]);
   });
+
+  test('measures reads by key and by prefix, and appends beside scans, with --keys 1000', async () => {
+    const { status, stdout } = await bench(...TINY, ...ONE_NODE_ONCE, '--seconds', '0.1', '--keys', '1000');
+    expect(status).toBe(0);
+    const number = expect.any(Number) as number;
+    expect(rowsOf(stdout)).toMatchObject([
+      { call: 'entries of a key', logs: 10, p50_ms: number },
+      { call: 'history', logs: 10, p50_ms: number },
+      ...[25, 50, 100].map((logs) => ({ call: 'scan of a key', logs, rate: number })),
+      { call: 'scan of a prefix', entries: 1000, logs: 10, rate: number },
+      { call: 'append', p50_ms: number },
+      { call: 'append during scans', p50_ms: number },
+    ]);
+  });
+
+  test('measures import and export beside appendMany with --import 500', async () => {
+    const { status, stdout, stderr } = await bench(...TINY, ...ONE_NODE_ONCE, '--import', '500');
+    expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });
+    const number = expect.any(Number) as number;
+    expect(rowsOf(stdout)).toMatchObject([
+      ...['appendMany', 'import', 'export'].map((way) => ({ way, logs: 500, rate: number })),
+      { measure: 'ratio', of: 'import', median_rate: number },
+    ]);
+    expect(readdirSync(directory)).toEqual([]);
+  });
+
+  unless(serverPath('postgres', '.') === null ? '--outbox needs PostgreSQL' : null)(
+    'measures the relay with --outbox 500',
+    async () => {
+      // Under root, PostgreSQL runs as another user.
+      chmodSync(directory, 0o755);
+      const { status, stdout, stderr } = await bench(...TINY, ...ONE_NODE_ONCE, '--outbox', '500');
+      expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });
+      expect(rowsOf(stdout)).toMatchObject([
+        { measure: 'outbox', rows: 500, rate: expect.any(Number) as number },
+      ]);
+      expect(readdirSync(directory)).toEqual([]);
+    },
+  );
 
   test('measures gets inside a follower that is used as a library', async () => {
     const { status, stdout } = await bench(

@@ -1,0 +1,13 @@
+import { rounded } from './percentiles';
+
+/** How many ms some work takes. */
+export async function msOf(work: () => Promise<unknown>): Promise<number> {
+  const start = performance.now();
+  await work();
+  return performance.now() - start;
+}
+
+/** The columns for so many logs or rows in so many ms. */
+export function rateOf(count: number, ms: number): { readonly seconds: number; readonly rate: number } {
+  return { seconds: rounded(ms / 1000), rate: Math.round((1000 * count) / ms) };
+}
