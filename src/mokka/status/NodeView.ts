@@ -276,8 +276,10 @@ export class NodeView {
       nonVoters,
       slowestWrites,
     } = election();
-    const lost = (store.membership === 'rejoining' ? [self, ...nonVoters] : nonVoters).filter((member) =>
-      electorate.isVoter(member),
+    // The first voter of a new cluster sees members that cannot vote yet. They have lost nothing.
+    const isForming = store.membership === 'voter' && store.last === null;
+    const lost = (store.membership === 'rejoining' ? [self, ...nonVoters] : nonVoters).filter(
+      (member) => !isForming && electorate.isVoter(member),
     );
     const peers = this.peers.map((publicKey) => ({ publicKey, link: links.linkState(publicKey) }));
     const greeted = this.options.clock.now() - this.startedAt < GREETED_WITHIN_MS;

@@ -25,6 +25,16 @@ test('a leader that a member spoke of is no cause any more once that member is n
   expect(node['view'].info().problem).toMatch(/^1 of 3 members are reachable and 2 are needed/);
 });
 
+test('members that cannot vote have lost their data only if this node has a log: otherwise the cluster is forming', () => {
+  for (const peer of node.memberAddresses.slice(1)) node.nodeApi.join(peer);
+  for (const peer of node.nodes.keys()) node['memberReports'].vote(peer, false, performance.now());
+  jest.spyOn(node, 'linkState').mockReturnValue({ connected: true });
+  node['store'].setMembership('voter');
+  expect(node['view'].info().problem).toMatch(/^No leader is elected yet/);
+  node['store'].append(buildLog([empty(1)]), 1);
+  expect(node['view'].info().problem).toMatch(/^2 of 3 members lost their data/);
+});
+
 test('info has the floor: 0 for a whole log, and the floor’s fields if the last log is trimmed', () => {
   const entries = buildLog([empty(1), ...logs(3, 2), empty(3)]);
   const [, , , floor] = entries;
