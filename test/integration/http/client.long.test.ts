@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { connect, type LogClient, type LogEntry, TrimmedError } from '../../../src/client';
+import { connect, type KeyOptions, type LogClient, type LogEntry, TrimmedError } from '../../../src/client';
 import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
 import { REMEMBERED_PUSHES_MAX } from '../../../src/limits';
 import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
@@ -30,13 +30,20 @@ function client(nodes: readonly number[] = [0, 1, 2]): LogClient {
   return connect({ endpoints, token, underWay: IN_FLIGHT, deadline: 300_000 });
 }
 
-test('while each node in turn is killed, every acknowledged append is stored once, and follow yields each once in order', async () => {
+test('while each node in turn is killed, every acknowledged append is stored once, and follow yields each once in order, also by key', async () => {
   const log = client();
   const stop = new AbortController();
   const followed: LogEntry[] = [];
-  const following = (async () => {
-    for await (const entry of client().follow({ from: 1, signal: stop.signal })) followed.push(entry);
-  })();
+  const ofKey: LogEntry[] = [];
+  const ofPrefix: LogEntry[] = [];
+  const follow = async (into: LogEntry[], keys: KeyOptions = {}): Promise<void> => {
+    for await (const entry of client().follow({ from: 1, ...keys, signal: stop.signal })) into.push(entry);
+  };
+  const following = Promise.all([
+    follow(followed),
+    follow(ofKey, { key: 'key-1' }),
+    follow(ofPrefix, { keyPrefix: 'key-1' }),
+  ]);
 
   const answered = new Map<string, LogEntry>();
   const endsAt = performance.now() + KILLING_MS;
@@ -44,7 +51,7 @@ test('while each node in turn is killed, every acknowledged append is stored onc
   const adding = Array.from({ length: IN_FLIGHT }, async (_, adder) => {
     for (let count = 0; performance.now() < endsAt; count++) {
       const value = `${adder}-${count}`;
-      answered.set(value, await log.append('key', value));
+      answered.set(value, await log.append(`key-${adder}`, value));
     }
   });
   const killing = (async () => {
@@ -60,13 +67,16 @@ test('while each node in turn is killed, every acknowledged append is stored onc
   await Promise.all([...adding, killing]);
 
   const stored: LogEntry[] = [];
-  for (let next = 1, upToDate = false; !upToDate;) {
-    const page = await log.entries({ from: next, limit: 1000 });
-    stored.push(...page.logs);
-    ({ next, upToDate } = page);
-  }
+  for await (const entry of log.scan()) stored.push(entry);
+  const withPrefix = stored.filter((entry) => entry.log.key.startsWith('key-1'));
+  const withKey = withPrefix.filter((entry) => entry.log.key === 'key-1');
   await cluster.converged();
-  while (followed.length < stored.length) await delay(BETWEEN_KILLS_MS);
+  while (
+    followed.length < stored.length ||
+    ofPrefix.length < withPrefix.length ||
+    ofKey.length < withKey.length
+  )
+    await delay(BETWEEN_KILLS_MS);
   stop.abort();
   await following;
 
@@ -80,6 +90,7 @@ test('while each node in turn is killed, every acknowledged append is stored onc
   expect(elsewhere).toEqual([]);
   expect(followed.map(({ index }) => index)).toEqual(stored.map((_, at) => at + 1));
   expect(followed.map(({ hash }) => hash)).toEqual(stored.map(({ hash }) => hash));
+  expect([ofKey, ofPrefix]).toEqual([withKey, withPrefix]);
   process.stdout.write(`${answered.size} appends over ${kills} kills\n`);
 });
 

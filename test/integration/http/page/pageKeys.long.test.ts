@@ -198,8 +198,7 @@ async function trim(index: number): Promise<void> {
     await asked;
     await page.locator('#logs').getByRole('button', { name: 'quick' }).click();
     await page.locator('#key-entry').getByText('quick 1.').waitFor();
-    // With the second answer it would be shown.
-    const late = page.waitForResponse(/\/v1\/keys\/slow\/.*before=1$/);
+    const late = page.waitForResponse('**/v1/keys/slow/**');
     answer();
     await (await late).finished();
     await page.evaluate('new Promise(requestAnimationFrame)');
