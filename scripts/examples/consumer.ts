@@ -18,13 +18,12 @@ async function consume(): Promise<void> {
   for (;;) {
     const [saved] = (await db.query<{ next: string; identity: string | null }>(POSITION)).rows;
     if (saved === undefined) throw new Error('the table positions has no row for this consumer');
-    const from = Number(saved.next);
-    const identity = saved.identity ?? (await log.info()).identity;
+    const [from, identity] = [Number(saved.next), saved.identity];
     const page = await log.entries({ from, identity, keyPrefix: PREFIX, limit: 1000, wait: 10_000 });
 
     await db.query('BEGIN');
     // No row changes if another consumer has applied these logs meanwhile.
-    const { rowCount } = await db.query(MOVE, [from, page.next, identity]);
+    const { rowCount } = await db.query(MOVE, [from, page.next, page.identity]);
     if (rowCount === 1)
       for (const entry of page.logs)
         await db.query(APPLY, [entry.log.key.slice(PREFIX.length), entry.log.value.value]);

@@ -207,9 +207,11 @@ export class LogClient {
    */
   async entries(options: EntriesOptions = {}): Promise<LogPage> {
     checkOptions('entries', options);
-    const { from = 1, limit = PAGE_LOGS_DEFAULT, wait = 0 } = options;
+    const { from = 1, limit = PAGE_LOGS_DEFAULT, wait = 0, identity } = options;
     if (typeof wait !== 'number' || !(wait >= 0)) throw wrongType('wait is a number of ms', wait);
-    return this.pagesOf(options).read(wholeNumber('from', from), wholeNumber('limit', limit), wait);
+    const pages = this.pagesOf(options);
+    const page = await pages.read(wholeNumber('from', from), wholeNumber('limit', limit), wait);
+    return identity === undefined ? page : { ...page, identity: identity ?? pages.cluster };
   }
 
   /**

@@ -12,8 +12,8 @@ type PageAnswer = Omit<LogPage, 'upToDate'> & Partial<Pick<LogPage, 'upToDate'>>
 
 /** The pages of one call. They all come from the same cluster. */
 export class LogPages {
-  /** The cluster of the pages so far; null until a node has named it. */
-  private cluster: string | null = null;
+  /** The cluster of the pages so far; null until a node has named it. Only this class sets it. */
+  cluster: string | null = null;
 
   /**
    * @param identity the cluster that the caller has named; null: none

@@ -38,6 +38,11 @@ export interface LogPage {
   readonly next: number;
   /** Whether the page reaches the end of the log, as a quorum confirmed. */
   readonly upToDate: boolean;
+  /**
+   * Only if the call has the option `identity`, which may be null: the cluster of these logs. Save it with `next`, and pass
+   * both to the next call. null: the node has not named it.
+   */
+  readonly identity?: string | null;
 }
 
 /** The result of a trim. */

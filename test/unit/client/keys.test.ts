@@ -183,6 +183,17 @@ describe('follow after a position line', () => {
   );
 });
 
+test('a page has the identity of its own answer if the call has the option identity', async () => {
+  const identity = 'a'.repeat(32);
+  const page = { logs: [], next: 1, upToDate: true };
+  const node = await fake((_, answer) =>
+    answer.writeHead(200, { 'mokka-since': `${identity}-1` }).end(JSON.stringify(page)),
+  );
+  expect(await clientOf([node]).entries()).toEqual(page);
+  for (const given of [null, identity])
+    expect(await clientOf([node]).entries({ identity: given })).toEqual({ ...page, identity });
+});
+
 test('scan ends with POSITION_FOREIGN if the cluster is restored between two pages', async () => {
   const node = await fake(({ url = '' }, answer) => {
     const isFirst = url.includes('from=1&');
