@@ -43,7 +43,8 @@ export function ignoredUrlNote(name: string, args: readonly string[], env: NodeJ
   return `note: MOKKA_URL is ignored: ${name} ${program.works}`;
 }
 
-function hasOption(args: readonly string[], name: string): boolean {
+/** Whether these arguments have an option, with or without a value. */
+export function hasOption(args: readonly string[], name: string): boolean {
   const options = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
   return options.some((word) => word === `--${name}` || word.startsWith(`--${name}=`));
 }

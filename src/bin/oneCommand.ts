@@ -10,7 +10,7 @@ import { shellStyle } from '../cli/render/render';
 import { checkLeadingOptions, optionNames, parseOneShot, shapeOf } from '../cli/shell/shellWords';
 import { RequestError, toError } from '../errors';
 import { ownCommandLine } from '../system/processes';
-import { whyNoUrl } from './localPrograms';
+import { hasOption, whyNoUrl } from './localPrograms';
 import { PROGRAMS } from './programs';
 
 const { stdin, stdout, stderr, env } = process;
@@ -20,6 +20,12 @@ const out = (text: string): void => void stdout.write(`${text}\n`);
 const err = (text: string): void => void stderr.write(`${text}\n`);
 
 export async function run(words: readonly string[]): Promise<void> {
+  const [name, ...after] = shapeOf(words).words;
+  const before = words.slice(0, words.length - after.length - 1);
+  const program = PROGRAMS.find((each) => each.name === name);
+  // --url may stand before a program as before a command, so that one alias serves both.
+  if (program !== undefined && hasOption(before, 'url') && whyNoUrl(program.name, words, env) === null)
+    return program.run([...before, ...after]);
   const ended = new AbortController();
   process.on('SIGINT', () => ended.abort());
   process.on('SIGTERM', () => ended.abort());

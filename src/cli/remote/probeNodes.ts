@@ -10,7 +10,7 @@ import { REMOTE_ORDER_MS, REMOTE_PROBE_MS_MAX } from '../../limits';
  * - `unready`: its node answers. Mostly it knows no leader.
  * - `other`: something else answers. It may be a proxy that passes only some paths to a node.
  * - `down`: nothing answers now.
- * - `wrong`: TLS fails, and will fail again.
+ * - `wrong`: the address or the certificate is wrong, so another try would fail too.
  */
 const STATES = ['ready', 'unready', 'other', 'down', 'wrong'] as const;
 
@@ -79,6 +79,8 @@ async function probeNode(url: string, request: HttpRequest): Promise<Probe> {
     const said = content !== null && 'status' in content ? content.status : null;
     if (said === 'ready') return { url, state: 'ready', cause: 'the node is ready' };
     if (said === 'not ready') return { url, state: 'unready', cause: 'the node is not ready' };
+    if (fieldsOf(content).code === 'BAD_COMMAND')
+      return { url, state: 'wrong', cause: 'the node has no such path: leave the path out of --url' };
     return { url, state: 'other', cause: `the answer (${status}) is not that of a node` };
   } catch (thrown) {
     return { url, ...explain(url, thrown instanceof NotSent ? thrown.cause : thrown) };

@@ -66,7 +66,7 @@ test('members are added, replaced and removed over HTTP', async () => {
   const membersAfter = async (...words: string[]): Promise<ClusterMembers['members']> =>
     (resultOf(await remote(...words, '--json')) as ClusterMembers).members;
   expect(await membersAfter('add_member', address(0))).toHaveLength(4);
-  expect(await remote('remove_member', '3')).toMatchObject({ status: 0 });
+  expect(await remote('--url', shell.urlOf(1), 'remove_member', '3')).toMatchObject({ status: 0 });
   const settled = (): Promise<true> =>
     until(
       SERVES_WITHIN_MS,
