@@ -22,10 +22,19 @@ export const IMPORT_BLOCK_BYTES = 256 * KiB;
  * and these logs some hundred. They are the only ones that a node must search for when the import continues.
  */
 export const IMPORT_PART_LOGS_MAX = 16_384;
-export const IMPORT_PART_LENGTH_MAX = 4 * MiB;
+export const IMPORT_PART_LENGTH_MAX = 2 * MiB;
 
 /** How long the first request of an import or export is retried, ms: enough for an election, and soon reported at a terminal. */
 export const TRANSFER_FIRST_DEADLINE_MS = 10_000;
 
 /** How long each later request is retried, ms: enough for a restart of all nodes. */
 export const TRANSFER_DEADLINE_MS = 60_000;
+
+/** The heap is collected when it has grown by this percentage of its live data. V8 would wait for up to 300. */
+export const TRANSFER_HEAP_GROWTH_PERCENT = 100;
+
+/** V8's young generation grows no further once it has this many bytes. With 2 MiB an import needs 40 % more CPU. */
+export const TRANSFER_YOUNG_BYTES = 12 * MiB;
+
+/** Its size is checked this often, ms. It takes longer to fill and double. */
+export const TRANSFER_HEAP_CHECK_MS = 10;

@@ -6,6 +6,7 @@ import { grouped } from '../process/ProgressLine';
 import type { CheckedFile } from './CheckedFile';
 import type { InputLog } from './logOfLine';
 import { identityIn, type Progress, type ProgressFile } from './ProgressFile';
+import { readAhead } from './readAhead';
 import { withEnding } from './transferErrors';
 
 /** The calls of the client that an import uses. */
@@ -103,7 +104,7 @@ export class FileImport {
     const { signal } = this.parts;
     const client = this.parts.connect(first.session);
     let progress = first;
-    for await (const part of partsOf(this.file.logs())) {
+    for await (const part of readAhead(partsOf(this.file.logs()))) {
       signal.throwIfAborted();
       const [from, to] = [part[0]?.line ?? 0, part.at(-1)?.line ?? 0];
       if (to > progress.storedTo)

@@ -1,5 +1,6 @@
 import { TrimmedError, type LogClient, type LogEntry, type LogPage } from '../../client';
 import { LIST_ENTRIES_MAX, TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
+import { readAhead } from './readAhead';
 import { withEnding } from './transferErrors';
 
 /** The calls of the client that an export uses. */
@@ -53,15 +54,10 @@ export async function exportPages(
     const { from, page: first } = await firstPage(read, selection);
     if (selection.from === undefined && from > 1)
       output.note(`the logs up to ${from - 1} are trimmed: the export begins after them`);
-    for (let page: LogPage | null = first; page !== null;) {
-      const { logs, next, upToDate }: LogPage = page;
-      const following: Promise<LogPage> | null = upToDate ? null : read(next);
-      // Its failure is reported after this page is written.
-      following?.catch(() => undefined);
+    for await (const { logs, next } of readAhead(pagesFrom(first, read))) {
       await output.write(logs.filter(({ index }) => index <= end));
       writtenTo = Math.min(next - 1, end);
       output.onProgress(writtenTo - from + 1, end - from + 1);
-      page = await following;
     }
   } catch (thrown) {
     throw withEnding(
@@ -71,6 +67,12 @@ export async function exportPages(
         : `the export is incomplete: it has the logs up to ${writtenTo}`,
     );
   }
+}
+
+async function* pagesFrom(first: LogPage, read: (from: number) => Promise<LogPage>): AsyncGenerator<LogPage> {
+  let page = first;
+  yield page;
+  while (!page.upToDate) yield (page = await read(page.next));
 }
 
 /** Without `from` it begins after the floor, which may rise meanwhile. */

@@ -13,6 +13,13 @@ export interface InputLog {
   readonly line: number;
 }
 
+type KeyAndValue = Pick<InputLog, 'key' | 'value'>;
+
+/** The groups are a key without escapes, and the source of the value. */
+const USUAL_LOG = /^\{"key": ?"([ !#-[\]-\uffff]*)", ?"value":([^]*)\}$/;
+const USUAL_ENTRY =
+  /^\{"index":[1-9]\d*,"term":[1-9]\d*,"hash":"\w*","createdAt":[1-9]\d*,"log":\{"key":"([ !#-[\]-\uffff]*)","value":\{"value":([^]*),"nonce":(?:0|[1-9]\d*)\}\}\}$/;
+
 const OF_LOG = ['key', 'value'];
 /** Only `log` is imported. The cluster makes the others anew. */
 const OF_ENTRY = ['log', 'index', 'term', 'hash', 'createdAt'];
@@ -35,23 +42,39 @@ const HALF_PAIR = /\p{Surrogate}/u;
  * @throws RequestError BAD_ARGUMENT or TOO_LARGE, whose message continues "line N: "
  */
 export function logOfLine(text: string, line: number): InputLog {
+  const { key, value } = usualLog(text) ?? anyLog(text);
+  if (key === '') throw bad('the key is empty: give one of at least one character');
+  checkText('key', key, KEY_BYTES_MAX);
+  checkText('value', value, VALUE_BYTES_MAX);
+  checkRequest(key, value);
+  return { key, value, line };
+}
+
+/** Reads the two usual forms of a line in less than half the time. null: the line has another form, or is bad. */
+function usualLog(text: string): KeyAndValue | null {
+  const match = USUAL_LOG.exec(text) ?? USUAL_ENTRY.exec(text);
+  const [key, source] = [match?.[1], match?.[2]];
+  if (key === undefined || source === undefined) return null;
+  try {
+    // This fails if more fields follow the value.
+    const parsed: unknown = JSON.parse(source);
+    return { key, value: typeof parsed === 'string' ? parsed : source.trim() };
+  } catch {
+    return null;
+  }
+}
+
+function anyLog(text: string): KeyAndValue {
   try {
     JSON.parse(text);
   } catch (thrown) {
     throw bad(`it is not JSON (${toError(thrown).message})`);
   }
   const fields = fieldsOf(text, 'it');
-  const [keySource, valueSource] = fields.some(({ name }) => name === 'log')
-    ? sourcesOfEntry(fields)
-    : sourcesOfLog(fields);
-  if (!keySource.startsWith('"')) throw bad('the key is not a string: put it in double quotes');
-  const key = stringOf(keySource);
-  const value = valueSource.startsWith('"') ? stringOf(valueSource) : valueSource;
-  if (key === '') throw bad('the key is empty: give one of at least one character');
-  checkText('key', key, KEY_BYTES_MAX);
-  checkText('value', value, VALUE_BYTES_MAX);
-  checkRequest(key, value);
-  return { key, value, line };
+  const isEntry = fields.some(({ name }) => name === 'log') && fields.every(({ name }) => name !== 'key');
+  const [key, value] = isEntry ? sourcesOfEntry(fields) : sourcesOfLog(fields);
+  if (!key.startsWith('"')) throw bad('the key is not a string: put it in double quotes');
+  return { key: stringOf(key), value: value.startsWith('"') ? stringOf(value) : value };
 }
 
 function fieldsOf(source: string, subject: string): JsonField[] {

@@ -2,6 +2,7 @@
 import { ProgressLine } from '../process/ProgressLine';
 import { REMOTE_OPTIONS, REMOTE_OPTIONS_HELP } from '../remote/remoteCluster';
 import { failedScript, printResult } from '../shell/fileScript';
+import { limitHeap } from './limitHeap';
 
 /** For parseArgs. */
 export const TRANSFER_OPTIONS = {
@@ -31,6 +32,7 @@ export async function runTransfer(
   args: readonly string[],
   program: (progress: ProgressLine) => Promise<string | null>,
 ): Promise<void> {
+  limitHeap();
   const progress = new ProgressLine();
   // A closed stdout ends the process at once.
   process.once('exit', () => progress.clear());

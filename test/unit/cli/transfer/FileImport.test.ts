@@ -1,0 +1,217 @@
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { AppendManyError, RequestError, type LogEntry, type NewLog } from '../../../../src/client';
+import { CheckedFile } from '../../../../src/cli/transfer/CheckedFile';
+import { FileImport, type ImportClient } from '../../../../src/cli/transfer/FileImport';
+import { ProgressFile } from '../../../../src/cli/transfer/ProgressFile';
+import { IMPORT_PART_LOGS_MAX } from '../../../../src/limits';
+
+const LINES = 2 * IMPORT_PART_LOGS_MAX + 100;
+
+/** A cluster that remembers nothing: it finds a repeated log only after the `since` of the repeat. */
+class ForgetfulCluster {
+  readonly values: string[] = [];
+  /** It fails when it has this many logs. */
+  failsAt = Infinity;
+  failure = new RequestError('UNKNOWN_OUTCOME', 'no answer came');
+  beforeAppend: () => void = () => undefined;
+  repeats = 0;
+  private readonly indexes = new Map<string, number>();
+
+  constructor(public identity = 'a'.repeat(32)) {}
+
+  connect(session: string): ImportClient {
+    return {
+      since: () => Promise.resolve(`${this.identity}-${this.values.length}`),
+      get: () => Promise.resolve(this.values.length === 0 ? null : ({} as LogEntry)),
+      appendMany: async (logs, options) => {
+        await new Promise(setImmediate);
+        this.beforeAppend();
+        let count = 0;
+        for (const log of logs as NewLog[]) {
+          this.store(`${session} ${log.nonce ?? ''}`, log.value, Number(options?.since?.split('-')[1]));
+          if (this.values.length >= this.failsAt)
+            throw new AppendManyError(
+              this.failure.code,
+              '',
+              { stored: count, uncertain: 1, last: null },
+              this.failure,
+            );
+          count++;
+        }
+        return { count, last: null };
+      },
+    };
+  }
+
+  private store(name: string, value: string, since: number): void {
+    if ((this.indexes.get(name) ?? 0) > since) this.repeats++;
+    else this.indexes.set(name, this.values.push(value));
+  }
+}
+
+let directory: string;
+let input: string;
+let progress: string;
+let cluster: ForgetfulCluster;
+
+const textOf = (count: number): string =>
+  Array.from({ length: count }, (_, at) => `{"key":"k","value":${at}}\n${at % 1000 === 0 ? '\n' : ''}`).join(
+    '',
+  );
+const isWholeFile = ({ values }: ForgetfulCluster, count = LINES): boolean =>
+  values.length === count && values.every((value, at) => value === String(at));
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'mokka-import-'));
+  [input, progress] = [join(directory, 'logs'), join(directory, 'progress')];
+  writeFileSync(input, textOf(LINES));
+  cluster = new ForgetfulCluster();
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+async function run(into = cluster): Promise<number> {
+  const file = await CheckedFile.check(input, () => undefined);
+  try {
+    return await new FileImport(file, new ProgressFile(progress), {
+      connect: (session) => into.connect(session),
+      signal: new AbortController().signal,
+      onProgress: () => undefined,
+      note: () => undefined,
+    }).run();
+  } finally {
+    await file.close();
+  }
+}
+
+async function interruptAt(logs: number): Promise<void> {
+  cluster.failsAt = logs;
+  await expect(run()).rejects.toThrow('the same command continues');
+  cluster.failsAt = Infinity;
+}
+
+const refusal = (code: string, words: string): object => ({
+  code,
+  message: expect.stringContaining(words) as unknown,
+});
+
+test('an import that is interrupted anywhere stores each line once and in order, and repeats one part at most', async () => {
+  const edges = fc.constantFrom(1, IMPORT_PART_LOGS_MAX, IMPORT_PART_LOGS_MAX + 1, LINES);
+  const stops = fc.array(fc.oneof(edges, fc.integer({ min: 1, max: LINES })), { minLength: 1, maxLength: 3 });
+  const property = fc.asyncProperty(stops, async (all) => {
+    rmSync(progress, { force: true });
+    cluster = new ForgetfulCluster();
+    for (const stop of all.toSorted((one, other) => one - other)) await interruptAt(stop);
+    cluster.repeats = 0;
+    await run();
+    expect(isWholeFile(cluster)).toBe(true);
+    expect(cluster.repeats).toBeLessThanOrEqual(IMPORT_PART_LOGS_MAX);
+  });
+  await fc.assert(property, { seed: 20_261_226, numRuns: 5, examples: [[[IMPORT_PART_LOGS_MAX, LINES]]] });
+});
+
+test('three imports of one file at once store each line once and in order', async () => {
+  await Promise.all([run(), run(), run()]);
+  expect(isWholeFile(cluster)).toBe(true);
+});
+
+describe('after a complete import', () => {
+  beforeEach(async () => {
+    writeFileSync(input, textOf(3));
+    expect(await run()).toBe(0);
+  });
+
+  test('the same file is skipped, until its progress is removed', async () => {
+    expect([await run(), cluster.values.length, cluster.repeats]).toEqual([3, 3, 0]);
+    rmSync(progress);
+    expect([await run(), cluster.values.length]).toEqual([0, 6]);
+  });
+
+  test('another content under the same name is imported', async () => {
+    writeFileSync(input, '{"key":"k","value":3}\n');
+    await run();
+    expect(isWholeFile(cluster, 4)).toBe(true);
+  });
+
+  test('the same content with more lines is refused', async () => {
+    writeFileSync(input, textOf(LINES));
+    await expect(run()).rejects.toMatchObject(refusal('BAD_ARGUMENT', 'has grown since its lines up to 4'));
+  });
+
+  test('an empty cluster takes the file, and another one with logs refuses it', async () => {
+    const second = new ForgetfulCluster('b'.repeat(32));
+    await run(second);
+    expect(isWholeFile(second, 3)).toBe(true);
+    await expect(run()).rejects.toMatchObject(
+      refusal('POSITION_FOREIGN', `remove ${JSON.stringify(progress)}`),
+    );
+  });
+});
+
+describe('after an interrupted import', () => {
+  beforeEach(() => interruptAt(10));
+
+  test('a file with one other character is refused, and the first one continues', async () => {
+    writeFileSync(input, textOf(LINES).replace('"value":30000', '"value":30001'));
+    await expect(run()).rejects.toMatchObject(refusal('BAD_ARGUMENT', 'has changed since its import began'));
+    writeFileSync(input, textOf(LINES));
+    await run();
+    expect(isWholeFile(cluster)).toBe(true);
+  });
+
+  test('another cluster is refused, even an empty one', async () => {
+    await expect(run(new ForgetfulCluster('b'.repeat(32)))).rejects.toMatchObject(
+      refusal('POSITION_FOREIGN', 'partly imported'),
+    );
+  });
+
+  test('a log that cannot show what is stored ends the import with STALE_NONCE', async () => {
+    cluster.failsAt = 0;
+    cluster.failure = new RequestError('STALE_NONCE', 'too old');
+    await expect(run()).rejects.toMatchObject(refusal('STALE_NONCE', 'cannot show whether they are stored'));
+  });
+});
+
+describe('during an import', () => {
+  test('a file that changes ends it before a changed line is stored', async () => {
+    writeFileSync(input, textOf(2 * LINES));
+    cluster.beforeAppend = () => appendFileSync(input, '{"key":"k","value":"late"}\n');
+    await expect(run()).rejects.toMatchObject(refusal('BAD_ARGUMENT', 'has changed during the import'));
+    cluster.beforeAppend = () => undefined;
+    writeFileSync(input, textOf(2 * LINES));
+    await run();
+    expect(isWholeFile(cluster, 2 * LINES)).toBe(true);
+  });
+
+  test('a restore of the cluster ends it with POSITION_FOREIGN', async () => {
+    cluster.beforeAppend = () => (cluster.identity = 'b'.repeat(32));
+    await expect(run()).rejects.toMatchObject(refusal('POSITION_FOREIGN', 'during the import'));
+  });
+
+  test('a progress file that is removed ends it with FILE_FAILED', async () => {
+    cluster.beforeAppend = () => rmSync(progress);
+    await expect(run()).rejects.toMatchObject(refusal('FILE_FAILED', 'was removed or replaced'));
+  });
+});
+
+test('a progress file with other content is kept, and nothing is stored', async () => {
+  writeFileSync(progress, 'my notes');
+  await expect(run()).rejects.toMatchObject(refusal('TARGET_EXISTS', '--progress'));
+  expect([readFileSync(progress, 'utf8'), cluster.values]).toEqual(['my notes', []]);
+});
+
+test('progress that cannot be saved is FILE_FAILED, and nothing is stored', async () => {
+  progress = join(directory, 'missing', 'progress');
+  await expect(run()).rejects.toMatchObject(refusal('FILE_FAILED', 'with --progress FILE'));
+  expect(cluster.values).toEqual([]);
+});
+
+test.each([
+  ['a directory', '.', 'BAD_ARGUMENT'],
+  ['does not exist', 'missing', 'FILE_FAILED'],
+])('an input is refused with its cause: %s', async (words, name, code) => {
+  input = join(directory, name);
+  await expect(run()).rejects.toMatchObject(refusal(code, words));
+});

@@ -1,0 +1,125 @@
+import {
+  RequestError,
+  TrimmedError,
+  type EntriesOptions,
+  type LogEntry,
+  type LogPage,
+  type NodeInfo,
+} from '../../../../src/client';
+import { exportPages, type ExportClient, type Selection } from '../../../../src/cli/transfer/exportPages';
+
+const PAGE = 10;
+
+/** A log whose node may lag, and which may change with each request. */
+class ChangingLog implements ExportClient {
+  floor = 0;
+  lag = 0;
+  identity = 'a';
+  pages = 0;
+  onRequest: () => void = () => undefined;
+
+  constructor(public last: number) {}
+
+  info: ExportClient['info'] = () =>
+    Promise.resolve({ committedIndex: this.last - this.lag, identity: this.identity } as NodeInfo);
+
+  get: ExportClient['get'] = async (index) => {
+    await this.check(index);
+    return index > this.last ? null : ({ index } as LogEntry);
+  };
+
+  entries = async ({ from = 1, identity }: EntriesOptions = {}): Promise<LogPage> => {
+    this.pages++;
+    await this.check(from);
+    if (identity !== this.identity) throw new RequestError('POSITION_FOREIGN', 'another cluster');
+    const next = Math.min(from + PAGE, this.last + 1);
+    const logs = Array.from({ length: next - from }, (_, at) => ({ index: from + at }) as LogEntry);
+    return { logs, next, upToDate: next > this.last };
+  };
+
+  private check(index: number): Promise<void> {
+    this.onRequest();
+    return index <= this.floor ? Promise.reject(new TrimmedError(this.floor, 'trimmed')) : Promise.resolve();
+  }
+}
+
+async function exported(
+  log: ChangingLog,
+  selection: Partial<Selection> = {},
+  afterWrite = (): Promise<void> | void => undefined,
+): Promise<{ indexes: number[]; notes: string[] }> {
+  const result = { indexes: [] as number[], notes: [] as string[] };
+  await exportPages(
+    log,
+    { from: undefined, to: undefined, key: undefined, ...selection },
+    {
+      write: async (logs) => {
+        result.indexes.push(...logs.map(({ index }) => index));
+        await afterWrite();
+      },
+      onProgress: () => undefined,
+      note: (text) => result.notes.push(text),
+    },
+  );
+  return result;
+}
+
+const range = (from: number, to: number): number[] =>
+  Array.from({ length: to - from + 1 }, (_, at) => from + at);
+
+test.each<[Partial<Selection>, number[]]>([
+  [{}, range(1, 35)],
+  [{ from: 7, to: 22 }, range(7, 22)],
+  [{ from: 35, to: 99 }, [35]],
+  [{ from: 99 }, []],
+])('an export of %j from a node that lags has all those logs', async (selection, indexes) => {
+  expect(await exported(Object.assign(new ChangingLog(35), { lag: 30 }), selection)).toEqual({
+    indexes,
+    notes: [],
+  });
+});
+
+test('an export ends while logs come faster than it reads them', async () => {
+  const log = new ChangingLog(35);
+  log.onRequest = () => (log.last += 2 * PAGE);
+  const { indexes } = await exported(log);
+  expect(indexes.length).toBeGreaterThanOrEqual(35);
+  expect(indexes).toEqual(range(1, indexes.length));
+});
+
+test('an export reads one page ahead of a slow output', async () => {
+  const log = new ChangingLog(35);
+  const pages: number[] = [];
+  await exported(log, {}, async () => {
+    await new Promise(setImmediate);
+    pages.push(log.pages);
+  });
+  expect(pages).toEqual([2, 3, 4, 4]);
+});
+
+test('an export of a trimmed log begins after the floor, and says so', async () => {
+  expect(await exported(Object.assign(new ChangingLog(35), { floor: 30 }))).toEqual({
+    indexes: range(31, 35),
+    notes: ['the logs up to 30 are trimmed: the export begins after them'],
+  });
+});
+
+test.each([{ from: 30 }, { to: 30 }])('an export of %j in trimmed logs is TRIMMED', async (selection) => {
+  await expect(exported(Object.assign(new ChangingLog(35), { floor: 30 }), selection)).rejects.toMatchObject({
+    code: 'TRIMMED',
+  });
+});
+
+test.each([
+  ['TRIMMED', { floor: 30 }],
+  ['POSITION_FOREIGN', { identity: 'b' }],
+])(
+  'an export that has begun ends with %s after the change %j, and says how far it came',
+  async (code, change) => {
+    const log = new ChangingLog(35);
+    await expect(exported(log, {}, () => void Object.assign(log, change))).rejects.toMatchObject({
+      code,
+      message: expect.stringMatching(/incomplete: it has the logs up to [12]0$/) as unknown,
+    });
+  },
+);
