@@ -24,6 +24,12 @@ export const IMPORT_BLOCK_BYTES = 256 * KiB;
 export const IMPORT_PART_LOGS_MAX = 16_384;
 export const IMPORT_PART_LENGTH_MAX = 2 * MiB;
 
+/** Logs that a continued import sends at a time while they may be stored already. Few enough to arrive together and share a search. */
+export const IMPORT_REPEAT_LOGS_MAX = 512;
+
+/** How long those are retried, ms. A node may have to read every later log of their keys, a million in some seconds. */
+export const IMPORT_REPEAT_DEADLINE_MS = 1_800_000;
+
 /** How long the first request of an import or export is retried, ms: enough for an election, and soon reported at a terminal. */
 export const TRANSFER_FIRST_DEADLINE_MS = 10_000;
 

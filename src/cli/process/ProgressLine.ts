@@ -37,7 +37,9 @@ export class ProgressLine {
     if (!this.stream.isTTY || now - this.drawnAt < DRAW_MS) return;
     this.drawnAt = now;
     this.shown = true;
-    this.stream.write(`\r\x1b[K${text.slice(0, this.stream.columns - 1)}`);
+    // A terminal that does not know its width reports 0.
+    const { columns } = this.stream;
+    this.stream.write(`\r\x1b[K${columns > 0 ? text.slice(0, columns - 1) : text}`);
   }
 
   /** Writes a line that is not overwritten. */

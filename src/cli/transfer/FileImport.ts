@@ -1,11 +1,24 @@
 import { randomUUID } from 'node:crypto';
-import { AppendManyError, RequestError as ClientError, type LogClient } from '../../client';
+import {
+  AppendManyError,
+  RequestError as ClientError,
+  type Appended,
+  type AppendManyOptions,
+  type LogClient,
+} from '../../client';
 import { BackupError, RequestError } from '../../errors';
-import { IMPORT_PART_LENGTH_MAX, IMPORT_PART_LOGS_MAX, TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
+import {
+  IMPORT_PART_LENGTH_MAX,
+  IMPORT_PART_LOGS_MAX,
+  IMPORT_REPEAT_DEADLINE_MS,
+  IMPORT_REPEAT_LOGS_MAX,
+  TRANSFER_FIRST_DEADLINE_MS,
+} from '../../limits';
+import { parseSince } from '../../mokka/pushes/checkPush';
 import { grouped } from '../process/ProgressLine';
 import type { CheckedFile } from './CheckedFile';
 import type { InputLog } from './logOfLine';
-import { identityIn, type Progress, type ProgressFile } from './ProgressFile';
+import type { Progress, ProgressFile } from './ProgressFile';
 import { readAhead } from './readAhead';
 import { withEnding } from './transferErrors';
 
@@ -107,19 +120,50 @@ export class FileImport {
     for await (const part of readAhead(partsOf(this.file.logs()))) {
       signal.throwIfAborted();
       const [from, to] = [part[0]?.line ?? 0, part.at(-1)?.line ?? 0];
-      if (to > progress.storedTo)
-        progress = await this.saveSending(progress, from, to, await client.since({ signal }));
+      const fresh = to > progress.storedTo ? await client.since({ signal }) : progress.since;
+      if (to > progress.storedTo) progress = await this.saveSending(progress, from, to, fresh);
       const { storedTo, since } = progress;
-      const logs = part
-        .filter(({ line }) => line > storedTo)
-        .map(({ key, value, line }) => ({ key, value, nonce: line }));
+      const logs = part.filter(({ line }) => line > storedTo);
       this.skipped += part.length - logs.length;
       this.stored += part.length - logs.length;
-      await client.appendMany(logs, { since, signal });
-      this.stored += logs.length;
+      const repeated = since === fresh ? 0 : await this.repeat(client, logs, since, fresh);
+      await this.send(client, logs.slice(repeated), { since: fresh });
       this.parts.onProgress(this.stored, this.skipped);
     }
     await this.save(progress, (saved) => ({ ...saved, storedTo: saved.sentTo, isComplete: true }));
+  }
+
+  /**
+   * Sends logs with the `since` of their first try, and returns how many it has sent. For those that it lacks, a node searches all
+   * later logs of their keys. So they go in small steps, until one is stored after `fresh`. The rest can only be stored after that
+   * one, so `fresh` is good for them.
+   */
+  private async repeat(
+    client: ImportClient,
+    logs: readonly InputLog[],
+    since: string,
+    fresh: string,
+  ): Promise<number> {
+    let sent = 0;
+    while (sent < logs.length) {
+      const step = logs.slice(sent, sent + IMPORT_REPEAT_LOGS_MAX);
+      const { last } = await this.send(client, step, { since, deadline: IMPORT_REPEAT_DEADLINE_MS });
+      sent += step.length;
+      // The index in a `since` counts the empty entries too. So a log with a higher index is certainly later.
+      if ((last?.index ?? 0) > parseSince(fresh).index) break;
+    }
+    return sent;
+  }
+
+  private async send(
+    client: ImportClient,
+    logs: readonly InputLog[],
+    options: AppendManyOptions,
+  ): Promise<Appended> {
+    const named = logs.map(({ key, value, line }) => ({ key, value, nonce: line }));
+    const appended = await client.appendMany(named, { ...options, signal: this.parts.signal });
+    this.stored += appended.count;
+    return appended;
   }
 
   /** Saves that the lines before `from` are stored, and that those up to `to` are sent next. */
@@ -196,4 +240,9 @@ async function* partsOf(chunks: AsyncIterable<readonly InputLog[]>): AsyncGenera
       length = 0;
     }
   if (part.length > 0) yield part;
+}
+
+/** The cluster that a `since` belongs to. */
+function identityIn(since: string): string {
+  return parseSince(since).identity;
 }

@@ -92,8 +92,3 @@ export class ProgressFile {
     );
   }
 }
-
-/** The cluster that a `since` belongs to. */
-export function identityIn(since: string): string {
-  return since.slice(0, since.indexOf('-'));
-}

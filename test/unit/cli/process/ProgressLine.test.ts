@@ -42,6 +42,17 @@ test('at a terminal the line is redrawn at a limited rate, and cleared before a 
   expect(written()).toBe('');
 });
 
+test('after a restart the time left comes only from the work since then', () => {
+  jest.useFakeTimers();
+  const { stream, written } = terminal(true);
+  const line = new ProgressLine(stream);
+  jest.advanceTimersByTime(9000);
+  line.restart(4);
+  jest.advanceTimersByTime(1000);
+  line.count(5, 10, 'logs');
+  expect(written()).toBe('\r\x1b[K5 of 10 logs, 50 %, 5 s left');
+});
+
 test('without a terminal only notes are written', () => {
   jest.useFakeTimers();
   const { stream, written } = terminal(false);

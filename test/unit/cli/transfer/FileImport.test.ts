@@ -6,7 +6,7 @@ import { AppendManyError, RequestError, type LogEntry, type NewLog } from '../..
 import { CheckedFile } from '../../../../src/cli/transfer/CheckedFile';
 import { FileImport, type ImportClient } from '../../../../src/cli/transfer/FileImport';
 import { ProgressFile } from '../../../../src/cli/transfer/ProgressFile';
-import { IMPORT_PART_LOGS_MAX } from '../../../../src/limits';
+import { IMPORT_PART_LOGS_MAX, IMPORT_REPEAT_LOGS_MAX } from '../../../../src/limits';
 
 const LINES = 2 * IMPORT_PART_LOGS_MAX + 100;
 
@@ -18,6 +18,9 @@ class ForgetfulCluster {
   failure = new RequestError('UNKNOWN_OUTCOME', 'no answer came');
   beforeAppend: () => void = () => undefined;
   repeats = 0;
+  /** Logs that came with a `since` below this index. */
+  searches = 0;
+  searchesBelow = 0;
   private readonly indexes = new Map<string, number>();
 
   constructor(public identity = 'a'.repeat(32)) {}
@@ -29,9 +32,13 @@ class ForgetfulCluster {
       appendMany: async (logs, options) => {
         await new Promise(setImmediate);
         this.beforeAppend();
-        let count = 0;
+        let [count, index] = [0, 0];
         for (const log of logs as NewLog[]) {
-          this.store(`${session} ${log.nonce ?? ''}`, log.value, Number(options?.since?.split('-')[1]));
+          index = this.store(
+            `${session} ${log.nonce ?? ''}`,
+            log.value,
+            Number(options?.since?.split('-')[1]),
+          );
           if (this.values.length >= this.failsAt)
             throw new AppendManyError(
               this.failure.code,
@@ -41,14 +48,16 @@ class ForgetfulCluster {
             );
           count++;
         }
-        return { count, last: null };
+        return { count, last: { index } as LogEntry };
       },
     };
   }
 
-  private store(name: string, value: string, since: number): void {
+  private store(name: string, value: string, since: number): number {
+    if (since < this.searchesBelow) this.searches++;
     if ((this.indexes.get(name) ?? 0) > since) this.repeats++;
     else this.indexes.set(name, this.values.push(value));
+    return this.indexes.get(name) ?? 0;
   }
 }
 
@@ -152,6 +161,12 @@ describe('after a complete import', () => {
 
 describe('after an interrupted import', () => {
   beforeEach(() => interruptAt(10));
+
+  test('the old since is used only until a line turns out to be new', async () => {
+    cluster.searchesBelow = 10;
+    await run();
+    expect([isWholeFile(cluster), cluster.searches]).toEqual([true, IMPORT_REPEAT_LOGS_MAX]);
+  });
 
   test('a file with one other character is refused, and the first one continues', async () => {
     writeFileSync(input, textOf(LINES).replace('"value":30000', '"value":30001'));
