@@ -1,6 +1,6 @@
 /** `mokka-cluster export [--from N] [--to N] [--key K]`: writes logs to stdout as NDJSON. See docs/import.md. */
 import type { LogEntry } from '../client';
-import { wholeNumber } from '../cli/commands/Command';
+import { wholeNumber } from '../cli/commands/wholeNumber';
 import { connectTo } from '../cli/remote/remoteCluster';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { exportPages } from '../cli/transfer/exportPages';

@@ -6,6 +6,7 @@ import type { NodeInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import type { TailedLog } from '../commands/logLists';
 import type { LogList } from '../render/renderTables';
+import { keyPageLine } from '../socket/keyPageCommand';
 import { NodeClient, NodeUnreachableError } from './NodeClient';
 import { otherNodesAdvice } from './runningNodes';
 
@@ -15,6 +16,8 @@ interface Position {
   readonly from: number | null;
   /** The cluster that the logs before `from` were read from; null: not known. */
   readonly identity: string | null;
+  /** Only the logs of this key are read. */
+  readonly key?: string | undefined;
 }
 
 /**
@@ -25,11 +28,12 @@ export class FollowedNode implements TailedLog {
   private client: NodeClient | null = null;
   private hasAnswered = false;
   private hasNotified = false;
+  private readonly key: string | undefined;
   /** The cluster that the logs are read from; null until a node has named it. */
   private identity: string | null;
   /** Whether the user named the cluster. */
   private readonly isNamed: boolean;
-  /** Index of the last log that was read, 0 for none. The hash is null if the log was not read here. */
+  /** Index of the last log that was read or skipped, 0 for none. The hash is null if the log was not read here. */
   private last: { readonly index: number; readonly hash: string | null };
 
   /**
@@ -40,8 +44,9 @@ export class FollowedNode implements TailedLog {
     private readonly directory: string,
     private readonly notify: (text: string) => void,
     private readonly signal: AbortSignal,
-    { from, identity }: Position = { from: null, identity: null },
+    { from, identity, key }: Position = { from: null, identity: null },
   ) {
+    this.key = key;
     this.identity = identity;
     this.isNamed = identity !== null;
     this.last = { index: (from ?? 1) - 1, hash: null };
@@ -53,14 +58,16 @@ export class FollowedNode implements TailedLog {
   }
 
   list(from: number, count: number): Promise<LogList> {
-    return this.logsOf(`list ${from} ${count}`);
+    return this.logsOf(this.key === undefined ? `list ${from} ${count}` : keyPageLine(this.key, from));
   }
 
   /** The result of a command that lists logs. */
   async logsOf(line: string): Promise<LogList> {
     const list = (await this.request(line)) as LogList;
     const last = list.logs.at(-1);
-    if (last !== undefined) this.last = { index: last.index, hash: last.hash };
+    const index = list.next - 1;
+    if (last?.index === index) this.last = { index, hash: last.hash };
+    else if (index > this.last.index) this.last = { index, hash: null };
     return list;
   }
 

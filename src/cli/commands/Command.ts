@@ -66,16 +66,6 @@ export interface Command<Arguments = unknown, Result = unknown> {
   note?(result: Result): string | null;
   /** A notice that the line was probably meant otherwise. A terminal shows it, and the JSON answer has it as `warning`. */
   warning?(result: Result): string | null;
-  /** For a command that a terminal continues by showing new logs: the index of the first one. */
-  follow?(result: Result): number;
-}
-
-/**
- * Parses a whole number from 1 to 2^53 - 1. Spaces around it are ignored. Returns null for other notations, such as
- * signs, leading zeros and exponents.
- */
-export function wholeNumber(text: string): number | null {
-  const digits = text.replace(/^ +| +$/g, '');
-  const number = /^[1-9][0-9]{0,15}$/.test(digits) ? Number(digits) : NaN;
-  return Number.isSafeInteger(number) ? number : null;
+  /** For a command that a terminal continues by showing new logs: the index of the first one, and their key. */
+  follow?(result: Result): { readonly from: number; readonly key: string | undefined };
 }

@@ -9,10 +9,12 @@ import { renderList, renderStatus, type LogList } from '../render/renderTables';
 import { entryJson, listJson } from './entryJson';
 import { parseErrorHelp } from './errorHelp';
 import { exactKeyCommands, get, history } from './keyCommands';
-import { listLogs, tailLogs } from './logLists';
+import { listLogs, parseCount } from './logLists';
+import { exactTail, tail } from './tailCommands';
 import { parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
 import { nearestName, JoinedCommands, separatorAdvice, isProgram, shellAdvice } from './suggestions';
-import { wholeNumber, type ClusterStatus, type Command } from './Command';
+import type { ClusterStatus, Command } from './Command';
+import { wholeNumber } from './wholeNumber';
 
 const addLog: Command<AddWords, LogEntry> = {
   name: 'add_log',
@@ -90,19 +92,6 @@ const list: Command<{ from: number; count: number }, LogList> = {
   run: ({ node, logs }, { from, count }) => listLogs(node, from, count, logs),
   json: listJson,
   render: renderList,
-};
-
-const tail: Command<number, LogList> = {
-  name: 'tail',
-  usage: 'tail [N]',
-  summary: 'show the last logs; at a terminal also those that follow, until a key is pressed',
-  details: `N is ${LIST_ENTRIES_DEFAULT} where it is left out, at most ${LIST_ENTRIES_MAX}.`,
-  effect: 'read',
-  parse: (text) => (isBlankText(text) ? LIST_ENTRIES_DEFAULT : parseCount(text, 'tail')),
-  run: ({ node, logs }, count) => tailLogs(node, count, logs),
-  json: listJson,
-  render: ({ logs, next }, style) => (logs.length === 0 ? 'no log yet' : renderList({ logs, next }, style)),
-  follow: ({ next }) => next,
 };
 
 const TRIM_USAGE = 'trim INDEX --yes';
@@ -213,7 +202,7 @@ export const COMMANDS: readonly Command[] = [
 ];
 
 /** Commands for programs. Every input accepts them, and no list shows them. */
-const FOR_PROGRAMS: readonly Command[] = [addBase64, ...exactKeyCommands];
+const FOR_PROGRAMS: readonly Command[] = [addBase64, ...exactKeyCommands, exactTail];
 
 /** Recognises commands in the rest of a line. */
 export const JOINED = new JoinedCommands([...COMMANDS, ...FOR_PROGRAMS].map(({ name }) => name));
@@ -339,15 +328,6 @@ function parseFromAndCount(text: string): { from: number; count: number } {
       'list needs an index, a plain whole number from 1 to 2^53 - 1, and may have a count after it: list FROM [COUNT]',
     );
   return { from, count: second === undefined ? LIST_ENTRIES_DEFAULT : parseCount(second, 'list') };
-}
-
-function parseCount(text: string, command: string): number {
-  const count = wholeNumber(text);
-  if (count !== null && count <= LIST_ENTRIES_MAX) return count;
-  throw new RequestError(
-    'BAD_ARGUMENT',
-    `the count of ${command} is a plain whole number from 1 to ${LIST_ENTRIES_MAX}`,
-  );
 }
 
 function isBlankText(text: string): boolean {

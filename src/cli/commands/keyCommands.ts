@@ -8,7 +8,7 @@ import { renderLogs } from '../render/renderTables';
 import type { Command } from './Command';
 import { entryJson, listJson } from './entryJson';
 import { fromBase64, readKey, toBase64 } from './addWords';
-import { wholeNumber } from './Command';
+import { wholeNumber } from './wholeNumber';
 
 /** Shows the last log of a key. */
 export const get: Command<string, LogEntry> = {
@@ -46,14 +46,18 @@ export const history: Command<HistoryWords, LogHistory> = {
       .history(key, { limit: count, ...(before === null ? {} : { before }) }),
   json: listJson,
   render: ({ logs, floor }, style) =>
-    [
-      logs.length === 0 ? 'no log of this key there' : renderLogs(logs, style),
-      ...(floor === undefined
-        ? []
-        : [`the logs up to ${floor} are trimmed: this key may have had earlier ones`]),
-    ].join('\n'),
+    [logs.length === 0 ? 'no log of this key there' : renderLogs(logs, style), ...trimmedNote(floor)].join(
+      '\n',
+    ),
   note: ({ next }) => (next === null ? null : `older ones: --before ${next}`),
 };
+
+/** The line below the logs of a key, if the log is trimmed. */
+export function trimmedNote(floor: number | undefined): string[] {
+  return floor === undefined
+    ? []
+    : [`the logs up to ${floor} are trimmed: this key may have had earlier ones`];
+}
 
 /** The same commands, for keys that a line cannot contain. */
 export const exactKeyCommands: readonly Command[] = [
@@ -119,13 +123,13 @@ export function exactHistoryLine({ key, count, before }: HistoryWords): string {
 
 /** Parses the text after `get_base64`. @throws RequestError BAD_ARGUMENT */
 function parseExactGet(text: string): string {
-  return decoded(parseGet(text));
+  return decodedKey(parseGet(text));
 }
 
 /** Parses the text after `history_base64`. @throws RequestError BAD_ARGUMENT */
 function parseExactHistory(text: string): HistoryWords {
   const words = parseHistory(text);
-  return { ...words, key: decoded(words.key) };
+  return { ...words, key: decodedKey(words.key) };
 }
 
 function keyAndRest(text: string, usage: string): { key: string; rest: string } {
@@ -144,7 +148,8 @@ function numberIn(digits: string, max: number, what: string): number {
   throw new RequestError('BAD_ARGUMENT', `${what} of history is a plain whole number from 1 to ${most}`);
 }
 
-function decoded(base64: string): string {
+/** @throws RequestError BAD_ARGUMENT */
+export function decodedKey(base64: string): string {
   const key = fromBase64(base64);
   if (key !== null) return key;
   throw new RequestError('BAD_ARGUMENT', 'the key is UTF-8 in base64 here');

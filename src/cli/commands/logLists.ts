@@ -4,6 +4,7 @@ import { RequestError } from '../../errors';
 import type { LogEntry } from '../../entry/Entry';
 import type { ClusterNode } from '../../api';
 import type { LogList } from '../render/renderTables';
+import { wholeNumber } from './wholeNumber';
 
 /** An index that no log has. After reading it, this node knows all logs that were committed before. */
 const NO_INDEX = Number.MAX_SAFE_INTEGER;
@@ -47,6 +48,16 @@ export async function tailLogs(node: ClusterNode, count: number, source = oneByO
   return { logs: logs.reverse(), next: last + 1 };
 }
 
+/** Parses the number of logs that a command shows. @throws RequestError BAD_ARGUMENT */
+export function parseCount(text: string, command: string): number {
+  const count = wholeNumber(text);
+  if (count !== null && count <= LIST_ENTRIES_MAX) return count;
+  throw new RequestError(
+    'BAD_ARGUMENT',
+    `the count of ${command} is a plain whole number from 1 to ${LIST_ENTRIES_MAX}`,
+  );
+}
+
 /** The bytes of a log that count towards LIST_BYTES_MAX. */
 export function bytesOf({ log }: LogEntry): number {
   return Buffer.byteLength(log.key) + Buffer.byteLength(log.value.value);
@@ -56,6 +67,7 @@ export function bytesOf({ log }: LogEntry): number {
 export interface TailedLog {
   /** Index of the last committed log. */
   committedIndex(): Promise<number>;
+  /** Some logs from an index on. `count` logs exist there. */
   list(from: number, count: number): Promise<LogList>;
 }
 
@@ -75,17 +87,20 @@ export async function followLogs(
       // Only requests existing logs. Otherwise a leader would have to confirm the end of the log.
       const list = await source.list(next, Math.min(LIST_ENTRIES_MAX, committed - next + 1));
       if (ended()) return;
-      show(list.logs);
+      if (list.logs.length > 0) show(list.logs);
       next = list.next;
     }
   }
 }
 
-/** Follows the log of a node in this process. */
-export function sourceOf(node: ClusterNode): TailedLog {
+/** Follows the log of a prompt's node, or one key of it. A prompt follows only new logs, so it can read them all. */
+export function sourceOf(node: ClusterNode, key?: string): TailedLog {
   return {
     committedIndex: async () => (await node.getDb().getState().getInfo()).committedIndex,
-    list: (from, count) => listLogs(node, from, count),
+    list: async (from, count) => {
+      const { logs, next } = await listLogs(node, from, count);
+      return { logs: logs.filter(({ log }) => key === undefined || log.key === key), next };
+    },
   };
 }
 
@@ -102,7 +117,7 @@ async function fittingLogs(all: AsyncIterable<LogEntry>): Promise<LogEntry[]> {
 }
 
 /** The logs of a node in this process, where a call for each log costs little. */
-function oneByOne(node: ClusterNode): LogSource {
+export function oneByOne(node: ClusterNode): LogSource {
   return {
     lastIndex: async () => {
       await node.getDb().getEntry().get(NO_INDEX);

@@ -19,6 +19,8 @@ export interface Following {
   readonly from: number | null;
   /** The cluster that the logs before `from` were read from; null: not given. */
   readonly identity: string | null;
+  /** Only the logs of this key are shown. */
+  readonly key: string | undefined;
   readonly show: (logs: readonly LogEntry[]) => void;
   /** Gets the reason when no node answers. */
   readonly notify: (text: string) => void;

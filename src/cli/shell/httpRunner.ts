@@ -17,14 +17,14 @@ export function httpRunner(cluster: RemoteCluster): CommandRunner {
       }
     },
     info: (signal) => new HttpNode(cluster, signal).getDb().getState().getInfo(),
-    follow: async ({ command, given }, { from, identity, show, notify }, signal) => {
+    follow: async ({ command, given }, { from, identity, key, show, notify }, signal) => {
       const { client, context } = new HttpNode(cluster, signal, (why) =>
         notify(escapeControls(`${why}; when one does, its logs are shown here (Ctrl-C ends this)`)),
       );
       const { logs, next } =
         from === null ? ((await command.run(context, given)) as LogList) : { logs: [], next: from };
       show(logs);
-      for await (const entry of client.follow({ from: next, identity, signal })) show([entry]);
+      for await (const entry of client.follow({ from: next, identity, key, signal })) show([entry]);
     },
   };
 }

@@ -15,6 +15,7 @@ import {
   storesItsWords,
   toBase64,
 } from '../commands/addWords';
+import { exactTailLine } from '../commands/tailCommands';
 import { chosenNode } from './chosenNode';
 import type { CommandRunner, Failure, ParsedCommand, Success } from './CommandRunner';
 import { httpRunner } from './httpRunner';
@@ -50,7 +51,7 @@ export async function runOneShot(shot: OneShot, environment: OneShotEnvironment)
       environment.out(shellHelp(shot.words, environment));
       return 0;
     }
-    const plain = storesItsWords(shot.words[0]) ? null : parseCommand(shot.words);
+    const plain = storesItsWords(shot.words[0]) ? null : parseCommand(shot);
     if (plain?.command.name === 'help') {
       environment.out(helpHere(plain, shot, environment));
       return 0;
@@ -117,8 +118,8 @@ function jsonOf([name = '']: readonly string[], answer: Success | Failure): stri
 }
 
 /** Also checks the command on this side. So a wrong command has its own exit status, even if no node runs. */
-function parseCommand(words: readonly string[]): ParsedCommand {
-  const line = lineOf(words);
+function parseCommand({ words, key }: Pick<OneShot, 'words' | 'key'>): ParsedCommand {
+  const line = key === undefined ? lineOf(words) : exactTailLine(key, words.slice(1));
   const split = splitLine(line);
   if (split === null) throw new RequestError('BAD_COMMAND', 'a command is missing: --help lists them');
   const command = findCommand(split.name);
@@ -184,14 +185,14 @@ async function send(
 async function follow(
   runner: CommandRunner,
   parsed: ParsedCommand,
-  { json, from, identity }: OneShot,
+  { json, from, identity, key }: OneShot,
   { out, err, signal, style }: OneShotEnvironment,
 ): Promise<number> {
   const show = (logs: readonly LogEntry[]): void => {
     for (const entry of logs) out(json ? JSON.stringify(entry) : renderLogs([entry], style));
   };
   try {
-    await runner.follow(parsed, { from, identity, show, notify: err }, signal);
+    await runner.follow(parsed, { from, identity, key, show, notify: err }, signal);
   } catch (thrown) {
     if (!signal.aborted) throw thrown;
   }

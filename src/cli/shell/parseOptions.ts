@@ -79,7 +79,7 @@ export function whyNpmTookOptions(
     : `npm took --${taken} for itself: write  npm run ${script} -- --${taken} …`;
 }
 
-/** `ca` is also a setting of npm, which users may have in their .npmrc. That one holds certificates, and no path. */
+/** `ca` and `key` are also settings of npm, which users may have in their .npmrc. Those hold PEM. */
 function isTaken(name: string, value: string | undefined): boolean {
-  return value !== undefined && !(name === 'ca' && /^(null)?$|-----BEGIN /.test(value));
+  return value !== undefined && !(['ca', 'key'].includes(name) && /^(null)?$|-----BEGIN /.test(value));
 }

@@ -15,6 +15,8 @@ export interface OneShot {
   readonly from: number | null;
   /** The cluster that the logs before `from` were read from; null: not given. */
   readonly identity: string | null;
+  /** For a `tail` of one key. */
+  readonly key: string | undefined;
   readonly help: boolean;
   /** The command's name and its arguments, each word as the shell passed it. */
   readonly words: readonly string[];
@@ -27,6 +29,7 @@ const OPTIONS = {
   follow: { type: 'boolean' },
   from: { type: 'string' },
   identity: { type: 'string' },
+  key: { type: 'string' },
   before: { type: 'string' },
   yes: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
@@ -65,7 +68,7 @@ export function parseOneShot(given: readonly string[]): OneShot {
   const from = values.from === undefined ? null : indexOf(values.from);
   const identity = values.identity === undefined ? null : identityOf(values.identity);
   const choice = { node: values.node, url: values.url, 'token-file': values['token-file'], ca: values.ca };
-  return { choice, json, follow, from, identity, help, words };
+  return { choice, json, follow, from, identity, key: values.key, help, words };
 }
 
 /**
@@ -83,12 +86,14 @@ function checkOptionsFitCommand(
     follow,
     from,
     identity,
+    key,
     before,
     yes,
   }: {
     readonly follow: boolean;
     readonly from?: string;
     readonly identity?: string;
+    readonly key?: string;
     readonly before?: string;
     readonly yes?: boolean;
   },
@@ -102,6 +107,11 @@ function checkOptionsFitCommand(
     throw new RequestError(
       'BAD_ARGUMENT',
       '--identity stands with --from alone: tail --follow --from INDEX --identity ID',
+    );
+  if (key !== undefined && words[0] !== 'tail')
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      '--key is for tail and export: history KEY also shows the logs of a key',
     );
   if (before !== undefined && words[0] !== 'history')
     throw new RequestError('BAD_ARGUMENT', '--before stands with history alone: history KEY --before INDEX');

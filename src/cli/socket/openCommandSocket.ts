@@ -3,6 +3,7 @@ import { backupCommands } from '../commands/backupCommands';
 import { memberCommands } from '../commands/memberCommands';
 import { CommandSocket } from './CommandSocket';
 import { httpAddressCommand } from './httpAddressCommand';
+import { keyPageCommand } from './keyPageCommand';
 import type { CommandLoad } from '../answers/CommandLoad';
 import { COMMANDS } from '../commands/CommandTable';
 
@@ -39,6 +40,7 @@ export function openCommandSocket(
   const commands = [
     ...COMMANDS,
     ...backupCommands(mokka.getCommittedLog(), mokka.clusterName.fingerprint),
+    keyPageCommand(mokka),
     httpAddressCommand(internal.httpAddress ?? (() => null)),
     ...(node.memberApi === undefined ? [] : memberCommands(node.memberApi)),
   ];

@@ -213,14 +213,14 @@ export class TerminalPrompt implements Prompt {
    * Shows logs as they are committed, until a key is pressed. Does nothing if the user has already begun a line, or
    * lines are waiting.
    */
-  private async follow(from: number): Promise<void> {
+  private async follow({ from, key }: { from: number; key: string | undefined }): Promise<void> {
     if (!this.open || !this.queue.idle || this.lines.length > 0 || this.interface.line !== '') return;
     const following: State = { is: 'following', end: new AbortController() };
     this.enter(following);
     this.notify('more logs follow here as they come; press any key to end this');
     const show = (logs: readonly LogEntry[]): void => this.write(renderLogs(logs, this.style));
     try {
-      await followLogs(sourceOf(this.node), from, show, following.end.signal);
+      await followLogs(sourceOf(this.node, key), from, show, following.end.signal);
     } catch (thrown) {
       this.notify(escapeControls(`no more logs are shown: ${toError(thrown).message}`));
     }

@@ -50,14 +50,51 @@ test('each command has the same output and status over HTTP as over the socket, 
   await expectBothWays(
     ...['0 --json get_log 1', '3 get_log 9999', '3 --json get none', `2 get ${'k'.repeat(1025)}`],
     ...['0 --json list 1 1000', '0 list 1100', '0 --json list 9999', '0 --json tail 1000'],
+    ...['0 --json tail 2 --key large', '0 tail --key none', '2 list 1 --key k'],
     ...['0 --json history k 2 --before 9', '14 --json add_log_if 1 k v', '14 add_log_if_key 1 k v'],
     ...['0 --json info', '0 --json status', '0 status', '0 members', '3 remove_member 9 --json'],
     ...['3 trim 9999 --yes', '0 --json trim 1100 --yes', '15 --json list 1', '15 get none', '0 tail 20'],
     ...['0 history k', '15 --json add_log_if_key 0 none v', '15 tail --follow --from 1'],
-    '2 list 0',
+    ...['0 tail --key k', '15 tail --follow --from 1 --key k', '2 list 0'],
   );
   const foreign = await remote('tail', '--follow', '--from', '1102', '--identity', '0'.repeat(32));
   expect(foreign).toMatchObject({ status: 17, stdout: '' });
+});
+
+test('tail --follow --key shows the old and new logs of one key, over HTTP and over the socket', async () => {
+  const key = 'my "order"';
+  const log = connect({ endpoints: shell.urlOf(0), token: http.token });
+  const append = async (value: string): Promise<LogEntry> => {
+    await log.append(`${key}s`, 'of another key');
+    return log.append(key, value);
+  };
+  const [first, second] = [await append('first'), await append('second')];
+  const local = { DATA_DIR: http.cluster.dataDirectory, INDEX: '1' };
+  const tails = [['1'], ['--from', '1101']].flatMap((start) => {
+    const words = ['--json', 'tail', '--follow', '--key', key, ...start];
+    return [shell.start(0, ...words), startShell(local, ...words)];
+  });
+  const shown = (entry: LogEntry): Promise<true> =>
+    until(
+      SERVES_WITHIN_MS,
+      'all show the log',
+      () => tails.every(({ lines }) => lines.at(-1) === JSON.stringify(entry)) || undefined,
+    );
+  try {
+    await shown(second);
+    const third = await append('third');
+    await shown(third);
+    const logs = tails.map(({ lines }) => lines.map((line) => JSON.parse(line) as LogEntry));
+    expect(logs).toEqual([
+      [second, third],
+      [second, third],
+      [first, second, third],
+      [first, second, third],
+    ]);
+  } finally {
+    for (const { child } of tails) child.kill('SIGINT');
+  }
+  for (const { ended } of tails) expect(await ended).toMatchObject({ status: 0, stderr: '' });
 });
 
 test('members are added, replaced and removed over HTTP', async () => {

@@ -14,7 +14,7 @@ const same: {
   readonly codes: Same<clientErrors.RequestErrorCode, nodeErrors.RequestErrorCode>;
   readonly entry: Same<client.LogEntry, entry.LogEntry>;
   readonly history: Same<client.LogHistory, node.LogHistory>;
-  readonly page: Same<client.LogPage, node.LogPage>;
+  readonly page: Same<Omit<client.LogPage, 'identity'>, node.LogPage>;
   readonly trimmed: Same<client.Trimmed, node.Trimmed>;
   readonly info: Same<client.NodeInfo, node.NodeInfo>;
   readonly peer: Same<client.PeerInfo, node.PeerInfo>;

@@ -50,7 +50,9 @@ describe('when a node’s data are replaced while it is down, following', () => 
     const [name, from = '1'] = line.split(' ');
     const all = logs.map((hash, at) => ({ index: at + 1, hash }));
     if (name === 'info') return { ok: true, result: { committedIndex: logs.length, identity } };
-    if (name === 'list') return { ok: true, result: { logs: all.slice(Number(from) - 1) } };
+    if (name === 'list')
+      return { ok: true, result: { logs: all.slice(Number(from) - 1), next: all.length + 1 } };
+    if (name === 'key_page') return { ok: true, result: { logs: all.slice(0, 1), next: all.length + 1 } };
     const found = all[Number(from) - 1];
     return found === undefined
       ? { ok: false, error: { code: 'NOT_FOUND', message: 'a quorum says so' } }
@@ -75,7 +77,7 @@ describe('when a node’s data are replaced while it is down, following', () => 
     server.close();
   });
 
-  const follow = (position?: { from: number | null; identity: string | null }): FollowedNode =>
+  const follow = (position?: { from: number | null; identity: string | null; key?: string }): FollowedNode =>
     new FollowedNode(directory, () => undefined, new AbortController().signal, position);
   const FOREIGN = { code: 'POSITION_FOREIGN' };
 
@@ -90,6 +92,14 @@ describe('when a node’s data are replaced while it is down, following', () => 
     restore(to, restored);
     if (goesOn) expect((await node.list(4, 10)).logs).toMatchObject([{ index: 4 }]);
     else await expect(node.committedIndex()).rejects.toMatchObject(FOREIGN);
+    node.close();
+  });
+
+  test('fails with POSITION_FOREIGN if it has skipped logs of other keys, which may be of its key now', async () => {
+    const node = follow({ from: 1, identity: null, key: 'a' });
+    expect(await node.list(1, 3)).toMatchObject({ logs: [{ index: 1 }], next: 4 });
+    restore(RESTORED, ['1', 'x', 'y', '4']);
+    await expect(node.committedIndex()).rejects.toMatchObject(FOREIGN);
     node.close();
   });
 

@@ -75,9 +75,7 @@ describe('commands', () => {
     ['list 7', { from: 7, count: 10 }],
     ['list  7   3 ', { from: 7, count: 3 }],
     ['list 1 1000', { from: 1, count: 1000 }],
-    ['tail', 10],
-    ['tail ', 10],
-    ['tail 3', 3],
+    ['tail ', { count: 10, key: null }],
   ])('%j is parsed, with a count of 10 by default', (line, given) => {
     expect(parse(line)).toEqual(given);
   });

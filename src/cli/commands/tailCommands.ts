@@ -1,0 +1,109 @@
+/** The command `tail`, for all logs or for those of one key. */
+import type { ClusterNode, LogHistory } from '../../api';
+import { RequestError } from '../../errors';
+import { LIST_ENTRIES_DEFAULT, LIST_ENTRIES_MAX } from '../../limits';
+import type { Style } from '../render/render';
+import { renderLogs, type LogList } from '../render/renderTables';
+import { readKey, toBase64 } from './addWords';
+import type { Command, CommandContext } from './Command';
+import { listJson } from './entryJson';
+import { decodedKey, trimmedNote } from './keyCommands';
+import { oneByOne, parseCount, tailLogs } from './logLists';
+
+const KEY_USAGE = 'tail [N] --key KEY';
+
+/** The arguments of `tail`. */
+export interface TailWords {
+  readonly count: number;
+  /** null: all keys. */
+  readonly key: string | null;
+}
+
+/** The result of `tail`. The further fields are only there with a key. */
+export interface TailedList extends LogList {
+  readonly key?: string;
+  /** The logs up to this index are trimmed, and the list may lack some of them. */
+  readonly floor?: number;
+}
+
+export const tail: Command<TailWords, TailedList> = {
+  name: 'tail',
+  usage: 'tail [N]',
+  summary: 'show the last logs; at a terminal also those that follow, until a key is pressed',
+  details: `N is ${LIST_ENTRIES_DEFAULT} where it is left out, at most ${LIST_ENTRIES_MAX}. ${KEY_USAGE} shows only the logs of this key.`,
+  effect: 'read',
+  parse: parseTail,
+  run: (context, { count, key }) =>
+    key === null ? tailLogs(context.node, count, context.logs) : tailOfKey(context, key, count),
+  json: listJson,
+  render: renderTail,
+  follow: ({ next, key }) => ({ from: next, key }),
+};
+
+/** The same, for keys that a line cannot contain. */
+export const exactTail: Command<TailWords, TailedList> = {
+  ...tail,
+  name: 'tail_base64',
+  usage: 'tail_base64 [N] --key KEY',
+  internal: true,
+  parse: (text) => {
+    const { count, key } = parseTail(text);
+    return { count, key: key === null ? null : decodedKey(key) };
+  },
+};
+
+/** A line for the last logs of exactly this key. `words` are those after `tail`. */
+export function exactTailLine(key: string, words: readonly string[]): string {
+  return ['tail_base64', ...words, '--key', key === '' ? '""' : toBase64(key)].join(' ');
+}
+
+/** Parses an optional count, and an optional `--key` with a key, in either order. @throws RequestError BAD_ARGUMENT */
+function parseTail(text: string): TailWords {
+  const option = /(?:^| )--key(?:[ =]|$)/.exec(text);
+  if (option === null) return { count: countIn(text), key: null };
+  const rest = text.slice(option.index + option[0].length);
+  const { key, end } = readKey(rest, KEY_USAGE);
+  if (key === '') throw new RequestError('BAD_ARGUMENT', `a key is missing: ${KEY_USAGE}`);
+  const after = rest.slice(end);
+  if (!/^( +\d+)? *$/.test(after))
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      `${KEY_USAGE} takes one key; one with spaces stands in double quotes`,
+    );
+  return { count: countIn(text.slice(0, option.index) + after), key };
+}
+
+function countIn(text: string): number {
+  return /[^ \t]/.test(text) ? parseCount(text, 'tail') : LIST_ENTRIES_DEFAULT;
+}
+
+async function tailOfKey(
+  { node, logs = oneByOne(node) }: CommandContext,
+  key: string,
+  count: number,
+): Promise<TailedList> {
+  const next = (await logs.lastIndex()) + 1;
+  const { logs: latest, next: earlier, floor } = await historyBefore(node, key, count, next);
+  return { logs: latest.toReversed(), next, key, ...(earlier === null && floor !== undefined && { floor }) };
+}
+
+/** A tail ends at the floor without an error, even if all logs are trimmed. */
+async function historyBefore(
+  node: ClusterNode,
+  key: string,
+  limit: number,
+  before: number,
+): Promise<LogHistory> {
+  try {
+    return await node.getDb().getEntry().history(key, { limit, before });
+  } catch (thrown) {
+    // The error may be the client's, which is of another class.
+    if (!(thrown instanceof Error && 'floor' in thrown && typeof thrown.floor === 'number')) throw thrown;
+    return { logs: [], next: null, floor: thrown.floor };
+  }
+}
+
+function renderTail({ logs, key, floor }: TailedList, style: Style): string {
+  const none = key === undefined ? 'no log yet' : 'no log of this key there';
+  return [logs.length === 0 ? none : renderLogs(logs, style), ...trimmedNote(floor)].join('\n');
+}
