@@ -59,11 +59,11 @@ export const KEY_STEP_BYTES = 16 * KiB;
 export const KEY_STEP_ENTRIES = 16;
 
 /**
- * Entries that a page with a `keyPrefix` scans in one turn of the event loop, and their bytes: half a ms of work. So an add
- * waits for no more than that at each of its steps.
+ * Entries that a page with a `keyPrefix` scans in one turn of the event loop, and their bytes: a tenth of a ms of work.
+ * An add takes several turns, and waits for a step in each.
  */
-export const SCAN_TURN_ENTRIES_MAX = 256;
-export const SCAN_TURN_BYTES_MAX = 64 * KiB;
+export const SCAN_TURN_ENTRIES_MAX = 48;
+export const SCAN_TURN_BYTES_MAX = 16 * KiB;
 
 /**
  * How long a page with a filter is searched, ms. Then it is returned with the logs found so far, long before a client or a

@@ -40,12 +40,17 @@ export async function measureKeys(run: Run): Promise<void> {
   const scan = async (): Promise<number> => (logs = await countOf(log.scan({ keyPrefix: RARE_KEY })));
   const ms = await msOf(scan);
   run.report({ measure: 'keys', call: 'scan of a prefix', entries, logs, ...rateOf(entries, ms) });
-  await measureAppends(run, connect(), scan);
+  const follow = (): Promise<number> => countOf(log.follow({ keyPrefix: RARE_KEY }), logs);
+  await measureAppends(run, connect(), { scans: scan, follows: follow });
   await cluster.end();
 }
 
-/** The latency of one append at a time: alone, then while scans follow each other. */
-async function measureAppends(run: Run, log: LogClient, scan: () => Promise<unknown>): Promise<void> {
+/** The latency of one append at a time: alone, then while each kind of read is repeated. */
+async function measureAppends(
+  run: Run,
+  log: LogClient,
+  reads: Record<string, () => Promise<unknown>>,
+): Promise<void> {
   const payloads = new Payloads(run.options.keyBytes, run.options.valueBytes);
   const measure = async (call: string): Promise<void> => {
     run.progress.show(call);
@@ -53,11 +58,13 @@ async function measureAppends(run: Run, log: LogClient, scan: () => Promise<unkn
     run.report({ measure: 'keys', call, operations: latencies.length, ...latencies.summary() });
   };
   await measure('append');
-  const stop = new AbortController();
-  const scans = async (): Promise<void> => {
-    while (!stop.signal.aborted) await scan();
-  };
-  await Promise.all([scans(), measure('append during scans').finally(() => stop.abort())]);
+  for (const [name, read] of Object.entries(reads)) {
+    const stop = new AbortController();
+    const reading = async (): Promise<void> => {
+      while (!stop.signal.aborted) await read();
+    };
+    await Promise.all([reading(), measure(`append during ${name}`).finally(() => stop.abort())]);
+  }
 }
 
 function* logsOf({ options, progress }: Run): Generator<NewLog> {
@@ -86,8 +93,9 @@ async function repeat({ options }: Run, call: () => Promise<unknown>): Promise<L
   return latencies;
 }
 
-async function countOf(logs: AsyncIterator<unknown>): Promise<number> {
+async function countOf(logs: AsyncGenerator<unknown, void>, most = Infinity): Promise<number> {
   let count = 0;
-  while ((await logs.next()).done !== true) count++;
+  while (count < most && (await logs.next()).done !== true) count++;
+  await logs.return();
   return count;
 }

@@ -120,8 +120,11 @@ export class Subscriptions {
         if (after === next) await this.committed(next, subscriber);
         if (entries.length > 0) yield entries;
         const afterYielded = (entries.at(-1)?.logNumber ?? next - 1) + 1;
-        if (after > afterYielded) onSkip?.(after);
         next = after;
+        if (after === afterYielded) continue;
+        onSkip?.(after);
+        // No slow reader limits a scan, so it takes one step in a turn.
+        await nextTurn();
       }
     } finally {
       signal?.removeEventListener('abort', wake);

@@ -137,6 +137,7 @@ describe('npm run bench', () => {
       { call: 'scan of a prefix', entries: 1000, logs: 10, rate: number },
       { call: 'append', p50_ms: number },
       { call: 'append during scans', p50_ms: number },
+      { call: 'append during follows', p50_ms: number },
     ]);
   });
 

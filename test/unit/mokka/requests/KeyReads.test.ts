@@ -330,7 +330,7 @@ describe('a page with a filter', () => {
   });
 
   test('ends although logs come faster than it scans them', async () => {
-    const node = new FakeLogs(logs(1000), 1000);
+    const node = new FakeLogs(logs(4 * SCAN_TURN_ENTRIES_MAX), 4 * SCAN_TURN_ENTRIES_MAX);
     const turn = node.turn.bind(node);
     node.turn = () => (node.add(logs(2 * SCAN_TURN_ENTRIES_MAX)), turn());
     const now = jest.spyOn(performance, 'now').mockImplementation(() => (node.turns < 10 ? 0 : Infinity));
