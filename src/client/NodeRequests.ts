@@ -1,4 +1,4 @@
-import { type NodeAnswer, unreachable } from './answers';
+import { identityIn, type NodeAnswer, unreachable } from './answers';
 import { Fault, RequestError, badArgument } from './clientErrors';
 import { HttpRequest } from './HttpRequest';
 import type { Retries } from './Retries';
@@ -7,8 +7,6 @@ import { wrongType } from './checkArguments';
 import { CLIENT_SINCE_MS } from './clientLimits';
 
 const SINCE = 'mokka-since';
-/** A since begins with the identity of the cluster. */
-const IDENTITY = /^[0-9a-f]{32}(?=-)/;
 
 /** A request that any node can answer. */
 export interface RequestContent {
@@ -105,7 +103,7 @@ export class NodeRequests {
   ): Promise<OpenAnswer> {
     const node = this.endpoints.current;
     const { exchange, head } = await this.begin(node, content, signal, this.timeout(retries));
-    const identity = IDENTITY.exec(head.header(SINCE) ?? '')?.[0] ?? null;
+    const identity = identityIn(head.header(SINCE));
     return { node, exchange, status: head.status, identity };
   }
 

@@ -1,6 +1,7 @@
 import { RequestError, TrimmedError, type LogClient, type LogEntry } from '../../client';
 import { LIST_BYTES_MAX } from '../../limits';
 import { bytesOf, type LogSource } from '../commands/logLists';
+import { lastIndex } from './lastIndex';
 
 /**
  * Reads the logs of `list` and `tail` in pages. Each request may be answered by another node, after a failure or behind a
@@ -12,19 +13,11 @@ export class PagedLogs implements LogSource {
     private readonly signal: AbortSignal,
   ) {}
 
-  /**
-   * The node that answers `info` may lag. So this searches on from its last log, in steps that double and then halve, until
-   * the next log is missing. That takes one step if the node is up to date and nobody adds.
-   */
   async lastIndex(): Promise<number> {
-    let present = (await this.client.info({ signal: this.signal })).committedIndex;
-    let missing = Infinity;
-    for (let step = 1; missing > present + 1; step *= 2) {
-      const index = Math.min(present + step, Math.floor((present + missing) / 2));
-      if (await this.isCommitted(index)) present = index;
-      else missing = index;
-    }
-    return present;
+    const { client, signal } = this;
+    return lastIndex((await client.info({ signal })).committedIndex, (index) =>
+      client.get(index, { signal }),
+    );
   }
 
   async *upwards(from: number, count: number): AsyncGenerator<LogEntry> {
@@ -77,15 +70,6 @@ export class PagedLogs implements LogSource {
 
   private page(from: number, limit: number): ReturnType<LogClient['entries']> {
     return this.client.entries({ from, limit, signal: this.signal });
-  }
-
-  private async isCommitted(index: number): Promise<boolean> {
-    try {
-      return (await this.client.get(index, { signal: this.signal })) !== null;
-    } catch (thrown) {
-      if (thrown instanceof TrimmedError) return true;
-      throw thrown;
-    }
   }
 }
 

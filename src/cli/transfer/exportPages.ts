@@ -1,6 +1,7 @@
 import { TrimmedError, type LogClient, type LogEntry, type LogPage } from '../../client';
 import { LIST_ENTRIES_MAX, TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
 import { readAhead } from './readAhead';
+import { lastIndex } from '../remote/lastIndex';
 import { withEnding } from './transferErrors';
 
 /** The calls of the client that an export uses. */
@@ -39,7 +40,10 @@ export async function exportPages(
   let writtenTo: number | null = null;
   try {
     const info = await client.info({ deadline: TRANSFER_FIRST_DEADLINE_MS });
-    const end = to <= info.committedIndex ? to : Math.min(to, await lastIndex(client, info.committedIndex));
+    const end =
+      to <= info.committedIndex
+        ? to
+        : Math.min(to, await lastIndex(info.committedIndex, (index) => client.get(index)));
     // A node that has just started may have learnt it meanwhile.
     const identity = info.identity ?? (await client.info()).identity;
     const read = async (from: number): Promise<LogPage> => {
@@ -87,30 +91,5 @@ async function firstPage(
       if (given !== undefined || !(thrown instanceof TrimmedError) || thrown.floor >= to) throw thrown;
       from = thrown.floor + 1;
     }
-  }
-}
-
-/**
- * The index of a log that is not before any log that was committed at the call. The `committedIndex` of a node may be stale, but a
- * quorum confirms each missing log. The steps double, so that the search ends while logs are being added.
- *
- * @param known the index of a committed log, or 0
- */
-async function lastIndex(client: ExportClient, known: number): Promise<number> {
-  let [present, missing] = [known, Infinity];
-  for (let step = 1; present + 1 < missing; step *= 2) {
-    const index = Math.min(present + step, Math.floor((present + missing) / 2));
-    if (await exists(client, index)) present = index;
-    else missing = index;
-  }
-  return present;
-}
-
-async function exists(client: ExportClient, index: number): Promise<boolean> {
-  try {
-    return (await client.get(index)) !== null;
-  } catch (thrown) {
-    if (thrown instanceof TrimmedError) return true;
-    throw thrown;
   }
 }
