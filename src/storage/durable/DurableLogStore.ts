@@ -22,7 +22,7 @@ import { ReceiptFiles } from '../receipts/ReceiptFiles';
 import type { SegmentArchive } from '../segments/TrimmedSegments';
 import { freeBytes, releaseReserveIfFull, DiskSpaceMonitor } from '../room/DiskSpaceMonitor';
 import { StoreRoom, type DiskLook } from '../room/StoreRoom';
-import { SEGMENTS_FOLDER, type Segments } from '../segments/Segments';
+import { SEGMENTS_FOLDER } from '../segments/Segments';
 import type { StoreDisk } from '../StoreDisk';
 import { SPARE_DESCRIPTORS, STORE_LIMITS, type StoreLimits } from '../StoreLimits';
 import {

@@ -87,6 +87,6 @@ describe('at a node', () => {
     const command = findCommand('history');
     const result = { ...((await run(node, 'history "my key" 1')) as LogHistory), floor: 4 };
     expect(command.render(result, style)).toMatch(/\nthe logs up to 4 are trimmed: .*$/);
-    expect(JSON.parse([...(command.json?.(result) ?? '')].join(''))).toEqual(result);
+    expect(JSON.parse(Array.from(command.json?.(result) ?? '').join(''))).toEqual(result);
   });
 });

@@ -275,7 +275,9 @@ describe('a page with a filter', () => {
   test('has exactly the selected committed logs, whatever the log, the limit and the start', async () => {
     const key = fc.constantFrom('a', 'ab', 'b', 'rare');
     const spec = fc.record({ term: fc.constant(1), key, empty: fc.boolean() });
-    const run = fc.tuple(spec, fc.constantFrom(1, 1, 3, 300)).map(([one, count]) => Array(count).fill(one));
+    const run = fc
+      .tuple(spec, fc.constantFrom(1, 1, 3, 300))
+      .map(([one, count]) => Array<EntrySpec>(count).fill(one));
     const bounds = [fc.integer({ min: 1, max: 400 }), fc.integer({ min: 1, max: 400 }), fc.nat(20)] as const;
     await fc.assert(
       fc.asyncProperty(
@@ -284,7 +286,7 @@ describe('a page with a filter', () => {
         fc.boolean(),
         ...bounds,
         async (runs, text, isPrefix, from, limit, open) => {
-          const specs = runs.flat() as EntrySpec[];
+          const specs = runs.flat();
           const committed = Math.max(0, specs.length - open);
           const reads = new KeyReads(new FakeLogs(specs, committed, 0));
           const keys = specs
