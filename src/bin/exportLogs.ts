@@ -5,7 +5,7 @@ import { connectTo } from '../cli/remote/remoteCluster';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { exportPages } from '../cli/transfer/exportPages';
 import { findCluster } from '../cli/transfer/findCluster';
-import { optionsHelp, runTransfer, TRANSFER_OPTIONS } from '../cli/transfer/transferProgram';
+import { optionsHelp, requireIntact, runTransfer, TRANSFER_OPTIONS } from '../cli/transfer/transferProgram';
 import { keyBytes } from '../entry/Entry';
 import { RequestError } from '../errors';
 import { TRANSFER_DEADLINE_MS } from '../limits';
@@ -29,6 +29,7 @@ const OPTIONS = {
 
 export function run(args: readonly string[]): Promise<void> {
   return runTransfer('export', args, async (line) => {
+    requireIntact(args, OPTIONS);
     const { values, positionals } = parseOptions({ args, options: OPTIONS, allowPositionals: true });
     if (values.help === true) return USAGE;
     if (positionals.length > 0)

@@ -11,7 +11,7 @@ import { findCluster } from '../cli/transfer/findCluster';
 import { importStream } from '../cli/transfer/importStream';
 import { PROGRESS_ENDING, ProgressFile } from '../cli/transfer/ProgressFile';
 import { withEnding } from '../cli/transfer/transferErrors';
-import { optionsHelp, runTransfer, TRANSFER_OPTIONS } from '../cli/transfer/transferProgram';
+import { optionsHelp, requireIntact, runTransfer, TRANSFER_OPTIONS } from '../cli/transfer/transferProgram';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { RequestError } from '../errors';
 import { TRANSFER_DEADLINE_MS } from '../limits';
@@ -46,6 +46,7 @@ interface Imported {
 
 export function run(args: readonly string[]): Promise<void> {
   return runTransfer('import', args, async (line) => {
+    requireIntact(args, OPTIONS);
     const { values, positionals } = parseOptions({ args, options: OPTIONS, allowPositionals: true });
     if (values.help === true) return USAGE;
     const [file, ...others] = positionals;

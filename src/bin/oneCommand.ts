@@ -2,14 +2,13 @@
  * `mokka-cluster [--node N] [--json] COMMAND…`: runs one command on a running node of this machine, through the
  * socket in its data directory (DATA_DIR). With --url it goes over HTTP. The exit status is that of the command's outcome.
  */
-import { isUtf8 } from 'node:buffer';
 import { whyNpmTookOptions } from '../cli/shell/parseOptions';
+import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { fail, failureOf, runOneShot } from '../cli/shell/oneShot';
 import { COMMANDS, isCommand, shownCommands, unknownCommand } from '../cli/commands/CommandTable';
 import { shellStyle } from '../cli/render/render';
 import { checkLeadingOptions, optionNames, parseOneShot, shapeOf } from '../cli/shell/shellWords';
 import { RequestError, toError } from '../errors';
-import { ownCommandLine } from '../system/processes';
 import { hasOption, whyNoUrl } from './localPrograms';
 import { PROGRAMS } from './programs';
 
@@ -65,18 +64,4 @@ const requireCommand = (name: string | undefined, words: readonly string[]): voi
     name,
     [...shownCommands(COMMANDS), ...PROGRAMS].map((each) => each.name),
   );
-};
-
-/**
- * Refuses arguments that are not UTF-8. Node.js replaces their bytes by U+FFFD. Only the process's own command line
- * shows whether the user gave that character. If the system does not show the command line, the argument is accepted.
- */
-const requireUtf8 = (words: readonly string[]): void => {
-  if (!words.some((word) => word.includes('\uFFFD'))) return;
-  const given = ownCommandLine();
-  if (given !== null && !isUtf8(given))
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      'an argument is not UTF-8: give text in UTF-8, binary data as hex or base64',
-    );
 };

@@ -1,7 +1,10 @@
 /** The frame of the programs `import` and `export`: their common options, help, progress and errors. */
+import { RequestError } from '../../errors';
 import { ProgressLine } from '../process/ProgressLine';
 import { REMOTE_OPTIONS, REMOTE_OPTIONS_HELP } from '../remote/remoteCluster';
 import { failedScript, printResult } from '../shell/fileScript';
+import { whyNpmTookOptions } from '../shell/parseOptions';
+import { requireUtf8 } from '../shell/requireUtf8';
 import { limitHeap } from './limitHeap';
 
 /** For parseArgs. */
@@ -24,6 +27,19 @@ export function optionsHelp(own: readonly OptionHelp[]): string {
     ...rows.map(({ usage, summary }) => `  ${usage.padEnd(width)}  ${summary}`),
     'Without --url it uses the nodes that run in DATA_DIR, and without a token that of npm start.',
   ].join('\n');
+}
+
+/**
+ * Refuses arguments that did not arrive as the user gave them. The program would use another cluster, or other logs.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function requireIntact(args: readonly string[], options: object): void {
+  // `progress` is also a setting of npm, which users may have in their .npmrc. Its value stays here as a second file.
+  const names = Object.keys(options).filter((name) => name !== 'progress');
+  const taken = whyNpmTookOptions('cli', names, process.env);
+  if (taken !== null) throw new RequestError('BAD_ARGUMENT', taken);
+  requireUtf8(args);
 }
 
 /** Runs a program, prints the text that it resolves with or its error, and sets the exit status. */
