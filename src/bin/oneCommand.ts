@@ -2,6 +2,7 @@
  * `mokka-cluster [--node N] [--json] COMMAND…`: runs one command on a running node of this machine, through the
  * socket in its data directory (DATA_DIR). With --url it goes over HTTP. The exit status is that of the command's outcome.
  */
+import { once } from 'node:events';
 import { whyNpmTookOptions } from '../cli/shell/parseOptions';
 import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { fail, failureOf, runOneShot } from '../cli/shell/oneShot';
@@ -44,6 +45,9 @@ const statusOf = async (words: readonly string[], signal: AbortSignal): Promise<
       input: stdin,
       out,
       err,
+      drained: async () => {
+        if (stdout.writableNeedDrain) await once(stdout, 'drain', { signal });
+      },
       signal,
       programs: PROGRAMS,
     });

@@ -79,6 +79,8 @@ export class FollowedNode implements TailedLog {
   private async request(line: string): Promise<unknown> {
     for (;;) {
       try {
+        // A node closes a connection that is idle, as it is while a slow reader takes the logs.
+        if (this.client?.closed === true && !this.signal.aborted) this.client = null;
         this.client ??= await this.connect();
         const result = await this.client.request(line);
         this.hasAnswered = true;

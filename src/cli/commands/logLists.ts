@@ -71,11 +71,11 @@ export interface TailedLog {
   list(from: number, count: number): Promise<LogList>;
 }
 
-/** Shows logs from an index on, as they are committed. Resolves when `signal` is aborted. */
+/** Shows logs from an index on, as they are committed, and waits for `show`. Resolves when `signal` is aborted. */
 export async function followLogs(
   source: TailedLog,
   from: number,
-  show: (logs: readonly LogEntry[]) => void,
+  show: (logs: readonly LogEntry[]) => unknown,
   signal: AbortSignal,
 ): Promise<void> {
   const ended = (): boolean => signal.aborted;
@@ -87,7 +87,7 @@ export async function followLogs(
       // Only requests existing logs. Otherwise a leader would have to confirm the end of the log.
       const list = await source.list(next, Math.min(LIST_ENTRIES_MAX, committed - next + 1));
       if (ended()) return;
-      if (list.logs.length > 0) show(list.logs);
+      if (list.logs.length > 0) await show(list.logs);
       next = list.next;
     }
   }

@@ -21,7 +21,8 @@ export interface Following {
   readonly identity: string | null;
   /** Only the logs of this key are shown. */
   readonly key: string | undefined;
-  readonly show: (logs: readonly LogEntry[]) => void;
+  /** Resolves when more logs may follow. */
+  readonly show: (logs: readonly LogEntry[]) => Promise<void>;
   /** Gets the reason when no node answers. */
   readonly notify: (text: string) => void;
 }

@@ -23,8 +23,8 @@ export function httpRunner(cluster: RemoteCluster): CommandRunner {
       );
       const { logs, next } =
         from === null ? ((await command.run(context, given)) as LogList) : { logs: [], next: from };
-      show(logs);
-      for await (const entry of client.follow({ from: next, identity, key, signal })) show([entry]);
+      await show(logs);
+      for await (const entry of client.follow({ from: next, identity, key, signal })) await show([entry]);
     },
   };
 }

@@ -38,6 +38,8 @@ export interface OneShotEnvironment {
   readonly input: Readable;
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
+  /** Resolves when `out` can take more, and rejects when `signal` is aborted first. */
+  readonly drained: () => Promise<void>;
   /** Ends a `tail` that follows, and every wait. */
   readonly signal: AbortSignal;
   /** Other programs that can be run at a shell, for help. */
@@ -186,10 +188,12 @@ async function follow(
   runner: CommandRunner,
   parsed: ParsedCommand,
   { json, from, identity, key }: OneShot,
-  { out, err, signal, style }: OneShotEnvironment,
+  { out, err, drained, signal, style }: OneShotEnvironment,
 ): Promise<number> {
-  const show = (logs: readonly LogEntry[]): void => {
+  const show = (logs: readonly LogEntry[]): Promise<void> => {
     for (const entry of logs) out(json ? JSON.stringify(entry) : renderLogs([entry], style));
+    // Otherwise the logs for a slow reader would pile up in this process.
+    return drained();
   };
   try {
     await runner.follow(parsed, { from, identity, key, show, notify: err }, signal);

@@ -4,6 +4,7 @@ import { FollowedNode } from '../client/FollowedNode';
 import { NodeClient, NodeUnreachableError } from '../client/NodeClient';
 import { connectToChosen } from '../client/runningNodes';
 import { followLogs } from '../commands/logLists';
+import { exactTail } from '../commands/tailCommands';
 import type { CommandRunner } from './CommandRunner';
 
 /** Sends commands to the node of this machine that has this data directory. */
@@ -14,7 +15,9 @@ export function socketRunner(directory: string): CommandRunner {
       signal.addEventListener('abort', () => client.close());
       try {
         signal.throwIfAborted();
-        return await client.send(line);
+        const answer = await client.send(line);
+        if (!answer.ok && command === exactTail) checkKnowsKeys(answer.error);
+        return answer;
       } catch (thrown) {
         if (command.effect === 'write' && thrown instanceof NodeUnreachableError && thrown.sent)
           throw new RequestError('UNKNOWN_OUTCOME', `${thrown.message}; it may or may not be committed`);
@@ -37,11 +40,23 @@ export function socketRunner(directory: string): CommandRunner {
       const node = new FollowedNode(directory, notify, signal, following);
       try {
         const { logs, next } = from === null ? await node.logsOf(line) : { logs: [], next: from };
-        show(logs);
+        await show(logs);
         await followLogs(node, next, show, signal);
+      } catch (thrown) {
+        if (following.key !== undefined && thrown instanceof RequestError) checkKnowsKeys(thrown);
+        throw thrown;
       } finally {
         node.close();
       }
     },
   };
+}
+
+/** For earlier releases: their nodes do not know the commands behind `tail --key`. @throws RequestError BAD_COMMAND */
+function checkKnowsKeys({ code }: { readonly code: string }): void {
+  if (code === 'BAD_COMMAND')
+    throw new RequestError(
+      'BAD_COMMAND',
+      'the node runs an earlier release, which has no tail --key: upgrade it, or give its address for HTTP by --url',
+    );
 }

@@ -16,6 +16,8 @@ const infoSchema = z.object({ identity: z.string().nullish() });
 interface LocalNode {
   readonly address: string | null;
   readonly identity: string | null;
+  /** For earlier releases: their nodes cannot be asked for the address. */
+  readonly isEarlier: boolean;
 }
 
 /**
@@ -50,9 +52,12 @@ async function addressesIn(directory: string): Promise<string[]> {
     );
   const addresses = nodes.flatMap(({ address }) => address ?? []);
   if (addresses.length > 0) return addresses;
+  const advice = nodes.some(({ isEarlier }) => isEarlier)
+    ? 'nodes of an earlier release report none, so upgrade them'
+    : 'restart them with a free HTTP_PORT or with settings.http';
   throw new StartError(
     'BAD_CONFIG',
-    `no node in ${JSON.stringify(directory)} reports an address for HTTP, which this command uses: restart them with a free HTTP_PORT or with settings.http, or give the addresses by --url`,
+    `no node in ${JSON.stringify(directory)} reports an address for HTTP, which this command uses: ${advice}, or give the addresses by --url`,
   );
 }
 
@@ -80,9 +85,12 @@ async function ask(directory: string): Promise<LocalNode> {
   const client = await NodeClient.connect(directory);
   try {
     const [http, info] = await Promise.all([client.send(HTTP_ADDRESS), client.request('info')]);
-    // For earlier releases: their nodes do not know the command.
     const address = http.ok ? httpAddressSchema.parse(http.result).address : null;
-    return { address, identity: infoSchema.parse(info).identity ?? null };
+    return {
+      address,
+      identity: infoSchema.parse(info).identity ?? null,
+      isEarlier: !http.ok && http.error.code === 'BAD_COMMAND',
+    };
   } finally {
     client.close();
   }

@@ -1,0 +1,56 @@
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { eachLine } from '../../../../src/cli/lines/eachLine';
+import { shellStyle } from '../../../../src/cli/render/render';
+import { runOneShot } from '../../../../src/cli/shell/oneShot';
+import { parseOneShot } from '../../../../src/cli/shell/shellWords';
+import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
+import { findCluster } from '../../../../src/cli/transfer/findCluster';
+
+/** As a node of 0.3.0, it knows `info`, and none of the later commands. */
+const node = createServer((socket) =>
+  eachLine(socket, (line) => {
+    const answer =
+      line === 'info'
+        ? { ok: true, result: { committedIndex: 1, identity: 'a'.repeat(32) } }
+        : { ok: false, error: { code: 'BAD_COMMAND', message: 'there is no command' } };
+    socket.write(`${JSON.stringify(answer)}\n`);
+  }),
+);
+
+let directory: string;
+beforeAll(async () => {
+  directory = mkdtempSync(join(tmpdir(), 'mokka-earlier-'));
+  mkdirSync(join(directory, 'node-0'));
+  await once(node.listen(join(directory, 'node-0', SOCKET_NAME)), 'listening');
+});
+afterAll(async () => {
+  await once(node.close(), 'close');
+  rmSync(directory, { recursive: true });
+});
+
+test.each(['tail --key a', 'tail --follow --key a', 'tail --follow --from 1 --key a'])(
+  '%s at a node of an earlier release names that cause',
+  async (words) => {
+    const lines: string[] = [];
+    const status = await runOneShot(parseOneShot(words.split(' ')), {
+      env: { DATA_DIR: directory },
+      style: shellStyle(process.stdout, {}),
+      input: Readable.from([]),
+      out: (text) => lines.push(text),
+      err: (text) => lines.push(text),
+      drained: () => Promise.resolve(),
+      signal: new AbortController().signal,
+      programs: [],
+    });
+    expect([status, lines]).toEqual([2, [expect.stringMatching(/an earlier release.*--url/)]]);
+  },
+);
+
+test('import and export beside nodes of an earlier release name that cause', async () => {
+  await expect(findCluster({}, { DATA_DIR: directory })).rejects.toThrow(/an earlier release.*--url/);
+});

@@ -1,0 +1,89 @@
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { createServer as createHttpServer } from 'node:http';
+import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { eachLine } from '../../../../src/cli/lines/eachLine';
+import { shellStyle } from '../../../../src/cli/render/render';
+import { runOneShot } from '../../../../src/cli/shell/oneShot';
+import { parseOneShot } from '../../../../src/cli/shell/shellWords';
+import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
+
+const IDENTITY = 'a'.repeat(32);
+const LOGS = [1, 2].map((index) => ({
+  index,
+  term: 1,
+  hash: 'h',
+  createdAt: 1,
+  log: { key: 'k', value: { value: 'v', nonce: index } },
+}));
+const PACED = ['log', 'waits', 'goes on', 'log', 'waits', 'goes on'];
+
+let directory: string;
+let server: Server;
+beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'mokka-slow-'))));
+afterEach(() => {
+  server.close();
+  rmSync(directory, { recursive: true });
+});
+
+/** Follows both logs, and returns what happened. The reader takes each log when `read` resolves. */
+async function follow(env: NodeJS.ProcessEnv, read: () => Promise<unknown>): Promise<string[]> {
+  const events: string[] = [];
+  const end = new AbortController();
+  await runOneShot(parseOneShot(['--json', 'tail', '--follow', '--from', '1']), {
+    env,
+    style: shellStyle(process.stdout, {}),
+    input: Readable.from([]),
+    out: (text) => {
+      events.push('log');
+      if (text.includes('"index":2')) end.abort();
+    },
+    err: (text) => events.push(text),
+    drained: async () => {
+      events.push('waits');
+      if (!end.signal.aborted) await read();
+      events.push('goes on');
+    },
+    signal: end.signal,
+    programs: [],
+  });
+  return events.slice(events.indexOf('log'));
+}
+
+test('tail --follow waits for a slow reader, and reports nothing if the node closes the idle socket', async () => {
+  const sockets: Socket[] = [];
+  server = createServer((socket) => {
+    sockets.push(socket.on('error', () => undefined));
+    eachLine(socket, (line) => {
+      const [name = '', index] = line.split(' ');
+      const log = LOGS[Number(index) - 1];
+      const results: Record<string, unknown> = {
+        info: { committedIndex: LOGS.length, identity: IDENTITY },
+        list: { logs: [log], next: Number(index) + 1 },
+        get_log: log,
+      };
+      socket.write(`${JSON.stringify({ ok: true, result: results[name] })}\n`);
+    });
+  });
+  mkdirSync(join(directory, 'node-0'));
+  await once(server.listen(join(directory, 'node-0', SOCKET_NAME)), 'listening');
+  const closeIdle = (): Promise<unknown> => Promise.all(sockets.map((socket) => once(socket.end(), 'close')));
+  expect(await follow({ DATA_DIR: directory }, closeIdle)).toEqual(PACED);
+});
+
+test('tail --follow with --url waits for a slow reader', async () => {
+  server = createHttpServer((request, response) => {
+    response.setHeader('mokka-since', `${IDENTITY}-2`);
+    if (request.url === '/readyz') response.end('{"status":"ready"}');
+    else
+      response
+        .setHeader('content-type', 'application/x-ndjson')
+        .write(LOGS.map((log) => `${JSON.stringify(log)}\n`).join(''));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  expect(await follow({ MOKKA_URL: url }, () => new Promise(setImmediate))).toEqual(PACED);
+});
