@@ -26,7 +26,8 @@ export type RemoteValues = { readonly [Name in keyof typeof REMOTE_OPTIONS]?: st
 
 /** The characters of a bearer token, by RFC 6750. */
 const TOKEN = /^[\w.~+/-]+=*$/;
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
+/** Its base64. OpenSSL would refuse it with CR or spaces as line ends. */
+const CERTIFICATE = /(?<=-----BEGIN CERTIFICATE-----)[^-]*(?=-----END CERTIFICATE-----)/g;
 
 /** The cluster of --url or MOKKA_URL; null without both. An empty variable is not set. @throws RequestError BAD_ARGUMENT */
 export function remoteClusterOf(values: RemoteValues, env: NodeJS.ProcessEnv): RemoteCluster | null {
@@ -90,7 +91,7 @@ function certificatesIn(path: string): string {
       `${source} has no certificate: it takes PEM, with the line -----BEGIN CERTIFICATE-----`,
     );
   try {
-    return found.map((pem) => new X509Certificate(pem).toString()).join('');
+    return found.map((text) => new X509Certificate(Buffer.from(text, 'base64')).toString()).join('');
   } catch {
     throw badArgument(`${source} has a damaged certificate: copy the file again`);
   }

@@ -1,0 +1,39 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { rootCertificates } from 'node:tls';
+import { connectTo, remoteClusterOf } from '../../../../src/cli/remote/remoteCluster';
+
+test.each(['\r', ' ', '\n    '])(
+  'a file of --ca with %j as its line ends gives the same certificate',
+  (end) => {
+    const directory = mkdtempSync(join(tmpdir(), 'mokka-ca-'));
+    const caOf = (pem: string): string | undefined => {
+      writeFileSync(join(directory, 'ca'), pem);
+      return remoteClusterOf({ url: 'https://a', ca: join(directory, 'ca') }, {})?.ca;
+    };
+    try {
+      const [pem = ''] = rootCertificates;
+      expect(caOf(pem.replaceAll('\n', end))).toBe(caOf(pem));
+    } finally {
+      rmSync(directory, { recursive: true });
+    }
+  },
+);
+
+test('an address that ends with /v1/log is refused with the advice to leave the path out', async () => {
+  const node = createServer((_request, response) =>
+    response.writeHead(401, { connection: 'close' }).end('{"code":"UNAUTHENTICATED"}'),
+  );
+  await once(node.listen(0, '127.0.0.1'), 'listening');
+  const endpoints = [`http://127.0.0.1:${(node.address() as AddressInfo).port}/v1/log`];
+  try {
+    const client = connectTo({ endpoints, token: 'a', ca: undefined }, { deadline: 10_000 });
+    await expect(client.info()).rejects.toThrow('leave the path out');
+  } finally {
+    node.close();
+  }
+});
