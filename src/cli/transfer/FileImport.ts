@@ -93,6 +93,8 @@ export class FileImport {
   /** Refuses a new import while another one of this file is unfinished, or if it may repeat the logs of a complete one. */
   private async checkNewImport(earlier: Progress, client: ImportClient, identity: string): Promise<void> {
     const { file } = this;
+    // A file without logs, as a failed export leaves it, has nothing that could be repeated.
+    if (earlier.isComplete && earlier.sentTo === 0) return;
     const anew = `remove ${this.progressFile.name}`;
     const isChanged = earlier.fingerprint !== file.fingerprint;
     if (isChanged && !earlier.isComplete)

@@ -10,20 +10,22 @@ export const PROGRESS_ENDING = '.progress';
 /** It holds no secret. */
 const MODE = 0o666;
 
-const progressSchema = z.object({
-  /** The content of the input. */
-  bytes: z.int().nonnegative(),
-  fingerprint: z.string(),
-  /** Names each log together with the number of its line, so that it is stored once. */
-  session: z.string().min(1),
-  /** The lines up to this one are stored. */
-  storedTo: z.int().nonnegative(),
-  /** No line after this one was sent. */
-  sentTo: z.int().nonnegative(),
-  /** From before the first try of any line after `storedTo`. It begins with the cluster's identity. */
-  since: z.string().regex(/^[0-9a-f]{32}-\d+$/),
-  isComplete: z.boolean(),
-});
+const progressSchema = z
+  .object({
+    /** The content of the input. */
+    bytes: z.int().nonnegative(),
+    fingerprint: z.string(),
+    /** Names each log together with the number of its line, so that it is stored once. */
+    session: z.string().min(1),
+    /** The lines up to this one are stored. */
+    storedTo: z.int().nonnegative(),
+    /** No line after this one was sent. */
+    sentTo: z.int().nonnegative(),
+    /** From before the first try of any line after `storedTo`. It begins with the cluster's identity. */
+    since: z.string().regex(/^[0-9a-f]{32}-\d{1,15}$/),
+    isComplete: z.boolean(),
+  })
+  .refine(({ storedTo, sentTo, isComplete }) => (isComplete ? storedTo === sentTo : storedTo <= sentTo));
 
 /** How far the import of one content into one cluster has come. */
 export type Progress = Readonly<z.infer<typeof progressSchema>>;
@@ -55,7 +57,7 @@ export class ProgressFile {
     } catch (cause) {
       throw new BackupError(
         'TARGET_EXISTS',
-        `${this.name} is not the progress of an import: move it away, or name another file by --progress`,
+        `${this.name} is not the progress of an import, or is damaged: move it away, or name another file by --progress. Then all lines are imported, also those that an earlier run has stored`,
         { cause },
       );
     }
