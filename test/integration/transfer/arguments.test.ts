@@ -6,7 +6,7 @@ const BY_NPM = { npm_lifecycle_event: 'cli', DATA_DIR: 'nowhere' };
 
 test.each([
   ['import -', 'url'],
-  ['export', 'key'],
+  ['export', 'from'],
 ])('%s is refused if npm took --%s for itself', async (words, option) => {
   const env = { ...BY_NPM, [`npm_config_${option}`]: 'a' };
   const { status, stderr } = await startShell(env, ...words.split(' ')).ended;
