@@ -106,6 +106,12 @@ test('a wait that ends without a log returns the position after the skipped logs
   expect(server.node.pagesFrom).toEqual([51]);
 });
 
+test('a wait returns all logs of the key that are there, from the first one on', async () => {
+  add('other', 'rare', 'other', 'rare');
+  const { logs } = await log.entries({ key: 'rare', wait: 60_000 });
+  expect([logs.map(({ index }) => index), server.node.pagesFrom]).toEqual([[2, 4], [2]]);
+});
+
 test('a wait that is longer than the deadline and the idle time is made of shorter requests', async () => {
   const empty = { logs: [], next: 5, upToDate: true };
   const node = await fake(
@@ -210,6 +216,21 @@ test('a page of a node that refuses the filter is cut at the limit, and continue
   });
   const page = await clientOf([node]).entries({ key: 'key', limit: 2 });
   expect(page).toEqual({ logs: [entry(1), entry(2)], next: 3, upToDate: false });
+});
+
+test.each(['key', 'keyPrefix'])('follow selects the logs itself at a node that refuses %s', async (name) => {
+  const other = { ...entry(1), log: { key: 'other', value: { value: '', nonce: 1 } } };
+  const node = await fake(({ url = '' }, answer) => {
+    if (url.includes(name)) refuse(answer, 400, 'BAD_ARGUMENT', { detail: `Unrecognized key: "${name}"` });
+    else answer.write(`${JSON.stringify(other)}\n${JSON.stringify(entry(2))}\n`);
+  });
+  expect(await indexesOf(clientOf([node]).follow({ [name]: 'key' }), 1)).toEqual([2]);
+});
+
+test('a request that is refused for another reason is not repeated without its filter', async () => {
+  const node = await fake((_, answer) => refuse(answer, 400, 'BAD_ARGUMENT'));
+  expect((await errorOf(clientOf([node]).entries({ key: 'key' }))).code).toBe('BAD_ARGUMENT');
+  expect(node.requests).toHaveLength(1);
 });
 
 test.each<object>([

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import type { AddressInfo } from 'node:net';
-import { FOLLOW_COMMENT_MS, HTTP_BYTES_OWN } from '../../../src/limits/http';
+import { FOLLOW_COMMENT_MS, FOLLOW_SKIPPED_MAX, HTTP_BYTES_OWN } from '../../../src/limits/http';
 import { MemoryBudget } from '../../../src/http/answers/MemoryBudget';
 import { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { FollowStream, NDJSON, SSE } from '../../../src/http/routes/FollowStream';
@@ -83,3 +83,93 @@ test.each([
     server.closeAllConnections();
   },
 );
+
+describe('a stream of one key', () => {
+  let node: FakeHttpNode;
+  let outgoing: FakeAnswer;
+  let tick: () => void;
+  let stop: () => Promise<void>;
+
+  /** Collects what a stream sends. */
+  class FakeAnswer extends EventEmitter {
+    headersSent = false;
+    writableNeedDrain = false;
+    text = '';
+
+    writeHead(): void {
+      this.headersSent = true;
+    }
+
+    write(piece: string | Buffer, written?: () => void): void {
+      this.text += piece.toString();
+      written?.();
+    }
+
+    end(): void {
+      // Nobody reads.
+    }
+  }
+
+  /** Adds logs, and lets the stream read them. It needs a turn of the event loop for each step. */
+  async function add(...keys: string[]): Promise<void> {
+    for (const key of keys) node.add(key, 'value');
+    for (let turn = 0; turn < 20 + keys.length / 100; turn++) await new Promise(setImmediate);
+  }
+
+  async function keepAlive(): Promise<void> {
+    jest.spyOn(performance, 'now').mockReturnValue(performance.now() + FOLLOW_COMMENT_MS);
+    tick();
+    await add();
+  }
+
+  /** The logs as their indexes, and the other lines as they are. */
+  const sent = (): string[] =>
+    outgoing.text
+      .split('\n')
+      .slice(1, -1)
+      .map((line) => /^\{"index":(\d+)/.exec(line)?.[1] ?? line);
+
+  beforeEach(async () => {
+    node = new FakeHttpNode();
+    outgoing = new FakeAnswer();
+    const ending = new AbortController();
+    const exchange = { outgoing, signal: ending.signal, sinceHeader: () => ({}) } as unknown as HttpExchange;
+    const every = jest.spyOn(globalThis, 'setInterval').mockImplementation((call) => {
+      tick = call;
+      return setTimeout(() => undefined, 0);
+    });
+    const parts = { node, readBytes: new MemoryBudget(MAX) };
+    const running = new FollowStream(exchange, parts, NDJSON, { key: 'rare' }).run(1);
+    every.mockRestore();
+    stop = () => (ending.abort(), running);
+    await add();
+  });
+  afterEach(() => {
+    jest.restoreAllMocks();
+    return stop();
+  });
+
+  test('sends its position as a keep-alive, but only after skipped logs, and once', async () => {
+    await add('other', 'rare');
+    await keepAlive();
+    await add('other', 'other');
+    await keepAlive();
+    await keepAlive();
+    expect(sent()).toEqual(['2', '', '{"next":5}', '']);
+  });
+
+  test('continues after the last log that it sent when a slow reader has caught up', async () => {
+    outgoing.writableNeedDrain = true;
+    await add('other', 'other', 'rare', 'rare');
+    outgoing.writableNeedDrain = false;
+    outgoing.emit('drain');
+    await add('rare');
+    expect(sent()).toEqual(['3', '4', '5']);
+  });
+
+  test('sends no position to a reader that has stopped reading', async () => {
+    outgoing.writableNeedDrain = true;
+    await add(...Array<string>(FOLLOW_SKIPPED_MAX).fill('other'));
+    expect(sent()).toEqual([]);
+  });
+});

@@ -1,8 +1,9 @@
 import { setImmediate as turn } from 'node:timers/promises';
+import type { LogHistory } from '../../../../src/api';
 import { findCommand, splitLine } from '../../../../src/cli/commands/CommandTable';
-import { followLogs, sourceOf } from '../../../../src/cli/commands/logLists';
+import { followLogs, oneByOne, sourceOf } from '../../../../src/cli/commands/logLists';
 import { exactTailLine, tail } from '../../../../src/cli/commands/tailCommands';
-import { TrimmedError } from '../../../../src/errors';
+import { RequestError, TrimmedError } from '../../../../src/errors';
 import { KEYS } from '../../storage/logFixture';
 import { FakeNode } from '../FakeNode';
 
@@ -16,6 +17,13 @@ function parse(line: string): unknown {
 async function nodeWith(...keys: string[]): Promise<FakeNode> {
   const node = new FakeNode();
   for (const key of keys) await node.logApi.push(key, { value: 'v' });
+  return node;
+}
+
+async function nodeWithHistory(history: () => Promise<LogHistory>): Promise<FakeNode> {
+  const node = await nodeWith('a');
+  const db = node.getDb();
+  jest.spyOn(node, 'getDb').mockReturnValue({ ...db, getEntry: () => ({ ...db.getEntry(), history }) });
   return node;
 }
 
@@ -49,13 +57,33 @@ test('tail of a key has its last logs, the oldest first, and continues at the en
 });
 
 test('tail of a key in a log that is all trimmed shows the floor, and does not fail', async () => {
-  const node = await nodeWith('a');
-  const db = node.getDb();
-  const history = (): Promise<never> => Promise.reject(new TrimmedError(1));
-  jest.spyOn(node, 'getDb').mockReturnValue({ ...db, getEntry: () => ({ ...db.getEntry(), history }) });
+  const node = await nodeWithHistory(() => Promise.reject(new TrimmedError(1)));
   expect(tail.render(await tail.run({ node }, { count: 2, key: 'a' }), style)).toBe(
     'no log of this key there\nthe logs up to 1 are trimmed: this key may have had earlier ones',
   );
+});
+
+test('tail of a key leaves a log that comes meanwhile to the following, so that it is shown once', async () => {
+  const node = await nodeWith('a', 'a');
+  const logs = { ...oneByOne(node), lastIndex: () => Promise.resolve(1) };
+  expect(await tail.run({ node, logs }, { count: 5, key: 'a' })).toEqual({
+    logs: node.entries.slice(0, 1),
+    next: 2,
+    key: 'a',
+  });
+});
+
+test.each([
+  [null, 1],
+  [5, undefined],
+])('tail of a key whose history continues at %p has the floor %p', async (next, floor) => {
+  const node = await nodeWithHistory(() => Promise.resolve({ logs: [], next, floor: 1 }));
+  expect((await tail.run({ node }, { count: 2, key: 'a' })).floor).toBe(floor);
+});
+
+test('tail of a key fails if its history cannot be read', async () => {
+  const node = await nodeWithHistory(() => Promise.reject(new RequestError('NO_LEADER', 'no leader')));
+  await expect(tail.run({ node }, { count: 2, key: 'a' })).rejects.toMatchObject({ code: 'NO_LEADER' });
 });
 
 test('a prompt that follows a key shows only its logs, and nothing for others', async () => {

@@ -106,3 +106,17 @@ test('tail ends at the floor, and a list that begins there is TRIMMED', async ()
   expect(await tail(Object.assign(client, { floor: 10 }), 5)).toEqual([]);
   expect(await tail(new FakeClient(0), 5)).toEqual([]);
 });
+
+test('tail fails with POSITION_FOREIGN if its last logs are gone when it reads them', async () => {
+  const client = new FakeClient(10);
+  const logs = sourceOf(client).downwards(12, 5);
+  await expect(logs.next()).rejects.toMatchObject({ code: 'POSITION_FOREIGN' });
+});
+
+test('a list ends with its first page if the next one is trimmed meanwhile', async () => {
+  const client = Object.assign(new FakeClient(10), { valueOf: () => 'x'.repeat(LIST_BYTES_MAX) });
+  const logs = sourceOf(client).upwards(1, 5);
+  expect((await logs.next()).value).toMatchObject({ index: 1 });
+  client.floor = 5;
+  expect((await logs.next()).done).toBe(true);
+});

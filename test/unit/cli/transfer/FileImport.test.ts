@@ -2,11 +2,22 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { AppendManyError, RequestError, type LogEntry, type NewLog } from '../../../../src/client';
+import {
+  AppendManyError,
+  RequestError,
+  TrimmedError,
+  type LogEntry,
+  type NewLog,
+} from '../../../../src/client';
 import { CheckedFile } from '../../../../src/cli/transfer/CheckedFile';
 import { FileImport, type ImportClient } from '../../../../src/cli/transfer/FileImport';
-import { ProgressFile } from '../../../../src/cli/transfer/ProgressFile';
-import { IMPORT_PART_LOGS_MAX, IMPORT_REPEAT_LOGS_MAX } from '../../../../src/limits';
+import { ProgressFile, type Progress } from '../../../../src/cli/transfer/ProgressFile';
+import {
+  IMPORT_BLOCK_BYTES,
+  IMPORT_PART_LENGTH_MAX,
+  IMPORT_PART_LOGS_MAX,
+  IMPORT_REPEAT_LOGS_MAX,
+} from '../../../../src/limits';
 
 const LINES = 2 * IMPORT_PART_LOGS_MAX + 100;
 
@@ -17,6 +28,8 @@ class ForgetfulCluster {
   failsAt = Infinity;
   failure = new RequestError('UNKNOWN_OUTCOME', 'no answer came');
   beforeAppend: () => void = () => undefined;
+  /** The error of `get`, if it fails. */
+  readFailure: Error | null = null;
   repeats = 0;
   /** Logs that came with a `since` below this index. */
   searches = 0;
@@ -28,7 +41,10 @@ class ForgetfulCluster {
   connect(session: string): ImportClient {
     return {
       since: () => Promise.resolve(`${this.identity}-${this.values.length}`),
-      get: () => Promise.resolve(this.values.length === 0 ? null : ({} as LogEntry)),
+      get: () =>
+        this.readFailure === null
+          ? Promise.resolve(this.values.length === 0 ? null : ({} as LogEntry))
+          : Promise.reject(this.readFailure),
       appendMany: async (logs, options) => {
         await new Promise(setImmediate);
         this.beforeAppend();
@@ -126,6 +142,74 @@ test('three imports of one file at once store each line once and in order', asyn
   expect(isWholeFile(cluster)).toBe(true);
 });
 
+describe('an import of a small file', () => {
+  beforeEach(() => writeFileSync(input, textOf(3)));
+
+  test('stores its only line once, although the answer to the first try was lost', async () => {
+    writeFileSync(input, textOf(1));
+    await interruptAt(1);
+    await run();
+    expect(cluster.values).toEqual(['0']);
+  });
+
+  test('counts no uncertain log as stored when it fails', async () => {
+    cluster.failsAt = 3;
+    await expect(run()).rejects.toThrow('at least the first 2 of 3 logs are stored');
+  });
+
+  test('ends with STALE_NONCE if that refusal follows a try without an answer', async () => {
+    cluster.failsAt = 0;
+    cluster.failure = Object.assign(new RequestError('UNKNOWN_OUTCOME', 'no answer came'), {
+      cause: new RequestError('STALE_NONCE', 'too old'),
+    });
+    await expect(run()).rejects.toMatchObject({ code: 'STALE_NONCE' });
+  });
+
+  test('ends with FILE_FAILED if another import replaces its progress, which it keeps', async () => {
+    const saved = (): object => JSON.parse(readFileSync(progress, 'utf8')) as object;
+    cluster.beforeAppend = () => writeFileSync(progress, JSON.stringify({ ...saved(), session: 'other' }));
+    await expect(run()).rejects.toMatchObject(refusal('FILE_FAILED', 'was removed or replaced'));
+    expect(saved()).toMatchObject({ session: 'other', isComplete: false });
+  });
+
+  test('does not overwrite the progress that an import of another content saves while it begins', async () => {
+    await run();
+    const other = { ...(JSON.parse(readFileSync(progress, 'utf8')) as object), session: 'other' };
+    writeFileSync(progress, JSON.stringify(other));
+    const read = jest.spyOn(ProgressFile.prototype, 'read').mockReturnValueOnce(null);
+    writeFileSync(input, textOf(2));
+    await expect(run().finally(() => read.mockRestore())).rejects.toMatchObject({ code: 'FILE_FAILED' });
+    expect([JSON.parse(readFileSync(progress, 'utf8')), cluster.values.length]).toEqual([other, 3]);
+  });
+});
+
+describe('a file of long values', () => {
+  const line = `{"key":"k","value":"${'v'.repeat(IMPORT_PART_LENGTH_MAX / 4)}"}\n`;
+  beforeEach(() => writeFileSync(input, line.repeat(5)));
+
+  test('is sent in parts of few lines, and a continued import skips the stored part', async () => {
+    await interruptAt(5);
+    expect([await run(), cluster.values.length, cluster.repeats]).toEqual([4, 5, 1]);
+  });
+
+  test('keeps how far it was sent when a slower import saves an earlier part', async () => {
+    await interruptAt(5);
+    const saved = JSON.parse(readFileSync(progress, 'utf8')) as Progress;
+    const read = jest
+      .spyOn(ProgressFile.prototype, 'read')
+      .mockReturnValueOnce({ ...saved, storedTo: 0, sentTo: 0 });
+    await run().finally(() => read.mockRestore());
+    expect(cluster.values).toHaveLength(5);
+  });
+
+  test('is refused with one more line after its import, also if it has several blocks', async () => {
+    expect(line.length).toBeGreaterThan(IMPORT_BLOCK_BYTES);
+    await run();
+    appendFileSync(input, line);
+    await expect(run()).rejects.toMatchObject(refusal('BAD_ARGUMENT', 'has grown'));
+  });
+});
+
 describe('after a complete import', () => {
   beforeEach(async () => {
     writeFileSync(input, textOf(3));
@@ -148,6 +232,14 @@ describe('after a complete import', () => {
     writeFileSync(input, textOf(LINES));
     await expect(run()).rejects.toMatchObject(refusal('BAD_ARGUMENT', 'has grown since its lines up to 4'));
   });
+
+  test.each([new TrimmedError(5, 'trimmed'), new RequestError('FORBIDDEN', 'no scope')])(
+    'another cluster refuses the file if its first log is $code',
+    async (readFailure) => {
+      const second = Object.assign(new ForgetfulCluster('b'.repeat(32)), { readFailure });
+      await expect(run(second)).rejects.toMatchObject({ code: 'POSITION_FOREIGN' });
+    },
+  );
 
   test('an empty cluster takes the file, and another one with logs refuses it', async () => {
     const second = new ForgetfulCluster('b'.repeat(32));

@@ -123,3 +123,16 @@ test.each([
     });
   },
 );
+
+test('an export of a key asks for that key in each page', async () => {
+  const log = new ChangingLog(2 * PAGE);
+  const entries = jest.spyOn(log, 'entries');
+  await exported(log, { key: 'a' });
+  expect(entries.mock.calls.map(([options]) => options?.key)).toEqual(['a', 'a']);
+});
+
+test('an export from a node that has just started reads the cluster that the node learns meanwhile', async () => {
+  const log = new ChangingLog(5);
+  jest.spyOn(log, 'info').mockResolvedValueOnce({ committedIndex: 0, identity: null } as NodeInfo);
+  expect((await exported(log)).indexes).toEqual(range(1, 5));
+});

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { FOLLOW_TURN_PAGES_MAX } from '../../../../src/limits';
+import { FOLLOW_PAGE_BYTES_MAX, FOLLOW_TURN_BYTES_MAX, FOLLOW_TURN_PAGES_MAX } from '../../../../src/limits';
 import { FollowedPages } from '../../../../src/mokka/requests/Subscriptions';
 import { buildLog, logs } from '../../storage/logFixture';
 
@@ -18,5 +18,12 @@ test('a new reader waits behind earlier ones, even if the turn has bytes left', 
   for (let count = 0; count < FOLLOW_TURN_PAGES_MAX; count++) pages.select(1, null);
   expect([pages.turn(), pages.turn()]).not.toContain(null);
   await nextTurn();
+  expect(pages.turn()).not.toBeNull();
+});
+
+test('each log that is found by key counts as a page, so that few are read from the disk in a turn', () => {
+  const entries = buildLog(logs(FOLLOW_TURN_BYTES_MAX / FOLLOW_PAGE_BYTES_MAX));
+  const pages = new FollowedPages({ readFrom: jest.fn(), readOfKey: () => ({ entries, next: 1000 }) });
+  pages.select(1, { bytes: Buffer.from('key'), isPrefix: false });
   expect(pages.turn()).not.toBeNull();
 });

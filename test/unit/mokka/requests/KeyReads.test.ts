@@ -8,7 +8,7 @@ import {
   LIST_BYTES_MAX,
   SCAN_TURN_ENTRIES_MAX,
 } from '../../../../src/limits';
-import { EntryKind, hasKey, type Entry } from '../../../../src/entry/Entry';
+import { EntryKind, hasKey, logParts, type Entry } from '../../../../src/entry/Entry';
 import type { LogPoint } from '../../../../src/entry/LogPoint';
 import { KeyReads, type SearchedLogs } from '../../../../src/mokka/requests/KeyReads';
 import { searchForwards, type KeyFilter, type Selected } from '../../../../src/mokka/requests/keyFilter';
@@ -329,6 +329,42 @@ describe('a page with a filter', () => {
     const node = new FakeLogs([long, ...logs(3), long], 5);
     const page = await new KeyReads(node).page(filterOf('a'), 1, 10);
     expect([numbersOf(page), page.next, page.upToDate, node.turns]).toEqual([[1], 5, false, 2]);
+  });
+
+  test('is not up to date if its time is up just before the last log', async () => {
+    const node = new FakeLogs(
+      [...logs(SCAN_TURN_ENTRIES_MAX), { term: 1, key: 'a' }],
+      SCAN_TURN_ENTRIES_MAX + 1,
+    );
+    const now = jest.spyOn(performance, 'now').mockImplementation(() => node.turns * FILTERED_PAGE_MS_MAX);
+    const page = await new KeyReads(node).page(filterOf('a', true), 1, 10).finally(() => now.mockRestore());
+    expect(page).toEqual({ entries: [], next: SCAN_TURN_ENTRIES_MAX + 1, upToDate: false });
+  });
+
+  test('has its first log, even if that is larger than a mebibyte', async () => {
+    const page = await new KeyReads(new FakeLogs(logs(2, 1, LIST_BYTES_MAX), 2)).page(filterOf('key'), 1, 10);
+    expect([numbersOf(page), page.next]).toEqual([[1], 2]);
+  });
+
+  test('has no log whose key and value only begin with the prefix together', async () => {
+    const node = new FakeLogs([{ term: 1, key: 'a', valueBytes: 5 }], 1);
+    const { key, value } = logParts(node.store.entryAt(1) as Entry);
+    const page = await new KeyReads(node).page(filterOf(key + value.toString(), true), 1, 10);
+    expect(numbersOf(page)).toEqual([]);
+  });
+
+  test('waits while the most pages are being collected', async () => {
+    const node = new FakeLogs(logs(1), 1);
+    const reads = new KeyReads(node);
+    const turn = node.turn.bind(node);
+    let [collecting, most] = [0, 0];
+    node.turn = async () => {
+      most = Math.max(most, ++collecting);
+      await turn();
+      collecting--;
+    };
+    await Promise.all(Array.from({ length: 2 * KEY_PAGES_MAX }, () => reads.page(filterOf('key'), 1, 10)));
+    expect(most).toBe(KEY_PAGES_MAX);
   });
 
   test('ends although logs come faster than it scans them', async () => {

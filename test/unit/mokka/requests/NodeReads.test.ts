@@ -1,6 +1,6 @@
 import { RequestError } from '../../../../src/errors';
 import { LIST_BYTES_MAX, LIST_ENTRIES_MAX } from '../../../../src/limits';
-import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, encodePayload, hasKey, type Entry } from '../../../../src/entry/Entry';
 import { GENESIS, type LogPoint } from '../../../../src/entry/LogPoint';
 import { NodeReads, type NodeReadsParts } from '../../../../src/mokka/requests/NodeReads';
 import { LoneNode } from '../LoneNode';
@@ -36,12 +36,18 @@ function nodeReads(
     get commitIndex() {
       return committed + 1;
     },
+    writtenIndex: entries.length,
+    indexOfCommitted: (number: number) => Math.min(number, committed + 1) + 1,
+    logNumberAt: (index: number) => index - 1,
+    firstOfKey: (key: Buffer, from: number) =>
+      entries.slice(from - 1).find((entry) => hasKey(entry, key)) ?? entries.length + 1,
     read: (from: number, _maxBytes: number, count: number) => entries.slice(from - 1, from - 1 + count),
   };
   const parts = {
     gate: { isOpen: true, historiesDiffer: (number: number) => (number <= shared ? null : differ) },
     log: {
       localLog: log,
+      sharedIndex: shared === Infinity ? null : shared + 1,
       readCommitted: (from: number, maxBytes: number, maxCount: number) => {
         let bytes = 0;
         const held = entries.slice(from - 1, Math.min(from - 1 + maxCount, committed + 1));
@@ -119,6 +125,39 @@ test('a trimmed log is refused with the floor: in pages, to subscribers, and to 
   await expect(reads.committedLog.read(4)).rejects.toMatchObject(trimmed);
   expect(indexesOf(await reads.page({ from: 4, limit: 1 }))).toEqual([4]);
   expect((await reads.committedLog.read(5)).map(({ index }) => index)).toEqual([5, 6]);
+});
+
+describe('a read of a key', () => {
+  function step(reads: NodeReads, key: string, from: number): [found: number[], next: number] {
+    const { entries, next } = reads.readOfKey(Buffer.from(key), from);
+    return [entries.map(({ logNumber }) => logNumber), next];
+  }
+
+  test('neither returns nor skips a log that is not committed', () => {
+    const { reads } = nodeReads(entriesOf(5, 10), 3);
+    expect(step(reads, 'key', 2)).toEqual([[2, 3], 4]);
+    expect(step(reads, 'other', 2)).toEqual([[], 4]);
+  });
+
+  test('keeps its position if that is after the end of the log', () => {
+    expect(step(nodeReads(entriesOf(5, 10), 3).reads, 'key', 9)).toEqual([[], 9]);
+  });
+
+  test('stops where the histories diverge, and then fails with HISTORIES_DIFFER', async () => {
+    const { reads } = nodeReads(entriesOf(5, 10), 5, 3);
+    expect(step(reads, 'key', 2)).toEqual([[2, 3], 4]);
+    expect(step(reads, 'other', 2)).toEqual([[], 4]);
+    await expect(reads.subscriptions.follow({ from: 4, key: 'key' }).next()).rejects.toMatchObject({
+      code: 'HISTORIES_DIFFER',
+    });
+  });
+
+  test('is TRIMMED from the floor, and has the logs after it', async () => {
+    const { reads } = nodeReads(entriesOf(5, 10), 5, Infinity, { ...GENESIS, index: 4, logNumber: 3 });
+    await expect(reads.page({ from: 3, key: 'key' })).rejects.toMatchObject({ code: 'TRIMMED', floor: 3 });
+    expect(indexesOf(await reads.page({ from: 4, key: 'key' }))).toEqual([4, 5]);
+    expect(await reads.page({ from: 4, key: 'other' })).toEqual({ logs: [], next: 6, upToDate: true });
+  });
 });
 
 describe('a node that has stopped', () => {

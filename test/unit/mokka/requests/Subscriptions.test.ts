@@ -219,3 +219,29 @@ test.each([0, -1, 1.5, NaN, Infinity, '1', null])('from %p is refused', async (f
   const following = followers.follow({ from: from as number });
   await expect(following.next()).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
 });
+
+describe('a subscriber with a filter', () => {
+  test('scans one page of other keys in a turn of the event loop', async () => {
+    commit(100 * FOLLOW_PAGE_ENTRIES_MAX);
+    const following = followers.follow({ keyPrefix: 'other' });
+    const next = following.next();
+    for (let step = 0; step < 1000; step++) await Promise.resolve();
+    expect(logs.reads).toBe(1);
+    await following.return();
+    await next;
+  });
+
+  test('reports skipped logs only after the page before them was taken', async () => {
+    logs.readOfKey.mockImplementation((_: Buffer, from: number) => ({
+      entries: [logOf(from)],
+      next: from + 10,
+    }));
+    const skips: number[] = [];
+    const pages = followers.followPages({ key: 'k', onSkip: (next) => skips.push(next) });
+    await pages.next();
+    expect(skips).toEqual([]);
+    expect((await pages.next()).value).toEqual([logOf(11)]);
+    await pages.return();
+    expect(skips).toEqual([11]);
+  });
+});

@@ -78,6 +78,19 @@ test('keys with the same hash are distinguished', () => {
   }
 });
 
+test('a search forwards finds each log, also the first of a segment or of a page of the index', () => {
+  const store = open(base);
+  const missed: number[] = [];
+  for (let index = 1; index <= COUNT; index++) {
+    const key = Buffer.from(`key-${index - 1}`);
+    let found = store.firstOfKey(key, 1);
+    while (typeof found === 'number' && found <= COUNT) found = store.firstOfKey(key, found);
+    if (typeof found === 'number' || found.index !== index) missed.push(index);
+  }
+  store.close();
+  expect(missed).toEqual([]);
+});
+
 test('the key index takes 5 bytes a log, and at most 1 % more', () => {
   const file = join(base, 'log', segments(base)[0] ?? '');
   const { start, end } = indexOf(file);

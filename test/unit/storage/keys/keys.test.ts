@@ -148,3 +148,12 @@ test('RecentKeys finds the same as a plain list, across cuts and trims', () => {
     { numRuns: runs(200, 20), seed: SEED },
   );
 });
+
+test('a search forwards in the recent keys finds no entry that was cut off', () => {
+  const recent = new RecentKeys(1, new KeyHash(HASH_SEED));
+  for (const entry of buildLog(['a', 'b', 'a'].map((key) => ({ term: 1, key })))) recent.add(entry);
+  const wanted = recent.hash.of(Buffer.from('a'), 0, 1);
+  expect(recent.firstFrom(wanted, 2)).toBe(3);
+  recent.cutFrom(3);
+  expect(recent.firstFrom(wanted, 2)).toBe(0);
+});
