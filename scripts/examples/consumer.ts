@@ -8,8 +8,8 @@ const PREFIX = 'account/';
 const POSITION = "SELECT next, identity FROM positions WHERE consumer = 'balances'";
 const MOVE = "UPDATE positions SET next = $2, identity = $3 WHERE consumer = 'balances' AND next = $1";
 const APPLY = `
-  INSERT INTO balances VALUES ($1, $2)
-  ON CONFLICT (name) DO UPDATE SET balance = balances.balance + $2`;
+  INSERT INTO balances VALUES ($1, ($2::json ->> 'amount')::bigint)
+  ON CONFLICT (name) DO UPDATE SET balance = balances.balance + excluded.balance`;
 
 async function consume(): Promise<void> {
   const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN });

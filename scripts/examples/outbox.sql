@@ -17,7 +17,9 @@ CREATE FUNCTION deposit(account text, amount bigint) RETURNS void LANGUAGE sql A
   -- This comes first: it locks the account's row, so the rows of one key commit in the order of their ids.
   INSERT INTO accounts VALUES (account, amount)
     ON CONFLICT (name) DO UPDATE SET balance = accounts.balance + amount;
-  INSERT INTO outbox (key, value) VALUES ('account/' || account, amount::text);
+  -- The id makes each value unique, so that a repair can find the row in the log.
+  INSERT INTO outbox (key, value)
+    VALUES ('account/' || account, json_build_object('id', gen_random_uuid(), 'amount', amount)::text);
 $$;
 
 -- The consumer: its read model and its position. These two may be in another database.

@@ -26,7 +26,7 @@ const OPTIONS = {
   history: { own: [...REQUEST, 'limit', 'before'], foreign: ['from', 'identity'] },
   entries: { own: [...REQUEST, ...KEYS, 'from', 'limit', 'identity', 'wait'], foreign: ['before'] },
   follow: { own: [...REQUEST, ...KEYS, 'from', 'identity'], foreign: ['limit', 'before'] },
-  scan: { own: [...REQUEST, ...KEYS, 'from', 'identity'], foreign: ['limit', 'before', 'wait'] },
+  scan: { own: [...REQUEST, ...KEYS, 'from', 'identity'], foreign: ['limit', 'before', 'wait', 'prefix'] },
   trim: { own: REQUEST, foreign: [...CONDITIONS, 'identity'] },
   info: { own: REQUEST, foreign: [] },
   since: { own: REQUEST, foreign: [] },

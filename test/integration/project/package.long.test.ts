@@ -123,7 +123,9 @@ test('the package holds the build, its sources, the pages, the deployment files 
     'scripts/deploy/kubernetes.yaml',
     'scripts/deploy/mokka-cluster@.service',
     'scripts/deploy/nginx.conf',
-    ...['consumer.ts', 'outbox.sql', 'relay.ts', 'wallet.ts'].map((name) => `scripts/examples/${name}`),
+    ...['consumer.ts', 'outbox.sql', 'reconcile.sql', 'relay.ts', 'wallet.ts'].map(
+      (name) => `scripts/examples/${name}`,
+    ),
   ]);
   const isOfSource = (name: string): boolean =>
     existsSync(join(REPOSITORY, name.replace(/^dist/, 'src').replace(/(?:\.d\.ts|\.js)$/, '.ts')));

@@ -13,7 +13,7 @@ const ACCOUNTS = 50;
 
 /** Each row of the tests has another amount. Marking a row as sent writes to `marks`, so that a lock can hold it back. */
 const ADDITIONS = `
-  CREATE UNIQUE INDEX once ON outbox (value);
+  CREATE UNIQUE INDEX once ON outbox ((value::json ->> 'amount'));
   CREATE TABLE marks ();
   CREATE FUNCTION mark() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO marks DEFAULT VALUES; RETURN NULL; END';
   CREATE TRIGGER mark BEFORE UPDATE OF sent ON outbox EXECUTE FUNCTION mark()`;

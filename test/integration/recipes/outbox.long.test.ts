@@ -1,4 +1,4 @@
-import { delimiter } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { serverPath } from '../../../scripts/bench/peers/installed';
 import type { LogClient } from '../../../src/client';
 import { KEY_BYTES_MAX, REMEMBERED_PUSHES_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
@@ -118,6 +118,16 @@ async function killAtWrite(command: readonly string[], table: string): Promise<v
   }
 }
 
+/** The variables that the page has its reader set. */
+function psqlEnvironment(database: string): NodeJS.ProcessEnv {
+  const { hostname, port, username } = new URL(bank.postgres.url);
+  return {
+    ...environmentOf(http),
+    ...{ PGHOST: hostname, PGPORT: port, PGUSER: username, PGDATABASE: database },
+    PATH: [process.env['PATH'], bank.postgres.programs].join(delimiter),
+  };
+}
+
 async function expectExit(command: readonly string[], code: string): Promise<void> {
   expect(await runToEnd(command, { env, timeout: STEP_MS_MAX })).toMatchObject({
     status: 1,
@@ -218,25 +228,33 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
     await bank.postgres.query("DELETE FROM outbox WHERE key LIKE 'k%'");
   });
 
-  test('a relay whose row has the since of another cluster exits with STALE_NONCE, and sends the row once that is removed', async () => {
+  test('after NONCE_REUSED or STALE_NONCE, the page’s repair marks the stored rows, and the others are sent once', async () => {
+    await deposit('stored');
+    await deposit('refused');
+    const [taken] = await bank.postgres.query<{ id: string }>('SELECT max(id) AS id FROM outbox');
+    await log.append('other', 'no "JSON" \\ \n', { idempotencyKey: `bank-outbox-${taken?.id ?? ''}` });
+    await expectExit(RELAY, 'NONCE_REUSED');
     const foreign = formatSince({ identity: OTHER_IDENTITY, index: 1 });
-    await deposit('foreign');
     await bank.postgres.query(`UPDATE outbox SET since = '${foreign}' WHERE NOT sent`);
-    await expectExit(RELAY, 'STALE_NONCE');
-    await bank.postgres.query('UPDATE outbox SET since = NULL WHERE NOT sent');
-    start(RELAY);
+    const renamed = RELAY.map((word) => word.replace('bank-outbox-', 'bank-outbox-2-'));
+    await expectExit(renamed, 'STALE_NONCE');
+
+    const [repair = ''] = commandsOf('Repair the outbox');
+    const line = repair.replaceAll('log.ndjson', join(http.cluster.dataDirectory, 'log.ndjson'));
+    expect(
+      await runToEnd(['sh', '-c', line], { env: psqlEnvironment('postgres'), timeout: STEP_MS_MAX }),
+    ).toMatchObject({ status: 0 });
+    expect(await bank.postgres.query('SELECT key, since FROM outbox WHERE NOT sent')).toEqual([
+      { key: 'account/refused', since: null },
+    ]);
+    start(renamed);
     start(CONSUMER);
     await expectDelivered();
   });
 
   test('the commands of the page, run in an empty database, fill the read model', async () => {
     await bank.postgres.query('CREATE DATABASE page');
-    const { hostname, port, username } = new URL(bank.postgres.url);
-    const pageEnv = {
-      ...environmentOf(http),
-      ...{ PGHOST: hostname, PGPORT: port, PGUSER: username, PGDATABASE: 'page' },
-      PATH: [process.env['PATH'], bank.postgres.programs].join(delimiter),
-    };
+    const pageEnv = psqlEnvironment('page');
     const [schema = '', relay = '', consumer = '', write = '', read = ''] = commandsOf('Outbox');
     const run = (line: string) => runToEnd(['sh', '-c', line], { env: pageEnv });
     expect(await run(schema)).toMatchObject({ status: 0, stderr: '' });
