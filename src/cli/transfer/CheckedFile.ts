@@ -7,18 +7,14 @@ import { isMissing } from '../../storage/directory/durableFile';
 import type { InputLog } from './logOfLine';
 import { readLogs } from './readLogs';
 
-/** Identifies the content of a file. */
-export interface Content {
-  readonly bytes: number;
-  /** The SHA-256 of the SHA-256 of each block, in base64. */
-  readonly fingerprint: string;
-}
-
 /** A file whose lines are all good. It is read a second time for its logs, and yields none that the check has not seen. */
-export class CheckedFile implements Content {
+export class CheckedFile {
   /** Only this class sets these. */
   bytes = 0;
+  /** The SHA-256 of the SHA-256 of each block, in base64. */
   fingerprint = '';
+  /** The SHA-256 of the first log's key and value; null if there is no log. It stays the same in most edits of a file. */
+  firstLog: string | null = null;
   logCount = 0;
   /** Of each block, in base64. The last block is shorter than the others, and may be empty. */
   private readonly hashes: string[] = [];
@@ -55,6 +51,8 @@ export class CheckedFile implements Content {
     );
     try {
       for await (const logs of readLogs(file.firstBlocks(), name)) {
+        const [first] = logs;
+        if (first !== undefined) file.firstLog ??= hashOf(JSON.stringify([first.key, first.value]));
         file.logCount += logs.length;
         onProgress(file.bytes, stats.size);
       }
@@ -69,14 +67,6 @@ export class CheckedFile implements Content {
   /** @throws RequestError BAD_ARGUMENT when the file has changed; BackupError FILE_FAILED */
   logs(): AsyncGenerator<InputLog[]> {
     return readLogs(this.sameBlocks(), this.name);
-  }
-
-  /** Whether this file is that content with more bytes after it. */
-  async continues({ bytes, fingerprint }: Content): Promise<boolean> {
-    if (bytes >= this.bytes) return false;
-    const whole = Math.floor(bytes / IMPORT_BLOCK_BYTES);
-    const rest = (await this.block(whole)).subarray(0, bytes % IMPORT_BLOCK_BYTES);
-    return hashOf([...this.hashes.slice(0, whole), hashOf(rest)].join()) === fingerprint;
   }
 
   close(): Promise<void> {

@@ -82,11 +82,11 @@ export class FileImport {
     const earlier = progressFile.read();
     if (earlier !== null && isThisImport(earlier)) return earlier;
     if (earlier !== null) await this.checkNewImport(earlier, client, identityIn(since));
-    const { bytes, fingerprint } = file;
+    const { bytes, fingerprint, firstLog } = file;
     return progressFile.change((saved) => {
       if (saved !== null && isThisImport(saved)) return saved;
       if (saved?.session !== earlier?.session) throw this.replaced();
-      return { bytes, fingerprint, session, storedTo: 0, sentTo: 0, since, isComplete: false };
+      return { bytes, fingerprint, firstLog, session, storedTo: 0, sentTo: 0, since, isComplete: false };
     });
   }
 
@@ -94,7 +94,7 @@ export class FileImport {
   private async checkNewImport(earlier: Progress, client: ImportClient, identity: string): Promise<void> {
     const { file } = this;
     // A file without logs, as a failed export leaves it, has nothing that could be repeated.
-    if (earlier.isComplete && earlier.sentTo === 0) return;
+    if (earlier.isComplete && earlier.firstLog === null) return;
     const anew = `remove ${this.progressFile.name}`;
     const isChanged = earlier.fingerprint !== file.fingerprint;
     if (isChanged && !earlier.isComplete)
@@ -102,11 +102,16 @@ export class FileImport {
         'BAD_ARGUMENT',
         `${file.name} has changed since its import began, which stored its lines up to ${earlier.storedTo}, and perhaps up to ${earlier.sentTo}: put back the ${earlier.bytes} bytes that it had, or ${anew} to import all its lines`,
       );
-    if (isChanged && !(await file.continues(earlier))) return;
+    if (earlier.firstLog !== file.firstLog) {
+      this.parts.note(
+        `another content was imported from ${file.name} before: all lines of this one are imported`,
+      );
+      return;
+    }
     if (identityIn(earlier.since) === identity)
       throw new RequestError(
         'BAD_ARGUMENT',
-        `${file.name} has grown since its lines up to ${earlier.storedTo} were imported: import the later lines from another file, or ${anew} to import all its lines`,
+        `${file.name} has changed since its lines up to ${earlier.storedTo} were imported, and begins with the same log: import the new lines from another file, or ${anew} to import all its lines`,
       );
     if (earlier.isComplete && (await isEmpty(client, this.parts.signal))) return;
     throw new RequestError(

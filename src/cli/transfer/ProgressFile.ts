@@ -15,6 +15,7 @@ const progressSchema = z
     /** The content of the input. */
     bytes: z.int().nonnegative(),
     fingerprint: z.string(),
+    firstLog: z.string().nullable(),
     /** Names each log together with the number of its line, so that it is stored once. */
     session: z.string().min(1),
     /** The lines up to this one are stored. */

@@ -12,12 +12,7 @@ import {
 import { CheckedFile } from '../../../../src/cli/transfer/CheckedFile';
 import { FileImport, type ImportClient } from '../../../../src/cli/transfer/FileImport';
 import { ProgressFile, type Progress } from '../../../../src/cli/transfer/ProgressFile';
-import {
-  IMPORT_BLOCK_BYTES,
-  IMPORT_PART_LENGTH_MAX,
-  IMPORT_PART_LOGS_MAX,
-  IMPORT_REPEAT_LOGS_MAX,
-} from '../../../../src/limits';
+import { IMPORT_PART_LENGTH_MAX, IMPORT_PART_LOGS_MAX, IMPORT_REPEAT_LOGS_MAX } from '../../../../src/limits';
 
 const LINES = 2 * IMPORT_PART_LOGS_MAX + 100;
 
@@ -201,13 +196,6 @@ describe('a file of long values', () => {
     await run().finally(() => read.mockRestore());
     expect(cluster.values).toHaveLength(5);
   });
-
-  test('is refused with one more line after its import, also if it has several blocks', async () => {
-    expect(line.length).toBeGreaterThan(IMPORT_BLOCK_BYTES);
-    await run();
-    appendFileSync(input, line);
-    await expect(run()).rejects.toMatchObject(refusal('BAD_ARGUMENT', 'has grown'));
-  });
 });
 
 describe('after a complete import', () => {
@@ -228,9 +216,14 @@ describe('after a complete import', () => {
     expect(isWholeFile(cluster, 4)).toBe(true);
   });
 
-  test('the same content with more lines is refused', async () => {
-    writeFileSync(input, textOf(LINES));
-    await expect(run()).rejects.toMatchObject(refusal('BAD_ARGUMENT', 'has grown since its lines up to 4'));
+  test.each([
+    ['more lines', textOf(LINES)],
+    ['fewer lines', textOf(2)],
+    ['no last line end', textOf(3).trimEnd()],
+    ['other line ends and a byte-order mark', `\uFEFF${textOf(3).replaceAll('\n', '\r\n')}`],
+  ])('the same file with %s is refused', async (_, text) => {
+    writeFileSync(input, text);
+    await expect(run()).rejects.toMatchObject(refusal('BAD_ARGUMENT', 'has changed since its lines up to 4'));
   });
 
   test.each([new TrimmedError(5, 'trimmed'), new RequestError('FORBIDDEN', 'no scope')])(
