@@ -22,14 +22,14 @@ export interface TailWords {
 /** The result of `tail`. The further fields are only there with a key. */
 export interface TailedList extends LogList {
   readonly key?: string;
-  /** The logs up to this index are trimmed, and the list may lack some of them. */
+  /** The logs up to this index are trimmed, and may have been of this key. */
   readonly floor?: number;
 }
 
 export const tail: Command<TailWords, TailedList> = {
   name: 'tail',
   usage: 'tail [N]',
-  summary: 'show the last logs; at a terminal also those that follow, until a key is pressed',
+  summary: 'show the last logs; at a node’s prompt also those that follow, until a key is pressed',
   details: `N is ${LIST_ENTRIES_DEFAULT} where it is left out, at most ${LIST_ENTRIES_MAX}. ${KEY_USAGE} shows only the logs of this key.`,
   effect: 'read',
   parse: parseTail,
@@ -83,8 +83,8 @@ async function tailOfKey(
   count: number,
 ): Promise<TailedList> {
   const next = (await logs.lastIndex()) + 1;
-  const { logs: latest, next: earlier, floor } = await historyBefore(node, key, count, next);
-  return { logs: latest.toReversed(), next, key, ...(earlier === null && floor !== undefined && { floor }) };
+  const { logs: latest, floor } = await historyBefore(node, key, count, next);
+  return { logs: latest.toReversed(), next, key, ...(floor !== undefined && { floor }) };
 }
 
 /** A tail ends at the floor without an error, even if all logs are trimmed. */

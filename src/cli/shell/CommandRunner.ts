@@ -23,7 +23,7 @@ export interface Following {
   readonly key: string | undefined;
   /** Resolves when more logs may follow. */
   readonly show: (logs: readonly LogEntry[]) => Promise<void>;
-  /** Gets the reason when no node answers. */
+  /** Gets the reason when no node answers, and the note that logs of the key may be trimmed. */
   readonly notify: (text: string) => void;
 }
 

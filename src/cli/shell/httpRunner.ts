@@ -1,8 +1,9 @@
 import { ConditionFailedError, RequestError, TrimmedError } from '../../client';
 import { escapeControls } from '../../text/escapeControls';
+import { trimmedNote } from '../commands/keyCommands';
+import type { TailedList } from '../commands/tailCommands';
 import { HttpNode } from '../remote/HttpNode';
 import type { RemoteCluster } from '../remote/remoteCluster';
-import type { LogList } from '../render/renderTables';
 import type { CommandRunner, Failure } from './CommandRunner';
 
 /** Runs commands in this process, on a cluster over HTTP. */
@@ -21,10 +22,12 @@ export function httpRunner(cluster: RemoteCluster): CommandRunner {
       const { client, context } = new HttpNode(cluster, signal, (why) =>
         notify(escapeControls(`${why}; when one does, its logs are shown here (Ctrl-C ends this)`)),
       );
-      const { logs, next } =
-        from === null ? ((await command.run(context, given)) as LogList) : { logs: [], next: from };
-      await show(logs);
-      for await (const entry of client.follow({ from: next, identity, key, signal })) await show([entry]);
+      const first: TailedList =
+        from === null ? ((await command.run(context, given)) as TailedList) : { logs: [], next: from };
+      trimmedNote(first.floor).forEach((note) => notify(note));
+      await show(first.logs);
+      for await (const entry of client.follow({ from: first.next, identity, key, signal }))
+        await show([entry]);
     },
   };
 }

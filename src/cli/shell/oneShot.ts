@@ -146,7 +146,7 @@ function lineOf([name = '', key, ...rest]: readonly string[]): string {
 /** Makes an add of the words from the shell. The first word is the key. The others, or stdin, are the value. */
 async function parseAdd(
   [name = '', ...words]: readonly string[],
-  { input, signal }: OneShotEnvironment,
+  { input, err, signal }: OneShotEnvironment,
 ): Promise<ParsedCommand> {
   const command = findCommand(name);
   const condition = isConditionalAdd(name) ? parseCondition(name, words.shift() ?? '') : {};
@@ -156,6 +156,9 @@ async function parseAdd(
       'BAD_ARGUMENT',
       `${name} needs a key and a value: ${command.usage}; - reads the value from stdin, "" is an empty one`,
     );
+  // It was harmless to store such a word, so it is not refused. But the add may go to another cluster than was meant.
+  if (words.some((word) => /^--url(=|$)/.test(word)))
+    err(`note: --url is stored as a part of this log; as an option it stands before ${name}`);
   const value = rest.length === 1 && rest[0] === '-' ? await valueFromInput(input, signal) : rest.join(' ');
   // Throws when key or value are too large, as the node would, but before they are sent.
   encodePayload(NO_PUSH, key, value);

@@ -3,8 +3,9 @@ import { RequestError } from '../../errors';
 import { FollowedNode } from '../client/FollowedNode';
 import { NodeClient, NodeUnreachableError } from '../client/NodeClient';
 import { connectToChosen } from '../client/runningNodes';
+import { trimmedNote } from '../commands/keyCommands';
 import { followLogs } from '../commands/logLists';
-import { exactTail } from '../commands/tailCommands';
+import { exactTail, type TailedList } from '../commands/tailCommands';
 import type { CommandRunner } from './CommandRunner';
 
 /** Sends commands to the node of this machine that has this data directory. */
@@ -39,9 +40,10 @@ export function socketRunner(directory: string): CommandRunner {
       const { from, show, notify } = following;
       const node = new FollowedNode(directory, notify, signal, following);
       try {
-        const { logs, next } = from === null ? await node.logsOf(line) : { logs: [], next: from };
-        await show(logs);
-        await followLogs(node, next, show, signal);
+        const first: TailedList = from === null ? await node.logsOf(line) : { logs: [], next: from };
+        trimmedNote(first.floor).forEach((note) => notify(note));
+        await show(first.logs);
+        await followLogs(node, first.next, show, signal);
       } catch (thrown) {
         if (following.key !== undefined && thrown instanceof RequestError) checkKnowsKeys(thrown);
         throw thrown;

@@ -94,7 +94,10 @@ test('tail --follow --key shows the old and new logs of one key, over HTTP and o
   } finally {
     for (const { child } of tails) child.kill('SIGINT');
   }
-  for (const { ended } of tails) expect(await ended).toMatchObject({ status: 0, stderr: '' });
+  const note = 'the logs up to 1100 are trimmed: this key may have had earlier ones\n';
+  expect(await Promise.all(tails.map(({ ended }) => ended))).toMatchObject(
+    [note, note, '', ''].map((stderr) => ({ status: 0, stderr })),
+  );
 });
 
 test('members are added, replaced and removed over HTTP', async () => {

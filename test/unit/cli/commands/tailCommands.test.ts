@@ -73,13 +73,13 @@ test('tail of a key leaves a log that comes meanwhile to the following, so that 
   });
 });
 
-test.each([
-  [null, 1],
-  [5, undefined],
-])('tail of a key whose history continues at %p has the floor %p', async (next, floor) => {
-  const node = await nodeWithHistory(() => Promise.resolve({ logs: [], next, floor: 1 }));
-  expect((await tail.run({ node }, { count: 2, key: 'a' })).floor).toBe(floor);
-});
+test.each([null, 5])(
+  'tail of a key in a trimmed log has the floor, whether its history continues or not: %p',
+  async (next) => {
+    const node = await nodeWithHistory(() => Promise.resolve({ logs: [], next, floor: 1 }));
+    expect((await tail.run({ node }, { count: 2, key: 'a' })).floor).toBe(1);
+  },
+);
 
 test('tail of a key fails if its history cannot be read', async () => {
   const node = await nodeWithHistory(() => Promise.reject(new RequestError('NO_LEADER', 'no leader')));
