@@ -397,7 +397,9 @@ function isHistory(content: object): content is LogHistory {
 function pathOf(given: unknown): string {
   const key = askedKeyOf(given);
   if (key === '' || key === '.' || key === '..' || /\p{Surrogate}/u.test(key))
-    throw badArgument('a key that is asked for is a text of its own, and not . or ..');
+    throw badArgument(
+      'latest and history cannot ask for this key over HTTP: it is empty, . or .., or has half a surrogate pair',
+    );
   return `/v1/keys/${encodeURIComponent(key)}`;
 }
 

@@ -74,6 +74,8 @@ export function parse(text: string): object | null {
 export function sinceIn(answer: NodeAnswer): string {
   if (answer.status !== 200) throw refusalOf(answer);
   if (answer.since !== null) return answer.since;
+  // A node answers no line with no text. Nothing was sent that another server could have stored.
+  if (answer.text.trim() !== '') throw new Fault(noAnswer(answer).error, false);
   const error = new RequestError(
     'NO_LEADER',
     `${answer.url} has not met its cluster yet; nothing was stored`,

@@ -72,13 +72,13 @@ const ROWS: Rows = {
   ],
   STALE_NONCE: [
     null,
-    'library only: this push is too old to know its outcome',
-    'look for it; give another log a higher nonce',
+    'a repeated append is too old for the log to show whether it was stored',
+    'look for it in a backup; send since with new appends',
   ],
   NONCE_REUSED: [
     null,
-    'library only: the session used this nonce for another log',
-    'give each log a nonce of its own',
+    'another log has this idempotency key, or this session and nonce',
+    'give each log a name of its own',
   ],
   UNAUTHENTICATED: [
     null,

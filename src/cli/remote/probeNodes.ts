@@ -97,7 +97,9 @@ function explain(url: string, thrown: unknown): Pick<Probe, 'state' | 'cause'> {
   const wrong = (cause: string): Pick<Probe, 'state' | 'cause'> => ({ state: 'wrong', cause });
   const down = (cause: string): Pick<Probe, 'state' | 'cause'> => ({ state: 'down', cause });
   if (NOT_TRUSTED.test(code))
-    return wrong(`the certificate is not trusted (${code}): give it, or that of its authority, by --ca FILE`);
+    return wrong(
+      `the certificate is not trusted (${code}): give that of its authority by --ca FILE, or the certificate itself if it is self-signed`,
+    );
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
     return wrong(`the certificate is for another host: use a name in --url that it has (${reason})`);
   if (code.includes('CERT_'))

@@ -52,7 +52,7 @@ export function refusalError(refusal: 'STALE_NONCE' | 'NONCE_REUSED'): RequestEr
   if (refusal === 'NONCE_REUSED')
     return new RequestError(
       'NONCE_REUSED',
-      'this session used this nonce for another log: give each log its own',
+      'another log has this idempotency key, or this session and nonce: give each log its own',
     );
   return new RequestError(
     'STALE_NONCE',
@@ -141,7 +141,7 @@ export function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
       )
     : new TrimmedError(
         floor,
-        `${what}; nothing was stored: with ${floor} for that one’s index it is stored while this is so`,
+        `${what}; nothing was stored: to store it anyway, give ${floor} as the index of the key’s last log`,
       );
 }
 

@@ -285,7 +285,7 @@ test('trim needs --yes, and a trimmed key then fails with TRIMMED and status 15'
   const unknown = await cli('add_log_if_key', '0', 'trimmed', '3');
   expect(unknown).toMatchObject({
     status: 15,
-    stderr: expect.stringContaining(`with ${last - 1} for that one’s index it is stored`) as string,
+    stderr: expect.stringContaining(`to store it anyway, give ${last - 1} as the index`) as string,
   });
   expect((await cli('add_log_if_key', String(last - 1), 'trimmed', '3')).status).toBe(0);
 });

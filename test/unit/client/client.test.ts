@@ -13,6 +13,7 @@ import {
   type RequestErrorCode,
   TrimmedError,
 } from '../../../src/client';
+import { sinceIn } from '../../../src/client/answers';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
 import { entry, FakeNode, refuse, respond } from './FakeNode';
 
@@ -423,4 +424,13 @@ test('get and entries of a trimmed log throw a TrimmedError with the floor', asy
   const log = clientOf([await fake((_, answer) => refuse(answer, 410, 'TRIMMED', { floor: 40 }))]);
   await expect(log.get(7)).rejects.toBeInstanceOf(TrimmedError);
   await expect(log.entries()).rejects.toMatchObject({ floor: 40 });
+});
+
+test('since names a server that answers with a page as no node, and not as one without a cluster', () => {
+  const answer = { status: 200, text: '<html>', since: null, url: 'http://web' };
+  expect(() => sinceIn(answer)).toThrow(
+    expect.objectContaining({
+      error: expect.objectContaining({ code: 'NODE_UNREACHABLE' }) as Error,
+    }) as Error,
+  );
 });

@@ -246,6 +246,10 @@ test.each<object>([
     expect((await errorOf(read)).code).toBe('BAD_ARGUMENT');
 });
 
+test('scan refuses prefix, which would select all logs', async () => {
+  expect((await errorOf(log.scan({ prefix: 'a' } as KeyOptions).next())).code).toBe('BAD_ARGUMENT');
+});
+
 test.each([-1, NaN, '5'])('entries refuses the wait %p', async (wait) => {
   expect((await errorOf(log.entries({ wait: wait as number }))).code).toBe('BAD_ARGUMENT');
 });
