@@ -2,9 +2,9 @@
 
 CREATE TABLE outbox (
   id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
-  -- The limits of a log. A row beyond them would stop the relay.
+  -- The limits of a log, and of its line over HTTP. A row beyond them would stop the relay.
   key text NOT NULL CHECK (octet_length(key) BETWEEN 1 AND 1024),
-  value text NOT NULL CHECK (octet_length(value) <= 1048576),
+  value text NOT NULL CHECK (octet_length(value) <= 1048576 AND octet_length(to_json(value)::text) <= 2000000),
   since text,
   sent boolean NOT NULL DEFAULT false
 );

@@ -221,6 +221,8 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
     await expect(insert(0, 1)).rejects.toThrow('outbox_key_check');
     await expect(insert(KEY_BYTES_MAX + 1, 1)).rejects.toThrow('outbox_key_check');
     await expect(insert(1, VALUE_BYTES_MAX + 1)).rejects.toThrow('outbox_value_check');
+    const quotes = `INSERT INTO outbox (key, value) VALUES ('k', repeat('"', ${VALUE_BYTES_MAX}))`;
+    await expect(bank.postgres.query(quotes)).rejects.toThrow('outbox_value_check');
     await insert(KEY_BYTES_MAX, VALUE_BYTES_MAX);
     await insert(1, 0);
     start(RELAY);
