@@ -6,7 +6,7 @@ const SLOW = `
   members/oldFiles.long project/installation.long retention/retain.long released/rolling.long members/members.long http/client.long
   released/commandLine.long safety/elections.long project/bench.long cli/ends.long project/package.long
   disk/damage.long embedded/imports.long safety/restores.long simulation/command.long safety/histories.long
-  released/conversion.long released/running.long cli/one_shot.long recipes/outbox.long
+  released/conversion.long released/running.long cli/one_shot.long recipes/outbox.long cli/remote.long transfer/transfer.long
   simulation/plants scenarios/slowDisks faults/bitFlips simulation/schedules
   cli/cluster_prompt cli/tutorial safety/crash`
   .trim()

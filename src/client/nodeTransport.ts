@@ -45,7 +45,11 @@ export function nodeTransport(redirected: Transport): Transport | null {
   };
 }
 
-/** One request by `node:http` or `node:https`. It follows no redirect. */
+/**
+ * One request by `node:http` or `node:https`. It follows no redirect.
+ *
+ * @internal The client's declarations must not need the types of Node.js.
+ */
 export class NodeTransfer implements Transfer {
   readonly head: Promise<AnswerHead>;
   private readonly outgoing: ClientRequest;
