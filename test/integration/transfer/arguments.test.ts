@@ -1,3 +1,4 @@
+import { withLinuxFile } from '../../portability/linuxOnly';
 import { MOKKA_CLUSTER } from '../../programs';
 import { runToEnd } from '../../StartedProgram';
 import { startShell } from '../cli/RemoteShell';
@@ -18,11 +19,13 @@ test('import looks for the nodes in spite of npm’s own setting progress', asyn
   expect(stderr).toMatch(/^NODE_UNREACHABLE/);
 });
 
-// Only Linux shows the bytes of a command line.
-(process.platform === 'linux' ? test : test.skip)('export refuses a key in Latin-1', async () => {
-  const { status, stderr } = await runToEnd(
-    ['sh', '-c', `exec "$@" export --key "$(printf 'caf\\351')"`, 'sh', process.execPath, ...MOKKA_CLUSTER],
-    { env: { ...process.env, DATA_DIR: 'nowhere', MOKKA_URL: '' } },
-  );
-  expect([status, stderr]).toEqual([2, expect.stringContaining('an argument is not UTF-8')]);
-});
+withLinuxFile('/proc/self/cmdline', 'the bytes of a command line')(
+  'export refuses a key in Latin-1',
+  async () => {
+    const { status, stderr } = await runToEnd(
+      ['sh', '-c', `exec "$@" export --key "$(printf 'caf\\351')"`, 'sh', process.execPath, ...MOKKA_CLUSTER],
+      { env: { ...process.env, DATA_DIR: 'nowhere', MOKKA_URL: '' } },
+    );
+    expect([status, stderr]).toEqual([2, expect.stringContaining('an argument is not UTF-8')]);
+  },
+);
