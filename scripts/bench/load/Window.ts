@@ -16,7 +16,7 @@ export interface WindowResult extends LatencySummary {
 export class Window {
   readonly #latencies = new Latencies();
   readonly #from: number;
-  readonly #to: number;
+  #to: number;
   #requestsLeft: number;
   #lastAt: number;
 
@@ -32,7 +32,10 @@ export class Window {
   /** Counts an answer that came now, to a request that was sent then. */
   answered(now: number, sentAt: number): void {
     this.#lastAt = now;
-    if (now >= this.#from && now < this.#to) this.#latencies.add(now - sentAt);
+    // On a busy machine no answer may come within a short window. Then the window lasts until the first one.
+    const isFirstAndLate = now >= this.#to && this.#latencies.length === 0;
+    if (isFirstAndLate) this.#to = now;
+    if (isFirstAndLate || (now >= this.#from && now < this.#to)) this.#latencies.add(now - sentAt);
   }
 
   /** How many of `wanted` requests may be sent now; all that it says are taken as sent. */

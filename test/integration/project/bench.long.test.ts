@@ -93,8 +93,8 @@ describe('npm run bench', () => {
       inflight: 8,
       key_bytes: 16,
       value_bytes: 100,
-      seconds: 0.5,
     });
+    expect(add?.['seconds']).toBeGreaterThanOrEqual(0.5);
     for (const column of ['operations', 'rate', 'p50_ms', 'p99_ms', 'max_ms', 'client_cores'])
       expect({ [column]: add?.[column] }).toEqual({ [column]: expect.any(Number) as number });
     expect(add?.['rate']).toBeGreaterThan(0);

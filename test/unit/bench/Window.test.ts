@@ -18,6 +18,13 @@ describe('a timed window', () => {
     expect([5000, 6099, 6100].map((now) => window.take(7, now))).toEqual([7, 7, 0]);
   });
 
+  test('whose first answer comes after its end lasts until that answer', () => {
+    const window = new Window({ warmupMs: 100, measureMs: 500 }, 0);
+    window.answered(2100, 50);
+    window.answered(2101, 50);
+    expect(window.result()).toMatchObject({ operations: 1, seconds: 2, rate: 0.5, p50_ms: 2050 });
+  });
+
   test('without any answer has a rate of 0 and no latencies', () => {
     const window = new Window({ warmupMs: 0, measureMs: 500 }, 0);
     expect(window.result()).toMatchObject({ operations: 0, seconds: 0.5, rate: 0, p50_ms: null });
