@@ -7,7 +7,7 @@ export async function msOf(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - start;
 }
 
-/** The columns for so many logs or rows in so many ms. */
+/** The columns `seconds` and `rate`, from a count of logs or rows and their time in ms. */
 export function rateOf(count: number, ms: number): { readonly seconds: number; readonly rate: number } {
   return { seconds: rounded(ms / 1000), rate: Math.round((1000 * count) / ms) };
 }

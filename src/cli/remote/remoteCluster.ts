@@ -43,7 +43,7 @@ export function remoteClusterOf(values: RemoteValues, env: NodeJS.ProcessEnv): R
 /** The token of --token-file, or else of MOKKA_TOKEN. No error contains it. @throws RequestError BAD_ARGUMENT */
 export function givenToken(values: RemoteValues, env: NodeJS.ProcessEnv): string | undefined {
   const path = values['token-file'];
-  // The path is in no message either: the user may have given the token in its place.
+  // Errors do not name the path, because the user may have given the token instead of a path.
   const source = path === undefined ? 'MOKKA_TOKEN' : 'the file of --token-file';
   const token = path === undefined ? nonEmpty(env['MOKKA_TOKEN']) : textIn(path, source).trim();
   if (token === undefined || TOKEN.test(token)) return token;

@@ -20,7 +20,7 @@ const ADDITIONS = `
 
 /** A lock that holds back all writes to one table. */
 export interface HeldWrites {
-  /** Resolves when so many connections wait for the lock. */
+  /** Resolves when `count` connections wait for the lock. */
   readonly waiting: (count: number) => Promise<unknown>;
   /** Ends those connections, so that their statements never run. */
   readonly discard: () => Promise<unknown>;
@@ -52,7 +52,7 @@ export class Bank {
     return `SELECT deposit('${account}', ${++this.deposits})`;
   }
 
-  /** Commits so many deposits, in concurrent transactions of different lengths. It continues after a crash of the server. */
+  /** Commits `count` deposits, in concurrent transactions of different lengths. It continues after a crash of the server. */
   async write(count: number, random: Random): Promise<void> {
     const last = this.deposits + count;
     const writer = async (): Promise<void> => {
