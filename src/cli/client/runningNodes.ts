@@ -5,7 +5,8 @@ import { localSockets } from '../../system/localSockets';
 import { SOCKET_NAME } from '../socket/CommandSocket';
 import { NodeClient, NodeUnreachableError } from './NodeClient';
 
-const NODE_DIRECTORY = /^node-(0|[1-9]\d*)$/;
+/** The name of a node's directory in DATA_DIR. */
+export const NODE_DIRECTORY = /^node-(0|[1-9]\d*)$/;
 
 /** As {@link NodeClient.connect}, for a node that the user chose. @throws NodeUnreachableError, which names the others. */
 export async function connectToChosen(directory: string): Promise<NodeClient> {

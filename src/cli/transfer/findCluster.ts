@@ -6,10 +6,10 @@ import { SHARED_TOKEN_NAME } from '../../config/httpConfig';
 import { readTextFile } from '../../config/input/textFile';
 import { RequestError, StartError, toError } from '../../errors';
 import { NodeClient } from '../client/NodeClient';
+import { NODE_DIRECTORY } from '../client/runningNodes';
 import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';
 import { HTTP_ADDRESS, httpAddressSchema } from '../socket/httpAddressCommand';
 
-const NODE_DIRECTORY = /^node-\d+$/;
 const infoSchema = z.object({ identity: z.string().nullish() });
 
 /** A node that answers at its socket. */
