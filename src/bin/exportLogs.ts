@@ -1,7 +1,7 @@
 /** `mokka-cluster export [--from N] [--to N] [--key K]`: writes logs to stdout as NDJSON. See docs/import.md. */
 import type { LogEntry } from '../client';
 import { wholeNumber } from '../cli/commands/wholeNumber';
-import { connectTo } from '../cli/remote/remoteCluster';
+import { connectTo } from '../cli/remote/ShellRequests';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { exportPages } from '../cli/transfer/exportPages';
 import { findCluster } from '../cli/transfer/findCluster';

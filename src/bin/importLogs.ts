@@ -1,9 +1,8 @@
 /** `mokka-cluster import FILE`: appends the logs in a file of NDJSON, or in stdin. See docs/import.md. */
 import { fstatSync } from 'node:fs';
-import { LogClient } from '../client';
 import { grouped, type ProgressLine } from '../cli/process/ProgressLine';
-import { connectTo, type RemoteValues } from '../cli/remote/remoteCluster';
-import { ShellRequests } from '../cli/remote/ShellRequests';
+import type { RemoteValues } from '../cli/remote/remoteCluster';
+import { connectTo } from '../cli/remote/ShellRequests';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { CheckedFile } from '../cli/transfer/CheckedFile';
 import { FileImport } from '../cli/transfer/FileImport';
@@ -100,11 +99,7 @@ async function fromFile(
     const logs = file.logCount;
     line.restart();
     const skipped = await new FileImport(file, progressFile, {
-      connect: (session) =>
-        new LogClient(
-          { endpoints: cluster.endpoints, deadline: TRANSFER_DEADLINE_MS, session },
-          new ShellRequests(cluster),
-        ),
+      connect: (session) => connectTo(cluster, { deadline: TRANSFER_DEADLINE_MS, session }),
       signal: stopSignal(),
       onProgress: (stored, before) =>
         stored === before ? line.restart(before) : line.count(stored, logs, 'logs'),

@@ -1,5 +1,6 @@
 import http from 'node:http';
 import https from 'node:https';
+import { LogClient, type ConnectOptions } from '../../client';
 import { refusalOf, unreachable, type NodeAnswer } from '../../client/answers';
 import { Fault, RequestError } from '../../client/clientErrors';
 import { CLIENT_IDLE_MS } from '../../client/clientLimits';
@@ -146,6 +147,17 @@ export class ShellRequests extends NodeRequests {
       );
     return null;
   }
+}
+
+/**
+ * A client whose errors name the options of the shell. It sends nothing yet. Calls fail at once while no node has ever
+ * answered; later they are retried until their deadline.
+ */
+export function connectTo(
+  cluster: RemoteCluster,
+  options: Pick<ConnectOptions, 'deadline' | 'session'>,
+): LogClient {
+  return new LogClient({ endpoints: cluster.endpoints, ...options }, new ShellRequests(cluster));
 }
 
 function transportTrusting(ca: string | undefined): Transport {

@@ -1,9 +1,8 @@
 /** The options with which a program at the shell names a cluster on other machines. */
 import { X509Certificate } from 'node:crypto';
-import { LogClient } from '../../client';
 import { readTextFile } from '../../config/input/textFile';
 import { RequestError, StartError, toError } from '../../errors';
-import { ShellRequests, type RemoteCluster } from './ShellRequests';
+import type { RemoteCluster } from './ShellRequests';
 
 export type { RemoteCluster };
 
@@ -51,14 +50,6 @@ export function givenToken(values: RemoteValues, env: NodeJS.ProcessEnv): string
     `${source} ${token === '' ? 'is empty' : 'holds something other than a token'}: ` +
       'it takes the one word that mokka-cluster token create printed',
   );
-}
-
-/**
- * A client whose errors name the options of the shell. It sends nothing yet. Calls fail at once while no node has ever
- * answered; later they are retried until their deadline.
- */
-export function connectTo(cluster: RemoteCluster, { deadline }: { readonly deadline: number }): LogClient {
-  return new LogClient({ endpoints: cluster.endpoints, deadline }, new ShellRequests(cluster));
 }
 
 /** The value of a variable without white space at its ends; undefined if nothing is left. */

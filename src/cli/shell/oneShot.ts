@@ -18,7 +18,6 @@ import {
 import { exactTailLine } from '../commands/tailCommands';
 import { chosenNode } from './chosenNode';
 import type { CommandRunner, Failure, ParsedCommand, Success } from './CommandRunner';
-import { httpRunner } from './httpRunner';
 import { programFailure } from './programFailure';
 import { shellHelp, type HelpRow } from './shellHelp';
 import type { OneShot } from './shellWords';
@@ -60,7 +59,11 @@ export async function runOneShot(shot: OneShot, environment: OneShotEnvironment)
     }
     // Wrong options are reported before an add waits for its value on stdin.
     const chosen = chosenNode(shot.choice, environment.env);
-    const runner = 'cluster' in chosen ? httpRunner(chosen.cluster) : socketRunner(chosen.directory);
+    // The client and TLS are loaded only for a command over HTTP.
+    const runner =
+      'cluster' in chosen
+        ? (await import('./httpRunner')).httpRunner(chosen.cluster)
+        : socketRunner(chosen.directory);
     const parsed = plain ?? (await parseAdd(shot.words, environment));
     if (shot.follow) return await follow(runner, parsed, shot, environment);
     const answer = await send(runner, parsed, environment);

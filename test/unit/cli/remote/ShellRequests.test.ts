@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http';
-import { connectTo } from '../../../../src/cli/remote/remoteCluster';
+import { connectTo } from '../../../../src/cli/remote/ShellRequests';
 import type { LogEntry } from '../../../../src/client';
 import { errorOf, fake, stopFakes } from '../../client/clientFixture';
 import { entry, refuse, respond, type FakeNode } from '../../client/FakeNode';

@@ -5,7 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
-import { connectTo, remoteClusterOf } from '../../../../src/cli/remote/remoteCluster';
+import { remoteClusterOf } from '../../../../src/cli/remote/remoteCluster';
+import { connectTo } from '../../../../src/cli/remote/ShellRequests';
 
 test.each(['\r', ' ', '\n    '])(
   'a file of --ca with %j as its line ends gives the same certificate',
