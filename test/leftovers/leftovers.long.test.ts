@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { isFree } from '../integration/cluster/Cluster';
+import { isFree } from '../ports';
 import { until } from '../integration/cluster/until';
 import { isAlive } from '../linuxProcesses';
 

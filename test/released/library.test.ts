@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ModuleKind, ScriptTarget, transpileModule } from 'typescript';
-import { freePort } from '../integration/transport/members';
+import { freePort } from '../ports';
 import { MOKKA_CLUSTER } from '../programs';
 import { runToEnd } from '../StartedProgram';
 import { earlierProgram, linkPackages } from './earlierProgram';

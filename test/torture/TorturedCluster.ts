@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { NodeInfo } from '../../src/api';
-import { freeStartPort } from '../integration/cluster/Cluster';
+import { freeStartPort } from '../ports';
 import { whyNoTrace } from '../integration/cluster/disturbances';
 import { NodeProcess } from '../integration/cluster/NodeProcess';
 import { ProxiedLinks } from '../integration/cluster/ProxiedLinks';

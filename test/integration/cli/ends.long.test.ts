@@ -5,7 +5,7 @@ import { createServer, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NodeInfo } from '../../../src/api';
-import { freeStartPort } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
 import type { Answer } from '../cluster/NodeProcess';
 import { linesWithoutRecords } from '../cluster/notices';
 import { until } from '../cluster/until';

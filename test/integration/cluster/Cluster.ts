@@ -1,26 +1,18 @@
-import { randomInt } from 'node:crypto';
-import { createSocket } from 'node:dgram';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { clusterFingerprint } from '../../../src/config/members/clusterFingerprint';
 import type { ClusterSettings } from '../../../src/config/clusterFile';
-import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
 import { generateKeyPair, type NodeKeys } from '../../../src/config/members/keyPair';
 import { CLUSTER_FILE_NAME, writeCluster, type MemberWithKeys } from '../../../src/config/writeCluster';
 import type { NodeInfo, Retain } from '../../../src/api';
+import { freeStartPort } from '../../ports';
 import { NODE } from '../../programs';
 import { NodeProcess } from './NodeProcess';
 import { ProxiedLinks, type LinkOptions } from './ProxiedLinks';
 import { until } from './until';
 
 const SIZE = 3;
-const FIRST_PORT = 23_000;
-const LAST_PORT = 32_000;
-/** A block has ports for nodes, then theirs for HTTP, then those for the HTTP of nodes that took the second ones. */
-const BLOCK = 3 * HTTP_PORT_OFFSET;
-const RESERVED_MS = 300_000;
 const CONFIG_DIRECTORY = 'config';
 
 /** How long a started or restarted cluster may take until it serves, ms; generous, since test machines are shared. */
@@ -211,42 +203,4 @@ export class Cluster {
     rmSync(this.dataDirectory, { recursive: true, force: true });
     if (unasked.length > 0) throw new Error(`unasked lines on stdout: ${unasked.join(' | ')}`);
   }
-}
-
-/** A START_PORT whose ports, those for HTTP included, are free now, and which no other test gets for some minutes. */
-export async function freeStartPort(): Promise<number> {
-  for (;;) {
-    const block = FIRST_PORT + BLOCK * randomInt((LAST_PORT - FIRST_PORT) / BLOCK);
-    const start = block + SIZE * randomInt(Math.floor(HTTP_PORT_OFFSET / SIZE));
-    if (!(await reserve(start))) continue;
-    const ports = Array.from({ length: SIZE }, (_, index) => [
-      start + index,
-      start + HTTP_PORT_OFFSET + index,
-    ]);
-    const free = await Promise.all(ports.flat().map(isFree));
-    if (free.every(Boolean)) return start;
-  }
-}
-
-/**
- * Holds the UDP port of this number, as a lock between test processes. The TCP ports alone would look free while their
- * node starts or is killed.
- */
-function reserve(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = createSocket('udp4').unref();
-    socket.once('error', () => socket.close(() => resolve(false)));
-    socket.bind({ port, address: '127.0.0.1', exclusive: true }, () => {
-      setTimeout(() => socket.close(), RESERVED_MS).unref();
-      resolve(true);
-    });
-  });
-}
-
-export function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer()
-      .once('error', () => resolve(false))
-      .listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
-  });
 }

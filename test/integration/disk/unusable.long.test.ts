@@ -20,7 +20,7 @@ import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
 import { sourceOf } from '../../unit/storage/backup/backupFixture';
 import { buildLog, logs } from '../../unit/storage/logFixture';
 import { fillUp, mountSmall, unless, unmount, whyNoMount } from '../cluster/disturbances';
-import { freeStartPort } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
 import { REPOSITORY } from '../cluster/NodeProcess';
 import { linesWithoutRecords } from '../cluster/notices';
 import { MOKKA_CLUSTER } from '../../programs';

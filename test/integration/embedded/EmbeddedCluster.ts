@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { clusterFingerprint, generateKeyPair } from '../../../src';
 import { BY_TS_NODE } from '../../programs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { freePort, until } from '../transport/members';
+import { freePort } from '../../ports';
+import { until } from '../transport/members';
 import type { EmbeddedSettings, News, Order, Pushed, Sight } from './embeddedNode';
 
 /** What the slowest machine may take for anything, ms. */

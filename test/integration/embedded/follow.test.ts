@@ -11,7 +11,7 @@ import {
   type PageOptions,
 } from '../../../src/index';
 import { LIST_ENTRIES_MAX } from '../../../src/limits';
-import { freePort } from '../transport/members';
+import { freePort } from '../../ports';
 
 /** A program's own node, a cluster of one, that reads its log in order. */
 

@@ -7,7 +7,8 @@ import { Workspace } from '../../../scripts/transcripts/Workspace';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../../src/config/httpConfig';
 import { MOKKA_CLUSTER } from '../../programs';
 import { runToEnd, type Ending } from '../../StartedProgram';
-import { Cluster, freeStartPort, isFree, SERVES_WITHIN_MS } from '../cluster/Cluster';
+import { freeStartPort, isFree } from '../../ports';
+import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
 import { unless } from '../cluster/disturbances';
 import { until } from '../cluster/until';
 

@@ -4,7 +4,8 @@ import { connect, type LogClient } from '../../../src/client';
 import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
 import { MOKKA_CLUSTER, NODE } from '../../programs';
 import { runToEnd, type Ending } from '../../StartedProgram';
-import { freeStartPort, SERVES_WITHIN_MS, type Cluster, type FileSettings } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
+import { SERVES_WITHIN_MS, type Cluster, type FileSettings } from '../cluster/Cluster';
 import { until } from '../cluster/until';
 import { HttpCluster } from '../http/HttpCluster';
 

@@ -4,7 +4,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { MOKKA_CLUSTER, NODE } from '../../programs';
 import { runToEnd } from '../../StartedProgram';
-import { CALM, Cluster, freeStartPort, SERVES_WITHIN_MS } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
+import { CALM, Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
 import { until } from '../cluster/until';
 import { joiningOf } from './ChangingCluster';
 

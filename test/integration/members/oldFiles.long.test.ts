@@ -1,6 +1,6 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { NODE } from '../../programs';
-import { freeStartPort } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
 import { Operator } from './Operator';
 
 /** Real nodes whose cluster.json and register disagree, and the cures of docs/members.md. */

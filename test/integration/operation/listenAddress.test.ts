@@ -5,7 +5,7 @@ import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { writeCluster } from '../../../src/config/writeCluster';
 import { MOKKA_CLUSTER, NODE } from '../../programs';
 import { runToEnd } from '../../StartedProgram';
-import { freeStartPort } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
 import { LinkProxy } from '../cluster/LinkProxy';
 import { NodeProcess } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';

@@ -1,7 +1,8 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { rounds } from '../cluster/checks/rounds';
-import { CALM, Cluster, freeStartPort } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
+import { CALM, Cluster } from '../cluster/Cluster';
 import { NodeProcess } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
 

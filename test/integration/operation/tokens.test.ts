@@ -20,7 +20,7 @@ import { hashToken, readTokenFile } from '../../../src/http/access/tokenFile';
 import { HISTORY_LINES_MAX } from '../../../src/limits';
 import { MOKKA_CLUSTER, NODE } from '../../programs';
 import { runToEnd, StartedProgram, type Ending } from '../../StartedProgram';
-import { freeStartPort } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
 import { unless } from '../cluster/disturbances';
 import { NodeProcess, REPOSITORY } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';

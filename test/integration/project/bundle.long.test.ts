@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { LIBRARY } from '../../programs';
 import { runToEnd } from '../../StartedProgram';
-import { freeStartPort } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
 
 /** The library in one minified file of another program, with no node_modules and none of its own files around it. */
 

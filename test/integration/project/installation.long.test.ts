@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { MOKKA_CLUSTER } from '../../programs';
 import { registryEnvironment } from '../../registry';
 import { runToEnd, StartedProgram } from '../../StartedProgram';
-import { freeStartPort } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
 import { REPOSITORY } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
 

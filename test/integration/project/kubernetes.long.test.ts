@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { MOKKA_CLUSTER } from '../../programs';
 import { runToEnd, StartedProgram, type Ending } from '../../StartedProgram';
-import { freeStartPort } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
 import { unless } from '../cluster/disturbances';
 import { REPOSITORY } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';

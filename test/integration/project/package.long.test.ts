@@ -13,7 +13,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { freeStartPort, SERVES_WITHIN_MS } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
+import { SERVES_WITHIN_MS } from '../cluster/Cluster';
 import { REPOSITORY } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
 import { StartedProgram } from '../../StartedProgram';

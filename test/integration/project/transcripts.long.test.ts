@@ -1,7 +1,7 @@
 import { record, type Transcripts } from '../../../scripts/transcripts/record';
 import { transcriptsOf, readPages } from '../../../scripts/transcripts/pages';
 import { hasTerminals } from '../../../scripts/transcripts/Terminal';
-import { freeStartPort } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
 import { withoutNotices } from '../cluster/notices';
 
 /** The pages show what their commands print today, except for values that differ in each run. */

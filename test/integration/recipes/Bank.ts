@@ -5,7 +5,7 @@ import { DatabaseError, type Client } from 'pg';
 import { SinglePostgres } from '../../../scripts/bench/systems/SinglePostgres';
 import { until } from '../../../scripts/bench/until';
 import type { Random } from '../../simulation/simulator/world/Random';
-import { freeStartPort } from '../cluster/Cluster';
+import { freeStartPort } from '../../ports';
 import { examplePath, STEP_MS_MAX } from './examples';
 
 const WRITERS = 8;

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Random } from '../../simulation/simulator/world/Random';
-import { Cluster, isFree } from '../cluster/Cluster';
+import { isFree } from '../../ports';
+import { Cluster } from '../cluster/Cluster';
 import { Load } from '../cluster/checks/Load';
 import type { NodeProcess } from '../cluster/NodeProcess';
 import { healthy, onCluster } from '../cluster/onCluster';

@@ -28,8 +28,13 @@ export abstract class ReplicatedMokka extends Mokka {
     // There is no `info` to show it.
   }
 
+  /** As in a real node, an error without a listener is thrown. So a test whose port is taken fails with that cause. */
   protected emitFatal(error: Error): void {
-    this.emit('fatal', error);
+    if (this.listenerCount('fatal') > 0) this.emit('fatal', error);
+    else
+      queueMicrotask(() => {
+        throw error;
+      });
   }
 
   override disconnect(): Promise<void> {

@@ -1,10 +1,9 @@
 import { fork, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { generateKeyPair, type NodeKeys } from '../../../src/config/members/keyPair';
 import type { Command, Report } from './memberProcess';
 import { TCPMokka, type TCPMokkaSettings } from '../../../src/TCPMokka';
+import { freePort } from '../../ports';
 import { BY_TS_NODE } from '../../programs';
 
 /** A member of a test's cluster: its keys and where it listens. */
@@ -16,16 +15,6 @@ export interface TestMember {
 /** What a member logged. */
 export interface TestLog {
   readonly errors: string[];
-}
-
-/** A port that is free now. */
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  if (address === null || typeof address === 'string') throw new Error('no port');
-  return address.port;
 }
 
 /** Members with keys and ports of their own. */

@@ -11,6 +11,7 @@ import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
 import { openServers, type OpenServers } from '../../../src/node/openServers';
 import { Listener } from '../../../src/transport/Listener';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
+import { freePort } from '../../ports';
 import { LoneNode } from '../mokka/LoneNode';
 
 const warn = jest.fn();
@@ -32,14 +33,6 @@ async function open(http: HttpSettings | null, more: Partial<NodeConfig> = {}): 
   const servers = await openServers(new LoneNode(), config, logger, {});
   opened.push(servers);
   return servers;
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }
 
 /** The logged warnings. */
