@@ -203,6 +203,8 @@ export class TCPMokka extends ReplicatedMokka {
   private link(node: NodeModel): void {
     const { address, publicKey } = node;
     const link = new Link({ address, publicKey }, this.identity);
+    // A program may join a peer twice. The earlier link would reconnect for ever, even after `disconnect`.
+    void this.sockets.get(address)?.close();
     this.sockets.set(address, link);
     link.on('packet', (packet: Buffer, version: number) => this.take(packet, publicKey, version, link));
     // The link emits this in the middle of its work, which a listener's error must not interrupt.
@@ -218,8 +220,13 @@ export class TCPMokka extends ReplicatedMokka {
 
   private leave(node: NodeModel): void {
     if (this.isNamedByPeers) this.reconnectAll();
-    void this.sockets.get(node.address)?.close();
+    const link = this.sockets.get(node.address);
+    if (link?.peer.publicKey !== node.publicKey) return;
+    void link.close();
     this.sockets.delete(node.address);
+    // A member and its replacement may have the same address, which has one link.
+    const other = [...this.nodes.values()].find(({ address }) => address === node.address);
+    if (other !== undefined) this.link(other);
   }
 
   /** For earlier releases, whose settings list no members: the cluster's name has changed. So all connections are made again, with the new one. */

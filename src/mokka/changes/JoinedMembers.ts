@@ -69,11 +69,15 @@ export class JoinedMembers implements PresentMembers {
     if (listed === undefined) return;
     // Mokka itself would keep such a peer, which has no number.
     nodeApi.join = (address) => {
-      if (listed.includes(address)) return this.join(this.addressOf(address));
-      throw new StartError(
-        'BAD_CONFIG',
-        `${address} cannot join: it is none of the members in this node's settings`,
-      );
+      if (!listed.includes(address))
+        throw new StartError(
+          'BAD_CONFIG',
+          `${address} cannot join: it is none of the members in this node's settings`,
+        );
+      const node = this.join(this.addressOf(address));
+      // The tutorial joins after `connect`. A replaced member must not take back the address of its replacement then.
+      if (this.followed.length > 0) this.follow();
+      return node;
     };
   }
 

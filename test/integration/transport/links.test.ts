@@ -193,6 +193,33 @@ test('links reconnect with the new fingerprint when a member joins later', async
   await untilLinked(nodeA, nodeB, nodeC);
 });
 
+test('a peer that joins twice keeps one link, so none is left after disconnect', async () => {
+  const members = await makeMembers(2);
+  const [node, peer] = members.map((member) => start(member, members));
+  if (node === undefined || peer === undefined) throw new Error('two nodes');
+  await untilLinked(node, peer);
+  const earlier = node.sockets.get(peer.address) ?? fail();
+  links.push(earlier);
+  node.nodeApi.join(addressOf(members[1] ?? fail()));
+  await untilLinked(node, peer);
+  const later = node.sockets.get(peer.address) ?? fail();
+  await node.disconnect();
+  expect([earlier.closing, later.closing]).toEqual([true, true]);
+});
+
+test.each(['first', 'last'])(
+  'a peer is linked when another one with its address, which joined %s, has left',
+  async (order) => {
+    const [self = fail(), staying = fail(), { keys } = fail()] = await makeMembers(3);
+    const leaving = { keys, port: staying.port };
+    const node = start(self, order === 'first' ? [leaving, staying] : [staying, leaving]);
+    const peer = start(staying, [self]);
+    node.nodeApi.leave(keys.publicKey);
+    await untilLinked(node, peer);
+    expect([...node.sockets.values()].map((link) => link.peer.publicKey)).toEqual([peer.publicKey]);
+  },
+);
+
 test('a member’s second connection replaces its first', async () => {
   const members = await makeMembers(2);
   const [a, b] = members;

@@ -14,6 +14,7 @@ const FOUNDERS = { size: 3, fingerprint: 'f'.repeat(64) };
 let nodes: Map<string, { address: string }>;
 let members: Members;
 let joined: JoinedMembers;
+let nodeApi: Parameters<typeof JoinedMembers.of>[1]['nodeApi'];
 
 function start(listed: readonly number[], changed: ChangedCluster | null = null, host = 'old'): void {
   nodes = new Map();
@@ -23,11 +24,11 @@ function start(listed: readonly number[], changed: ChangedCluster | null = null,
   const founders = (): JoinedMembers['founders'] => joined.founders;
   const [self = ''] = keys;
   members = new Members({ store, self, nodes, changed, founders });
-  const nodeApi = {
+  nodeApi = {
     join: (address: string) =>
       void nodes.set(keyOf({ address }), { address: address.slice(0, address.lastIndexOf('/')) }),
     leave: (key: string) => void nodes.delete(key),
-  } as unknown as Parameters<typeof JoinedMembers.of>[1]['nodeApi'];
+  } as unknown as typeof nodeApi;
   const settings = {
     address: addressOf(0, host),
     members: listed.map((number) => addressOf(number, host)),
@@ -80,7 +81,7 @@ test('members of the register join, and removed ones stay until the next change,
   expect(peers().sort()).toEqual(['1 new', '2 new']);
 });
 
-test('a removed member leaves if another one has its address now', () => {
+test('a removed member leaves if another one has its address now, also when a program joins it again', () => {
   start([0, 1, 2]);
   const [self = '', peer = '', , other = ''] = keys;
   const place = addressOf(2, 'old').slice(0, -other.length);
@@ -88,6 +89,8 @@ test('a removed member leaves if another one has its address now', () => {
   const voters = registered.map((address, number): RegisteredMember => ({ number, address, role: 'voter' }));
   members.adopt({ term: 1, version: 1, members: voters, nextNumber: 4, electors: [self, peer] });
   joined.follow();
+  expect(peers().sort()).toEqual(['1 old', '3 old']);
+  nodeApi.join(addressOf(2));
   expect(peers().sort()).toEqual(['1 old', '3 old']);
 });
 
