@@ -1,8 +1,11 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME, TOKENS_FILE_NAME } from '../../../src/config/httpConfig';
+import { CLUSTER_FILE_NAME } from '../../../src/config/writeCluster';
 import type { LogEntry } from '../../../src/entry/Entry';
 import { SCOPES, randomToken, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
+import { MOKKA_CLUSTER } from '../../programs';
+import { runToEnd } from '../../StartedProgram';
 import { CALM, Cluster, type FileSettings } from '../cluster/Cluster';
 import type { NodeProcess } from '../cluster/NodeProcess';
 
@@ -45,6 +48,29 @@ export class HttpCluster {
   /** Starts a member of a cluster with keys of its own. */
   start(index: number, program?: readonly string[]): NodeProcess {
     return this.cluster.start(index, { HTTP_PORT: String(this.portOf(index)) }, program);
+  }
+
+  /** The variables of a shell command on the machine of a member with keys of its own. */
+  environmentOf(index: number): NodeJS.ProcessEnv {
+    const { configDirectory, dataDirectory } = this.cluster;
+    const CLUSTER_CONFIG = join(configDirectory, CLUSTER_FILE_NAME);
+    return { ...process.env, CLUSTER_CONFIG, DATA_DIR: dataDirectory, INDEX: String(index) };
+  }
+
+  backUp(file: string): Promise<void> {
+    return this.run(0, 'backup', file);
+  }
+
+  /** Kills all members, replaces their data by a backup, and starts them again. */
+  async restore(file: string): Promise<void> {
+    const { cluster } = this;
+    await Promise.all(cluster.running.map((node) => node.kill()));
+    for (const index of cluster.members.keys()) {
+      rmSync(cluster.directoryOf(index), { recursive: true });
+      await this.run(index, 'restore', '--same-cluster', file);
+    }
+    for (const index of cluster.members.keys()) this.start(index);
+    await cluster.leader();
   }
 
   portOf(index: number): number {
@@ -94,6 +120,12 @@ export class HttpCluster {
         // It was killed: the next goes on where this one was.
       }
     }
+  }
+
+  private async run(index: number, ...words: string[]): Promise<void> {
+    const command = [process.execPath, ...MOKKA_CLUSTER, ...words];
+    const { status, stderr } = await runToEnd(command, { env: this.environmentOf(index) });
+    if (status !== 0) throw new Error(`${words.join(' ')} failed: ${stderr}`);
   }
 
   private async *logsOf(index: number, from: number): AsyncGenerator<LogEntry> {

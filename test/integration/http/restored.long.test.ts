@@ -1,10 +1,9 @@
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { connect, type LogClient } from '../../../src/client';
 import type { NodeInfo } from '../../../src/api';
 import { MOKKA_CLUSTER } from '../../programs';
-import { runToEnd, StartedProgram, type Ending } from '../../StartedProgram';
+import { runToEnd, StartedProgram } from '../../StartedProgram';
 import { SERVES_WITHIN_MS } from '../cluster/Cluster';
 import { until } from '../cluster/until';
 import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from './page/Browser';
@@ -12,7 +11,6 @@ import { HttpCluster } from './HttpCluster';
 
 /** A cluster that is restored from a backup of log 10, after its followers have read up to log 20. */
 
-const MEMBERS = [0, 1, 2];
 const BACKED_UP = 10;
 const SEEN = 20;
 /** Of what was restored: more logs than the followers have seen. */
@@ -36,7 +34,7 @@ beforeAll(async () => {
   since = await logOf().since();
   await logOf().append('key', 'first 1', { idempotencyKey: 'backed up', since });
   await addTo(BACKED_UP, 'first');
-  expect(await run('backup', file)).toMatchObject({ status: 0 });
+  await http.backUp(file);
   await addTo(SEEN, 'lost');
   identity = await identityNow();
   await http.cluster.converged();
@@ -47,7 +45,7 @@ beforeAll(async () => {
   shell = new StartedProgram(
     [process.execPath, ...MOKKA_CLUSTER, '--json', 'tail', '--follow', '--from', '1'],
     {
-      env: environment(0),
+      env: http.environmentOf(0),
     },
   );
   await until(SERVES_WITHIN_MS, 'both have read all', () =>
@@ -59,7 +57,7 @@ beforeAll(async () => {
     await page.goto(`http://127.0.0.1:${http.portOf(0)}/`);
     expect(await valueInBrowser(SEEN)).toBe(`lost ${SEEN}`);
   }
-  await restoreFrom(file);
+  await http.restore(file);
   whileShorter = await resume('sse');
   await addTo(LAST, 'after');
   await http.cluster.converged();
@@ -69,28 +67,6 @@ afterAll(async () => {
   shell.child.kill('SIGKILL');
   await http.cluster.end();
 });
-
-function environment(index: number): NodeJS.ProcessEnv {
-  const { cluster } = http;
-  const CLUSTER_CONFIG = join(cluster.configDirectory, 'cluster.json');
-  return { ...process.env, CLUSTER_CONFIG, DATA_DIR: cluster.dataDirectory, INDEX: String(index) };
-}
-
-function run(...words: string[]): Promise<Ending> {
-  return runToEnd([process.execPath, ...MOKKA_CLUSTER, ...words], { env: environment(0) });
-}
-
-async function restoreFrom(file: string): Promise<void> {
-  const { cluster } = http;
-  await Promise.all(cluster.running.map((node) => node.kill()));
-  for (const index of MEMBERS) {
-    rmSync(cluster.directoryOf(index), { recursive: true });
-    const restore = [process.execPath, ...MOKKA_CLUSTER, 'restore', '--same-cluster', file];
-    expect(await runToEnd(restore, { env: environment(index) })).toMatchObject({ status: 0 });
-  }
-  for (const index of MEMBERS) cluster.start(index, { HTTP_PORT: String(http.portOf(index)) });
-  await cluster.leader();
-}
 
 async function addTo(last: number, text: string): Promise<void> {
   const log = logOf();
@@ -156,7 +132,10 @@ test('a reader that resumes with the identity from before the restore is refused
   await expect(logOf().follow({ from, identity }).next()).rejects.toMatchObject(FOREIGN);
   await expect(logOf().entries({ from, identity })).rejects.toMatchObject(FOREIGN);
   const tail = ['tail', '--follow', '--from', String(from), '--identity', identity];
-  expect(await run(...tail)).toMatchObject({ status: 17, stdout: '' });
+  const ending = await runToEnd([process.execPath, ...MOKKA_CLUSTER, ...tail], {
+    env: http.environmentOf(0),
+  });
+  expect(ending).toMatchObject({ status: 17, stdout: '' });
 });
 
 test('a reader that resumes with the new identity gets the new logs', async () => {

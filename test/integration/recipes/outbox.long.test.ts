@@ -128,6 +128,21 @@ function psqlEnvironment(database: string): NodeJS.ProcessEnv {
   };
 }
 
+/** Runs a line in a shell with the page's variables, in which `log.ndjson` and `bank.sql` are files of this test. */
+async function runLine(line: string): Promise<void> {
+  const own = line.replaceAll(/log\.ndjson|bank\.sql/g, (name) => join(http.cluster.dataDirectory, name));
+  const ending = await runToEnd(['sh', '-c', own], {
+    env: psqlEnvironment('postgres'),
+    timeout: STEP_MS_MAX,
+  });
+  expect(ending).toMatchObject({ status: 0 });
+}
+
+/** Step 3 of the page's repair. */
+function markStoredRows(): Promise<void> {
+  return runLine(commandsOf('Repair the outbox')[0] ?? '');
+}
+
 async function expectExit(command: readonly string[], code: string): Promise<void> {
   expect(await runToEnd(command, { env, timeout: STEP_MS_MAX })).toMatchObject({
     status: 1,
@@ -192,6 +207,31 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
     await expectDelivered();
   });
 
+  test('after a restore of the cluster, the page’s repairs send the lost rows once and in order, and rebuild the read model', async () => {
+    const file = join(http.cluster.dataDirectory, 'log.backup');
+    start(RELAY);
+    start(CONSUMER);
+    await deposit('restored');
+    await expectDelivered();
+    await http.backUp(file);
+    await deposit('restored');
+    await expectDelivered();
+
+    await stopAll();
+    await http.restore(file);
+    await deposit('restored');
+    await bank.postgres.query('UPDATE outbox SET sent = false WHERE id >= 1');
+    await markStoredRows();
+    expect(await bank.postgres.query('SELECT FROM outbox WHERE NOT sent')).toHaveLength(2);
+    start(RELAY);
+    await bank.untilAllSent();
+
+    await expectExit(CONSUMER, 'POSITION_FOREIGN');
+    await bank.postgres.query('DELETE FROM balances; UPDATE positions SET next = 1, identity = NULL');
+    start(CONSUMER);
+    await expectDelivered();
+  });
+
   test('10,000 rows arrive once and in order, under kill -9 of each part and with a relay away for 200,000 logs', async () => {
     const [relay, consumer] = [start(RELAY), start(CONSUMER)];
     await writeUnderKills('one of each', relay, consumer);
@@ -241,17 +281,37 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
     const renamed = RELAY.map((word) => word.replace('bank-outbox-', 'bank-outbox-2-'));
     await expectExit(renamed, 'STALE_NONCE');
 
-    const [repair = ''] = commandsOf('Repair the outbox');
-    const line = repair.replaceAll('log.ndjson', join(http.cluster.dataDirectory, 'log.ndjson'));
-    expect(
-      await runToEnd(['sh', '-c', line], { env: psqlEnvironment('postgres'), timeout: STEP_MS_MAX }),
-    ).toMatchObject({ status: 0 });
+    await markStoredRows();
     expect(await bank.postgres.query('SELECT key, since FROM outbox WHERE NOT sent')).toEqual([
       { key: 'account/refused', since: null },
     ]);
     start(renamed);
     start(CONSUMER);
     await expectDelivered();
+  });
+
+  test('after a restore of the database, the page’s repair sends no row twice, and the log keeps the lost rows', async () => {
+    const amountsOf = async (key: string): Promise<number[]> =>
+      (await log.entries({ key })).logs.map(
+        (entry) => (JSON.parse(entry.log.value.value) as { amount: number }).amount,
+      );
+    const first = bank.deposits + 1;
+    await deposit('dumped');
+    await runLine('pg_dump --clean > bank.sql');
+    await deposit('dumped');
+    start(RELAY);
+    await bank.untilAllSent();
+
+    await stopAll();
+    await runLine('psql -v ON_ERROR_STOP=1 -f bank.sql');
+    await bank.postgres.query('ALTER TABLE outbox ALTER id RESTART WITH 500000');
+    await deposit('dumped');
+    await markStoredRows();
+    expect(await bank.postgres.query('SELECT FROM outbox WHERE NOT sent')).toHaveLength(1);
+    start(RELAY);
+    await bank.untilAllSent();
+    expect(await amountsOf('account/dumped')).toEqual([first, first + 1, first + 2]);
+    expect(await bank.postgres.query("SELECT FROM outbox WHERE key = 'account/dumped'")).toHaveLength(2);
   });
 
   test('the commands of the page, run in an empty database, fill the read model', async () => {
