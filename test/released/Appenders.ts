@@ -1,5 +1,4 @@
 import type { LogEntry } from '../../src/entry/Entry';
-import { SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
 import { until } from '../integration/cluster/until';
 import type { HttpCluster } from '../integration/http/HttpCluster';
 import { LongestPause } from './LongestPause';
@@ -49,12 +48,8 @@ export class Appenders {
   }
 
   static async start(http: HttpCluster): Promise<Appenders> {
-    // A node knows its leader a moment before it knows the cluster's identity.
-    const since = await until(
-      SERVES_WITHIN_MS,
-      'the cluster has an identity',
-      async () => (await http.fetch(0, '/v1/info')).headers.get('mokka-since') ?? undefined,
-    );
+    const since = (await http.fetch(0, '/v1/info')).headers.get('mokka-since');
+    if (since === null) throw new Error('node 0 sends no since');
     return new Appenders(http, since);
   }
 

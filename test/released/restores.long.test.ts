@@ -1,8 +1,7 @@
-import { readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { CALM, Cluster, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
+import { CALM, Cluster } from '../integration/cluster/Cluster';
 import { healthy } from '../integration/cluster/onCluster';
-import { until } from '../integration/cluster/until';
 import { runToEnd, type Ending } from '../StartedProgram';
 import { TODAY, unpackRelease, type Release } from './Release';
 import { KEYS, sample } from './samples';
@@ -32,18 +31,6 @@ async function restore({ mokkaCluster }: Release, members: readonly number[]): P
   }
 }
 
-/** The identity, once all members have saved the same. The `info` of 0.2.0 does not show it. */
-function identityOfAll(): Promise<string> {
-  return until(SERVES_WITHIN_MS, 'all know one identity', () => {
-    const saved = [0, 1, 2].map((index) => {
-      const text = readFileSync(join(cluster.directoryOf(index), 'marker.json'), 'utf8');
-      return (JSON.parse(text) as { identity: string | null }).identity;
-    });
-    const [identity, ...others] = new Set(saved);
-    return Promise.resolve(others.length === 0 ? (identity ?? undefined) : undefined);
-  });
-}
-
 test('a cluster restored by 0.2.0 keeps its identity while its nodes are upgraded one by one', async () => {
   await restore(RELEASED, [0, 1, 2]);
   cluster.startAll(RELEASED.node);
@@ -54,12 +41,12 @@ test('a cluster restored by 0.2.0 keeps its identity while its nodes are upgrade
     await healthy(cluster);
     await cluster.node(index).addLog('upgraded', String(index));
   }
-  const identity = await identityOfAll();
+  const identity = await cluster.identity();
   await cluster.node(0).kill();
   rmSync(cluster.directoryOf(0), { recursive: true });
   cluster.start(0, {}, TODAY.node);
   await healthy(cluster);
-  expect(await identityOfAll()).toBe(identity);
+  expect(await cluster.identity()).toBe(identity);
 });
 
 test('0.2.0 refuses data restored by today’s release until the cluster has run, and accepts them afterwards', async () => {
@@ -72,7 +59,7 @@ test('0.2.0 refuses data restored by today’s release until the cluster has run
   cluster.start(2, {}, RELEASED.node);
   for (const index of [0, 1]) cluster.start(index, {}, TODAY.node);
   await healthy(cluster);
-  const identity = await identityOfAll();
+  const identity = await cluster.identity();
 
   // The way back.
   for (const index of [0, 1]) {
@@ -81,6 +68,6 @@ test('0.2.0 refuses data restored by today’s release until the cluster has run
     await healthy(cluster);
     await cluster.node(index).addLog('went back', String(index));
   }
-  expect(await identityOfAll()).toBe(identity);
+  expect(await cluster.identity()).toBe(identity);
   await cluster.converged();
 });

@@ -175,6 +175,21 @@ export class Cluster {
     return until(SERVES_WITHIN_MS, 'all name one leader', poll, () => JSON.stringify(infos));
   }
 
+  /**
+   * The cluster's identity, once all running nodes have saved the same. A node knows its leader a moment earlier, and until then
+   * refuses requests that name the cluster. This reads their files, because the `info` of 0.2.0 has no identity.
+   */
+  identity(): Promise<string> {
+    return until(SERVES_WITHIN_MS, 'all know one identity', () => {
+      const saved = this.running.map(({ options }) => {
+        const text = readFileSync(path.join(this.directoryOf(options.index), 'marker.json'), 'utf8');
+        return (JSON.parse(text) as { identity: string | null }).identity;
+      });
+      const [identity, ...others] = new Set(saved);
+      return others.length === 0 ? (identity ?? undefined) : undefined;
+    });
+  }
+
   async follower(): Promise<NodeProcess> {
     const leader = await this.leader();
     const follower = this.running.find((node) => node !== leader);

@@ -33,12 +33,14 @@ export class HttpCluster {
     writeFileSync(join(cluster.configDirectory, TOKENS_FILE_NAME), formatTokenFile(tokens), { mode: 0o600 });
     for (const index of cluster.members.keys()) http.start(index, program);
     await cluster.leader();
+    await cluster.identity();
     return http;
   }
 
   /** The demo cluster, with the token that its nodes share. */
   static async started(): Promise<HttpCluster> {
     const cluster = await Cluster.started();
+    await cluster.identity();
     return new HttpCluster(
       cluster,
       readFileSync(join(cluster.dataDirectory, SHARED_TOKEN_NAME), 'utf8').trim(),
@@ -71,6 +73,7 @@ export class HttpCluster {
     }
     for (const index of cluster.members.keys()) this.start(index);
     await cluster.leader();
+    await cluster.identity();
   }
 
   portOf(index: number): number {
