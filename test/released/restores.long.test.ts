@@ -1,5 +1,4 @@
 import { rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { CALM, Cluster } from '../integration/cluster/Cluster';
 import { healthy } from '../integration/cluster/onCluster';
 import { runToEnd, type Ending } from '../StartedProgram';
@@ -18,15 +17,12 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.end());
 
-function environment(index: number): NodeJS.ProcessEnv {
-  const CLUSTER_CONFIG = join(cluster.configDirectory, 'cluster.json');
-  return { ...process.env, CLUSTER_CONFIG, DATA_DIR: cluster.dataDirectory, INDEX: String(index) };
-}
-
 async function restore({ mokkaCluster }: Release, members: readonly number[]): Promise<void> {
   for (const index of members) {
     const words = ['restore', '--same-cluster', sample('trimmed.backup')];
-    const ending = await runToEnd([process.execPath, ...mokkaCluster, ...words], { env: environment(index) });
+    const ending = await runToEnd([process.execPath, ...mokkaCluster, ...words], {
+      env: cluster.environmentOf(index),
+    });
     expect(ending).toMatchObject({ status: 0, stderr: '' });
   }
 }
@@ -51,7 +47,9 @@ test('a cluster restored by 0.2.0 keeps its identity while its nodes are upgrade
 
 test('0.2.0 refuses data restored by today’s release until the cluster has run, and accepts them afterwards', async () => {
   await restore(TODAY, [0, 1]);
-  const refused: Ending = await runToEnd([process.execPath, ...RELEASED.node], { env: environment(0) });
+  const refused: Ending = await runToEnd([process.execPath, ...RELEASED.node], {
+    env: cluster.environmentOf(0),
+  });
   expect(refused.status).not.toBe(0);
   expect(refused.stderr).toContain('marker.json is of format 7');
 

@@ -6,6 +6,7 @@ import type { ClusterSettings } from '../../../src/config/clusterFile';
 import { generateKeyPair, type NodeKeys } from '../../../src/config/members/keyPair';
 import { CLUSTER_FILE_NAME, writeCluster, type MemberWithKeys } from '../../../src/config/writeCluster';
 import type { NodeInfo, Retain } from '../../../src/api';
+import { MARKER_NAME } from '../../../src/storage/directory/MarkerFile';
 import { freeStartPort } from '../../ports';
 import { NODE } from '../../programs';
 import { NodeProcess } from './NodeProcess';
@@ -157,6 +158,12 @@ export class Cluster {
     return path.join(this.dataDirectory, `node-${index}`);
   }
 
+  /** The variables of a shell command on a member's machine, in a cluster with keys of its own. */
+  environmentOf(index: number): NodeJS.ProcessEnv {
+    const CLUSTER_CONFIG = path.join(this.configDirectory, CLUSTER_FILE_NAME);
+    return { ...process.env, CLUSTER_CONFIG, DATA_DIR: this.dataDirectory, INDEX: String(index) };
+  }
+
   async infos(of: readonly NodeProcess[] = this.running): Promise<NodeInfo[]> {
     return Promise.all(of.map((node) => node.info()));
   }
@@ -182,7 +189,7 @@ export class Cluster {
   identity(): Promise<string> {
     return until(SERVES_WITHIN_MS, 'all know one identity', () => {
       const saved = this.running.map(({ options }) => {
-        const text = readFileSync(path.join(this.directoryOf(options.index), 'marker.json'), 'utf8');
+        const text = readFileSync(path.join(this.directoryOf(options.index), MARKER_NAME), 'utf8');
         return (JSON.parse(text) as { identity: string | null }).identity;
       });
       const [identity, ...others] = new Set(saved);

@@ -1,7 +1,6 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME, TOKENS_FILE_NAME } from '../../../src/config/httpConfig';
-import { CLUSTER_FILE_NAME } from '../../../src/config/writeCluster';
 import type { LogEntry } from '../../../src/entry/Entry';
 import { SCOPES, randomToken, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import { MOKKA_CLUSTER } from '../../programs';
@@ -50,13 +49,6 @@ export class HttpCluster {
   /** Starts a member of a cluster with keys of its own. */
   start(index: number, program?: readonly string[]): NodeProcess {
     return this.cluster.start(index, { HTTP_PORT: String(this.portOf(index)) }, program);
-  }
-
-  /** The variables of a shell command on the machine of a member with keys of its own. */
-  environmentOf(index: number): NodeJS.ProcessEnv {
-    const { configDirectory, dataDirectory } = this.cluster;
-    const CLUSTER_CONFIG = join(configDirectory, CLUSTER_FILE_NAME);
-    return { ...process.env, CLUSTER_CONFIG, DATA_DIR: dataDirectory, INDEX: String(index) };
   }
 
   backUp(file: string): Promise<void> {
@@ -127,7 +119,7 @@ export class HttpCluster {
 
   private async run(index: number, ...words: string[]): Promise<void> {
     const command = [process.execPath, ...MOKKA_CLUSTER, ...words];
-    const { status, stderr } = await runToEnd(command, { env: this.environmentOf(index) });
+    const { status, stderr } = await runToEnd(command, { env: this.cluster.environmentOf(index) });
     if (status !== 0) throw new Error(`${words.join(' ')} failed: ${stderr}`);
   }
 

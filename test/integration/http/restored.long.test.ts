@@ -45,7 +45,7 @@ beforeAll(async () => {
   shell = new StartedProgram(
     [process.execPath, ...MOKKA_CLUSTER, '--json', 'tail', '--follow', '--from', '1'],
     {
-      env: http.environmentOf(0),
+      env: http.cluster.environmentOf(0),
     },
   );
   await until(SERVES_WITHIN_MS, 'both have read all', () =>
@@ -133,7 +133,7 @@ test('a reader that resumes with the identity from before the restore is refused
   await expect(logOf().entries({ from, identity })).rejects.toMatchObject(FOREIGN);
   const tail = ['tail', '--follow', '--from', String(from), '--identity', identity];
   const ending = await runToEnd([process.execPath, ...MOKKA_CLUSTER, ...tail], {
-    env: http.environmentOf(0),
+    env: http.cluster.environmentOf(0),
   });
   expect(ending).toMatchObject({ status: 17, stdout: '' });
 });

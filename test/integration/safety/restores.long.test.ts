@@ -22,8 +22,7 @@ beforeAll(async () => {
 afterAll(() => cluster.end());
 
 async function run(index: number, ...words: string[]): Promise<void> {
-  const CLUSTER_CONFIG = join(cluster.configDirectory, 'cluster.json');
-  const env = { ...process.env, CLUSTER_CONFIG, DATA_DIR: cluster.dataDirectory, INDEX: String(index) };
+  const env = cluster.environmentOf(index);
   expect(await runToEnd([process.execPath, ...MOKKA_CLUSTER, ...words], { env })).toMatchObject({
     status: 0,
   });

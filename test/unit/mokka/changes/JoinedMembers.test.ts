@@ -24,6 +24,7 @@ function start(listed: readonly number[], changed: ChangedCluster | null = null,
   const founders = (): JoinedMembers['founders'] => joined.founders;
   const [self = ''] = keys;
   members = new Members({ store, self, nodes, changed, founders });
+  // JoinedMembers uses only these two methods of Mokka's class.
   nodeApi = {
     join: (address: string) =>
       void nodes.set(keyOf({ address }), { address: address.slice(0, address.lastIndexOf('/')) }),
