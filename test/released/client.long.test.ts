@@ -4,7 +4,7 @@ import type * as Client from '../../src/client';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig';
 import { Cluster, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
 import { until } from '../integration/cluster/until';
-import { releasePairs, TODAY } from './Release';
+import { releasePairs } from './Release';
 
 /** A program with the client of one release, and the nodes of another. */
 
@@ -89,8 +89,8 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
     expect(await log.appendMany(logs)).toEqual(await connect().appendMany(logs));
   });
 
-  // Earlier clients have no filter.
-  if (program === TODAY)
+  // These clients have no filter.
+  if (!['0.2.0', '0.3.0'].includes(program.version))
     test('a key and a prefix select their logs, also while nodes are killed', async () => {
       const log = connect();
       const { index: from } = await log.append('other', 'from here');

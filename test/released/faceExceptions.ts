@@ -52,4 +52,5 @@ export const EXCEPTIONS: Readonly<Record<Version, readonly string[]>> = {
     // The same type, written in other words.
     'DbFace.getState',
   ],
+  '0.4.0': [],
 };

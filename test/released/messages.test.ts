@@ -143,6 +143,20 @@ const SAMPLES: { readonly [Type in keyof Messages]: Samples<Messages[Type]> } = 
         `95 12 cd012d 05 02 c43a 4072c00000000000 bff0000000000000 0000000000000000 0000001e
           8c895a6f10a1e269 427a28b25b6da000 0003 00000005 6b6579 76616c7565`,
       ],
+      [
+        {
+          type: 'forwardInOrder',
+          first: { sequence: LARGE + 1, position: 5, committed: 3 },
+          pushes: [null, 41].map((ifKeyLast, at) => ({
+            ...{ since: 40, ifLast: null, ifKeyLast },
+            payload: encodePayload({ session: '0123456789abcdef', nonce: at + 1 }, 'order', 'tea'),
+          })),
+        },
+        `95 12 cb4270000000001000 05 03 c474 4044000000000000 bff0000000000000 bff0000000000000 0000001e
+          0123456789abcdef 3ff0000000000000 0005 00000003 6f72646572 746561
+          4044000000000000 bff0000000000000 4044800000000000 0000001e
+          0123456789abcdef 4000000000000000 0005 00000003 6f72646572 746561`,
+      ],
     ],
   },
   readers: { 9: [[{ type: 'readers', term: 7 }, '92 13 07']] },
@@ -264,6 +278,9 @@ test.each([
   { release: '0.2.0', version: 7, path: 'LogMessage' },
   { release: '0.3.0', version: 7, path: 'versions/encoding' },
   { release: '0.3.0', version: 8, path: 'versions/encoding' },
+  { release: '0.4.0', version: 7, path: 'codec' },
+  { release: '0.4.0', version: 8, path: 'codec' },
+  { release: '0.4.0', version: 9, path: 'codec' },
 ] as const)(
   'release $release itself writes and reads the same bytes in version $version, and refuses the same messages',
   ({ release, version, path }) => {

@@ -11,6 +11,7 @@ import { keysOf } from './samples';
 /** The hello of a link and the packets of the election, as 0.3.0 sends them in protocol 8. They are never edited. */
 
 const RELEASED = unpackRelease('0.3.0');
+const LATEST = unpackRelease('0.4.0');
 const [SENDER, PEER] = [keysOf(0, '0.3.0'), keysOf(1, '0.3.0')];
 const ADDRESS = `tcp://127.0.0.1:2000/${SENDER.publicKey}`;
 const PEER_ADDRESS = `tcp://127.0.0.1:2001/${PEER.publicKey}`;
@@ -113,9 +114,16 @@ describe.each([0, 1])('at level %i', (level) => {
     // A packet may have more fields today: 0.3.0 skips them.
     expect(readBy(RELEASED, await sentBy(TODAY, PacketType[name], fields, level))).toEqual(packet);
   });
+
+  test.each(PACKETS)('%s of 0.4.0 is read whole today, and today’s by 0.4.0', async (name, type, fields) => {
+    const text = await sentBy(LATEST, type, fields, level);
+    const packet = JSON.parse(text) as object;
+    expect(readBy(TODAY, text)).toMatchObject(packet);
+    expect(readBy(LATEST, await sentBy(TODAY, PacketType[name], fields, level))).toEqual(packet);
+  });
 });
 
-describe.each([RELEASED, TODAY])('the hello of $version', (release) => {
+describe.each([RELEASED, LATEST, TODAY])('the hello of $version', (release) => {
   test.each([
     { lowestVersion: 7, identity: null, end: `0007 ${'00'.repeat(16)}` },
     { lowestVersion: 7, identity: IDENTITY, end: `0007 ${IDENTITY}` },

@@ -18,6 +18,7 @@ const UPGRADES = [
   { version: '0.2.0', level: 0, missed: 200_000 },
   { version: '0.3.0', level: 0, missed: 20_000 },
   { version: '0.3.0', level: 1, missed: 20_000 },
+  { version: '0.4.0', level: 0, missed: 20_000 },
 ] as const;
 const LINES_IN_REQUEST = 20_000;
 

@@ -10,7 +10,7 @@ import type { StoreOwner } from '../../src/storage/directory/MarkerFile';
 /** The samples of releases, as README.md describes them. Where no version is given, they are those of 0.2.0. */
 
 /** The folder of each release. */
-const COMMITS = { '0.1.0': 'ca35129', '0.2.0': 'b2553cb', '0.3.0': '0c603f1' } as const;
+const COMMITS = { '0.1.0': 'ca35129', '0.2.0': 'b2553cb', '0.3.0': '0c603f1', '0.4.0': 'b875637' } as const;
 
 export type Version = keyof typeof COMMITS;
 
@@ -45,7 +45,7 @@ export function keysOf(index: number, version: Version): NodeKeys {
   );
 }
 
-function foundersOf(version: Version): NodeKeys[] {
+export function foundersOf(version: Version): NodeKeys[] {
   return [0, 1, 2].map((index) => keysOf(index, version));
 }
 
