@@ -39,9 +39,14 @@ spec:
   serviceName: mokka-cluster-members
   # As many as cluster.json has members. Another number alone does not change the members.
   replicas: 3
-  # A new cluster forms when all members have met, so no pod may wait for another. Updates still go one pod at a time.
+  # A new cluster forms when all members have met, so no pod may wait for another.
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  # A rolling update would delete a ready pod while another is not ready, and the quorum would be gone.
+  # So a change of this file restarts no pod. See "Restart or upgrade the pods" in docs/services.md.
+  updateStrategy:
+    type: OnDelete
+    # For earlier releases: their StatefulSet has this field, which OnDelete does not allow.
+    rollingUpdate: null
   selector:
     matchLabels: { app.kubernetes.io/name: mokka-cluster }
   template:

@@ -216,7 +216,7 @@ describe('the Dockerfile', () => {
 });
 
 describe('the Kubernetes manifest', () => {
-  const { serviceName, podManagementPolicy, template } = STATEFUL_SET.spec;
+  const { serviceName, podManagementPolicy, updateStrategy, template } = STATEFUL_SET.spec;
 
   test('starts its pods in parallel, with the documented host names, published before they are ready', () => {
     expect(podManagementPolicy).toBe('Parallel');
@@ -231,6 +231,10 @@ describe('the Kubernetes manifest', () => {
     expect(resources('PodDisruptionBudget')).toMatchObject([
       { spec: { maxUnavailable: 1, selector: { matchLabels: labels } } },
     ]);
+  });
+
+  test('has no rolling update, which would ignore the disruption budget', () => {
+    expect(updateStrategy.type).toBe('OnDelete');
   });
 
   test('sets only known variables, and keeps the init of the image', () => {

@@ -1,14 +1,13 @@
-import { spawnSync } from 'node:child_process';
-import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { MOKKA_CLUSTER } from '../../programs';
-import { runToEnd, StartedProgram, type Ending } from '../../StartedProgram';
-import { freeStartPort } from '../../ports';
+import { runToEnd, type Ending } from '../../StartedProgram';
+import { sample } from '../../released/samples';
 import { unless } from '../cluster/disturbances';
 import { REPOSITORY } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
+import { ControlPlane, whyNoControlPlane } from './ControlPlane';
 import { CONTAINER, MANIFEST_PATH, POD_HOSTS } from './manifest';
 import { Pods, whyNoPods } from './Pods';
 
@@ -105,43 +104,27 @@ unless(whyNoPods())(
   },
 );
 
-const missing = ['kube-apiserver', 'etcd', 'kubectl'].filter(
-  (name) => spawnSync('sh', ['-c', `command -v ${name}`]).status !== 0,
-);
+describe('with kube-apiserver and its controllers', () => {
+  const testWithServers = unless(whyNoControlPlane());
+  const earlierManifest = sample('kubernetes.yaml', '0.4.0');
+  const evictions = /^\(\n[^]*?^\)$/m.exec(SECTION)?.[0] ?? 'false';
+  let plane: ControlPlane;
+  beforeEach(async () => {
+    plane = new ControlPlane(directory);
+    await plane.start();
+  });
+  afterEach(() => plane.stop());
 
-unless(missing.length === 0 ? null : `not installed: ${missing.join(', ')}`)(
-  'kube-apiserver accepts the manifest, with strict fields and restricted pods, and refuses a mistyped one',
-  async () => {
-    const port = await freeStartPort();
-    const [clients, peers] = [1, 2].map((offset) => `http://127.0.0.1:${port + offset}`);
-    const token = randomUUID();
-    const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-    writeFileSync(join(directory, 'key'), privateKey.export({ type: 'pkcs1', format: 'pem' }));
-    writeFileSync(join(directory, 'users'), `${token},test,test,system:masters\n`);
-    const options = { cwd: directory, env: { PATH: process.env['PATH'], HOME: directory } };
-    const words = (text: string): string[] => text.split(/\s+/);
-    const servers = [
-      `etcd --listen-client-urls=${clients} --advertise-client-urls=${clients} --listen-peer-urls=${peers}`,
-      `kube-apiserver --etcd-servers=${clients} --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port=${port}
-        --endpoint-reconciler-type=none --cert-dir=. --token-auth-file=users --service-cluster-ip-range=10.0.0.0/24
-        --service-account-issuer=test --service-account-key-file=key --service-account-signing-key-file=key`,
-    ].map((command) => new StartedProgram(words(command), options));
-    const access = `--server=https://127.0.0.1:${port} --certificate-authority=apiserver.crt --token=${token}`;
-    const kubectl = (args: string): Promise<Ending> => runToEnd(words(`kubectl ${access} ${args}`), options);
-    const apply = (text: string): Promise<Ending> => {
-      writeFileSync(join(directory, 'applied.yaml'), text);
-      return kubectl('apply --dry-run=server --validate=strict --warnings-as-errors -f applied.yaml');
-    };
-    try {
-      const restrict = 'label namespace default pod-security.kubernetes.io/warn=restricted';
-      await until(
-        WITHIN_MS,
-        'the API server works',
-        async () =>
-          ((await kubectl('get --raw /readyz')).status === 0 && (await kubectl(restrict)).status === 0) ||
-          undefined,
-        () => servers.map(({ stderr }) => stderr.slice(-2000)).join('\n'),
-      );
+  testWithServers(
+    'the manifest is accepted with strict fields and restricted pods, and a mistyped one is refused',
+    async () => {
+      const apply = (text: string): Promise<Ending> => {
+        writeFileSync(join(directory, 'applied.yaml'), text);
+        return plane.shell(
+          'kubectl apply --dry-run=server --validate=strict --warnings-as-errors -f applied.yaml',
+        );
+      };
+      await plane.run('kubectl label namespace logs pod-security.kubernetes.io/warn=restricted');
       const manifest = readFileSync(MANIFEST_PATH, 'utf8');
       // The server learns of the label a moment later.
       const asRoot = manifest.replace('runAsNonRoot: true', 'runAsNonRoot: false');
@@ -152,9 +135,53 @@ unless(missing.length === 0 ? null : `not installed: ${missing.join(', ')}`)(
       );
       expect(await apply(manifest)).toMatchObject({ status: 0, stderr: '' });
       expect((await apply(manifest.replace('subPathExpr', 'subpathExpr'))).stderr).toContain('unknown field');
-    } finally {
-      for (const { child } of servers) child.kill('SIGKILL');
-      await Promise.all(servers.map(({ ended }) => ended));
-    }
-  },
-);
+
+      await plane.run(`kubectl apply --server-side -f '${earlierManifest}'`);
+      await plane.run(lineOfPage('kubectl patch').join(' '));
+      await plane.run(`kubectl apply --server-side -f '${MANIFEST_PATH}'`);
+    },
+  );
+
+  testWithServers(
+    'over the manifest of 0.4.0, no restart takes a pod while another is not ready, and the page’s loop replaces all',
+    async () => {
+      const [set, budget] = ['statefulset/mokka-cluster', 'pdb/mokka-cluster'];
+      const ending = (): Promise<string> =>
+        plane.get('pods', '.items[?(@.metadata.deletionTimestamp)].metadata.name');
+      const pods = ['mokka-cluster-0', 'mokka-cluster-1', 'mokka-cluster-2'] as const;
+      await plane.run(`kubectl apply -f '${earlierManifest}'`);
+      for (const pod of pods) await plane.startPod(pod);
+      await plane.run(`kubectl apply -f '${MANIFEST_PATH}'`);
+      await plane.run(lineOfPage('kubectl wait').join(' '));
+
+      await plane.setReady(pods[0], false);
+      await plane.until(set, '.status.readyReplicas', '2');
+      await plane.run(`kubectl rollout restart ${set}`);
+      await plane.until(set, '.status.observedGeneration', await plane.get(set, '.metadata.generation'));
+      expect(await ending()).toBe('');
+
+      await plane.setReady(pods[2], false);
+      await plane.until(budget, '.status.currentHealthy', '1');
+      await plane.setReady(pods[0], true);
+      await plane.until(budget, '.status.currentHealthy', '2');
+      expect(await plane.shell(evictions)).toMatchObject({
+        status: 1,
+        stderr: expect.stringContaining('Cannot evict pod') as string,
+      });
+      expect(await ending()).toBe('');
+
+      await plane.setReady(pods[2], true);
+      await plane.until(budget, '.status.currentHealthy', '3');
+      const loop = plane.shell(evictions);
+      for (const pod of pods) {
+        await until(WITHIN_MS, `only ${pod} ends`, async () => (await ending()) === pod || undefined);
+        // If the pod were replaced before the controller has seen it end, the budget would stay used for two minutes.
+        await plane.until(budget, '.status.disruptedPods', '');
+        await plane.run(`kubectl delete pod ${pod} --force`);
+        await plane.startPod(pod);
+      }
+      expect(await loop).toMatchObject({ status: 0, stderr: '' });
+      await plane.until(set, '.status.updatedReplicas', '3');
+    },
+  );
+});

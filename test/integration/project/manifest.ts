@@ -39,6 +39,7 @@ interface Kinds {
     readonly serviceName: string;
     readonly replicas: number;
     readonly podManagementPolicy: string;
+    readonly updateStrategy: { readonly type: string };
     readonly template: {
       readonly metadata: { readonly labels: Labels };
       readonly spec: {
