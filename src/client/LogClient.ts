@@ -1,23 +1,14 @@
-import { contentOf, sinceIn, type NodeAnswer } from './answers';
-import { AppendQueue } from './AppendQueue';
+import { contentOf, sinceIn } from './answers';
 import { NO_APPENDS } from './appendRequests';
 import { AppendSender } from './AppendSender';
-import {
-  askedKeyOf,
-  checkOptions,
-  headerText,
-  idempotencyKeyOf,
-  msOf,
-  textOf,
-  wholeNumber,
-  wrongType,
-} from './checkArguments';
+import { askedKeyOf, checkIdentity, headerText, wholeNumber, wrongType } from './checkArguments';
+import { checkOptions } from './checkOptions';
+import { ClientCalls } from './ClientCalls';
 import { badArgument, RequestError } from './clientErrors';
 import {
   CLIENT_DEADLINE_MS,
   CLIENT_IDLE_MS,
   CLIENT_IN_FLIGHT_MAX,
-  CLIENT_WAITING_MAX,
   PAGE_LOGS_DEFAULT,
   PAGE_LOGS_MAX,
 } from './clientLimits';
@@ -37,17 +28,20 @@ import type {
   RequestOptions,
   Trimmed,
 } from './contract';
-import { Endpoints, NodeRequests, type RequestContent } from './NodeRequests';
+import { Endpoints, NodeRequests } from './NodeRequests';
 import { fetchTransport } from './fetchTransport';
 import { KeyFilter } from './KeyFilter';
-import { LogPages, type SendRequest } from './LogPages';
 import { LogStream } from './LogStream';
 import { ManyAppends } from './ManyAppends';
 import { nodeTransport } from './nodeTransport';
 import { Retries } from './Retries';
-import { RequestSlots, tooManyWait } from './RequestSlots';
 import { namedSession, randomSession } from './sessions';
-import type { Append } from './WaitingAppends';
+
+/**
+ * The key of a client's only private member. A subclass may have members of any name, so this one has none. A field with `#`
+ * would fail in a client that is wrapped in a Proxy.
+ */
+const CALLS = Symbol('calls');
 
 const TRIM = {
   path: '/v1/trim',
@@ -62,15 +56,8 @@ const TRIM = {
  * in the order of their calls.
  */
 export class LogClient {
-  private readonly requests: NodeRequests;
-  private readonly slots: RequestSlots;
-  private readonly appends: AppendQueue;
-  private readonly appendsMax: number;
-  private readonly deadline: number;
-  private readonly named: boolean;
-  private lastSequence = 0;
-  /** Calls of `append` without a result. `appendMany` limits its own logs. */
-  private waitingAppends = 0;
+  /** @internal */
+  private readonly [CALLS]: ClientCalls;
 
   /** @throws RequestError BAD_ARGUMENT */
   constructor(options: ConnectArguments);
@@ -90,19 +77,13 @@ export class LogClient {
     const byFetch = fetchTransport(fetcher ?? ((input, init) => fetch(input, init)));
     const byNode = fetcher === undefined ? nodeTransport(byFetch) : null;
     const bearer = token === undefined ? undefined : headerText('token', token);
-    this.requests =
+    const nodes =
       requests ?? new NodeRequests(new Endpoints(options.endpoints), bearer, idle, byNode ?? byFetch);
-    this.slots = new RequestSlots(underWay);
-    this.appendsMax = underWay + CLIENT_WAITING_MAX;
-    this.deadline = deadline;
-    this.named = session !== undefined;
     let made: string | Promise<string> | undefined;
     const sessionOf = (): string | Promise<string> =>
       (made ??= session === undefined ? randomSession() : namedSession(session));
-    this.appends = new AppendQueue(
-      this.requests.endpoints,
-      new AppendSender(this.requests, sessionOf, byNode !== null || requests !== undefined),
-    );
+    const sender = new AppendSender(nodes, sessionOf, byNode !== null || requests !== undefined);
+    this[CALLS] = new ClientCalls(nodes, sender, { deadline, underWay, session });
   }
 
   /**
@@ -113,22 +94,7 @@ export class LogClient {
    * which the log may have been stored.
    */
   append(key: string, value: string, options: AppendOptions = {}): Promise<LogEntry> {
-    return new Promise((resolve, reject) => {
-      checkOptions('append', options);
-      options.signal?.throwIfAborted();
-      if (this.waitingAppends >= this.appendsMax) throw tooManyWait();
-      const stored = (entry: LogEntry): void => {
-        this.waitingAppends--;
-        resolve(entry);
-      };
-      const refuse: Append['reject'] = reject;
-      const failed = (reason: unknown): void => {
-        this.waitingAppends--;
-        refuse(reason);
-      };
-      this.appends.add(this.appendOf(key, value, options, stored, failed));
-      this.waitingAppends++;
-    });
+    return this[CALLS].append(key, value, options);
   }
 
   /**
@@ -144,12 +110,12 @@ export class LogClient {
     checkOptions('appendMany', options);
     if (!isIterable(logs))
       throw wrongType('appendMany takes an array or another iterable of { key, value }', logs);
-    const { deadline = this.deadline, signal } = options;
-    const many = new ManyAppends(this.appends, (log, resolve, reject) => {
+    const { deadline = this[CALLS].deadline, signal } = options;
+    const many = new ManyAppends(this[CALLS].appends, (log, resolve, reject) => {
       checkOptions('a log of appendMany', log);
       const { idempotencyKey, nonce, ifLast, ifKeyLast } = log;
       const since = log.since ?? ((idempotencyKey ?? nonce) === undefined ? undefined : options.since);
-      return this.appendOf(
+      return this[CALLS].appendOf(
         log.key,
         log.value,
         { idempotencyKey, nonce, since, ifLast, ifKeyLast, deadline },
@@ -168,7 +134,7 @@ export class LogClient {
   async get(index: number, options: RequestOptions = {}): Promise<LogEntry | null> {
     checkOptions('get', options);
     try {
-      return await this.read(`/v1/log/${wholeNumber('index', index)}`, options, isEntry);
+      return await this[CALLS].read(`/v1/log/${wholeNumber('index', index)}`, options, isEntry);
     } catch (thrown) {
       if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
       throw thrown;
@@ -183,7 +149,7 @@ export class LogClient {
   async latest(key: string, options: RequestOptions = {}): Promise<LogEntry | null> {
     checkOptions('latest', options);
     try {
-      return await this.read(pathOf(key), options, isEntry);
+      return await this[CALLS].read(pathOf(key), options, isEntry);
     } catch (thrown) {
       if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
       throw thrown;
@@ -197,7 +163,11 @@ export class LogClient {
     checkOptions('history', options);
     const { limit = PAGE_LOGS_DEFAULT, before } = options;
     const range = before === undefined ? '' : `&before=${wholeNumber('before', before)}`;
-    return this.read(`${pathOf(key)}/log?limit=${wholeNumber('limit', limit)}${range}`, options, isHistory);
+    return this[CALLS].read(
+      `${pathOf(key)}/log?limit=${wholeNumber('limit', limit)}${range}`,
+      options,
+      isHistory,
+    );
   }
 
   /**
@@ -209,7 +179,7 @@ export class LogClient {
     checkOptions('entries', options);
     const { from = 1, limit = PAGE_LOGS_DEFAULT, wait = 0, identity } = options;
     if (typeof wait !== 'number' || !(wait >= 0)) throw wrongType('wait is a number of ms', wait);
-    const pages = this.pagesOf(options);
+    const pages = this[CALLS].pagesOf(options);
     const page = await pages.read(wholeNumber('from', from), wholeNumber('limit', limit), wait);
     return identity === undefined ? page : { ...page, identity: identity ?? pages.cluster };
   }
@@ -222,7 +192,7 @@ export class LogClient {
    */
   async *scan(options: FollowOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
     checkOptions('scan', options);
-    const pages = this.pagesOf(options);
+    const pages = this[CALLS].pagesOf(options);
     for (let from = wholeNumber('from', options.from ?? 1); ;) {
       const { logs, next, upToDate } = await pages.read(from, PAGE_LOGS_MAX);
       yield* logs;
@@ -241,7 +211,7 @@ export class LogClient {
   async trim(index: number, options: RequestOptions = {}): Promise<Trimmed> {
     checkOptions('trim', options);
     if (typeof index !== 'number') throw wrongType('the index of a trim is a number', index);
-    return this.request({ ...TRIM, body: JSON.stringify({ index }) }, options, (answer) =>
+    return this[CALLS].request({ ...TRIM, body: JSON.stringify({ index }) }, options, (answer) =>
       contentOf(answer, isTrimmed),
     );
   }
@@ -249,7 +219,7 @@ export class LogClient {
   /** The state of the node that answers. @throws RequestError; the signal's reason. */
   async info(options: RequestOptions = {}): Promise<NodeInfo> {
     checkOptions('info', options);
-    return this.read('/v1/info', options, isInfo);
+    return this[CALLS].read('/v1/info', options, isInfo);
   }
 
   /**
@@ -260,7 +230,7 @@ export class LogClient {
    */
   async since(options: RequestOptions = {}): Promise<string> {
     checkOptions('since', options);
-    return this.request(NO_APPENDS, options, sinceIn);
+    return this[CALLS].request(NO_APPENDS, options, sinceIn);
   }
 
   /**
@@ -273,12 +243,12 @@ export class LogClient {
    */
   async *follow(options: FollowOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
     checkOptions('follow', options);
-    const { from = 1, identity = null, signal, deadline = this.deadline } = options;
+    const { from = 1, identity = null, signal, deadline = this[CALLS].deadline } = options;
     if (!Number.isSafeInteger(from) || from < 1)
       throw wrongType('from is the index of a log, a number from 1 on', from);
     checkIdentity(identity);
     const retries = new Retries(deadline, signal);
-    const stream = new LogStream(this.requests, retries, signal, new KeyFilter(options), {
+    const stream = new LogStream(this[CALLS].requests, retries, signal, new KeyFilter(options), {
       next: from,
       identity,
     });
@@ -292,93 +262,12 @@ export class LogClient {
       stream.close();
     }
   }
-
-  private pagesOf(options: FollowOptions): LogPages {
-    const { identity = null, deadline = this.deadline, signal } = options;
-    checkIdentity(identity);
-    const send: SendRequest = (path, waitMs, read) =>
-      this.request(
-        { path },
-        { deadline: waitMs === 0 ? deadline : msOf(deadline) + waitMs, ...(signal && { signal }) },
-        read,
-      );
-    return new LogPages(send, new KeyFilter(options), identity, this.requests.idle);
-  }
-
-  private read<T extends object>(
-    path: string,
-    options: RequestOptions,
-    isOne: (content: object) => content is T,
-  ): Promise<T> {
-    return this.request({ path }, options, (answer) => contentOf(answer, isOne));
-  }
-
-  private async request<T>(
-    content: RequestContent,
-    { deadline = this.deadline, signal }: RequestOptions,
-    read: (answer: NodeAnswer) => T,
-  ): Promise<T> {
-    const retries = new Retries(deadline, signal);
-    await this.slots.take(deadline, signal);
-    try {
-      return await this.requests.request(content, retries, signal, read);
-    } finally {
-      this.slots.end();
-    }
-  }
-
-  /** Checks the arguments of an append, and names it. @throws RequestError BAD_ARGUMENT */
-  private appendOf(
-    key: string,
-    value: string,
-    options: { readonly [Name in keyof AppendOptions]: AppendOptions[Name] | undefined },
-    resolve: Append['resolve'],
-    reject: Append['reject'],
-  ): Append {
-    const { idempotencyKey, nonce, since, ifLast, ifKeyLast, signal, deadline = this.deadline } = options;
-    this.checkName(idempotencyKey !== undefined, nonce !== undefined, since !== undefined);
-    const sequence = ++this.lastSequence;
-    return {
-      key: textOf('key', key),
-      value: textOf('value', value),
-      idempotencyKey: idempotencyKey === undefined ? undefined : idempotencyKeyOf(idempotencyKey),
-      nonce: idempotencyKey === undefined ? wholeNumber('nonce', nonce ?? sequence) : 0,
-      since: since === undefined ? undefined : headerText('since', since),
-      keepsSince: since !== undefined,
-      ifLast: ifLast === undefined ? undefined : wholeNumber('ifLast', ifLast),
-      ifKeyLast: ifKeyLast === undefined ? undefined : wholeNumber('ifKeyLast', ifKeyLast),
-      sequence,
-      deadline,
-      endsAt: performance.now() + msOf(deadline),
-      signal: signal ?? undefined,
-      isInDoubt: false,
-      hasEnded: false,
-      resolve,
-      reject,
-    };
-  }
-
-  private checkName(hasKey: boolean, hasNonce: boolean, hasSince: boolean): void {
-    if (hasKey && hasNonce) throw badArgument('an append has an idempotencyKey or a nonce, not both');
-    if (hasKey || (this.named === hasNonce && this.named === hasSince)) return;
-    throw badArgument(
-      this.named
-        ? 'an append of a named session brings its nonce and its since'
-        : 'a nonce needs a session that connect names, and a since needs that or an idempotencyKey',
-    );
-  }
 }
 
 function isIterable(logs: unknown): boolean {
   return (
     typeof logs === 'object' && logs !== null && (Symbol.iterator in logs || Symbol.asyncIterator in logs)
   );
-}
-
-/** @throws RequestError BAD_ARGUMENT */
-function checkIdentity(identity: string | null): void {
-  if (identity !== null && !/^[0-9a-f]{32}$/.test(identity))
-    throw badArgument('identity is that of a cluster, as info() gives it');
 }
 
 function isTrimmed(content: object): content is Trimmed {

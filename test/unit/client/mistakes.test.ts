@@ -1,9 +1,10 @@
-import { connect, type LogClient } from '../../../src/client';
+import { connect, LogClient } from '../../../src/client';
 import { lineNameOf, pushNameOf } from '../../../src/http/requests/pushHeaders';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
 import { entry, refuse, respond } from './FakeNode';
 
 afterEach(stopFakes);
+afterEach(() => jest.restoreAllMocks());
 
 /** The client as plain JavaScript sees it. */
 type Untyped = Record<keyof LogClient, (...args: unknown[]) => Promise<unknown> & AsyncGenerator>;
@@ -17,7 +18,7 @@ test.each<[keyof LogClient, unknown[], string]>([
   ['append', ['k', 'v', { ifKeylast: 0 }], 'ifKeylast is no option of append: write ifKeyLast'],
   ['append', ['k', 'v', { if_last: 0 }], 'write ifLast'],
   ['append', ['k', 'v', { idempotenceKey: 'a' }], 'write idempotencyKey'],
-  ['append', ['k', 'v', { session: 'billing' }], 'session is no option of append'],
+  ['append', ['k', 'v', { session: 'billing', nonce: 1 }], 'session is no option of append'],
   ['append', ['k', 'v', 3], 'not the number 3'],
   ['append', ['k', { a: 1 }], 'the value of a log is a string, not an object'],
   ['append', [undefined, 'v'], 'the key of a log is a string, not undefined'],
@@ -34,7 +35,6 @@ test.each<[keyof LogClient, unknown[], string]>([
   ['follow', [3], 'follow takes an object'],
   ['follow', [{ from: '3' }], "not the string '3'"],
   ['follow', [{ form: 3 }], 'write from'],
-  ['follow', [{ limit: 3 }], 'limit is no option of follow'],
   ['history', ['k', { from: 3 }], 'from is no option of history'],
   ['history', ['k', { limits: 3 }], 'write limit'],
   ['entries', [{ before: 3 }], 'before is no option of entries'],
@@ -43,6 +43,9 @@ test.each<[keyof LogClient, unknown[], string]>([
   ['latest', ['k', { before: 3 }], 'before is no option of latest'],
   ['latest', [undefined], 'not undefined'],
   ['latest', [new Uint8Array(1)], 'not an object'],
+  ['latest', [{ id: 7 }], 'not an object'],
+  ['latest', [Promise.resolve('k')], 'not an object'],
+  ['entries', [{ key: ['a', 'b'] }], 'not an object'],
   ['get', ['../info'], 'index is a whole number'],
   ['trim', ['3'], "not the string '3'"],
 ])('%s with %j is refused, and nothing is sent', async (call, args, words) => {
@@ -63,10 +66,59 @@ test.each<[keyof LogClient, unknown[]]>([
   ['latest', [17, { limit: 1 }]],
   ['latest', [Buffer.from('k')]],
   ['history', ['k', 0]],
+  ['history', ['k', '']],
+  ['append', ['k', 'v', { session: { user: 'ann' }, identity: { id: 1 }, once: true, signals: [] }]],
+  ['entries', [{ form: { name: 'ann' }, limits: { daily: 3 }, before: (): void => undefined }]],
+  ['history', ['k', { from: 'ann@a.test' }]],
+  ['latest', [{ toString: () => 'k' }]],
+  ['get', [{ toString: () => '3' }]],
 ])('%s with harmless arguments of earlier programs works: case %#', async (call, args) => {
   const { node, log } = await untyped();
   await log[call](...args);
   expect(node.requests).toHaveLength(1);
+});
+
+test.each<[keyof LogClient, unknown[], string]>([
+  ['follow', [{ prefix: 'a' }], 'prefix is no option of follow: write keyPrefix'],
+  ['entries', [{ prefix: 'a' }], 'write keyPrefix'],
+  ['follow', [{ keys: ['a'] }], 'write key'],
+  ['follow', [{ limit: 3 }], 'limit is no option of follow'],
+  ['get', [1, { identity: 'ab' }], 'identity is no option of get'],
+  ['append', ['k', 'v', { session: 'of a user' }], 'give it to connect'],
+])('%s with %j works, and warns once', async (call, args, words) => {
+  const warn = jest.spyOn(console, 'warn').mockImplementation();
+  const line = `${JSON.stringify({ ...entry(1), logs: [], next: 1 })}\n`;
+  const log = clientOf([await fake((_, answer) => answer.end(line))]) as unknown as Untyped;
+  const run = (): Promise<unknown> => (call === 'follow' ? log.follow(...args).next() : log[call](...args));
+  await run();
+  await run();
+  expect(warn.mock.calls).toEqual([[expect.stringContaining(words)]]);
+});
+
+test('a saved append with the session of its client works as the options', async () => {
+  const { node } = await untyped();
+  const saved = { key: 'k', value: 'v', session: 'billing', nonce: 1, since: 'kept' };
+  expect(await clientOf([node], { session: 'billing' }).append(saved.key, saved.value, saved)).toMatchObject({
+    index: 1,
+  });
+});
+
+test('a client has no named member but its calls, so a subclass may use any other name', async () => {
+  class Shop extends LogClient {
+    readonly requests = [];
+    request(item: string): Promise<unknown> {
+      return this.append('request', item);
+    }
+  }
+  const { node, log } = await untyped();
+  const shop = new Proxy(new Shop({ endpoints: node.url }), {});
+  expect([await shop.get(1), await shop.request('tea')]).toMatchObject([entry(1), entry(1)]);
+  expect(
+    [log, LogClient.prototype]
+      .flatMap((each) => Object.getOwnPropertyNames(each))
+      .sort()
+      .join(' '),
+  ).toBe('append appendMany constructor entries follow get history info latest scan since trim');
 });
 
 test('connect takes one text as endpoints, and a token with a line end', async () => {
