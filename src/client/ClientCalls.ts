@@ -11,6 +11,7 @@ import { LogPages, type SendRequest } from './LogPages';
 import type { NodeRequests, RequestContent } from './NodeRequests';
 import { RequestSlots, tooManyWait } from './RequestSlots';
 import { Retries } from './Retries';
+import type { Shape } from './shapes';
 import type { Append } from './WaitingAppends';
 
 /** The checked options of `connect`. */
@@ -18,12 +19,15 @@ interface CallSettings {
   readonly deadline: number;
   readonly underWay: number;
   readonly session: string | undefined;
+  /** See {@link NodeAnswer.isStrict}. */
+  readonly isStrict: boolean;
 }
 
 /** Queues and limits the calls of one client. It has all that is private to a LogClient. */
 export class ClientCalls {
   readonly appends: AppendQueue;
   readonly deadline: number;
+  readonly isStrict: boolean;
   private readonly slots: RequestSlots;
   private lastSequence = 0;
   /** Calls of `append` without a result. `appendMany` limits its own logs. */
@@ -36,6 +40,7 @@ export class ClientCalls {
   ) {
     this.appends = new AppendQueue(requests.endpoints, sender);
     this.deadline = settings.deadline;
+    this.isStrict = settings.isStrict;
     this.slots = new RequestSlots(settings.underWay);
   }
 
@@ -59,7 +64,8 @@ export class ClientCalls {
     });
   }
 
-  pagesOf(options: FollowOptions): LogPages {
+  /** @param mustMove see {@link LogPages} */
+  pagesOf(options: FollowOptions, mustMove = this.isStrict): LogPages {
     const { identity = null, deadline = this.deadline, signal } = options;
     checkIdentity(identity);
     const send: SendRequest = (path, waitMs, read) =>
@@ -68,15 +74,11 @@ export class ClientCalls {
         { deadline: waitMs === 0 ? deadline : msOf(deadline) + waitMs, ...(signal && { signal }) },
         read,
       );
-    return new LogPages(send, new KeyFilter(options), identity, this.requests.idle);
+    return new LogPages(send, new KeyFilter(options), identity, this.requests.idle, mustMove);
   }
 
-  read<T extends object>(
-    path: string,
-    options: RequestOptions,
-    isOne: (content: object) => content is T,
-  ): Promise<T> {
-    return this.request({ path }, options, (answer) => contentOf(answer, isOne));
+  read<T>(path: string, options: RequestOptions, shape: Shape<T>): Promise<T> {
+    return this.request({ path }, options, (answer) => contentOf(answer, shape));
   }
 
   async request<T>(

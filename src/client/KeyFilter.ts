@@ -30,6 +30,11 @@ export class KeyFilter {
     return this.query === '';
   }
 
+  /** Whether an entry has all that {@link selects} reads. */
+  canJudge({ log }: Partial<LogEntry>): boolean {
+    return this.selectsAll || log?.key !== undefined;
+  }
+
   selects({ log }: LogEntry): boolean {
     if (this.selectsAll) return true;
     return this.isPrefix ? log.key.startsWith(this.text) : log.key === this.text;

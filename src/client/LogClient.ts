@@ -1,4 +1,5 @@
 import { contentOf, sinceIn } from './answers';
+import { isEntry, isInfo, isTrimmed } from './answerShapes';
 import { NO_APPENDS } from './appendRequests';
 import { AppendSender } from './AppendSender';
 import { askedKeyOf, checkIdentity, headerText, wholeNumber, wrongType } from './checkArguments';
@@ -31,6 +32,7 @@ import type {
 import { Endpoints, NodeRequests } from './NodeRequests';
 import { fetchTransport } from './fetchTransport';
 import { KeyFilter } from './KeyFilter';
+import { historyIn } from './LogPages';
 import { LogStream } from './LogStream';
 import { ManyAppends } from './ManyAppends';
 import { nodeTransport } from './nodeTransport';
@@ -83,7 +85,12 @@ export class LogClient {
     const sessionOf = (): string | Promise<string> =>
       (made ??= session === undefined ? randomSession() : namedSession(session));
     const sender = new AppendSender(nodes, sessionOf, byNode !== null || requests !== undefined);
-    this[CALLS] = new ClientCalls(nodes, sender, { deadline, underWay, session });
+    this[CALLS] = new ClientCalls(nodes, sender, {
+      deadline,
+      underWay,
+      session,
+      isStrict: requests !== undefined,
+    });
   }
 
   /**
@@ -162,12 +169,10 @@ export class LogClient {
   async history(key: string, options: HistoryOptions = {}): Promise<LogHistory> {
     checkOptions('history', options);
     const { limit = PAGE_LOGS_DEFAULT, before } = options;
-    const range = before === undefined ? '' : `&before=${wholeNumber('before', before)}`;
-    return this[CALLS].read(
-      `${pathOf(key)}/log?limit=${wholeNumber('limit', limit)}${range}`,
-      options,
-      isHistory,
-    );
+    const below = before === undefined ? Infinity : wholeNumber('before', before);
+    const range = before === undefined ? '' : `&before=${below}`;
+    const path = `${pathOf(key)}/log?limit=${wholeNumber('limit', limit)}${range}`;
+    return this[CALLS].request({ path }, options, (answer) => historyIn(answer, below));
   }
 
   /**
@@ -192,7 +197,7 @@ export class LogClient {
    */
   async *scan(options: FollowOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
     checkOptions('scan', options);
-    const pages = this[CALLS].pagesOf(options);
+    const pages = this[CALLS].pagesOf(options, true);
     for (let from = wholeNumber('from', options.from ?? 1); ;) {
       const { logs, next, upToDate } = await pages.read(from, PAGE_LOGS_MAX);
       yield* logs;
@@ -248,10 +253,14 @@ export class LogClient {
       throw wrongType('from is the index of a log, a number from 1 on', from);
     checkIdentity(identity);
     const retries = new Retries(deadline, signal);
-    const stream = new LogStream(this[CALLS].requests, retries, signal, new KeyFilter(options), {
-      next: from,
-      identity,
-    });
+    const stream = new LogStream(
+      this[CALLS].requests,
+      retries,
+      signal,
+      new KeyFilter(options),
+      { next: from, identity },
+      this[CALLS].isStrict,
+    );
     try {
       for (;;) {
         const entry = await stream.take();
@@ -270,18 +279,6 @@ function isIterable(logs: unknown): boolean {
   );
 }
 
-function isTrimmed(content: object): content is Trimmed {
-  return 'floor' in content;
-}
-
-function isEntry(content: object): content is LogEntry {
-  return 'index' in content && 'hash' in content && 'log' in content;
-}
-
-function isHistory(content: object): content is LogHistory {
-  return 'logs' in content && 'next' in content;
-}
-
 /** The path of a key. @throws RequestError BAD_ARGUMENT for a key that a path cannot hold. */
 function pathOf(given: unknown): string {
   const key = askedKeyOf(given);
@@ -290,8 +287,4 @@ function pathOf(given: unknown): string {
       'latest and history cannot ask for this key over HTTP: it is empty, . or .., or has half a surrogate pair',
     );
   return `/v1/keys/${encodeURIComponent(key)}`;
-}
-
-function isInfo(content: object): content is NodeInfo {
-  return 'committedIndex' in content;
 }

@@ -1,29 +1,37 @@
-import { contentOf, identityIn, type NodeAnswer } from './answers';
+import { contentOf, identityIn, noAnswer, unreachable, type NodeAnswer } from './answers';
+import { isHistory, isPage, type PageAnswer } from './answerShapes';
 import { RequestError } from './clientErrors';
 import { PAGE_LOGS_MAX, PAGE_WAIT_S_MAX } from './clientLimits';
-import type { LogPage } from './contract';
+import type { LogHistory, LogPage } from './contract';
 import type { KeyFilter } from './KeyFilter';
 
 /** Sends a request until a node answers it. The node may take `waitMs` longer than the deadline allows. */
 export type SendRequest = <T>(path: string, waitMs: number, read: (answer: NodeAnswer) => T) => Promise<T>;
 
-/** A full page does not say whether there are more logs. */
-type PageAnswer = Omit<LogPage, 'upToDate'> & Partial<Pick<LogPage, 'upToDate'>>;
+/**
+ * How often a page is requested whose `next` does not move. A node sends one if a log is committed just while it reads. The next
+ * page then has that log.
+ */
+const STALLED_PAGES_MAX = 3;
 
 /** The pages of one call. They all come from the same cluster. */
 export class LogPages {
   /** The cluster of the pages so far; null until a node has named it. Only this class sets it. */
   cluster: string | null = null;
+  /** The node of the last page. */
+  private url = '';
 
   /**
    * @param identity the cluster that the caller has named; null: none
    * @param idle see {@link ConnectOptions.idle}
+   * @param mustMove whether the caller reads on until `upToDate`. A page that does not move on would then be read for ever.
    */
   constructor(
     private readonly send: SendRequest,
     private readonly filter: KeyFilter,
     private readonly identity: string | null,
     private readonly idle: number,
+    private readonly mustMove: boolean,
   ) {}
 
   /** Returns a page. If it has no log, waits up to `wait` ms for one. @throws RequestError */
@@ -32,11 +40,19 @@ export class LogPages {
     // A node sends nothing while it waits, so one request must end well before it counts as idle.
     const secondsMax = Math.min(PAGE_WAIT_S_MAX, Math.max(1, Math.floor(this.idle / 2000)));
     for (let next = from, left = wait; ;) {
-      const page = await this.selected(next, limit, Math.min(secondsMax, Math.ceil(left / 1000)));
+      const page = await this.moved(next, limit, Math.min(secondsMax, Math.ceil(left / 1000)));
       left = endsAt - performance.now();
       if (page.logs.length > 0 || left <= TIMER_ERROR_MS) return page;
       next = page.next;
     }
+  }
+
+  private async moved(from: number, limit: number, seconds: number): Promise<LogPage> {
+    for (let tries = 0; tries < STALLED_PAGES_MAX; tries++) {
+      const page = await this.selected(from, limit, seconds);
+      if (!this.mustMove || page.upToDate || page.next > from) return page;
+    }
+    throw stalled(this.url, from);
   }
 
   private async selected(from: number, limit: number, seconds: number): Promise<LogPage> {
@@ -58,6 +74,8 @@ export class LogPages {
     const path = `/v1/log?${query}${identity}${seconds === 0 ? '' : `&wait=${seconds}`}`;
     return this.send(path, 1000 * seconds, (answer) => {
       const page = contentOf(answer, isPage);
+      if (!page.logs.every((entry) => this.filter.canJudge(entry))) throw noAnswer(answer);
+      this.url = answer.url;
       this.checkCluster(identityIn(answer.since));
       return page;
     });
@@ -76,6 +94,17 @@ export class LogPages {
 /** The node's timer may end a little early by the client's clock. That is no reason to wait for another second. */
 const TIMER_ERROR_MS = 50;
 
-function isPage(content: object): content is PageAnswer {
-  return 'logs' in content && 'next' in content;
+/** Reads a page of a key's history. For the shell, its `next` must move below `before`. @throws RequestError or Fault */
+export function historyIn(answer: NodeAnswer, before: number): LogHistory {
+  const history = contentOf(answer, isHistory);
+  if (answer.isStrict === true && history.next !== null && history.next >= before)
+    throw stalled(answer.url, before);
+  return history;
+}
+
+function stalled(url: string, index: number): RequestError {
+  return unreachable(
+    url,
+    `its pages do not move on from log ${index}: check that it is a node, and that no proxy drops or ignores the query`,
+  );
 }

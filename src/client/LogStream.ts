@@ -1,4 +1,5 @@
 import { contentOf, parse, refusalOf, reportedError, unreachable } from './answers';
+import { isEntry, isListedEntry } from './answerShapes';
 import { Fault, RequestError } from './clientErrors';
 import { CLIENT_ANSWER_LENGTH_MAX } from './clientLimits';
 import type { LogEntry } from './contract';
@@ -52,6 +53,8 @@ export class LogStream {
     private readonly signal: AbortSignal | undefined,
     private readonly filter: KeyFilter,
     { next, identity }: Position,
+    /** Whether no field of a log may be missing. */
+    private readonly isStrict: boolean,
   ) {
     this.next = next;
     this.identity = identity;
@@ -185,7 +188,7 @@ export class LogStream {
         { path },
         retries,
         signal,
-        (answer) => contentOf(answer, isHashed).hash === last.hash,
+        (answer) => contentOf(answer, isEntry).hash === last.hash,
       );
     } catch (thrown) {
       if (thrown instanceof RequestError && ['NOT_FOUND', 'TRIMMED'].includes(thrown.code)) return false;
@@ -200,6 +203,8 @@ export class LogStream {
     if (reported !== null)
       throw RETRIED_ELSEWHERE.includes(reported.code) ? new Fault(reported, false) : reported;
     const entry = content?.index === undefined ? null : (content as LogEntry);
+    if (entry !== null && !(isListedEntry(entry, this.isStrict) && this.filter.canJudge(entry)))
+      throw new Fault(unreachable(node, 'it sent a line that is no log'), false);
     const next = entry === null ? content?.next : entry.index + 1;
     if (!this.mayMoveTo(next, entry))
       throw new Fault(unreachable(node, `it told something else than log ${this.next}`), false);
@@ -211,13 +216,8 @@ export class LogStream {
   }
 
   /** Without a filter there are no gaps. With one, the stream only moves forwards. */
-  private mayMoveTo(next: number | undefined, entry: Partial<LogEntry> | null): next is number {
+  private mayMoveTo(next: number | undefined, entry: LogEntry | null): next is number {
     if (this.filter.selectsAll) return entry?.index === this.next;
-    const isWhole = entry === null || typeof entry.log?.key === 'string';
-    return isWhole && next !== undefined && Number.isSafeInteger(next) && next > this.next;
+    return next !== undefined && Number.isSafeInteger(next) && next > this.next;
   }
-}
-
-function isHashed(content: object): content is Pick<LogEntry, 'hash'> {
-  return 'hash' in content;
 }

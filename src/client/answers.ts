@@ -1,4 +1,5 @@
 import { ConditionFailedError, Fault, isCode, RequestError, TrimmedError } from './clientErrors';
+import { whole, type Shape } from './shapes';
 
 /** Statuses after which a retry may succeed. */
 const TRIED_AGAIN = [503, 504];
@@ -17,15 +18,17 @@ export interface NodeAnswer {
   readonly since: string | null;
   /** The node's address, for messages. */
   readonly url: string;
+  /** true: it is for the shell, which prints all fields. So none may be missing. */
+  readonly isStrict?: boolean;
 }
 
 /**
  * The content of an answer. @throws RequestError or Fault when the answer is an error, or did not come from a node.
  */
-export function contentOf<T extends object>(answer: NodeAnswer, isOne: (content: object) => content is T): T {
+export function contentOf<T>(answer: NodeAnswer, shape: Shape<T>): T {
   const content = parse(answer.text);
   if (answer.status >= 400) throw refusalOf(answer, content);
-  if (content === null || !isOne(content)) throw noAnswer(answer);
+  if (!shape(content, answer.isStrict === true)) throw noAnswer(answer);
   return content;
 }
 
@@ -49,9 +52,8 @@ export function reportedError(
 ): RequestError | null {
   const { code, lastIndex, floor, [messageField]: message } = (content ?? {}) as Record<string, unknown>;
   if (!isCode(code) || typeof message !== 'string') return null;
-  if (code === 'CONDITION_FAILED' && typeof lastIndex === 'number')
-    return new ConditionFailedError(lastIndex, message);
-  if (code === 'TRIMMED' && typeof floor === 'number') return new TrimmedError(floor, message);
+  if (code === 'CONDITION_FAILED' && whole(lastIndex)) return new ConditionFailedError(lastIndex, message);
+  if (code === 'TRIMMED' && whole(floor)) return new TrimmedError(floor, message);
   return new RequestError(code, message);
 }
 

@@ -1,4 +1,5 @@
 import { contentOf, noAnswer, parse, refusalOf, reportedError, type NodeAnswer } from './answers';
+import { isAppendResult, type AppendResult } from './answerShapes';
 import { Fault, type RequestError } from './clientErrors';
 import type { LogEntry } from './contract';
 import type { RequestContent } from './NodeRequests';
@@ -100,7 +101,11 @@ export function linesOf(logs: readonly NamedLog[], shared: string): string {
 
 /** Reads the answer to {@link requestForOne}. @throws RequestError or Fault if the log was not stored */
 export function outcomeOfOne(log: NamedLog, answer: NodeAnswer): Outcome {
-  return { stored: [entryOf(log, contentOf(answer, isResult))], failure: null, mayHaveStoredMore: false };
+  return {
+    stored: [entryOf(log, contentOf(answer, isAppendResult))],
+    failure: null,
+    mayHaveStoredMore: false,
+  };
 }
 
 /** Reads the answer to {@link requestForLines}. @throws Fault if the request failed as a whole */
@@ -113,7 +118,7 @@ export function outcomeOfMany(logs: readonly NamedLog[], answer: NodeAnswer): Ou
   const stored: LogEntry[] = [];
   for (const log of logs) {
     const { result, error } = (parse(lines[stored.length] ?? '') ?? {}) as Line;
-    if (isResult(result)) {
+    if (isAppendResult(result, answer.isStrict === true)) {
       stored.push(entryOf(log, result));
       continue;
     }
@@ -131,13 +136,6 @@ interface Line {
   readonly error?: object;
 }
 
-/** An entry in an answer. With `return=minimal` it has no log. */
-type Result = Omit<LogEntry, 'log'> & Partial<Pick<LogEntry, 'log'>>;
-
-function isResult(content: unknown): content is Result {
-  return typeof content === 'object' && content !== null && 'index' in content && 'hash' in content;
-}
-
-function entryOf({ key, value, nonce }: NamedLog, result: Result): LogEntry {
+function entryOf({ key, value, nonce }: NamedLog, result: AppendResult): LogEntry {
   return Object.assign(result, { log: result.log ?? { key, value: { value, nonce } } });
 }

@@ -1,29 +1,16 @@
-import type {
-  ClusterMembers,
-  ClusterNode,
-  Db,
-  MemberApi,
-  MemberChange,
-  MemberStatus,
-  PushApi,
-  Trimmed,
-} from '../../api';
+import type { ClusterMembers, ClusterNode, Db, MemberApi, MemberChange, PushApi, Trimmed } from '../../api';
 import { LogClient } from '../../client';
 import { contentOf } from '../../client/answers';
 import type { RequestContent } from '../../client/NodeRequests';
 import { Retries } from '../../client/Retries';
+import type { Shape } from '../../client/shapes';
 import { REMOTE_DEADLINE_MS, REMOTE_RETRY_MS_MAX } from '../../limits';
 import type { ClusterStatus, CommandContext } from '../commands/Command';
+import { isMembers, isStatus } from './memberShapes';
 import { PagedLogs } from './PagedLogs';
 import { ShellRequests, type RemoteCluster } from './ShellRequests';
 
 const CHANGE_IN_DOUBT = 'the members may be changed: give the command again, which does no harm';
-
-/** The answer to `GET /v1/status`. */
-interface StatusAnswer {
-  readonly members: readonly (MemberStatus & { readonly http?: string | null })[];
-  readonly level?: number;
-}
 
 /**
  * A cluster over HTTP, as the node of one command. Its calls fail over to any address, and reject with the errors of the
@@ -81,13 +68,14 @@ export class HttpNode implements ClusterNode, MemberApi {
   }
 
   getMembers(): Promise<ClusterMembers> {
-    return this.request({ path: '/v1/members' });
+    return this.request(isMembers, { path: '/v1/members' });
   }
 
   changeMembers(change: MemberChange): Promise<ClusterMembers> {
     const path = change.type === 'add' ? '/v1/members' : `/v1/members/${change.node}`;
-    if (change.type === 'remove') return this.request({ path, method: 'DELETE', doubt: CHANGE_IN_DOUBT });
-    return this.request({
+    if (change.type === 'remove')
+      return this.request(isMembers, { path, method: 'DELETE', doubt: CHANGE_IN_DOUBT });
+    return this.request(isMembers, {
       path,
       method: change.type === 'add' ? 'POST' : 'PUT',
       headers: { 'content-type': 'application/json' },
@@ -98,16 +86,15 @@ export class HttpNode implements ClusterNode, MemberApi {
 
   /** Leaves out the members' HTTP addresses, which the command does not have at a prompt. */
   private async status(): Promise<ClusterStatus> {
-    const { members, level = 0 } = await this.request<StatusAnswer>({ path: '/v1/status' });
+    const { members, level = 0 } = await this.request(isStatus, { path: '/v1/status' });
     for (const member of members) Reflect.deleteProperty(member, 'http');
     return { members, level };
   }
 
-  private request<T extends { readonly members: unknown }>(content: RequestContent): Promise<T> {
+  private request<T>(shape: Shape<T>, content: RequestContent): Promise<T> {
     const { requests, deadline, signal } = this;
-    const hasMembers = (answer: object): answer is T => 'members' in answer;
     return requests.request(content, new Retries(deadline, signal), signal, (answer) =>
-      contentOf(answer, hasMembers),
+      contentOf(answer, shape),
     );
   }
 }

@@ -90,7 +90,7 @@ export class ShellRequests extends NodeRequests {
     const answer = await super.requestOnce(...request);
     const refusal = answer.status >= 500 ? refusalOf(answer) : null;
     if (refusal instanceof Fault) this.lastRefusal = refusal.error;
-    return answer;
+    return { ...answer, isStrict: true };
   }
 
   /** Chooses the node for the next requests. @throws Fault if that is not `node`; RequestError to end the retries */

@@ -89,6 +89,8 @@ async function firstPage(
       return { from, page: await read(from) };
     } catch (thrown) {
       if (given !== undefined || !(thrown instanceof TrimmedError) || thrown.floor >= to) throw thrown;
+      // No node reports such a floor. The same request would follow for ever.
+      if (thrown.floor < from) throw thrown;
       from = thrown.floor + 1;
     }
   }

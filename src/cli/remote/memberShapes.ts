@@ -1,0 +1,33 @@
+/** The shapes of the answers that only the shell requests. */
+import type { ClusterMember, ClusterMembers, MemberStatus } from '../../api';
+import { flag, listOf, nullable, number, objectOf, optional, text, whole, word } from '../../client/shapes';
+import type { ClusterStatus } from '../commands/Command';
+
+const MEMBER = {
+  node: whole,
+  address: text,
+  reachable: flag,
+  behind: nullable(whole),
+  version: optional(nullable(text)),
+};
+
+export const isStatus = objectOf<ClusterStatus>({
+  members: listOf(
+    objectOf<MemberStatus>({
+      ...MEMBER,
+      role: word(),
+      reason: optional(text),
+      clockOffset: nullable(number),
+    }),
+  ),
+  level: optional(whole),
+});
+
+export const isMembers = objectOf<ClusterMembers>({
+  members: listOf(
+    objectOf<ClusterMember>({ ...MEMBER, role: word(), replaces: nullable(whole), leads: flag }),
+  ),
+  version: whole,
+  waitsFor: nullable(text),
+  founders: objectOf<ClusterMembers['founders']>({ size: whole, fingerprint: text }),
+});
