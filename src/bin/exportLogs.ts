@@ -1,6 +1,7 @@
 /** `mokka-cluster export [--from N] [--to N] [--key K]`: writes logs to stdout as NDJSON. See docs/import.md. */
 import type { LogEntry } from '../client';
 import { wholeNumber } from '../cli/commands/wholeNumber';
+import { stdoutJson } from '../cli/process/stdoutJson';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { exportPages } from '../cli/transfer/exportPages';
@@ -67,6 +68,6 @@ function indexOf(option: string, text: string | undefined): number | undefined {
 
 /** Resolves when stdout has taken the logs. If it fails, watchOutput ends the process. */
 function write(logs: readonly LogEntry[]): Promise<void> {
-  const text = logs.map((entry) => `${JSON.stringify(entry)}\n`).join('');
+  const text = logs.map((entry) => `${stdoutJson(entry)}\n`).join('');
   return new Promise((resolve) => process.stdout.write(text, () => resolve()));
 }

@@ -5,6 +5,7 @@
  */
 import type { MemberStatus, NodeInfo } from '../api';
 import { NodeClient } from '../cli/client/NodeClient';
+import { stdoutJson } from '../cli/process/stdoutJson';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { endWithError } from '../cli/shell/programFailure';
 import { nodeNumber } from '../cli/shell/chosenNode';
@@ -42,7 +43,7 @@ export async function run(args: readonly string[]): Promise<void> {
     const health = await (http === null
       ? checkOverSocket(dataDirectory, live)
       : checkOverHttp(http, dataDirectory, live));
-    console.log(values.json === true ? JSON.stringify(health) : healthText(health));
+    console.log(values.json === true ? stdoutJson(health) : healthText(health));
     process.exitCode = health.ok ? 0 : 1;
   } catch (thrown) {
     endWithError(thrown);

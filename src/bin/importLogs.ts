@@ -1,6 +1,7 @@
 /** `mokka-cluster import FILE`: appends the logs in a file of NDJSON, or in stdin. See docs/import.md. */
 import { fstatSync } from 'node:fs';
 import { grouped, type ProgressLine } from '../cli/process/ProgressLine';
+import { stdoutJson } from '../cli/process/stdoutJson';
 import type { RemoteValues } from '../cli/remote/remoteCluster';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { parseOptions } from '../cli/shell/parseOptions';
@@ -59,9 +60,7 @@ export function run(args: readonly string[]): Promise<void> {
     const { text, ...result } = await (file === STDIN
       ? fromStdin(values, line)
       : fromFile(file, values, line));
-    return values.json === true
-      ? JSON.stringify({ command: 'import', ok: true, result })
-      : escapeControls(text);
+    return values.json === true ? stdoutJson({ command: 'import', ok: true, result }) : escapeControls(text);
   });
 }
 

@@ -19,3 +19,11 @@ export function escapeControls(text: string): string {
     return code < 0x10000 ? `\\u${hex.padStart(4, '0')}` : `\\u{${hex}}`;
   });
 }
+
+/** Returns lines of JSON with the same values, and nothing hidden: each such character in a string becomes \uNNNN. */
+export function escapeControlsInJson(lines: string): string {
+  const escape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return lines.replace(UNSEEN, (character) =>
+    character === '\n' ? character : character.split('').map(escape).join(''),
+  );
+}

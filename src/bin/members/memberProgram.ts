@@ -2,6 +2,7 @@ import type { ClusterMembers, MemberChange } from '../../api';
 import { NodeUnreachableError } from '../../cli/client/NodeClient';
 import { connectToChosen } from '../../cli/client/runningNodes';
 import { CHANGE, SHOW } from '../../cli/commands/memberCommands';
+import { stdoutJson } from '../../cli/process/stdoutJson';
 import { HttpNode } from '../../cli/remote/HttpNode';
 import { REMOTE_OPTIONS, REMOTE_OPTIONS_HELP, type RemoteCluster } from '../../cli/remote/remoteCluster';
 import { renderMembers } from '../../cli/render/renderTables';
@@ -73,7 +74,7 @@ export async function runMemberProgram(
     if (json)
       return {
         status: 0,
-        stdout: JSON.stringify({ command: name, ok: true, result: { ...members, ...used?.fields } }),
+        stdout: stdoutJson({ command: name, ok: true, result: { ...members, ...used?.fields } }),
       };
     return {
       status: 0,

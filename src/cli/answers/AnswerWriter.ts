@@ -1,5 +1,6 @@
 import type { Writable } from 'node:stream';
 import { ANSWER_PIECE_LENGTH } from '../../limits';
+import { escapeControlsInJson } from '../../text/escapeControls';
 import { JoinedTexts } from '../../text/JoinedTexts';
 import type { PromptTurns } from './CommandLoad';
 
@@ -20,7 +21,8 @@ export interface WriterEnvironment {
  */
 export class AnswerWriter {
   private readonly texts = new JoinedTexts(
-    (text) => {
+    (json) => {
+      const text = this.output.isTTY === true ? escapeControlsInJson(json) : json;
       // Text with one byte a character is ASCII. Written as latin1, it takes less time.
       if (!this.closed) this.output.write(text, Buffer.byteLength(text) === text.length ? 'latin1' : 'utf8');
     },
@@ -35,7 +37,7 @@ export class AnswerWriter {
   private onIdle: () => void = () => undefined;
 
   constructor(
-    private readonly output: Writable,
+    private readonly output: Writable & { readonly isTTY?: boolean },
     private readonly environment: WriterEnvironment,
   ) {
     output.on('drain', () => this.resume());

@@ -6,6 +6,7 @@ import { RequestError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
 import type { LogPoint } from '../../entry/LogPoint';
 import { ProgressLine } from '../process/ProgressLine';
+import { stdoutJson } from '../process/stdoutJson';
 import { whyNpmTookOptions, parseOptions } from './parseOptions';
 import { programFailure } from './programFailure';
 
@@ -72,7 +73,7 @@ export async function runFileScript(
       progress.count(done, total, 'entries'),
     );
     const stdout = json
-      ? JSON.stringify({ command: name, ok: true, result: { ...resultOf(head, made), ...fields } })
+      ? stdoutJson({ command: name, ok: true, result: { ...resultOf(head, made), ...fields } })
       : `${head.entries} entries, head ${head.headHash}\n${escapeControls(advice)}`;
     return { status: 0, stdout, ...(warning === undefined ? {} : { stderr: warning }) };
   } catch (thrown) {
@@ -86,7 +87,7 @@ export async function runFileScript(
 export function failedScript(name: string, json: boolean, thrown: unknown): ScriptResult {
   const { code, message, status } = programFailure(thrown);
   if (!json) return { status, stderr: escapeControls(`${code}: ${message}`) };
-  return { status, stdout: JSON.stringify({ command: name, ok: false, error: { code, message } }) };
+  return { status, stdout: stdoutJson({ command: name, ok: false, error: { code, message } }) };
 }
 
 /** `floor`: index of the last trimmed log; 0 when nothing is trimmed. */

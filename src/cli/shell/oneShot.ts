@@ -5,6 +5,7 @@ import { encodePayload, type LogEntry } from '../../entry/Entry';
 import { findCommand, helpOf, isCommand, parseArguments, splitLine } from '../commands/CommandTable';
 import { statusOfCode } from '../commands/errorHelp';
 import { NodeUnreachableError } from '../client/NodeClient';
+import { stdoutJson } from '../process/stdoutJson';
 import { paint, renderError, type CommandHelp, type HelpResult, type Style } from '../render/render';
 import { renderLogs } from '../render/renderTables';
 import { endedWait, reportWhyWaiting } from '../commands/InterruptibleNode';
@@ -119,7 +120,7 @@ export function fail(
 /** The JSON line of an answer. It is like the node's own, but has the name that the user gave the command. */
 function jsonOf([name = '']: readonly string[], answer: Success | Failure): string {
   const rest = answer.ok ? { result: answer.result } : { error: answer.error };
-  return JSON.stringify({ command: name, ok: answer.ok, ...rest });
+  return stdoutJson({ command: name, ok: answer.ok, ...rest });
 }
 
 /** Also checks the command on this side. So a wrong command has its own exit status, even if no node runs. */
@@ -197,7 +198,7 @@ async function follow(
   { out, err, drained, signal, style }: OneShotEnvironment,
 ): Promise<number> {
   const show = (logs: readonly LogEntry[]): Promise<void> => {
-    for (const entry of logs) out(json ? JSON.stringify(entry) : renderLogs([entry], style));
+    for (const entry of logs) out(json ? stdoutJson(entry) : renderLogs([entry], style));
     // Otherwise the logs for a slow reader would pile up in this process.
     return drained();
   };

@@ -1,4 +1,4 @@
-import { escapeControls } from '../../../src/text/escapeControls';
+import { escapeControls, escapeControlsInJson } from '../../../src/text/escapeControls';
 
 const hex = (code: number): string => `U+${code.toString(16).padStart(4, '0')}`;
 const range = (first: number, last = first): number[] =>
@@ -46,4 +46,11 @@ test.each([
 ])('%j is shown as %j', (text, shown) => {
   expect(escapeControls(text)).toBe(shown);
   expect(escapeControls(shown)).toBe(shown);
+});
+
+test('escapeControlsInJson hides nothing, and keeps the value and the line end', () => {
+  const value = 'é\\\u009b\u202e\u{e0041}\x7f\n';
+  const line = escapeControlsInJson(`${JSON.stringify(value)}\n`);
+  expect(line).toBe(String.raw`"é\\\u009b\u202e\udb40\udc41\u007f\n"` + '\n');
+  expect(JSON.parse(line)).toBe(value);
 });
