@@ -22,8 +22,10 @@ CREATE FUNCTION deposit(account text, amount bigint) RETURNS void LANGUAGE sql A
     VALUES ('account/' || account, json_build_object('id', gen_random_uuid(), 'amount', amount)::text);
 $$;
 
--- The consumer: its read model and its position. These two may be in another database.
+-- The consumer: its read model, the logs that it could not apply, and its position. These may be in another database.
 CREATE TABLE balances (name text PRIMARY KEY, balance bigint NOT NULL);
+
+CREATE TABLE refused_logs (index bigint PRIMARY KEY, reason text NOT NULL);
 
 CREATE TABLE positions (consumer text PRIMARY KEY, next bigint NOT NULL DEFAULT 1, identity text);
 INSERT INTO positions (consumer) VALUES ('balances');

@@ -1,15 +1,23 @@
 /** Appends each row of the table `outbox` to the log, once. After an error, start it again: see docs/recipes.md. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'mokka-cluster/client';
-import { Client } from 'pg';
+import { openDatabase } from './database';
 
-const { MOKKA_URL = '', MOKKA_TOKEN = '', DATABASE_URL } = process.env;
+const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;
+
+/** A batch ends with the row that reaches one of these. It is in memory several times: as rows, as JSON and as bytes. */
+const ROWS_MAX = 1000;
+const BYTES_MAX = 4_000_000;
 
 /** Returns the first unsent rows. Each gets its `since` before its first try, and keeps it. */
 const TAKE = `
-  WITH taken AS (
+  WITH unsent AS (
+    SELECT id, octet_length(value) AS bytes FROM outbox WHERE NOT sent ORDER BY id LIMIT ${ROWS_MAX}
+  ), summed AS (
+    SELECT id, sum(bytes) OVER (ORDER BY id) - bytes AS bytes_before FROM unsent
+  ), taken AS (
     UPDATE outbox SET since = coalesce(since, $1)
-    WHERE id IN (SELECT id FROM outbox WHERE NOT sent ORDER BY id LIMIT 1000)
+    WHERE id = ANY (ARRAY(SELECT id FROM summed WHERE bytes_before < ${BYTES_MAX}))
     RETURNING id, key, value, since
   )
   SELECT * FROM taken ORDER BY id`;
@@ -18,8 +26,7 @@ type Row = Record<'id' | 'key' | 'value' | 'since', string>;
 
 async function relay(): Promise<void> {
   const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN });
-  const db = new Client(DATABASE_URL);
-  await db.connect();
+  const db = await openDatabase('bank-relay');
   for (;;) {
     const { rows } = await db.query<Row>(TAKE, [await log.since()]);
     if (rows.length === 0) {

@@ -11,6 +11,7 @@ import { until } from '../cluster/until';
 import { HttpCluster } from '../http/HttpCluster';
 import { Bank } from './Bank';
 import { clientOf, commandsOf, environmentOf, STEP_MS_MAX } from './examples';
+import { FreezingProxy } from './FreezingProxy';
 import { compiled, Supervised } from './Supervised';
 
 const SERVER = serverPath('postgres', REPOSITORY);
@@ -28,8 +29,8 @@ let bank: Bank;
 let env: NodeJS.ProcessEnv;
 const programs: Supervised[] = [];
 
-function start(command: readonly string[]): Supervised {
-  const program = new Supervised(command, env);
+function start(command: readonly string[], variables: NodeJS.ProcessEnv = {}): Supervised {
+  const program = new Supervised(command, { ...env, ...variables });
   programs.push(program);
   return program;
 }
@@ -129,18 +130,19 @@ function psqlEnvironment(database: string): NodeJS.ProcessEnv {
 }
 
 /** Runs a line in a shell with the page's variables, in which `log.ndjson` and `bank.sql` are files of this test. */
-async function runLine(line: string): Promise<void> {
+async function runLine(line: string, database = 'postgres'): Promise<string> {
   const own = line.replaceAll(/log\.ndjson|bank\.sql/g, (name) => join(http.cluster.dataDirectory, name));
   const ending = await runToEnd(['sh', '-c', own], {
-    env: psqlEnvironment('postgres'),
+    env: psqlEnvironment(database),
     timeout: STEP_MS_MAX,
   });
   expect(ending).toMatchObject({ status: 0 });
+  return ending.stdout;
 }
 
 /** Step 3 of the page's repair. */
-function markStoredRows(): Promise<void> {
-  return runLine(commandsOf('Repair the outbox')[0] ?? '');
+function markStoredRows(database?: string): Promise<string> {
+  return runLine(commandsOf('Repair the outbox')[0] ?? '', database);
 }
 
 async function expectExit(command: readonly string[], code: string): Promise<void> {
@@ -206,6 +208,54 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
     }
     await expectDelivered();
   });
+
+  test.each([
+    ['as they connect', 'user', 'user'],
+    ['before a commit, with locks', 'SET since', 'COMMIT'],
+    ['within a later statement, with locks', 'SET sent', 'INSERT INTO balances'],
+  ])(
+    'relay and consumer whose connections freeze %s exit, and then deliver each row once',
+    async (_, ofRelay, ofConsumer) => {
+      const before = start(RELAY);
+      await deposit('frozen');
+      await bank.untilAllSent();
+      await before.stop();
+      await deposit('frozen');
+      const application = await bank.postgres.connect();
+      await application.query('BEGIN');
+      const proxies = new Map([
+        [RELAY, new FreezingProxy(bank.postgres.url, ofRelay)],
+        [CONSUMER, new FreezingProxy(bank.postgres.url, ofConsumer)],
+      ]);
+      try {
+        for (const [command, proxy] of proxies) start(command, { DATABASE_URL: await proxy.listen() });
+        await expectDelivered();
+        for (const proxy of proxies.values()) expect(proxy.hasFrozen).toBe(true);
+        // The old transaction of another program was not ended.
+        await application.query('COMMIT');
+      } finally {
+        for (const proxy of proxies.values()) proxy.close();
+        await application.end();
+      }
+    },
+  );
+
+  test.each(['UTF8', 'LATIN1'])(
+    'the repair in a %s database passes over logs that it cannot store, and marks only equal rows',
+    async (encoding) => {
+      const psql = (args: string): Promise<string> =>
+        runLine(`PGCLIENTENCODING=UTF8 psql -At ${args}`, encoding);
+      await bank.postgres.query(`CREATE DATABASE "${encoding}" ENCODING ${encoding} TEMPLATE template0`);
+      await psql('-f scripts/examples/outbox.sql');
+      await log.append('odd\0', 'a');
+      for (const value of ['a\0', '\\\0', '😀', '\x01\x02\r\n\\.\n\u202e', 'é\x9b', 'b\\u0000'])
+        await log.append('odd', value);
+      const values = String.raw`'a', 'a\u0000', 'é' || chr(155), 'b\u0000'`;
+      await psql(`-c "INSERT INTO outbox (key, value) SELECT 'odd', unnest(ARRAY[${values}])"`);
+      await markStoredRows(encoding);
+      expect(await psql('-c "SELECT sent FROM outbox ORDER BY id"')).toBe('f\nf\nt\nt\n');
+    },
+  );
 
   test('after a restore of the cluster, the page’s repairs send the lost rows once and in order, and rebuild the read model', async () => {
     const file = join(http.cluster.dataDirectory, 'log.backup');
@@ -338,6 +388,54 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
         if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGKILL');
       await Promise.all(started.map(({ ended }) => ended));
     }
+  });
+
+  test('a consumer notes the logs that PostgreSQL refuses, and applies those between them once', async () => {
+    const good = '{"amount":1}';
+    const values = [
+      '\0',
+      '{"amount":"\\u0000"}',
+      '{"amount":"\\ud800"}',
+      'text',
+      '{}',
+      '{"amount":9223372036854775807}',
+      '['.repeat(200_000),
+    ];
+    const bad = [
+      { key: 'account/\0', value: good },
+      ...values.map((value) => ({ key: 'account/mixed', value })),
+    ];
+    const refused: { index: number }[] = [];
+    let last = 0;
+    for (const { key, value } of bad) {
+      refused.push({ index: (await log.append(key, value)).index });
+      last = (await log.append('account/mixed', good)).index;
+    }
+    start(CONSUMER);
+    await bank.untilRow(`SELECT FROM positions WHERE next > ${last}`);
+    expect(await bank.postgres.query('SELECT index::int FROM refused_logs ORDER BY 1')).toEqual(refused);
+    expect(await bank.postgres.query("SELECT balance::int FROM balances WHERE name = 'mixed'")).toEqual([
+      { balance: bad.length },
+    ]);
+  });
+
+  test('a consumer exits at an error that no log has caused, and skips nothing', async () => {
+    const { index } = await log.append('account/waiting', '{"amount":1}');
+    await bank.postgres.query('ALTER TABLE balances RENAME TO away');
+    await expectExit(CONSUMER, '42P01');
+    await bank.postgres.query('ALTER TABLE away RENAME TO balances');
+    expect(await bank.postgres.query(`SELECT FROM positions WHERE next > ${index}`)).toEqual([]);
+  });
+
+  test('a relay with a heap of 64 MB sends 250 rows of 300 kB, once and in order', async () => {
+    await bank.postgres.query(`
+      DROP INDEX IF EXISTS once;
+      INSERT INTO outbox (key, value) SELECT 'large', rpad(n::text, 300000) FROM generate_series(0, 249) AS n`);
+    const relay = start(RELAY, { NODE_OPTIONS: '--max-old-space-size=64' });
+    await bank.untilAllSent().finally(() => expect(relay.lastError).toBe(''));
+    const numbers: number[] = [];
+    for await (const entry of log.scan({ key: 'large' })) numbers.push(Number(entry.log.value.value));
+    expect(numbers).toEqual([...Array(250).keys()]);
   });
 
   test('a consumer exits with POSITION_FOREIGN at the position of another cluster, and with TRIMMED below the floor', async () => {
