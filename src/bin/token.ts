@@ -3,7 +3,8 @@
  * For wrong usage it prints one line on stderr and ends with status 2.
  */
 import { statSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
+import { fingerprintOf, nodesIn } from '../cli/client/localNodes';
 import { changeText } from '../cli/files/changeText';
 import { writing } from '../cli/files/Replacement';
 import { parseOptions } from '../cli/shell/parseOptions';
@@ -13,8 +14,11 @@ import { readClusterFile } from '../config/clusterFile';
 import { quote } from '../config/input/faults';
 import { TOKENS_FILE_NAME } from '../config/httpConfig';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
+import { foundersOf } from '../config/members/clusterFingerprint';
+import { isDemoCluster } from '../config/members/demoCluster';
 import { KEY_FILE_MODE } from '../config/members/keyFile';
-import { RequestError } from '../errors';
+import { CLUSTER_FILE_NAME } from '../config/writeCluster';
+import { RequestError, StartError } from '../errors';
 import { escapeControls } from '../text/escapeControls';
 import {
   SCOPES,
@@ -35,7 +39,7 @@ const USAGE = `npx mokka-cluster token create --scope SCOPE[,SCOPE…] [--name N
 What programs show to be let in over HTTP. create prints a token, once: the file has its sha256 only.
   --scope   some of ${SCOPES.join(', ')}; admin allows all
   --name    what it is for, by which it is listed and removed
-  --file    the file; else that of the cluster which CLUSTER_CONFIG names, or ${TOKENS_FILE_NAME} in DATA_DIR (default data)
+  --file    the file; else that of the cluster which CLUSTER_CONFIG names, or for the demo cluster ${TOKENS_FILE_NAME} in DATA_DIR (default data)
 Nodes that run see a change within a second or two; on other machines copy the file.`;
 
 const OPTIONS = {
@@ -53,7 +57,7 @@ export async function run(args: readonly string[]): Promise<void> {
       console.log(USAGE);
       return;
     }
-    const path = values.file === undefined ? fileOfCluster(process.env) : resolve(values.file);
+    const path = values.file === undefined ? await fileOfCluster(process.env) : resolve(values.file);
     if (action === 'create' && words.length === 0)
       console.log(await createToken(path, scopesOf(values.scope), values.name));
     else if (action === 'list' && words.length === 0)
@@ -136,16 +140,34 @@ function scopesOf(text: string | undefined): readonly Scope[] {
  * The file of tokens of the configured cluster. Key files are not read, since a machine that only makes tokens may
  * have none.
  */
-function fileOfCluster(env: NodeJS.ProcessEnv): string {
-  const clusterFile = env['CLUSTER_CONFIG'];
-  if (clusterFile !== undefined) {
+async function fileOfCluster(env: NodeJS.ProcessEnv): Promise<string> {
+  const directory = env['DATA_DIR'] ?? 'data';
+  const clusterFile = env['CLUSTER_CONFIG'] ?? (await clusterFileIn(directory));
+  if (clusterFile !== null) {
     const { http } = readClusterFile(clusterFile);
     return resolve(dirname(clusterFile), http?.tokens ?? TOKENS_FILE_NAME);
   }
-  const directory = env['DATA_DIR'] ?? 'data';
-  requireWorkingDirectory(directory);
   return (
     readConfig({ DATA_DIR: directory, INDEX: '0' }).http?.tokensFile ?? resolve(directory, TOKENS_FILE_NAME)
+  );
+}
+
+/**
+ * The cluster.json of the nodes in a DATA_DIR; null for the demo cluster, or if there is no node yet.
+ *
+ * @throws StartError BAD_CONFIG if that file is elsewhere
+ */
+async function clusterFileIn(directory: string): Promise<string | null> {
+  requireWorkingDirectory(directory);
+  const found = await Promise.all((await nodesIn(directory)).map(fingerprintOf));
+  const clusters = found.filter((fingerprint) => fingerprint !== null);
+  if (clusters.length === 0 || clusters.some(isDemoCluster)) return null;
+  const path = join(directory, CLUSTER_FILE_NAME);
+  if (!isAbsent(path) && clusters.includes(foundersOf(readClusterFile(path)).fingerprint)) return path;
+  throw new StartError(
+    'BAD_CONFIG',
+    `${JSON.stringify(directory)} has the data of a cluster of your own, whose cluster.json decides where its tokens are: ` +
+      'set CLUSTER_CONFIG as for the node, or name the file of tokens by --file',
   );
 }
 

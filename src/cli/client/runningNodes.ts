@@ -1,12 +1,9 @@
-/** Finds the nodes of this machine that run, for the error when the chosen one does not. */
-import { readdir } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+/** Finds the nodes of this machine that run. */
+import { basename, dirname } from 'node:path';
 import { localSockets } from '../../system/localSockets';
 import { SOCKET_NAME } from '../socket/CommandSocket';
+import { NODE_DIRECTORY, nodesIn } from './localNodes';
 import { NodeClient, NodeUnreachableError } from './NodeClient';
-
-/** The name of a node's directory in DATA_DIR. */
-export const NODE_DIRECTORY = /^node-(0|[1-9]\d*)$/;
 
 /** As {@link NodeClient.connect}, for a node that the user chose. @throws NodeUnreachableError, which names the others. */
 export async function connectToChosen(directory: string): Promise<NodeClient> {
@@ -22,18 +19,25 @@ export async function connectToChosen(directory: string): Promise<NodeClient> {
 
 /** The end of a message: the other nodes that run in the same DATA_DIR, and the option for one. Empty if none does. */
 export async function otherNodesAdvice(directory: string): Promise<string> {
-  const parent = dirname(directory);
-  const names = await readdir(parent).catch(() => []);
-  const others = names.filter((name) => NODE_DIRECTORY.test(name) && name !== basename(directory));
-  const runs = await Promise.all(others.map((name) => listens(join(parent, name))));
-  const numbers = others
-    .filter((_name, at) => runs[at])
-    .map((name) => Number(name.replace(NODE_DIRECTORY, '$1')))
+  const numbers = (await runningNodesIn(dirname(directory)))
+    .map(numberOfNode)
+    .filter((node) => node !== numberOfNode(directory))
     .sort((one, other) => one - other);
   const [first] = numbers;
   if (first === undefined) return '';
   const running = numbers.length === 1 ? `node ${first} runs` : `nodes ${numbers.join(', ')} run`;
   return `; ${running} on this machine: use --node ${first}`;
+}
+
+/** The directories of the nodes that run in a DATA_DIR. They need not answer. */
+export async function runningNodesIn(dataDirectory: string): Promise<string[]> {
+  const all = await nodesIn(dataDirectory);
+  const runs = await Promise.all(all.map(listens));
+  return all.filter((_directory, at) => runs[at]);
+}
+
+export function numberOfNode(directory: string): number {
+  return Number(NODE_DIRECTORY.exec(basename(directory))?.[1]);
 }
 
 async function listens(directory: string): Promise<boolean> {

@@ -6,7 +6,7 @@ import { SHARED_TOKEN_NAME } from '../../config/httpConfig';
 import { readTextFile } from '../../config/input/textFile';
 import { RequestError, StartError, toError } from '../../errors';
 import { NodeClient } from '../client/NodeClient';
-import { NODE_DIRECTORY } from '../client/runningNodes';
+import { NODE_DIRECTORY } from '../client/localNodes';
 import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';
 import { HTTP_ADDRESS, httpAddressSchema } from '../socket/httpAddressCommand';
 

@@ -1,6 +1,7 @@
 import {
   chmodSync,
   chownSync,
+  copyFileSync,
   lstatSync,
   mkdirSync,
   mkdtempSync,
@@ -21,6 +22,7 @@ import { HISTORY_LINES_MAX } from '../../../src/limits';
 import { MOKKA_CLUSTER, NODE } from '../../programs';
 import { runToEnd, StartedProgram, type Ending } from '../../StartedProgram';
 import { freeStartPort } from '../../ports';
+import { Cluster } from '../cluster/Cluster';
 import { unless } from '../cluster/disturbances';
 import { NodeProcess, REPOSITORY } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
@@ -215,5 +217,30 @@ test('a token file that a running node cannot read is a problem in info, until i
     await problemIs(/^null$/);
   } finally {
     await node.kill();
+  }
+});
+
+test('token with only the DATA_DIR of a cluster of one’s own names CLUSTER_CONFIG, unless cluster.json is there', async () => {
+  const cluster = await Cluster.createWithOwnKeys();
+  const { dataDirectory, configDirectory } = cluster;
+  const run = (line: string): Promise<Ending> =>
+    runToEnd([process.execPath, ...MOKKA_CLUSTER, 'token', ...line.split(' ')], {
+      env: { ...process.env, DATA_DIR: dataDirectory },
+    });
+  const refusal = { status: 2, stdout: '', stderr: expect.stringContaining('set CLUSTER_CONFIG') as string };
+  try {
+    // Before the cluster has formed, and after its nodes have ended.
+    await cluster.start(0).info();
+    expect(await run('create --scope read')).toMatchObject(refusal);
+    for (const index of [1, 2]) cluster.start(index);
+    await cluster.leader();
+    await Promise.all(cluster.running.map((node) => node.kill()));
+    for (const line of ['create --scope read', 'list', 'remove a'])
+      expect(await run(line)).toMatchObject(refusal);
+    copyFileSync(join(configDirectory, 'cluster.json'), join(dataDirectory, 'cluster.json'));
+    expect(await run('create --scope read')).toMatchObject({ status: 0 });
+    expect(readTokenFile(join(dataDirectory, 'tokens.json'))).toHaveLength(1);
+  } finally {
+    await cluster.end();
   }
 });
