@@ -44,7 +44,7 @@ const backup = async (file: string, values: OptionValues, onProgress: OnProgress
     const head = await takeBackup(backupSourceOf(client, extent), file, onProgress);
     const made = resolve(file);
     const result = { head, made, advice: `${logsInWords(head)}, written to ${made}` };
-    return held === null ? result : withoutLeader(result, held, extent === 'all');
+    return held === null ? result : withoutLeader(result, held, values);
   } finally {
     client.close();
   }
@@ -54,14 +54,19 @@ const backup = async (file: string, values: OptionValues, onProgress: OnProgress
 function withoutLeader(
   result: FileResult & { readonly head: TakenBackup },
   held: z.infer<typeof heldSchema>,
-  isAll: boolean,
+  values: OptionValues,
 ): FileResult {
+  const isAll = values['all'] === true;
   const { lastTerm, trimsTo, floor, logs } = result.head;
   const lastIndex = floor.logNumber + logs;
   const uncertain = isAll ? Math.max(0, lastIndex - held.committedIndex) : 0;
   const leftOut = isAll ? 0 : Math.max(0, held.index - lastIndex);
-  const doubt = isAll ? `; ${uncertain} of the logs may never have been acknowledged` : '';
-  const warnings: string[] = [];
+  const end = `last term ${lastTerm}, last index ${lastIndex}`;
+  // For earlier releases: without --all, programs take the rest of the line on stdout as the path.
+  const advice = isAll
+    ? `${result.advice}; ${end}; ${uncertain} of the logs may never have been acknowledged`
+    : result.advice;
+  const warnings = isAll || values['json'] === true ? [] : [end];
   if (leftOut > 0)
     warnings.push(
       `warning: this backup leaves out ${leftOut} of the node's logs, which may have been acknowledged: --all copies them too`,
@@ -72,7 +77,7 @@ function withoutLeader(
     );
   return {
     ...result,
-    advice: `${result.advice}; last term ${lastTerm}, last index ${lastIndex}${doubt}`,
+    advice,
     fields: { lastTerm, lastIndex, uncertain, leftOut, trimsTo },
     ...(warnings.length > 0 ? { warning: warnings.join('\n') } : {}),
   };

@@ -62,6 +62,8 @@ export interface Command<Arguments = unknown, Result = unknown> {
   json?(result: Result): TextPieces;
   /** Formats the result for people. */
   render(result: Result, style: Style): string;
+  /** Lines about what the result may lack. At a shell they go to stderr, because programs read the rows on stdout. */
+  caveats?(result: Result): readonly string[];
   /** An additional notice for people, shown after the result. */
   note?(result: Result): string | null;
   /** A notice that the line was probably meant otherwise. A terminal shows it, and the JSON answer has it as `warning`. */

@@ -45,10 +45,8 @@ export const history: Command<HistoryWords, LogHistory> = {
       .getEntry()
       .history(key, { limit: count, ...(before === null ? {} : { before }) }),
   json: listJson,
-  render: ({ logs, floor }, style) =>
-    [logs.length === 0 ? 'no log of this key there' : renderLogs(logs, style), ...trimmedNote(floor)].join(
-      '\n',
-    ),
+  render: ({ logs }, style) => (logs.length === 0 ? 'no log of this key there' : renderLogs(logs, style)),
+  caveats: ({ floor }) => trimmedNote(floor),
   note: ({ next }) => (next === null ? null : `older ones: --before ${next}`),
 };
 

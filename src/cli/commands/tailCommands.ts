@@ -37,6 +37,7 @@ export const tail: Command<TailWords, TailedList> = {
     key === null ? tailLogs(context.node, count, context.logs) : tailOfKey(context, key, count),
   json: listJson,
   render: renderTail,
+  caveats: ({ floor }) => trimmedNote(floor),
   follow: ({ next, key }) => ({ from: next, key }),
 };
 
@@ -103,7 +104,7 @@ async function historyBefore(
   }
 }
 
-function renderTail({ logs, key, floor }: TailedList, style: Style): string {
+function renderTail({ logs, key }: TailedList, style: Style): string {
   const none = key === undefined ? 'no log yet' : 'no log of this key there';
-  return [logs.length === 0 ? none : renderLogs(logs, style), ...trimmedNote(floor)].join('\n');
+  return logs.length === 0 ? none : renderLogs(logs, style);
 }

@@ -73,6 +73,7 @@ export async function runOneShot(shot: OneShot, environment: OneShotEnvironment)
     environment.out(
       shot.json ? jsonOf(shot.words, answer) : command.render(answer.result, environment.style),
     );
+    if (!shot.json) for (const caveat of command.caveats?.(answer.result) ?? []) environment.err(caveat);
     return 0;
   } catch (thrown) {
     return fail(failureOf(toError(thrown)), shot, environment);

@@ -204,6 +204,7 @@ export class TerminalPrompt implements Prompt {
     if (text !== '') this.write(text);
     if (!('result' in answer)) return;
     const { command, result } = answer;
+    for (const caveat of command.caveats?.(result) ?? []) this.notify(caveat);
     const note = command.warning?.(result) ?? command.note?.(result) ?? null;
     if (note !== null) this.notify(note);
     if (command.follow !== undefined) void this.follow(command.follow(result));

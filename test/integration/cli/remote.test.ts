@@ -28,3 +28,13 @@ test('add_log with --url after it stores that word, and says so', async () => {
   });
   expect(added.stdout).toContain('v --url there');
 });
+
+test('after a trim, history has only logs on stdout, and its note on stderr', async () => {
+  const node = http.cluster.node(1);
+  const { index } = await node.addLog('size', 'old');
+  await node.addLog('size', 'new');
+  await node.expectOk(`trim ${index} --yes`);
+  const { stdout, stderr } = await new RemoteShell(http).overSocket(1, 'history', 'size');
+  expect(stdout).toMatch(/^\d+ .* size +new\n$/);
+  expect(stderr).toContain(`the logs up to ${index} are trimmed`);
+});

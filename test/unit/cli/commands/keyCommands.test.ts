@@ -83,10 +83,11 @@ describe('at a node', () => {
     }
   });
 
-  test('history of a trimmed log shows the floor, in text and in JSON', async () => {
+  test('history of a trimmed log shows the floor, in a note and in JSON', async () => {
     const command = findCommand('history');
     const result = { ...((await run(node, 'history "my key" 1')) as LogHistory), floor: 4 };
-    expect(command.render(result, style)).toMatch(/\nthe logs up to 4 are trimmed: .*$/);
+    expect(command.render(result, style)).not.toContain('trimmed');
+    expect(command.caveats?.(result)).toEqual([expect.stringContaining('up to 4 are trimmed')]);
     expect(JSON.parse(Array.from(command.json?.(result) ?? '').join(''))).toEqual(result);
   });
 });

@@ -58,9 +58,9 @@ test('tail of a key has its last logs, the oldest first, and continues at the en
 
 test('tail of a key in a log that is all trimmed shows the floor, and does not fail', async () => {
   const node = await nodeWithHistory(() => Promise.reject(new TrimmedError(1)));
-  expect(tail.render(await tail.run({ node }, { count: 2, key: 'a' }), style)).toBe(
-    'no log of this key there\nthe logs up to 1 are trimmed: this key may have had earlier ones',
-  );
+  const result = await tail.run({ node }, { count: 2, key: 'a' });
+  expect(tail.render(result, style)).toBe('no log of this key there');
+  expect(tail.caveats?.(result)).toEqual([expect.stringContaining('up to 1 are trimmed')]);
 });
 
 test('tail of a key leaves a log that comes meanwhile to the following, so that it is shown once', async () => {
