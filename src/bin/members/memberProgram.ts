@@ -9,7 +9,7 @@ import { renderMembers } from '../../cli/render/renderTables';
 import type { Style } from '../../cli/render/render';
 import { failedScript, type OptionValues, type ScriptResult } from '../../cli/shell/fileScript';
 import { whyNpmTookOptions, parseOptions } from '../../cli/shell/parseOptions';
-import { chosenNode } from '../../cli/shell/chosenNode';
+import { checkedNode } from '../../cli/shell/urlVariable';
 import { programFailure } from '../../cli/shell/programFailure';
 import { RequestError } from '../../errors';
 
@@ -66,7 +66,7 @@ export async function runMemberProgram(
     const { values, positionals } = parseOptions({ args, options: all, allowPositionals: true });
     if (values.help === true) return { status: 0, stdout: usage };
     const change = changeOf(positionals);
-    const chosen = chosenNode(values, env);
+    const chosen = await checkedNode(values, env, change !== null);
     const members = await ('cluster' in chosen
       ? overHttp(chosen.cluster, change)
       : overSocket(chosen.directory, change));

@@ -53,7 +53,7 @@ export function givenToken(values: RemoteValues, env: NodeJS.ProcessEnv): string
 }
 
 /** The value of a variable without white space at its ends; undefined if nothing is left. */
-function nonEmpty(variable: string | undefined): string | undefined {
+export function nonEmpty(variable: string | undefined): string | undefined {
   const value = variable?.trim();
   return value === '' ? undefined : value;
 }

@@ -30,9 +30,14 @@ export function chosenNode(choice: NodeChoice, env: NodeJS.ProcessEnv): ChosenNo
       'BAD_ARGUMENT',
       `--${unused} is for --url or MOKKA_URL: a node of this machine is reached without it`,
     );
+  return { directory: localDirectory(choice, env) };
+}
+
+/** The data directory of the node that --node or INDEX names. @throws RequestError BAD_ARGUMENT */
+export function localDirectory(choice: NodeChoice, env: NodeJS.ProcessEnv): string {
   const directory = join(env['DATA_DIR'] ?? 'data', `node-${nodeNumber(choice.node ?? env['INDEX'] ?? '0')}`);
   requireWorkingDirectory(directory);
-  return { directory };
+  return directory;
 }
 
 /** Parses the number of a node of this machine, with any spaces around it. @throws RequestError BAD_ARGUMENT */

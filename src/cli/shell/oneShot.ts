@@ -17,12 +17,12 @@ import {
   toBase64,
 } from '../commands/addWords';
 import { exactTailLine } from '../commands/tailCommands';
-import { chosenNode } from './chosenNode';
 import type { CommandRunner, Failure, ParsedCommand, Success } from './CommandRunner';
 import { programFailure } from './programFailure';
 import { shellHelp, type HelpRow } from './shellHelp';
 import type { OneShot } from './shellWords';
 import { socketRunner } from './socketRunner';
+import { checkedNode } from './urlVariable';
 import { valueFromInput } from './valueFromInput';
 
 const ENDED_READ = 'you ended the wait for the node’s answer';
@@ -59,12 +59,7 @@ export async function runOneShot(shot: OneShot, environment: OneShotEnvironment)
       return 0;
     }
     // Wrong options are reported before an add waits for its value on stdin.
-    const chosen = chosenNode(shot.choice, environment.env);
-    // The client and TLS are loaded only for a command over HTTP.
-    const runner =
-      'cluster' in chosen
-        ? (await import('./httpRunner')).httpRunner(chosen.cluster)
-        : socketRunner(chosen.directory);
+    const runner = await runnerFor(shot, plain?.command.name === 'trim', environment);
     const parsed = plain ?? (await parseAdd(shot.words, environment));
     if (shot.follow) return await follow(runner, parsed, shot, environment);
     const answer = await send(runner, parsed, environment);
@@ -78,6 +73,21 @@ export async function runOneShot(shot: OneShot, environment: OneShotEnvironment)
   } catch (thrown) {
     return fail(failureOf(toError(thrown)), shot, environment);
   }
+}
+
+async function runnerFor(
+  { choice, follow }: OneShot,
+  isIrreversible: boolean,
+  { env, signal }: OneShotEnvironment,
+): Promise<CommandRunner> {
+  const chosen = await checkedNode(choice, env, isIrreversible, signal).finally(() => {
+    if (signal.aborted && !follow)
+      throw new NodeUnreachableError(`${ENDED_READ}; nothing was changed`, false);
+  });
+  // The client and TLS are loaded only for a command over HTTP.
+  return 'cluster' in chosen
+    ? (await import('./httpRunner')).httpRunner(chosen.cluster)
+    : socketRunner(chosen.directory);
 }
 
 /** `help` works without a node. The user may need it to find out why no node runs. */

@@ -8,6 +8,7 @@ import { RequestError, StartError, toError } from '../../errors';
 import { NodeClient } from '../client/NodeClient';
 import { NODE_DIRECTORY } from '../client/localNodes';
 import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';
+import { meansLocalCluster } from '../shell/urlVariable';
 import { HTTP_ADDRESS, httpAddressSchema } from '../socket/httpAddressCommand';
 
 const infoSchema = z.object({ identity: z.string().nullish() });
@@ -27,8 +28,9 @@ interface LocalNode {
  */
 export async function findCluster(values: RemoteValues, env: NodeJS.ProcessEnv): Promise<RemoteCluster> {
   const remote = remoteClusterOf(values, env);
-  if (remote !== null) return remote;
   const directory = env['DATA_DIR'] ?? 'data';
+  const mayBeLocal = values.url === undefined && existsSync(join(directory, SHARED_TOKEN_NAME));
+  if (remote !== null && !(mayBeLocal && (await meansLocalCluster(remote, env)))) return remote;
   const addresses = await addressesIn(directory);
   const local = remoteClusterOf({ ...values, url: addresses.join() }, env);
   return { endpoints: addresses, ca: local?.ca, token: local?.token ?? sharedTokenIn(directory) };

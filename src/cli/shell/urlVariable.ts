@@ -1,0 +1,97 @@
+/**
+ * For earlier releases: up to 0.3.0 commands did not read MOKKA_URL. So a user may have set it for a program, and still mean the
+ * node of DATA_DIR and INDEX. MOKKA_URL wins, with the two exceptions in this file.
+ */
+import { RequestError } from '../../errors';
+import { identityOf, membersOf, resultOf } from '../client/localNodes';
+import { numberOfNode, runningNodesIn } from '../client/runningNodes';
+import { nonEmpty, type RemoteCluster } from '../remote/remoteCluster';
+import { HTTP_ADDRESS, httpAddressSchema } from '../socket/httpAddressCommand';
+import { chosenNode, localDirectory, type ChosenNode, type NodeChoice } from './chosenNode';
+import { programFailure } from './programFailure';
+
+/**
+ * As {@link chosenNode}, after a comparison of MOKKA_URL with the nodes that run on this machine.
+ *
+ * @param isIrreversible whether the command is a trim or a change of members
+ * @throws RequestError BAD_ARGUMENT; the client's error if MOKKA_URL must be checked and does not answer
+ */
+export async function checkedNode(
+  choice: NodeChoice,
+  env: NodeJS.ProcessEnv,
+  isIrreversible: boolean,
+  signal?: AbortSignal,
+): Promise<ChosenNode> {
+  const chosen = chosenNode(choice, env);
+  if (!('cluster' in chosen) || choice.url !== undefined) return chosen;
+  if (await meansLocalCluster(chosen.cluster, env)) return { directory: localDirectory(choice, env) };
+  if (isIrreversible)
+    for (const directory of await namedNodes(env))
+      await requireSameCluster(directory, chosen.cluster, signal);
+  return chosen;
+}
+
+/** Whether MOKKA_URL comes without a token, and has an address of the one cluster that runs in DATA_DIR. */
+export async function meansLocalCluster(
+  { endpoints, token }: RemoteCluster,
+  env: NodeJS.ProcessEnv,
+): Promise<boolean> {
+  if (token !== undefined) return false;
+  const nodes = await runningNodesIn(env['DATA_DIR'] ?? 'data');
+  const identities = await Promise.all(nodes.map(identityOf));
+  if (new Set(identities.filter((identity) => identity !== null)).size > 1) return false;
+  for (const directory of nodes)
+    if ((await httpAddressesOf(directory)).some((address) => endpoints.includes(address))) return true;
+  return false;
+}
+
+/** A node reports a loopback address also if it listens on all addresses. Then its host as a member reaches it too. */
+async function httpAddressesOf(directory: string): Promise<string[]> {
+  const address = (await resultOf(directory, HTTP_ADDRESS, httpAddressSchema))?.address ?? null;
+  if (address === null) return [];
+  const { protocol, hostname, port, origin } = new URL(address);
+  if (!['127.0.0.1', '[::1]', 'localhost'].includes(hostname)) return [origin];
+  const own = (await membersOf(directory)).filter(({ node }) => node === numberOfNode(directory));
+  const hosts = [hostname, 'localhost', ...own.map((member) => new URL(member.address).hostname)];
+  return hosts.map((host) => new URL(`${protocol}//${host}:${port}`).origin);
+}
+
+/** The directories of the running nodes that DATA_DIR and INDEX name. DATA_DIR alone names all its nodes. */
+async function namedNodes(env: NodeJS.ProcessEnv): Promise<string[]> {
+  const index = nonEmpty(env['INDEX']);
+  if (index === undefined && nonEmpty(env['DATA_DIR']) === undefined) return [];
+  const nodes = await runningNodesIn(env['DATA_DIR'] ?? 'data');
+  return nodes.filter((directory) => index === undefined || index === String(numberOfNode(directory)));
+}
+
+async function requireSameCluster(
+  directory: string,
+  cluster: RemoteCluster,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const { HttpNode } = await import('../remote/HttpNode');
+  const state = new HttpNode(cluster, signal).getDb().getState();
+  const info = await state.getInfo().catch((thrown: unknown) => {
+    // The command itself is then refused too, and its error names the right scope.
+    if (programFailure(thrown).code === 'FORBIDDEN') return null;
+    throw thrown;
+  });
+  if (info === null) return;
+  const [local, remote] = [await identityOf(directory), info.identity ?? null];
+  // A node with an empty disk knows no identity yet, and one of 0.2.0 reports none. A member's address includes its key.
+  const shareAMember = async (): Promise<boolean> => {
+    const [here, there] = await Promise.all([membersOf(directory), state.getStatus()]);
+    return here.some(({ address }) => there.some((member) => member.address === address));
+  };
+  if (local !== null && remote !== null ? local === remote : await shareAMember()) return;
+  const urls = cluster.endpoints.join();
+  throw new RequestError(
+    'BAD_ARGUMENT',
+    `MOKKA_URL names ${nameOf(remote)} at ${urls}, but DATA_DIR or INDEX names ${nameOf(local)} in ${directory}. ` +
+      `Nothing was changed: choose the first by --url ${urls}, or the second by --node ${numberOfNode(directory)}`,
+  );
+}
+
+function nameOf(identity: string | null): string {
+  return identity === null ? 'a cluster of unknown identity' : `the cluster ${identity}`;
+}
