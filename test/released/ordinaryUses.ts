@@ -1,0 +1,219 @@
+/**
+ * Ordinary calls and shell lines. `sameResults.long.test.ts` runs them with each release and with today's code.
+ *
+ * To add one, add a row. The rows run in order on one node, which begins with five logs of the key `7`. A row has no expected
+ * result: the releases supply it.
+ */
+import type * as Client from '../../src/client';
+import type { Version } from './samples';
+
+/** The releases that a row does not hold for. */
+export interface Exceptions {
+  /** The first release that has the feature. */
+  readonly since?: Version;
+  /** A release that broke it. Today's result must differ from that release's. */
+  readonly brokenIn?: Version;
+}
+
+/** The environment of a call. */
+export interface Program {
+  readonly client: typeof Client;
+  readonly options: Client.ConnectOptions;
+  readonly log: Client.LogClient;
+}
+
+const NEW_IN_030: Exceptions = { since: '0.3.0' };
+const NEW_IN_040: Exceptions = { since: '0.4.0' };
+const BROKEN_IN_040: Exceptions = { brokenIn: '0.4.0' };
+
+/** An argument that only plain JavaScript can pass. */
+const untyped = (value: unknown): never => value as never;
+
+async function first(logs: AsyncIterable<Client.LogEntry>): Promise<Client.LogEntry | null> {
+  for await (const entry of logs) return entry;
+  return null;
+}
+
+export const CALLS: readonly [
+  name: string,
+  call: (program: Program) => Promise<unknown>,
+  exceptions?: Exceptions,
+][] = [
+  ['get', ({ log }) => Promise.all([log.get(2), log.get(99)])],
+  ['latest', ({ log }) => Promise.all([log.latest('7'), log.latest('a/b c')])],
+  [
+    'history',
+    ({ log }) =>
+      Promise.all([log.history('7'), log.history('7', { limit: 2, before: 4 }), log.history('none')]),
+  ],
+  [
+    'entries',
+    ({ log }) => Promise.all([log.entries(), log.entries({ from: 2, limit: 2 }), log.entries({ from: 99 })]),
+  ],
+  ['follow', ({ log }) => first(log.follow({ from: 3 }))],
+  ['info', ({ log }) => log.info()],
+  [
+    'reads of a key',
+    ({ log }) => Promise.all([first(log.scan({ key: '7' })), log.entries({ keyPrefix: 'x' })]),
+    NEW_IN_040,
+  ],
+  [
+    'numbers as texts and bigints',
+    ({ log }) =>
+      Promise.all([log.get(untyped('2')), log.history(untyped(7), untyped({ limit: '2', before: 4n }))]),
+  ],
+  ['get as the function of map', ({ log }) => Promise.all([1, 2].map(untyped(log.get.bind(log))))],
+  ['a key with only toString', ({ log }) => log.latest(untyped({ toString: () => '7' })), BROKEN_IN_040],
+  ['an index with only toString', ({ log }) => log.get(untyped({ toString: () => '2' })), BROKEN_IN_040],
+  [
+    'the options of entries for follow',
+    ({ log }) => first(log.follow(untyped({ from: 2, limit: 2 }))),
+    BROKEN_IN_040,
+  ],
+  [
+    'a saved position for get',
+    async ({ log }) => log.get(2, untyped({ from: 2, identity: (await log.info()).identity })),
+    BROKEN_IN_040,
+  ],
+  ['a program’s own keys', ({ log }) => first(log.follow(untyped({ keys: ['7'] }))), BROKEN_IN_040],
+  ['a program’s own prefix', ({ log }) => first(log.follow(untyped({ prefix: 'x' })))],
+  [
+    'a program’s own sessions',
+    ({ client, options }) => client.connect(untyped({ ...options, sessions: { ttl: 60 } })).get(1),
+    BROKEN_IN_040,
+  ],
+  [
+    'URLs, and a token from a file',
+    ({ client, options: { endpoints, token = '' } }) =>
+      client
+        .connect(
+          untyped({ endpoints: endpoints.map((url) => new URL(url)), token: Buffer.from(`${token}\n`) }),
+        )
+        .get(1),
+  ],
+  [
+    'a subclass with a method request',
+    ({ client, options }) => {
+      class Shop extends client.LogClient {
+        request(): string {
+          return 'tea';
+        }
+      }
+      return new Shop(options).get(1);
+    },
+    BROKEN_IN_040,
+  ],
+  ['a client in a Proxy', ({ log }) => new Proxy(log, {}).get(1)],
+  [
+    'a sparse mock of fetch',
+    ({ client, options }) => {
+      const answer = { index: 1, hash: '', log: {}, committedIndex: 1, logs: [{ index: 1 }], next: 1 };
+      const log = client.connect({ ...options, fetch: () => Promise.resolve(Response.json(answer)) });
+      return Promise.all([log.get(3), log.info(), log.entries({ from: 3 }), log.history('k', { before: 1 })]);
+    },
+  ],
+  [
+    'wrong arguments',
+    ({ log }) =>
+      Promise.allSettled([
+        log.append('', 'v'),
+        log.append('k', untyped(5)),
+        log.get(0),
+        log.get(NaN),
+        log.trim(99),
+        log.entries({ limit: 5000 }),
+      ]),
+  ],
+  [
+    'a wrong token',
+    ({ client, options }) => Promise.allSettled([client.connect({ ...options, token: 'wrong' }).get(1)]),
+  ],
+  [
+    'an aborted signal',
+    ({ log }) => {
+      const signal = AbortSignal.abort('why');
+      return Promise.allSettled([
+        log.append('k', 'v', { signal }),
+        log.get(1, { signal }),
+        first(log.follow({ signal })),
+      ]);
+    },
+  ],
+  [
+    'append',
+    async ({ log }) => [await log.append('é k', ' a\n👍'), await log.append('k', untyped(new Date(0)))],
+  ],
+  [
+    'conditions',
+    async ({ log }) => [
+      await log.append('k', '', { ifKeyLast: 7 }),
+      await Promise.allSettled([log.append('k', 'v', { ifLast: 0 })]),
+    ],
+  ],
+  [
+    'a trim, and reads after it',
+    async ({ log }) => [
+      await log.trim(2),
+      await Promise.allSettled([
+        log.get(1),
+        log.entries(),
+        log.history('7'),
+        log.latest('none'),
+        first(log.follow()),
+      ]),
+    ],
+  ],
+  // From here on the releases have different numbers of logs, so no result has an index.
+  [
+    'a saved append as its options',
+    async ({ client, options, log }) => {
+      const saved = { key: 'k', value: 'v', session: 'billing', nonce: 1, since: await log.since() };
+      const append = () =>
+        client.connect({ ...options, session: saved.session }).append(saved.key, saved.value, saved);
+      return (await append()).index === (await append()).index;
+    },
+    BROKEN_IN_040,
+  ],
+  [
+    'a program’s own session',
+    async ({ log }) => (await log.append('k', 'v', untyped({ session: { user: 'ann' } }))).log,
+    BROKEN_IN_040,
+  ],
+  [
+    'appendMany',
+    async ({ log }) => (await log.appendMany([{ key: 'k', value: 'v', idempotencyKey: 'a' }])).count,
+    NEW_IN_040,
+  ],
+];
+
+/** Lines for `sh`, with the variables of the node. `mokka` is the command. $URL and $TOKEN are for the node's HTTP. */
+export const LINES: readonly [line: string, exceptions?: Exceptions][] = [
+  ['mokka add_log color dark blue'],
+  [String.raw`printf ' a\n\302\233b' | mokka --json add_log 'my key' -`],
+  ['mokka --json add_log_if 1 k late'],
+  ['mokka get "my key"'],
+  ['mokka get_log 99'],
+  ['mokka list 2 3'],
+  ['mokka list 99'],
+  ['mokka tail 2 --json'],
+  ['mokka history 7 2 --before 5'],
+  ['mokka info --json'],
+  ['mokka status', NEW_IN_030],
+  ['mokka members', NEW_IN_030],
+  ['mokka health'],
+  ['mokka no_such_command'],
+  ['MOKKA_URL=$URL mokka get_log 5', BROKEN_IN_040],
+  ['MOKKA_TOKEN="Bearer of-a-program" mokka get_log 5'],
+  ['MOKKA_TOKEN=$TOKEN mokka --url $URL tail --key 7', NEW_IN_040],
+  ['MOKKA_URL=$URL MOKKA_TOKEN=$TOKEN mokka trim 2 --yes'],
+  ['mokka get_log 1 --json'],
+  ['mokka history 7', BROKEN_IN_040],
+  ['mokka history 7 --json'],
+  ['mokka backup a.backup'],
+  ['mokka verify a.backup', NEW_IN_030],
+  ['mokka backup --unconfirmed b.backup', BROKEN_IN_040],
+  ['mokka backup --all c.backup', NEW_IN_040],
+  ['DATA_DIR=restored mokka restore --same-cluster --json a.backup'],
+  ['mokka token create --scope read --name a | wc -c && mokka token list'],
+  ['export MOKKA_TOKEN=$TOKEN; mokka export | tee logs && mokka import --json logs', NEW_IN_040],
+];
