@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig';
 import type { LogEntry } from '../../src/entry/Entry';
 import { Cluster, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
 import { until } from '../integration/cluster/until';
@@ -81,6 +82,18 @@ describe.each(PAIRS)('the command line of $users.version, nodes of $nodes.versio
       TEXTS.map(([, text]) => ({ status: 0, stderr: '', stdout: expect.stringMatching(text) as string })),
     );
   });
+
+  if (users === TODAY)
+    test('with --url, the answers of these nodes pass the check of their shapes', async () => {
+      const url = `http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET}`;
+      const options = ['--url', url, '--token-file', join(cluster.dataDirectory, SHARED_TOKEN_NAME)];
+      const members = nodes.version === '0.2.0' ? [] : ['members'];
+      for (const line of ['add_log k v', 'history k', 'tail', 'status', ...members])
+        expect([line, await start([...options, ...line.split(' ')]).ended]).toMatchObject([
+          line,
+          { status: 0 },
+        ]);
+    });
 
   test.each(['health', 'health --live'])('%s succeeds on a serving node', async (command) => {
     const { status, stdout, stderr } = await start([...command.split(' '), '--json']).ended;
