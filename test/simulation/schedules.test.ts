@@ -44,6 +44,7 @@ test.each([
   ['keeps the only disk from which a former leader can learn that its removal was undone', 3_494_488_639],
   ['trims by age after a leader whose clock was seconds ahead', 2_198_676_908],
   ['checks a new leader whose store has failed unnoticed', 3_100_001_385],
+  ['waits for new members whose limits let them copy one entry for each sync', 771_140_143],
 ])('a schedule %s', async (_what, seed) => {
   const schedule = { seed, size: null, plant: null, only: null, words: false };
   expect((await runSchedule(schedule)).failure).toBeNull();

@@ -1,4 +1,5 @@
 import { CLOCK_APART_MS, CLOCK_JUMP_REST_MS, MEMBERS_MAX } from '../../../src/limits';
+import { LOG_LIMITS } from '../../../src/mokka/context';
 import { Clients } from './clients/Clients';
 import { History } from './checks/History';
 import { inSimulatedWorld } from './world/inSimulatedWorld';
@@ -459,7 +460,20 @@ class Schedule {
     return this.plan.kind === 'distant' ? DISTANT_PACE : 1;
   }
 
-  private reach(what: string, holds: () => boolean, ms = HEALED_WITHIN / MS): void {
+  /**
+   * How long an empty member waits for its disk while it copies the log, ms. Disks still report late after the healing. With the
+   * smallest limits, each entry waits for a report of its own. With the shipped ones this is 0.
+   */
+  private get copyMs(): number {
+    const { APPEND_ENTRIES_MAX, APPENDS_IN_FLIGHT_MAX } = { ...LOG_LIMITS, ...this.plan.limits };
+    const waits = Math.floor(
+      this.cluster.checks.committed.length / (APPEND_ENTRIES_MAX * APPENDS_IN_FLIGHT_MAX),
+    );
+    const meanDelay = LATE_REPORT_DELAYS.reduce((sum, delay) => sum + delay) / LATE_REPORT_DELAYS.length;
+    return Math.round((waits * meanDelay) / MS);
+  }
+
+  private reach(what: string, holds: () => boolean, ms = HEALED_WITHIN / MS + this.copyMs): void {
     const within = this.pace * ms;
     if (!this.cluster.runUntil(this.cluster.now + within * MS, holds))
       this.fail(`not reached within ${within} ms: ${what}`);
