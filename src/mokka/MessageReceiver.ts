@@ -81,7 +81,7 @@ export class MessageReceiver {
     log.receive(from, message, clock.now());
     // Appends and their answers show as well as heartbeats that a leader and its followers are there.
     if (message.term !== log.term) return;
-    if (message.type === 'appended') election.heardFollower(from, message.incarnation);
+    if (message.type === 'appended') election.heardFollower(from, message);
     else if (from === log.leader) election.heardLeader();
   }
 }

@@ -142,8 +142,8 @@ export class Election {
   }
 
   /** A process of a follower answered something other than a heartbeat, of this leader's term. */
-  heardFollower(publicKey: string, incarnation: string): void {
-    this.leadership?.contact.heardOtherwise(publicKey, incarnation, this.now);
+  heardFollower(publicKey: string, answer: { readonly incarnation: string; readonly voter: boolean }): void {
+    this.leadership?.contact.heardOtherwise(publicKey, answer, this.now);
   }
 
   /** On a leader: when it last heard of a follower, monotonic ms. */

@@ -63,7 +63,7 @@ interface Heard {
   /** The highest round of heartbeats that it answered. */
   readonly round: number;
   /** Whether it was a voter then; no process ceases to be one. */
-  readonly voter: boolean;
+  voter: boolean;
 }
 
 /**
@@ -105,10 +105,19 @@ export class LeaderContact {
       this.confirmations.shift()?.done(true);
   }
 
-  /** The process of a follower that answered last answered something else of this leader's term. */
-  heardOtherwise(peer: string, incarnation: string, now: number): void {
+  /**
+   * The process of a follower that answered last answered something else of this leader's term. That may be its first answer as a
+   * voter. The leader may then promote it before the next heartbeat, and need it for a quorum.
+   */
+  heardOtherwise(
+    peer: string,
+    { incarnation, voter }: Pick<Heard, 'incarnation' | 'voter'>,
+    now: number,
+  ): void {
     const known = this.peers.get(peer);
-    if (known?.incarnation === incarnation) known.heardAt = now;
+    if (known?.incarnation !== incarnation) return;
+    known.heardAt = now;
+    known.voter ||= voter;
   }
 
   /** This leader did not get to run for this time. It does not count as silence of the followers. */

@@ -36,6 +36,35 @@ describe('members that change', () => {
       { spares: 2 },
     ));
 
+  test('a lone leader stays in office when it promotes a second member', () =>
+    story(
+      1,
+      (it) => {
+        it.push(A);
+        // A new leader would not step down yet.
+        it.wait(1000);
+        const term = it.term(A);
+        add(it, A, B);
+        it.wait(1000);
+        expect([it.leader(), it.term(A)]).toEqual([A, term]);
+      },
+      { spares: 1 },
+    ));
+
+  test('a new member whose disk reports late copies 350 logs within a few of its syncs', () =>
+    story(
+      1,
+      (it) => {
+        it.pushMany(A, 350);
+        it.reportLate(400, [B]);
+        it.cluster.operators.ask(A, { type: 'add', address: it.cluster.addressOf(B) });
+        const copied = (): number => it.cluster.machine(B).disk.last?.logNumber ?? 0;
+        it.until('the copy begins', () => copied() > 0);
+        it.until('it votes', () => copied() === 350 && votersOn(it, A) === '0 1', 4 * 400);
+      },
+      { spares: 1 },
+    ));
+
   test('a removed member that no cluster.json lists learns that it is removed, and its leader goes on', () =>
     story(
       3,

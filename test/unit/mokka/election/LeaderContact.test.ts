@@ -53,9 +53,9 @@ describe('a follower’s answer counts only for the process that sent it', () =>
   test('an append’s answer of another process does not count as contact with the known one', () => {
     const leader = contact(1);
     leader.heard('b', { ...asVoter, round: 1 }, 5);
-    leader.heardOtherwise('b', second, 100);
+    leader.heardOtherwise('b', { ...asVoter, incarnation: second }, 100);
     expect(leader.quorumHeardAt()).toBe(5);
-    leader.heardOtherwise('b', first, 101);
+    leader.heardOtherwise('b', asVoter, 101);
     expect(leader.quorumHeardAt()).toBe(101);
   });
 
