@@ -1,13 +1,14 @@
 import { unreachable } from './answers';
 import { LinesRefused, type Outcome } from './appendRequests';
 import type { AppendSender } from './AppendSender';
-import { ConditionFailedError, Fault, RequestError, TrimmedError } from './clientErrors';
+import { Fault, RequestError } from './clientErrors';
 import {
   CLIENT_BATCH_LENGTH_MAX,
   CLIENT_BATCH_LOGS_MAX,
   CLIENT_BATCH_LOGS_AFTER_REFUSAL,
   CLIENT_GATHER_STEPS,
 } from './clientLimits';
+import { isPassed } from './isPassed';
 import type { Endpoints } from './NodeRequests';
 import { finalError, pauseAfter, wait } from './Retries';
 import { WaitingAppends, type Append } from './WaitingAppends';
@@ -191,15 +192,4 @@ export class AppendQueue {
   private isCurrent({ sequence }: Append): boolean {
     return sequence <= (this.current?.appends.at(-1)?.sequence ?? 0);
   }
-}
-
-/**
- * Whether the log has grown past the index that the append requires. Then no earlier try was stored: the retry would
- * have been answered as done. And none will be, since no log ever gets that index again. While the log is shorter, an
- * earlier try that is still in flight may yet be stored.
- */
-function isPassed(refusal: RequestError, wanted: number | undefined): boolean {
-  if (wanted === undefined) return false;
-  if (refusal instanceof ConditionFailedError) return refusal.lastIndex >= wanted;
-  return refusal instanceof TrimmedError && refusal.floor >= wanted;
 }

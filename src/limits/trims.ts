@@ -33,3 +33,6 @@ export const RETAIN_FULL_POLL_MS = 1000;
  * up at 100 MiB a second.
  */
 export const RETAIN_EXCESS_POLL_MS = 100;
+
+/** Entries that a leader reads in one step of its search for trims from before its start. Each may be a read from disk. */
+export const TRIM_SEARCH_STEP_ENTRIES = 16;

@@ -1,5 +1,6 @@
 import { invariant } from '../../errors';
 import { FLUSH_BYTES_MAX, RECEIPTS_SENT_MAX, REMEMBER_STEP_BYTES } from '../../limits/log';
+import { TRIM_SEARCH_STEP_ENTRIES } from '../../limits/trims';
 import {
   buildEntry,
   buildFirstEntry,
@@ -70,6 +71,8 @@ export class LocalLog {
   private stagedBytes = 0;
   private readonly uncommitted = new UncommittedBytes();
   private readonly trims = new PendingTrims();
+  /** Entries up to this index are from before this node's start, and may have trims that it has not seen. */
+  private unseenTo: number;
   /** Counts replacements. A save callback from before a replacement must not mark the new entries as saved. */
   private replacements = 0;
 
@@ -84,7 +87,7 @@ export class LocalLog {
     readonly limits: LogLimits,
     private readonly onSaved: Told,
   ) {
-    this.savedIndex = this.writtenIndex;
+    this.savedIndex = this.unseenTo = this.writtenIndex;
     this.pushes = new RememberedPushes(limits.REMEMBERED_PUSHES_MAX);
     this.watchedKeys = new WatchedKeys(store);
     this.recent = new RecentEntries(limits);
@@ -107,9 +110,12 @@ export class LocalLog {
     return this.store.floor;
   }
 
-  /** Whether the floor has this log number, or will have it once a trim in this log is carried out. */
-  isFloor(logNumber: number): boolean {
-    return logNumber === this.floor.logNumber || this.trims.hasFloor(logNumber);
+  /**
+   * The floor's log number once all trims in this log are carried out. It depends only on the entries, so it is the same on every
+   * node that has them. It may be too low until {@link findOlderTrims} has returned true.
+   */
+  get comingFloor(): number {
+    return Math.max(this.floor.logNumber, this.trims.highestLogNumber);
   }
 
   get last(): Entry | null {
@@ -240,6 +246,21 @@ export class LocalLog {
       this.trims.addOlder(entry);
       bytes += entry.bytes.length;
     }
+  }
+
+  /**
+   * One step of the search for trims that an earlier process did not carry out. Returns whether all are found. It skips the logs, so
+   * it ends long before {@link rememberOlder}, and reaches further back.
+   */
+  findOlderTrims(): boolean {
+    this.unseenTo = Math.min(this.unseenTo, this.pushes.firstIndex - 1, this.writtenIndex);
+    for (let count = 0; count < TRIM_SEARCH_STEP_ENTRIES && this.unseenTo > this.floor.index; count++) {
+      const entry = this.entryAt(this.unseenTo);
+      invariant(entry !== null, () => `no entry at ${this.unseenTo}, last is ${this.lastIndex}`);
+      this.trims.addOlder(entry);
+      this.unseenTo = (entry.kind === EntryKind.Log ? firstOfRun(this.store, entry) : entry.index) - 1;
+    }
+    return this.unseenTo <= this.floor.index;
   }
 
   /**
@@ -544,6 +565,18 @@ function follow(entries: readonly Entry[], after: LogPoint | null): boolean {
     previous = entry;
   }
   return true;
+}
+
+/** Returns the lowest index from which all entries up to this log are logs. It bisects, and reads no entry. */
+function firstOfRun(store: LogStore, { index, logNumber }: Entry): number {
+  const othersBefore = index - logNumber;
+  let [low, high] = [store.floor.logNumber + 1, logNumber];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if (store.indexOfLog(middle) === middle + othersBefore) high = middle;
+    else low = middle + 1;
+  }
+  return low + othersBefore;
 }
 
 /** Counts the bytes of the entries that a leader has made and that are not committed yet. */

@@ -15,7 +15,7 @@ interface PointedLog {
 
 /** The trims in a log that are not carried out yet. A trim is carried out after it is committed (see LocalLog.trim). */
 export class PendingTrims {
-  /** In the order of the log. */
+  /** A trim that is read back twice is here twice, which does no harm. */
   private list: PendingTrim[] = [];
 
   /** The highest index that one of them trims; 0 if there are none. */
@@ -24,9 +24,9 @@ export class PendingTrims {
     return this.list.reduce((highest, { floor }) => Math.max(highest, floor.index), 0);
   }
 
-  /** Whether one of them trims the logs up to exactly this number. */
-  hasFloor(logNumber: number): boolean {
-    return this.list.some(({ floor }) => floor.logNumber === logNumber);
+  /** The number of the highest log that one of them trims; 0 if there are none. */
+  get highestLogNumber(): number {
+    return this.list.reduce((highest, { floor }) => Math.max(highest, floor.logNumber), 0);
   }
 
   /** Adds the log's next entry, if it is a trim. */

@@ -1,4 +1,4 @@
-import { RequestError, toError } from '../../errors';
+import { ConditionFailedError, RequestError, toError, TrimmedError } from '../../errors';
 import {
   PUSH_BYTES_OWN,
   PUSH_CHECK_MS,
@@ -44,6 +44,7 @@ import {
   neverAnswered,
   neverConnected,
   neverSent,
+  otherConditionFailed,
   conditionInDoubt,
   refusalError,
   storeFull,
@@ -352,15 +353,16 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     const from = since === undefined ? null : parseSince(since);
     const isForeign = from !== null && this.isForeign(from);
     if (isForeign && !named) throw foreignSince();
+    const [last, keyLast] = [ifLast ?? null, ifKeyLast ?? null];
     const same = this.pending.find(id);
     if (same !== undefined) {
-      this.join(same, key, value, answer);
+      const isSameCondition = same.ifLast === last && same.ifKeyLast === keyLast;
+      this.join(same, key, value, isSameCondition ? answer : ofOtherCondition(answer));
       return;
     }
     this.countCaller(bytes);
     const acceptedAt = this.parts.clock.now();
     const deadline = given ?? null;
-    const [last, keyLast] = [ifLast ?? null, ifKeyLast ?? null];
     const push = new PendingPush(
       { id, key, value, bytes, named, isForeign, ifLast: last, ifKeyLast: keyLast, deadline, acceptedAt },
       ++this.lastSerial,
@@ -598,6 +600,15 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.waitingBytes -= callers * PUSH_BYTES_OWN + push.bytes;
     this.busy = null;
   }
+}
+
+/** A call joins a push with another condition. It shares a success. But a failure of that condition says nothing about its own. */
+function ofOtherCondition(answer: PushAnswers): PushAnswers {
+  const reject = (error: Error): void =>
+    answer.reject(
+      error instanceof ConditionFailedError || error instanceof TrimmedError ? otherConditionFailed() : error,
+    );
+  return { ...answer, reject };
 }
 
 /** Returns a function that makes a value at its first call, and returns the same value at later ones. */

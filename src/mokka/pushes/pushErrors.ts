@@ -128,6 +128,14 @@ export function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled):
   );
 }
 
+/** The call waited for an earlier call of the same push, whose condition was another one and has failed. */
+export function otherConditionFailed(): RequestError {
+  return new RequestError(
+    'BUSY',
+    'an earlier try of this push had another condition, and was refused; this try stored nothing: repeat it',
+  );
+}
+
 /**
  * The key has no log after the floor, and it is not known which was its last one before. `mayBeStored`: an earlier try
  * may still be on its way to a former leader.

@@ -238,7 +238,7 @@ export class Leader {
   /**
    * Takes a push: makes an entry of it, finds the entry that it already has, or refuses it. If the push already has an
    * entry, its condition is not checked again, so the retry of a success succeeds too. If the condition is on the
-   * push's key, the key's last log must be known: see {@link LocalLog.watchKey}.
+   * push's key, the key's last log and all trims must be known: see `ReplicatedLog.canPropose`.
    *
    * @param pusher the follower whose user made the push; null: a user of the leader.
    */
@@ -274,20 +274,20 @@ export class Leader {
   }
 
   /**
-   * Checks the condition that a log is the last one of the push's key. Returns null if it is, or was before it was
-   * trimmed.
+   * Checks the condition that a log is the last one of the push's key. Returns null if it is. For a key without a log after the
+   * floor, the push must name the floor.
+   *
+   * A trim counts from its entry on, even if this node has not carried it out. Otherwise a later leader with an older floor would
+   * store a push that this one has refused.
    */
   private failedByKey(wanted: number, payload: Buffer): FailedCondition | null {
     const { log } = this;
     const last = log.watchedKeys.lastOf(payload);
     invariant(last !== null, () => 'a push is judged by a key whose last log is not known');
-    if (last === wanted) return null;
-    // A push that names the floor requires that its key has no log after the floor. The floor may be from a trim that
-    // another node has carried out, and this one has not.
-    if ((last === 'trimmed' || last < wanted) && log.isFloor(wanted)) return null;
-    return last === 'trimmed'
-      ? this.trimmedCondition(log.floor.logNumber)
-      : this.failedCondition(wanted, last);
+    const floor = log.comingFloor;
+    if (last === 'trimmed' || (floor > 0 && last <= floor))
+      return wanted === floor ? null : this.trimmedCondition(floor);
+    return last === wanted ? null : this.failedCondition(wanted, last);
   }
 
   /**

@@ -180,10 +180,11 @@ export class ReplicatedLog {
 
   /**
    * Whether the next push of a node can be proposed. If it has a condition on its key, the key's last log must be
-   * known. If it is not, {@link searchKeys} looks for it.
+   * known. If it is not, {@link searchKeys} looks for it. All trims must be known too, and each call searches further for them.
    */
   canPropose({ ifKeyLast, payload }: Pick<Proposal, 'ifKeyLast' | 'payload'>): boolean {
-    return ifKeyLast === null || this.leading === null || this.localLog.watchKey(payload, true);
+    if (ifKeyLast === null || this.leading === null) return true;
+    return this.localLog.watchKey(payload, true) && this.localLog.findOlderTrims();
   }
 
   /**

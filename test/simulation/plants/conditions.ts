@@ -56,6 +56,25 @@ export const keyBeforeTail: Plant = {
   },
 };
 
+export const conditionByOwnFloor: Plant = {
+  name: 'condition-by-own-floor',
+  story: 'A leader checks the condition on a key without the trims that it has not carried out yet.',
+  scenario: 'refused-as-trimmed',
+  onStart(mokka) {
+    const log = localLogOf(mokka);
+    Object.defineProperty(log, 'comingFloor' satisfies keyof typeof log, { get: () => log.floor.logNumber });
+  },
+};
+
+export const restartHidesTrim: Plant = {
+  name: 'restart-hides-trim',
+  story: 'A leader checks the condition on a key without the trims from before its start.',
+  scenario: 'refused-as-trimmed-after-start',
+  onStart(mokka) {
+    localLogOf(mokka).findOlderTrims = () => true;
+  },
+};
+
 export const sinceRises: Plant = {
   name: 'since-rises',
   story:

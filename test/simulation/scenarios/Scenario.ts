@@ -84,7 +84,7 @@ export class Scenario {
   private count = 0;
 
   constructor(readonly cluster: SimulatedCluster) {
-    const codes = [...DENIALS, 'UNKNOWN_OUTCOME', 'STALE_NONCE', 'NONCE_REUSED'];
+    const codes = [...DENIALS, 'UNKNOWN_OUTCOME', 'STALE_NONCE', 'NONCE_REUSED', 'TRIMMED'];
     this.clients = new Clients(cluster, new History(codes));
   }
 
@@ -179,6 +179,13 @@ export class Scenario {
     const named = { session: '00c0ffee00c0ffee', nonce: ++this.count };
     const plan = { value: `v${this.count}`, named, behind, nodes: [node, node] };
     return this.clients.push({ ...plan, deadline, patience: PATIENCE * MS });
+  }
+
+  /** As {@link beginRetriedPush}, for the first log of a key. The first try goes on beside the next one. */
+  beginFirstOfKey(key: string, nodes: readonly number[], patience: number): PushRecord {
+    const named = { session: '00c0ffee00c0ffee', nonce: ++this.count };
+    const plan = { key, value: `v${this.count}`, named, behind: 0, behindKey: true, nodes };
+    return this.clients.push({ ...plan, deadline: PATIENCE, patience: patience * MS });
   }
 
   /** Begins a sequence with a push for each of these conditions: see {@link PushPlan.behind}. */
@@ -354,7 +361,8 @@ export class Scenario {
 
   /** The clients' history must be that of one log. */
   end(): void {
-    expect(this.clients.history.fault(this.cluster.checks.committedLogs)).toBeNull();
+    const { committedLogs, committedTrims } = this.cluster.checks;
+    expect(this.clients.history.fault(committedLogs, committedTrims)).toBeNull();
   }
 
   private watch(look: () => void): void {

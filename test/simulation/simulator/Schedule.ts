@@ -114,7 +114,7 @@ class Schedule {
     } else this.cluster.runUntil(this.cluster.now + 3000 * MS);
     const fault = this.clients.history.fault(
       this.cluster.checks.committedLogs,
-      this.cluster.checks.floorLogs,
+      this.cluster.checks.committedTrims,
     );
     if (fault !== null) this.fail(fault);
   }

@@ -48,6 +48,8 @@ describe('after a try whose outcome is not known', () => {
     ['has a later one', { ifKeyLast: 41 }, 412, 'CONDITION_FAILED', { lastIndex: 45 }, 'CONDITION_FAILED'],
     ['has an earlier one', { ifKeyLast: 41 }, 412, 'CONDITION_FAILED', { lastIndex: 0 }, 'UNKNOWN_OUTCOME'],
     ['begins later', { ifKeyLast: 41 }, 410, 'TRIMMED', { floor: 45 }, 'TRIMMED'],
+    ['ends there', { ifLast: 41 }, 412, 'CONDITION_FAILED', { lastIndex: 41 }, 'UNKNOWN_OUTCOME'],
+    ['begins there', { ifKeyLast: 41 }, 410, 'TRIMMED', { floor: 41 }, 'UNKNOWN_OUTCOME'],
     ['may yet begin there', { ifKeyLast: 41 }, 410, 'TRIMMED', { floor: 40 }, 'UNKNOWN_OUTCOME'],
   ])(
     'a failed condition is final only if the log has passed its index: the log %s',

@@ -138,3 +138,40 @@ export function lateRefusal(it: Scenario): boolean {
   expect(record.failedConditions).toEqual([]);
   return it.logs.includes(record.value);
 }
+
+/** A push waits at a follower that has not carried out a trim. The leader refuses its retry as TRIMMED. Then that follower leads. */
+export function refusedAsTrimmed(it: Scenario): boolean {
+  return refusedBeforeLateLeader(it, () => undefined);
+}
+
+/** The same, but the follower has restarted, and the trim is older than the entries that it reads back. */
+export function refusedAsTrimmedAfterStart(it: Scenario): boolean {
+  return refusedBeforeLateLeader(it, (leader, late) => {
+    it.pushMany(leader, PUSHES_BETWEEN);
+    it.expectEqualLogs();
+    it.crash(late);
+    it.start(late);
+    it.expectFollows(late, leader);
+  });
+}
+
+function refusedBeforeLateLeader(it: Scenario, afterTrim: (leader: number, late: number) => void): boolean {
+  const leader = it.leader();
+  const [late = 0, other = 0] = it.followers();
+  it.pushMany(leader, 2);
+  // A real store may need seconds to prepare a trim. This process never gets that far.
+  const slowLog = it.cluster.processAt(late)?.mokka['replicatedLog'].localLog;
+  if (slowLog !== undefined) slowLog.hasTrim = () => false;
+  it.trim(leader, 2);
+  it.expectEqualLogs();
+  afterTrim(leader, late);
+  it.intercept((from, _to, words) =>
+    words.startsWith('forward') || (from === other && words.startsWith('PRE_VOTE ')) ? [] : null,
+  );
+  const record = it.beginFirstOfKey('new-key', [late, leader], 100);
+  it.until('the retry is refused', () => codeOf(record.attempts[1] ?? null) === 'TRIMMED');
+  const hasOldFloor = it.cluster.machine(late).disk.floor.index === 0;
+  it.crash(leader);
+  it.until('the first try has ended', () => record.attempts[0] !== null);
+  return hasOldFloor && it.cluster.leaders.includes(late);
+}

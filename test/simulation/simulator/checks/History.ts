@@ -1,7 +1,9 @@
+import { reportedError } from '../../../../src/client/answers';
+import { isPassed } from '../../../../src/client/isPassed';
 import { RequestError } from '../../../../src/errors';
 import { toLogEntry, type LogEntry } from '../../../../src/entry/Entry';
 import { listFault, missedBy, type ListRecord } from './lists';
-import type { CommittedEntry } from './SafetyChecks';
+import type { CommittedEntry, CommittedTrim } from './SafetyChecks';
 
 /** Codes that promise: nothing was or will be committed. */
 export const DENIALS: readonly string[] = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE', 'STORE_FULL'];
@@ -78,7 +80,7 @@ export class History {
   readonly pushes: PushRecord[] = [];
   /** The values of each sequence of pushes, in their order. */
   readonly sequences: (readonly string[])[] = [];
-  private floors: ReadonlySet<number> = new Set();
+  private trims: readonly CommittedTrim[] = [];
   readonly gets: GetRecord[] = [];
   readonly lists: ListRecord[] = [];
 
@@ -96,11 +98,11 @@ export class History {
   }
 
   /**
-   * What is wrong with the history, given the committed logs (by index - 1), and the logs up to which they were trimmed;
+   * What is wrong with the history, given the committed logs (by index - 1), and the committed trims;
    * null when nothing is.
    */
-  fault(logs: readonly CommittedEntry[], floors: ReadonlySet<number> = new Set()): string | null {
-    this.floors = floors;
+  fault(logs: readonly CommittedEntry[], trims: readonly CommittedTrim[] = []): string | null {
+    this.trims = trims;
     return this.faultIn(logs.map(({ entry }) => toLogEntry(entry)));
   }
 
@@ -121,8 +123,8 @@ export class History {
       const fault =
         this.errorFault(push) ??
         pushFault(push, at, logs) ??
-        this.conditionFault(push, at, logs) ??
-        this.trimmedFault(push, at);
+        this.refusalFault(push, at) ??
+        this.conditionFault(push, at, logs);
       if (fault !== null) return fault;
     }
     for (const values of this.sequences) {
@@ -156,29 +158,34 @@ export class History {
     if (condition === null) return null;
     const { wanted, ofKey } = condition;
     const isCounted = ({ log }: LogEntry): boolean => !ofKey || log.key === key;
-    const before = at === undefined ? wanted : (logs.slice(0, at - 1).findLast(isCounted)?.index ?? 0);
-    // Who names a floor wants no log of the key behind it.
-    const isBehindFloor = ofKey && before < wanted && this.floors.has(wanted);
-    if (before !== wanted && !isBehindFloor)
-      return `${value} stands at index ${String(at)} behind ${before}, not behind ${wanted}`;
+    if (at !== undefined) {
+      const last = logs.slice(0, at - 1).findLast(isCounted)?.index ?? 0;
+      // For a key without a later log, the floor of the trims before the push counts as its last log.
+      const floors = this.trims.filter(({ afterLog }) => ofKey && afterLog < at).map(({ floor }) => floor);
+      const before = Math.max(last, ...floors);
+      if (before !== wanted) return `${value} stands at index ${at} behind ${before}, not behind ${wanted}`;
+    }
     for (const { lastIndex } of failedConditions) {
       if (lastIndex === wanted) return `${value} was refused, though the last log was ${wanted} as it wants`;
       const last = logs[lastIndex - 1];
       if (last !== undefined && !isCounted(last))
         return `${value} was told of log ${lastIndex}, of another key`;
-      // Another attempt may be appended when the log has grown as long; behind a later log none can.
-      const isFinal = lastIndex > wanted || (push.attempts.length === 1 && !this.repeatsPackets);
-      if (isFinal && at !== undefined)
-        return `${value} was refused behind log ${lastIndex}, but stands at index ${at}`;
     }
     return null;
   }
 
-  private trimmedFault({ value, attempts }: PushRecord, at: number | undefined): string | null {
-    const isRefused = attempts.length === 1 && attempts.every((attempt) => codeOf(attempt) === 'TRIMMED');
-    return isRefused && at !== undefined && !this.repeatsPackets
-      ? `${value} was refused since the log was trimmed, but stands at index ${at}`
-      : null;
+  /** A push that the client reports as certainly refused is never stored, also not by an attempt at another node. */
+  private refusalFault({ value, condition, attempts }: PushRecord, at: number | undefined): string | null {
+    if (at === undefined || condition === null) return null;
+    const isOnlyAttempt = attempts.length === 1 && !this.repeatsPackets;
+    for (const attempt of attempts) {
+      if (attempt === null || 'entry' in attempt) continue;
+      const refusal = reportedError(attempt.error, 'message');
+      if (refusal?.code !== 'CONDITION_FAILED' && refusal?.code !== 'TRIMMED') continue;
+      if (isOnlyAttempt || isPassed(refusal, condition.wanted))
+        return `${value} was refused for certain with ${refusal.code}, but is at index ${at}`;
+    }
+    return null;
   }
 
   private orderFault(logs: readonly LogEntry[]): string | null {

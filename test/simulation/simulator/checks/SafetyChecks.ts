@@ -25,6 +25,12 @@ export interface CommittedEntry {
   readonly electorate: Electorate;
 }
 
+/** The log up to which a trim removes logs, and the last log before the trim's own entry. */
+export interface CommittedTrim {
+  readonly floor: number;
+  readonly afterLog: number;
+}
+
 /** What the checks need to see of the world. */
 export interface CheckedWorld {
   readonly now: number;
@@ -67,8 +73,7 @@ export class SafetyChecks {
   trimmedTo = 0;
   /** Indexes of the floors of committed trims. */
   private readonly floors = new Set<number>();
-  /** Numbers of their last logs. */
-  readonly floorLogs = new Set<number>();
+  readonly committedTrims: CommittedTrim[] = [];
   private identity: string | null = null;
   private readonly leaderOfTerm = new Map<number, number>();
   private readonly votes = new Map<string, string>();
@@ -325,7 +330,7 @@ export class SafetyChecks {
     if (kind === EntryKind.Trim) {
       const { floor } = entryTrim(entry);
       this.floors.add(floor.index);
-      this.floorLogs.add(floor.logNumber);
+      this.committedTrims.push({ floor: floor.logNumber, afterLog: entry.logNumber });
       this.trimmedTo = Math.max(this.trimmedTo, floor.logNumber);
     }
     if (pushKey !== null) this.committedLogs.push(known);

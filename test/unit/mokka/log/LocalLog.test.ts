@@ -262,3 +262,20 @@ test('the entry of a remembered push is returned only once it is committed', () 
   log.commitTo(3);
   expect(log.rememberedEntry(push)).toMatchObject({ index: 3 });
 });
+
+test('after a start, a trim that was not carried out is found in steps, without reading the logs after it', () => {
+  const store = votingStore();
+  const before = filled(5, 5, store);
+  trim(before, 4);
+  for (let run = 0; run < 20; run++) {
+    for (let count = 0; count < 5 * run + 1; count++) stage(before);
+    before.stage(1, 0, null);
+  }
+  before.save(before.lastIndex);
+  const log = open(store);
+  const reads = jest.spyOn(store, 'entryAt');
+  expect([log.findOlderTrims(), log.comingFloor]).toEqual([false, 0]);
+  while (!log.findOlderTrims());
+  expect([log.floor.logNumber, log.comingFloor]).toEqual([0, 3]);
+  expect(reads.mock.calls.length).toBeLessThan(50);
+});

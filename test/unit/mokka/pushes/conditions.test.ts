@@ -45,6 +45,16 @@ test('the retry of a conditional push that succeeded succeeds too', async () => 
   expect(await once()).toEqual(first);
 });
 
+test('a repeat with another condition does not get the refusal of the push that still waits', async () => {
+  await push('one');
+  const after = (ifLast: number): Promise<unknown> =>
+    node.logApi.push('key', { value: 'two', nonce: 1 }, { session: '00000000000000aa', ifLast });
+  expect(await Promise.allSettled([after(0), after(0), after(1)])).toMatchObject(
+    ['CONDITION_FAILED', 'CONDITION_FAILED', 'BUSY'].map((code) => ({ reason: { code } })),
+  );
+  expect(await after(1)).toMatchObject({ index: 2 });
+});
+
 test('a push with ifKeyLast is stored after the last log of its key, or else fails with that log’s index', async () => {
   const of = (key: string, ifKeyLast?: number): Promise<{ index: number }> =>
     node.logApi.push(key, { value: 'v' }, ifKeyLast === undefined ? {} : { ifKeyLast });

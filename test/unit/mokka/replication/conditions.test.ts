@@ -121,7 +121,7 @@ describe('a push that names the last log of its key', () => {
       bus.settle('a');
       if (isCarriedOut) localLog.trim(localLog.lastIndex);
       expect(localLog.floor.logNumber).toBe(isCarriedOut ? 3 : 0);
-      expect(propose(6, 'x', 4).failed).toMatchObject([{ lastLogNumber: isCarriedOut ? 3 : 2 }]);
+      expect(propose(6, 'x', 4).failed).toMatchObject([{ lastLogNumber: 3, isTrimmed: true }]);
       for (const [at, key] of ['x', 'y', 'z'].entries())
         expect(propose(7 + at, key, 3)).toMatchObject({ failed: [], refused: [] });
       expect(propose(10, 'x', 3).failed).toMatchObject([{ lastLogNumber: 4 }]);
