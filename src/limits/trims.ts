@@ -12,6 +12,12 @@ export const CLOCK_APART_MS = 600_000;
  */
 export const CLOCK_JUMP_REST_MS = 3_600_000;
 
+/** How many such pauses a node recognises when they are reported again. Each member reports only one at a time. */
+export const CLOCK_PAUSES_KNOWN_MAX = 64;
+
+/** Pauses that end within this time, ms, are of one jump, which several members saw. The clocks are read once for them. */
+export const CLOCK_SAME_JUMP_MS = 1000;
+
 /**
  * How often a leader checks whether its log has more than the settings retain, ms, and how many files of its store it
  * reads at each poll.

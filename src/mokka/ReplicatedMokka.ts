@@ -143,7 +143,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.knownIdentity = settings.store.identity;
     this.clusterLevel = this.newLevel();
     const clocks = (this.clocks = new MemberClocks(this.publicKey, clock, wallClock));
-    this.clockJumps = new ClockJumps(clocks, clock, wallClock, limits.CLOCK_JUMP_REST_MS);
+    this.clockJumps = new ClockJumps(clocks, clock, wallClock, limits.CLOCK_JUMP_REST_MS, () =>
+      this.readClocks(),
+    );
     const lagRequests = (this.lagRequests = new LagRequests(context));
 
     // Not to be confused with `this.log`, which writes log records for people.
@@ -302,14 +304,13 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   }
 
   protected override packetCame(packet: ElectionPacket): void {
-    this.clockJumps.reported(packet.data.clockPauseMs ?? 0);
+    this.clockJumps.reported(packet.data);
     this.clusterLevel.heard(packet);
   }
 
   /** @internal */
   protected override senderState(): SenderState {
-    const { ownPauseMs } = this.clockJumps;
-    return { ...super.senderState(), clockPauseMs: ownPauseMs === 0 ? undefined : ownPauseMs };
+    return { ...super.senderState(), ...this.clockJumps.report };
   }
 
   protected override onTick(now: number): void {
@@ -348,6 +349,10 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   /** This node has learned which cluster it is of. */
   protected identityLearned(): void {
     // Only a subclass with links reports that to its peers.
+  }
+
+  private readClocks(): void {
+    for (const peer of this.electorate.peers) this.greet(peer);
   }
 
   private newLog(limits: LogLimits): ReplicatedLog {

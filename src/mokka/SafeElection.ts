@@ -357,9 +357,11 @@ export abstract class SafeElection extends Mokka {
 
   /**
    * Followers send each other nothing between elections. This hello and its answer show both what the other runs, for
-   * instance after an upgrade.
+   * instance after an upgrade, and its clock.
+   *
+   * @internal
    */
-  private greet(publicKey: string): void {
+  protected greet(publicKey: string): void {
     const { incarnation } = this;
     this.node.send(publicKey, PacketType.HELLO, { incarnation, round: 0, termAtLeast: 0 });
   }

@@ -52,6 +52,7 @@ const version = z.string().regex(/^[0-9A-Za-z.+-]{1,128}$/);
  * - `members`: term and version of its register of members. Left out if it has none.
  * - `savesNoMembers`: set if its store cannot save a register. A program's own store may be written for 0.2.0.
  * - `clockPauseMs`: the rest of its pause after a jump of the cluster's time. Left out if there is none. See ClockJumps.
+ * - `clockPauseId`: names that pause. 0.4.0 does not send it.
  *
  * Earlier releases ignore the fields that they do not know.
  */
@@ -65,6 +66,7 @@ const senderState = {
   members: z.tuple([entryNumber, wholeNumber]).optional(),
   savesNoMembers: z.boolean().optional(),
   clockPauseMs: wholeNumber.optional(),
+  clockPauseId: wholeNumber.optional(),
 };
 
 /** The leader that the sender follows, or the sender itself if it leads. Only `info` uses this. */

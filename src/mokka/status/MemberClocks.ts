@@ -1,6 +1,7 @@
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
-import { CLOCK_APART_MS, MEMBER_REPORT_MS } from '../../limits';
+import { CLOCK_APART_MS, CLOCK_PAUSES_KNOWN_MAX, CLOCK_SAME_JUMP_MS, MEMBER_REPORT_MS } from '../../limits';
 import type { Clock } from '../context';
+import type { SenderState } from '../messages/ElectionPacket';
 
 /** A reading of a peer's wall clock: ms ahead of this node's monotonic clock, which nobody sets. */
 interface SeenClock {
@@ -105,25 +106,35 @@ export class MemberClocks implements Clock {
   }
 }
 
+type PauseReport = Pick<SenderState, 'clockPauseMs' | 'clockPauseId'>;
+
 /**
  * Detects jumps of the cluster's time. The median ignores one wrong clock, but a bad time server sets most clocks at once. So after
  * a jump the time is not trusted for a while, and a person can correct it.
  *
- * A node that restarts forgets the jump. So each node reports the rest of its pause to the others.
+ * A node that restarts forgets the jump. So each node reports the rest of its pause to the others, also of a pause that it has only
+ * heard of. A report is a little too long when it arrives, so echoes would prolong the pause. Therefore a pause has an id, and only
+ * the first report of each id counts.
  */
 export class ClockJumps {
   /** The cluster's time less the monotonic one, and the number of known clocks, when they were last read. */
   private last: { readonly ahead: number; readonly known: number } | null = null;
-  /** When the pauses end, monotonic ms: after a jump that this node saw, and by the reports of others. */
-  private ownUntil = -Infinity;
-  private reportedUntil = -Infinity;
+  /** The pause that ends last, and its end in monotonic ms. */
+  private pause = { id: 0, until: -Infinity };
+  /** The ids of the last pauses, also of those that have ended. */
+  private readonly knownIds: number[] = [];
 
-  /** @param restMs see CLOCK_JUMP_REST_MS */
+  /**
+   * @param restMs see CLOCK_JUMP_REST_MS
+   * @param readClocks requests a packet from each member. A follower hears only its leader. Without this it would see the same jump
+   * at the next election, and begin the pause again.
+   */
   constructor(
     private readonly clocks: Pick<MemberClocks, 'now' | 'known'>,
     private readonly clock: Clock,
     private readonly wallClock: Clock,
     private readonly restMs: number,
+    private readonly readClocks: () => void,
   ) {}
 
   /** Returns the time of the cluster; null during a pause. Call this every few ms. */
@@ -135,19 +146,25 @@ export class ClockJumps {
     if (last !== null && Math.abs(ahead - last.ahead) > CLOCK_APART_MS) {
       // The median also moves when a node first hears another. A move back makes no log older.
       const isHarmless = known > last.known && ahead < last.ahead;
-      if (!isHarmless) this.ownUntil = now + this.restMs;
+      if (!isHarmless) this.pauseFor(this.restMs);
     }
     return this.pauseMs > 0 ? null : time;
   }
 
-  /** A member reported the rest of its pause, ms. */
-  reported(pauseMs: number): void {
-    this.reportedUntil = Math.max(this.reportedUntil, this.clock.now() + Math.min(pauseMs, this.restMs));
+  /** A packet of a member came. */
+  reported({ clockPauseMs, clockPauseId }: PauseReport): void {
+    if (clockPauseMs === undefined) return;
+    const ms = Math.min(clockPauseMs, this.restMs);
+    // For earlier releases: they send no id. They report only jumps that they saw themselves, so this is no echo.
+    if (clockPauseId === undefined) {
+      if (ms > this.pauseMs) this.pauseFor(ms);
+    } else if (!this.knownIds.includes(clockPauseId)) this.pauseFor(ms, clockPauseId);
   }
 
-  /** The rest of the pause that this node reports, ms. Reports of others are left out, because each hop would prolong them. */
-  get ownPauseMs(): number {
-    return Math.max(0, Math.ceil(this.ownUntil - this.clock.now()));
+  /** The fields for this node's packets. */
+  get report(): PauseReport {
+    const { pauseMs, pause } = this;
+    return pauseMs === 0 ? {} : { clockPauseMs: pauseMs, clockPauseId: pause.id };
   }
 
   /** For `info`: until when the pause lasts, and what to do; null if there is none. */
@@ -158,7 +175,15 @@ export class ClockJumps {
     return `The cluster’s time has jumped. settings.retain.days removes no log for ${Math.ceil(pauseMs / 60_000)} min, until ${until} by this node’s clock. Check the clocks of all members before then.`;
   }
 
+  /** @param id of a new pause: its end by this node's wall clock. It is never read as a time, so that clock may be wrong. */
+  private pauseFor(ms: number, id = this.wallClock.now() + ms): void {
+    if (this.knownIds.push(id) > CLOCK_PAUSES_KNOWN_MAX) this.knownIds.shift();
+    const addedMs = ms - this.pauseMs;
+    if (addedMs > 0) this.pause = { id, until: this.clock.now() + ms };
+    if (addedMs > CLOCK_SAME_JUMP_MS) this.readClocks();
+  }
+
   private get pauseMs(): number {
-    return Math.max(this.ownPauseMs, this.reportedUntil - this.clock.now());
+    return Math.max(0, Math.ceil(this.pause.until - this.clock.now()));
   }
 }

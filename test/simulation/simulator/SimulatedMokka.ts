@@ -19,6 +19,9 @@ export interface SimulatedLinks {
 /** Retention looks at the log once a minute, and no schedule lasts that long. So its clock runs faster by this factor. */
 export const RETENTION_PACE = 100;
 
+/** The pause of trims after a jump of the cluster's time, in simulated ms. */
+export const PAUSE_MS = CLOCK_JUMP_REST_MS / RETENTION_PACE;
+
 /** The shipped node on simulated links; nothing else of it is changed. It can be looked into for the checks. */
 export class SimulatedMokka extends ReplicatedMokka {
   constructor(
@@ -26,7 +29,7 @@ export class SimulatedMokka extends ReplicatedMokka {
     private readonly links: SimulatedLinks,
     limits: Partial<LogLimits> = {},
   ) {
-    super(settings, { CLOCK_JUMP_REST_MS: CLOCK_JUMP_REST_MS / RETENTION_PACE, ...limits });
+    super(settings, { CLOCK_JUMP_REST_MS: PAUSE_MS, ...limits });
     const { retention } = this;
     if (retention === undefined) return;
     const tick = retention.tick.bind(retention);

@@ -130,3 +130,37 @@ export const restartEndsPause: Plant = {
     mokka['clockJumps'].reported = () => undefined;
   },
 };
+
+export const pauseNotPassedOn: Plant = {
+  name: 'pause-not-passed-on',
+  story:
+    'A node that restarts after a jump of the clocks learns the pause, and does not report it to the next one.',
+  scenario: 'restarts-after-jump',
+  onStore,
+  onStart(mokka) {
+    const jumps = mokka['clockJumps'];
+    const hasRestarted = mokka.entryAt(1) !== null;
+    if (hasRestarted) Object.defineProperty(jumps, 'report' satisfies keyof typeof jumps, { value: {} });
+  },
+};
+
+export const echoProlongsPause: Plant = {
+  name: 'echo-prolongs-pause',
+  story: 'A node takes each report of a pause as new, also the echo of its own.',
+  scenario: 'restarts-after-jump',
+  onStore,
+  onStart(mokka) {
+    mokka['clockJumps']['knownIds'].includes = () => false;
+  },
+};
+
+export const jumpSeenLate: Plant = {
+  name: 'jump-seen-late',
+  story:
+    'A follower sees that the other followers’ clocks have jumped only when they restart, and begins the pause again.',
+  scenario: 'restarts-after-jump',
+  onStore,
+  onStart(mokka) {
+    mokka['readClocks'] = () => undefined;
+  },
+};

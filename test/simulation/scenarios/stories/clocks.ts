@@ -1,3 +1,4 @@
+import { PAUSE_MS } from '../../simulator/SimulatedMokka';
 import type { Scenario, ScenarioOptions } from '../Scenario';
 
 const DAY_MS = 86_400_000;
@@ -34,4 +35,30 @@ export function clocksJump(it: Scenario): boolean {
   it.wait(5000);
   expect(it.info(leader).problem).toContain('has jumped');
   return it.cluster.machine(leader).disk.trimmable().length > 0;
+}
+
+/** The first trim after a pause comes within this time, ms: a poll of the leader, and a packet's way for each restart. */
+const TRIMS_WITHIN_MS = 1500;
+
+/** All clocks jump 60 days ahead. Then the nodes restart one by one, twice. The pause of trims must last, and end on time. */
+export function restartsAfterJump(it: Scenario): boolean {
+  const { cluster } = it;
+  for (let count = 0; count < 30; count++) it.push(it.leader());
+  // Each echo of the pause would add this delay.
+  it.intercept(() => [10]);
+  for (const machine of cluster.machines) machine.wallOffset += 60 * DAY_MS;
+  cluster.checks.retention.clocksJumped(60 * DAY_MS);
+  const endsAt = cluster.now + PAUSE_MS * 1000;
+  it.wait(PAUSE_MS / 4);
+  for (const node of [...it.nodes, ...it.nodes]) {
+    it.wait(1000);
+    it.crash(node);
+    it.start(node);
+    it.leader();
+  }
+  cluster.runUntil(endsAt);
+  it.until('old logs are trimmed', () => cluster.checks.trimmedTo > 0, TRIMS_WITHIN_MS);
+  it.wait(TRIMS_WITHIN_MS);
+  for (const node of it.nodes) expect(it.info(node).problem).toBeNull();
+  return true;
 }

@@ -1,7 +1,7 @@
 import { olderRegister, wipedDuringReplacement, wipedFounders } from '../changes';
 import { QUIET_NETWORK, type NetworkSettings } from '../../simulator/SimulatedNetwork';
 import type { Plant } from '../../simulator/Plant';
-import { clocksJump, RETAINING } from './clocks';
+import { clocksJump, restartsAfterJump, RETAINING } from './clocks';
 import {
   judgedByALostTail,
   judgedByAnOldLeader,
@@ -57,6 +57,7 @@ const stories = {
   'wiped-during-replacement': { size: 3, spares: 1, play: wipedDuringReplacement },
   'wiped-founders': { size: 3, spares: 2, play: wipedFounders },
   'clocks-jump': { size: 3, ...RETAINING, play: clocksJump },
+  'restarts-after-jump': { size: 5, ...RETAINING, play: restartsAfterJump },
   forming: { size: 5, play: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;
 

@@ -1,6 +1,7 @@
 import { EntryKind, entryTrim, type Entry } from '../../../../src/entry/Entry';
 import type { Retain } from '../../../../src/api';
 import { WALL_START } from '../Machine';
+import { PAUSE_MS } from '../SimulatedMokka';
 import type { SimulatedProcess } from '../SimulatedProcess';
 
 const MS = 1000;
@@ -18,9 +19,11 @@ interface Made {
 /**
  * Where a cluster trims its log by its settings alone, no trim may forget what they retain. Each trim is checked where it is
  * proposed: with its leader. At most one member's clock is wrong, so that the median of all is the time of the simulation.
+ * A scenario that sets all clocks reports that by {@link clocksJumped}.
  */
 export class RetentionChecks {
   private readonly entries = new Map<string, Made>();
+  private jump = { at: -Infinity, ms: 0 };
 
   constructor(
     private readonly world: {
@@ -30,11 +33,16 @@ export class RetentionChecks {
     },
   ) {}
 
+  /** All clocks were set ahead. No log is too old during the pause. After it, the earlier logs count as that much older. */
+  clocksJumped(ms: number): void {
+    this.jump = { at: this.world.now / MS, ms };
+  }
+
   /** A disk holds an entry that none has held before. */
   made({ mokka, disk }: Pick<SimulatedProcess, 'mokka' | 'disk'>, entry: Entry): void {
     const { retain, now } = this.world;
     if (retain === null) return;
-    this.entries.set(nameOf(entry), { createdAt: entry.createdAt, at: now / MS });
+    this.entries.set(nameOf(entry), { createdAt: entry.createdAt, at: now / MS + this.jump.ms });
     if (entry.kind !== EntryKind.Trim) return;
     const { floor } = entryTrim(entry);
     const { logs, days, bytes } = retain;
@@ -68,7 +76,9 @@ export class RetentionChecks {
   }
 
   private checkAge(index: number, { createdAt, at }: Made, retained: number): void {
-    const now = this.world.now / MS;
+    const sinceJump = this.world.now / MS - this.jump.at;
+    if (sinceJump < PAUSE_MS) this.fail(index, `the clocks jumped only ${sinceJump} ms ago`);
+    const now = this.world.now / MS + this.jump.ms;
     const age = WALL_START + now - createdAt;
     // To the millisecond that dates are rounded to. An entry whose date is too late goes with the entries after it.
     if (Math.max(age, now - at) < retained - 1) this.fail(index, `it is dated ${age} ms ago, of ${retained}`);

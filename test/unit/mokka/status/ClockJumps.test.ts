@@ -10,7 +10,13 @@ class Watcher {
   private readonly clock = { now: () => this.passed };
   private readonly wallClock = { now: () => this.timeOf(this.ownDays) };
   private readonly clocks = new MemberClocks('self', this.clock, this.wallClock);
-  readonly jumps = new ClockJumps(this.clocks, this.clock, this.wallClock, CLOCK_JUMP_REST_MS);
+  readonly jumps = new ClockJumps(
+    this.clocks,
+    this.clock,
+    this.wallClock,
+    CLOCK_JUMP_REST_MS,
+    () => undefined,
+  );
 
   /** Whether the time is trusted when the clocks are this many days ahead, the own one first. */
   trusts(own = 0, ...peers: number[]): boolean {
@@ -61,11 +67,33 @@ test.each([
   expect(node.trusts(...days)).toBe(trusts);
 });
 
-test('a reported pause holds for an hour at most, and is not reported further', () => {
+test('a reported pause holds for an hour at most, and a shorter one does not end it', () => {
   const node = new Watcher();
-  node.jumps.reported(Number.MAX_SAFE_INTEGER);
-  node.jumps.reported(0);
-  expect([node.trusts(), node.jumps.ownPauseMs]).toEqual([false, 0]);
+  node.jumps.reported({ clockPauseMs: Number.MAX_SAFE_INTEGER, clockPauseId: 1 });
+  node.jumps.reported({ clockPauseMs: 5, clockPauseId: 2 });
+  expect([node.trusts(), node.jumps.report]).toEqual([
+    false,
+    { clockPauseMs: CLOCK_JUMP_REST_MS, clockPauseId: 1 },
+  ]);
   node.passed = CLOCK_JUMP_REST_MS;
-  expect(node.trusts()).toBe(true);
+  expect([node.trusts(), node.jumps.report]).toEqual([true, {}]);
+});
+
+test('a pause of release 0.4.0, which has no id, is passed on, and its late echo begins no new one', () => {
+  const [one, other] = [new Watcher(), new Watcher()];
+  one.jumps.reported({ clockPauseMs: 1000 });
+  other.jumps.reported(one.jumps.report);
+  one.passed = 1000;
+  one.jumps.reported(other.jumps.report);
+  expect([one.trusts(), other.trusts()]).toEqual([true, false]);
+});
+
+test('a second jump begins a whole pause on a node that only hears of it', () => {
+  const [one, other] = [new Watcher(), new Watcher()];
+  for (const days of [0, 60, 120]) {
+    other.passed = one.passed += 1000;
+    one.trusts(days);
+    other.jumps.reported(one.jumps.report);
+  }
+  expect(other.jumps.report.clockPauseMs).toBe(CLOCK_JUMP_REST_MS);
 });
