@@ -468,6 +468,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     if (this.isLeader) this.replicatedLog.lead(this.term, this.electorate);
     else this.replicatedLog.follow(this.term, this.leader);
     if (this.leader === this.knownLeader && this.term === this.knownTerm) return;
+    if (this.leader !== this.knownLeader) this.view.leaderChanged();
     this.knownLeader = this.leader;
     this.knownTerm = this.term;
     this.leaderAnswers.clear();

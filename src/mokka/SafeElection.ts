@@ -248,6 +248,7 @@ export abstract class SafeElection extends Mokka {
       missing: this.election.missingMembers,
       leaderOfOthers: this.memberReports.leaderOfOthers(now),
       nonVoters: this.memberReports.nonVoters(now),
+      heardAt: (member) => this.memberReports.heardAt(member),
       slowestWrites: others !== null && others.ms > ownWrites.ms ? others : ownWrites,
       programOf: (member) =>
         member === this.publicKey ? this.program : this.memberReports.programOf(member),

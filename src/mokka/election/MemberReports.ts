@@ -50,6 +50,11 @@ export class MemberReports {
     );
   }
 
+  /** When a member's last packet came. Each one reports whether it may vote. */
+  heardAt(member: string): number {
+    return this.votes.get(member)?.at ?? -Infinity;
+  }
+
   /** A leader that another member hears, or is. */
   leaderOfOthers(now: number): { readonly publicKey: string; readonly heardBy: string } | null {
     return this.leader !== null && isRecent(this.leader.at, now) ? this.leader : null;

@@ -3,7 +3,7 @@ import type { DurationCounts } from '../../collections/DurationCounts';
 import { entryHash, EntryKind, type Entry } from '../../entry/Entry';
 import { HASH_BYTES } from '../../entry/LogPoint';
 import type { LogStore } from '../../storage/LogStore';
-import { CATCH_UP_SHOWN_ENTRIES } from '../../limits';
+import { CATCH_UP_SHOWN_ENTRIES, MEMBER_REPORT_MS } from '../../limits';
 import type { AddCounts } from '../pushes/AddCounts';
 import type { Clock } from '../context';
 import type { Strangers } from '../election/Joining';
@@ -73,6 +73,8 @@ export interface ElectionView {
   readonly leaderOfOthers: { readonly publicKey: string; readonly heardBy: string } | null;
   /** Peers that said lately that they cannot vote. */
   readonly nonVoters: readonly string[];
+  /** When a member's last packet of the election came, monotonic ms. */
+  readonly heardAt: (member: string) => number;
   /** The member whose writes to disk take the longest, and how long, ms; 0 where they are quick. */
   readonly slowestWrites: { readonly member: string; readonly ms: number };
   /** The program that a member last reported; null: it was not heard since this node started. */
@@ -121,19 +123,28 @@ export interface NodeViewOptions {
 /** After its start a node waits this long, ms, before it reports that peers have not connected to it. */
 const GREETED_WITHIN_MS = 2000;
 
+/** A node without a leader asks the others at least twice in this many election timeouts. */
+const SILENT_TIMEOUTS = 4;
+
 /** `info` and `status`: a node's report about itself and its peers. It changes nothing. */
 export class NodeView {
   private readonly downSince = new Map<string, number>();
   private readonly startedAt: number;
+  private leaderChangedAt: number;
 
   constructor(private readonly options: NodeViewOptions) {
-    this.startedAt = options.clock.now();
+    this.startedAt = this.leaderChangedAt = options.clock.now();
   }
 
   /** A link came up or went down. */
   linkChanged(publicKey: string, connected: boolean): void {
     if (connected) this.downSince.delete(publicKey);
     else this.downSince.set(publicKey, this.options.clock.now());
+  }
+
+  /** This node has another leader, or none any more. */
+  leaderChanged(): void {
+    this.leaderChangedAt = this.options.clock.now();
   }
 
   /** A member's INDEX. */
@@ -313,6 +324,7 @@ export class NodeView {
       notReaching: peers
         .filter(({ link }) => link.connected && link.reachesThis === false && !greeted)
         .map(({ publicKey }) => name(publicKey)),
+      silent: this.silentVoters.map(name),
       slowDisk:
         slowestWrites.ms === 0
           ? null
@@ -326,6 +338,18 @@ export class NodeView {
               electionTimeout,
             },
     };
+  }
+
+  /** See {@link Facts.silent}. Followers send each other nothing, so only the time without a leader counts. */
+  private get silentVoters(): string[] {
+    const { electorate, election, links, clock, electionTimeout } = this.options;
+    const { leader, heardAt, slowestWrites } = election();
+    const since =
+      clock.now() - Math.max(MEMBER_REPORT_MS, SILENT_TIMEOUTS * (electionTimeout + slowestWrites.ms));
+    if (leader !== null || this.leaderChangedAt > since) return [];
+    return this.peers.filter(
+      (peer) => electorate.isVoter(peer) && links.linkState(peer).connected && heardAt(peer) < since,
+    );
   }
 
   /** The cluster works, and each of these may end that. */

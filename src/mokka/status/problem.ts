@@ -33,6 +33,8 @@ export interface Facts {
   readonly lost: readonly string[];
   /** Peers with a link from this node that have none to it. */
   readonly notReaching: readonly string[];
+  /** Voters with a link that have sent nothing for several elections, while this node had no leader. */
+  readonly silent: readonly string[];
   /** The disk with the slowest writes, where they are not quick; times in ms. */
   readonly slowDisk: {
     readonly whose: string;
@@ -69,6 +71,7 @@ const WITHOUT_LEADER: readonly Cause[] = [
   tooFewReachable,
   tooFewVoters,
   unreached,
+  ignored,
   rejoining,
   slowDisk,
 ];
@@ -83,6 +86,13 @@ export const SECOND_CLUSTER =
 
 const COPY_CURRENT_FILE =
   'Run npx mokka-cluster members --write FILE at a current member, copy FILE over this node’s cluster.json, and restart this node.';
+
+const UNHEARD_REMOVAL = 'docs/members.md#a-removal-and-a-lost-disk';
+
+const KEEP_DATA = 'Keep its data directory until the other members have a leader, and all are up to date.';
+
+const RESTORE =
+  'npx mokka-cluster backup --all on each node that has data, also on removed members, and restore all members from the backup with the highest last term, then last index';
 
 const DECIDE =
   'A data directory is an old copy, or from before all data were lost. Decide which history to keep (npx mokka-cluster backup ' +
@@ -102,7 +112,7 @@ export function describeProblem(facts: Facts): string | null {
 
 function removed({ isRemoved }: Facts): string | null {
   if (!isRemoved) return null;
-  return 'This node was removed from the cluster. Stop it; its data directory is no longer needed.';
+  return `This node was removed from the cluster. Stop it. ${KEEP_DATA}`;
 }
 
 function unfitStore({ lacksRegister }: Facts): string | null {
@@ -179,7 +189,7 @@ function formedBefore({ membership, isCalledByStranger }: Facts): string | null 
 /** Either side may have missed a change of members. Nothing in a refusal shows which. */
 function unknownToPeers({ refusing }: Facts): string | null {
   if (refusing.length === 0) return null;
-  return `This node is not known as a member by ${list(refusing)}. It may have been removed: if npx mokka-cluster members there shows a leader and not this node, stop this node. Otherwise one side missed a change of members: run npx mokka-cluster members --write FILE on both. If the version is higher here, copy FILE over the cluster.json of ${list(refusing)}, and restart ${refusing.length === 1 ? 'that node' : 'those nodes'}. If it is higher there, stop this node.`;
+  return `This node is not known as a member by ${list(refusing)}. It may have been removed: if npx mokka-cluster members there shows a leader and not this node, stop this node. Otherwise one side missed a change of members: run npx mokka-cluster members --write FILE on both. If the version is higher here, copy FILE over the cluster.json of ${list(refusing)}, and restart ${refusing.length === 1 ? 'that node' : 'those nodes'}. If it is higher there, stop this node. ${KEEP_DATA} If too many of them lost their data, this node’s backup may be needed: see ${UNHEARD_REMOVAL}.`;
 }
 
 function missedChange({ isCalledByStranger, unreachable }: Facts): string | null {
@@ -219,7 +229,7 @@ function leaderUnheard({ leaderOfOthers, unreachable, address }: Facts): string 
 
 function majorityLost({ size, quorum, lost }: Facts): string | null {
   if (size - lost.length >= quorum) return null;
-  return `${lost.length} of ${size} members lost their data (${list(lost)}), too many for a leader: what only they held is gone. Bring the data directory of one of them back, or save what is left with npx mokka-cluster backup --all on each node that has data, and restore all members from the backup with the highest last term, then last index (docs/backup.md).`;
+  return `${lost.length} of ${size} members lost their data (${list(lost)}), too many for a leader: what only they held is gone. Bring the data directory of one of them back, or save what is left with ${RESTORE} (docs/backup.md).`;
 }
 
 /** With those that lost their data, and cannot vote before a leader has brought them up to date, too few are left. */
@@ -235,6 +245,14 @@ function tooFewVoters({ size, quorum, lost, unreachable }: Facts): string | null
 function unreached({ size, quorum, unreachable, notReaching, address }: Facts): string | null {
   if (size - unreachable.length - notReaching.length >= quorum) return null;
   return `${capital(list(notReaching))} can be reached from here, but cannot reach this node at ${address}: see that this is this node's address in every member's cluster.json, and that no firewall is before it.`;
+}
+
+/** A node does not answer a member that its register has removed, even if that member has a later register. */
+function ignored({ size, quorum, silent, lost, unreachable }: Facts): string | null {
+  const away = unreachable.map(({ name }) => name);
+  if (silent.length === 0 || size - new Set([...silent, ...lost, ...away]).size >= quorum) return null;
+  const start = away.length === 0 ? '' : ` Start ${list(away)}, which cannot be reached.`;
+  return `No leader can be elected: ${list(silent)} can be reached, but no answer comes.${start} A silent node may hang, or may have saved a removal of this node: see info there. Keep this node’s data directory, which may have the only copy of the last logs. If info there says that too many members lost their data, follow ${UNHEARD_REMOVAL}. As a last resort, run ${RESTORE}.`;
 }
 
 function slowDisk({ slowDisk: slow }: Facts): string | null {

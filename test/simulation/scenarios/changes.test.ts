@@ -154,3 +154,37 @@ describe('a second cluster', () => {
       { spares: 2 },
     ));
 });
+
+test('after a removal that only its leader saved, and a lost disk, info names the way out, and the steps keep the last log', () =>
+  story(3, (it) => {
+    it.push(A);
+    it.expectEqualLogs();
+    const leader = it.leader();
+    const [removed = 0, wiped = 0] = it.followers();
+    const isSaved = (): boolean => votersOn(it, leader).split(' ').length === 2;
+    it.intercept((from, _to, words) =>
+      (from === leader ? isSaved() : from === wiped && words.startsWith('PRE_VOTE ')) ? [] : null,
+    );
+    it.cluster.operators.ask(leader, { type: 'remove', node: removed });
+    it.until('the leader has saved the removal', isSaved);
+    it.cut([leader]);
+    it.intercept((from, _to, words) => (from === wiped && words.startsWith('PRE_VOTE ') ? [] : null));
+    it.push(it.leader([removed, wiped]));
+    it.wipe(wiped);
+    it.heal();
+    it.expectLinked(leader, removed);
+    it.start(wiped);
+    it.wait(10_000);
+    expect(it.cluster.leaders).toEqual([]);
+    expect(it.info(removed).problem).toContain('Keep this node’s data directory');
+    for (const node of [leader, removed])
+      expect(it.info(node).problem).toMatch(/backup --all .* also on removed members/);
+
+    // docs/members.md, "A removal and a lost disk"
+    it.crash(leader);
+    it.wipe(wiped);
+    it.start(wiped);
+    it.until('it has the later members', () => votersOn(it, wiped) === '0 1 2');
+    it.start(leader);
+    expect(it.push(leader)).toBe(3);
+  }));

@@ -19,5 +19,6 @@ export const CALM: Facts = {
   leaderOfOthers: null,
   lost: [],
   notReaching: [],
+  silent: [],
   slowDisk: null,
 };

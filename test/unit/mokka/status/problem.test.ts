@@ -172,3 +172,10 @@ test('an empty node that its peers refuse reports that it may have been removed'
   const refused = { ...calm, membership: 'none', missing: ['node 1'], refusing: ['node 1'] } as const;
   expect(describeProblem(refused)).toMatch(/by node 1\. It may have been removed/);
 });
+
+test('a silent member is named only if no majority is left without it', () => {
+  const silent = { ...calm, silent: ['node 0'] };
+  expect(describeProblem(silent)).toMatch(/^No leader is elected yet/);
+  expect(describeProblem({ ...silent, lost: ['node 2'] })).toMatch(/node 0 can be reached.*backup --all/);
+  expect(describeProblem({ ...silent, unreachable: unreachable.slice(1) })).toContain('Start node 2');
+});
