@@ -158,6 +158,11 @@ export class TCPMokka extends ReplicatedMokka {
     return { ...link.state, reachesThis: this.listener?.isReachedBy(publicKey) === true };
   }
 
+  /** @internal */
+  protected override listensElsewhere(): string | null {
+    return this.listener?.elsewhere ?? null;
+  }
+
   /**
    * While a request of the peer is being handled, this is the version of its answer. After a restart with another release,
    * the peer's two connections may have different versions for a while.

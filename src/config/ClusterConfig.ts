@@ -10,7 +10,7 @@ import { demoHttp, fileHttp } from './httpConfig';
 import type { HttpSettings } from './HttpSettings';
 import { keyFileName, readKeyFile } from './members/keyFile';
 import { shareAKey, type NodeKeys } from './members/keyPair';
-import { readListenVariable } from './members/listenAddress';
+import { chooseListenAddress } from './members/listenAddress';
 import { memberNumbers, type Member, PORT_MAX } from './members/Member';
 import { requireWorkingDirectory } from './input/workingDirectory';
 
@@ -54,17 +54,17 @@ export const DEFAULT_START_PORT = 2000;
 
 /**
  * Reads the configuration from a process environment: INDEX, and START_PORT or CLUSTER_CONFIG with NODE_KEY_FILE,
- * DATA_DIR, LOG_LEVEL, HTTP_PORT, LISTEN_ADDRESS.
+ * DATA_DIR, LOG_LEVEL, HTTP_PORT, MOKKA_LISTEN_ADDRESS or LISTEN_ADDRESS.
  *
  * @throws StartError BAD_CONFIG or BAD_KEY, with one line that says what is wrong, where, and what is allowed.
  */
 export function readConfig(env: NodeJS.ProcessEnv): NodeConfig {
   const environment = readEnvironment(env);
   requireWorkingDirectory(environment.dataDirectory);
-  const { index, clusterFile, listenAddress } = environment;
+  const { index, clusterFile } = environment;
   const cluster =
     clusterFile === undefined ? demoCluster(environment) : fileCluster(environment, clusterFile);
-  if (listenAddress !== undefined) readListenVariable(listenAddress, cluster.members);
+  const listenAddress = chooseListenAddress(environment, cluster.members);
   return {
     index,
     address: memberAt(cluster, index).address,

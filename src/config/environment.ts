@@ -15,8 +15,9 @@ export interface Environment {
   readonly logLevel: LogLevel | undefined;
   readonly clusterFile: string | undefined;
   readonly keyFile: string | undefined;
-  /** Not checked yet: what is allowed depends on the members. */
+  /** MOKKA_LISTEN_ADDRESS and LISTEN_ADDRESS. Not checked yet: what is allowed depends on the members. */
   readonly listenAddress: string | undefined;
+  readonly earlierListenAddress: string | undefined;
   /** undefined: not set. */
   readonly httpPort: number | 'off' | undefined;
 }
@@ -58,6 +59,7 @@ const environmentSchema = z
       .optional(),
     CLUSTER_CONFIG: directoryOrFile('cluster.json').optional(),
     NODE_KEY_FILE: directoryOrFile('key file').optional(),
+    MOKKA_LISTEN_ADDRESS: z.string().optional(),
     LISTEN_ADDRESS: z.string().optional(),
     HTTP_PORT: z
       .string()
@@ -94,7 +96,8 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
     logLevel: data.LOG_LEVEL,
     clusterFile: data.CLUSTER_CONFIG,
     keyFile: data.NODE_KEY_FILE,
-    listenAddress: data.LISTEN_ADDRESS,
+    listenAddress: data.MOKKA_LISTEN_ADDRESS,
+    earlierListenAddress: data.LISTEN_ADDRESS,
     httpPort:
       data.HTTP_PORT === undefined || data.HTTP_PORT === 'off' ? data.HTTP_PORT : Number(data.HTTP_PORT),
   };

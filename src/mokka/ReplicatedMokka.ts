@@ -341,6 +341,11 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return this.nodes.has(publicKey) ? PROTOCOL_VERSION : null;
   }
 
+  /** @internal Where this node listens, if not at the address that the members dial. */
+  protected listensElsewhere(): string | null {
+    return null;
+  }
+
   /** The version for messages to a peer. Without a link none arrives, so any version is right. */
   private versionOf(peer: string): number {
     return this.protocolVersionOf(peer) ?? PROTOCOL_VERSION;
@@ -376,6 +381,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       members: this.joined,
       electorate: this.electorate,
       address: this.address,
+      listensElsewhere: () => this.listensElsewhere(),
       nodes: this.nodes,
       store: this.store,
       replicatedLog: this.replicatedLog,

@@ -1,7 +1,7 @@
 import { type Server, type Socket, createServer } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
 import { once } from 'node:events';
-import type { ListenAddress } from '../config/members/listenAddress';
+import { LISTEN_VARIABLES, type ListenAddress } from '../config/members/listenAddress';
 import { formatAddress } from '../config/members/Member';
 import { type StartError, toError } from '../errors';
 import { ANSWER_PACKETS_MAX, HANDSHAKES_MAX, PACKET_BYTES_MAX } from '../limits';
@@ -33,6 +33,8 @@ interface PendingReply {
  * key that names this node's founders and an identity.
  */
 export class Listener extends RepSocket implements ConnectionOwner {
+  /** Where it listens, if that has another host or port than the members dial. Only this class sets it. */
+  elsewhere: string | null = null;
   readonly wrongKey = 'its key is not that of a member';
   /** The number of ended connections by kind of ending, for tests and for debugging. */
   readonly endings: Record<ConnectionEnding, number> = {
@@ -83,8 +85,11 @@ export class Listener extends RepSocket implements ConnectionOwner {
    * Returns the address that it listens on.
    */
   bindInstead(dialled: string, { host, port }: ListenAddress): string {
-    const ownPort = port ?? hostAndPort(dialled).port;
+    const wanted = hostAndPort(dialled);
+    const ownPort = port ?? wanted.port;
     const address = formatAddress(host, ownPort);
+    const isReached = ownPort === wanted.port && [wanted.host, '0.0.0.0', '::'].includes(host);
+    this.elsewhere = isReached ? null : address;
     this.listen(host, ownPort, adviceFor(address, true));
     return address;
   }
@@ -237,17 +242,17 @@ const PACKET_FRAMING_BYTES = 5;
 /**
  * The advice for a node that cannot listen on an address.
  *
- * @param isListenAddress whether LISTEN_ADDRESS has chosen it
+ * @param isListenAddress whether `listenAddress` has chosen it
  */
 function adviceFor(address: string, isListenAddress: boolean): ListenAdvice {
   const where = `on ${address}`;
   if (isListenAddress)
-    return { where, taken: 'or choose another port in LISTEN_ADDRESS', setting: 'LISTEN_ADDRESS' };
+    return { where, taken: `or choose another port in ${LISTEN_VARIABLES}`, setting: LISTEN_VARIABLES };
   return {
     where,
     taken: 'or choose other ports with START_PORT, or in cluster.json if you use one',
     setting:
-      'the address in the configuration; if members reach this node through NAT or a published port, set LISTEN_ADDRESS=0.0.0.0',
+      'the address in the configuration; if members reach this node through NAT or a published port, set MOKKA_LISTEN_ADDRESS=0.0.0.0',
   };
 }
 
@@ -277,7 +282,7 @@ function isNotOfThisMachine({ code }: NodeJS.ErrnoException): boolean {
  * Checks before a node's start that it can listen on an address. A process that uses the port only by default gives
  * it up.
  *
- * @param isListenAddress whether LISTEN_ADDRESS has chosen the host
+ * @param isListenAddress whether `listenAddress` has chosen the host
  * @throws StartError PORT_TAKEN or CANNOT_LISTEN, as the node would.
  */
 export async function requireFreePort(host: string, port: number, isListenAddress = false): Promise<void> {

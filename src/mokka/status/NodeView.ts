@@ -104,6 +104,8 @@ export interface NodeViewOptions {
   /** The members that vote. */
   readonly electorate: Pick<Members, 'voters' | 'quorum' | 'isVoter' | 'isRemoved'>;
   readonly address: string;
+  /** Where the node listens, if not at that address. */
+  readonly listensElsewhere: () => string | null;
   /** The peers that have joined. */
   readonly nodes: ReadonlyMap<string, { readonly address: string }>;
   readonly store: LogStore;
@@ -302,6 +304,7 @@ export class NodeView {
       size: electorate.voters.length,
       quorum: electorate.quorum,
       address,
+      unreachedAt: this.unreachedAt,
       isListening,
       isCalledByStranger: strangers.areCalling,
       refusing: peers.filter(({ link }) => link.refusesThis === true).map(({ publicKey }) => name(publicKey)),
@@ -338,6 +341,13 @@ export class NodeView {
               electionTimeout,
             },
     };
+  }
+
+  /** See {@link Facts.unreachedAt}. */
+  private get unreachedAt(): string | null {
+    const { peers, options } = this;
+    const isReached = peers.some((peer) => options.links.linkState(peer).reachesThis === true);
+    return isReached || peers.length === 0 ? null : options.listensElsewhere();
   }
 
   /** See {@link Facts.silent}. Followers send each other nothing, so only the time without a leader counts. */

@@ -1,3 +1,4 @@
+import { LISTEN_VARIABLES } from '../../config/members/listenAddress';
 import { FILLS_UP_FROM } from '../../storage/room/StoreRoom';
 import type { ClocksApart } from './MemberClocks';
 
@@ -27,6 +28,8 @@ export interface Facts {
   readonly unreachable: readonly { name: string; reason: string | undefined; forMs: number }[];
   /** This node's own. */
   readonly address: string;
+  /** Where this node listens, if that is another address, and no peer is connected to it. */
+  readonly unreachedAt: string | null;
   /** The leader that another member hears, or says that it is. */
   readonly leaderOfOthers: { readonly name: string; readonly heardBy: string } | null;
   /** Members that lost their data, this node among them where it did: they cannot vote. */
@@ -101,6 +104,13 @@ const DECIDE =
 
 /** One sentence that says why nothing can be committed now and what to do, or null when it can. */
 export function describeProblem(facts: Facts): string | null {
+  const { unreachedAt, address } = facts;
+  const cause = firstCause(facts);
+  if (cause === null || unreachedAt === null) return cause;
+  return `${cause} This node listens on ${unreachedAt}, as ${LISTEN_VARIABLES} says (listenAddress in a program), and no member is connected there. Forward ${address} to it, or set MOKKA_LISTEN_ADDRESS=${address.replace('tcp://', '')}, which wins.`;
+}
+
+function firstCause(facts: Facts): string | null {
   const causes = facts.hasLeader ? ALWAYS : [...ALWAYS, ...WITHOUT_LEADER];
   for (const cause of causes) {
     const sentence = cause(facts);

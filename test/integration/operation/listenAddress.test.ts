@@ -59,22 +59,34 @@ test('two nodes behind forwarded ports, with LISTEN_ADDRESS=HOST:PORT, commit a 
   }
 });
 
+test('nodes that never meet name a LISTEN_ADDRESS of another program in info, and MOKKA_LISTEN_ADDRESS wins over it', async () => {
+  membersAt('127.0.0.1', port, port + 1);
+  const foreign = { LISTEN_ADDRESS: `127.0.0.1:${port + 2}` };
+  const [astray, other] = [start(0, foreign), start(1, { LISTEN_ADDRESS: ':8080' })];
+  const { problem } = await astray.info();
+  expect(problem).toContain(`127.0.0.1:${port + 2}, as MOKKA_LISTEN_ADDRESS or LISTEN_ADDRESS says`);
+  expect(problem).toContain(`set MOKKA_LISTEN_ADDRESS=127.0.0.1:${port},`);
+  expect((await other.info()).problem).not.toContain('LISTEN_ADDRESS');
+  await astray.kill();
+  await expectCommit(start(0, { ...foreign, MOKKA_LISTEN_ADDRESS: `127.0.0.1:${port}` }));
+});
+
 test('a node whose machine lacks its address names LISTEN_ADDRESS, and with a HOST keeps its port', async () => {
   membersAt(ABSENT, port);
   const refused = start(0, {});
   expect(await refused.exited).toMatchObject({ code: 1 });
-  expect(refused.lastWords).toMatch(/CANNOT_LISTEN.*set LISTEN_ADDRESS=0\.0\.0\.0/);
+  expect(refused.lastWords).toMatch(/CANNOT_LISTEN.*set MOKKA_LISTEN_ADDRESS=0\.0\.0\.0/);
   await expectCommit(start(0, { LISTEN_ADDRESS: '127.0.0.1' }));
   const second = start(0, { LISTEN_ADDRESS: '127.0.0.1', DATA_DIR: join(directory, 'second') });
   await second.exited;
-  expect(second.lastWords).toMatch(new RegExp(`PORT_TAKEN.*127.0.0.1:${port}: .*port in LISTEN_ADDRESS`));
+  expect(second.lastWords).toMatch(new RegExp(`PORT_TAKEN.*127.0.0.1:${port}: .*port in .* LISTEN_ADDRESS`));
 });
 
 test('a LISTEN_ADDRESS that the machine lacks is named as the cause', async () => {
   membersAt('127.0.0.1', port);
   const node = start(0, { LISTEN_ADDRESS: ABSENT });
   await node.exited;
-  expect(node.lastWords).toMatch(/CANNOT_LISTEN.*no address 192\.0\.2\.1; check LISTEN_ADDRESS/);
+  expect(node.lastWords).toMatch(/CANNOT_LISTEN.*no address 192\.0\.2\.1; check .* LISTEN_ADDRESS/);
 });
 
 test('start exits with status 2 when LISTEN_ADDRESS gives one port to its three nodes', async () => {

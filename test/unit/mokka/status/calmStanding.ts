@@ -16,6 +16,7 @@ export const CALM: Facts = {
   diverged: null,
   unreachable: [],
   address: 'tcp://10.0.0.1:2000',
+  unreachedAt: null,
   leaderOfOthers: null,
   lost: [],
   notReaching: [],
