@@ -1,9 +1,11 @@
-import { cpSync, lstatSync, renameSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { readConfig } from '../../../src/config/ClusterConfig';
+import { openStore } from '../../../src/storage/durable/openStore';
 import { NODE } from '../../programs';
 import { Operator } from './Operator';
 
-/** The restore of docs/members.md, "A removal and a lost disk". */
+/** The steps of docs/members.md, "A removal and a lost disk". */
 
 const [AWARE, WIPED, REMOVED] = [0, 1, 2];
 const UNAWARE = [WIPED, REMOVED];
@@ -20,34 +22,26 @@ function wipe(node: number): void {
   rmSync(person.cluster.directoryOf(node), { recursive: true });
 }
 
-async function termOfLeader(node: number): Promise<number> {
-  return Number(/"currentTerm":(\d+)/.exec(await person.see(/"leader":\d/, node, 'info'))?.[1]);
+/** Writes to a stopped node's disk what a leader writes before it sends a removal. No cut of real links would hit that moment. */
+async function saveRemoval(): Promise<void> {
+  const env = { INDEX: String(AWARE), CLUSTER_CONFIG: person.file, DATA_DIR: person.cluster.dataDirectory };
+  const store = await openStore(readConfig(env));
+  const register = store.memberRegister;
+  if (!register) throw new Error('the members have never changed');
+  const members = register.members.filter(({ number }) => number !== REMOVED);
+  store.setMemberRegister?.({ ...register, members, version: register.version + 1 });
+  await store.close();
 }
 
-/** One node has saved the removal, and is stopped. The others get their earlier disks back, and go on in a later term. */
-async function removeUnheard(): Promise<void> {
-  const directories = UNAWARE.map((node) => person.cluster.directoryOf(node));
-  await person.kill(...ALL);
-  for (const path of directories)
-    cpSync(path, `${path}.before`, { recursive: true, filter: (file) => !lstatSync(file).isSocket() });
-  start(...ALL);
-  await person.see(/"waitsFor":null/, AWARE, 'remove_member', String(REMOVED));
-  const term = await termOfLeader(AWARE);
-  await person.kill(...ALL);
-  for (const node of UNAWARE) wipe(node);
-  for (const path of directories) renameSync(`${path}.before`, path);
-  do {
-    await person.kill(...UNAWARE);
-    start(...UNAWARE);
-  } while ((await termOfLeader(REMOVED)) <= term);
-}
-
-test('a removed member that alone has the last log advises a backup, and its restore keeps that log', async () => {
+/** Only the removed member has log 2, and nobody can be elected. */
+beforeEach(async () => {
   person = await Operator.ofFounders(2);
   start(AWARE, WIPED);
   expect(await person.addLog(AWARE)).toBe(1);
   await person.bringIn(REMOVED, AWARE);
-  await removeUnheard();
+  await person.kill(...ALL);
+  await saveRemoval();
+  start(...UNAWARE);
   expect(await person.addLog(REMOVED)).toBe(2);
   await person.kill(...UNAWARE);
   wipe(WIPED);
@@ -55,6 +49,20 @@ test('a removed member that alone has the last log advises a backup, and its res
   start(AWARE, WIPED);
   await person.see(/lost their data.*also on removed members/, AWARE, 'info');
   start(REMOVED);
+});
+
+test('a removed member’s last log is kept without a restore if the empty node meets that member first', async () => {
+  await person.kill(AWARE, WIPED);
+  wipe(WIPED);
+  start(WIPED);
+  const [version = ''] = /"version":\d+\D/.exec(await person.see(/"version":\d/, REMOVED, 'members')) ?? [];
+  await person.see(new RegExp(version), WIPED, 'members');
+  start(AWARE);
+  expect(await person.addLog(AWARE)).toBe(3);
+  await person.see(/"waitsFor":null/, AWARE, 'remove_member', String(REMOVED));
+});
+
+test('a removed member that alone has the last log advises a backup, and its restore keeps that log', async () => {
   await person.see(/Keep this node’s data directory.*backup --all/, REMOVED, 'info');
 
   const backupOf = (node: number): string => join(person.cluster.dataDirectory, `${node}.backup`);
