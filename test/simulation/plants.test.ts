@@ -42,7 +42,6 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'condition-before-retry': 151,
   'room-unasked': 43,
   'commit-old-term-by-counting': 3,
-  'needed-for-good': 1081,
   'key-before-tail': 3,
   'trim-before-commit': 6,
   'stored-though-full': 2,
@@ -59,7 +58,6 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'retains-fewer-logs': 116,
   'retains-fewer-bytes': 35,
   'retains-more': 16,
-  'earlier-date-is-ignored': 2_198_676_908,
 };
 
 /** Whether a schedule, or the scenario of a plant, fails with this seed. */

@@ -80,6 +80,7 @@ export const retainsMore: Plant = {
 export const earlierDateIsIgnored: Plant = {
   name: 'earlier-date-is-ignored',
   story: 'After a leader whose clock was seconds ahead, right dates do not count, and their logs stay.',
+  scenario: 'clock-corrected',
   onStore,
   onStart(mokka) {
     plantInRetention(mokka, (retention) => {

@@ -20,6 +20,7 @@ export const roomUnasked: Plant = {
 export const neededForGood: Plant = {
   name: 'needed-for-good',
   story: 'A follower without room that was to store what a trim needs takes all logs from then on.',
+  scenario: 'full-after-needed',
   onStart(mokka) {
     const log = mokka['replicatedLog']['following'];
     const mayStore = log['mayStore'].bind(log);

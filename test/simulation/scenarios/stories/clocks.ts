@@ -62,3 +62,20 @@ export function restartsAfterJump(it: Scenario): boolean {
   for (const node of it.nodes) expect(it.info(node).problem).toBeNull();
   return true;
 }
+
+/** As {@link RETAINING}, for five seconds. */
+export const RETAINING_SECONDS: ScenarioOptions = {
+  ...RETAINING,
+  settings: { ...RETAINING.settings, retain: { days: 5000 / DAY_MS } },
+};
+
+/** A leader's clock is three seconds ahead, and is corrected. The later logs have earlier dates, and must be trimmed too. */
+export function clockCorrected(it: Scenario): boolean {
+  const leader = it.leader();
+  for (const ms of [3000, -3000]) {
+    it.cluster.machine(leader).wallOffset += ms;
+    for (let count = 0; count < 30; count++) it.push(leader);
+  }
+  it.until('the later logs are trimmed', () => it.cluster.checks.trimmedTo > 40);
+  return true;
+}

@@ -38,3 +38,22 @@ export function lateSaveOfReplaced(it: Scenario): boolean {
   it.expectEqualLogs();
   return isReplaced;
 }
+
+/** A follower without room stores the logs that a trim needs. Later it loses its room again, while another log is in flight to it. */
+export function fullAfterNeeded(it: Scenario): boolean {
+  const leader = it.leader();
+  const [full = 0, down = 0] = it.followers();
+  const { disk } = it.cluster.machine(full);
+  it.pushMany(leader, 5);
+  it.expectEqualLogs();
+  disk.room = 'none';
+  it.pushMany(leader, 5);
+  it.crash(down);
+  it.trim(leader, 2);
+  disk.room = 'some';
+  it.wait(1000);
+  it.beginPush(leader);
+  disk.room = 'none';
+  it.wait(100);
+  return (it.cluster.processAt(full)?.mokka.neededIndex ?? 0) > 0;
+}

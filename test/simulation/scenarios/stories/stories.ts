@@ -1,7 +1,7 @@
 import { olderRegister, wipedDuringReplacement, wipedFounders } from '../changes';
 import { QUIET_NETWORK, type NetworkSettings } from '../../simulator/SimulatedNetwork';
 import type { Plant } from '../../simulator/Plant';
-import { clocksJump, restartsAfterJump, RETAINING } from './clocks';
+import { clockCorrected, clocksJump, restartsAfterJump, RETAINING, RETAINING_SECONDS } from './clocks';
 import {
   judgedByALostTail,
   judgedByAnOldLeader,
@@ -13,7 +13,7 @@ import {
   retryAfterTrim,
   retryWithSince,
 } from './conditions';
-import { lateSaveOfReplaced } from './disks';
+import { fullAfterNeeded, lateSaveOfReplaced } from './disks';
 import { formedOnAnswersOfDifferentMoments } from './forming';
 import { lateWords, standingFence, wipedVoter } from './readmissions';
 import { lateAnswers, roundInFlight, staleMiss } from './reads';
@@ -58,6 +58,8 @@ const stories = {
   'wiped-founders': { size: 3, spares: 2, play: wipedFounders },
   'clocks-jump': { size: 3, ...RETAINING, play: clocksJump },
   'restarts-after-jump': { size: 5, ...RETAINING, play: restartsAfterJump },
+  'clock-corrected': { size: 3, ...RETAINING_SECONDS, play: clockCorrected },
+  'full-after-needed': { size: 3, play: fullAfterNeeded },
   forming: { size: 5, play: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;
 
