@@ -356,8 +356,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     const [last, keyLast] = [ifLast ?? null, ifKeyLast ?? null];
     const same = this.pending.find(id);
     if (same !== undefined) {
-      const isSameCondition = same.ifLast === last && same.ifKeyLast === keyLast;
-      this.join(same, key, value, isSameCondition ? answer : ofOtherCondition(answer));
+      this.join(same, key, value, hasCondition(same, last, keyLast) ? answer : ofOtherCondition(answer));
       return;
     }
     this.countCaller(bytes);
@@ -600,6 +599,10 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.waitingBytes -= callers * PUSH_BYTES_OWN + push.bytes;
     this.busy = null;
   }
+}
+
+function hasCondition(push: PendingPush, ifLast: number | null, ifKeyLast: number | null): boolean {
+  return push.ifLast === ifLast && push.ifKeyLast === ifKeyLast;
 }
 
 /** A call joins a push with another condition. It shares a success. But a failure of that condition says nothing about its own. */

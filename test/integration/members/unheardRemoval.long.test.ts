@@ -30,7 +30,7 @@ async function saveRemoval(): Promise<void> {
   if (!register) throw new Error('the members have never changed');
   const members = register.members.filter(({ number }) => number !== REMOVED);
   store.setMemberRegister?.({ ...register, members, version: register.version + 1 });
-  await store.close();
+  store.close();
 }
 
 /** Only the removed member has log 2, and nobody can be elected. */
