@@ -26,7 +26,7 @@ const browserGlobals = [
 const layers = [
   ...['client', 'errors.ts', 'limits', 'text', 'system', 'collections', 'entry', 'api.ts'],
   ...within('config', ['input', 'members', '']),
-  ...within('http', ['page', 'answers', 'access', 'contract', 'requests', 'routes', '']),
+  ...within('http', ['page', 'answers', 'access', 'contract', 'requests', 'lines', 'routes', '']),
   ...within('storage', ['', 'directory', 'room', 'keys', 'segments', 'archive', 'journal', 'receipts']),
   ...within('storage', ['earlier', 'durable', 'watch', 'backup']),
   ...within('transport', ['tls', '']),

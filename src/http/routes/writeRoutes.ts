@@ -11,7 +11,7 @@ import {
   trimmedSchema,
   trimSchema,
 } from '../contract/schemas';
-import { NdjsonAppends } from './NdjsonAppends';
+import { NdjsonAppends } from '../lines/NdjsonAppends';
 import {
   appliedHeader,
   preferencesOf,

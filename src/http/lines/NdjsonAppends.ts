@@ -1,20 +1,11 @@
 import { z } from 'zod';
-import type { ServerResponse } from 'node:http';
 import type { PushApi } from '../../api';
 import { Deque } from '../../collections/Deque';
 import type { LogEntry } from '../../entry/Entry';
 import { errorNumbers, RequestError, toError } from '../../errors';
-import {
-  HTTP_BODY_BYTES_MAX,
-  HTTP_BYTES_OWN,
-  HTTP_IDLE_MS,
-  NDJSON_LINE_BYTES_OWN,
-  NDJSON_WINDOW_BYTES_MAX,
-  NDJSON_WINDOW_STEP_BYTES,
-  HTTP_UNREAD_STEP_BYTES,
-} from '../../limits/http';
+import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, HTTP_IDLE_MS, NDJSON_LINE_BYTES_OWN } from '../../limits/http';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
-import type { Release, MemoryBudget } from '../answers/MemoryBudget';
+import type { Release } from '../answers/MemoryBudget';
 import { STREAMED, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { problemOf } from '../answers/problemAnswer';
@@ -22,6 +13,8 @@ import type { RouteContext } from '../contract/Route';
 import { appendLineSchema } from '../contract/schemas';
 import { lineNameOf, type Preferences } from '../requests/pushHeaders';
 import { notJson, parseBody } from '../requests/requestBody';
+import { LineWindow } from './LineWindow';
+import { UnreadAnswers } from './UnreadAnswers';
 
 /** The settings that all lines of a request share. */
 export interface LinesRequest extends Preferences {
@@ -278,117 +271,4 @@ function failed(thrown: unknown): string {
   const error = toError(thrown);
   const { code, detail: message } = problemOf(error);
   return `${JSON.stringify({ command: 'add_log', ok: false, error: { code, message, ...errorNumbers(error) } })}\n`;
-}
-
-/**
- * The bytes of one request's lines that are not answered yet. HTTP_BYTES_OWN of them need no reservation. More are reserved in
- * steps, and given back as lines are answered.
- */
-export class LineWindow {
-  private used = 0;
-  private reserved = 0;
-  private readonly steps: { readonly bytes: number; readonly release: Release }[] = [];
-
-  constructor(private readonly shared: MemoryBudget) {}
-
-  get isEmpty(): boolean {
-    return this.used === 0;
-  }
-
-  /** Takes a line, if it fits now. */
-  tryAdd(bytes: number): boolean {
-    if (this.used > 0 && this.used + bytes > NDJSON_WINDOW_BYTES_MAX) return false;
-    if (this.used + bytes > HTTP_BYTES_OWN + this.reserved) {
-      const step = Math.max(bytes, NDJSON_WINDOW_STEP_BYTES);
-      const release = this.shared.tryTake(step);
-      if (release === null) return false;
-      this.keep(step, release);
-    }
-    this.used += bytes;
-    return true;
-  }
-
-  /**
-   * Takes a line that does not fit into the empty window, once other requests have released memory. It waits while `wants` returns
-   * true. A request that waits holds nothing, so requests cannot wait for each other.
-   */
-  async addWhenFree(bytes: number, wants: () => boolean): Promise<void> {
-    this.keep(bytes, await this.shared.takeWhile(bytes, wants));
-    this.used += bytes;
-  }
-
-  /** Lines of this size together are answered. */
-  remove(bytes: number): void {
-    this.used -= bytes;
-    for (let step = this.steps[0]; step !== undefined; step = this.steps[0]) {
-      if (this.used > HTTP_BYTES_OWN + this.reserved - step.bytes) return;
-      this.steps.shift();
-      this.reserved -= step.bytes;
-      step.release();
-    }
-  }
-
-  private keep(bytes: number, release: Release): void {
-    this.steps.push({ bytes, release });
-    this.reserved += bytes;
-  }
-}
-
-/**
- * The answers of one request that its client has not read yet. Some clients send everything before they read. So there
- * may be many such answers, as long as there is memory for them. The memory is reserved step by step.
- */
-class UnreadAnswers {
-  /** The reserved memory, one for each step. */
-  private readonly steps: Release[] = [];
-  /** The memory of the answered lines. It is released when the answers have memory of their own. */
-  private readonly answered: Release[] = [];
-  private waits = false;
-
-  /** `onDrain`: called when more answers may be sent. */
-  constructor(
-    private readonly outgoing: ServerResponse,
-    private readonly bytes: MemoryBudget,
-    private readonly onDrain: () => void,
-  ) {
-    const read = (): void => {
-      releaseAll(this.steps);
-      releaseAll(this.answered);
-      onDrain();
-    };
-    outgoing.on('drain', read).once('close', read);
-  }
-
-  /** Sends answers. `release` is called when they have memory of their own, or are read. */
-  send(text: string, release: Release): void {
-    // Until the client reads it, a string would be in memory twice: as text, and as the bytes to send.
-    this.outgoing.write(this.outgoing.writableNeedDrain ? Buffer.from(text) : text);
-    this.answered.push(release);
-    this.mayGrow();
-  }
-
-  /** Whether more answers may be sent now. */
-  mayGrow(): boolean {
-    const { writableNeedDrain, writableLength } = this.outgoing;
-    if (writableNeedDrain && writableLength > this.steps.length * HTTP_UNREAD_STEP_BYTES) {
-      if (!this.waits) void this.takeStep();
-      return false;
-    }
-    releaseAll(this.answered);
-    return true;
-  }
-
-  private async takeStep(): Promise<void> {
-    const isUnread = (): boolean => this.outgoing.writableNeedDrain;
-    this.waits = true;
-    const release = await this.bytes.takeWhile(HTTP_UNREAD_STEP_BYTES, isUnread);
-    this.waits = false;
-    if (isUnread()) this.steps.push(release);
-    else release();
-    if (this.mayGrow()) this.onDrain();
-  }
-}
-
-function releaseAll(releases: Release[]): void {
-  for (const release of releases.splice(0)) release();
 }

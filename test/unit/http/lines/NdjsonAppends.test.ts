@@ -15,11 +15,12 @@ import {
   NDJSON_LINE_BYTES_OWN,
   NDJSON_WINDOW_BYTES_MAX,
   NDJSON_WINDOW_STEP_BYTES as STEP,
-} from '../../../src/limits/http';
-import { MemoryBudget } from '../../../src/http/answers/MemoryBudget';
-import { HttpExchange } from '../../../src/http/answers/HttpExchange';
-import { NdjsonAppends, LineWindow } from '../../../src/http/routes/NdjsonAppends';
-import { FakeHttpNode } from './FakeHttpNode';
+} from '../../../../src/limits/http';
+import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
+import { HttpExchange } from '../../../../src/http/answers/HttpExchange';
+import { LineWindow } from '../../../../src/http/lines/LineWindow';
+import { NdjsonAppends } from '../../../../src/http/lines/NdjsonAppends';
+import { FakeHttpNode } from '../FakeHttpNode';
 
 /** Memory for one long line. */
 const MAX = HTTP_BODY_BYTES_MAX;

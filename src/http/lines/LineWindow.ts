@@ -1,0 +1,56 @@
+import { HTTP_BYTES_OWN, NDJSON_WINDOW_BYTES_MAX, NDJSON_WINDOW_STEP_BYTES } from '../../limits/http';
+import type { MemoryBudget, Release } from '../answers/MemoryBudget';
+
+/**
+ * The bytes of one request's lines that are not answered yet. HTTP_BYTES_OWN of them need no reservation. More are reserved in
+ * steps, and given back as lines are answered.
+ */
+export class LineWindow {
+  private used = 0;
+  private reserved = 0;
+  private readonly steps: { readonly bytes: number; readonly release: Release }[] = [];
+
+  constructor(private readonly shared: MemoryBudget) {}
+
+  get isEmpty(): boolean {
+    return this.used === 0;
+  }
+
+  /** Takes a line, if it fits now. */
+  tryAdd(bytes: number): boolean {
+    if (this.used > 0 && this.used + bytes > NDJSON_WINDOW_BYTES_MAX) return false;
+    if (this.used + bytes > HTTP_BYTES_OWN + this.reserved) {
+      const step = Math.max(bytes, NDJSON_WINDOW_STEP_BYTES);
+      const release = this.shared.tryTake(step);
+      if (release === null) return false;
+      this.keep(step, release);
+    }
+    this.used += bytes;
+    return true;
+  }
+
+  /**
+   * Takes a line that does not fit into the empty window, once other requests have released memory. It waits while `wants` returns
+   * true. A request that waits holds nothing, so requests cannot wait for each other.
+   */
+  async addWhenFree(bytes: number, wants: () => boolean): Promise<void> {
+    this.keep(bytes, await this.shared.takeWhile(bytes, wants));
+    this.used += bytes;
+  }
+
+  /** Lines of this size together are answered. */
+  remove(bytes: number): void {
+    this.used -= bytes;
+    for (let step = this.steps[0]; step !== undefined; step = this.steps[0]) {
+      if (this.used > HTTP_BYTES_OWN + this.reserved - step.bytes) return;
+      this.steps.shift();
+      this.reserved -= step.bytes;
+      step.release();
+    }
+  }
+
+  private keep(bytes: number, release: Release): void {
+    this.steps.push({ bytes, release });
+    this.reserved += bytes;
+  }
+}

@@ -1,0 +1,62 @@
+import type { ServerResponse } from 'node:http';
+import { HTTP_UNREAD_STEP_BYTES } from '../../limits/http';
+import type { MemoryBudget, Release } from '../answers/MemoryBudget';
+
+/**
+ * The answers of one request that its client has not read yet. Some clients send everything before they read. So there
+ * may be many such answers, as long as there is memory for them. The memory is reserved step by step.
+ */
+export class UnreadAnswers {
+  /** The reserved memory, one for each step. */
+  private readonly steps: Release[] = [];
+  /** The memory of the answered lines. It is released when the answers have memory of their own. */
+  private readonly answered: Release[] = [];
+  private waits = false;
+
+  /** `onDrain`: called when more answers may be sent. */
+  constructor(
+    private readonly outgoing: ServerResponse,
+    private readonly bytes: MemoryBudget,
+    private readonly onDrain: () => void,
+  ) {
+    const read = (): void => {
+      releaseAll(this.steps);
+      releaseAll(this.answered);
+      onDrain();
+    };
+    outgoing.on('drain', read).once('close', read);
+  }
+
+  /** Sends answers. `release` is called when they have memory of their own, or are read. */
+  send(text: string, release: Release): void {
+    // Until the client reads it, a string would be in memory twice: as text, and as the bytes to send.
+    this.outgoing.write(this.outgoing.writableNeedDrain ? Buffer.from(text) : text);
+    this.answered.push(release);
+    this.mayGrow();
+  }
+
+  /** Whether more answers may be sent now. */
+  mayGrow(): boolean {
+    const { writableNeedDrain, writableLength } = this.outgoing;
+    if (writableNeedDrain && writableLength > this.steps.length * HTTP_UNREAD_STEP_BYTES) {
+      if (!this.waits) void this.takeStep();
+      return false;
+    }
+    releaseAll(this.answered);
+    return true;
+  }
+
+  private async takeStep(): Promise<void> {
+    const isUnread = (): boolean => this.outgoing.writableNeedDrain;
+    this.waits = true;
+    const release = await this.bytes.takeWhile(HTTP_UNREAD_STEP_BYTES, isUnread);
+    this.waits = false;
+    if (isUnread()) this.steps.push(release);
+    else release();
+    if (this.mayGrow()) this.onDrain();
+  }
+}
+
+function releaseAll(releases: Release[]): void {
+  for (const release of releases.splice(0)) release();
+}
