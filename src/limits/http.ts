@@ -22,6 +22,15 @@ export const HTTP_PIPELINED_MAX = 32;
 export const HTTP_BODY_BYTES_MAX = 2 * MiB;
 
 /**
+ * Fields, items and brackets in one body or line. A valid one has at most eight fields. Parsed, each takes up to a hundred times
+ * its length in memory.
+ */
+export const JSON_PARTS_MAX = 4096;
+
+/** Characters of an error's message. It may quote the request, and the longest advice has a quarter of this. */
+export const HTTP_DETAIL_LENGTH_MAX = 4096;
+
+/**
  * Bytes of one NDJSON request's lines that may be unanswered at once. No more lines are read until some are answered. That is
  * about as many short lines as a node may have in flight, so a distant leader does not slow them down.
  */

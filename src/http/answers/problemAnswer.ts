@@ -1,5 +1,5 @@
 import { errorNumbers, RequestError, toError, type RequestErrorCode } from '../../errors';
-import { RETRY_AFTER_S } from '../../limits/http';
+import { HTTP_DETAIL_LENGTH_MAX, RETRY_AFTER_S } from '../../limits/http';
 import type { JsonText } from './JsonText';
 
 /** For each code: its status, what happened, and what to do. */
@@ -107,11 +107,16 @@ export function problemOf(thrown: unknown): Problem {
     type: `urn:mokka-cluster:problem:${error.code}`,
     title,
     status: error instanceof StatusError ? error.status : status,
-    detail: error.message,
+    detail: shortened(error.message),
     code: error.code,
     advice,
     ...errorNumbers(error),
   };
+}
+
+function shortened(message: string): string {
+  if (message.length <= HTTP_DETAIL_LENGTH_MAX) return message;
+  return `${message.slice(0, HTTP_DETAIL_LENGTH_MAX - 1).replace(/\p{Surrogate}$/u, '')}…`;
 }
 
 /** An error whose HTTP status is not that of its code. */

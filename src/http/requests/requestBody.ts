@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import type { z } from 'zod';
 import type { IncomingMessage } from 'node:http';
 import { RequestError, toError } from '../../errors';
-import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN } from '../../limits/http';
+import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, JSON_PARTS_MAX } from '../../limits/http';
 import type { MemoryBudget, Release } from '../answers/MemoryBudget';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { JSON_TYPE, tagsOf } from '../answers/jsonAnswer';
@@ -90,6 +90,11 @@ export function notJson(text: string, reason: string): RequestError {
 
 /** Parses JSON and checks it with a schema. @throws RequestError BAD_ARGUMENT */
 export function parseBody<Schema extends z.ZodType>(text: string, schema: Schema): z.output<Schema> {
+  if (hasTooManyParts(text))
+    throw notJson(
+      text,
+      `this has more than ${JSON_PARTS_MAX} fields, items or brackets: send one flat object, with a value as a string`,
+    );
   let content: unknown;
   try {
     content = JSON.parse(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text);
@@ -97,6 +102,28 @@ export function parseBody<Schema extends z.ZodType>(text: string, schema: Schema
     throw notJson(text, `this is not JSON: ${toError(thrown).message}`);
   }
   return checked(content, schema);
+}
+
+/** Counts commas and opening brackets outside strings. */
+function hasTooManyParts(json: string): boolean {
+  if (json.length <= JSON_PARTS_MAX) return false;
+  let parts = 0;
+  for (let at = 0; at < json.length && parts <= JSON_PARTS_MAX; at++) {
+    const character = json[at];
+    if (character === '"') at = closingQuote(json, at);
+    else if (character === ',' || character === '[' || character === '{') parts++;
+  }
+  return parts > JSON_PARTS_MAX;
+}
+
+/** The position of the quote that ends a string, or else the length of the text. */
+function closingQuote(json: string, opening: number): number {
+  for (let at = json.indexOf('"', opening + 1); at >= 0; at = json.indexOf('"', at + 1)) {
+    let backslashes = 0;
+    while (json[at - 1 - backslashes] === '\\') backslashes++;
+    if (backslashes % 2 === 0) return at;
+  }
+  return json.length;
 }
 
 /** Checks a value with a schema. @throws RequestError BAD_ARGUMENT, which says what is wrong */
