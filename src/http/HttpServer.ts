@@ -23,7 +23,7 @@ import {
 } from '../limits/http';
 import type { StoredLogs } from '../api';
 import { endsOf } from '../system/endsOf';
-import { Authorizer } from './access/Authorizer';
+import { Authorizer, type AdmittedRequest } from './access/Authorizer';
 import type { Allowed, Origins } from './access/Origins';
 import type { Tokens } from './access/Tokens';
 import { HttpExchange } from './answers/HttpExchange';
@@ -72,6 +72,7 @@ export class HttpServer {
     this.allowed = allowedBy(routes);
     this.readers = new ReaderSlots(context.node.storedLogs);
     this.authorizer = new Authorizer(options.tokens);
+    options.tokens.onChange = () => this.authorizer.checkAgain(this.requests);
     this.server = this.createServer((incoming, outgoing) => void this.serve(incoming, outgoing));
     this.connections = new Connections(this.server, () => HTTP_CONNECTIONS_MAX + this.active.live.size);
     this.connections.watch(options.tls === null ? 'connection' : 'secureConnection');
@@ -123,9 +124,13 @@ export class HttpServer {
     this.options.tokens.close();
     this.options.tls?.close();
     this.connections.closeIdle();
-    for (const kind of Object.values(this.active)) kind.endAll();
+    for (const { exchange } of this.requests) exchange.end();
     if (!this.isIdle) await this.idle(deadline);
     if (again || this.isIdle) this.connections.closeAll();
+  }
+
+  private get requests(): AdmittedRequest[] {
+    return Object.values(this.active).flatMap((kind) => kind.list());
   }
 
   private get isIdle(): boolean {
@@ -194,7 +199,8 @@ export class HttpServer {
       refuseUnsupported(exchange.incoming);
     }
     const isLive = route.isLive?.(exchange.query) === true;
-    this.begin(exchange, isLive ? this.active.live : this.kindOf(route, exchange.incoming));
+    const kind = isLive ? this.active.live : this.kindOf(route, exchange.incoming);
+    this.begin({ exchange, scope: route.scope }, kind);
     if (isLive) this.readers.take(exchange);
     return route.serve(exchange, this.context);
   }
@@ -205,8 +211,8 @@ export class HttpServer {
   }
 
   /** Counts a request until its answer is sent, or its client is gone. @throws RequestError BUSY, NODE_UNREACHABLE */
-  private begin(exchange: HttpExchange, active: ActiveRequests): void {
-    const { incoming, outgoing } = exchange;
+  private begin(request: AdmittedRequest, active: ActiveRequests): void {
+    const { incoming, outgoing } = request.exchange;
     if (this.stopping) {
       outgoing.setHeader('connection', 'close');
       throw new RequestError('NODE_UNREACHABLE', 'this node stops: ask another');
@@ -216,7 +222,7 @@ export class HttpServer {
         'BUSY',
         `${HTTP_REQUESTS_MAX} requests are under way at this node; nothing was done: try again when some are answered`,
       );
-    const slot = active.add(exchange);
+    const slot = active.add(request);
     outgoing.once('close', () => {
       active.remove(slot);
       if (!this.stopping) return;
@@ -240,7 +246,7 @@ export class HttpServer {
  * generation, each finished request lives on, and is copied, until V8 collects the whole heap.
  */
 class ActiveRequests {
-  private readonly slots: (HttpExchange | null)[] = [];
+  private readonly slots: (AdmittedRequest | null)[] = [];
   private readonly free: number[] = [];
 
   constructor(private readonly max: number) {}
@@ -255,9 +261,9 @@ class ActiveRequests {
   }
 
   /** Returns the request's slot, for {@link remove}. */
-  add(exchange: HttpExchange): number {
+  add(request: AdmittedRequest): number {
     const slot = this.free.pop() ?? this.slots.length;
-    this.slots[slot] = exchange;
+    this.slots[slot] = request;
     return slot;
   }
 
@@ -267,9 +273,8 @@ class ActiveRequests {
     this.free.push(slot);
   }
 
-  /** Ends the requests that wait or follow. */
-  endAll(): void {
-    for (const exchange of this.slots) exchange?.end();
+  list(): AdmittedRequest[] {
+    return this.slots.filter((request) => request !== null);
   }
 }
 

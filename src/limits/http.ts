@@ -99,6 +99,12 @@ export const FOLLOW_SKIPPED_MAX = 10_000;
 export const HTTP_IDLE_MS = 60_000;
 
 /**
+ * After a refusal in the middle of a body, the connection is closed after this time, ms. Closed at once, it would be reset, and the
+ * client might lose the answer.
+ */
+export const HTTP_LINGER_MS = 2000;
+
+/**
  * A client that closes its half of the connection while it waits or follows may be gone. The node tests that by sending
  * something. This is the pause before the first test, ms; each next pause is twice as long. A client that is gone gives
  * up its slot by the second test. A client that still reads gets little extra data.

@@ -2,6 +2,7 @@ import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { AUTHORIZATION_KEPT_LENGTH_MAX } from '../../limits/http';
+import type { HttpExchange } from '../answers/HttpExchange';
 import { StatusError } from '../answers/problemAnswer';
 import { allows, type Scope } from './tokenFile';
 import type { Tokens } from './Tokens';
@@ -10,6 +11,12 @@ const BEARER = /^bearer +([\w.~+/-]+=*) *$/i;
 const CHALLENGE = 'Bearer realm="mokka-cluster"';
 
 type RequestHead = Pick<IncomingMessage, 'headers' | 'socket'>;
+
+/** A request in progress, and the scope that it needs. */
+export interface AdmittedRequest {
+  readonly exchange: HttpExchange;
+  readonly scope: Scope | null;
+}
 
 /** A valid Authorization header, and what it allows. */
 interface Grant {
@@ -39,6 +46,29 @@ export class Authorizer {
       throw new StatusError(403, 'FORBIDDEN', `the token has no scope ${scope}, only ${scopes.join(', ')}`, {
         'www-authenticate': `${CHALLENGE}, error="insufficient_scope", scope="${scope}"`,
       });
+  }
+
+  /** Ends those requests in progress that the present tokens do not allow. */
+  checkAgain(requests: Iterable<AdmittedRequest>): void {
+    // Thousands of readers may share a token, and each check compares it with all known ones.
+    const refusals = new Map<string, StatusError | null>();
+    for (const { exchange, scope } of requests) {
+      if (scope === null) continue;
+      const name = `${scope} ${exchange.incoming.headers.authorization ?? ''}`;
+      if (!refusals.has(name)) refusals.set(name, this.refusalOf(exchange.incoming, scope));
+      const refusal = refusals.get(name);
+      if (refusal) exchange.refuse(refusal);
+    }
+  }
+
+  private refusalOf(head: RequestHead, scope: Scope): StatusError | null {
+    try {
+      this.check(head, scope);
+      return null;
+    } catch (thrown) {
+      if (thrown instanceof StatusError) return thrown;
+      throw thrown;
+    }
   }
 
   private scopesOf(authorization: string | undefined, socket: Socket): readonly Scope[] {

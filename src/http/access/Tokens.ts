@@ -14,6 +14,8 @@ interface KnownToken {
  * become invalid.
  */
 export class Tokens {
+  /** Called after the tokens have changed. */
+  onChange: () => void = () => undefined;
   private known: readonly KnownToken[];
   private readonly given: readonly KnownToken[];
   private readonly file: WatchedFiles;
@@ -77,5 +79,6 @@ export class Tokens {
     const hashed = stored.map(({ sha256, scopes }) => ({ hash: Buffer.from(sha256, 'hex'), scopes }));
     this.known = [...hashed, ...this.given];
     this.editions++;
+    this.onChange();
   }
 }

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { PushMarks } from '../../api';
-import { HTTP_BYTES_OWN } from '../../limits/http';
+import type { RequestError } from '../../errors';
+import { HTTP_BYTES_OWN, HTTP_LINGER_MS } from '../../limits/http';
 import type { HttpAnswer } from './problemAnswer';
 import type { Release, MemoryBudget } from './MemoryBudget';
 
@@ -25,6 +26,8 @@ export class HttpExchange {
    * answer.
    */
   onProbe: (() => void) | null = null;
+  /** Only {@link refuse} sets it. */
+  refusal: RequestError | null = null;
   private ending: AbortController | null = null;
 
   constructor(
@@ -36,12 +39,12 @@ export class HttpExchange {
     private readonly node: { readonly logApi: PushMarks },
   ) {}
 
-  /** Aborted when the client is gone, or by {@link end}. */
+  /** Aborted when the client is gone, by {@link end}, or by {@link refuse}. */
   get signal(): AbortSignal {
     if (this.ending === null) {
       const ending = new AbortController();
       this.ending = ending;
-      if (this.gone) ending.abort(ENDED);
+      if (this.gone || this.refusal !== null) ending.abort(ENDED);
       else this.outgoing.once('close', () => ending.abort(ENDED));
     }
     return this.ending.signal;
@@ -50,6 +53,29 @@ export class HttpExchange {
   /** Ends a request that waits or follows, because the server closes. Other work continues. */
   end(): void {
     this.ending?.abort(ENDED);
+  }
+
+  /**
+   * Refuses the rest of a request that has begun. Its route takes no more of the body, sends no more logs, and answers with this
+   * error. A change that is in flight still gets its true result.
+   */
+  refuse(error: RequestError): void {
+    if (this.refusal !== null) return;
+    this.refusal = error;
+    this.end();
+    const { incoming, outgoing } = this;
+    outgoing.once('finish', () => {
+      if (incoming.complete) return;
+      // Otherwise a sender that reads no answers would never learn of it.
+      const { socket } = incoming.resume();
+      socket.end();
+      setTimeout(() => socket.destroy(), HTTP_LINGER_MS).unref();
+    });
+  }
+
+  /** @throws the error of {@link refuse} */
+  throwIfRefused(): void {
+    if (this.refusal !== null) throw this.refusal;
   }
 
   /** Whether the client requests only the head of an answer. Such a request never waits for logs. */
@@ -141,7 +167,7 @@ function endDue(): void {
  * Sends the answer that `read` returns, once the budget has memory for it. An answer may have a megabyte, and many requests may
  * wait for memory. So a request that has to wait drops its answer, and reads it again when it has the memory.
  *
- * @throws RequestError BUSY
+ * @throws RequestError BUSY, or the request's refusal
  */
 export async function respondWithinBudget(
   exchange: HttpExchange,
@@ -159,5 +185,7 @@ export async function respondWithinBudget(
     exchange.holdUntilClosed(release);
     if (exchange.gone) return;
   }
-  exchange.answer(answer ?? (await read()));
+  answer ??= await read();
+  exchange.throwIfRefused();
+  exchange.answer(answer);
 }

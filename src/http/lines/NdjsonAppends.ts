@@ -40,6 +40,11 @@ const SKIPPED = failed(
   new RequestError('BUSY', 'an earlier line of this request failed; this one was not stored: send it again'),
 );
 
+const UNREAD = new RequestError(
+  'BUSY',
+  `no answer was read for ${HTTP_IDLE_MS} ms, and there is no memory for more: read answers while lines are sent, or send fewer lines at once`,
+);
+
 /**
  * A request in which each line is a log. Lines are pushed as they come, and answered in their order as they are
  * committed. No more lines are read while too many are unanswered, or while there is no memory for answers that the
@@ -85,6 +90,8 @@ export class NdjsonAppends {
     outgoing.on('timeout', () => this.idle());
     incoming.on('readable', wake).once('end', wake);
     await this.takeChunks();
+    incoming.off('readable', wake);
+    if (this.exchange.refusal !== null) this.refuseRest(this.exchange.refusal);
     this.hasAll = true;
     while (this.slots.length > 0 && !this.exchange.gone) await this.progress();
     for (let slot = this.slots.shift(); slot !== undefined; slot = this.slots.shift())
@@ -92,7 +99,7 @@ export class NdjsonAppends {
     outgoing.end();
   }
 
-  /** Whether no more lines are accepted: the client is gone, or the server closes. */
+  /** Whether no more lines are accepted: the client is gone, the server closes, or the request is refused. */
   private get ended(): boolean {
     return this.exchange.gone || this.exchange.signal.aborted;
   }
@@ -123,7 +130,7 @@ export class NdjsonAppends {
       this.releaseUnfinished();
       if (typeof line === 'string' && line.trim() === '') continue;
       const bytes = NDJSON_LINE_BYTES_OWN + (typeof line === 'string' ? line.length : 0);
-      if (this.refusesRest) this.refuseRest();
+      if (this.refusesRest) this.refuseRest(UNREAD);
       else if (this.window.tryAdd(bytes) || (await this.addLater(bytes))) this.take(line, bytes);
     }
   }
@@ -152,13 +159,18 @@ export class NdjsonAppends {
       await this.progress();
       if (this.window.tryAdd(bytes)) return true;
     }
-    if (this.refusesRest) this.refuseRest();
+    if (this.refusesRest) this.refuseRest(UNREAD);
     if (this.refusesRest || this.exchange.gone) return false;
     await this.window.addWhenFree(bytes, () => !this.ended);
     return true;
   }
 
   private take(line: InputLine, bytes: number): void {
+    // The request was refused while the line waited for the window.
+    if (this.exchange.refusal !== null) {
+      this.window.remove(bytes);
+      return;
+    }
     const slot: Slot = { answer: null, bytes };
     this.slots.push(slot);
     if (this.skipsRest) {
@@ -180,13 +192,10 @@ export class NdjsonAppends {
   }
 
   /** Answers the first refused line. This answer is also for all lines after it. */
-  private refuseRest(): void {
+  private refuseRest({ code, message }: RequestError): void {
     if (this.refused) return;
     this.refused = true;
-    const error = new RequestError(
-      'BUSY',
-      `no answer was read for ${HTTP_IDLE_MS} ms, and there is no room for more: this line and all behind it were not stored; read answers while lines are sent, or send fewer lines at once`,
-    );
+    const error = new RequestError(code, `this line and all later ones were not stored: ${message}`);
     this.slots.push({ answer: failed(error), bytes: 0 });
     this.scheduleSend();
   }

@@ -71,6 +71,7 @@ export async function readBody(exchange: HttpExchange, bytes: MemoryBudget): Pro
     };
     incoming.once('close', cutShort).once('error', cutShort);
   });
+  exchange.throwIfRefused();
   return decode(Buffer.concat(chunks, length));
 }
 

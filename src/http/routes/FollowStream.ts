@@ -83,8 +83,6 @@ export class FollowStream {
   private checksWithoutLeader = 0;
   /** Index of a log that the reader has seen, until it is known to be in this log. 0: there is nothing to check. */
   private seen = 0;
-  /** The error if the reader's position belongs to another cluster. */
-  private foreign: RequestError | null = null;
   /** Index of the next log to read. */
   private next = 1;
   /** The index from which the reader would continue. It is lower than `next` after skipped logs. */
@@ -114,7 +112,7 @@ export class FollowStream {
         await this.follow();
         await this.waitUntilWritable();
       }
-      if (this.foreign !== null) throw this.foreign;
+      this.exchange.throwIfRefused();
       if (this.checksWithoutLeader >= FOLLOW_CHECKS_WITHOUT_LEADER_MAX) throw cutOff();
       if (!this.exchange.gone && !this.exchange.isHead) throw stops();
     } catch (thrown) {
@@ -172,7 +170,7 @@ export class FollowStream {
     if (outgoing.headersSent) return first;
     const isSeen = this.seen === 0 ? nextTurns() : this.verifySeen();
     await Promise.race([first, isSeen, pause(FOLLOW_POSITION_MS, undefined, { ref: false })]);
-    if (this.foreign !== null) throw this.foreign;
+    this.exchange.throwIfRefused();
     const since = this.exchange.sinceHeader();
     outgoing.writeHead(200, { ...STREAMED, 'content-type': this.format.contentType, ...since });
     outgoing.write(this.format.comment);
@@ -234,9 +232,7 @@ export class FollowStream {
       await checkSeen(this.context.node, this.seen);
       this.seen = 0;
     } catch (thrown) {
-      if (!(thrown instanceof RequestError) || thrown.code !== 'POSITION_FOREIGN') return;
-      this.foreign = thrown;
-      this.exchange.end();
+      if (thrown instanceof RequestError && thrown.code === 'POSITION_FOREIGN') this.exchange.refuse(thrown);
     }
   }
 

@@ -124,6 +124,7 @@ async function readPage(
 ): Promise<void> {
   const { limit, wait, seen, keys } = request;
   const from = wait > 0 && !exchange.isHead ? await committed(exchange, node, request) : request.from;
+  exchange.throwIfRefused();
   await respondWithinBudget(exchange, readBytes, async (): Promise<HttpAnswer> => {
     const { entries, next, upToDate } = await node.storedLogs.page({ from, limit, ...keys });
     const last = entries.at(-1);

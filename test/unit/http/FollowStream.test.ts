@@ -133,7 +133,12 @@ describe('a stream of one key', () => {
     node = new FakeHttpNode();
     outgoing = new FakeAnswer();
     const ending = new AbortController();
-    const exchange = { outgoing, signal: ending.signal, sinceHeader: () => ({}) } as unknown as HttpExchange;
+    const exchange = {
+      outgoing,
+      signal: ending.signal,
+      throwIfRefused: () => undefined,
+      sinceHeader: () => ({}),
+    } as unknown as HttpExchange;
     const every = jest.spyOn(globalThis, 'setInterval').mockImplementation((call) => {
       tick = call;
       return setTimeout(() => undefined, 0);
