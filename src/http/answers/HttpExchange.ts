@@ -1,4 +1,4 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import type { PushMarks } from '../../api';
 import type { RequestError } from '../../errors';
 import { HTTP_BYTES_OWN, HTTP_LINGER_MS } from '../../limits/http';
@@ -8,9 +8,6 @@ import type { Release, MemoryBudget } from './MemoryBudget';
 /** Statuses of answers that have neither a body nor its length. */
 const NO_CONTENT = 204;
 const NOT_MODIFIED = 304;
-
-/** The Expect header of a client that sends its body only when the server asks for it. */
-const WAITS = /\b100-continue\b/i;
 
 const SINCE_HEADER = 'mokka-since';
 
@@ -90,8 +87,7 @@ export class HttpExchange {
 
   /** Sends 100 Continue, if the client waits for that before it sends the body. */
   sendContinue(): void {
-    const { expect = '' } = this.incoming.headers;
-    if (WAITS.test(expect) && !this.isHttp10) this.outgoing.writeContinue();
+    if (expectsContinue(this.incoming.headers) && !this.isHttp10) this.outgoing.writeContinue();
   }
 
   /** Sends a client something without a meaning, to find out whether it is gone. */
@@ -143,6 +139,11 @@ export class HttpExchange {
     outgoing.writeHead(status, all);
     endTogether(outgoing, sent);
   }
+}
+
+/** Whether a client sends its body only when the server asks for it. */
+export function expectsContinue({ expect = '' }: IncomingHttpHeaders): boolean {
+  return /\b100-continue\b/i.test(expect);
 }
 
 let due: { readonly outgoing: ServerResponse; readonly body: string | Buffer }[] = [];

@@ -2,7 +2,7 @@ import { HTTP_BYTES_OWN, NDJSON_WINDOW_BYTES_MAX, NDJSON_WINDOW_STEP_BYTES } fro
 import type { MemoryBudget, Release } from '../answers/MemoryBudget';
 
 /**
- * The bytes of one request's lines that are not answered yet. HTTP_BYTES_OWN of them need no reservation. More are reserved in
+ * The bytes of one request's lines whose answers are not sent yet. HTTP_BYTES_OWN of them need no reservation. More are reserved in
  * steps, and given back as lines are answered.
  */
 export class LineWindow {
@@ -10,7 +10,10 @@ export class LineWindow {
   private reserved = 0;
   private readonly steps: { readonly bytes: number; readonly release: Release }[] = [];
 
-  constructor(private readonly shared: MemoryBudget) {}
+  constructor(
+    private readonly shared: MemoryBudget,
+    private readonly max = NDJSON_WINDOW_BYTES_MAX,
+  ) {}
 
   get isEmpty(): boolean {
     return this.used === 0;
@@ -18,7 +21,7 @@ export class LineWindow {
 
   /** Takes a line, if it fits now. */
   tryAdd(bytes: number): boolean {
-    if (this.used > 0 && this.used + bytes > NDJSON_WINDOW_BYTES_MAX) return false;
+    if (this.used > 0 && this.used + bytes > this.max) return false;
     if (this.used + bytes > HTTP_BYTES_OWN + this.reserved) {
       const step = Math.max(bytes, NDJSON_WINDOW_STEP_BYTES);
       const release = this.shared.tryTake(step);

@@ -1,18 +1,21 @@
 import { z } from 'zod';
 import type { PushApi } from '../../api';
 import { Deque } from '../../collections/Deque';
-import type { LogEntry } from '../../entry/Entry';
-import { errorNumbers, RequestError, toError } from '../../errors';
+import { RequestError } from '../../errors';
+import { ARRIVAL_POLL_MS } from '../../limits/earlyAnswers';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, HTTP_IDLE_MS, NDJSON_LINE_BYTES_OWN } from '../../limits/http';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
 import type { Release } from '../answers/MemoryBudget';
 import { STREAMED, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
-import { problemOf } from '../answers/problemAnswer';
 import type { RouteContext } from '../contract/Route';
 import { appendLineSchema } from '../contract/schemas';
 import { lineNameOf, type Preferences } from '../requests/pushHeaders';
 import { notJson, parseBody } from '../requests/requestBody';
+import { answersEarly, senderOf, type Sender } from './earlyAnswers';
+import { HeldAnswers } from './HeldAnswers';
+import { failed, minimalAnswer, wholeAnswer, type LineAnswer, type StoredAnswer } from './lineAnswers';
+import { LinesBody } from './LinesBody';
 import { LineWindow } from './LineWindow';
 import { UnreadAnswers } from './UnreadAnswers';
 
@@ -29,7 +32,7 @@ export interface LinesRequest extends Preferences {
 /** An accepted line. The slots are in the order of the lines. */
 interface Slot {
   /** Its answer, once there is one. */
-  answer: string | null;
+  answer: LineAnswer | null;
   /** Its part of the window. */
   readonly bytes: number;
 }
@@ -45,10 +48,22 @@ const UNREAD = new RequestError(
   `no answer was read for ${HTTP_IDLE_MS} ms, and there is no memory for more: read answers while lines are sent, or send fewer lines at once`,
 );
 
+const TOO_MANY_HELD = new RequestError(
+  'BUSY',
+  'the answers wait for the end of the body, and there is no memory for more: send fewer lines in one request',
+);
+
+const STALLED = new RequestError(
+  'BUSY',
+  `the rest of the body did not come for ${HTTP_IDLE_MS} ms: send it again, behind a proxy with Prefer: answers=last`,
+);
+
 /**
  * A request in which each line is a log. Lines are pushed as they come, and answered in their order as they are
  * committed. No more lines are read while too many are unanswered, or while there is no memory for answers that the
  * client has not read. If the client still reads nothing, the remaining lines are refused.
+ *
+ * Answers are held until the body is whole, or until {@link answersEarly} lets them go.
  */
 export class NdjsonAppends {
   private readonly reader = new LineReader(HTTP_BODY_BYTES_MAX);
@@ -65,7 +80,15 @@ export class NdjsonAppends {
   private refusesRest = false;
   private refused = false;
   private readonly unread: UnreadAnswers;
-  private wake: () => void = () => undefined;
+  private readonly held: HeldAnswers;
+  /** `held`: no byte of the answer is sent. `catching up`: the held answers are being sent, and later ones join them. */
+  private answers: 'held' | 'catching up' | 'live' = 'held';
+  private readonly answerOf: StoredAnswer;
+  private readonly sender: Sender;
+  private readonly body: LinesBody;
+  private pushed = 0;
+  private polls: NodeJS.Timeout | undefined;
+  private readonly waiters: (() => void)[] = [];
 
   constructor(
     private readonly exchange: HttpExchange,
@@ -73,7 +96,11 @@ export class NdjsonAppends {
     private readonly request: LinesRequest,
   ) {
     this.window = new LineWindow(context.bytes);
-    this.unread = new UnreadAnswers(exchange.outgoing, context.unread, () => this.wake());
+    this.unread = new UnreadAnswers(exchange.outgoing, context.unread, this.wake);
+    this.answerOf = request.minimal ? minimalAnswer : wholeAnswer(context.node.logApi);
+    this.held = new HeldAnswers(context.unread, context.node.storedLogs, this.answerOf);
+    this.sender = senderOf(exchange.incoming, request.answers);
+    this.body = new LinesBody(exchange.incoming, this.sender);
   }
 
   /** Resolves when the request has ended and all its lines are answered, or when its client is gone. */
@@ -82,9 +109,9 @@ export class NdjsonAppends {
     const since = this.exchange.sinceHeader();
     this.exchange.sendContinue();
     outgoing.writeHead(200, { ...STREAMED, 'content-type': NDJSON_TYPE, ...since, ...this.request.headers });
-    // A client that streams its lines may wait for the head. One that has sent a batch gets it with the first answers.
-    if (!this.request.ordered || incoming.headers['content-length'] === undefined) outgoing.flushHeaders();
-    const wake = (): void => this.wake();
+    if (answersEarly(this.sender, this.body.arrival)) this.sendHead();
+    else this.polls = setInterval(() => this.poll(), ARRIVAL_POLL_MS);
+    const { wake } = this;
     this.exchange.signal.addEventListener('abort', wake);
     // Nothing was sent or received for long: once the accepted lines are answered, the request ends.
     outgoing.on('timeout', () => this.idle());
@@ -93,7 +120,10 @@ export class NdjsonAppends {
     incoming.off('readable', wake);
     if (this.exchange.refusal !== null) this.refuseRest(this.exchange.refusal);
     this.hasAll = true;
-    while (this.slots.length > 0 && !this.exchange.gone) await this.progress();
+    if (this.slots.length === 0 || !incoming.complete) this.stopHolding();
+    while ((this.slots.length > 0 || this.answers !== 'live') && !this.exchange.gone) await this.progress();
+    clearInterval(this.polls);
+    this.stopHolding();
     for (let slot = this.slots.shift(); slot !== undefined; slot = this.slots.shift())
       this.window.remove(slot.bytes);
     outgoing.end();
@@ -107,7 +137,7 @@ export class NdjsonAppends {
   private async takeChunks(): Promise<void> {
     const { incoming } = this.exchange;
     while (!this.ended) {
-      const chunk = incoming.read() as Buffer | null;
+      const chunk = this.body.read();
       if (chunk !== null) this.reader.push(chunk);
       else if (incoming.readableEnded) break;
       else await this.progress();
@@ -182,8 +212,9 @@ export class NdjsonAppends {
       const fields = parseBody(line, lineSchema);
       const { key, value } = fields;
       const { nonce, options } = lineNameOf(fields, this.request);
+      this.pushed++;
       this.request.api.push(key, nonce === undefined ? { value } : { value, nonce }, options).then(
-        (entry) => this.answer(slot, this.succeeded(entry, options.session !== undefined)),
+        (entry) => this.answer(slot, this.answerOf(entry, options.session !== undefined)),
         (thrown: unknown) => this.fail(slot, thrown),
       );
     } catch (thrown) {
@@ -200,21 +231,12 @@ export class NdjsonAppends {
     this.scheduleSend();
   }
 
-  private succeeded(entry: LogEntry, isNamed: boolean): string {
-    const { index, term, hash, createdAt } = entry;
-    if (this.request.minimal)
-      return `{"command":"add_log","ok":true,"result":{"index":${index},"term":${term},"hash":"${hash}","createdAt":${createdAt}}}\n`;
-    const since = isNamed ? this.context.node.logApi.since : null;
-    const tail = since === null ? '' : `,"since":${JSON.stringify(since)}`;
-    return `{"command":"add_log","ok":true,"result":${JSON.stringify(entry)}${tail}}\n`;
-  }
-
   private fail(slot: Slot, thrown: unknown): void {
     this.skipsRest = this.request.ordered;
     this.answer(slot, failed(thrown));
   }
 
-  private answer(slot: Slot, answer: string): void {
+  private answer(slot: Slot, answer: LineAnswer): void {
     slot.answer = answer;
     this.scheduleSend();
   }
@@ -224,9 +246,65 @@ export class NdjsonAppends {
     if (this.isSendScheduled || (this.slots.at(0)?.answer ?? null) === null) return;
     this.isSendScheduled = true;
     setImmediate(() => {
+      if (this.exchange.incoming.complete) this.stopHolding();
       this.isSendScheduled = false;
-      this.sendAnswers();
+      if (this.answers === 'live') this.sendAnswers();
+      else this.holdAnswers();
     });
+  }
+
+  private poll(): void {
+    const { body, sender } = this;
+    const { incoming, outgoing, gone } = this.exchange;
+    const bytesBefore = body.arrival.bytes;
+    body.poll(this.pushed);
+    if (this.answers === 'held') {
+      if (incoming.complete || answersEarly(sender, body.arrival)) this.sendHead();
+    } else if (this.hasAll || gone || sender.proxy !== 'go' || sender.program !== 'client')
+      clearInterval(this.polls);
+    // For earlier releases: the client of 0.4.0 gives up a silent answer. JSON allows spaces before the next line.
+    else if (body.collectsEnd && body.arrival.bytes > bytesBefore) outgoing.write(' ');
+  }
+
+  /** A sender may wait for the head. Otherwise the head leaves with the first answers. */
+  private sendHead(): void {
+    this.stopHolding();
+    this.exchange.outgoing.flushHeaders();
+  }
+
+  /** Moves the answers from their slots to the held ones, so that more lines are read. */
+  private holdAnswers(): void {
+    const { held, slots } = this;
+    const { proxy, answers } = this.sender;
+    const mustHold = proxy === 'go' || answers === 'last';
+    for (let slot = slots.at(0); slot?.answer != null; slot = slots.at(0)) {
+      if (!held.addText(slot.answer) && !((mustHold || proxy !== null) && held.addCompact(slot.answer))) {
+        if (mustHold && this.answers === 'held') this.exchange.refuse(TOO_MANY_HELD);
+        this.stopHolding();
+        break;
+      }
+      this.window.remove(slot.bytes);
+      slots.shift();
+    }
+    this.wake();
+  }
+
+  private stopHolding(): void {
+    if (this.answers !== 'held') return;
+    if (!this.exchange.incoming.complete) this.body.answerBegan();
+    this.answers = 'catching up';
+    void this.catchUp();
+  }
+
+  private async catchUp(): Promise<void> {
+    const { held, unread, exchange } = this;
+    while (!held.isEmpty && !exchange.gone)
+      if (unread.mayGrow()) unread.send(await held.take(), this.wake);
+      else await this.progress();
+    held.clear();
+    this.answers = 'live';
+    this.scheduleSend();
+    this.wake();
   }
 
   private sendAnswers(): void {
@@ -237,7 +315,7 @@ export class NdjsonAppends {
       slot?.answer != null && text.length < HTTP_BYTES_OWN;
       slot = this.slots.at(0)
     ) {
-      text += slot.answer;
+      text += slot.answer.text;
       bytes += slot.bytes;
       this.slots.shift();
     }
@@ -258,8 +336,12 @@ export class NdjsonAppends {
 
   /** Resolves when something has changed. */
   private progress(): Promise<void> {
-    return new Promise((resolve) => (this.wake = resolve));
+    return new Promise((resolve) => this.waiters.push(resolve));
   }
+
+  private readonly wake = (): void => {
+    for (const resolve of this.waiters.splice(0)) resolve();
+  };
 
   private idle(): void {
     const { incoming, outgoing } = this.exchange;
@@ -267,17 +349,12 @@ export class NdjsonAppends {
       if (this.refusesRest || incoming.readableEnded) outgoing.destroy();
       this.refusesRest = true;
       this.wake();
-    } else if (this.slots.length === 0) this.exchange.end();
+    } else if (this.slots.length > 0) return;
+    else if (this.body.isIncomplete) this.exchange.refuse(STALLED);
+    else this.exchange.end();
   }
 }
 
 function reasonOf({ head, error }: RefusedLine): RequestError {
   return error.code === 'BAD_ARGUMENT' ? notJson(head, error.message) : error;
-}
-
-/** The answer to a line that failed. */
-function failed(thrown: unknown): string {
-  const error = toError(thrown);
-  const { code, detail: message } = problemOf(error);
-  return `${JSON.stringify({ command: 'add_log', ok: false, error: { code, message, ...errorNumbers(error) } })}\n`;
 }

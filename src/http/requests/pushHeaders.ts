@@ -173,6 +173,8 @@ export interface Preferences {
   readonly minimal: boolean;
   /** `ordered`: a line is stored only after all earlier lines of its request. */
   readonly ordered: boolean;
+  /** `answers=early`: lines are answered while the body arrives. `answers=last`: only after it. Otherwise the node decides. */
+  readonly answers?: 'early' | 'last' | undefined;
 }
 
 /** @param canOrder whether `ordered` can be applied to this request */
@@ -182,11 +184,18 @@ export function preferencesOf({ prefer }: IncomingHttpHeaders, canOrder: boolean
     .replace(/["\s]/g, '')
     .split(',')
     .map((preference) => preference.split(';', 1)[0]);
-  return { minimal: wanted.includes('return=minimal'), ordered: canOrder && wanted.includes('ordered') };
+  // A proxy may add `early` to the `last` of its client.
+  const answers = (['last', 'early'] as const).find((when) => wanted.includes(`answers=${when}`));
+  return {
+    minimal: wanted.includes('return=minimal'),
+    ordered: canOrder && wanted.includes('ordered'),
+    answers,
+  };
 }
 
 /** The header that lists the applied preferences, if there are any. */
-export function appliedHeader({ minimal, ordered }: Preferences): Readonly<Record<string, string>> {
+export function appliedHeader({ minimal, ordered, answers }: Preferences): Readonly<Record<string, string>> {
   const applied = [...(ordered ? ['ordered'] : []), ...(minimal ? ['return=minimal'] : [])];
+  if (answers !== undefined) applied.push(`answers=${answers}`);
   return applied.length === 0 ? {} : { 'preference-applied': applied.join(', ') };
 }

@@ -1,0 +1,113 @@
+import type { StoredLogs } from '../../api';
+import { Deque } from '../../collections/Deque';
+import { toLogEntry } from '../../entry/Entry';
+import { TrimmedError } from '../../errors';
+import { LIST_ENTRIES_MAX } from '../../limits';
+import { HELD_PART_BYTES, HELD_TEXT_LENGTH_MAX } from '../../limits/earlyAnswers';
+import { HTTP_BYTES_OWN } from '../../limits/http';
+import type { MemoryBudget } from '../answers/MemoryBudget';
+import { storedAt, type LineAnswer, type StoredAnswer } from './lineAnswers';
+import { LineWindow } from './LineWindow';
+
+/** Lines that were stored as consecutive logs. */
+interface Range {
+  from: number;
+  count: number;
+  readonly isNamed: boolean;
+}
+
+interface Text {
+  readonly text: string;
+  /** Where its memory is counted. */
+  readonly window: LineWindow;
+}
+
+/**
+ * The answers of a request that wait for the end of its body, in order. The first ones are held as text. Of later lines only the
+ * indexes are held, and their answers are read from the log. So a body may be much larger than the memory.
+ */
+export class HeldAnswers {
+  private readonly parts = new Deque<Range | Text>();
+  private readonly texts: LineWindow;
+  /** Ranges, and the errors between them. */
+  private readonly rest: LineWindow;
+  /** Logs up to this index cannot be read any more. */
+  private unreadableTo = 0;
+
+  constructor(
+    memory: MemoryBudget,
+    private readonly logs: Pick<StoredLogs, 'page'>,
+    private readonly answerOf: StoredAnswer,
+  ) {
+    this.texts = new LineWindow(memory, HELD_TEXT_LENGTH_MAX);
+    this.rest = new LineWindow(memory, Infinity);
+  }
+
+  get isEmpty(): boolean {
+    return this.parts.length === 0;
+  }
+
+  /** Holds an answer as it is. Returns false if there is no memory for it. */
+  addText({ text }: LineAnswer, window = this.texts): boolean {
+    if (!window.tryAdd(HELD_PART_BYTES + text.length)) return false;
+    this.parts.push({ text, window });
+    return true;
+  }
+
+  /** Holds as little of an answer as possible. Returns false if there is no memory even for that. */
+  addCompact(answer: LineAnswer): boolean {
+    const { index, isNamed } = answer;
+    if (index === null) return this.addText(answer, this.rest);
+    const last = this.isEmpty ? undefined : this.parts.at(this.parts.length - 1);
+    if (last !== undefined && 'from' in last && last.from + last.count === index && last.isNamed === isNamed)
+      last.count++;
+    else if (this.rest.tryAdd(HELD_PART_BYTES)) this.parts.push({ from: index, count: 1, isNamed });
+    else return false;
+    return true;
+  }
+
+  /** Removes the first answers, and returns their text. */
+  async take(): Promise<string> {
+    let text = '';
+    for (
+      let part = this.parts.at(0);
+      part !== undefined && text.length < HTTP_BYTES_OWN;
+      part = this.parts.at(0)
+    ) {
+      text += 'text' in part ? part.text : await this.takeOf(part);
+      if ('text' in part || part.count === 0) this.removeFirst();
+    }
+    return text;
+  }
+
+  /** Releases all memory. */
+  clear(): void {
+    while (!this.isEmpty) this.removeFirst();
+  }
+
+  private removeFirst(): void {
+    const part = this.parts.shift();
+    if (part !== undefined && 'text' in part) part.window.remove(HELD_PART_BYTES + part.text.length);
+    else this.rest.remove(HELD_PART_BYTES);
+  }
+
+  private async takeOf(range: Range): Promise<string> {
+    const answers = await this.read(range);
+    range.from += answers.length;
+    range.count -= answers.length;
+    return answers.join('');
+  }
+
+  /** The first answers of a range: at least one. */
+  private async read({ from, count, isNamed }: Range): Promise<string[]> {
+    if (from > this.unreadableTo)
+      try {
+        const { entries } = await this.logs.page({ from, limit: Math.min(count, LIST_ENTRIES_MAX) });
+        if (entries.length > 0) return entries.map((entry) => this.answerOf(toLogEntry(entry), isNamed).text);
+      } catch (thrown) {
+        // The lines are stored, whatever keeps the node from reading them.
+        this.unreadableTo = thrown instanceof TrimmedError ? thrown.floor : Infinity;
+      }
+    return [storedAt(from)];
+  }
+}

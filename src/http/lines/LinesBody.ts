@@ -1,0 +1,99 @@
+import type { Readable } from 'node:stream';
+import {
+  ARRIVAL_POLL_MS,
+  ARRIVAL_RATE_POLLS,
+  GO_DISCARD_BYTES,
+  SLOW_BYTES_PER_MS,
+} from '../../limits/earlyAnswers';
+import type { Arrival, Sender } from './earlyAnswers';
+
+const LINE_FEED = 0x0a;
+
+/** The body of a request of lines. It measures how the bytes arrive, and returns none that a proxy may have spliced. */
+export class LinesBody {
+  /** As of the last poll. */
+  arrival: Arrival = { ms: 0, bytes: 0, lines: 0, slowBytesPerMs: null, slowMs: 0, pausedMs: 0 };
+  private bytes = 0;
+  /** `bytes` at the last polls, oldest first. */
+  private readonly polled = [0];
+  private endsWithLine = true;
+  /** Whether the last read found nothing. */
+  private isAwaited = false;
+  /** From this position on, bytes may be missing. */
+  private doubtfulFrom = Infinity;
+  /** The end of the body, while it is collected. */
+  private end: Buffer | null = null;
+
+  constructor(
+    private readonly incoming: Pick<Readable, 'read'>,
+    private readonly sender: Sender,
+  ) {}
+
+  /** Whether bytes have come that {@link read} does not return yet. */
+  get collectsEnd(): boolean {
+    return this.end !== null;
+  }
+
+  /** Whether the sender has announced or begun more than has come. */
+  get isIncomplete(): boolean {
+    return this.sender.length === null ? !this.endsWithLine : this.bytes < this.sender.length;
+  }
+
+  /**
+   * Notes that the answer has begun early. A proxy in Go may now discard parts of the body's end. The body then never reaches its
+   * length, so that end is returned only when it is whole.
+   */
+  answerBegan(): void {
+    const { proxy, length, answers } = this.sender;
+    if (proxy === 'go' && length !== null && answers !== 'early')
+      this.doubtfulFrom = length - GO_DISCARD_BYTES;
+  }
+
+  /** The next bytes; null if there are none now. */
+  read(): Buffer | null {
+    for (;;) {
+      const chunk = this.incoming.read() as Buffer | null;
+      this.isAwaited = chunk === null;
+      if (chunk === null) return null;
+      const isIntact = this.bytes + chunk.length <= this.doubtfulFrom || this.isSingleLine(chunk);
+      const intact = isIntact ? chunk : this.collect(chunk);
+      this.bytes += chunk.length;
+      this.endsWithLine = chunk.at(-1) === LINE_FEED;
+      if (intact !== null) return intact;
+    }
+  }
+
+  /** Call it every ARRIVAL_POLL_MS. Time is counted in polls, so a node that was blocked does not blame the sender. */
+  poll(lines: number): void {
+    const { bytes, polled, arrival } = this;
+    const hasRate = polled.length === ARRIVAL_RATE_POLLS;
+    const rate = (bytes - (polled[0] ?? 0)) / (polled.length * ARRIVAL_POLL_MS);
+    const isSlow = this.isAwaited && rate < SLOW_BYTES_PER_MS;
+    if (hasRate) polled.shift();
+    polled.push(bytes);
+    this.arrival = {
+      ms: arrival.ms + ARRIVAL_POLL_MS,
+      bytes,
+      lines,
+      slowBytesPerMs: isSlow && hasRate ? rate : null,
+      slowMs: arrival.slowMs + (isSlow ? ARRIVAL_POLL_MS : 0),
+      pausedMs: isSlow && this.endsWithLine ? arrival.pausedMs + ARRIVAL_POLL_MS : 0,
+    };
+  }
+
+  /** A sender that waits for each answer would never reach the end. Its lines come alone, and each in one piece. */
+  private isSingleLine(chunk: Buffer): boolean {
+    if (this.end !== null || this.sender.program !== 'other') return false;
+    return this.endsWithLine && chunk.indexOf(LINE_FEED) === chunk.length - 1;
+  }
+
+  /** Adds a chunk to the end of the body. Returns that end when it is whole. */
+  private collect(chunk: Buffer): Buffer | null {
+    const missing = (this.sender.length ?? 0) - this.bytes;
+    const end = (this.end ??= Buffer.alloc(missing));
+    chunk.copy(end, end.length - missing);
+    if (chunk.length < missing) return null;
+    this.end = null;
+    return end;
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * Decides when a request of lines may get an early answer: one that begins while the body still arrives. Some senders need that, and
+ * some proxies cannot carry it (docs/consensus.md, proxies). docs/services.md has the cases that no rule can tell apart.
+ */
+import type { IncomingMessage } from 'node:http';
+import {
+  EARLY_AFTER_BATCH_MS,
+  EARLY_AFTER_MS,
+  EARLY_AFTER_PAUSE_MS,
+  EARLY_AFTER_SLOW_MS,
+  GO_DISCARD_BYTES,
+} from '../../limits/earlyAnswers';
+import { expectsContinue } from '../answers/HttpExchange';
+import type { Preferences } from '../requests/pushHeaders';
+
+/** What the head of a request shows of its sender. */
+export interface Sender {
+  /** After an early answer, `go` discards parts of the body, and `nginx` may stop sending it. null: neither is on the way. */
+  readonly proxy: 'go' | 'nginx' | null;
+  /** `client` is mokka-cluster/client. Neither it nor curl waits for an answer within a body of known length. */
+  readonly program: 'client' | 'curl' | 'other';
+  /** Content-Length; null if there is none. */
+  readonly length: number | null;
+  readonly answers: Preferences['answers'];
+}
+
+/** How a body has arrived so far. */
+export interface Arrival {
+  readonly ms: number;
+  readonly bytes: number;
+  /** Lines that were pushed. */
+  readonly lines: number;
+  /** The recent rate, if the node waits for a slow sender; otherwise null. */
+  readonly slowBytesPerMs: number | null;
+  /** For how long that was so, in all. */
+  readonly slowMs: number;
+  /** For how long the node has always been found waiting at the end of a line. */
+  readonly pausedMs: number;
+}
+
+type RequestHead = Pick<IncomingMessage, 'headers' | 'rawHeaders'>;
+
+export function senderOf(head: RequestHead, answers: Preferences['answers']): Sender {
+  const {
+    'content-length': length,
+    'user-agent': agent = '',
+    'mokka-session': session,
+    prefer,
+  } = head.headers;
+  // For earlier releases: the client of 0.4.0 does not name itself.
+  const isClient = session !== undefined && prefer === 'ordered, return=minimal';
+  return {
+    proxy: mayDiscard(head) ? 'go' : isNginx(head) ? 'nginx' : null,
+    program: agent.startsWith('curl/') ? 'curl' : isClient ? 'client' : 'other',
+    length: length === undefined ? null : Number(length),
+    answers,
+  };
+}
+
+/** Whether the answer is to begin now, though the body is not whole. */
+export function answersEarly(sender: Sender, arrival: Arrival): boolean {
+  if (sender.answers !== undefined) return sender.answers === 'early';
+  if (sender.proxy === 'go') return answersThroughGo(sender, arrival);
+  if (sender.proxy === 'nginx') return answersThroughNginx(sender, arrival);
+  // Most bodies of known length are whole at once. So they are also safe behind a proxy that does not show itself.
+  return sender.length === null || arrival.pausedMs > 0 || arrival.ms >= EARLY_AFTER_MS;
+}
+
+/** Only a known length shows afterwards whether bytes were discarded. */
+function answersThroughGo({ program, length }: Sender, arrival: Arrival): boolean {
+  if (length === null || program === 'curl') return false;
+  if (program === 'client') return length - arrival.bytes > GO_DISCARD_BYTES && isTooSlow(length, arrival);
+  return arrival.lines <= 1 && arrival.pausedMs >= EARLY_AFTER_PAUSE_MS.long;
+}
+
+/** nginx stops only if it gets the body faster than it can pass it on. */
+function answersThroughNginx({ program, length }: Sender, arrival: Arrival): boolean {
+  const { lines, pausedMs, slowMs } = arrival;
+  if (program === 'curl') return length === null && lines > 0 && pausedMs >= EARLY_AFTER_PAUSE_MS.curl;
+  // The client keeps a request open only after an early answer, so it has got one before the node's upgrade.
+  if (program === 'client' && (length === null || isTooSlow(length, arrival))) return true;
+  return slowMs >= EARLY_AFTER_SLOW_MS || pausedMs >= EARLY_AFTER_PAUSE_MS[lines > 0 ? 'short' : 'long'];
+}
+
+/** For earlier releases: whether the client of 0.4.0 would give up before its batch has arrived. */
+function isTooSlow(length: number, { ms, bytes, slowBytesPerMs }: Arrival): boolean {
+  return slowBytesPerMs !== null && ms + (length - bytes) / slowBytesPerMs > EARLY_AFTER_BATCH_MS;
+}
+
+/** Whether the request has passed Go's server for HTTP/1, in the one mode in which that discards a body. */
+function mayDiscard({ headers, rawHeaders }: RequestHead): boolean {
+  const { via = '', 'x-forwarded-server': traefik } = headers;
+  if (expectsContinue(headers)) return false;
+  if (traefik !== undefined) return true;
+  if (via.includes('Caddy')) return !/^[23]\.0 Caddy$/.test(via);
+  // Older versions of Caddy, and other proxies in Go, show themselves only by sorting the headers.
+  const sorted = ['Authorization', 'Content-Type', 'X-Forwarded-For'];
+  return (
+    namesOf(rawHeaders)
+      .filter((name) => sorted.includes(name))
+      .join() === sorted.join()
+  );
+}
+
+/** By default nginx adds no header. But it writes Host and the length itself, before the headers of its client. */
+function isNginx({ headers, rawHeaders }: RequestHead): boolean {
+  if (headers.via?.includes('nginx') === true) return true;
+  const [first, second] = namesOf(rawHeaders).filter((name) =>
+    /^(host|content-(length|type)|transfer-encoding|user-agent|accept)$/i.test(name),
+  );
+  return first === 'Host' && (second === 'Content-Length' || second === 'Transfer-Encoding');
+}
+
+function namesOf(rawHeaders: readonly string[]): string[] {
+  return rawHeaders.filter((_, at) => at % 2 === 0);
+}
