@@ -36,6 +36,24 @@ export class NotSent extends Error {
   }
 }
 
+/** The codes of Node.js, and then of Bun, for a connection that was never made. */
+const NOT_CONNECTED: readonly unknown[] = [
+  ...['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'EHOSTUNREACH', 'ENETUNREACH', 'UND_ERR_CONNECT_TIMEOUT'],
+  ...['ConnectionRefused', 'FailedToOpenSocket'],
+];
+
+/** Deno has no code for it, only these words. */
+const NOT_CONNECTED_IN_DENO = /client error \(Connect\)|error trying to connect/;
+
+/** Whether an error proves that no connection was made. After any other, the node may have got the request. */
+export function isNotConnected(thrown: unknown): boolean {
+  const isProof = ({ code, syscall }: ReturnType<typeof fieldsOf>): boolean =>
+    // A connection that was made can fail with such a code too, when it loses its route.
+    syscall === undefined ? NOT_CONNECTED.includes(code) : syscall === 'connect' || syscall === 'getaddrinfo';
+  const outer = fieldsOf(thrown);
+  return isProof(outer) || isProof(fieldsOf(outer.cause)) || NOT_CONNECTED_IN_DENO.test(reasonOf(thrown));
+}
+
 /** Describes an error of the network. `fetch` has the real reason in `cause`. */
 export function reasonOf(thrown: unknown): string {
   const [outer, inner] = [fieldsOf(thrown), fieldsOf(fieldsOf(thrown).cause)];
@@ -43,6 +61,11 @@ export function reasonOf(thrown: unknown): string {
   return texts.find((text): text is string => typeof text === 'string' && text !== '') ?? String(thrown);
 }
 
-export function fieldsOf(thrown: unknown): { message?: unknown; code?: unknown; cause?: unknown } {
+export function fieldsOf(thrown: unknown): {
+  message?: unknown;
+  code?: unknown;
+  syscall?: unknown;
+  cause?: unknown;
+} {
   return typeof thrown === 'object' && thrown !== null ? thrown : {};
 }

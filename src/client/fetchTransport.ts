@@ -1,13 +1,4 @@
-import { fieldsOf, NotSent, reasonOf, type Transport } from './Transport';
-
-/** The codes of Node.js, and then of Bun, for a connection that was never made. */
-const NOT_CONNECTED: readonly unknown[] = [
-  ...['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'EHOSTUNREACH', 'ENETUNREACH', 'UND_ERR_CONNECT_TIMEOUT'],
-  ...['ConnectionRefused', 'FailedToOpenSocket'],
-];
-
-/** Deno has no code for it, only these words. */
-const NOT_CONNECTED_IN_DENO = /client error \(Connect\)|error trying to connect/;
+import { isNotConnected, NotSent, type Transport } from './Transport';
 
 /**
  * For earlier releases: nodes of 0.2.0 let browsers keep a log for a year, even after a restore. This cache mode makes
@@ -45,10 +36,4 @@ export function fetchTransport(fetcher: typeof fetch): Transport {
       abort: () => ending.abort(),
     };
   };
-}
-
-function isNotConnected(thrown: unknown): boolean {
-  const { code, cause } = fieldsOf(thrown);
-  const codes = [code, fieldsOf(cause).code];
-  return codes.some((each) => NOT_CONNECTED.includes(each)) || NOT_CONNECTED_IN_DENO.test(reasonOf(thrown));
 }

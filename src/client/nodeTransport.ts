@@ -1,6 +1,13 @@
 import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
 import { CLIENT_READ_AHEAD_LENGTH } from './clientLimits';
-import { NotSent, type AnswerHead, type OutgoingRequest, type Transfer, type Transport } from './Transport';
+import {
+  isNotConnected,
+  NotSent,
+  type AnswerHead,
+  type OutgoingRequest,
+  type Transfer,
+  type Transport,
+} from './Transport';
 
 /** `node:http` or `node:https`. */
 type HttpModule = Pick<typeof import('node:http'), 'Agent' | 'request'>;
@@ -66,14 +73,16 @@ export class NodeTransfer implements Transfer {
     { method, headers, body, staysOpen }: OutgoingRequest,
   ) {
     const outgoing = (this.outgoing = http.request(url, { method, headers, agent }));
-    let isConnected = outgoing.reusedSocket;
-    if (!isConnected)
+    // Only a socket that is seen connecting proves anything. Cloudflare's workerd has `node:http` without sockets.
+    let isConnecting = false;
+    if (!outgoing.reusedSocket)
       outgoing.once('socket', (socket) => {
-        socket.once(url.startsWith('https:') ? 'secureConnect' : 'connect', () => (isConnected = true));
+        isConnecting = socket.connecting;
+        socket.once(url.startsWith('https:') ? 'secureConnect' : 'connect', () => (isConnecting = false));
       });
     this.head = new Promise((resolve, reject) => {
       outgoing.on('error', (error) => {
-        reject(isConnected ? error : new NotSent(error));
+        reject(isConnecting || isNotConnected(error) ? new NotSent(error) : error);
         this.ended(error);
       });
       outgoing.on('response', (answer) => resolve(this.begin(answer)));

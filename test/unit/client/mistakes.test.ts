@@ -165,6 +165,16 @@ test.each([
   expect(error.code).toBe('NODE_UNREACHABLE');
 });
 
+test.each([
+  ['connect', 'NODE_UNREACHABLE'],
+  ['read', 'UNKNOWN_OUTCOME'],
+  ['write', 'UNKNOWN_OUTCOME'],
+])('an append whose %s fails with EHOSTUNREACH ends with %s', async (syscall, code) => {
+  const lost = new TypeError('fetch failed', { cause: { code: 'EHOSTUNREACH', syscall } });
+  const log = connect({ endpoints: 'http://a.test', fetch: () => Promise.reject(lost), deadline: 100 });
+  expect(await errorOf(log.append('k', 'v', { idempotencyKey: 'a', since: 'kept' }))).toMatchObject({ code });
+});
+
 test('a redirect is followed, and the token does not reach another origin', async () => {
   const other = await fake((_, answer) => respond(answer, 200, entry(2)));
   const node = await fake(({ url }, answer) => {

@@ -1,0 +1,56 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buildSync } from 'esbuild';
+import { runToEnd } from '../../StartedProgram';
+import { fake, stopFakes } from '../../unit/client/clientFixture';
+import { entry, respond } from '../../unit/client/FakeNode';
+import { unless } from '../cluster/disturbances';
+import { REPOSITORY } from '../cluster/NodeProcess';
+
+/** The client in other runtimes, each of which reports a lost connection in its own way. */
+
+const RUNTIMES = [
+  { name: 'Node.js', command: [process.execPath, 'main.mjs'] },
+  { name: 'Bun', command: ['bun', 'main.mjs'] },
+  { name: 'Deno', command: ['deno', 'run', '--allow-net=127.0.0.1', 'main.mjs'] },
+  { name: 'workerd', command: ['workerd', 'test', 'worker.capnp'] },
+];
+
+const WORKER = `using Workerd = import "/workerd/workerd.capnp";
+const config :Workerd.Config = (services = [
+  (name = "main", worker = (modules = [(name = "main", esModule = embed "program.mjs")],
+    compatibilityDate = "2025-10-01", compatibilityFlags = ["nodejs_compat"])),
+  (name = "internet", network = (allow = ["127.0.0.1/32"])),
+]);`;
+
+const folder = mkdtempSync(join(tmpdir(), 'mokka-runtimes-'));
+writeFileSync(join(folder, 'worker.capnp'), WORKER);
+writeFileSync(join(folder, 'main.mjs'), `import program from './program.mjs'; await program.test();`);
+afterEach(stopFakes);
+afterAll(() => rmSync(folder, { recursive: true }));
+
+for (const { name, command } of RUNTIMES) {
+  const isInstalled = spawnSync(command[0] ?? '', ['--version']).status === 0;
+  unless(isInstalled ? null : `${name} is not installed`)(
+    `in ${name}, an append whose node dies before it answers ends with UNKNOWN_OUTCOME`,
+    async () => {
+      const node = await fake((_, answer, body) =>
+        body.includes('lost') ? node.stop() : respond(answer, 201, entry(1)),
+      );
+      const contents = `import { connect } from './dist/client';
+        export default { async test() {
+          const log = connect({ endpoints: '${node.url}', token: 'secret' });
+          const { index } = await log.append('key', 'answered');
+          const { code } = await log.append('key', 'lost', { deadline: 3000 }).catch((error) => error);
+          console.log('result: ' + index + ' ' + code);
+        } };`;
+      const outfile = join(folder, 'program.mjs');
+      buildSync({ stdin: { contents, resolveDir: REPOSITORY }, bundle: true, format: 'esm', outfile });
+      const env = { PATH: process.env['PATH'], HOME: folder, DENO_NO_UPDATE_CHECK: '1' };
+      const { stdout, stderr } = await runToEnd(command, { cwd: folder, env });
+      expect(stdout + stderr).toContain('result: 1 UNKNOWN_OUTCOME');
+    },
+  );
+}
