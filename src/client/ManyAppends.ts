@@ -13,8 +13,13 @@ export type AppendOf = (log: NewLog, resolve: Append['resolve'], reject: Append[
  * next is ready. The first failure cancels all later logs in the same step, so none of them is sent without it.
  */
 export class ManyAppends {
-  /** The appends without a result, in order. */
-  private readonly waiting = new Set<Append>();
+  private endSource: (late: NewLog | null) => void = () => undefined;
+  /** The appends without a result, in order, each with the log that the source gave. */
+  private readonly waiting = new Map<Append, NewLog>();
+  /** A log that is taken, and has no append because it is invalid. */
+  private readonly invalid: NewLog[] = [];
+  /** Resolves when the source has given its last log: see {@link AppendManyError.pending}. */
+  private readonly pending = new Promise<NewLog | null>((resolve) => (this.endSource = resolve));
   private waitingLength = 0;
   private count = 0;
   private last: LogEntry | null = null;
@@ -38,7 +43,7 @@ export class ManyAppends {
       await new Promise<void>((resolve, reject) => {
         this.reject = reject;
         if (signal?.aborted === true) abort();
-        else void this.feed(logs).then(resolve);
+        void this.feed(logs).then(resolve);
       });
       return { count: this.count, last: this.last };
     } finally {
@@ -48,8 +53,9 @@ export class ManyAppends {
 
   private async feed(logs: Iterable<NewLog> | AsyncIterable<NewLog>): Promise<void> {
     try {
-      for await (const log of logs) {
-        if (!this.hasFailed) this.add(log);
+      for await (const log of this.hasFailed ? [] : logs) {
+        if (this.hasFailed) this.endSource(log);
+        else this.add(log);
         while (this.isFull) await this.progress();
         if (this.hasFailed) return;
       }
@@ -58,6 +64,8 @@ export class ManyAppends {
       // The logs before a bad one, or before an error of the source, are stored first.
       await this.drained();
       this.fail('BAD_ARGUMENT', thrown);
+    } finally {
+      this.endSource(null);
     }
   }
 
@@ -75,10 +83,19 @@ export class ManyAppends {
       this.last = entry;
       this.wake();
     };
-    const append = this.appendOf(log, stored, this.refused);
-    this.waiting.add(append);
+    const append = this.checked(log, stored);
+    this.waiting.set(append, log);
     this.waitingLength += append.key.length + append.value.length;
     this.queue.add(append);
+  }
+
+  private checked(log: NewLog, stored: Append['resolve']): Append {
+    try {
+      return this.appendOf(log, stored, this.refused);
+    } catch (thrown) {
+      this.invalid.push(log);
+      throw thrown;
+    }
   }
 
   private readonly refused = (cause: unknown): void =>
@@ -87,7 +104,8 @@ export class ManyAppends {
   private fail(code: RequestErrorCode, cause: unknown): void {
     if (this.hasFailed) return;
     this.hasFailed = true;
-    const inDoubt = [...this.waiting].map((append) => this.queue.cancel(append)).lastIndexOf(true) + 1;
+    const inDoubt = [...this.waiting.keys()].map((append) => this.queue.cancel(append)).lastIndexOf(true) + 1;
+    const taken = { unconfirmed: [...this.waiting.values(), ...this.invalid], pending: this.pending };
     this.waiting.clear();
     this.waitingLength = 0;
     this.wake();
@@ -96,7 +114,7 @@ export class ManyAppends {
     const rest = uncertain === 0 ? 'no later one is' : `the next ${uncertain} may be`;
     const message = `the first ${this.count} logs are stored, and ${rest}: ${describe(cause)}`;
     this.reject(
-      new AppendManyError(code, message, { stored: this.count, uncertain, last: this.last }, cause),
+      new AppendManyError(code, message, { stored: this.count, uncertain, last: this.last }, cause, taken),
     );
   }
 

@@ -1,4 +1,4 @@
-import type { LogEntry } from './contract';
+import type { LogEntry, NewLog } from './contract';
 
 /**
  * The codes of a failed request. They are the same over HTTP, at the prompt and in the library, and never change
@@ -85,14 +85,27 @@ export class AppendManyError extends RequestError {
   readonly uncertain: number;
   /** The entry of the last stored log; null if there is none. */
   readonly last: LogEntry | null;
+  /** The logs that were taken from the source after the stored ones, in order. The first `uncertain` ones may be stored. */
+  declare readonly unconfirmed: readonly NewLog[];
+  /**
+   * The call may have failed while it waited for the source. Then this resolves with the log that the source still gives, which
+   * is not stored. It resolves with null if there is none.
+   */
+  declare readonly pending: Promise<NewLog | null>;
 
   constructor(
     code: RequestErrorCode,
     message: string,
     { stored, uncertain, last }: Pick<AppendManyError, 'stored' | 'uncertain' | 'last'>,
     cause: unknown,
+    taken?: Pick<AppendManyError, 'unconfirmed' | 'pending'>,
   ) {
     super(code, message, { cause });
+    // They are not enumerable, so that a program which logs the error does not print thousands of values.
+    Object.defineProperties(this, {
+      unconfirmed: { value: taken?.unconfirmed ?? [], writable: true, configurable: true },
+      pending: { value: taken?.pending ?? Promise.resolve(null), writable: true, configurable: true },
+    });
     this.stored = stored;
     this.uncertain = uncertain;
     this.last = last;

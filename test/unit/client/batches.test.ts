@@ -1,4 +1,5 @@
-import { connect } from '../../../src/client';
+import { inspect } from 'node:util';
+import { connect, type AppendManyError, type NewLog } from '../../../src/client';
 
 const OK = '{"result":{"index":1,"hash":""}}\n';
 const failed = (code: string) => `${JSON.stringify({ error: { code, message: 'no' } })}\n`;
@@ -101,4 +102,54 @@ test('appendMany counts its last log as uncertain when that fails with INTERNAL'
   expect(await ended(log.appendMany(logs).catch((error: unknown) => error))).toMatchObject([
     { code: 'INTERNAL', stored: 1, uncertain: 1 },
   ]);
+});
+
+describe('a failed appendMany', () => {
+  const [FIRST, REFUSED, THIRD] = [
+    { key: 'k', value: '1' },
+    { key: 'k', value: '2' },
+    { key: 'k', value: '3' },
+  ] as const;
+
+  async function failure(
+    logs: Iterable<NewLog> | AsyncIterable<NewLog>,
+    options = {},
+  ): Promise<AppendManyError> {
+    const { log } = setUp([200, OK + failed('TOO_LARGE')]);
+    const [error] = await ended(log.appendMany(logs, options).catch((thrown: unknown) => thrown));
+    return error as AppendManyError;
+  }
+
+  test('returns the logs that it has taken and not stored, an invalid one too, and prints none of them', async () => {
+    const invalid = { key: 'k', value: 4 as unknown as string };
+    const error = await failure([FIRST, REFUSED, THIRD, invalid, FIRST]);
+    expect([error.stored, error.unconfirmed, await error.pending]).toEqual([
+      1,
+      [REFUSED, THIRD, invalid],
+      null,
+    ]);
+    expect(inspect(error)).not.toContain('unconfirmed');
+  });
+
+  test.each([
+    ['gives a log', () => [THIRD, FIRST], THIRD],
+    ['ends', () => [], null],
+    ['fails', () => Promise.reject(new Error('the queue is closed')), null],
+  ])('that waits for its source reports it when the source later %s', async (_, rest, pending) => {
+    let resume = (): void => undefined;
+    async function* source() {
+      yield* [FIRST, REFUSED];
+      await new Promise<void>((resolve) => (resume = resolve));
+      yield* await rest();
+    }
+    const error = await failure(source());
+    resume();
+    expect([error.unconfirmed, await error.pending]).toEqual([[REFUSED], pending]);
+  });
+
+  test('takes no log if its signal was aborted before', async () => {
+    const logs = [FIRST].values();
+    const error = await failure(logs, { signal: AbortSignal.abort() });
+    expect([error.unconfirmed, await error.pending, [...logs]]).toEqual([[], null, [FIRST]]);
+  });
 });
