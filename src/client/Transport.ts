@@ -36,6 +36,19 @@ export class NotSent extends Error {
   }
 }
 
+/** The part of Node's `process` that the client uses. Browsers have none. */
+interface Runtime {
+  readonly getBuiltinModule?: (name: string) => unknown;
+  readonly versions?: Readonly<Record<string, string | undefined>>;
+}
+
+export function runtime(): Runtime {
+  return (globalThis as { process?: Runtime }).process ?? {};
+}
+
+/** Bun 1.2 repeats a request that lost its connection, and reports only the error of the second try. 1.5 does not. */
+const BUN_THAT_MAY_REPEAT = /^(0|1\.[0-4])\./;
+
 /** The codes of Node.js, and then of Bun, for a connection that was never made. */
 const NOT_CONNECTED: readonly unknown[] = [
   ...['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'EHOSTUNREACH', 'ENETUNREACH', 'UND_ERR_CONNECT_TIMEOUT'],
@@ -47,6 +60,7 @@ const NOT_CONNECTED_IN_DENO = /client error \(Connect\)|error trying to connect/
 
 /** Whether an error proves that no connection was made. After any other, the node may have got the request. */
 export function isNotConnected(thrown: unknown): boolean {
+  if (BUN_THAT_MAY_REPEAT.test(runtime().versions?.['bun'] ?? '')) return false;
   const isProof = ({ code, syscall }: ReturnType<typeof fieldsOf>): boolean =>
     // A connection that was made can fail with such a code too, when it loses its route.
     syscall === undefined ? NOT_CONNECTED.includes(code) : syscall === 'connect' || syscall === 'getaddrinfo';

@@ -3,6 +3,7 @@ import { CLIENT_READ_AHEAD_LENGTH } from './clientLimits';
 import {
   isNotConnected,
   NotSent,
+  runtime,
   type AnswerHead,
   type OutgoingRequest,
   type Transfer,
@@ -11,12 +12,6 @@ import {
 
 /** `node:http` or `node:https`. */
 type HttpModule = Pick<typeof import('node:http'), 'Agent' | 'request'>;
-
-/** The part of Node's `process` that is used here. */
-interface Runtime {
-  readonly getBuiltinModule?: (name: string) => unknown;
-  readonly versions?: Readonly<Record<string, string | undefined>>;
-}
 
 const REDIRECTS = [301, 302, 303, 307, 308];
 
@@ -30,7 +25,7 @@ const agents = new Map<HttpModule, Agent>();
  * @param redirected repeats a request that a proxy has redirected, and follows the redirect
  */
 export function nodeTransport(redirected: Transport): Transport | null {
-  const { getBuiltinModule, versions } = (globalThis as { process?: Runtime }).process ?? {};
+  const { getBuiltinModule, versions } = runtime();
   if (getBuiltinModule === undefined || (versions?.['bun'] ?? versions?.['deno']) !== undefined) return null;
   return (url, request) => {
     const http = getBuiltinModule(url.startsWith('https:') ? 'node:https' : 'node:http') as HttpModule;
