@@ -21,6 +21,7 @@ export interface Sender {
   readonly program: 'client' | 'curl' | 'other';
   /** Content-Length; null if there is none. */
   readonly length: number | null;
+  readonly expectsContinue: boolean;
   readonly answers: Preferences['answers'];
 }
 
@@ -53,12 +54,15 @@ export function senderOf(head: RequestHead, answers: Preferences['answers']): Se
     proxy: mayDiscard(head) ? 'go' : isNginx(head) ? 'nginx' : null,
     program: agent.startsWith('curl/') ? 'curl' : isClient ? 'client' : 'other',
     length: length === undefined ? null : Number(length),
+    expectsContinue: expectsContinue(head.headers),
     answers,
   };
 }
 
 /** Whether the answer is to begin now, though the body is not whole. */
 export function answersEarly(sender: Sender, arrival: Arrival): boolean {
+  // The head must not come together with 100 Continue (docs/consensus.md, proxies 3).
+  if (sender.expectsContinue && arrival.bytes === 0 && arrival.ms < EARLY_AFTER_MS) return false;
   if (sender.answers !== undefined) return sender.answers === 'early';
   if (sender.proxy === 'go') return answersThroughGo(sender, arrival);
   if (sender.proxy === 'nginx') return answersThroughNginx(sender, arrival);
