@@ -1,13 +1,9 @@
 import { unreachable } from './answers';
 import { LinesRefused, type Outcome } from './appendRequests';
 import type { AppendSender } from './AppendSender';
+import { lengthOf } from './BatchLength';
 import { Fault, RequestError } from './clientErrors';
-import {
-  CLIENT_BATCH_LENGTH_MAX,
-  CLIENT_BATCH_LOGS_MAX,
-  CLIENT_BATCH_LOGS_AFTER_REFUSAL,
-  CLIENT_GATHER_STEPS,
-} from './clientLimits';
+import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL, CLIENT_GATHER_STEPS } from './clientLimits';
 import { isPassed } from './isPassed';
 import type { Endpoints } from './NodeRequests';
 import { finalError, pauseAfter, wait } from './Retries';
@@ -52,6 +48,11 @@ export class AppendQueue {
     private readonly endpoints: Endpoints,
     private readonly sender: AppendSender,
   ) {}
+
+  /** Characters of the next batch, at most. */
+  get batchLength(): number {
+    return this.sender.batchLength.max;
+  }
 
   add(append: Append): void {
     this.waiting.add(append);
@@ -117,8 +118,8 @@ export class AppendQueue {
     const first: Append[] = [];
     let length = 0;
     for (const append of this.waiting.list()) {
-      length += append.key.length + append.value.length;
-      if (first.length === countMax || (length > CLIENT_BATCH_LENGTH_MAX && first.length > 0)) break;
+      length += lengthOf(append);
+      if (first.length === countMax || (length > this.batchLength && first.length > 0)) break;
       first.push(append);
     }
     return first;

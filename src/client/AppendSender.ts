@@ -10,6 +10,7 @@ import {
   type Outcome,
 } from './appendRequests';
 import { answersOpenRequests, AppendStream } from './AppendStream';
+import { BatchLength } from './BatchLength';
 import {
   CLIENT_FIND_LEADER_MS,
   CLIENT_PROBE_MS,
@@ -23,6 +24,7 @@ import type { NodeRequests } from './NodeRequests';
  * each other without a pause in an AppendStream. Meanwhile it looks for the leader among the endpoints.
  */
 export class AppendSender {
+  readonly batchLength: BatchLength;
   private stream: AppendStream | null = null;
   /** Batches that were stored whole since the last pause or failure. */
   private batchesInRow = 0;
@@ -30,12 +32,12 @@ export class AppendSender {
   private readonly probes = new Map<string, { takesStream: boolean; readonly at: number }>();
   private rolesRequestedAt = -Infinity;
 
-  /** @param canStream whether the transport can keep a request open */
   constructor(
     private readonly requests: NodeRequests,
     private readonly session: () => string | Promise<string>,
-    private readonly canStream: boolean,
-  ) {}
+  ) {
+    this.batchLength = new BatchLength(requests.idle);
+  }
 
   /** The `since` for first tries at the current node; null if {@link fetchSince} must get one. */
   since(): string | null {
@@ -52,6 +54,7 @@ export class AppendSender {
   /** Sends logs to the current node. Call {@link since} before. @throws RequestError or Fault if none was stored */
   async send(node: string, logs: readonly NamedLog[], signal: AbortSignal): Promise<Outcome> {
     let isWhole = false;
+    const sentAt = performance.now();
     try {
       const outcome = await this.outcomeOf(node, logs, signal);
       isWhole = outcome.failure === null;
@@ -61,6 +64,7 @@ export class AppendSender {
       if (this.stream !== null) this.probes.delete(node);
       throw thrown;
     } finally {
+      this.batchLength.took(logs, performance.now() - sentAt, isWhole);
       if (isWhole) this.batchesInRow++;
       else this.pause();
       if (this.requests.endpoints.roleOf(node) === 'follower') this.findLeader(node);
@@ -96,7 +100,7 @@ export class AppendSender {
   }
 
   private takesStream(node: string): boolean {
-    if (!this.canStream || this.batchesInRow < CLIENT_STREAM_AFTER_BATCHES) return false;
+    if (this.batchesInRow < CLIENT_STREAM_AFTER_BATCHES) return false;
     const known = this.probes.get(node);
     if (known?.takesStream === true) return true;
     if (known !== undefined && performance.now() - known.at < CLIENT_STREAM_PROBE_PAUSE_MS) return false;

@@ -42,7 +42,7 @@ export class AppendStream {
       this.begun?.exchange.write(body);
       this.begun ??= await requests.begin(
         node,
-        { ...requestForLines(body, session, since), staysOpen: true },
+        requestForLines(body, session, since, true),
         this.signal,
         requests.idle,
       );

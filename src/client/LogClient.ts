@@ -30,14 +30,13 @@ import type {
   Trimmed,
 } from './contract';
 import { Endpoints, NodeRequests } from './NodeRequests';
-import { fetchTransport } from './fetchTransport';
 import { KeyFilter } from './KeyFilter';
 import { historyIn } from './LogPages';
 import { LogStream } from './LogStream';
 import { ManyAppends } from './ManyAppends';
-import { nodeTransport } from './nodeTransport';
 import { Retries } from './Retries';
 import { namedSession, randomSession } from './sessions';
+import { transportOf } from './TransportChoice';
 
 /**
  * The key of a client's only private member. A subclass may have members of any name, so this one has none. A field with `#`
@@ -76,15 +75,13 @@ export class LogClient {
     if (session === '') throw badArgument('a session is named by a text that is not empty');
     if (fetcher !== undefined && typeof fetcher !== 'function')
       throw wrongType('fetch is a function', fetcher);
-    const byFetch = fetchTransport(fetcher ?? ((input, init) => fetch(input, init)));
-    const byNode = fetcher === undefined ? nodeTransport(byFetch) : null;
+    const endpoints = new Endpoints(options.endpoints);
     const bearer = token === undefined ? undefined : headerText('token', token);
-    const nodes =
-      requests ?? new NodeRequests(new Endpoints(options.endpoints), bearer, idle, byNode ?? byFetch);
+    const nodes = requests ?? new NodeRequests(endpoints, bearer, idle, transportOf(endpoints.urls, fetcher));
     let made: string | Promise<string> | undefined;
     const sessionOf = (): string | Promise<string> =>
       (made ??= session === undefined ? randomSession() : namedSession(session));
-    const sender = new AppendSender(nodes, sessionOf, byNode !== null || requests !== undefined);
+    const sender = new AppendSender(nodes, sessionOf);
     this[CALLS] = new ClientCalls(nodes, sender, {
       deadline,
       underWay,

@@ -1,6 +1,7 @@
 import type { AppendQueue } from './AppendQueue';
+import { lengthOf } from './BatchLength';
 import { AppendManyError, RequestError, type RequestErrorCode } from './clientErrors';
-import { CLIENT_BATCH_LENGTH_MAX, CLIENT_BATCH_LOGS_MAX } from './clientLimits';
+import { CLIENT_BATCH_LOGS_MAX } from './clientLimits';
 import type { Appended, LogEntry, NewLog } from './contract';
 import { fieldsOf } from './Transport';
 import type { Append } from './WaitingAppends';
@@ -70,22 +71,20 @@ export class ManyAppends {
   }
 
   private get isFull(): boolean {
-    return (
-      this.waiting.size >= 2 * CLIENT_BATCH_LOGS_MAX || this.waitingLength >= 2 * CLIENT_BATCH_LENGTH_MAX
-    );
+    return this.waiting.size >= 2 * CLIENT_BATCH_LOGS_MAX || this.waitingLength >= 2 * this.queue.batchLength;
   }
 
   private add(log: NewLog): void {
     const stored = (entry: LogEntry): void => {
       this.waiting.delete(append);
-      this.waitingLength -= append.key.length + append.value.length;
+      this.waitingLength -= lengthOf(append);
       this.count++;
       this.last = entry;
       this.wake();
     };
     const append = this.checked(log, stored);
     this.waiting.set(append, log);
-    this.waitingLength += append.key.length + append.value.length;
+    this.waitingLength += lengthOf(append);
     this.queue.add(append);
   }
 

@@ -72,14 +72,20 @@ export async function requestForOne(
  * The request for lines. A node stores each only after all earlier ones. A node that cannot promise this refuses the whole
  * request, because of its header Mokka-Session.
  */
-export function requestForLines(body: string, session: string, since: string): RequestContent {
+export function requestForLines(
+  body: string,
+  session: string,
+  since: string,
+  staysOpen = false,
+): RequestContent {
   const headers = {
     ...NDJSON,
-    prefer: 'ordered, return=minimal',
+    // Some proxies damage a body whose answer has begun. A request stays open only after a probe for that.
+    prefer: `ordered, return=minimal${staysOpen ? '' : ', answers=last'}`,
     'mokka-session': session,
     'mokka-since': since,
   };
-  return { ...POST, headers, body };
+  return { ...POST, headers, body, staysOpen };
 }
 
 /** @param shared the `since` of their request */

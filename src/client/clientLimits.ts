@@ -40,11 +40,21 @@ export const CLIENT_SINCE_MS = 1_000;
 export const CLIENT_ANSWER_LENGTH_MAX = 8 * 1024 * 1024;
 
 /**
- * Appends in one request, and characters of their keys and values; at least one append. That is enough for full speed. With
- * its JSON such a request mostly stays below the 1 MiB that proxies allow by default.
+ * Appends in one request, and characters of their lines; at least one append. That is enough for full speed. With
+ * its escapes such a request mostly stays below the 1 MiB that proxies allow by default.
  */
 export const CLIENT_BATCH_LOGS_MAX = 4096;
 export const CLIENT_BATCH_LENGTH_MAX = 512 * 1024;
+
+/** Characters of a line beside its key, value and name. */
+export const CLIENT_LINE_LENGTH_OWN = 32;
+
+/** Characters of the first batch, which takes 4 s at 128 kbit/s, and of a batch on the slowest link. */
+export const CLIENT_BATCH_LENGTH_FIRST = 64 * 1024;
+export const CLIENT_BATCH_LENGTH_MIN = 4 * 1024;
+
+/** Batches grow until one takes this part of `idle`, and shrink if one takes twice as long. */
+export const CLIENT_BATCH_SHARE_OF_IDLE = 0.25;
 
 /** After a refusal the next request has twice as many appends as were stored before it, but may have this many. */
 export const CLIENT_BATCH_LOGS_AFTER_REFUSAL = 16;
@@ -60,6 +70,9 @@ export const CLIENT_FIND_LEADER_MS = 2_000;
 
 /** The time limit of a request that no call waits for, ms. It may keep a process from ending for that long. */
 export const CLIENT_PROBE_MS = 1_000;
+
+/** The same for the requests that choose between `node:http` and `fetch`, ms. Through a distant proxy they take five round trips. */
+export const CLIENT_CHOICE_PROBE_MS = 3_000;
 
 /** After this many batches without a pause, the next ones share a request. A short program sends no probe for that. */
 export const CLIENT_STREAM_AFTER_BATCHES = 8;

@@ -8,7 +8,8 @@ const CACHE = { GET: { cache: 'no-cache' }, POST: { cache: 'no-store' } } as con
 
 /** Sends requests by this `fetch`. On a redirect to another origin it leaves out the token, as the standard requires. */
 export function fetchTransport(fetcher: typeof fetch): Transport {
-  return (url, { method, headers, body }) => {
+  return (url, { method, headers, body, staysOpen }) => {
+    if (staysOpen) throw new NotSent('fetch cannot keep a request open');
     const ending = new AbortController();
     const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
     let reader: ReadableStreamDefaultReader<Uint8Array> | undefined;

@@ -13,6 +13,9 @@ import {
 /** `node:http` or `node:https`. */
 type HttpModule = Pick<typeof import('node:http'), 'Agent' | 'request'>;
 
+/** Some gateways refuse a request without it. `fetch` sends its own. */
+const USER_AGENT = { 'user-agent': 'mokka-cluster' };
+
 const REDIRECTS = [301, 302, 303, 307, 308];
 
 /** All clients of a process share their connections. An idle one does not keep the process alive. */
@@ -67,7 +70,11 @@ export class NodeTransfer implements Transfer {
     url: string,
     { method, headers, body, staysOpen }: OutgoingRequest,
   ) {
-    const outgoing = (this.outgoing = http.request(url, { method, headers, agent }));
+    const outgoing = (this.outgoing = http.request(url, {
+      method,
+      headers: { ...USER_AGENT, ...headers },
+      agent,
+    }));
     // Only a socket that is seen connecting proves anything. Cloudflare's workerd has `node:http` without sockets.
     let isConnecting = false;
     if (!outgoing.reusedSocket)

@@ -153,3 +153,44 @@ describe('a failed appendMany', () => {
     expect([error.unconfirmed, await error.pending, [...logs]]).toEqual([[], null, [FIRST]]);
   });
 });
+
+describe('the length of batches', () => {
+  /** Appends logs of 1 kB over a link with this rate for each request. Returns the lengths of the requests, in kB. */
+  async function lengthsAt(
+    bytesPerMs: (request: number) => number,
+    count: number,
+    idle = 20_000,
+  ): Promise<number[]> {
+    const lengths: number[] = [];
+    const fetch: typeof globalThis.fetch = async (_, init) => {
+      const body = init?.body as string;
+      const lines = body.split('\n').length - 1;
+      if (lines > 0) {
+        expect(new Headers(init?.headers).get('prefer')).toContain('answers=last');
+        lengths.push(lines);
+      }
+      await new Promise((resolve) => setTimeout(resolve, body.length / bytesPerMs(lengths.length)));
+      const text = lines === 0 && body !== '' ? '{"index":1,"hash":""}' : OK.repeat(lines);
+      return new Response(text, { headers: { 'mokka-since': 'mark', 'mokka-role': 'leader' } });
+    };
+    const logs = Array.from({ length: count }, () => ({ key: 'k', value: 'v'.repeat(991) }));
+    const log = connect({ endpoints: 'http://node.test', fetch, idle });
+    expect(await ended(log.appendMany(logs))).toMatchObject([{ count }]);
+    return lengths;
+  }
+
+  test('doubles on a fast link, up to its maximum', async () => {
+    expect(await lengthsAt(() => 10_000, 1984)).toEqual([64, 128, 256, 512, 512, 512]);
+  });
+
+  test('stays short at 128 kbit/s, so that no log is sent twice or misses its deadline', async () => {
+    const lengths = await lengthsAt(() => 16, 3000);
+    expect(lengths.reduce((sum, length) => sum + length)).toBe(3000);
+    expect(Math.max(...lengths)).toBeLessThan(100);
+  });
+
+  test('shrinks after a batch that took longer than idle, and grows when the link recovers', async () => {
+    const lengths = await lengthsAt((request) => (request < 3 ? 16 : 10_000), 300, 3000);
+    expect(lengths.slice(0, 5)).toEqual([64, 16, 16, 32, 64]);
+  });
+});

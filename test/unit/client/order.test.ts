@@ -3,6 +3,7 @@ import { AppendManyError, connect, RequestError, type NewLog } from '../../../sr
 import {
   CLIENT_BATCH_LENGTH_MAX,
   CLIENT_BATCH_LOGS_MAX,
+  CLIENT_LINE_LENGTH_OWN,
   CLIENT_WAITING_MAX,
 } from '../../../src/client/clientLimits';
 import { runs } from '../../runs';
@@ -161,11 +162,13 @@ describe('append', () => {
 
   test.each([
     ['short', 1, CLIENT_BATCH_LOGS_MAX],
-    ['long', CLIENT_BATCH_LENGTH_MAX / 4 - 1, 4],
+    ['long', CLIENT_BATCH_LENGTH_MAX / 4 - 1 - CLIENT_LINE_LENGTH_OWN, 4],
   ])('a request of %s logs has no more than its limit', async (_, length, count) => {
     const { cluster, log } = setUp();
+    // The first batches of a client are shorter.
+    await ended(log.append('k', 'v'.repeat(CLIENT_BATCH_LENGTH_MAX)));
     await ended(Promise.all(Array.from({ length: count + 2 }, () => log.append('k', 'v'.repeat(length)))));
-    expect(cluster.requests.map((request) => request.length)).toEqual([count, 2]);
+    expect(cluster.requests.map((request) => request.length)).toEqual([1, count, 2]);
   });
 
   test('does not resend all later logs after each of many refusals', async () => {
