@@ -117,6 +117,7 @@ test('the package holds the build, its sources, the pages, the deployment files 
     'README.md',
     ...DOCS,
     'package.json',
+    'scripts/deploy/Caddyfile',
     'scripts/deploy/Dockerfile',
     'scripts/deploy/Dockerfile.dockerignore',
     'scripts/deploy/alerts.yaml',
@@ -124,7 +125,7 @@ test('the package holds the build, its sources, the pages, the deployment files 
     'scripts/deploy/kubernetes.yaml',
     'scripts/deploy/mokka-cluster@.service',
     'scripts/deploy/nginx.conf',
-    ...['consumer.ts', 'outbox.sql', 'reconcile.sql', 'relay.ts', 'wallet.ts'].map(
+    ...['consumer.ts', 'database.ts', 'outbox.sql', 'reconcile.sql', 'relay.ts', 'wallet.ts'].map(
       (name) => `scripts/examples/${name}`,
     ),
   ]);

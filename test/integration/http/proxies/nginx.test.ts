@@ -1,13 +1,12 @@
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { request, type ClientRequest, type IncomingMessage } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { FOLLOW_COMMENT_MS, HTTP_WAIT_S_MAX } from '../../../src/limits/http';
-import { TestServer } from '../../unit/http/FakeHttpNode';
-import { unless } from '../cluster/disturbances';
-import { REPOSITORY } from '../cluster/NodeProcess';
+import { FOLLOW_COMMENT_MS, HTTP_WAIT_S_MAX } from '../../../../src/limits/http';
+import { TestServer } from '../../../unit/http/FakeHttpNode';
+import { unless } from '../../cluster/disturbances';
+import { REPOSITORY } from '../../cluster/NodeProcess';
+import { missing, ReverseProxy } from './ReverseProxy';
 
 /** A node's HTTP server behind nginx, as it is by default and with our file. */
 
@@ -18,40 +17,24 @@ test('the read timeout of the shipped nginx file exceeds the longest silence of 
   expect(Number(seconds)).toBeGreaterThan(Math.max(HTTP_WAIT_S_MAX, FOLLOW_COMMENT_MS / 1000));
 });
 
-const installed = spawnSync('nginx', ['-v']).status === 0;
-const behindNginx = unless(installed ? null : 'nginx is not installed');
+const whyNot = missing('nginx');
+const behindNginx = unless(whyNot);
 
 let opened: TestServer;
-let directory: string;
-let nginx: ChildProcess;
+let proxies: Record<'default' | 'ours', ReverseProxy>;
 beforeEach(async () => {
-  if (!installed) return;
+  if (whyNot !== null) return;
   opened = await TestServer.open();
-  directory = mkdtempSync(join(tmpdir(), 'mokka-nginx-'));
-  const { host } = new URL(opened.server.address);
-  const ours = FILE.replace(/listen .*;/, `listen unix:${directory}/ours;`).replace(
-    /127\.0\.0\.1:21\d\d/g,
-    host,
-  );
-  const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-    (name) => `${name}_temp_path ${name};`,
-  );
-  const plain = `server { listen unix:${directory}/default; location / { proxy_pass http://${host}; } }`;
-  writeFileSync(
-    join(directory, 'nginx.conf'),
-    `daemon off; master_process off; pid pid; error_log stderr;
-    events {} http { access_log off; ${paths.join(' ')} ${plain} ${ours} }`,
-  );
-  nginx = spawn('nginx', ['-p', directory, '-c', 'nginx.conf', '-e', 'stderr'], { stdio: 'inherit' });
-  while (!existsSync(join(directory, 'pid')) && nginx.exitCode === null) await new Promise(setImmediate);
+  const port = Number(new URL(opened.server.address).port);
+  proxies = {
+    default: await ReverseProxy.start('nginx', port),
+    ours: await ReverseProxy.start('nginx with our file', port),
+  };
 });
 afterEach(async () => {
-  if (!installed) return;
-  // A gentler signal is lost while nginx is still starting.
-  nginx.kill('SIGKILL');
-  if (nginx.exitCode === null && nginx.signalCode === null) await once(nginx, 'exit');
+  if (whyNot !== null) return;
+  for (const proxy of Object.values(proxies)) await proxy.stop();
   await opened.close();
-  rmSync(directory, { recursive: true });
 });
 
 function ask(
@@ -61,7 +44,7 @@ function ask(
   type = 'application/json',
 ): ClientRequest {
   const headers = { authorization: 'Bearer token-of-admin', 'content-type': type };
-  return request({ socketPath: join(directory, server), method, path, headers });
+  return request({ host: '127.0.0.1', port: proxies[server].port, method, path, headers });
 }
 
 async function answerTo(asked: ClientRequest): Promise<IncomingMessage> {

@@ -1,0 +1,107 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { freePort } from '../../../ports';
+import { StartedProgram } from '../../../StartedProgram';
+import { SERVES_WITHIN_MS } from '../../cluster/Cluster';
+import { REPOSITORY } from '../../cluster/NodeProcess';
+import { until } from '../../cluster/until';
+
+/** How a proxy is started. Its configuration is the file `proxy.yaml` in its folder: Traefik needs that ending. */
+interface Setup {
+  readonly command: readonly string[];
+  readonly file: string;
+}
+
+const FILE_NAME = 'proxy.yaml';
+
+/** A file of scripts/deploy, with other addresses. */
+function shipped(name: string, listen: string, node: string): string {
+  const text = readFileSync(join(REPOSITORY, 'scripts/deploy', name), 'utf8');
+  return text.replace(/127\.0\.0\.1:(8080|210\d)\b/g, (_, port) => (port === '8080' ? listen : node));
+}
+
+function nginx(server: string): Setup {
+  const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+    (name) => `${name}_temp_path ${name};`,
+  );
+  return {
+    command: ['nginx', '-p', '.', '-c', FILE_NAME, '-e', 'stderr'],
+    file: `daemon off; master_process off; pid pid; error_log stderr;
+      events {} http { access_log off; ${paths.join(' ')}\n${server} }`,
+  };
+}
+
+function caddy(file: string): Setup {
+  return {
+    command: ['caddy', 'run', '--adapter', 'caddyfile', '--config', FILE_NAME],
+    file: file.replace(/^\{$/m, '{\nadmin off\nauto_https off\ndefault_bind 127.0.0.1'),
+  };
+}
+
+/** A name alone means the proxy's defaults. */
+const SETUPS = {
+  Caddy: (listen, node) => caddy(`{\n}\nhttp://${listen} {\nreverse_proxy ${node}\n}\n`),
+  'Caddy with our file': (listen, node) => caddy(shipped('Caddyfile', listen, node)),
+  'Caddy with full duplex alone': (listen, node) =>
+    caddy(shipped('Caddyfile', listen, node).replace(/.*\+Prefer.*/, '')),
+  Traefik: (listen, node) => ({
+    command: [
+      ...['traefik', `--entrypoints.web.address=${listen}`, `--providers.file.filename=${FILE_NAME}`],
+      ...['--global.checknewversion=false', '--global.sendanonymoususage=false'],
+    ],
+    file: JSON.stringify({
+      http: {
+        routers: { log: { rule: 'PathPrefix(`/`)', service: 'log' } },
+        services: { log: { loadBalancer: { servers: [{ url: `http://${node}` }] } } },
+      },
+    }),
+  }),
+  nginx: (listen, node) => nginx(`server { listen ${listen}; location / { proxy_pass http://${node}; } }`),
+  'nginx with our file': (listen, node) => nginx(shipped('nginx.conf', listen, node)),
+  'nginx with the file of 0.4.0': (listen, node) =>
+    nginx(shipped('nginx.conf', listen, node).replace(/.*header Via.*/, '')),
+  HAProxy: (listen, node) => ({
+    command: ['haproxy', '-db', '-f', FILE_NAME],
+    file: `global\n maxconn 100\nlisten log\n mode http\n option forwardfor\n bind ${listen}\n server node ${node}\n`,
+  }),
+} satisfies Record<string, (listen: string, node: string) => Setup>;
+
+export type ProxyName = keyof typeof SETUPS;
+
+export const PROXIES = Object.keys(SETUPS) as readonly ProxyName[];
+
+/** Why a proxy cannot be tested here; null if it can. */
+export function missing(name: ProxyName): string | null {
+  const [program = ''] = SETUPS[name]('', '').command;
+  return spawnSync('sh', ['-c', `command -v ${program}`]).status === 0 ? null : `${program} is not installed`;
+}
+
+/** A real proxy on 127.0.0.1, in front of one node. */
+export class ReverseProxy {
+  private constructor(
+    readonly port: number,
+    private readonly program: StartedProgram,
+    private readonly folder: string,
+  ) {}
+
+  static async start(name: ProxyName, nodePort: number): Promise<ReverseProxy> {
+    const port = await freePort();
+    const folder = mkdtempSync(join(tmpdir(), 'mokka-proxy-'));
+    const { command, file } = SETUPS[name](`127.0.0.1:${port}`, `127.0.0.1:${nodePort}`);
+    writeFileSync(join(folder, FILE_NAME), file);
+    const env = { ...process.env, HOME: folder, XDG_CONFIG_HOME: folder, XDG_DATA_HOME: folder };
+    const program = new StartedProgram(command, { cwd: folder, env });
+    const serves = async (): Promise<true | undefined> =>
+      (await fetch(`http://127.0.0.1:${port}/livez`).catch(() => null))?.ok === true || undefined;
+    await until(SERVES_WITHIN_MS, `${name} serves`, serves, () => program.printed);
+    return new ReverseProxy(port, program, folder);
+  }
+
+  async stop(): Promise<void> {
+    this.program.child.kill('SIGKILL');
+    await this.program.ended;
+    rmSync(this.folder, { recursive: true });
+  }
+}
