@@ -4,11 +4,12 @@
  */
 import { statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { fingerprintOf, nodesIn } from '../cli/client/localNodes';
+import { fingerprintOf, nodesIn, resultOf } from '../cli/client/localNodes';
 import { changeText } from '../cli/files/changeText';
 import { writing } from '../cli/files/Replacement';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { endWithError } from '../cli/shell/programFailure';
+import { HTTP_ADDRESS, httpAddressSchema } from '../cli/socket/httpAddressCommand';
 import { readConfig } from '../config/ClusterConfig';
 import { readClusterFile } from '../config/clusterFile';
 import { quote } from '../config/input/faults';
@@ -39,7 +40,7 @@ const USAGE = `npx mokka-cluster token create --scope SCOPE[,SCOPE…] [--name N
 What programs show to be let in over HTTP. create prints a token, once: the file has its sha256 only.
   --scope   some of ${SCOPES.join(', ')}; admin allows all
   --name    what it is for, by which it is listed and removed
-  --file    the file; else that of the cluster which CLUSTER_CONFIG names, or for the demo cluster ${TOKENS_FILE_NAME} in DATA_DIR (default data)
+  --file    the file; else that of the cluster which CLUSTER_CONFIG names, or that of the nodes in DATA_DIR (default data)
 Nodes that run see a change within a second or two; on other machines copy the file.`;
 
 const OPTIONS = {
@@ -141,34 +142,48 @@ function scopesOf(text: string | undefined): readonly Scope[] {
  * have none.
  */
 async function fileOfCluster(env: NodeJS.ProcessEnv): Promise<string> {
+  const clusterFile = env['CLUSTER_CONFIG'];
+  if (clusterFile !== undefined) return fileNamedBy(clusterFile);
   const directory = env['DATA_DIR'] ?? 'data';
-  const clusterFile = env['CLUSTER_CONFIG'] ?? (await clusterFileIn(directory));
-  if (clusterFile !== null) {
-    const { http } = readClusterFile(clusterFile);
-    return resolve(dirname(clusterFile), http?.tokens ?? TOKENS_FILE_NAME);
-  }
-  return (
-    readConfig({ DATA_DIR: directory, INDEX: '0' }).http?.tokensFile ?? resolve(directory, TOKENS_FILE_NAME)
-  );
+  requireWorkingDirectory(directory);
+  const nodes = await nodesIn(directory);
+  const clusters = (await Promise.all(nodes.map(fingerprintOf))).filter((found) => found !== null);
+  if (clusters.length === 0 || clusters.some(isDemoCluster))
+    return (
+      readConfig({ DATA_DIR: directory, INDEX: '0' }).http?.tokensFile ?? resolve(directory, TOKENS_FILE_NAME)
+    );
+  return (await fileOfRunning(nodes)) ?? fileWithin(directory, clusters);
+}
+
+function fileNamedBy(clusterFile: string): string {
+  return resolve(dirname(clusterFile), readClusterFile(clusterFile).http?.tokens ?? TOKENS_FILE_NAME);
+}
+
+/** The file that the running nodes read; null if they name none, or several. */
+async function fileOfRunning(nodes: readonly string[]): Promise<string | null> {
+  const reports = await Promise.all(nodes.map((node) => resultOf(node, HTTP_ADDRESS, httpAddressSchema)));
+  const [file, ...others] = new Set(reports.flatMap((report) => report?.tokensFile ?? []));
+  return others.length === 0 ? (file ?? null) : null;
 }
 
 /**
- * The cluster.json of the nodes in a DATA_DIR; null for the demo cluster, or if there is no node yet.
+ * The file for the DATA_DIR of a cluster of one's own, as far as that directory shows it.
  *
- * @throws StartError BAD_CONFIG if that file is elsewhere
+ * @param clusters the fingerprints of its nodes
+ * @throws StartError BAD_CONFIG
  */
-async function clusterFileIn(directory: string): Promise<string | null> {
-  requireWorkingDirectory(directory);
-  const found = await Promise.all((await nodesIn(directory)).map(fingerprintOf));
-  const clusters = found.filter((fingerprint) => fingerprint !== null);
-  if (clusters.length === 0 || clusters.some(isDemoCluster)) return null;
-  const path = join(directory, CLUSTER_FILE_NAME);
-  if (!isAbsent(path) && clusters.includes(foundersOf(readClusterFile(path)).fingerprint)) return path;
-  throw new StartError(
-    'BAD_CONFIG',
+function fileWithin(directory: string, clusters: readonly string[]): string {
+  const clusterFile = join(directory, CLUSTER_FILE_NAME);
+  if (!isAbsent(clusterFile) && clusters.includes(foundersOf(readClusterFile(clusterFile)).fingerprint))
+    return fileNamedBy(clusterFile);
+  const advice =
     `${JSON.stringify(directory)} has the data of a cluster of your own, whose cluster.json decides where its tokens are: ` +
-      'set CLUSTER_CONFIG as for the node, or name the file of tokens by --file',
-  );
+    'set CLUSTER_CONFIG as for the node, or name the file of tokens by --file';
+  const path = resolve(directory, TOKENS_FILE_NAME);
+  if (isAbsent(path)) throw new StartError('BAD_CONFIG', advice);
+  // For earlier releases: they always used this file, and a node may be set to read it.
+  console.error(escapeControls(`warning: the nodes may not read ${path}. ${advice}`));
+  return path;
 }
 
 function badArgument(message: string): RequestError {

@@ -37,8 +37,9 @@ export async function openServers(
   if (whyNoHttp !== undefined) warnNoHttp(logger, `${whyNoHttp}; ${ADVICE}`);
   const server = http === null ? null : await openHttpServer(mokka, http, { index, dataDirectory }, logger);
   const httpAddress = (): string | null => server?.address() ?? null;
+  const tokensFile = http?.tokensFile ?? null;
   // Opened last, so that `npm start` shows the address of the page before the node answers commands.
-  const socket = await openCommandSocket(mokka, { ...options, dataDirectory, httpAddress });
+  const socket = await openCommandSocket(mokka, { ...options, dataDirectory, httpAddress, tokensFile });
   return {
     page: server?.page ?? null,
     stop: async (deadline) => {

@@ -20,6 +20,8 @@ export interface CommandSocketOptions {
   readonly load?: CommandLoad;
   /** @internal Where programs of this machine reach the node's HTTP; null while it serves none. */
   readonly httpAddress?: () => string | null;
+  /** @internal The file of tokens that its HTTP server reads. */
+  readonly tokensFile?: string | null;
 }
 
 /**
@@ -41,7 +43,7 @@ export function openCommandSocket(
     ...COMMANDS,
     ...backupCommands(mokka.getCommittedLog(), mokka.clusterName.fingerprint),
     keyPageCommand(mokka),
-    httpAddressCommand(internal.httpAddress ?? (() => null)),
+    httpAddressCommand(internal.httpAddress ?? (() => null), internal.tokensFile ?? null),
     ...(node.memberApi === undefined ? [] : memberCommands(node.memberApi)),
   ];
   return CommandSocket.open(

@@ -21,7 +21,7 @@ import { hashToken, readTokenFile } from '../../../src/http/access/tokenFile';
 import { HISTORY_LINES_MAX } from '../../../src/limits';
 import { MOKKA_CLUSTER, NODE } from '../../programs';
 import { runToEnd, StartedProgram, type Ending } from '../../StartedProgram';
-import { freeStartPort } from '../../ports';
+import { freePort, freeStartPort } from '../../ports';
 import { Cluster } from '../cluster/Cluster';
 import { unless } from '../cluster/disturbances';
 import { NodeProcess, REPOSITORY } from '../cluster/NodeProcess';
@@ -220,7 +220,7 @@ test('a token file that a running node cannot read is a problem in info, until i
   }
 });
 
-test('token with only the DATA_DIR of a cluster of one’s own names CLUSTER_CONFIG, unless cluster.json is there', async () => {
+test('token with only the DATA_DIR of a cluster of one’s own finds the nodes’ file, or names CLUSTER_CONFIG', async () => {
   const cluster = await Cluster.createWithOwnKeys();
   const { dataDirectory, configDirectory } = cluster;
   const run = (line: string): Promise<Ending> =>
@@ -229,17 +229,27 @@ test('token with only the DATA_DIR of a cluster of one’s own names CLUSTER_CON
     });
   const refusal = { status: 2, stdout: '', stderr: expect.stringContaining('set CLUSTER_CONFIG') as string };
   try {
-    // Before the cluster has formed, and after its nodes have ended.
+    // This node serves no HTTP, so it names no file.
     await cluster.start(0).info();
     expect(await run('create --scope read')).toMatchObject(refusal);
-    for (const index of [1, 2]) cluster.start(index);
+    const port = await freePort();
+    cluster.start(1);
+    cluster.start(2, { HTTP_PORT: String(port) });
     await cluster.leader();
+    const headers = { authorization: `Bearer ${(await run('create --scope read')).stdout.trim()}` };
+    await until(
+      60_000,
+      'the node accepts the token',
+      async () => (await fetch(`http://127.0.0.1:${port}/v1/info`, { headers })).ok || undefined,
+    );
     await Promise.all(cluster.running.map((node) => node.kill()));
     for (const line of ['create --scope read', 'list', 'remove a'])
       expect(await run(line)).toMatchObject(refusal);
     copyFileSync(join(configDirectory, 'cluster.json'), join(dataDirectory, 'cluster.json'));
     expect(await run('create --scope read')).toMatchObject({ status: 0 });
-    expect(readTokenFile(join(dataDirectory, 'tokens.json'))).toHaveLength(1);
+    rmSync(join(dataDirectory, 'cluster.json'));
+    expect(await run('create --scope read')).toMatchObject({ status: 0, stderr: refusal.stderr });
+    expect(readTokenFile(join(dataDirectory, 'tokens.json'))).toHaveLength(2);
   } finally {
     await cluster.end();
   }
