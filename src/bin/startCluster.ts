@@ -76,10 +76,18 @@ async function refuseTakenPorts(): Promise<void> {
   const numbers = memberNumbers(config);
   const { listenAddress, members } = config;
   const listen = listenAddress === undefined ? null : readListenVariable(listenAddress, members);
-  if (listen !== null && listen.port !== null)
-    throw badConfig('environment', [
-      { path: 'LISTEN_ADDRESS', message: 'must have no port here, since three nodes cannot share one' },
-    ]);
+  if (listen !== null && listen.port !== null) {
+    if (process.env['MOKKA_LISTEN_ADDRESS'] !== undefined)
+      throw badConfig('environment', [
+        {
+          path: 'MOKKA_LISTEN_ADDRESS',
+          message: 'must have no port here, since three nodes cannot share one',
+        },
+      ]);
+    // For earlier releases: this LISTEN_ADDRESS is another program's. The nodes must not inherit it.
+    delete process.env['LISTEN_ADDRESS'];
+    return refuseTakenPorts();
+  }
   for (const [slot, { host, port }] of members.entries())
     if ((numbers[slot] ?? NODES) < NODES) await requireFreePort(listen?.host ?? host, port, listen !== null);
 }

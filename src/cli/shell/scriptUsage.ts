@@ -8,7 +8,9 @@ It takes no arguments, the environment chooses:
   INDEX            which member of the cluster it is; node:0 sets 0
   CLUSTER_CONFIG   a cluster.json of gen-keys; without it the demo cluster of this machine
   NODE_KEY_FILE    its key (default node-INDEX.key beside cluster.json)
-  LISTEN_ADDRESS   HOST[:PORT], where it listens for members (default its address in cluster.json)
+  MOKKA_LISTEN_ADDRESS
+                   HOST[:PORT], where it listens for members (default its address in cluster.json)
+  LISTEN_ADDRESS   the same, if MOKKA_LISTEN_ADDRESS is not set
   DATA_DIR         its data are in DATA_DIR/node-INDEX (default data)
   START_PORT       the demo cluster's first port (default 2000)
   LOG_LEVEL        which records are written (default info; warn in a terminal)`;

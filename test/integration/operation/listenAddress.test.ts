@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { writeCluster } from '../../../src/config/writeCluster';
 import { MOKKA_CLUSTER, NODE } from '../../programs';
-import { runToEnd } from '../../StartedProgram';
+import { runToEnd, StartedProgram } from '../../StartedProgram';
 import { freeStartPort } from '../../ports';
 import { LinkProxy } from '../cluster/LinkProxy';
 import { NodeProcess } from '../cluster/NodeProcess';
@@ -89,11 +89,39 @@ test('a LISTEN_ADDRESS that the machine lacks is named as the cause', async () =
   expect(node.lastWords).toMatch(/CANNOT_LISTEN.*no address 192\.0\.2\.1; check .* LISTEN_ADDRESS/);
 });
 
-test('start exits with status 2 when LISTEN_ADDRESS gives one port to its three nodes', async () => {
-  const variables = { DATA_DIR: directory, START_PORT: String(port), LISTEN_ADDRESS: `127.0.0.1:${port}` };
+test('start exits with status 2 when MOKKA_LISTEN_ADDRESS gives one port to its three nodes', async () => {
+  const variables = {
+    DATA_DIR: directory,
+    START_PORT: String(port),
+    MOKKA_LISTEN_ADDRESS: `127.0.0.1:${port}`,
+  };
   const ending = await runToEnd([process.execPath, ...MOKKA_CLUSTER, 'start'], {
     env: { ...process.env, ...variables },
   });
   expect(ending.stderr).toMatch(/^BAD_CONFIG.*LISTEN_ADDRESS must have no port here/);
   expect(ending.status).toBe(2);
+});
+
+test('start ignores a LISTEN_ADDRESS with a port, and its nodes meet', async () => {
+  const env = {
+    ...process.env,
+    DATA_DIR: directory,
+    START_PORT: String(port),
+    LISTEN_ADDRESS: `127.0.0.1:${port}`,
+  };
+  const started = new StartedProgram([process.execPath, ...MOKKA_CLUSTER, 'start'], { env });
+  try {
+    await until(
+      WITHIN_MS,
+      'a node leads',
+      () => started.printed.includes('"leader"') || undefined,
+      () => started.printed,
+    );
+    expect(await runToEnd([process.execPath, ...MOKKA_CLUSTER, 'add_log', 'k', 'v'], { env })).toMatchObject({
+      status: 0,
+    });
+  } finally {
+    started.child.kill();
+    await started.ended;
+  }
 });
