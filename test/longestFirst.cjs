@@ -4,7 +4,8 @@ const { default: Sequencer } = require('@jest/test-sequencer');
 // From the list that .ci/run prints. Files that compute alternate with files that wait, so that they run side by side.
 const SLOW = `
   members/oldFiles.long project/installation.long retention/retain.long released/rolling.long members/members.long http/client.long
-  proxies/proxies.long released/commandLine.long safety/elections.long project/bench.long cli/ends.long project/package.long
+  proxies/proxies.long released/sameResults.long members/unheardRemoval.long released/commandLine.long
+  safety/elections.long project/bench.long cli/ends.long project/package.long
   disk/damage.long embedded/imports.long safety/restores.long simulation/command.long safety/histories.long
   released/conversion.long released/running.long cli/one_shot.long recipes/outbox.long cli/remote.long transfer/transfer.long
   simulation/plants scenarios/slowDisks faults/bitFlips simulation/schedules
