@@ -13,7 +13,7 @@ import {
 import { expectsContinue } from '../answers/HttpExchange';
 import type { Preferences } from '../requests/pushHeaders';
 
-/** What the head of a request shows of its sender. */
+/** The sender of a request, as far as its headers show. */
 export interface Sender {
   /** After an early answer, `go` discards parts of the body, and `nginx` may stop sending it. null: neither is on the way. */
   readonly proxy: 'go' | 'nginx' | null;

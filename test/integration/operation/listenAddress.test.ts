@@ -110,16 +110,11 @@ test('start ignores a LISTEN_ADDRESS with a port, and its nodes meet', async () 
     LISTEN_ADDRESS: `127.0.0.1:${port}`,
   };
   const started = new StartedProgram([process.execPath, ...MOKKA_CLUSTER, 'start'], { env });
+  const run = (...words: string[]) => runToEnd([process.execPath, ...MOKKA_CLUSTER, ...words], { env });
   try {
-    await until(
-      WITHIN_MS,
-      'a node leads',
-      () => started.printed.includes('"leader"') || undefined,
-      () => started.printed,
-    );
-    expect(await runToEnd([process.execPath, ...MOKKA_CLUSTER, 'add_log', 'k', 'v'], { env })).toMatchObject({
-      status: 0,
-    });
+    const works = async () => (await run('info', '--json')).stdout.includes('"problem":null') || undefined;
+    await until(WITHIN_MS, 'the cluster works', works, () => started.printed);
+    expect(await run('add_log', 'k', 'v')).toMatchObject({ status: 0 });
   } finally {
     started.child.kill();
     await started.ended;

@@ -249,9 +249,9 @@ describe('the Kubernetes manifest', () => {
   });
 });
 
-test('the documented docker run sets only known variables, LISTEN_ADDRESS among them', () => {
+test('the documented docker run sets only known variables, MOKKA_LISTEN_ADDRESS among them', () => {
   const names = [...PAGE.matchAll(/--env (\w+)=/g)].map(([, name]) => name);
-  expect(names).toContain('LISTEN_ADDRESS');
+  expect(names).toContain('MOKKA_LISTEN_ADDRESS');
   for (const name of names) expect(variablesOfNode()).toContain(name);
 });
 

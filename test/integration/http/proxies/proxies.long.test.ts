@@ -22,7 +22,7 @@ beforeAll(async () => {
 afterEach(() => Promise.all(started.splice(0).map((each) => each.stop())));
 afterAll(() => http.cluster.end());
 
-/** The first port of a way to the node. It passes proxies, and links of so many kbit/s. */
+/** The first port of a way to the node. Each part is a proxy, or the rate of a link in kbit/s. */
 async function wayOf(...parts: (ProxyName | number)[]): Promise<number> {
   let port = nodePort;
   for (const part of parts.toReversed()) {

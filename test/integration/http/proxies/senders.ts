@@ -12,7 +12,7 @@ import { moduleIn, TODAY, unpackRelease, type Release } from '../../../released/
 import { newFolder } from '../../../released/samples';
 import { runToEnd, StartedProgram } from '../../../StartedProgram';
 
-/** Programs that send logs. Each resolves if it was told that all are stored. */
+/** Programs that send logs. Each resolves if its answers say that all are stored. */
 
 export type Sender = (url: string, token: string, logs: readonly Client.NewLog[]) => Promise<void>;
 

@@ -64,7 +64,7 @@ function bodyOf(more: Partial<Sender>) {
   return { sender, body, receive };
 }
 
-/** What comes between two polls. */
+/** The text that comes between two polls. */
 const WAYS = {
   'waits for the head': () => '',
   'waits after one line': ({ ms }) => (ms === 0 ? 'a\n' : ''),

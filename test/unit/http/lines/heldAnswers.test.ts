@@ -12,7 +12,7 @@ import { until } from '../../../integration/cluster/until';
 import { FakeHttpNode } from '../FakeHttpNode';
 
 const MEMORY = NDJSON_WINDOW_STEP_BYTES;
-/** The answers to so many lines are several times that. */
+/** The answers to this many lines are several times that. */
 const MANY = 3000;
 const CADDY = { via: '1.1 Caddy' };
 
