@@ -109,7 +109,7 @@ test('start ignores a LISTEN_ADDRESS with a port, and its nodes meet', async () 
     START_PORT: String(port),
     LISTEN_ADDRESS: `127.0.0.1:${port}`,
   };
-  const started = new StartedProgram([process.execPath, ...MOKKA_CLUSTER, 'start'], { env });
+  const started = new StartedProgram([process.execPath, ...MOKKA_CLUSTER, 'start'], { env, input: true });
   const run = (...words: string[]) => runToEnd([process.execPath, ...MOKKA_CLUSTER, ...words], { env });
   try {
     const works = async () => (await run('info', '--json')).stdout.includes('"problem":null') || undefined;
