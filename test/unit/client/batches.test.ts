@@ -1,5 +1,8 @@
 import { inspect } from 'node:util';
 import { connect, type AppendManyError, type NewLog } from '../../../src/client';
+import type { NamedLog } from '../../../src/client/appendRequests';
+import { BatchLength, lengthOf } from '../../../src/client/BatchLength';
+import { CLIENT_BATCH_LENGTH_FIRST, CLIENT_IDLE_MS } from '../../../src/client/clientLimits';
 
 const OK = '{"result":{"index":1,"hash":""}}\n';
 const failed = (code: string) => `${JSON.stringify({ error: { code, message: 'no' } })}\n`;
@@ -192,5 +195,34 @@ describe('the length of batches', () => {
   test('shrinks after a batch that took longer than idle, and grows when the link recovers', async () => {
     const lengths = await lengthsAt((request) => (request < 3 ? 16 : 10_000), 300, 3000);
     expect(lengths.slice(0, 5)).toEqual([64, 16, 16, 32, 64]);
+  });
+});
+
+describe('BatchLength', () => {
+  const LONG = 'x'.repeat(CLIENT_BATCH_LENGTH_FIRST);
+  const log: NamedLog = {
+    key: 'k',
+    value: LONG,
+    nonce: 1,
+    idempotencyKey: undefined,
+    since: undefined,
+    ifLast: undefined,
+    ifKeyLast: undefined,
+  };
+
+  test('does not grow after a batch that failed quickly', () => {
+    const length = new BatchLength(CLIENT_IDLE_MS);
+    length.took([log], 1, false);
+    expect(length.max).toBe(CLIENT_BATCH_LENGTH_FIRST);
+  });
+
+  test('shrinks after a slow batch, even if idle has no limit', () => {
+    const length = new BatchLength(Infinity);
+    length.took([log], CLIENT_IDLE_MS, true);
+    expect(length.max).toBeLessThan(CLIENT_BATCH_LENGTH_FIRST);
+  });
+
+  test('counts the idempotency key of a log', () => {
+    expect(lengthOf({ ...log, idempotencyKey: 'abc' })).toBe(lengthOf(log) + 3);
   });
 });

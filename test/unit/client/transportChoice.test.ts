@@ -110,7 +110,8 @@ withNodeHttp.each([200, 401, 403, 502])(
   'a proxy that answers %i by itself never gets the token',
   async (status) => {
     const url = await blocked();
-    const seen = fetchOf([url], () => new Response('{"message":"blocked"}', { status }));
+    const headers = status === 401 ? { 'www-authenticate': 'Bearer realm="proxy"' } : {};
+    const seen = fetchOf([url], () => new Response('{"message":"blocked"}', { status, headers }));
     const ending = new AbortController();
     const call = connect({ endpoints: url, token }).get(1, { signal: ending.signal });
     await until(60_000, 'the probe is repeated', () => seen.length > 1 || undefined);

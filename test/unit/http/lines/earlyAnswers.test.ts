@@ -27,6 +27,7 @@ test.each([
     'nginx',
   ],
   ['nginx with our file, then a sidecar', `${ENVOY}; via: 1.1 nginx`, 'nginx'],
+  ['a program that writes the length second', 'Content-Type; Content-Length; Host', null],
   ['another proxy', ENVOY, null],
   ['a program in Go', GO, null],
   ['node:http', 'content-type; Host; Connection; Content-Length', null],
@@ -70,6 +71,9 @@ const WAYS = {
   'waits after one line': ({ ms }) => (ms === 0 ? 'a\n' : ''),
   'waits after two lines': ({ ms }) => (ms === 0 ? 'a\nb\n' : ''),
   'stalls within a line': ({ ms }) => (ms === 0 ? 'a\nb' : ''),
+  'ends a line at every second poll': ({ ms }) => (ms % (2 * ARRIVAL_POLL_MS) === 0 ? 'a' : '\n'),
+  'waits after a burst': ({ ms }) => (ms === 0 ? 'a\n'.padStart(1_000_000) : ''),
+  'halves 256 kbit/s after 5 s': ({ ms }) => 'a\n'.padEnd((ms < 5000 ? 32 : 16) * ARRIVAL_POLL_MS),
   'sends single lines': () => 'a\n',
   'sends 128 kbit/s': () => 'a\n'.padEnd(16 * ARRIVAL_POLL_MS),
   'sends 1 Mbit/s': () => 'a\n'.padEnd(125 * ARRIVAL_POLL_MS),
@@ -87,6 +91,7 @@ test.each<[Partial<Sender>, keyof typeof WAYS, number | null]>([
   [{ answers: 'last' }, 'waits after one line', null],
   [{ proxy: 'go', answers: 'early' }, 'waits for the head', 0],
   [{ proxy: 'go' }, 'waits after one line', null],
+  [{ proxy: 'go', length: LONG }, 'waits for the head', 2000],
   [{ proxy: 'go', length: LONG }, 'waits after one line', 2000],
   [{ proxy: 'go', length: LONG }, 'waits after two lines', null],
   [{ proxy: 'go', length: LONG }, 'stalls within a line', null],
@@ -98,6 +103,8 @@ test.each<[Partial<Sender>, keyof typeof WAYS, number | null]>([
   [{ proxy: 'nginx' }, 'waits for the head', 2000],
   [{ proxy: 'nginx' }, 'waits after two lines', 500],
   [{ proxy: 'nginx' }, 'sends single lines', 500],
+  [{ proxy: 'nginx' }, 'ends a line at every second poll', 10_000],
+  [{ proxy: 'nginx' }, 'waits after a burst', 1000],
   [{ proxy: 'nginx' }, 'sends 128 kbit/s', 10_000],
   [{ proxy: 'nginx' }, 'sends whole lines fast', null],
   [{ proxy: 'nginx', program: 'curl' }, 'waits for the head', null],
@@ -106,6 +113,7 @@ test.each<[Partial<Sender>, keyof typeof WAYS, number | null]>([
   [{ proxy: 'nginx', program: 'client' }, 'waits after one line', 0],
   [{ proxy: 'nginx', program: 'client', length: LONG }, 'sends 128 kbit/s', 500],
   [{ proxy: 'nginx', program: 'client', length: LONG }, 'sends 1 Mbit/s', null],
+  [{ proxy: 'nginx', program: 'client', length: 330_000 }, 'halves 256 kbit/s after 5 s', 5500],
 ])('a sender %j that %s gets an early answer after %p ms', (fields, way, expected) => {
   const { sender, body, receive } = bodyOf(fields);
   let lines = 0;
@@ -146,4 +154,21 @@ describe('after an early answer through a proxy in Go', () => {
     body.answerBegan();
     expect(['a', 'z\n'].map(receive)).toEqual(['a', '']);
   });
+});
+
+test.each<Partial<Sender>>([{}, { proxy: 'nginx' }, { proxy: 'go', answers: 'early' }])(
+  'after an early answer to a sender %j, the end of the body is returned as it comes',
+  (fields) => {
+    const { body, receive } = bodyOf({ ...fields, length: 10 });
+    body.answerBegan();
+    expect(receive('a\nb\n')).toBe('a\nb\n');
+  },
+);
+
+test('a body of known length is incomplete until its last byte, wherever its lines end', () => {
+  const { body, receive } = bodyOf({ length: 3 });
+  receive('a\n');
+  expect(body.isIncomplete).toBe(true);
+  receive('b');
+  expect(body.isIncomplete).toBe(false);
 });

@@ -2,12 +2,26 @@ import { once } from 'node:events';
 import { createServer, request, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { RequestError } from '../../../../src/errors';
 import { HttpExchange } from '../../../../src/http/answers/HttpExchange';
 import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
+import { HeldAnswers } from '../../../../src/http/lines/HeldAnswers';
+import { minimalAnswer } from '../../../../src/http/lines/lineAnswers';
+import { LineWindow } from '../../../../src/http/lines/LineWindow';
 import { NdjsonAppends } from '../../../../src/http/lines/NdjsonAppends';
 import { preferencesOf } from '../../../../src/http/requests/pushHeaders';
-import { GO_DISCARD_BYTES } from '../../../../src/limits/earlyAnswers';
-import { NDJSON_WINDOW_STEP_BYTES } from '../../../../src/limits/http';
+import {
+  EARLY_AFTER_PAUSE_MS,
+  GO_DISCARD_BYTES,
+  HELD_PART_BYTES,
+  HELD_TEXT_LENGTH_MAX,
+} from '../../../../src/limits/earlyAnswers';
+import {
+  HTTP_BYTES_MAX,
+  HTTP_BYTES_OWN,
+  NDJSON_WINDOW_BYTES_MAX,
+  NDJSON_WINDOW_STEP_BYTES,
+} from '../../../../src/limits/http';
 import { until } from '../../../integration/cluster/until';
 import { FakeHttpNode } from '../FakeHttpNode';
 
@@ -15,14 +29,18 @@ const MEMORY = NDJSON_WINDOW_STEP_BYTES;
 /** The answers to this many lines are several times that. */
 const MANY = 3000;
 const CADDY = { via: '1.1 Caddy' };
+const CURL_BY_NGINX = { via: '1.1 nginx', 'user-agent': 'curl/8.5.0' };
 
 let node: FakeHttpNode;
+let bytes: MemoryBudget;
 let unread: MemoryBudget;
 let server: Server;
+let exchange: HttpExchange;
 let answering: ServerResponse;
 let served: Promise<void>;
 beforeEach(async () => {
   node = new FakeHttpNode();
+  bytes = new MemoryBudget();
   unread = new MemoryBudget(MEMORY);
   server = createServer((incoming, outgoing) => {
     answering = outgoing;
@@ -33,8 +51,8 @@ beforeEach(async () => {
       since: undefined,
       headers: {},
     };
-    const exchange = new HttpExchange(incoming, outgoing, {}, {}, node);
-    served = new NdjsonAppends(exchange, { node, bytes: new MemoryBudget(), unread }, lines).run();
+    exchange = new HttpExchange(incoming, outgoing, {}, {}, node);
+    served = new NdjsonAppends(exchange, { node, bytes, unread }, lines).run();
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
 });
@@ -42,6 +60,8 @@ afterEach(async () => {
   server.close();
   server.closeAllConnections();
   await served;
+  jest.useRealTimers();
+  jest.restoreAllMocks();
   await until(30_000, 'all memory is released', () => unread.tryTake(MEMORY) ?? undefined);
 });
 
@@ -77,7 +97,7 @@ async function stored(count: number): Promise<void> {
   await new Promise(setImmediate);
 }
 
-test.each([CADDY, { prefer: 'answers=last, answers=early' }])(
+test.each([CADDY, CURL_BY_NGINX, { prefer: 'answers=last, answers=early' }])(
   'with %j lines are stored as they come, and all answers follow the body, also beyond the memory',
   async (headers) => {
     const { body, answers } = post(headers);
@@ -123,7 +143,7 @@ test('when errors fill the memory behind Caddy, the rest of the request is refus
 });
 
 test('when errors fill the memory behind nginx, the answer begins and the request goes on', async () => {
-  const { body, head, answers } = post({ via: '1.1 nginx', 'user-agent': 'curl/8.5.0' });
+  const { body, head, answers } = post(CURL_BY_NGINX);
   body.write('no log\n'.repeat(MANY));
   await head;
   body.end(linesOf(1));
@@ -157,4 +177,74 @@ test('a slow batch of the client of 0.4.0 gets spaces, and its end is not stored
   for await (const piece of answer) if (String(piece).endsWith(' ')) break;
   await served;
   expect(node.log.map(({ log }) => log.value.value)).toEqual(['intact']);
+});
+
+test('behind nginx, a sender that waits after a line gets its answer after the short pause', async () => {
+  jest.useFakeTimers({
+    doNotFake: [
+      'nextTick',
+      'queueMicrotask',
+      'setImmediate',
+      'setTimeout',
+      'clearTimeout',
+      'Date',
+      'performance',
+    ],
+  });
+  const { body } = post({ via: '1.1 nginx' });
+  body.write(linesOf(1));
+  await stored(1);
+  expect(answering.socket?.bytesWritten).toBe(0);
+  jest.advanceTimersByTime(EARLY_AFTER_PAUSE_MS.short);
+  expect(answering.socket?.bytesWritten).toBeGreaterThan(0);
+});
+
+test('a long line that waits for the window releases its memory when the request is refused', async () => {
+  let commit = (): void => undefined;
+  node.held = new Promise((resolve) => (commit = resolve));
+  const tries = jest.spyOn(LineWindow.prototype, 'tryAdd').mock;
+  const { body, answers } = post({ prefer: 'return=minimal' });
+  body.end(`{"key":"k","value":"${'v'.repeat(NDJSON_WINDOW_BYTES_MAX / 5)}"}\n`.repeat(5));
+  await until(30_000, 'a line waits', () => tries.results.find(({ value }) => value === false));
+  exchange.refuse(new RequestError('FORBIDDEN', 'no'));
+  commit();
+  expect((await answers()).slice(4)).toMatchObject([{ error: { code: 'FORBIDDEN' } }]);
+  await served;
+  expect(bytes.tryTake(HTTP_BYTES_MAX)).not.toBeNull();
+});
+
+describe('HeldAnswers', () => {
+  const heldIn = (memory: MemoryBudget) => new HeldAnswers(memory, node.storedLogs, minimalAnswer);
+  const answerAt = (index: number, length = 1) => ({ text: 'x'.repeat(length), index, isNamed: false });
+
+  test('refuses more text than its limit, though memory is free', () => {
+    const held = heldIn(new MemoryBudget(Infinity));
+    expect([1, 2].map((index) => held.addText(answerAt(index, HELD_TEXT_LENGTH_MAX / 2)))).toEqual([
+      true,
+      false,
+    ]);
+  });
+
+  test('returns long answers one by one', async () => {
+    const held = heldIn(new MemoryBudget());
+    for (const index of [1, 2]) held.addText(answerAt(index, HTTP_BYTES_OWN));
+    expect((await held.take()).length).toBe(HTTP_BYTES_OWN);
+  });
+
+  test('refuses scattered indexes beyond the memory, and releases that memory when it is cleared', () => {
+    const memory = new MemoryBudget(MEMORY);
+    const held = heldIn(memory);
+    const fitting = (HTTP_BYTES_OWN + MEMORY) / HELD_PART_BYTES;
+    const added = Array.from({ length: fitting + 1 }, (_, at) => held.addCompact(answerAt(2 * at + 1)));
+    expect(added.indexOf(false)).toBe(fitting);
+    held.clear();
+    expect(memory.tryTake(MEMORY)).not.toBeNull();
+  });
+
+  test('answers with the index alone if a page lacks the log', async () => {
+    const held = heldIn(new MemoryBudget());
+    held.addCompact(minimalAnswer(node.add('k', 'v'), false));
+    jest.spyOn(node.storedLogs, 'page').mockResolvedValueOnce({ entries: [], next: 1, upToDate: true });
+    expect((JSON.parse(await held.take()) as Answer).result).toEqual({ index: 1 });
+  });
 });

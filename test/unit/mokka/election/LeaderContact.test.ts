@@ -59,6 +59,16 @@ describe('a follower’s answer counts only for the process that sent it', () =>
     expect(leader.quorumHeardAt()).toBe(101);
   });
 
+  test('an append’s answer counts for a quorum from the first one as a voter on', () => {
+    const leader = contact(1);
+    leader.heard('b', { incarnation: first, voter: false, round: 1 }, 5);
+    const heardAt = [false, true, false].map((voter, at) => {
+      leader.heardOtherwise('b', { incarnation: first, voter }, 10 + at);
+      return leader.quorumHeardAt();
+    });
+    expect(heardAt).toEqual([0, 11, 12]);
+  });
+
   test('answers of one process may come in any order: it stays a voter, and its highest round counts', () => {
     const leader = contact(0);
     const asked = confirm(leader);

@@ -55,6 +55,17 @@ test('a repeat with another condition does not get the refusal of the push that 
   expect(await after(1)).toMatchObject({ index: 2 });
 });
 
+test('a repeat that names the floor does not get TRIMMED from the push that still waits', async () => {
+  await push('one');
+  await node.trim(1);
+  const after = (ifKeyLast: number): Promise<unknown> =>
+    node.logApi.push('key', { value: 'two', nonce: 1 }, { session: '00000000000000aa', ifKeyLast });
+  expect(await Promise.allSettled([after(0), after(0), after(1)])).toMatchObject(
+    ['TRIMMED', 'TRIMMED', 'BUSY'].map((code) => ({ reason: { code } })),
+  );
+  expect(await after(1)).toMatchObject({ index: 2 });
+});
+
 test('a push with ifKeyLast is stored after the last log of its key, or else fails with that log’s index', async () => {
   const of = (key: string, ifKeyLast?: number): Promise<{ index: number }> =>
     node.logApi.push(key, { value: 'v' }, ifKeyLast === undefined ? {} : { ifKeyLast });

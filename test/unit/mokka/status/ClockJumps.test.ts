@@ -1,4 +1,4 @@
-import { CLOCK_JUMP_REST_MS } from '../../../../src/limits';
+import { CLOCK_JUMP_REST_MS, CLOCK_SAME_JUMP_MS } from '../../../../src/limits';
 import { ClockJumps, MemberClocks } from '../../../../src/mokka/status/MemberClocks';
 
 const BEGIN_MS = Date.parse('2030-01-01T00:00:00Z');
@@ -6,6 +6,7 @@ const DAY_MS = 86_400_000;
 
 class Watcher {
   passed = 0;
+  reads = 0;
   private ownDays = 0;
   private readonly clock = { now: () => this.passed };
   private readonly wallClock = { now: () => this.timeOf(this.ownDays) };
@@ -15,7 +16,7 @@ class Watcher {
     this.clock,
     this.wallClock,
     CLOCK_JUMP_REST_MS,
-    () => undefined,
+    () => this.reads++,
   );
 
   /** Whether the time is trusted when the clocks are this many days ahead, the own one first. */
@@ -96,4 +97,14 @@ test('a second jump begins a whole pause on a node that only hears of it', () =>
     other.jumps.reported(one.jumps.report);
   }
   expect(other.jumps.report.clockPauseMs).toBe(CLOCK_JUMP_REST_MS);
+});
+
+test('the clocks are read once for a jump that several members report, and again for a later jump', () => {
+  const node = new Watcher();
+  const reads = [0, CLOCK_SAME_JUMP_MS, CLOCK_SAME_JUMP_MS + 1].map((ms, clockPauseId) => {
+    node.passed += ms;
+    node.jumps.reported({ clockPauseMs: CLOCK_JUMP_REST_MS, clockPauseId });
+    return node.reads;
+  });
+  expect(reads).toEqual([1, 1, 2]);
 });

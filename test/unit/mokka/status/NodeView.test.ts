@@ -1,3 +1,4 @@
+import { MEMBER_REPORT_MS } from '../../../../src/limits';
 import { CHANGING_MEMBERS } from '../../../../src/mokka/members/ClusterLevel';
 import { packageVersion } from '../../../../src/system/packageVersion';
 import { buildLog, empty, logs } from '../../storage/logFixture';
@@ -88,3 +89,31 @@ test('info has the level that this node has saved: 0 until a feature needs one',
   store.setLevel?.(CHANGING_MEMBERS.level);
   expect(node['view'].info().level).toBe(1);
 });
+
+test('info calls voters silent only after a while without a leader, and only until they are heard', () => {
+  for (const peer of node.memberAddresses.slice(1)) node.nodeApi.join(peer);
+  node['store'].setMembership('voter');
+  jest.spyOn(node, 'linkState').mockReturnValue({ connected: true });
+  let now = performance.now() + 2 * MEMBER_REPORT_MS;
+  jest.spyOn(performance, 'now').mockImplementation(() => now);
+  node['view'].leaderChanged();
+  expect(node['view'].info().problem).toMatch(/^No leader is elected yet/);
+  now += MEMBER_REPORT_MS + 1;
+  expect(node['view'].info().problem).toContain('no answer comes');
+  for (const peer of node.nodes.keys()) node['memberReports'].vote(peer, true, now);
+  expect(node['view'].info().problem).toMatch(/^No leader is elected yet/);
+});
+
+test.each([
+  [false, true],
+  [true, false],
+])(
+  'a node listens elsewhere, and a member reaches it: %s. So info names that address: %s',
+  (reachesThis, isNamed) => {
+    for (const peer of node.memberAddresses.slice(1)) node.nodeApi.join(peer);
+    node['listensElsewhere'] = () => '127.0.0.1:2';
+    const link = { connected: true, reachesThis };
+    jest.spyOn(node, 'linkState').mockReturnValue(link);
+    expect(node['view'].info().problem?.includes('listens on 127.0.0.1:2')).toBe(isNamed);
+  },
+);

@@ -1,0 +1,46 @@
+import { join } from 'node:path';
+import { identityOf, membersOf, resultOf } from '../../../../src/cli/client/localNodes';
+import { runningNodesIn } from '../../../../src/cli/client/runningNodes';
+import { checkedNode } from '../../../../src/cli/shell/urlVariable';
+import { TestServer } from '../../http/FakeHttpNode';
+
+jest.mock('../../../../src/cli/client/localNodes');
+jest.mock('../../../../src/cli/client/runningNodes');
+
+/** Two nodes run in `data`. They report the address in MOKKA_URL, but the server there is of another cluster. */
+
+const NODES = ['node-0', 'node-1'].map((name) => join('data', name));
+
+let opened: TestServer;
+beforeAll(async () => {
+  opened = await TestServer.open();
+  opened.node.info = { ...opened.node.info, identity: 'a'.repeat(32) };
+  jest.mocked(runningNodesIn).mockResolvedValue(NODES);
+  jest.mocked(identityOf).mockResolvedValue('b'.repeat(32));
+  jest.mocked(membersOf).mockResolvedValue([]);
+  jest.mocked(resultOf).mockResolvedValue({ address: opened.server.address });
+});
+afterAll(() => opened.close());
+
+const chosen = (env: NodeJS.ProcessEnv, isIrreversible = false) =>
+  checkedNode({}, { MOKKA_URL: opened.server.address, ...env }, isIrreversible);
+
+test('MOKKA_URL with a local address means the local node only without a token', async () => {
+  expect(await chosen({})).toEqual({ directory: NODES[0] });
+  expect(await chosen({ MOKKA_TOKEN: 'token-of-admin' })).toHaveProperty('cluster');
+});
+
+test('MOKKA_URL wins if nodes of two clusters run in DATA_DIR', async () => {
+  jest.mocked(identityOf).mockResolvedValueOnce('c'.repeat(32));
+  expect(await chosen({})).toHaveProperty('cluster');
+});
+
+test('a trim beside another cluster is refused only if a variable names that cluster', async () => {
+  const env = { MOKKA_TOKEN: 'token-of-admin' };
+  expect(await chosen(env, true)).toHaveProperty('cluster');
+  await expect(chosen({ ...env, DATA_DIR: 'data' }, true)).rejects.toThrow('Nothing was changed');
+});
+
+test('a trim whose token may not read goes to MOKKA_URL, where it gets its own error', async () => {
+  expect(await chosen({ MOKKA_TOKEN: 'token-of-append', DATA_DIR: 'data' }, true)).toHaveProperty('cluster');
+});
