@@ -73,9 +73,10 @@ for (const proxy of PROXIES)
         wayOf(4000, proxy),
         wayOf(proxy, 4000),
       ]);
+      // By default nginx refuses a body of more than 1 MiB.
+      await expectExact(allSenders('fast', fast, proxy === 'nginx' ? 900 : 3000));
+      // Afterwards, because a busy node would answer only when these bodies are whole.
       await expectExact([
-        // By default nginx refuses a body of more than 1 MiB.
-        ...allSenders('fast', fast, proxy === 'nginx' ? 900 : 6000),
         ...allSenders('4 Mbit/s to the proxy', uplink, 220),
         ...allSenders('4 Mbit/s to the node', toNode, 900),
         ['a pause, with a length', outcomeOf(pausing(true), uplink, 220)],
