@@ -1,3 +1,5 @@
+import { parse } from './answers';
+import { isEntry, isHistory, isInfo, isPage, isTrimmed } from './answerShapes';
 import { CLIENT_CHOICE_PROBE_MS, CLIENT_PROBE_MS } from './clientLimits';
 import { fetchTransport } from './fetchTransport';
 import { HttpRequest } from './HttpRequest';
@@ -6,9 +8,6 @@ import { wait } from './Retries';
 import type { AnswerHead, OutgoingRequest, Transfer, Transport } from './Transport';
 
 const LIVEZ: OutgoingRequest = { method: 'GET', headers: {}, body: undefined, staysOpen: false };
-
-/** Fields by which the JSON of a node, or of its mock, differs from the page of a proxy. */
-const OF_A_NODE = /"(hash|logs|committedIndex|floor)" ?:|"code" ?: ?"(UNAUTHENTICATED|NOT_FOUND)"/;
 
 /** The transport of one client. @param own the option `fetch` */
 export function transportOf(urls: readonly string[], own: typeof fetch | undefined): Transport {
@@ -109,10 +108,7 @@ class TransportChoice {
 
   private oneAnswersByFetch(path: string, request: OutgoingRequest): Promise<boolean> {
     return this.askAll(this.byFetch, path, request, async (head, exchange) => {
-      const challenge = head.header('www-authenticate') ?? '';
-      if (challenge.includes('mokka-cluster') || head.header('mokka-since') !== null) return;
-      if (!OF_A_NODE.test((await exchange.read(CLIENT_PROBE_MS)) ?? ''))
-        throw new Error('no answer of a node');
+      if (!(await isOfNode(head, exchange))) throw new Error('no answer of a node');
     });
   }
 
@@ -141,4 +137,14 @@ class TransportChoice {
     this.probes.push(ending);
     return ending.signal;
   }
+}
+
+/** A proxy's own errors may look like those of a node. So only a node's headers count, or a result as a mock gives it. */
+async function isOfNode(head: AnswerHead, exchange: HttpRequest): Promise<boolean> {
+  const challenge = head.header('www-authenticate') ?? '';
+  if (challenge.includes('realm="mokka-cluster"') || head.header('mokka-since') !== null) return true;
+  if (head.status >= 300) return false;
+  const text = ((await exchange.read(CLIENT_PROBE_MS)) ?? '').trim();
+  const content = parse(text) ?? parse(text.split('\n', 1).join());
+  return [isEntry, isPage, isHistory, isInfo, isTrimmed].some((shape) => shape(content, false));
 }

@@ -111,7 +111,10 @@ withNodeHttp.each([200, 401, 403, 502])(
   async (status) => {
     const url = await blocked();
     const headers = status === 401 ? { 'www-authenticate': 'Bearer realm="proxy"' } : {};
-    const seen = fetchOf([url], () => new Response('{"message":"blocked"}', { status, headers }));
+    const seen = fetchOf(
+      [url],
+      () => new Response('{"code":"NOT_FOUND","detail":"no route","logs":"off"}', { status, headers }),
+    );
     const ending = new AbortController();
     const call = connect({ endpoints: url, token }).get(1, { signal: ending.signal });
     await until(60_000, 'the probe is repeated', () => seen.length > 1 || undefined);
