@@ -61,7 +61,7 @@ async function namedNodes(env: NodeJS.ProcessEnv): Promise<string[]> {
   const index = nonEmpty(env['INDEX']);
   if (index === undefined && nonEmpty(env['DATA_DIR']) === undefined) return [];
   const nodes = await runningNodesIn(env['DATA_DIR'] ?? 'data');
-  return nodes.filter((directory) => index === undefined || index === String(numberOfNode(directory)));
+  return nodes.filter((directory) => index === undefined || Number(index) === numberOfNode(directory));
 }
 
 async function requireSameCluster(
