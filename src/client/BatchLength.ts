@@ -13,7 +13,7 @@ export function lengthOf({ key, value, idempotencyKey = '' }: NamedLog): number 
   return CLIENT_LINE_LENGTH_OWN + key.length + value.length + idempotencyKey.length;
 }
 
-/** Fits the length of batches to the link. A batch gets no answer before it has arrived, so it must arrive well within `idle`. */
+/** Fits the length of batches to the link. Behind some proxies a batch gets no answer before it has arrived, so it must arrive well within `idle`. */
 export class BatchLength {
   /** For the next batch. Only this class sets it. */
   max = CLIENT_BATCH_LENGTH_FIRST;

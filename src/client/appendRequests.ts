@@ -81,7 +81,7 @@ export function requestForLines(
   const headers = {
     ...NDJSON,
     // Some proxies damage a body whose answer has begun. A request stays open only after a probe for that.
-    prefer: `ordered, return=minimal${staysOpen ? '' : ', answers=last'}`,
+    prefer: `ordered, return=minimal${staysOpen ? '' : ', answers=late'}`,
     'mokka-session': session,
     'mokka-since': since,
   };

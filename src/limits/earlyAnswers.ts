@@ -27,17 +27,17 @@ export const EARLY_AFTER_PAUSE_MS = {
   curl: 10_000,
 } as const;
 
-/** Behind nginx, a sender that has been slow for this long gets answers, ms, before its own time limit ends the request. */
+/** Behind nginx or with `answers=late`, a sender that has been slow for this long gets answers, ms, before its own time limit ends the request. */
 export const EARLY_AFTER_SLOW_MS = 10_000;
 
-/** A batch of the client of 0.4.0 gets early answers if it would take longer than this, ms. That client waits for 20 s. */
+/** A batch of the client gets early answers if it would take longer than this, ms. The client waits for 20 s. */
 export const EARLY_AFTER_BATCH_MS = 15_000;
 
 /**
- * Characters of one request's answers that are held as text: a quarter of the memory for unread answers. Of further lines only
+ * Characters of one request's answers that are held as text: those of 10,000 short lines. Of further lines only
  * the indexes are held.
  */
-export const HELD_TEXT_LENGTH_MAX = 16 * MiB;
+export const HELD_TEXT_LENGTH_MAX = 4 * MiB;
 
 /** Bytes that each held text or range of indexes counts as, in addition to its characters. */
 export const HELD_PART_BYTES = 64;

@@ -20,6 +20,10 @@ export class MemoryBudget {
   /** `max`: tests set a small one. */
   constructor(private readonly max = HTTP_BYTES_MAX) {}
 
+  get isHalfUsed(): boolean {
+    return 2 * this.held > this.max;
+  }
+
   /** Reserves this number of bytes. Returns null if they are not free now. */
   tryTake(bytes: number): Release | null {
     if (bytes <= HTTP_BYTES_OWN) return () => undefined;

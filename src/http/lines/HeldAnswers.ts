@@ -35,7 +35,7 @@ export class HeldAnswers {
   private unreadableTo = 0;
 
   constructor(
-    memory: MemoryBudget,
+    private readonly memory: MemoryBudget,
     private readonly logs: Pick<StoredLogs, 'page'>,
     private readonly answerOf: StoredAnswer,
   ) {
@@ -48,7 +48,12 @@ export class HeldAnswers {
   }
 
   /** Holds an answer as it is. Returns false if there is no memory for it. */
-  addText({ text }: LineAnswer, window = this.texts): boolean {
+  addText(answer: LineAnswer): boolean {
+    // Otherwise a few long requests would leave others no memory even for their indexes.
+    return !this.memory.isHalfUsed && this.addTo(this.texts, answer);
+  }
+
+  private addTo(window: LineWindow, { text }: LineAnswer): boolean {
     if (!window.tryAdd(HELD_PART_BYTES + text.length)) return false;
     this.parts.push({ text, window });
     return true;
@@ -57,7 +62,7 @@ export class HeldAnswers {
   /** Holds as little of an answer as possible. Returns false if there is no memory even for that. */
   addCompact(answer: LineAnswer): boolean {
     const { index, isNamed } = answer;
-    if (index === null) return this.addText(answer, this.rest);
+    if (index === null) return this.addTo(this.rest, answer);
     const last = this.isEmpty ? undefined : this.parts.at(this.parts.length - 1);
     if (last !== undefined && 'from' in last && last.from + last.count === index && last.isNamed === isNamed)
       last.count++;

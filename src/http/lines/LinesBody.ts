@@ -5,7 +5,7 @@ import {
   GO_DISCARD_BYTES,
   SLOW_BYTES_PER_MS,
 } from '../../limits/earlyAnswers';
-import type { Arrival, Sender } from './earlyAnswers';
+import { mayLoseBytes, type Arrival, type Sender } from './earlyAnswers';
 
 const LINE_FEED = 0x0a;
 
@@ -44,9 +44,8 @@ export class LinesBody {
    * length, so that end is returned only when it is whole.
    */
   answerBegan(): void {
-    const { proxy, length, answers } = this.sender;
-    if (proxy === 'go' && length !== null && answers !== 'early')
-      this.doubtfulFrom = length - GO_DISCARD_BYTES;
+    const { length } = this.sender;
+    if (mayLoseBytes(this.sender) && length !== null) this.doubtfulFrom = length - GO_DISCARD_BYTES;
   }
 
   /** The next bytes; null if there are none now. */

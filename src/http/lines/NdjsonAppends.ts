@@ -12,7 +12,7 @@ import type { RouteContext } from '../contract/Route';
 import { appendLineSchema } from '../contract/schemas';
 import { lineNameOf, type Preferences } from '../requests/pushHeaders';
 import { notJson, parseBody } from '../requests/requestBody';
-import { answersEarly, senderOf, type Sender } from './earlyAnswers';
+import { answersEarly, mayLoseBytes, senderOf, type Sender } from './earlyAnswers';
 import { HeldAnswers } from './HeldAnswers';
 import { failed, minimalAnswer, wholeAnswer, type LineAnswer, type StoredAnswer } from './lineAnswers';
 import { LinesBody } from './LinesBody';
@@ -52,6 +52,8 @@ const TOO_MANY_HELD = new RequestError(
   'BUSY',
   'the answers wait for the end of the body, and there is no memory for more: send fewer lines in one request',
 );
+
+const STOPS = new RequestError('NODE_UNREACHABLE', 'this node stops: send them to another');
 
 const STALLED = new RequestError(
   'BUSY',
@@ -99,7 +101,7 @@ export class NdjsonAppends {
     this.unread = new UnreadAnswers(exchange.outgoing, context.unread, this.wake);
     this.answerOf = request.minimal ? minimalAnswer : wholeAnswer(context.node.logApi);
     this.held = new HeldAnswers(context.unread, context.node.storedLogs, this.answerOf);
-    this.sender = senderOf(exchange.incoming, request.answers);
+    this.sender = senderOf(exchange.incoming, request);
     this.body = new LinesBody(exchange.incoming, this.sender);
   }
 
@@ -119,10 +121,13 @@ export class NdjsonAppends {
     await this.takeChunks();
     incoming.off('readable', wake);
     if (this.exchange.refusal !== null) this.refuseRest(this.exchange.refusal);
+    else if (this.sendsMore && !this.exchange.gone) this.refuseRest(STOPS);
     this.hasAll = true;
+    // After a whole body, the head leaves with the next answers.
     if (this.slots.length === 0 || !incoming.complete) this.stopHolding();
     while ((this.slots.length > 0 || this.answers !== 'live') && !this.exchange.gone) await this.progress();
     clearInterval(this.polls);
+    // If the client is gone, this releases the held answers.
     this.stopHolding();
     for (let slot = this.slots.shift(); slot !== undefined; slot = this.slots.shift())
       this.window.remove(slot.bytes);
@@ -132,6 +137,11 @@ export class NdjsonAppends {
   /** Whether no more lines are accepted: the client is gone, the server closes, or the request is refused. */
   private get ended(): boolean {
     return this.exchange.gone || this.exchange.signal.aborted;
+  }
+
+  /** Whether an end of the request now needs an error. Between lines, a sender with early answers sees the end by itself. */
+  private get sendsMore(): boolean {
+    return !this.exchange.incoming.readableEnded && (this.body.isIncomplete || this.answers === 'held');
   }
 
   private async takeChunks(): Promise<void> {
@@ -260,10 +270,12 @@ export class NdjsonAppends {
     body.poll(this.pushed);
     if (this.answers === 'held') {
       if (incoming.complete || answersEarly(sender, body.arrival)) this.sendHead();
-    } else if (this.hasAll || gone || sender.proxy !== 'go' || sender.program !== 'client')
+    } else if (this.hasAll || gone || sender.program !== 'client') {
       clearInterval(this.polls);
-    // For earlier releases: the client of 0.4.0 gives up a silent answer. JSON allows spaces before the next line.
-    else if (body.collectsEnd && body.arrival.bytes > bytesBefore) outgoing.write(' ');
+    } else if (body.collectsEnd && body.arrival.bytes > bytesBefore) {
+      // The client gives up a silent answer. JSON allows spaces before the next line.
+      outgoing.write(' ');
+    }
   }
 
   /** A sender may wait for the head. Otherwise the head leaves with the first answers. */
@@ -274,11 +286,11 @@ export class NdjsonAppends {
 
   /** Moves the answers from their slots to the held ones, so that more lines are read. */
   private holdAnswers(): void {
-    const { held, slots } = this;
-    const { proxy, answers } = this.sender;
-    const mustHold = proxy === 'go' || answers === 'last';
+    const { held, slots, sender } = this;
+    const mustHold = mayLoseBytes(sender);
+    const compacts = mustHold || sender.proxy !== null;
     for (let slot = slots.at(0); slot?.answer != null; slot = slots.at(0)) {
-      if (!held.addText(slot.answer) && !((mustHold || proxy !== null) && held.addCompact(slot.answer))) {
+      if (!held.addText(slot.answer) && !(compacts && held.addCompact(slot.answer))) {
         if (mustHold && this.answers === 'held') this.exchange.refuse(TOO_MANY_HELD);
         this.stopHolding();
         break;
@@ -350,7 +362,7 @@ export class NdjsonAppends {
       this.refusesRest = true;
       this.wake();
     } else if (this.slots.length > 0) return;
-    else if (this.body.isIncomplete) this.exchange.refuse(STALLED);
+    else if (this.sendsMore) this.exchange.refuse(STALLED);
     else this.exchange.end();
   }
 }

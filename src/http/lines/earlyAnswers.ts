@@ -14,7 +14,7 @@ import { expectsContinue } from '../answers/HttpExchange';
 import type { Preferences } from '../requests/pushHeaders';
 
 /** The sender of a request, as far as its headers show. */
-export interface Sender {
+export interface Sender extends Pick<Preferences, 'answers' | 'ordered'> {
   /** After an early answer, `go` discards parts of the body, and `nginx` may stop sending it. null: neither is on the way. */
   readonly proxy: 'go' | 'nginx' | null;
   /** `client` is mokka-cluster/client. Neither it nor curl waits for an answer within a body of known length. */
@@ -22,7 +22,6 @@ export interface Sender {
   /** Content-Length; null if there is none. */
   readonly length: number | null;
   readonly expectsContinue: boolean;
-  readonly answers: Preferences['answers'];
 }
 
 /** How a body has arrived so far. */
@@ -41,7 +40,7 @@ export interface Arrival {
 
 type RequestHead = Pick<IncomingMessage, 'headers' | 'rawHeaders'>;
 
-export function senderOf(head: RequestHead, answers: Preferences['answers']): Sender {
+export function senderOf(head: RequestHead, { answers, ordered }: Preferences): Sender {
   const {
     'content-length': length,
     'user-agent': agent = '',
@@ -52,10 +51,12 @@ export function senderOf(head: RequestHead, answers: Preferences['answers']): Se
   const isClient = session !== undefined && prefer === 'ordered, return=minimal';
   return {
     proxy: mayDiscard(head) ? 'go' : isNginx(head) ? 'nginx' : null,
-    program: agent.startsWith('curl/') ? 'curl' : isClient ? 'client' : 'other',
+    program:
+      answers === 'late' ? 'client' : agent.startsWith('curl/') ? 'curl' : isClient ? 'client' : 'other',
     length: length === undefined ? null : Number(length),
     expectsContinue: expectsContinue(head.headers),
     answers,
+    ordered,
   };
 }
 
@@ -63,18 +64,25 @@ export function senderOf(head: RequestHead, answers: Preferences['answers']): Se
 export function answersEarly(sender: Sender, arrival: Arrival): boolean {
   // The head must not come together with 100 Continue (docs/consensus.md, proxies 3).
   if (sender.expectsContinue && arrival.bytes === 0 && arrival.ms < EARLY_AFTER_MS) return false;
-  if (sender.answers !== undefined) return sender.answers === 'early';
+  if (sender.answers === 'early' || sender.answers === 'last') return sender.answers === 'early';
   if (sender.proxy === 'go') return answersThroughGo(sender, arrival);
+  if (sender.answers === 'late') return sender.length !== null && arrival.slowMs >= EARLY_AFTER_SLOW_MS;
   if (sender.proxy === 'nginx') return answersThroughNginx(sender, arrival);
   // Most bodies of known length are whole at once. So they are also safe behind a proxy that does not show itself.
   return sender.length === null || arrival.pausedMs > 0 || arrival.ms >= EARLY_AFTER_MS;
 }
 
+/** Whether bytes may be missing after an early answer. With `late` and `last`, a sender is safe behind an unknown proxy too. */
+export function mayLoseBytes({ proxy, answers }: Sender): boolean {
+  return answers === undefined ? proxy === 'go' : answers !== 'early';
+}
+
 /** Only a known length shows afterwards whether bytes were discarded. */
-function answersThroughGo({ program, length }: Sender, arrival: Arrival): boolean {
+function answersThroughGo({ program, length, ordered }: Sender, arrival: Arrival): boolean {
   if (length === null || program === 'curl') return false;
   if (program === 'client') return length - arrival.bytes > GO_DISCARD_BYTES && isTooSlow(length, arrival);
-  return arrival.lines <= 1 && arrival.pausedMs >= EARLY_AFTER_PAUSE_MS.long;
+  // If this sender did not wait after all, whole lines may be discarded. That would break the promise of `ordered`.
+  return !ordered && arrival.lines === 1 && arrival.pausedMs >= EARLY_AFTER_PAUSE_MS.long;
 }
 
 /** nginx stops only if it gets the body faster than it can pass it on. */
@@ -86,7 +94,7 @@ function answersThroughNginx({ program, length }: Sender, arrival: Arrival): boo
   return slowMs >= EARLY_AFTER_SLOW_MS || pausedMs >= EARLY_AFTER_PAUSE_MS[lines > 0 ? 'short' : 'long'];
 }
 
-/** For earlier releases: whether the client of 0.4.0 would give up before its batch has arrived. */
+/** Whether the client would give up before its batch has arrived. */
 function isTooSlow(length: number, { ms, bytes, slowBytesPerMs }: Arrival): boolean {
   return slowBytesPerMs !== null && ms + (length - bytes) / slowBytesPerMs > EARLY_AFTER_BATCH_MS;
 }
@@ -110,7 +118,7 @@ function mayDiscard({ headers, rawHeaders }: RequestHead): boolean {
 function isNginx({ headers, rawHeaders }: RequestHead): boolean {
   if (headers.via?.includes('nginx') === true) return true;
   const [first, second] = namesOf(rawHeaders).filter((name) =>
-    /^(host|content-(length|type)|transfer-encoding|user-agent|accept)$/i.test(name),
+    /^(host|content-(length|type)|transfer-encoding|user-agent|accept.*)$/i.test(name),
   );
   return first === 'Host' && (second === 'Content-Length' || second === 'Transfer-Encoding');
 }

@@ -173,8 +173,11 @@ export interface Preferences {
   readonly minimal: boolean;
   /** `ordered`: a line is stored only after all earlier lines of its request. */
   readonly ordered: boolean;
-  /** `answers=early`: lines are answered while the body arrives. `answers=last`: only after it. Otherwise the node decides. */
-  readonly answers?: 'early' | 'last' | undefined;
+  /**
+   * When lines are answered. `early`: while the body arrives. `last`: only after it. `late`: after it, unless it is very slow.
+   * Otherwise the node decides.
+   */
+  readonly answers?: 'early' | 'late' | 'last' | undefined;
 }
 
 /** @param canOrder whether `ordered` can be applied to this request */
@@ -184,8 +187,8 @@ export function preferencesOf({ prefer }: IncomingHttpHeaders, canOrder: boolean
     .replace(/["\s]/g, '')
     .split(',')
     .map((preference) => preference.split(';', 1)[0]);
-  // A proxy may add `early` to the `last` of its client.
-  const answers = (['last', 'early'] as const).find((when) => wanted.includes(`answers=${when}`));
+  // A proxy may add `early` to the preference of its client.
+  const answers = (['last', 'late', 'early'] as const).find((when) => wanted.includes(`answers=${when}`));
   return {
     minimal: wanted.includes('return=minimal'),
     ordered: canOrder && wanted.includes('ordered'),

@@ -58,7 +58,7 @@ export const appendRoute: Route = {
     'Mokka-If-Key-Last':
       'store only if the log with this index is the last one of the key (0: there is none)',
     Prefer:
-      'return=minimal: the answer has no `log`. ordered, with NDJSON: a line is stored only after all earlier ones. answers=early or answers=last, with NDJSON: lines are answered while the body arrives, or only after it',
+      'return=minimal: the answer has no `log`. ordered, with NDJSON: a line is stored only after all earlier ones. answers=early or answers=last, with NDJSON: lines are answered while the body arrives, or only after it. answers=late: after it, unless it is very slow',
   },
   body: { [JSON_TYPE]: appendSchema, [NDJSON_TYPE]: appendLineSchema },
   answers: {

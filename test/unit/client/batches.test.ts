@@ -169,7 +169,7 @@ describe('the length of batches', () => {
       const body = init?.body as string;
       const lines = body.split('\n').length - 1;
       if (lines > 0) {
-        expect(new Headers(init?.headers).get('prefer')).toContain('answers=last');
+        expect(new Headers(init?.headers).get('prefer')).toContain('answers=late');
         lengths.push(lines);
       }
       await new Promise((resolve) => setTimeout(resolve, body.length / bytesPerMs(lengths.length)));

@@ -117,6 +117,12 @@ withProxies(...PROXIES)('a program that waits for the answer to each line stores
   await expectExact(outcomes);
 });
 
+withProxies('Traefik', 'Caddy')('behind another proxy, our Caddyfile asks for no early answers', async () => {
+  expect(await outcomeOf(pausing(false), await wayOf(4000, 'Traefik', 'Caddy with our file'), 220)).toBe(
+    'exact',
+  );
+});
+
 for (const [proxy, send] of [
   ['nginx with our file', SENDERS['curl --data-binary']],
   ['Caddy', pausing(false)],

@@ -1,12 +1,13 @@
 import { answersEarly, senderOf, type Arrival, type Sender } from '../../../../src/http/lines/earlyAnswers';
 import { LinesBody } from '../../../../src/http/lines/LinesBody';
+import { preferencesOf } from '../../../../src/http/requests/pushHeaders';
 import { ARRIVAL_POLL_MS, GO_DISCARD_BYTES } from '../../../../src/limits/earlyAnswers';
 
 /** The sender of a request with these headers, in this order. */
 function senderWith(head: string): Sender {
   const pairs = head.split('; ').map((header) => [...header.split(': '), '1'].slice(0, 2));
   const headers = Object.fromEntries(pairs.map(([name = '', value]) => [name.toLowerCase(), value]));
-  return senderOf({ headers, rawHeaders: pairs.flat() }, undefined);
+  return senderOf({ headers, rawHeaders: pairs.flat() }, preferencesOf(headers, true));
 }
 
 const GO = 'Host; User-Agent; Content-Length; Authorization; Content-Type';
@@ -29,6 +30,7 @@ test.each([
   ['nginx with our file, then a sidecar', `${ENVOY}; via: 1.1 nginx`, 'nginx'],
   ['a program that writes the length second', 'Content-Type; Content-Length; Host', null],
   ['another proxy', ENVOY, null],
+  ['Python’s http.client', 'Host; Accept-Encoding; Content-Length; Content-Type', null],
   ['a program in Go', GO, null],
   ['node:http', 'content-type; Host; Connection; Content-Length', null],
 ])('the head of a request from %s shows its proxy', (_, head, proxy) => {
@@ -38,6 +40,7 @@ test.each([
 test.each([
   ['User-Agent: curl/8.5.0', 'curl'],
   ['prefer: ordered, return=minimal; mokka-session', 'client'],
+  ['prefer: answers=late, answers=early', 'client'],
   ['prefer: ordered, return=minimal', 'other'],
   ['prefer: ordered; mokka-session', 'other'],
 ])('the program that sends %s counts as %s', (head, program) => {
@@ -50,7 +53,7 @@ function bodyOf(more: Partial<Sender>) {
     program: 'other',
     length: null,
     expectsContinue: false,
-    answers: undefined,
+    ordered: false,
     ...more,
   };
   const chunks: Buffer[] = [];
@@ -90,8 +93,12 @@ test.each<[Partial<Sender>, keyof typeof WAYS, number | null]>([
   [{ length: LONG }, 'sends 128 kbit/s', 1000],
   [{ answers: 'last' }, 'waits after one line', null],
   [{ proxy: 'go', answers: 'early' }, 'waits for the head', 0],
+  [{ answers: 'late', length: LONG }, 'sends 128 kbit/s', 10_000],
+  [{ answers: 'late', length: LONG }, 'sends 1 Mbit/s', null],
+  [{ answers: 'late' }, 'sends 128 kbit/s', null],
+  [{ proxy: 'go', length: LONG }, 'waits for the head', null],
+  [{ proxy: 'go', length: LONG, ordered: true }, 'waits after one line', null],
   [{ proxy: 'go' }, 'waits after one line', null],
-  [{ proxy: 'go', length: LONG }, 'waits for the head', 2000],
   [{ proxy: 'go', length: LONG }, 'waits after one line', 2000],
   [{ proxy: 'go', length: LONG }, 'waits after two lines', null],
   [{ proxy: 'go', length: LONG }, 'stalls within a line', null],
@@ -136,12 +143,15 @@ test('a sender counts as neither slow nor pausing while the node does not read',
 });
 
 describe('after an early answer through a proxy in Go', () => {
-  test('the end of the body is returned only when it is whole', () => {
-    const { body, receive } = bodyOf({ proxy: 'go', program: 'client', length: GO_DISCARD_BYTES + 4 });
-    body.answerBegan();
-    const middle = 'x'.repeat(GO_DISCARD_BYTES - 3);
-    expect(['a\nb\n', 'c\n', middle, '\n'].map(receive)).toEqual(['a\nb\n', '', '', `c\n${middle}\n`]);
-  });
+  test.each([{ proxy: 'go' }, { answers: 'late' }] as const)(
+    'with %j the end of the body is returned only when it is whole',
+    (sender) => {
+      const { body, receive } = bodyOf({ ...sender, program: 'client', length: GO_DISCARD_BYTES + 4 });
+      body.answerBegan();
+      const middle = 'x'.repeat(GO_DISCARD_BYTES - 3);
+      expect(['a\nb\n', 'c\n', middle, '\n'].map(receive)).toEqual(['a\nb\n', '', '', `c\n${middle}\n`]);
+    },
+  );
 
   test('single whole lines are returned at once, until one comes in another way', () => {
     const { body, receive } = bodyOf({ proxy: 'go', length: 10 });

@@ -248,3 +248,18 @@ describe('HeldAnswers', () => {
     expect((JSON.parse(await held.take()) as Answer).result).toEqual({ index: 1 });
   });
 });
+
+test('when the node stops between two lines, held answers end with an error for the rest', async () => {
+  const { body, answers } = post(CADDY);
+  body.write(linesOf(1));
+  await stored(1);
+  exchange.end();
+  expect(await answers()).toMatchObject([{ result: { index: 1 } }, { error: { code: 'NODE_UNREACHABLE' } }]);
+});
+
+test('held texts leave memory for the indexes of other requests', async () => {
+  unread = new MemoryBudget(4 * MEMORY);
+  post(CADDY).body.write(linesOf(MANY));
+  await stored(MANY);
+  expect(unread.tryTake(MEMORY)).not.toBeNull();
+});
