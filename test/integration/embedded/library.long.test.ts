@@ -13,9 +13,6 @@ import { until } from '../cluster/until';
 import { BY_TS_NODE, LIBRARY } from '../../programs';
 import { StartedProgram } from '../../StartedProgram';
 
-/** What says of packages without types what they are. */
-const AMBIENT = ['transport/axon.d.ts', 'metrics/promClient.d.ts'];
-
 /** A node in a program that does not listen for 'fatal', on a port that is taken. */
 const PROGRAM = `
 const { generateKeyPair, MemoryLogStore, TCPMokka } = require('./dist/index.js');
@@ -94,13 +91,13 @@ describe('the program of docs/library.md', () => {
       extends: join(REPOSITORY, 'tsconfig.json'),
       compilerOptions: {
         baseUrl: directory,
-        paths: { 'mokka-cluster': [join(REPOSITORY, 'src', 'index.ts')] },
+        paths: { 'mokka-cluster': [join(REPOSITORY, 'dist', 'index.d.ts')] },
         typeRoots: [join(REPOSITORY, 'node_modules', '@types')],
         types: ['node'],
         noEmit: true,
       },
       include: [],
-      files: ['program.ts', ...AMBIENT.map((file) => join(REPOSITORY, 'src', file))],
+      files: ['program.ts'],
     };
     writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify(tsconfig));
     const tsc = join(REPOSITORY, 'node_modules', 'typescript', 'bin', 'tsc');
