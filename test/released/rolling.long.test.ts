@@ -20,7 +20,9 @@ const UPGRADES = [
   { version: '0.3.0', level: 1, missed: 20_000 },
   { version: '0.4.0', level: 0, missed: 20_000 },
 ] as const;
-const LINES_IN_REQUEST = 20_000;
+
+/** The measured appends wait behind these lines. Thousands at once would make the pause depend on the speed of the machine. */
+const LINES_IN_REQUEST = 500;
 
 /** The text of a node's log record when it refuses another node. */
 const REFUSAL = /refused (?:the member|a connection)[^"]*/g;
@@ -32,7 +34,7 @@ const ELECTION_MS_MAX = 2 * CALM.electionTimeout;
 /** How much longer than the cluster of one node the machine may hold up three nodes, which wait for each other. */
 const HELD_UP_FACTOR = 5;
 
-/** Adds logs at a node as fast as it takes them. */
+/** Adds logs at a node, one request after the other. */
 async function fill(http: HttpCluster, node: number, count: number): Promise<void> {
   for (let first = 0; first < count; first += LINES_IN_REQUEST) {
     const lines = Array.from({ length: LINES_IN_REQUEST }, (_, n) => `{"key":"fill","value":"${first + n}"}`);
