@@ -46,8 +46,11 @@ export function runtime(): Runtime {
   return (globalThis as { process?: Runtime }).process ?? {};
 }
 
-/** Bun 1.2 repeats a request that lost its connection, and reports only the error of the second try. 1.5 does not. */
-const BUN_THAT_MAY_REPEAT = /^(0|1\.[0-4])\./;
+/** Deno and Bun 1.2 repeat a request that lost its connection, and report only the error of the second try. Bun 1.5 does not. */
+function mayRepeatRequests(): boolean {
+  const { bun = '', deno } = runtime().versions ?? {};
+  return deno !== undefined || /^(0|1\.[0-4])\./.test(bun);
+}
 
 /** The codes of Node.js, and then of Bun, for a connection that was never made. */
 const NOT_CONNECTED: readonly unknown[] = [
@@ -55,17 +58,14 @@ const NOT_CONNECTED: readonly unknown[] = [
   ...['ConnectionRefused', 'FailedToOpenSocket'],
 ];
 
-/** Deno has no code for it, only these words. */
-const NOT_CONNECTED_IN_DENO = /client error \(Connect\)|error trying to connect/;
-
 /** Whether an error proves that no connection was made. After any other, the node may have got the request. */
 export function isNotConnected(thrown: unknown): boolean {
-  if (BUN_THAT_MAY_REPEAT.test(runtime().versions?.['bun'] ?? '')) return false;
+  if (mayRepeatRequests()) return false;
   const isProof = ({ code, syscall }: ReturnType<typeof fieldsOf>): boolean =>
     // A connection that was made can fail with such a code too, when it loses its route.
     syscall === undefined ? NOT_CONNECTED.includes(code) : syscall === 'connect' || syscall === 'getaddrinfo';
   const outer = fieldsOf(thrown);
-  return isProof(outer) || isProof(fieldsOf(outer.cause)) || NOT_CONNECTED_IN_DENO.test(reasonOf(thrown));
+  return isProof(outer) || isProof(fieldsOf(outer.cause));
 }
 
 /** Describes an error of the network. `fetch` has the real reason in `cause`. */

@@ -42,6 +42,8 @@ for (const { name, command } of RUNTIMES) {
       const contents = `import { connect } from './dist/client';
         export default { async test() {
           const log = connect({ endpoints: '${node.url}', token: 'secret' });
+          // Some runtimes repeat a request only if its connection was used before.
+          for (let count = 0; count < 10; count++) await log.append('key', 'answered');
           const { index } = await log.append('key', 'answered');
           const { code } = await log.append('key', 'lost', { deadline: 3000 }).catch((error) => error);
           console.log('result: ' + index + ' ' + code);

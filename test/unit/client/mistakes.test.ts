@@ -152,17 +152,18 @@ test('an append that a node answers with 408 is repeated, and is not in doubt', 
 });
 
 test.each([
-  ['Bun', Object.assign(new Error('Unable to connect'), { code: 'ConnectionRefused' })],
+  ['Bun', 'NODE_UNREACHABLE', Object.assign(new Error('Unable to connect'), { code: 'ConnectionRefused' })],
   [
     'Deno',
+    'UNKNOWN_OUTCOME',
     new TypeError(
       'error sending request for url (http://a.test/): client error (Connect): tcp connect error',
     ),
   ],
-])('a refused connection in %s means that nothing was stored', async (_, refused) => {
+])('an append whose connection is refused in %s ends with %s', async (_, code, refused) => {
   const log = connect({ endpoints: 'http://a.test', fetch: () => Promise.reject(refused), deadline: 100 });
   const error = await errorOf(log.append('k', 'v', { idempotencyKey: 'a', since: 'kept' }));
-  expect(error.code).toBe('NODE_UNREACHABLE');
+  expect(error.code).toBe(code);
 });
 
 test.each([
