@@ -1,5 +1,6 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { setTimeout as pause } from 'node:timers/promises';
+import { endTmux } from './processes';
 import type { Workspace } from './Workspace';
 
 /** Wide enough that no line of a page is shortened. */
@@ -108,7 +109,7 @@ export class Terminal {
 
   /** Ends all terminals of a workspace, and what runs in them. */
   static closeAll(workspace: Workspace): void {
-    spawnSync('tmux', ['-S', workspace.tmuxSocket, 'kill-server']);
+    endTmux(workspace.tmuxSocket);
   }
 
   private screen(): string {

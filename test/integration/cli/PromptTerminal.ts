@@ -1,7 +1,8 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { endTmux, processesBelow } from '../../../scripts/transcripts/processes';
 import { hasTerminals } from '../../../scripts/transcripts/Terminal';
 import { freeStartPort } from '../../ports';
 import { unless } from '../cluster/disturbances';
@@ -72,7 +73,7 @@ export class PromptTerminal {
   }
 
   close(): void {
-    spawnSync('tmux', ['-S', join(this.#directory, 'tmux.sock'), 'kill-server']);
+    endTmux(join(this.#directory, 'tmux.sock'));
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
@@ -93,26 +94,6 @@ export class PromptTerminal {
     const command = ['-f', '/dev/null', '-S', join(this.#directory, 'tmux.sock'), ...given];
     return execFileSync('tmux', command, { encoding: 'utf8' });
   }
-}
-
-interface Process {
-  readonly pid: number;
-  readonly parent: number;
-  readonly command: string;
-}
-
-/** The children of a process, each followed by all below it. The ps of Linux and that of macOS have these columns. */
-function processesBelow(top: number): Process[] {
-  const columns = ['-o', 'pid=', '-o', 'ppid=', '-o', 'args='];
-  const rows = execFileSync('ps', ['-A', '-ww', ...columns], { encoding: 'utf8', maxBuffer: Infinity });
-  const all = [...rows.matchAll(/^ *(\d+) +(\d+) +(.*)$/gm)].map(([, pid, parent, command = '']) => ({
-    pid: Number(pid),
-    parent: Number(parent),
-    command,
-  }));
-  const below = (pid: number): Process[] =>
-    all.filter(({ parent }) => parent === pid).flatMap((child) => [child, ...below(child.pid)]);
-  return below(top);
 }
 
 /** A test that needs a terminal. */
