@@ -9,8 +9,10 @@ const GROWTH_MIB_MAX = 50;
 const LOGS = 24;
 const PHASE_MS = 4000;
 
+/** Twice that of CALM: a node takes these bursts with the share of the CPU that other tests leave it. */
+const ELECTION_TIMEOUT_MS = 3000;
+
 let http: HttpCluster;
-let term: number;
 const sockets: Socket[] = [];
 
 const termOf = async (): Promise<number> =>
@@ -39,13 +41,12 @@ async function peak(): Promise<number> {
 }
 
 beforeAll(async () => {
-  http = await HttpCluster.calm();
+  http = await HttpCluster.calm({ electionTimeout: ELECTION_TIMEOUT_MS });
   const value = 'x'.repeat(MiB - 100);
   for (let log = 0; log < LOGS; log++) expect((await http.push(0, 'large', value)).status).toBe(201);
   // What V8 takes for the garbage of as many clients that do read: the others must not take much more.
   for (const path of ['/v1/log?from=1&limit=1000', '/v1/log/1', '/v1/log/2', '/v1/log/3'])
     await Promise.all(Array.from({ length: 64 }, async () => (await http.fetch(0, path)).text()));
-  term = await termOf();
 });
 afterEach(() => {
   for (const socket of sockets.splice(0)) socket.destroy();
@@ -75,6 +76,8 @@ test.each([
   ['heads that do not end', 64, () => 'GET /livez HTTP/1.1\r\nHost: 127.0'],
   ['idle connections', 1000, () => 'GET /livez HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n'],
 ])('%s: %d connections cause no election and little memory growth', async (_name, connections, text) => {
+  await http.cluster.leader();
+  const term = await termOf();
   // The earlier attacks left garbage, which V8 collects when it needs the memory.
   const before = bytesNow();
   attack(connections, text());

@@ -22,9 +22,12 @@ import { until } from '../cluster/until';
 /** Starts in a clone without packages, and with an old Node.js. */
 
 const INSTALLING = 'installing the packages of package-lock.json, once: this can take a minute\n';
-const INSTALL_MS_MAX = 500_000;
+/** npm and the compiler need over a minute of CPU time. Beside other tests they may get a tenth of a core. */
+const INSTALL_MS_MAX = 1_200_000;
 const NPM = execFileSync('sh', ['-c', 'command -v npm'], { encoding: 'utf8' }).trim();
 const FILES = ['.npmrc', 'package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json'];
+
+jest.setTimeout(2 * INSTALL_MS_MAX);
 
 let home: string;
 let clone: string;

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext } from 'node:tls';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
-import { HANDSHAKE_MS_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
+import { VALUE_BYTES_MAX } from '../../../src/limits';
 import type { LogEntry } from '../../../src/entry/Entry';
 import { encodeFrame } from '../../../src/transport/frames';
 import { encodeHello, helloOf } from '../../../src/transport/hello';
@@ -20,6 +20,12 @@ import { commandLines } from '../../linuxProcesses';
 const MiB = 1024 * 1024;
 const GROWTH_BYTES_MAX = 30 * MiB;
 const STRANGERS = 200;
+
+/**
+ * How long a wait may take, ms. A burst overflows the kernel's queue of connections, and TCP then retries after 1, 3, 7
+ * and 15 s.
+ */
+const WITHIN_MS = 60_000;
 
 let cluster: Cluster;
 let output = '';
@@ -55,7 +61,8 @@ describe('garbage on the peer port', () => {
   afterEach(() => sockets.forEach((socket) => socket.destroy()));
 
   function plain(bytes?: Buffer): Socket {
-    const socket = connectTcp(port, '127.0.0.1');
+    // A full queue can also drop the last packet of TCP's handshake. Without probes, the node would never see an idle client.
+    const socket = connectTcp({ port, host: '127.0.0.1', keepAlive: true, keepAliveInitialDelay: 1000 });
     socket.on('error', () => undefined).resume();
     if (bytes !== undefined) socket.write(bytes);
     sockets.push(socket);
@@ -99,13 +106,17 @@ describe('garbage on the peer port', () => {
     const leader = await cluster.leader();
     const term = await termOf(leader);
     const warmUp = times(200, () => plain(randomBytes(1000)));
-    await until(HANDSHAKE_MS_MAX + 5000, 'all are closed', () => allClosed(warmUp));
+    await until(WITHIN_MS, 'all are closed', () => allClosed(warmUp));
     const before = residentBytes(node.pid);
     for (const [name, open] of kinds) {
       const acknowledged = adders.acknowledged.length;
       const opened = open();
-      await until(HANDSHAKE_MS_MAX + 5000, `closed: ${name}`, () => allClosed(opened));
-      await until(5000, `adds go on: ${name}`, () => adders.acknowledged.length > acknowledged || undefined);
+      await until(WITHIN_MS, `closed: ${name}`, () => allClosed(opened));
+      await until(
+        WITHIN_MS,
+        `adds go on: ${name}`,
+        () => adders.acknowledged.length > acknowledged || undefined,
+      );
     }
     await adders.stop();
     expect(residentBytes(node.pid) - before).toBeLessThan(GROWTH_BYTES_MAX);
