@@ -80,7 +80,7 @@ const PLAIN_SCRIPTS = [
   '*.js',
   'scripts/build/*.js',
   'test/*.cjs',
-  'test/{portability,released}/*.cjs',
+  'test/{integration/cluster,portability,released}/*.cjs',
 ];
 
 export default tseslint.config(

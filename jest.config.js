@@ -24,8 +24,8 @@ module.exports = {
   transform: {
     '^.+\\.ts$': ['@swc/jest', { swcrc: false, jsc: { parser: { syntax: 'typescript' }, target: 'es2022' } }],
   },
-  // So many files at once keep two cores busy. The long ones wait for real processes more than they compute.
-  maxWorkers: process.env.TESTS === 'long' ? 4 : 3,
+  // So many files at once keep two cores busy. With more, each test only gets less of them, and misses its deadlines.
+  maxWorkers: 3,
   testSequencer: '<rootDir>/test/longestFirst.cjs',
   sandboxInjectedGlobals: BUILT_INS,
   // zod loads its messages in 60 languages, in each test file anew. These tests need English alone.

@@ -1,8 +1,12 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { generateKeyPair } from '../../src/config/members/keyPair';
 import { CALM, Cluster } from '../integration/cluster/Cluster';
 import type { NodeProcess } from '../integration/cluster/NodeProcess';
 import { LongestPause } from './LongestPause';
 import { TODAY } from './Release';
+
+/** Between two adds, ms. Without a pause, the control itself would keep the machine busy. */
+const PAUSE_MS = 20;
 
 /** A cluster of one node that stores one log after the other. Only a busy machine or a slow disk holds it up. */
 export class ControlCluster {
@@ -32,6 +36,7 @@ export class ControlCluster {
       // The last one gets no answer.
       await node.addLog('control', 'run').catch(() => undefined);
       this.pause.note();
+      await delay(PAUSE_MS);
     }
   }
 }

@@ -33,6 +33,9 @@ export interface NodeProcessOptions {
 /** Lines of stderr that are kept to be shown when a test fails. */
 const KEPT_LINES = 40;
 
+/** Only in the long tests. The nodes of the others, and all that start by npm, warm up as a user's do. */
+const PRELOAD = process.env['TESTS'] === 'long' ? ['-r', path.join(__dirname, 'withoutWarmUp.cjs')] : [];
+
 /**
  * A node, or three by `npm start`, in a process group of its own. It starts as a user starts it: by its npm script, or by
  * its program.
@@ -48,7 +51,8 @@ export class NodeProcess {
 
   constructor(readonly options: NodeProcessOptions) {
     const { index, startPort, dataDirectory, env, script = `node:${index}`, program, wrapper = [] } = options;
-    const own = program === undefined ? ['npm', 'run', '--silent', script] : [process.execPath, ...program];
+    const own =
+      program === undefined ? ['npm', 'run', '--silent', script] : [process.execPath, ...PRELOAD, ...program];
     const [command = '', ...args] = [...wrapper, ...own];
     this.child = spawn(command, args, {
       cwd: REPOSITORY,

@@ -1,7 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { AwakeTime } from '../../AwakeTime';
 
-const POLL_MS = 25;
+/** Between two polls, ms: a tenth of the time waited, within these limits. Polls take CPU time from what they wait for. */
+const POLL_MS_MIN = 25;
+const POLL_MS_MAX = 200;
 
 /**
  * Calls `poll` until it returns a value; fails after `timeoutMs` in which this process got to run, saying
@@ -19,7 +21,7 @@ export async function until<T>(
       const found = await poll();
       if (found !== undefined) return found;
       if (waited.ms > timeoutMs) throw new Error(`not within ${timeoutMs} ms: ${what} ${seen()}`);
-      await delay(POLL_MS);
+      await delay(Math.min(Math.max(waited.ms / 10, POLL_MS_MIN), POLL_MS_MAX));
     }
   } finally {
     waited.end();
