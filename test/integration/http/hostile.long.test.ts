@@ -13,6 +13,7 @@ const PHASE_MS = 4000;
 const ELECTION_TIMEOUT_MS = 3000;
 
 let http: HttpCluster;
+let term: number;
 const sockets: Socket[] = [];
 
 const termOf = async (): Promise<number> =>
@@ -47,6 +48,7 @@ beforeAll(async () => {
   // What V8 takes for the garbage of as many clients that do read: the others must not take much more.
   for (const path of ['/v1/log?from=1&limit=1000', '/v1/log/1', '/v1/log/2', '/v1/log/3'])
     await Promise.all(Array.from({ length: 64 }, async () => (await http.fetch(0, path)).text()));
+  term = await termOf();
 });
 afterEach(() => {
   for (const socket of sockets.splice(0)) socket.destroy();
@@ -76,8 +78,6 @@ test.each([
   ['heads that do not end', 64, () => 'GET /livez HTTP/1.1\r\nHost: 127.0'],
   ['idle connections', 1000, () => 'GET /livez HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n'],
 ])('%s: %d connections cause no election and little memory growth', async (_name, connections, text) => {
-  await http.cluster.leader();
-  const term = await termOf();
   // The earlier attacks left garbage, which V8 collects when it needs the memory.
   const before = bytesNow();
   attack(connections, text());

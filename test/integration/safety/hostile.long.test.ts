@@ -3,13 +3,14 @@ import { randomBytes } from 'node:crypto';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext } from 'node:tls';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
-import { VALUE_BYTES_MAX } from '../../../src/limits';
+import { HANDSHAKE_MS_MAX, HANDSHAKES_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
 import type { LogEntry } from '../../../src/entry/Entry';
 import { encodeFrame } from '../../../src/transport/frames';
 import { encodeHello, helloOf } from '../../../src/transport/hello';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { Adders } from '../../fuzz/Adders';
 import { LITTLE_GARBAGE, residentBytes } from '../../fuzz/memory';
+import { inBatches } from '../../portability/inBatches';
 import { CALM, Cluster } from '../cluster/Cluster';
 import { NodeProcess, type Answer } from '../cluster/NodeProcess';
 import { until } from '../cluster/until';
@@ -20,12 +21,6 @@ import { commandLines } from '../../linuxProcesses';
 const MiB = 1024 * 1024;
 const GROWTH_BYTES_MAX = 30 * MiB;
 const STRANGERS = 200;
-
-/**
- * How long a wait may take, ms. A burst overflows the kernel's queue of connections, and TCP then retries after 1, 3, 7
- * and 15 s.
- */
-const WITHIN_MS = 60_000;
 
 let cluster: Cluster;
 let output = '';
@@ -61,8 +56,7 @@ describe('garbage on the peer port', () => {
   afterEach(() => sockets.forEach((socket) => socket.destroy()));
 
   function plain(bytes?: Buffer): Socket {
-    // A full queue can also drop the last packet of TCP's handshake. Without probes, the node would never see an idle client.
-    const socket = connectTcp({ port, host: '127.0.0.1', keepAlive: true, keepAliveInitialDelay: 1000 });
+    const socket = connectTcp(port, '127.0.0.1');
     socket.on('error', () => undefined).resume();
     if (bytes !== undefined) socket.write(bytes);
     sockets.push(socket);
@@ -85,7 +79,15 @@ describe('garbage on the peer port', () => {
     ]);
   const times = <T>(count: number, make: () => T): T[] => Array.from({ length: count }, make);
 
-  const kinds: [string, () => Socket[]][] = [
+  /** The node closes the oldest strangers as it accepts new ones. */
+  const accepted = (): Promise<true> =>
+    until(
+      HANDSHAKE_MS_MAX + 5000,
+      'the oldest are closed',
+      () => sockets.filter(({ destroyed }) => !destroyed).length <= HANDSHAKES_MAX || undefined,
+    );
+
+  const kinds: [string, () => Socket[] | Promise<Socket[]>][] = [
     ['random bytes', () => [plain(randomBytes(100_000))]],
     ['HTTP', () => [plain(Buffer.from('GET / HTTP/1.1\r\nHost: node\r\n\r\n'))]],
     ['4 GiB declared without TLS', () => [plain(Buffer.from('11ffffffff', 'hex'))]],
@@ -97,7 +99,7 @@ describe('garbage on the peer port', () => {
     ],
     ['200 of random bytes at once', () => times(200, () => plain(randomBytes(1000)))],
     ["200 strangers' hellos at once", () => times(STRANGERS, () => sealed(hello()))],
-    ['1,000 idle connections', () => times(1000, () => plain())],
+    ['1,000 idle connections', () => inBatches(1000, () => plain(), accepted)],
   ];
 
   test('closes each such connection, while memory stays flat, the leader stays and adds succeed', async () => {
@@ -106,17 +108,13 @@ describe('garbage on the peer port', () => {
     const leader = await cluster.leader();
     const term = await termOf(leader);
     const warmUp = times(200, () => plain(randomBytes(1000)));
-    await until(WITHIN_MS, 'all are closed', () => allClosed(warmUp));
+    await until(HANDSHAKE_MS_MAX + 5000, 'all are closed', () => allClosed(warmUp));
     const before = residentBytes(node.pid);
     for (const [name, open] of kinds) {
       const acknowledged = adders.acknowledged.length;
-      const opened = open();
-      await until(WITHIN_MS, `closed: ${name}`, () => allClosed(opened));
-      await until(
-        WITHIN_MS,
-        `adds go on: ${name}`,
-        () => adders.acknowledged.length > acknowledged || undefined,
-      );
+      const opened = await open();
+      await until(HANDSHAKE_MS_MAX + 5000, `closed: ${name}`, () => allClosed(opened));
+      await until(5000, `adds go on: ${name}`, () => adders.acknowledged.length > acknowledged || undefined);
     }
     await adders.stop();
     expect(residentBytes(node.pid) - before).toBeLessThan(GROWTH_BYTES_MAX);
