@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
   existsSync,
@@ -11,6 +10,7 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { serverPath } from '../../../scripts/bench/peers/installed';
+import { runningProcesses } from '../../../scripts/transcripts/processes';
 import { unless } from '../cluster/disturbances';
 import { until } from '../cluster/until';
 import { BY_TS_NODE } from '../../programs';
@@ -52,9 +52,7 @@ function rowsOf(stdout: string): Record<string, unknown>[] {
 
 /** The processes that were started by a process and run. */
 function childrenOf(pid: number | undefined): number[] {
-  const lines = execFileSync('ps', ['-A', '-o', 'pid=,ppid=']).toString().trim().split('\n');
-  const pairs = lines.map((line) => line.trim().split(/\s+/).map(Number));
-  return pairs.flatMap(([child, parent]) => (child !== undefined && parent === pid ? [child] : []));
+  return runningProcesses().flatMap((child) => (child.parent === pid ? [child.pid] : []));
 }
 
 function isRunning(pid: number): boolean {
