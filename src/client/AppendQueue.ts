@@ -6,8 +6,9 @@ import { Fault, RequestError } from './clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL, CLIENT_GATHER_STEPS } from './clientLimits';
 import { isPassed } from './isPassed';
 import type { Endpoints } from './NodeRequests';
-import { finalError, pauseAfter, wait } from './Retries';
+import { finalError, pauseAfter } from './Retries';
 import { WaitingAppends, type Append } from './WaitingAppends';
+import { wait } from './waits';
 
 const DOUBT = 'an earlier try may have been stored, or may be yet: look for it in the log';
 

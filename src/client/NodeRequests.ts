@@ -16,6 +16,8 @@ export interface RequestContent {
   readonly body?: string;
   /** See {@link OutgoingRequest.staysOpen}. */
   readonly staysOpen?: boolean;
+  /** How long the node may wait on purpose before it answers, ms. */
+  readonly waitMs?: number;
   /**
    * Only for requests that change the log: the text of the error when an earlier try without an answer may have
    * succeeded, or may yet.

@@ -1,5 +1,6 @@
 import { RequestError } from './clientErrors';
 import { CLIENT_PAUSE_MS, CLIENT_PAUSE_MS_MAX } from './clientLimits';
+import { wait } from './waits';
 
 /** The retries of one request: how many tries failed, and when they must end. */
 export class Retries {
@@ -70,16 +71,4 @@ export function finalError(error: RequestError, doubt: string | undefined, tried
     isKnown ? message : `${message}; but ${doubt}`,
     { cause: error },
   );
-}
-
-/** Resolves after this time, or when the signal is aborted. */
-export async function wait(ms: number, signal: AbortSignal | undefined): Promise<void> {
-  if (signal?.aborted === true) return;
-  let end: () => void = () => undefined;
-  const ended = new Promise<void>((resolve) => (end = resolve));
-  const timer = setTimeout(end, ms);
-  signal?.addEventListener('abort', end);
-  await ended;
-  clearTimeout(timer);
-  signal?.removeEventListener('abort', end);
 }

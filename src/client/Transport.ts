@@ -5,6 +5,8 @@ export interface OutgoingRequest {
   readonly body: string | undefined;
   /** Whether more of the body follows, by {@link Transfer.write}. */
   readonly staysOpen: boolean;
+  /** Closes the idle connections to this address first: a balancer may lead a new one to another node. `fetch` cannot do this. */
+  readonly reconnects?: boolean;
 }
 
 /** The head of an answer. */

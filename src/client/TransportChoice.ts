@@ -4,8 +4,8 @@ import { CLIENT_CHOICE_PROBE_MS, CLIENT_PROBE_MS } from './clientLimits';
 import { fetchTransport } from './fetchTransport';
 import { HttpRequest } from './HttpRequest';
 import { nodeTransport } from './nodeTransport';
-import { wait } from './Retries';
 import type { AnswerHead, OutgoingRequest, Transfer, Transport } from './Transport';
+import { wait } from './waits';
 
 const LIVEZ: OutgoingRequest = { method: 'GET', headers: {}, body: undefined, staysOpen: false };
 

@@ -12,6 +12,9 @@ export const CLIENT_DEADLINE_MS = 60_000;
  */
 export const CLIENT_IDLE_MS = 20_000;
 
+/** A process that was stopped past a time limit gets as long again to read what has arrived, but at most this time, ms. */
+export const CLIENT_WAKE_MS_MAX = 1_000;
+
 /**
  * Pause before the next try, ms. It is random. Its maximum starts with the first value and doubles with each failure,
  * up to the second.

@@ -1,0 +1,53 @@
+/** Timers and listeners, as all waits of the client need them. */
+import { CLIENT_WAKE_MS_MAX, TIMER_MS_MAX } from './clientLimits';
+
+/** Removes a timer or a listener. It may be called again. */
+export type Cancel = () => void;
+
+export const NOTHING: Cancel = () => undefined;
+
+const listeners = new WeakMap<AbortSignal, { readonly all: Set<() => void>; readonly callAll: () => void }>();
+
+/** Calls `listener` when the signal is aborted. All waits share one listener of a signal: Node.js warns of more than ten. */
+export function onAbort(signal: AbortSignal | undefined, listener: () => void): Cancel {
+  if (signal == null) return NOTHING;
+  let known = listeners.get(signal);
+  if (known === undefined) {
+    const all = new Set<() => void>();
+    listeners.set(signal, (known = { all, callAll: () => all.forEach((each) => each()) }));
+  }
+  const { all, callAll } = known;
+  if (all.size === 0) signal.addEventListener('abort', callAll);
+  all.add(listener);
+  return () => {
+    if (all.delete(listener) && all.size === 0) signal.removeEventListener('abort', callAll);
+  };
+}
+
+/**
+ * Calls `giveUp` after this time. If the timer comes late, the process was blocked or stopped, and an answer may have arrived
+ * meanwhile. So the wait then goes on for a moment.
+ */
+export function onTimeout(ms: number, giveUp: () => void): Cancel {
+  if (!(ms <= TIMER_MS_MAX)) return NOTHING;
+  const dueAt = performance.now() + ms;
+  let timer = setTimeout(() => {
+    const more = timeToWake(dueAt);
+    if (more === 0) giveUp();
+    else timer = setTimeout(giveUp, more);
+  }, Math.ceil(ms));
+  return () => clearTimeout(timer);
+}
+
+/** How long a wait goes on that should have ended at `dueAt`, ms. */
+export function timeToWake(dueAt: number): number {
+  return Math.max(0, Math.min(CLIENT_WAKE_MS_MAX, Math.floor(performance.now() - dueAt)));
+}
+
+/** Resolves after this time, or when the signal is aborted. */
+export async function wait(ms: number, signal: AbortSignal | undefined): Promise<void> {
+  if (signal?.aborted === true) return;
+  let cancels: Cancel[] = [];
+  await new Promise<void>((resolve) => (cancels = [onTimeout(ms, resolve), onAbort(signal, resolve)]));
+  for (const cancel of cancels) cancel();
+}
