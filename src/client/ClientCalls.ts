@@ -68,12 +68,8 @@ export class ClientCalls {
   pagesOf(options: FollowOptions, mustMove = this.isStrict): LogPages {
     const { identity = null, deadline = this.deadline, signal } = options;
     checkIdentity(identity);
-    const send: SendRequest = (path, waitMs, read) =>
-      this.request(
-        { path },
-        { deadline: waitMs === 0 ? deadline : msOf(deadline) + waitMs, ...(signal && { signal }) },
-        read,
-      );
+    const send: SendRequest = (content, read) =>
+      this.request(content, { deadline, ...(signal && { signal }) }, read);
     return new LogPages(send, new KeyFilter(options), identity, this.requests.idle, mustMove);
   }
 
@@ -86,8 +82,11 @@ export class ClientCalls {
     { deadline = this.deadline, signal }: RequestOptions,
     read: (answer: NodeAnswer) => T,
   ): Promise<T> {
-    const retries = new Retries(deadline, signal);
-    await this.slots.take(deadline, signal);
+    const { waitMs = 0 } = content;
+    const retries = new Retries(msOf(deadline) + waitMs, signal);
+    // A long poll takes no slot, or idle readers would hold up all other calls. Nodes limit their number, as that of streams.
+    if (waitMs > 0) return this.requests.request(content, retries, signal, read);
+    await this.slots.take(msOf(deadline), signal);
     try {
       return await this.requests.request(content, retries, signal, read);
     } finally {

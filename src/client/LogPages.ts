@@ -4,9 +4,10 @@ import { RequestError } from './clientErrors';
 import { PAGE_LOGS_MAX, PAGE_WAIT_S_MAX } from './clientLimits';
 import type { LogHistory, LogPage } from './contract';
 import type { KeyFilter } from './KeyFilter';
+import type { RequestContent } from './NodeRequests';
 
 /** Sends a request until a node answers it. The node may take `waitMs` longer than the deadline allows. */
-export type SendRequest = <T>(path: string, waitMs: number, read: (answer: NodeAnswer) => T) => Promise<T>;
+export type SendRequest = <T>(content: RequestContent, read: (answer: NodeAnswer) => T) => Promise<T>;
 
 /**
  * How often a page is requested whose `next` does not move. A node sends one if a log is committed just while it reads. The next
@@ -71,8 +72,7 @@ export class LogPages {
 
   private request(query: string, seconds: number): Promise<PageAnswer> {
     const identity = this.identity === null ? '' : `&identity=${this.identity}`;
-    const path = `/v1/log?${query}${identity}${seconds === 0 ? '' : `&wait=${seconds}`}`;
-    return this.send(path, 1000 * seconds, (answer) => {
+    return this.send(pageRequest(`/v1/log?${query}${identity}`, seconds), (answer) => {
       const page = contentOf(answer, isPage);
       if (!page.logs.every((entry) => this.filter.canJudge(entry))) throw noAnswer(answer);
       this.url = answer.url;
@@ -93,6 +93,21 @@ export class LogPages {
 
 /** The node's timer may end a little early by the client's clock. That is no reason to wait for another second. */
 const TIMER_ERROR_MS = 50;
+
+/** A request that may wait at the node. Each try reads its fields anew, and so waits only for the time that is left. */
+function pageRequest(path: string, seconds: number): RequestContent {
+  const endsAt = performance.now() + 1000 * seconds - TIMER_ERROR_MS;
+  const secondsLeft = (): number => Math.max(0, Math.ceil((endsAt - performance.now()) / 1000));
+  return {
+    get path() {
+      const left = secondsLeft();
+      return left === 0 ? path : `${path}&wait=${left}`;
+    },
+    get waitMs() {
+      return 1000 * secondsLeft();
+    },
+  };
+}
 
 /** Reads a page of a key's history. For the shell, its `next` must move below `before`. @throws RequestError or Fault */
 export function historyIn(answer: NodeAnswer, before: number): LogHistory {

@@ -1,5 +1,6 @@
 import { RequestError } from './clientErrors';
-import { CLIENT_WAITING_MAX, TIMER_MS_MAX } from './clientLimits';
+import { CLIENT_WAITING_MAX } from './clientLimits';
+import { onAbort, onTimeout } from './waits';
 
 /** Limits the number of requests in flight. The others wait: first come, first served. */
 export class RequestSlots {
@@ -34,8 +35,7 @@ export class RequestSlots {
     return new Promise((resolve, reject) => {
       const leave = (): void => {
         this.waiting.delete(go);
-        clearTimeout(timer);
-        signal?.removeEventListener('abort', abort);
+        for (const cancel of cancels) cancel();
       };
       const go = (): void => {
         leave();
@@ -50,9 +50,8 @@ export class RequestSlots {
         leave();
         reject(new RequestError('BUSY', `no request under way ended within ${ms} ms; nothing was sent`));
       };
-      const timer = ms <= TIMER_MS_MAX ? setTimeout(late, ms) : undefined;
+      const cancels = [onTimeout(ms, late), onAbort(signal, abort)];
       this.waiting.add(go);
-      signal?.addEventListener('abort', abort);
     });
   }
 }

@@ -115,7 +115,7 @@ export interface ConnectOptions {
   readonly deadline?: number;
   /** A connection on which nothing comes for this time, ms, is closed; 20,000 by default. */
   readonly idle?: number;
-  /** Requests other than appends that are in flight at once; 64 by default. Further requests wait. */
+  /** Requests other than appends, streams and waits that are in flight at once; 64 by default. Further requests wait. */
   readonly underWay?: number;
   /** Sends all requests, for instance in a test, or to trust your own certificates. By default Node.js uses `node:http`. */
   readonly fetch?: typeof fetch;
