@@ -8,12 +8,21 @@ import { parseArgs } from 'node:util';
 import { describeProgress, ProgressLine } from '../src/cli/process/ProgressLine';
 import { toError } from '../src/errors';
 import { MEMBERS_MAX } from '../src/limits';
+import { runClientSchedule } from '../test/simulation/client/ClientSchedule';
+import { CLIENT_PLANTS, type ClientPlant } from '../test/simulation/client/plants';
 import { plants } from '../test/simulation/plants/plants';
 import type { Plant } from '../test/simulation/simulator/Plant';
-import { runSchedule, type ScheduleResult } from '../test/simulation/simulator/Schedule';
+import {
+  runSchedule,
+  type ScheduleOptions,
+  type ScheduleResult,
+} from '../test/simulation/simulator/Schedule';
 import { shrink } from '../test/simulation/simulator/shrink';
 
-const USAGE = `npm run simulate -- [--schedules N] [--seed S] [--size K] [--seconds V] [--plant NAME] [--shrink]
+const SHOWN_EVENTS = 60;
+const CLIENT_PLANT_NAMES = CLIENT_PLANTS.map(({ name }) => name).join(', ');
+
+const USAGE = `npm run simulate -- [--schedules N] [--seed S] [--size K] [--seconds V] [--plant NAME] [--shrink] [--client]
 
 Runs clusters in a simulated world, with faults, and checks that nothing committed is ever lost.
   --schedules N   how many (default 100; with --seconds no limit); schedule i has the seed S + i
@@ -25,7 +34,10 @@ Runs clusters in a simulated world, with faults, and checks that nothing committ
                   scenarios catch ${namesOf((plant) => plant.scenario !== undefined)}:
                   npx jest test/simulation/plants -t NAME
   --shrink        cuts the first schedule that fails to a shorter one that fails
-  --only A,B,C    runs only these faults and client steps of each schedule, by number`;
+  --only A,B,C    runs only these faults and client steps of each schedule, by number
+  --events N      how many of the last events a failure shows (default ${SHOWN_EVENTS})
+  --client        runs the JavaScript client against three nodes instead. It takes no --size, --shrink or --only.
+                  Its bugs for --plant are ${CLIENT_PLANT_NAMES}`;
 
 const DEFAULT_SCHEDULES = 100;
 const SEED_MAX = 2 ** 48;
@@ -37,18 +49,25 @@ function namesOf(which: (plant: Plant) => boolean): string {
     .join(', ');
 }
 
-/** Failing schedules that are described in words, and their last events. */
+/** Failing schedules that are described in words. */
 const SHOWN_FAILURES_MAX = 3;
-const SHOWN_EVENTS_MAX = 60;
 
 interface Options {
   readonly schedules: number;
   readonly seed: number;
   readonly size: number | null;
   readonly seconds: number;
-  readonly plant: Plant | null;
+  readonly plant: string | null;
   readonly shrink: boolean;
-  readonly only: ReadonlySet<number> | null;
+  readonly events: number;
+  readonly run: (seed: number) => Promise<Outcome>;
+}
+
+/** The result of a schedule, of the nodes or of the client. */
+interface Outcome extends Pick<ScheduleResult, 'failure' | 'trace'> {
+  readonly kind: string;
+  /** Runs it again, in words. `flags` replay it, beside its seed. */
+  replay(shorter: boolean): Promise<Pick<ScheduleResult, 'failure' | 'words'> & { readonly flags: string }>;
 }
 
 async function main(): Promise<void> {
@@ -57,9 +76,9 @@ async function main(): Promise<void> {
     console.log(USAGE);
     return;
   }
-  const { seed, size, plant, only } = options;
+  const { seed, size, plant } = options;
   console.log(
-    `seed ${seed} size ${size ?? 'any'} schedules ${options.schedules} seconds ${options.seconds} plant ${plant?.name ?? 'none'}`,
+    `seed ${seed} size ${size ?? 'any'} schedules ${options.schedules} seconds ${options.seconds} plant ${plant ?? 'none'}`,
   );
   const started = performance.now();
   const elapsed = (): number => (performance.now() - started) / 1000;
@@ -70,25 +89,24 @@ async function main(): Promise<void> {
   let passed = 0;
   let failed = 0;
   for (let number = 0; number < options.schedules && elapsed() < options.seconds; number++) {
-    const schedule = { seed: seed + number, size, plant, only, words: false };
-    const begun = `seed ${schedule.seed}`;
+    const begun = `seed ${seed + number}`;
     if (showsProgress) progress.show(`${begun}, ${describeDone(options, number, elapsed())}`);
     else process.stdout.write(begun);
-    const result = await runSchedule(schedule);
+    const result = await options.run(seed + number);
     progress.clear();
-    const { kind, settings } = result.plan;
     const outcome = result.failure === null ? 'passed' : `FAILED: ${result.failure}`;
-    const ended = ` size ${settings.size} ${kind} trace ${result.trace} ${outcome}`;
+    const ended = ` ${result.kind} trace ${result.trace} ${outcome}`;
     console.log(showsProgress ? begun + ended : ended);
     if (result.failure === null) passed++;
-    else if (++failed <= SHOWN_FAILURES_MAX) await printFailure(schedule, options.shrink && failed === 1);
+    else if (++failed <= SHOWN_FAILURES_MAX)
+      await printFailure(options, seed + number, result, options.shrink && failed === 1);
     if (plant !== null && failed > 0) {
-      console.log(`CAUGHT ${plant.name} with seed ${schedule.seed}`);
+      console.log(`CAUGHT ${plant} with ${begun}`);
       return;
     }
   }
   console.log(
-    plant === null ? `${passed} passed, ${failed} failed` : `NOT CAUGHT ${plant.name} in ${passed} schedules`,
+    plant === null ? `${passed} passed, ${failed} failed` : `NOT CAUGHT ${plant} in ${passed} schedules`,
   );
   if (failed > 0 || plant !== null) process.exitCode = 1;
 }
@@ -99,21 +117,47 @@ function describeDone({ schedules, seconds }: Options, count: number, elapsed: n
     : describeProgress({ done: count, total: schedules, unit: 'schedules', elapsed: elapsed * 1000 });
 }
 
+function schedulesOfNodes(given: Pick<ScheduleOptions, 'size' | 'plant' | 'only'>): Options['run'] {
+  return async (seed) => {
+    const schedule = { ...given, seed, words: false };
+    const { plan, failure, trace } = await runSchedule(schedule);
+    const replay: Outcome['replay'] = async (shorter) => {
+      const only = shorter ? new Set(await shrink(schedule)) : given.only;
+      const flags = [
+        given.size === null ? '' : ` --size ${given.size}`,
+        given.plant === null ? '' : ` --plant ${given.plant.name}`,
+        only === null ? '' : ` --only ${[...only].join(',') || 'none'}`,
+      ].join('');
+      return { ...(await runSchedule({ ...schedule, only, words: true })), flags };
+    };
+    return { kind: `size ${plan.settings.size} ${plan.kind}`, failure, trace, replay };
+  };
+}
+
+function schedulesOfClient(plant: ClientPlant | null): Options['run'] {
+  const flags = plant === null ? ' --client' : ` --client --plant ${plant.name}`;
+  return async (seed) => {
+    const { profile, failure, trace } = await runClientSchedule({ seed, plant, words: false });
+    const replay: Outcome['replay'] = async () => ({
+      ...(await runClientSchedule({ seed, plant, words: true })),
+      flags,
+    });
+    return { kind: profile.name, failure, trace, replay };
+  };
+}
+
 /** Reports a failed schedule: the command that replays it, and its last events in words. */
-async function printFailure(schedule: Parameters<typeof runSchedule>[0], shorter: boolean): Promise<void> {
-  const only = shorter ? new Set(await shrink(schedule)) : schedule.only;
-  const { words, failure } = await runSchedule({ ...schedule, only, words: true });
-  const { seed, size, plant } = schedule;
-  const replay = [
-    `npm run simulate -- --schedules 1 --seed ${seed}`,
-    size === null ? '' : ` --size ${size}`,
-    plant === null ? '' : ` --plant ${plant.name}`,
-    only === null ? '' : ` --only ${[...only].join(',') || 'none'}`,
-  ].join('');
+async function printFailure(
+  { events }: Options,
+  seed: number,
+  outcome: Outcome,
+  shorter: boolean,
+): Promise<void> {
+  const { words, failure, flags } = await outcome.replay(shorter);
   console.log(`  last events:`);
-  for (const line of words.slice(-SHOWN_EVENTS_MAX)) console.log(`  ${line}`);
+  for (const line of words.slice(-events)) console.log(`  ${line}`);
   console.log(`  failure: ${describe(failure)}`);
-  console.log(`  replay: ${replay}`);
+  console.log(`  replay: npm run simulate -- --schedules 1 --seed ${seed}${flags}`);
 }
 
 function describe(failure: ScheduleResult['failure']): string {
@@ -130,21 +174,29 @@ function readOptions(): Options | null {
       plant: { type: 'string' },
       only: { type: 'string' },
       shrink: { type: 'boolean' },
+      events: { type: 'string' },
+      client: { type: 'boolean' },
       help: { type: 'boolean' },
     },
   });
   if (values.help === true) return null;
-  const { schedules, seed, size, seconds, plant, only } = values;
+  const { schedules, seed, seconds, plant, only, client = false } = values;
+  const size = readNumber('--size', values.size, 1, MEMBERS_MAX);
+  if (client && (size ?? only ?? values.shrink) !== undefined)
+    throw new Error('--client takes no --size, --shrink or --only');
   return {
     schedules:
       readNumber('--schedules', schedules, 1, SEED_MAX) ??
       (seconds === undefined ? DEFAULT_SCHEDULES : Infinity),
     seed: readNumber('--seed', seed, 0, SEED_MAX) ?? randomInt(2 ** 32),
-    size: readNumber('--size', size, 1, MEMBERS_MAX),
+    size,
     seconds: readNumber('--seconds', seconds, 1, 1_000_000) ?? Infinity,
-    plant: readPlant(plant),
+    plant: plant ?? null,
     shrink: values.shrink === true,
-    only: only === undefined ? null : readOnly(only),
+    events: readNumber('--events', values.events, 1, 1_000_000) ?? SHOWN_EVENTS,
+    run: client
+      ? schedulesOfClient(readClientPlant(plant))
+      : schedulesOfNodes({ size, plant: readPlant(plant), only: only === undefined ? null : readOnly(only) }),
   };
 }
 
@@ -165,6 +217,14 @@ function readPlant(name: string | undefined): Plant | null {
     throw new Error(
       `'${plant.name}' is for the scenario '${plant.scenario}', not for random schedules: npx jest test/simulation/plants -t ${plant.name}`,
     );
+  return plant;
+}
+
+function readClientPlant(name: string | undefined): ClientPlant | null {
+  if (name === undefined) return null;
+  const plant = CLIENT_PLANTS.find((each) => each.name === name);
+  if (plant === undefined)
+    throw new Error(`the client has no planted bug '${name.slice(0, 40)}'; there are ${CLIENT_PLANT_NAMES}`);
   return plant;
 }
 

@@ -9,6 +9,7 @@ import { PROTOCOL_VERSION } from '../../../src/transport/hello';
 import { Releases } from './Releases';
 import { Transitions } from './Transitions';
 import { EventQueue } from './world/EventQueue';
+import type { Host } from './world/hostGlobals';
 import { newMachine, type Machine } from './Machine';
 import { fileOf, firstFile, lists, type ClusterFile } from './members/ClusterFile';
 import { keyOf } from '../../../src/config/members/Member';
@@ -80,7 +81,7 @@ export class ViolationError extends Error {
 export class SimulatedCluster implements ProcessSurroundings, NetworkSurroundings {
   now = 0;
   /** The process whose code runs now. */
-  current: SimulatedProcess | null = null;
+  current: Host | null = null;
   readonly network: SimulatedNetwork;
   readonly checks: SafetyChecks;
   readonly releases: Releases;
@@ -405,7 +406,7 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
 
   // ProcessSurroundings.
 
-  enter(process: SimulatedProcess | null): void {
+  enter(process: Host | null): void {
     this.current = process;
   }
 

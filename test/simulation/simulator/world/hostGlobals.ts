@@ -19,10 +19,13 @@ export interface Host {
 /** What setTimeout and setInterval return in a simulated process. */
 export class SimulatedTimer {
   cleared = false;
+  keepsAlive = true;
   ref(): this {
+    this.keepsAlive = true;
     return this;
   }
   unref(): this {
+    this.keepsAlive = false;
     return this;
   }
 }
@@ -78,6 +81,13 @@ export function replaceGlobals(current: () => Host | null): () => void {
     const source = bytesOf ?? current();
     return source === null ? realBytes(size) : source.randomBytes(size);
   });
+  const realValues = globalThis.crypto.getRandomValues.bind(globalThis.crypto);
+  replace(globalThis.crypto, 'getRandomValues', (bytes: Uint8Array<ArrayBuffer>) => {
+    const host = current();
+    if (host === null) return realValues(bytes);
+    bytes.set(host.randomBytes(bytes.length));
+    return bytes;
+  });
   return () => {
     for (const step of undo.reverse()) step();
   };
@@ -108,7 +118,13 @@ function replaceTimers(current: () => Host | null, replace: Replace): void {
     host.setImmediate(() => callback(...rest));
     return undefined;
   });
-  const { setImmediate: realTurn } = timersPromises;
+  const { setImmediate: realTurn, setTimeout: realPause } = timersPromises;
+  replace(timersPromises, 'setTimeout', (...[delay = 1, value, options]: Parameters<typeof realPause>) => {
+    const host = current();
+    if (host === null) return realPause(delay, value, options);
+    if (options?.signal !== undefined) throw new Error('a simulated pause takes no signal');
+    return new Promise((resolve) => host.setTimer(() => resolve(value), delay, false));
+  });
   replace(timersPromises, 'setImmediate', () => {
     const host = current();
     return host === null ? realTurn() : new Promise<void>((resolve) => host.setImmediate(resolve));

@@ -1,0 +1,106 @@
+import { WALL_START } from '../simulator/Machine';
+import type { SimulatedCluster } from '../simulator/SimulatedCluster';
+import { SimulatedTimer, type Host } from '../simulator/world/hostGlobals';
+import { drainMicrotasks } from '../simulator/world/microtasks';
+import type { Random } from '../simulator/world/Random';
+
+/** The simulator counts in µs. */
+export const MS = 1000;
+
+/** The process of a program that uses the client. Its events take no time. */
+export class ClientProcess implements Host {
+  isPaused = false;
+  /** The timers that have not fired, each with its delay in ms. */
+  private readonly timers = new Map<SimulatedTimer, number>();
+  private readonly lateTimers: (() => void)[] = [];
+  private readonly arrived: (() => void)[] = [];
+
+  constructor(
+    readonly name: string,
+    readonly cluster: SimulatedCluster,
+    private readonly randomness: Random,
+  ) {}
+
+  /** The delays of the timers that keep this process alive, ms. */
+  get liveTimers(): number[] {
+    return [...this.timers].filter(([timer]) => timer.keepsAlive && !timer.cleared).map(([, ms]) => ms);
+  }
+
+  now(): number {
+    return this.cluster.now / MS;
+  }
+
+  wallClock(): number {
+    return Math.floor(WALL_START + this.now());
+  }
+
+  random(): number {
+    return this.randomness.fraction();
+  }
+
+  randomBytes(length: number): Buffer {
+    return this.randomness.bytes(length);
+  }
+
+  setTimer(callback: () => void, delay: number, repeats: boolean): SimulatedTimer {
+    const timer = new SimulatedTimer();
+    const fire = (): void => {
+      if (timer.cleared) return;
+      if (repeats) start();
+      callback();
+    };
+    const start = (): void => {
+      this.timers.set(timer, delay);
+      this.cluster.at(this.cluster.now + Math.max(1, Math.trunc(delay)) * MS, () => {
+        this.timers.delete(timer);
+        if (!timer.cleared) this.handle(fire, this.lateTimers);
+      });
+    };
+    start();
+    return timer;
+  }
+
+  setImmediate(callback: () => void): void {
+    this.after(0, callback);
+  }
+
+  /** A timer of the program itself. It does not count among {@link liveTimers}. */
+  after(ms: number, event: () => void): void {
+    this.cluster.at(this.cluster.now + ms * MS, () => this.handle(event));
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.after(ms, resolve));
+  }
+
+  handle(event: () => void, whilePaused = this.arrived): void {
+    if (this.isPaused) {
+      whilePaused.push(event);
+      return;
+    }
+    this.cluster.enter(this);
+    try {
+      event();
+      drainMicrotasks();
+    } catch (thrown) {
+      this.violated(`threw ${String(thrown)}`);
+    } finally {
+      this.cluster.enter(null);
+    }
+  }
+
+  /** As in Node.js, the timers that are due run before the sockets are read. */
+  resume(): void {
+    this.isPaused = false;
+    for (const event of [...this.lateTimers.splice(0), ...this.arrived.splice(0)]) this.handle(event);
+  }
+
+  /** Adds a line to the trace. */
+  note(words: string): void {
+    this.cluster.trace.add(this.cluster.now, words, 0, 0, () => `${this.name}: ${words}`);
+  }
+
+  violated(message: string): void {
+    this.cluster.violated(`${this.name}: ${message}`);
+  }
+}

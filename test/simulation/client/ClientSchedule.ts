@@ -1,0 +1,217 @@
+import { Trace } from '../simulator/checks/Trace';
+import {
+  QUIET_CLUSTER,
+  SimulatedCluster,
+  ViolationError,
+  type ClusterSettings,
+} from '../simulator/SimulatedCluster';
+import { distantNetwork } from '../simulator/SimulatedNetwork';
+import { inSimulatedWorld } from '../simulator/world/inSimulatedWorld';
+import { inMacrotask } from '../simulator/world/microtasks';
+import { Random } from '../simulator/world/Random';
+import { AppendChecks } from './checks/AppendChecks';
+import { CommittedLogs } from './checks/CommittedLogs';
+import { TimeChecks } from './checks/TimeChecks';
+import { MS } from './ClientProcess';
+import { FAULTS } from './faults';
+import { endAnswersAtOnce } from './network/SimulatedServer';
+import type { ClientPlant } from './plants';
+import { profileOf, type Profile } from './profiles';
+import { Program, type Activity, type World } from './Program';
+import { READERS } from './readers';
+import { trim, WRITERS } from './writers';
+
+export interface ClientScheduleOptions {
+  readonly seed: number;
+  readonly plant: ClientPlant | null;
+  /** Whether the events are wanted in words. */
+  readonly words: boolean;
+}
+
+export interface ClientScheduleResult {
+  readonly profile: Profile;
+  /** The first rule that was broken; null: none. */
+  readonly failure: string | null;
+  /** A hash of all events. */
+  readonly trace: string;
+  /** The events, without the packets between nodes. */
+  readonly words: readonly string[];
+}
+
+/** The programs work for this time, ms. */
+const WORK_MS = 20_000;
+const STORM_MS = 10_000;
+
+/** Times are checked this often, ms. */
+const WATCH_MS = 25;
+
+/** A node is back in its cluster this long after a fault, and late requests have arrived, ms. */
+const RECOVERY_MS = 1500;
+
+/** A cluster is healthy within this time after its faults, and a program ends, ms. */
+const PATIENCE_MS = 120_000;
+
+/** Runs two programs against three nodes, with the profile and the faults of a seed. */
+export function runClientSchedule({
+  seed,
+  plant,
+  words,
+}: ClientScheduleOptions): Promise<ClientScheduleResult> {
+  return inMacrotask(() => {
+    const profile = profileOf(seed);
+    const trace = new Trace(words);
+    const cluster = new SimulatedCluster(settingsOf(seed, profile), trace);
+    const undo = [plant?.plant(), endAnswersAtOnce()];
+    let failure: string | null = null;
+    try {
+      inSimulatedWorld(cluster, { realArithmetic: false }, () => new ClientSchedule(cluster, profile).play());
+    } catch (thrown) {
+      if (!(thrown instanceof ViolationError)) throw thrown;
+      failure = thrown.message;
+    } finally {
+      for (const step of undo.reverse()) step?.();
+    }
+    return {
+      profile,
+      failure,
+      trace: trace.hash,
+      words: trace.words.filter((line) => !/ \d -> \d: /.test(line)),
+    };
+  });
+}
+
+function settingsOf(seed: number, { nodesRoundTrip, faults }: Profile): ClusterSettings {
+  return {
+    ...QUIET_CLUSTER,
+    seed,
+    size: 3,
+    ...(nodesRoundTrip > 0 && {
+      network: distantNetwork(nodesRoundTrip),
+      heartbeat: 500,
+      electionTimeout: 2000,
+    }),
+    // A node then finds the first try of an append only by its `since`.
+    ...(faults === 'storm' && { limits: { REMEMBERED_PUSHES_MAX: 8 } }),
+  };
+}
+
+function someActivities(random: Random): Activity[] {
+  const some = (all: readonly Activity[], count: number): Activity[] => random.shuffle(all).slice(0, count);
+  const writers = some(WRITERS, random.pick([0, 1, 1, 2]));
+  const readers = some(READERS, random.between(writers.length === 0 ? 1 : 0, 3));
+  return [...writers, ...readers, ...(random.perMille(200) ? [trim] : [])];
+}
+
+class ClientSchedule implements World {
+  readonly logs: CommittedLogs;
+  readonly appends: AppendChecks;
+  readonly times: TimeChecks;
+  private readonly programs: readonly Program[];
+  private readonly random: Random;
+
+  constructor(
+    readonly cluster: SimulatedCluster,
+    readonly profile: Profile,
+  ) {
+    this.logs = new CommittedLogs(cluster);
+    this.appends = new AppendChecks(cluster, this.logs);
+    this.times = new TimeChecks(cluster);
+    this.programs = ['A', 'B'].map((name) => new Program(name, this));
+    this.random = new Random(cluster.settings.seed, 'faults of clients');
+  }
+
+  play(): void {
+    const { profile, programs, times } = this;
+    this.startCluster();
+    const endsAt = times.now + WORK_MS;
+    for (const program of programs) {
+      if (profile.faults === 'none') program.network.onBody = (body) => this.appends.sent(body);
+      program.start(endsAt, someActivities);
+    }
+    if (profile.faults === 'storm') this.storm();
+    if (profile.faults === 'single') this.singleFaults(endsAt);
+    this.until('the programs end', () => programs.every(({ hasEnded }) => hasEnded));
+    this.wait(RECOVERY_MS);
+    this.appends.end();
+    for (const { process, network, follows } of programs)
+      if (profile.name === 'calm' && network.streamsOpened > follows)
+        process.violated(`No end: ${follows} calls of follow have opened ${network.streamsOpened} streams`);
+    // The cluster throws a violation after its next event.
+    this.wait(RECOVERY_MS);
+  }
+
+  private startCluster(): void {
+    const { cluster, profile } = this;
+    for (const node of cluster.nodes) cluster.start(node);
+    this.untilHealthy();
+    for (const machine of cluster.machines) machine.diskDelay = machine.diskDelayMin = profile.sync * MS;
+  }
+
+  private singleFaults(endsAt: number): void {
+    const { random, times } = this;
+    this.wait(random.below(2000));
+    while (times.now < endsAt - this.profile.callWithin) {
+      const lasts = random.pick([
+        random.between(100, 2000),
+        this.profile.logWithin + random.between(500, 3000),
+      ]);
+      this.beginFault(lasts);
+      this.wait(lasts + RECOVERY_MS + random.below(1000));
+      this.untilHealthy();
+    }
+  }
+
+  private storm(): void {
+    const { random, times } = this;
+    const endsAt = times.now + STORM_MS;
+    times.excuse('outage', endsAt + RECOVERY_MS);
+    while (times.now < endsAt) {
+      this.beginFault(Math.min(endsAt - times.now, random.between(100, 3000)));
+      this.wait(random.below(1000));
+    }
+  }
+
+  private beginFault(lasts: number): void {
+    const { cluster, random, times } = this;
+    const fault = random.pick(FAULTS);
+    const node = random.pick([...cluster.nodes, ...cluster.leaders]);
+    const note = (words: string): void =>
+      cluster.trace.add(cluster.now, words, node, 0, () => `FAULT ${words}: ${fault.name} (node ${node})`);
+    const endsAt = cluster.now + lasts * MS;
+    note(`begins, with leader ${cluster.leader ?? 'none'}`);
+    times.strike();
+    if (fault.excuse !== undefined) times.excuse(fault.excuse, endsAt / MS);
+    const networks = this.programs.map(({ network }) => network);
+    const end = fault.begin({ cluster, networks, node, endsAt, strikes: () => times.strike() });
+    cluster.at(endsAt, () => {
+      note('ends');
+      end();
+    });
+  }
+
+  private untilHealthy(): void {
+    const { cluster } = this;
+    const { nodes, network, checks } = cluster;
+    const isHealthy = (node: number): boolean =>
+      cluster.machine(node).disk.membership === 'voter' &&
+      cluster.processAt(node)?.mokka.commitIndex === checks.committed.length &&
+      nodes.every((peer) => peer === node || network.isLinked(node, peer));
+    this.until('all nodes are healthy', () => checks.committed.length > 0 && nodes.every(isHealthy));
+  }
+
+  private until(what: string, holds: () => boolean): void {
+    for (let ms = 0; !holds(); ms += WATCH_MS) {
+      if (ms > PATIENCE_MS) throw new ViolationError(`not within ${PATIENCE_MS} ms: ${what}`);
+      this.wait(WATCH_MS);
+    }
+  }
+
+  private wait(ms: number): void {
+    const { cluster } = this;
+    for (let left = ms; left > 0; left -= WATCH_MS) {
+      cluster.runUntil(cluster.now + Math.min(left, WATCH_MS) * MS);
+      this.logs.update();
+      for (const watch of this.times.watches) watch();
+    }
+  }
+}

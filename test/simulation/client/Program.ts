@@ -1,0 +1,177 @@
+import { getEventListeners } from 'node:events';
+import { RequestError } from '../../../src/client/clientErrors';
+import { CLIENT_IDLE_MS } from '../../../src/client/clientLimits';
+import type { RequestOptions } from '../../../src/client/contract';
+import { LogClient } from '../../../src/client/LogClient';
+import { Endpoints, NodeRequests } from '../../../src/client/NodeRequests';
+import type { SimulatedCluster } from '../simulator/SimulatedCluster';
+import { Random } from '../simulator/world/Random';
+import type { AppendChecks } from './checks/AppendChecks';
+import type { CommittedLogs } from './checks/CommittedLogs';
+import type { TimeChecks } from './checks/TimeChecks';
+import { ClientProcess } from './ClientProcess';
+import { ClientNetwork } from './network/ClientNetwork';
+import { TOKEN } from './network/SimulatedServer';
+import type { Profile } from './profiles';
+
+/** What the programs of a schedule share. */
+export interface World {
+  readonly cluster: SimulatedCluster;
+  readonly profile: Profile;
+  readonly logs: CommittedLogs;
+  readonly appends: AppendChecks;
+  readonly times: TimeChecks;
+}
+
+/** One use of the client. A program repeats it until its round is over. */
+export type Activity = (program: Program) => Promise<void>;
+
+/** How a call may end. */
+interface Expected {
+  /** The codes with which it may fail while a majority is healthy. */
+  readonly codes?: readonly string[];
+  /** ms; by default that of the profile. */
+  readonly within?: number;
+}
+
+/** After the last call, the end of an open request may take this long, ms, and one more round trip. */
+const LINGER_MS = 200;
+
+/** Node.js warns of more listeners on one signal. */
+const LISTENERS_MAX = 10;
+
+/** The codes of a call whose deadline has passed. */
+const LATE = ['NODE_UNREACHABLE', 'NO_LEADER', 'BUSY', 'UNKNOWN_OUTCOME'];
+
+/** A program with the shipped client. It works in rounds. After each one, nothing of the client may be left. */
+export class Program {
+  readonly process: ClientProcess;
+  readonly network: ClientNetwork;
+  readonly random: Random;
+  /** Makes the tag of the next call of `append`. */
+  readonly nextTag: () => string;
+  longValuesLeft: number;
+  /** The number of its calls of `follow`. */
+  follows = 0;
+  hasEnded = false;
+  private made: LogClient | null = null;
+  private round = new AbortController();
+  /** Calls share this signal. It is never aborted. */
+  private readonly lasting = new AbortController().signal;
+  private calls = 0;
+
+  constructor(
+    name: string,
+    readonly world: World,
+  ) {
+    const { cluster, profile } = world;
+    const randomOf = (part: string): Random => new Random(cluster.settings.seed, `${part} of ${name}`);
+    this.process = new ClientProcess(name, cluster, randomOf('process'));
+    this.network = new ClientNetwork(this.process, profile, randomOf('network'));
+    this.random = randomOf('calls');
+    this.nextTag = world.appends.newOrder();
+    this.longValuesLeft = profile.longValues;
+  }
+
+  get client(): LogClient {
+    const { urls, transport } = this.network;
+    return (this.made ??= new LogClient(
+      { endpoints: urls },
+      new NodeRequests(new Endpoints(urls), TOKEN, CLIENT_IDLE_MS, transport),
+    ));
+  }
+
+  /** Aborted when the present round is over. */
+  get roundSignal(): AbortSignal {
+    return this.round.signal;
+  }
+
+  /** Works until this time, ms. `choose` returns the activities of a round. */
+  start(endsAt: number, choose: (random: Random) => readonly Activity[]): void {
+    const { process, random } = this;
+    const work = async (): Promise<void> => {
+      while (process.now() < endsAt) {
+        await this.playRound(choose(random), Math.min(endsAt - process.now(), random.between(500, 15_000)));
+        if (random.perMille(300)) this.made = null;
+      }
+      this.hasEnded = true;
+    };
+    process.handle(() => void work().catch((thrown: unknown) => process.violated(`threw ${String(thrown)}`)));
+  }
+
+  /** Options for a call. Among faults, some calls have a signal or a deadline that ends them soon. */
+  someOptions(): RequestOptions {
+    const { random, process } = this;
+    if (this.world.profile.faults === 'none' || random.perMille(800))
+      return random.pick([{}, { signal: this.lasting }]);
+    const ms = random.pick([3, 100, 500, 1500]);
+    const soon = new AbortController();
+    process.after(ms, () => soon.abort());
+    return random.pick([{ deadline: ms }, { signal: soon.signal }, { signal: this.roundSignal }]);
+  }
+
+  /** Makes a call, and checks its time and its error. */
+  async call(
+    what: string,
+    options: RequestOptions,
+    expected: Expected,
+    work: () => Promise<void>,
+  ): Promise<void> {
+    const { process } = this;
+    const { times, profile } = this.world;
+    const { codes = [], within = profile.callWithin } = expected;
+    const { signal, deadline = Infinity } = options;
+    const name = `call ${++this.calls}, ${what},`;
+    const begunAt = process.now();
+    process.note(`${name} begins`);
+    try {
+      await times.during(work, () => {
+        if (times.since(begunAt) > within)
+          process.violated(`In time: ${name} has not ended within ${within} ms`);
+        if (signal !== undefined && getEventListeners(signal, 'abort').length > LISTENERS_MAX)
+          process.violated(`Nothing left: a signal has more than ${LISTENERS_MAX} listeners`);
+      });
+      process.note(`${name} ends`);
+    } catch (thrown) {
+      const { code = '', cause } = thrown instanceof RequestError ? thrown : { cause: thrown };
+      const isAborted = signal?.aborted === true && cause === signal.reason;
+      // A timer drops the fraction of a ms.
+      const isLate = LATE.includes(code) && process.now() - begunAt >= deadline - 1;
+      const words = `${name} fails with ${code} ${String(thrown)}`;
+      if (isAborted || isLate || codes.includes(code)) process.note(words);
+      else process.violated(`No end: ${words}`);
+    }
+  }
+
+  private async playRound(activities: readonly Activity[], ms: number): Promise<void> {
+    const { process, random } = this;
+    const round = (this.round = new AbortController());
+    process.after(ms, () => round.abort());
+    const repeat = async (activity: Activity): Promise<void> => {
+      const pauseMax = random.pick([300, 1000, 2500]);
+      while (!round.signal.aborted) {
+        await activity(this);
+        await Promise.race([over, process.sleep(random.between(1, pauseMax))]);
+      }
+    };
+    const over = process.sleep(ms);
+    await Promise.all(activities.map(repeat));
+    await this.checkNothingLeft();
+  }
+
+  private async checkNothingLeft(): Promise<void> {
+    const { process, network } = this;
+    process.note('the last call has ended');
+    // In steps, so that a pause of the process does not use up the time.
+    const step = 10;
+    for (let ms = 0; ms < LINGER_MS + this.world.profile.roundTrip; ms += step) await process.sleep(step);
+    const left = [
+      ...process.liveTimers.map((ms) => `a timer of ${ms} ms`),
+      ...network.open.flatMap(({ name, answer }) => (answer === null ? [] : `${answer.request} on ${name}`)),
+      ...[this.lasting, this.roundSignal].flatMap((each) =>
+        getEventListeners(each, 'abort').map(() => 'a listener'),
+      ),
+    ];
+    if (left.length > 0) process.violated(`Nothing left: after the last call there is ${left.join(', ')}`);
+  }
+}

@@ -1,0 +1,65 @@
+import type { KeyOptions } from '../../../../src/client/contract';
+import { logParts } from '../../../../src/entry/Entry';
+import type { SimulatedCluster } from '../../simulator/SimulatedCluster';
+import { MS } from '../ClientProcess';
+
+/** Each value begins with a tag that no other has, such as `<17>`. */
+export const TAGS = /<\d+>/g;
+
+export interface CommittedLog {
+  readonly index: number;
+  readonly key: string;
+  readonly tag: string;
+  /** When it was committed, ms. */
+  readonly at: number;
+}
+
+/** The true log of the cluster, with its trimmed part. */
+export class CommittedLogs {
+  private readonly logs: CommittedLog[] = [];
+  private readonly indexes = new Map<string, number>();
+
+  constructor(private readonly cluster: SimulatedCluster) {}
+
+  /** Index of the last log. */
+  get last(): number {
+    return this.all.length;
+  }
+
+  get floor(): number {
+    return this.cluster.checks.trimmedTo;
+  }
+
+  get all(): readonly CommittedLog[] {
+    this.update();
+    return this.logs;
+  }
+
+  indexOf(tag: string): number | undefined {
+    this.update();
+    return this.indexes.get(tag);
+  }
+
+  /** Index of the last log of a key; 0: it has none. */
+  lastOf(key: string): number {
+    return this.all.findLast((log) => log.key === key)?.index ?? 0;
+  }
+
+  /** The first selected log from an index on. */
+  first(from: number, { key, keyPrefix = '' }: KeyOptions): CommittedLog | undefined {
+    return this.all
+      .slice(from - 1)
+      .find((log) => log.key === (key ?? log.key) && log.key.startsWith(keyPrefix));
+  }
+
+  update(): void {
+    const { cluster, logs, indexes } = this;
+    for (const { entry, logNumber: index } of cluster.checks.committedLogs.slice(logs.length)) {
+      const { key, value } = logParts(entry);
+      const tag = value.toString('utf8', 0, value.indexOf('>') + 1);
+      if (indexes.has(tag)) cluster.violated(`Once: ${tag} is stored again, as log ${index}`);
+      indexes.set(tag, index);
+      logs.push({ index, key, tag, at: cluster.now / MS });
+    }
+  }
+}

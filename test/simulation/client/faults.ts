@@ -1,0 +1,143 @@
+import type { SimulatedCluster } from '../simulator/SimulatedCluster';
+import { MS } from './ClientProcess';
+import type { ClientNetwork } from './network/ClientNetwork';
+import type { Connection } from './network/Connection';
+import { SimulatedServer } from './network/SimulatedServer';
+import type { Undo } from './wrap';
+
+/** What a fault acts on. */
+export interface Target {
+  readonly cluster: SimulatedCluster;
+  readonly networks: readonly ClientNetwork[];
+  readonly node: number;
+  /** When the fault ends, µs. */
+  readonly endsAt: number;
+  /** The fault strikes now, so the client's times count anew. */
+  readonly strikes: () => void;
+}
+
+export interface Fault {
+  readonly name: string;
+  /** The client's times do not count while it lasts. `outage`: no call can succeed. `pause`: no program runs. */
+  readonly excuse?: 'outage' | 'pause';
+  /** Returns what ends it. */
+  begin(target: Target): Undo;
+}
+
+const NOTHING: Undo = () => undefined;
+
+export const FAULTS: readonly Fault[] = [
+  { name: 'frozen', begin: freeze },
+  { name: 'killed', begin: kill },
+  { name: 'stopped', begin: stop },
+  { name: 'out of reach of the programs', begin: hide },
+  { name: 'black-holed', begin: together(hide, cutOutgoing, cutIncoming) },
+  { name: 'without power', begin: together(hide, cutOutgoing, cutIncoming, kill) },
+  { name: 'cut off', begin: together(cutOutgoing, cutIncoming) },
+  { name: 'cannot send to its peers', begin: cutOutgoing },
+  { name: 'cannot hear its peers', begin: cutIncoming },
+  { name: 'full, if it follows', begin: fill },
+  { name: 'silent connections', begin: silence },
+  { name: 'a lost answer', begin: atNextAnswer((connection) => connection.reset()) },
+  { name: 'a late answer', begin: atNextAnswer(({ down }, { endsAt }) => (down.silentUntil = endsAt)) },
+  { name: 'all requests get 429', excuse: 'outage', begin: limitRate },
+  { name: 'the programs are paused', excuse: 'pause', begin: pausePrograms },
+];
+
+function together(...faults: readonly Fault['begin'][]): Fault['begin'] {
+  return (target) => {
+    const ends = faults.map((begin) => begin(target));
+    return () => ends.forEach((end) => end());
+  };
+}
+
+function freeze({ cluster, node }: Target): Undo {
+  cluster.pause(node);
+  return () => cluster.resume(node);
+}
+
+function kill(target: Target): Undo {
+  const { cluster, node } = target;
+  cluster.crash(node);
+  for (const connection of connectionsOf(target)) connection.reset();
+  return () => cluster.start(node);
+}
+
+/** The server ends its requests before the process ends. */
+function stop(target: Target): Undo {
+  const { cluster, node } = target;
+  const process = cluster.processAt(node);
+  const exit = (): void => {
+    if (cluster.processAt(node) !== process) return;
+    target.strikes();
+    kill(target);
+  };
+  process?.handle(() => {
+    void SimulatedServer.of(process, cluster)
+      .stop()
+      .then(() => cluster.at(cluster.now + MS, exit));
+  });
+  return () => {
+    exit();
+    cluster.start(node);
+  };
+}
+
+function hide({ networks, node }: Target): Undo {
+  for (const { blackHoles } of networks) blackHoles.add(node);
+  return () => networks.forEach(({ blackHoles }) => blackHoles.delete(node));
+}
+
+function cutOutgoing({ cluster, node }: Target): Undo {
+  const peers = cluster.nodes.filter((peer) => peer !== node);
+  for (const peer of peers) cluster.network.cut(node, peer);
+  return () => peers.forEach((peer) => cluster.network.heal(node, peer));
+}
+
+function cutIncoming({ cluster, node }: Target): Undo {
+  const peers = cluster.nodes.filter((peer) => peer !== node);
+  for (const peer of peers) cluster.network.cut(peer, node);
+  return () => peers.forEach((peer) => cluster.network.heal(peer, node));
+}
+
+function fill({ cluster, node }: Target): Undo {
+  if (node === cluster.leader) return NOTHING;
+  const { disk } = cluster.machine(node);
+  disk.room = 'none';
+  return () => (disk.room = 'some');
+}
+
+/** As when a firewall forgets the open connections: new ones work. Their requests arrive when the fault ends. */
+function silence(target: Target): Undo {
+  for (const { up, down } of connectionsOf(target)) up.silentUntil = down.silentUntil = target.endsAt;
+  return NOTHING;
+}
+
+/** Strikes the next answer to an append of each program, at whichever node. */
+function atNextAnswer(strike: (connection: Connection, target: Target) => void): Fault['begin'] {
+  return (target) => {
+    for (const network of target.networks)
+      network.onAnswer = (connection) => {
+        if (connection.answer?.request.startsWith('POST') !== true) return;
+        network.onAnswer = NOTHING;
+        network.program.note(`${connection.name} is struck`);
+        target.strikes();
+        strike(connection, target);
+      };
+    return () => target.networks.forEach((network) => (network.onAnswer = NOTHING));
+  };
+}
+
+function limitRate({ networks }: Target): Undo {
+  for (const network of networks) network.limitsRate = true;
+  return () => networks.forEach((network) => (network.limitsRate = false));
+}
+
+function pausePrograms({ networks }: Target): Undo {
+  for (const { program } of networks) program.isPaused = true;
+  return () => networks.forEach(({ program }) => program.resume());
+}
+
+function connectionsOf({ networks, node }: Target): Connection[] {
+  return networks.flatMap(({ open }) => open).filter((connection) => connection.node === node);
+}

@@ -1,0 +1,61 @@
+/** The surroundings of a schedule, and the times that the client must keep in them. All times are in ms. */
+export interface Profile {
+  readonly name: string;
+  /** `single`: one after the other, so that a majority mostly stays healthy. `storm`: many at once. */
+  readonly faults: 'none' | 'single' | 'storm';
+  readonly hasBalancer: boolean;
+  /** Between a program and a node. */
+  readonly roundTrip: number;
+  readonly bytesPerMs: number;
+  /** Between two nodes; 0: they are near. */
+  readonly nodesRoundTrip: number;
+  readonly sync: number;
+  /** How many values of 1 MiB a program appends. */
+  readonly longValues: number;
+  /** A call ends within this time while a majority is healthy. */
+  readonly callWithin: number;
+  /** A reader that waits gets a committed log within this time. */
+  readonly logWithin: number;
+}
+
+const DIRECT: Profile = {
+  name: 'direct',
+  faults: 'single',
+  hasBalancer: false,
+  roundTrip: 2,
+  bytesPerMs: 100_000,
+  nodesRoundTrip: 0,
+  sync: 0,
+  longValues: 0,
+  callWithin: 2000,
+  logWithin: 3000,
+};
+
+const BALANCER: Profile = {
+  ...DIRECT,
+  name: 'balancer',
+  hasBalancer: true,
+  callWithin: 5000,
+  logWithin: 5000,
+};
+
+/** Slow is not dead: each call succeeds within its default deadline. */
+const SLOW: Profile = { ...DIRECT, faults: 'none', callWithin: 60_000, logWithin: 60_000 };
+
+/** Seeds take these in turn. */
+export const PROFILES: readonly Profile[] = [
+  DIRECT,
+  DIRECT,
+  DIRECT,
+  BALANCER,
+  { ...DIRECT, name: 'storm', faults: 'storm' },
+  { ...BALANCER, name: 'balancer-storm', faults: 'storm' },
+  { ...DIRECT, name: 'calm', faults: 'none' },
+  { ...SLOW, name: 'slow-syncs', sync: 500 },
+  { ...SLOW, name: 'distant', roundTrip: 400, nodesRoundTrip: 400 },
+  { ...SLOW, name: 'thin-link', roundTrip: 40, bytesPerMs: 250, longValues: 2 },
+];
+
+export function profileOf(seed: number): Profile {
+  return PROFILES[seed % PROFILES.length] ?? DIRECT;
+}

@@ -1,0 +1,23 @@
+import { UnfitPlantError } from '../simulator/Plant';
+
+export type Undo = () => void;
+
+type Method = (...parameters: never[]) => unknown;
+
+/** Replaces a method for all objects of a class. `around` gets the bound method, the object, and the arguments. */
+export function wrap<Name extends string, Owner extends Record<Name, Method>>(
+  prototype: Owner,
+  name: Name,
+  around: (
+    method: Owner[Name],
+    self: Owner,
+    ...parameters: Parameters<Owner[Name]>
+  ) => ReturnType<Owner[Name]>,
+): Undo {
+  if (!Object.hasOwn(prototype, name)) throw new UnfitPlantError(`no method ${name}`);
+  const method = prototype[name];
+  Reflect.set(prototype, name, function (this: Owner, ...parameters: Parameters<Owner[Name]>) {
+    return around(method.bind(this) as Owner[Name], this, ...parameters);
+  });
+  return () => void Reflect.set(prototype, name, method);
+}
