@@ -5,6 +5,10 @@ import { CLIENT_BATCH_LOGS_MAX } from './clientLimits';
 import type { Appended, LogEntry, NewLog } from './contract';
 import { fieldsOf } from './Transport';
 import type { Append } from './WaitingAppends';
+import { onAbort } from './waits';
+
+/** How long a source is read without a turn of the event loop, ms. A request takes several turns. */
+const CLIENT_READ_SOURCE_MS = 10;
 
 /** Checks a log, and makes its append. @throws RequestError BAD_ARGUMENT */
 export type AppendOf = (log: NewLog, resolve: Append['resolve'], reject: Append['reject']) => Append;
@@ -39,7 +43,7 @@ export class ManyAppends {
     signal: AbortSignal | undefined,
   ): Promise<Appended> {
     const abort = (): void => this.fail('UNKNOWN_OUTCOME', signal?.reason);
-    signal?.addEventListener('abort', abort);
+    const stopListening = onAbort(signal, abort);
     try {
       await new Promise<void>((resolve, reject) => {
         this.reject = reject;
@@ -48,15 +52,20 @@ export class ManyAppends {
       });
       return { count: this.count, last: this.last };
     } finally {
-      signal?.removeEventListener('abort', abort);
+      stopListening();
     }
   }
 
   private async feed(logs: Iterable<NewLog> | AsyncIterable<NewLog>): Promise<void> {
+    let turn = nextTurn();
     try {
       for await (const log of this.hasFailed ? [] : logs) {
         if (this.hasFailed) this.endSource(log);
         else this.add(log);
+        if (performance.now() >= turn.dueAt) {
+          await turn.passed;
+          turn = nextTurn();
+        }
         while (this.isFull) await this.progress();
         if (this.hasFailed) return;
       }
@@ -66,6 +75,7 @@ export class ManyAppends {
       await this.drained();
       this.fail('BAD_ARGUMENT', thrown);
     } finally {
+      turn.cancel();
       this.endSource(null);
     }
   }
@@ -124,6 +134,16 @@ export class ManyAppends {
   private progress(): Promise<void> {
     return new Promise((resolve) => (this.wake = resolve));
   }
+}
+
+/**
+ * A source that never waits would keep requests and timers from running. The timer for the next turn is set ahead, so it is
+ * over when it is awaited, and costs no time.
+ */
+function nextTurn(): { readonly dueAt: number; readonly passed: Promise<void>; readonly cancel: () => void } {
+  let timer: ReturnType<typeof setTimeout>;
+  const passed = new Promise<void>((resolve) => (timer = setTimeout(resolve, 0)));
+  return { dueAt: performance.now() + CLIENT_READ_SOURCE_MS, passed, cancel: () => clearTimeout(timer) };
 }
 
 /** A source or a signal may give any value as its reason. */
