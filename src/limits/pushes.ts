@@ -89,3 +89,30 @@ export const SEARCH_RANGE_GROWTH_MAX = 64;
 
 /** Pushes that ended during their search, and whose repeats continue it. With the longest keys they take 8 MB. */
 export const UNFINISHED_SEARCHES_MAX = FORWARDS_IN_FLIGHT_MAX;
+
+/**
+ * A node builds an index of ids once it has searched for more pushes with one `since` than this share of the remembered ones:
+ * 64. Single late repeats so cost no memory.
+ */
+export const INDEX_AFTER_SHARE = 1 / 2048;
+
+/** Values of `since` whose pushes are counted for that. With more of them, the counts begin again. */
+export const OLD_SINCES_MAX = 1024;
+
+/**
+ * A part of that index covers this many windows of remembered pushes: 786,432 entries in 4 MiB. All parts cover 12 million
+ * entries in 64 MiB, which a node with 512 MiB can spare. Later entries are searched by key.
+ */
+export const INDEX_PART_WINDOWS = 6;
+export const INDEX_PARTS_MAX = 16;
+
+/** A part is freed when it was not used for once to twice this time, ms. A client that tries other nodes is back by then. */
+export const INDEX_IDLE_MS = 60_000;
+
+/**
+ * The work for that index in one turn of the event loop, a few ms: entries that it reads or pushes that it looks up, bytes of
+ * these entries, and steps that read a found one. It reads faster than a leader appends.
+ */
+export const INDEX_TURN_ENTRIES = 1024;
+export const INDEX_TURN_BYTES = MiB;
+export const INDEX_TURN_STEPS = 128;

@@ -1,11 +1,5 @@
 import { ConditionFailedError, RequestError, toError, TrimmedError } from '../../errors';
-import {
-  PUSH_BYTES_OWN,
-  PUSH_CHECK_MS,
-  PUSH_CHECK_STEP,
-  SEARCH_RANGES_A_WINDOW,
-  WATCHED_KEYS_MAX,
-} from '../../limits/pushes';
+import { PUSH_BYTES_OWN, PUSH_CHECK_MS, PUSH_CHECK_STEP, WATCHED_KEYS_MAX } from '../../limits/pushes';
 import {
   encodePayload,
   entryHasPayload,
@@ -54,7 +48,7 @@ import {
   tooManyWait,
 } from './pushErrors';
 import type { PushSource } from './LeaderPushes';
-import { PushSearches } from './PushSearches';
+import { OldPushes } from './OldPushes';
 
 /** Says whether a node takes requests. */
 export interface Gate {
@@ -114,7 +108,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   private readonly pending: PendingPushes;
   private readonly unsent: OutgoingPushes;
   private readonly deadlines: PushDeadlines;
-  private readonly searches: PushSearches;
+  private readonly searches: OldPushes;
   private readonly unanswered = new UnansweredPushes();
   /** Calls of {@link push} without an answer. Several may wait for the same push. */
   private waitingCallers = 0;
@@ -148,8 +142,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.deadlines = new PushDeadlines(parts.limits.PUSH_RETRY_MS);
     this.pending = new PendingPushes(session);
     this.unsent = new OutgoingPushes(parts.limits);
-    const rangeEntries = Math.ceil(parts.limits.REMEMBERED_PUSHES_MAX / SEARCH_RANGES_A_WINDOW);
-    this.searches = new PushSearches(parts.log.localLog, rangeEntries, {
+    const seed = Number.parseInt(session.slice(0, 8), 16);
+    this.searches = new OldPushes(parts.log.localLog, parts.limits.REMEMBERED_PUSHES_MAX, seed, {
       found: (push, entry) => this.committedAs(push, entry, parts.clock.now()),
       missing: (push, searchedTo) => this.notInLog(push, searchedTo),
     });
@@ -287,6 +281,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   /** Called every few ms: ends pushes whose deadline has passed, and sends pushes again whose answer is overdue. */
   tick(now: number): void {
     if (now < this.checkAt) return;
+    this.searches.tick(now);
     if (this.wasAnswered) this.answeredAt = now;
     this.deadlines.poll(now, this.wasAnswered);
     this.wasAnswered = false;
@@ -393,7 +388,9 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.deadlines.add(push);
     this.unsent.add(push);
     push.sequence?.add(push);
-    if (push.isForeign) this.beginSearch(push);
+    const isIndexed =
+      push.since !== null && this.searches.covers(push.since) && this.parts.log.agreesWithLeader;
+    if (push.isForeign || isIndexed) this.beginSearch(push);
     else this.prefetchKey(push);
     this.parts.flushes.schedule();
   }
@@ -581,10 +578,11 @@ export class LogApi implements PushApi, PushMarks, PushSource {
       log: { key, value: { value, nonce: id.nonce } },
     };
     const tookMs = now - push.acceptedAt;
-    for (const { resolve, sequence } of push.answers) {
+    for (const { resolve, sequence, position } of push.answers) {
       this.parts.counts.committed.took(tookMs);
       resolve(answer);
       this.unsent.release(sequence?.advance(), 'sequence');
+      if (push.rank === null) this.unsent.release(sequence?.beside(position, 1), 'sequence');
     }
   }
 

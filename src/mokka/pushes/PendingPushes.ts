@@ -63,6 +63,8 @@ export class PendingPush implements Proposal {
   /** Those of its first call. */
   readonly sequence: PushSequence | null;
   readonly position: number;
+  /** Its position among the pushes of its sequence that are sent, which is the one that a leader gets. null until it is sent. */
+  rank: number | null = null;
   /** How often the push was sent without a definite answer. */
   attempts = 0;
   /** Monotonic ms of the last try. */
@@ -104,8 +106,7 @@ export class PendingPush implements Proposal {
 
   /** Its position in its sequence; null if it has none. */
   get order(): PushOrder | null {
-    const { sequence, position } = this;
-    return sequence === null ? null : { sequence: sequence.id, position, committed: sequence.committed };
+    return this.sequence?.orderOf(this) ?? null;
   }
 
   /** A try is sent whose `since` is recent enough for a leader to store it. */
@@ -138,6 +139,8 @@ export class PendingPush implements Proposal {
  *
  * A repeat of a push that still waits on this node joins that push, which belongs to another sequence, or to none. The
  * leader cannot know its position in this one. So the pushes after it wait until it is committed.
+ *
+ * A push that is found in the log before it is sent is left out for the leader. So new pushes between found ones travel together.
  */
 export class PushSequence {
   /** The number of pushes from the first one on that are committed. Only this class sets it, and the next field. */
@@ -148,6 +151,7 @@ export class PushSequence {
   lastSentInTime = -1;
   /** The pushes from position `committed` on. */
   private readonly pushes = new Deque<PendingPush>();
+  private nextRank = 0;
 
   /** @param id differs from that of every other sequence in the cluster */
   constructor(readonly id: number) {}
@@ -168,6 +172,26 @@ export class PushSequence {
     return push?.sequence === this && push.position === position && !push.ended ? push : undefined;
   }
 
+  /** As {@link at}, for the nearest push before or after a position that is not left out. */
+  beside(position: number, direction: 1 | -1): PendingPush | undefined {
+    for (let at = position + direction; at >= this.committed; at += direction) {
+      const push = this.pushes.at(at - this.committed);
+      if (push?.isCommitted !== true || push.rank !== null) return this.at(at);
+    }
+    return undefined;
+  }
+
+  /** A push is sent. All earlier ones were sent before, or are committed. */
+  sent(push: PendingPush): void {
+    push.rank ??= this.nextRank++;
+  }
+
+  /** The order of a push that was sent, or is the next one to be sent. */
+  orderOf({ rank }: PendingPush): PushOrder {
+    const { id, nextRank } = this;
+    return { sequence: id, position: rank ?? nextRank, committed: this.pushes.at(0)?.rank ?? nextRank };
+  }
+
   /** The pushes of this sequence that wait after a position. */
   after(position: number): PendingPush[] {
     const later: PendingPush[] = [];
@@ -184,7 +208,7 @@ export class PushSequence {
    * @param leaderKeepsOrder for earlier releases: a leader of 0.3.0 or before does not, and gets one push at a time
    */
   maySend(position: number, leaderKeepsOrder: boolean): boolean {
-    return position === this.committed || (leaderKeepsOrder && this.at(position - 1)?.inFlight === true);
+    return position === this.committed || (leaderKeepsOrder && this.beside(position, -1)?.inFlight === true);
   }
 
   /** One of the pushes is committed. Returns the first push that is not. */
@@ -301,7 +325,8 @@ export class OutgoingPushes {
     push.inFlight = true;
     this.unanswered.add(push);
     this.bytesInFlight += push.bytes;
-    this.release(push.sequence?.at(push.position + 1), 'sequence');
+    push.sequence?.sent(push);
+    this.release(push.sequence?.beside(push.position, 1), 'sequence');
   }
 
   /** A push is not sent until it is released. A try that is in flight counts as lost. */
@@ -368,7 +393,7 @@ export class OutgoingPushes {
     while (pushes.length < countMax) {
       const push = this.next(leaderKeepsOrder);
       if (push === undefined || (leaderKeepsOrder && push.sequence !== head.sequence)) break;
-      if (first !== null && push.position !== first.position + pushes.length) break;
+      if (first !== null && push.order?.position !== first.position + pushes.length) break;
       bytes += push.bytes;
       if (bytes > FORWARD_BYTES_MAX && pushes.length > 0) break;
       this.sent(push, now, commitIndex);

@@ -13,9 +13,13 @@ export interface SearchResults {
 }
 
 /** A push that is searched for after an index. */
-interface Wanted {
+export interface Wanted {
   readonly push: PendingPush;
   readonly after: number;
+  /** Whether it has its result, or is dropped. */
+  isDone: boolean;
+  /** null while it waits for its turn. */
+  search: KeySearch | null;
 }
 
 /** One search through the logs of a key, range by range. The store searches each range backwards. */
@@ -66,13 +70,21 @@ export class PushSearches {
     return this.running.length + this.waiting.size > 0;
   }
 
-  /** Begins to search for a push among the entries after `since`. */
-  add(push: PendingPush, since: number): void {
-    const earlier = this.unfinished.get(nameOf(push.id));
+  /** Begins to search for a push among the entries after `since`. It is in none up to `knownTo`. */
+  add(push: PendingPush, since: number, knownTo = since): Wanted {
+    const earlier = this.unfinished.size === 0 ? undefined : this.unfinished.get(nameOf(push.id));
     const after = earlier?.key === push.key && earlier.since === since ? earlier.searchedTo : since;
+    const wanted = { push, after: Math.max(after, knownTo), isDone: false, search: null };
     const others = this.waiting.get(push.key);
-    if (others === undefined) this.waiting.set(push.key, [{ push, after }]);
-    else others.push({ push, after });
+    if (others === undefined) this.waiting.set(push.key, [wanted]);
+    else others.push(wanted);
+    return wanted;
+  }
+
+  /** Ends the search for a push. */
+  drop(wanted: Wanted): void {
+    wanted.isDone = true;
+    wanted.search?.wanted.delete(nameOf(wanted.push.id));
   }
 
   /** Goes on with the searches in turn, for at most this number of steps. */
@@ -81,7 +93,7 @@ export class PushSearches {
       this.begin();
       const search = this.running.shift();
       if (search === undefined) return;
-      left -= this.stepOf(search);
+      if (search.wanted.size > 0) left -= this.stepOf(search);
       if (search.wanted.size > 0) this.running.push(search);
     }
   }
@@ -90,7 +102,7 @@ export class PushSearches {
     for (const [key, all] of this.waiting) {
       if (this.running.length >= PUSH_SEARCHES_MAX) return;
       this.waiting.delete(key);
-      const live = all.filter(({ push }) => !push.ended);
+      const live = all.filter(({ push, isDone }) => !push.ended && !isDone);
       if (live.length === 0) continue;
       const wanted = new Map(live.map((each) => [nameOf(each.push.id), each]));
       const to = live.reduce((lowest, { after }) => Math.min(lowest, after), Infinity);
@@ -104,6 +116,7 @@ export class PushSearches {
         isLast: false,
         trimmedTo: 0,
       };
+      for (const each of live) each.search = search;
       this.nextRange(search);
       this.running.push(search);
     }
@@ -123,10 +136,10 @@ export class PushSearches {
     search.below = found.index;
     if (found.index > search.from) search.span = this.rangeEntries;
     const id = entryPushId(found);
-    const push = id === null ? undefined : search.wanted.get(nameOf(id))?.push;
-    if (push !== undefined) {
-      search.wanted.delete(nameOf(push.id));
-      if (!push.ended) this.results.found(push, found);
+    const wanted = id === null ? undefined : search.wanted.get(nameOf(id));
+    if (wanted !== undefined) {
+      this.drop(wanted);
+      if (!wanted.push.ended) this.results.found(wanted.push, found);
     }
     return 1 + Math.floor(found.bytes.length / KEY_STEP_BYTES);
   }
@@ -134,9 +147,10 @@ export class PushSearches {
   private endRange(search: KeySearch): void {
     const { floor } = this.log;
     if (floor.index > search.from) search.trimmedTo = floor.index;
-    for (const [name, { push, after }] of search.wanted) {
+    for (const [name, wanted] of search.wanted) {
+      const { push, after } = wanted;
       if (!push.ended && !search.isLast) continue;
-      search.wanted.delete(name);
+      this.drop(wanted);
       const searchedTo = after < search.trimmedTo ? null : Math.max(after, search.to);
       if (!push.ended) this.results.missing(push, searchedTo);
       else if (searchedTo !== null) this.keepUnfinished(name, push, searchedTo);

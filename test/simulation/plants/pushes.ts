@@ -22,6 +22,15 @@ export const searchIgnoresTrim: Plant = {
   },
 };
 
+export const indexReachesTooFar: Plant = {
+  name: 'index-reaches-too-far',
+  story: 'The index of old pushes counts entries as covered that it has not read yet.',
+  scenario: 'repeated-load',
+  onStart(mokka) {
+    mokka.logApi['searches']['index'].reach = () => mokka['replicatedLog'].localLog.commitIndex;
+  },
+};
+
 export const storedPushIsStale: Plant = {
   name: 'stored-push-is-stale',
   story: 'A push gets STALE_NONCE when its last try is too old, although its first try was stored.',

@@ -26,3 +26,22 @@ export function refusedInSequence(it: Scenario): boolean {
     (records) => records.map(({ index }) => index !== null).join() === 'true,false,false',
   );
 }
+
+/** Many pushes with one `since` are all made again under the next leader, at each node, and the last one first. */
+export function repeatedLoad(it: Scenario): boolean {
+  const leader = it.leader();
+  it.push(leader);
+  it.expectEqualLogs();
+  const records = Array.from({ length: 60 }, (_, at) =>
+    it.beginRetriedPush([leader], { session: String(at).padStart(16, 'd'), nonce: 0 }, 20_000),
+  );
+  it.until('all are stored', () => records.every(({ index }) => index !== null), 20_000);
+  it.crash(leader);
+  it.start(leader);
+  it.leader();
+  it.expectEqualLogs();
+  for (const node of it.nodes) for (let at = records.length - 1; at >= 0; at--) it.clients.repeat(node, at);
+  it.until('all are answered', () => records.every(({ attempts }) => !attempts.includes(null)), 20_000);
+  it.expectEqualLogs();
+  return records.every(({ attempts }) => attempts.every((each) => each !== null && 'entry' in each));
+}

@@ -1,0 +1,135 @@
+import { Deque } from '../../collections/Deque';
+import {
+  INDEX_AFTER_SHARE,
+  INDEX_IDLE_MS,
+  INDEX_PART_WINDOWS,
+  INDEX_TURN_ENTRIES,
+  INDEX_TURN_STEPS,
+  OLD_SINCES_MAX,
+  SEARCH_RANGES_A_WINDOW,
+} from '../../limits/pushes';
+import type { ReadableLog } from '../log/LocalLog';
+import type { PendingPush } from './PendingPushes';
+import { PushIndex } from './PushIndex';
+import { PushSearches, type SearchResults, type Wanted } from './PushSearches';
+
+/** The pushes with one `since` that wait for the index. */
+interface Load {
+  /** `until`: the commitIndex when the search began. */
+  readonly lookups: Deque<{ readonly wanted: Wanted; readonly until: number }>;
+  /** The index is built up to here for pushes that ended without a result, because their repeats will need it. */
+  buildTo: number;
+}
+
+/**
+ * Finds out whether pushes are in this node's committed log, if their `since` is older than the pushes that the leader remembers.
+ *
+ * A few pushes are found fastest among the logs of their keys (PushSearches). For many with one `since`, that would read the same
+ * logs again and again. So the log after that `since` is also read once into a PushIndex. Both go on in each turn, and the first
+ * result counts. Entries for which the index has no memory are searched by key.
+ */
+export class OldPushes {
+  private readonly byKey: PushSearches;
+  private readonly index: PushIndex;
+  /** By `since`, in the order of their turns. */
+  private readonly loads = new Map<number, Load>();
+  /** How many pushes with each `since` were searched for. */
+  private readonly counts = new Map<number, number>();
+  private dropAt = 0;
+
+  /** @param window the number of entries whose pushes a leader remembers */
+  constructor(
+    private readonly log: Pick<ReadableLog, 'commitIndex' | 'floor' | 'lastOfKey' | 'entryAt'>,
+    private readonly window: number,
+    seed: number,
+    private readonly results: SearchResults,
+  ) {
+    this.byKey = new PushSearches(log, Math.ceil(window / SEARCH_RANGES_A_WINDOW), results);
+    this.index = new PushIndex(log, INDEX_PART_WINDOWS * window, seed);
+  }
+
+  /** Whether {@link step} has something to do. */
+  get hasWork(): boolean {
+    return this.loads.size > 0 || this.byKey.hasWork;
+  }
+
+  /** Whether a `since` is too old for every leader, and the index has the entries that a leader no longer remembers. */
+  covers(since: number): boolean {
+    const oldest = this.log.commitIndex - this.window;
+    if (since >= oldest || since < this.log.floor.index) return false;
+    return this.isShared(since) && this.index.reach(since) >= oldest;
+  }
+
+  /** Begins to search for a push among the entries after `since`. */
+  add(push: PendingPush, since: number): void {
+    const { counts, loads } = this;
+    if (counts.size >= OLD_SINCES_MAX) counts.clear();
+    counts.set(since, (counts.get(since) ?? 0) + 1);
+    let load = loads.get(since);
+    if (load === undefined) loads.set(since, (load = { lookups: new Deque(), buildTo: 0 }));
+    load.lookups.push({ wanted: this.byKey.add(push, since), until: this.log.commitIndex });
+  }
+
+  /** Does the work of one turn, with at most this number of steps by key. */
+  step(steps: number): void {
+    for (const [since, load] of this.loads) {
+      this.loads.delete(since);
+      if (!this.isShared(since)) continue;
+      const isFull = !this.build(since, load);
+      this.lookUp(since, load, isFull);
+      if (load.lookups.length > 0 || load.buildTo > 0) this.loads.set(since, load);
+      // Pushes of one key share a search only if they begin it together.
+      if (isFull && load.lookups.length > 0) return;
+      break;
+    }
+    this.byKey.step(steps);
+  }
+
+  /** Frees the memory of an index that is no longer used. @param now monotonic ms */
+  tick(now: number): void {
+    if (now < this.dropAt) return;
+    this.dropAt = now + INDEX_IDLE_MS;
+    this.index.dropUnused();
+  }
+
+  private isShared(since: number): boolean {
+    return (this.counts.get(since) ?? 0) > Math.ceil(INDEX_AFTER_SHARE * this.window);
+  }
+
+  /** Returns false if the index lacks entries, and has no memory for them. */
+  private build(since: number, load: Load): boolean {
+    const isBuilt = this.index.reach(since) >= Math.max(load.buildTo, load.lookups.at(0)?.until ?? 0);
+    const grows = !isBuilt && this.index.extend(since, Math.min(INDEX_TURN_ENTRIES, this.window));
+    if (!grows) load.buildTo = 0;
+    return isBuilt || grows;
+  }
+
+  private lookUp(since: number, load: Load, isFull: boolean): void {
+    const { index } = this;
+    const reach = index.reach(since);
+    const stepsMax = index.steps + INDEX_TURN_STEPS;
+    for (let count = 0; count < INDEX_TURN_ENTRIES && index.steps < stepsMax; count++) {
+      const first = load.lookups.at(0);
+      if (first === undefined) return;
+      const { wanted, until } = first;
+      if (!wanted.isDone && !wanted.push.isCommitted) {
+        if (wanted.push.ended) load.buildTo = until;
+        else if (reach >= until || isFull) this.decide(wanted, since, reach, until);
+        else return;
+      }
+      load.lookups.shift();
+    }
+  }
+
+  private decide(wanted: Wanted, since: number, reach: number, until: number): void {
+    const { push } = wanted;
+    const entry = this.index.find(push, since);
+    const isTrimmed = this.log.floor.index > since;
+    // The search by key goes on as it is. A new one after `reach` would not know of the trim.
+    if (entry === null && reach < until && isTrimmed) return;
+    this.byKey.drop(wanted);
+    if (entry !== null) this.results.found(push, entry);
+    else if (reach < until) this.byKey.add(push, since, reach);
+    else this.results.missing(push, isTrimmed ? null : reach);
+  }
+}
