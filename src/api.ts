@@ -162,8 +162,10 @@ export interface OrderedPushes {
   /**
    * Begins a sequence of pushes. Each is stored only if all earlier ones are in the log before it. After a failure the later
    * ones fail with BUSY, or with UNKNOWN_OUTCOME if that is the failure.
+   *
+   * @param skipsConflicts later pushes go on after one whose condition a committed log has passed
    */
-  sequence(): PushApi;
+  sequence(skipsConflicts?: boolean): PushApi;
 }
 
 /** `getDb()` of the tutorial. */

@@ -58,6 +58,15 @@ export class ConditionFailedError extends RequestError {
   }
 }
 
+/**
+ * Whether a push failed because a committed log is past the one that it requires. No try of it is ever stored then.
+ *
+ * For earlier releases: TRIMMED does not count, because a leader of 0.4.0 or before may still store such a push.
+ */
+export function isConflict(failure: unknown, wanted: number | undefined): boolean {
+  return wanted !== undefined && failure instanceof ConditionFailedError && failure.lastIndex > wanted;
+}
+
 /** TRIMMED: the requested logs are trimmed. */
 export class TrimmedError extends RequestError {
   /** @param floor index of the last trimmed log */

@@ -78,6 +78,9 @@ export const WATCHED_KEYS_MAX = 1024;
  */
 export const SEQUENCES_MAX = FORWARDS_IN_FLIGHT_MAX;
 
+/** Pushes of a sequence that are tried at once after a conflict. Another conflict makes the tries after it useless. */
+export const PUSHES_AFTER_CONFLICT = 16;
+
 /** Keys whose logs a node searches for old pushes at the same time, as for pages of reads by key. Others wait for their turn. */
 export const PUSH_SEARCHES_MAX = 8;
 

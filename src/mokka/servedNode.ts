@@ -27,7 +27,7 @@ export function servedNode(
       get leads() {
         return log.leads;
       },
-      sequence: () => ({ push: withDeadline(logApi.sequence()) }),
+      sequence: (skipsConflicts) => ({ push: withDeadline(logApi.sequence(skipsConflicts)) }),
     },
     storedLogs: reads.storedLogs,
     getDb: () => reads.servedDb,

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { PushApi } from '../../api';
 import { Deque } from '../../collections/Deque';
-import { RequestError } from '../../errors';
+import { isConflict, RequestError } from '../../errors';
 import { ARRIVAL_POLL_MS } from '../../limits/earlyAnswers';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, HTTP_IDLE_MS, NDJSON_LINE_BYTES_OWN } from '../../limits/http';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
@@ -225,7 +225,7 @@ export class NdjsonAppends {
       this.pushed++;
       this.request.api.push(key, nonce === undefined ? { value } : { value, nonce }, options).then(
         (entry) => this.answer(slot, this.answerOf(entry, options.session !== undefined)),
-        (thrown: unknown) => this.fail(slot, thrown),
+        (thrown: unknown) => this.fail(slot, thrown, options.ifLast ?? options.ifKeyLast),
       );
     } catch (thrown) {
       this.fail(slot, thrown);
@@ -241,8 +241,10 @@ export class NdjsonAppends {
     this.scheduleSend();
   }
 
-  private fail(slot: Slot, thrown: unknown): void {
-    this.skipsRest = this.request.ordered;
+  /** @param wanted the index in the line's condition */
+  private fail(slot: Slot, thrown: unknown, wanted?: number): void {
+    const { ordered, skipsConflicts } = this.request;
+    if (ordered && !(skipsConflicts && isConflict(thrown, wanted))) this.skipsRest = true;
     this.answer(slot, failed(thrown));
   }
 

@@ -173,6 +173,8 @@ export interface Preferences {
   readonly minimal: boolean;
   /** `ordered`: a line is stored only after all earlier lines of its request. */
   readonly ordered: boolean;
+  /** `conflicts=skip`, with `ordered`: later lines go on after one whose condition the log has passed. */
+  readonly skipsConflicts: boolean;
   /**
    * When lines are answered. `early`: while the body arrives. `last`: only after it. `late`: after it, unless it is very slow.
    * Otherwise the node decides.
@@ -189,16 +191,20 @@ export function preferencesOf({ prefer }: IncomingHttpHeaders, canOrder: boolean
     .map((preference) => preference.split(';', 1)[0]);
   // A proxy may add `early` to the preference of its client.
   const answers = (['last', 'late', 'early'] as const).find((when) => wanted.includes(`answers=${when}`));
+  const ordered = canOrder && wanted.includes('ordered');
   return {
     minimal: wanted.includes('return=minimal'),
-    ordered: canOrder && wanted.includes('ordered'),
+    ordered,
+    skipsConflicts: ordered && wanted.includes('conflicts=skip'),
     answers,
   };
 }
 
 /** The header that lists the applied preferences, if there are any. */
-export function appliedHeader({ minimal, ordered, answers }: Preferences): Readonly<Record<string, string>> {
+export function appliedHeader(preferences: Preferences): Readonly<Record<string, string>> {
+  const { minimal, ordered, skipsConflicts, answers } = preferences;
   const applied = [...(ordered ? ['ordered'] : []), ...(minimal ? ['return=minimal'] : [])];
+  if (skipsConflicts) applied.push('conflicts=skip');
   if (answers !== undefined) applied.push(`answers=${answers}`);
   return applied.length === 0 ? {} : { 'preference-applied': applied.join(', ') };
 }

@@ -58,7 +58,7 @@ export const appendRoute: Route = {
     'Mokka-If-Key-Last':
       'store only if the log with this index is the last one of the key (0: there is none)',
     Prefer:
-      'return=minimal: the answer has no `log`. ordered, with NDJSON: a line is stored only after all earlier ones. answers=early or answers=last, with NDJSON: lines are answered while the body arrives, or only after it. answers=late: after it, unless it is very slow',
+      'return=minimal: the answer has no `log`. ordered, with NDJSON: a line is stored only after all earlier ones. conflicts=skip, with ordered: later lines go on after a CONDITION_FAILED whose lastIndex is above the index in the condition. answers=early or answers=last, with NDJSON: lines are answered while the body arrives, or only after it. answers=late: after it, unless it is very slow',
   },
   body: { [JSON_TYPE]: appendSchema, [NDJSON_TYPE]: appendLineSchema },
   answers: {
@@ -124,7 +124,8 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
       `with NDJSON each line names its own push: idempotencyKey, session, nonce, since, ifLast and ifKeyLast stand in it, not in the header ${found}`,
     );
   const [session, since] = SHARED_HEADERS.map((name) => headerOf(headers, name));
-  const api = (preferences.ordered ? node.orderedApi?.sequence() : undefined) ?? node.logApi;
+  const api =
+    (preferences.ordered ? node.orderedApi?.sequence(preferences.skipsConflicts) : undefined) ?? node.logApi;
   const request = { ...preferences, api, session, since, headers: headersOf(node, preferences) };
   return new NdjsonAppends(exchange, context, request).run();
 }

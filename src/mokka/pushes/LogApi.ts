@@ -19,6 +19,7 @@ import type { AnswersMessage, CommittedPush, Refusal } from '../messages/LogMess
 import type { AddCounts } from './AddCounts';
 import type { AnsweredLogs } from './AnsweredLogs';
 import { checkPush, formatSince, parseSince, type Since } from './checkPush';
+import { ContinuingSequence } from './ContinuingSequence';
 import {
   PendingPush,
   PushSequence,
@@ -157,7 +158,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /** @internal See {@link OrderedPushes.sequence}. */
-  sequence(): PushApi {
+  sequence(skipsConflicts = false): PushApi {
+    if (skipsConflicts) return new ContinuingSequence(this);
     const sequence = new PushSequence(++this.lastSequence);
     return { push: (key, value, options = {}) => this.pushIn(sequence, key, value, options) };
   }

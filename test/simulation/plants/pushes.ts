@@ -1,4 +1,7 @@
+import { ConditionFailedError } from '../../../src/errors';
+import { ContinuingSequence } from '../../../src/mokka/pushes/ContinuingSequence';
 import type { Plant } from '../simulator/Plant';
+import type { SimulatedMokka } from '../simulator/SimulatedMokka';
 
 export const searchFindsNothing: Plant = {
   name: 'search-finds-nothing',
@@ -67,3 +70,33 @@ export const refusalKeepsOrder: Plant = {
     };
   },
 };
+
+export const unreachedIsSkipped: Plant = {
+  name: 'unreached-condition-is-skipped',
+  story:
+    'A sequence goes on after a condition that the log has not reached, and that another try may still meet.',
+  scenario: 'conflicts-in-sequence',
+  onStart: (mokka) =>
+    plantInContinuing(mokka, (sequence) => {
+      sequence['goesOnAfter'] = (error) => error instanceof ConditionFailedError;
+    }),
+};
+
+export const conflictEndsOrder: Plant = {
+  name: 'conflict-ends-order',
+  story: 'After a conflict, later pushes are sent without their order although they can still be appended.',
+  scenario: 'conflicts-in-sequence',
+  onStart: (mokka) =>
+    plantInContinuing(mokka, (sequence) => {
+      sequence['isPassedToo'] = () => true;
+    }),
+};
+
+function plantInContinuing({ logApi }: SimulatedMokka, plant: (sequence: ContinuingSequence) => void): void {
+  const begin = logApi.sequence.bind(logApi);
+  logApi.sequence = (skipsConflicts) => {
+    const sequence = begin(skipsConflicts);
+    if (sequence instanceof ContinuingSequence) plant(sequence);
+    return sequence;
+  };
+}

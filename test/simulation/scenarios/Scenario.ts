@@ -189,12 +189,13 @@ export class Scenario {
   }
 
   /** Begins a sequence with a push for each of these conditions: see {@link PushPlan.behind}. */
-  beginSequence(node: number, conditions: readonly (number | null)[]): PushRecord[] {
+  beginSequence(node: number, conditions: readonly (number | null)[], skipsConflicts = false): PushRecord[] {
     const pushes = conditions.map((behind) => ({ value: `v${++this.count}`, behind }));
     const session = String(this.count).padStart(16, 'c');
     return this.clients.pushInOrder({
       session,
       pushes,
+      skipsConflicts,
       nodes: [node],
       deadline: PATIENCE,
       patience: 2 * PATIENCE * MS,

@@ -27,6 +27,26 @@ export function refusedInSequence(it: Scenario): boolean {
   );
 }
 
+/**
+ * A sequence at a follower skips 200 conflicts in a few messages. It ends at a condition that the log has not reached. The push
+ * after that one would meet its own condition.
+ */
+export function conflictsInSequence(it: Scenario): boolean {
+  const leader = it.leader();
+  const [pusher = 0] = it.followers();
+  it.push(leader);
+  it.expectEqualLogs();
+  let forwards = 0;
+  it.intercept((_from, _to, words) => {
+    if (words.startsWith('forward')) forwards++;
+    return null;
+  });
+  const records = it.beginSequence(pusher, [...Array<number>(201).fill(0), 1, 100, 2], true);
+  it.until('all are answered', () => records.every(({ attempts }) => attempts[0] !== null));
+  it.expectEqualLogs();
+  return forwards < 10 && records.flatMap(({ index }, at) => (index === null ? [] : [at])).join() === '0,201';
+}
+
 /** Many pushes with one `since` are all made again under the next leader, at each node, and the last one first. */
 export function repeatedLoad(it: Scenario): boolean {
   const leader = it.leader();

@@ -17,7 +17,7 @@ import { fullAfterNeeded, lateSaveOfReplaced } from './disks';
 import { formedOnAnswersOfDifferentMoments } from './forming';
 import { lateWords, standingFence, wipedVoter } from './readmissions';
 import { lateAnswers, roundInFlight, staleMiss } from './reads';
-import { lostForward, refusedInSequence, repeatedLoad } from './sequences';
+import { conflictsInSequence, lostForward, refusedInSequence, repeatedLoad } from './sequences';
 import { story, type Scenario, type ScenarioOptions } from '../Scenario';
 
 /** A named story that planted bugs are played against. */
@@ -51,6 +51,7 @@ const stories = {
   'resent-after-trim': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: resentAfterTrim },
   'lost-forward': { size: 3, limits: { FORWARD_PUSHES_MAX: 2 }, play: lostForward },
   'refused-in-sequence': { size: 3, play: refusedInSequence },
+  'conflicts-in-sequence': { size: 3, play: conflictsInSequence },
   'repeated-load': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: repeatedLoad },
   'retry-after-start': { size: 3, limits: { REMEMBER_STEP_ENTRIES: 1 }, play: retryAfterStart },
   'told-of-replaced': { size: 3, play: lateSaveOfReplaced },

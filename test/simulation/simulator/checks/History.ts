@@ -26,6 +26,12 @@ export interface PushRecord {
   readonly attempts: AttemptOutcome[];
 }
 
+/** Pushes that a client has made in order. */
+interface SequenceRecord {
+  readonly pushes: readonly PushRecord[];
+  readonly skipsConflicts: boolean;
+}
+
 /** What a push wants to be the last log. */
 export interface Condition {
   /** Its index, 0 for none. */
@@ -78,8 +84,7 @@ export class History {
   ) {}
 
   readonly pushes: PushRecord[] = [];
-  /** The values of each sequence of pushes, in their order. */
-  readonly sequences: (readonly string[])[] = [];
+  readonly sequences: SequenceRecord[] = [];
   private trims: readonly CommittedTrim[] = [];
   readonly gets: GetRecord[] = [];
   readonly lists: ListRecord[] = [];
@@ -127,8 +132,8 @@ export class History {
         this.conditionFault(push, at, logs);
       if (fault !== null) return fault;
     }
-    for (const values of this.sequences) {
-      const fault = sequenceFault(values, indexes);
+    for (const sequence of this.sequences) {
+      const fault = sequenceFault(sequence, indexes, logs);
       if (fault !== null) return fault;
     }
     for (const { index, entry, node } of this.gets)
@@ -236,14 +241,34 @@ function wantedOfAll(key: string, condition: Condition | null, logs: readonly Lo
   return !ofKey || logs[wanted - 1]?.log.key === key ? wanted : 0;
 }
 
-/** A push of a sequence is in the log only after the one before it. */
-function sequenceFault(values: readonly string[], indexes: ReadonlyMap<string, number>): string | null {
-  for (const [position, value] of values.entries()) {
-    const [at, before] = [indexes.get(value), values[position - 1]];
-    if (at !== undefined && before !== undefined && (indexes.get(before) ?? Infinity) > at)
-      return `${value} stands at index ${at}, and ${before} of its sequence does not stand before it`;
+/**
+ * A push of a sequence is in the log only after all earlier ones. If the sequence skips conflicts, an earlier one may be missing:
+ * a log before the later push must then have passed its condition.
+ */
+function sequenceFault(
+  { pushes, skipsConflicts }: SequenceRecord,
+  indexes: ReadonlyMap<string, number>,
+  logs: readonly LogEntry[],
+): string | null {
+  const ends = pushes.map(
+    (push) => indexes.get(push.value) ?? (skipsConflicts ? passedAt(push, logs) : Infinity),
+  );
+  for (const [position, { value }] of pushes.entries()) {
+    const at = indexes.get(value);
+    if (at === undefined) continue;
+    const before = pushes[ends.slice(0, position).findIndex((end) => end >= at)];
+    if (before !== undefined)
+      return `${value} stands at index ${at}, and ${before.value} of its sequence does not stand before it`;
   }
   return null;
+}
+
+/** The index of the first log that is past the condition of a push. */
+function passedAt({ key, condition }: PushRecord, logs: readonly LogEntry[]): number {
+  if (condition === null) return Infinity;
+  return (
+    logs.slice(condition.wanted).find(({ log }) => !condition.ofKey || log.key === key)?.index ?? Infinity
+  );
 }
 
 function firstDisorder(lower: readonly number[], upper: readonly number[]): string | null {

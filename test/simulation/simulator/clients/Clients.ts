@@ -28,7 +28,8 @@ export interface PushPlan {
 /** Pushes that a client makes in order. On each next node it tries those again that it has no index of. */
 export interface SequencePlan extends Pick<PushPlan, 'nodes' | 'deadline' | 'patience'> {
   readonly session: string;
-  readonly pushes: readonly Pick<PushPlan, 'key' | 'value' | 'behind'>[];
+  readonly pushes: readonly Pick<PushPlan, 'key' | 'value' | 'behind' | 'behindKey'>[];
+  readonly skipsConflicts?: boolean;
 }
 
 /**
@@ -58,7 +59,7 @@ export class Clients {
     return record;
   }
 
-  pushInOrder({ session, pushes, ...tries }: SequencePlan): PushRecord[] {
+  pushInOrder({ session, pushes, skipsConflicts = false, ...tries }: SequencePlan): PushRecord[] {
     const { cluster } = this;
     const all = pushes.map((push, at) => {
       const named = { session, nonce: at + 1 };
@@ -72,10 +73,10 @@ export class Clients {
       };
       return { plan, record: this.recordOf(plan) };
     });
-    this.history.sequences.push(pushes.map(({ value }) => value));
+    this.history.sequences.push({ pushes: all.map(({ record }) => record), skipsConflicts });
     const attempt = (node: number): void => {
       const first = all.findIndex(({ record }) => record.index === null);
-      const sequence = cluster.processAt(node)?.mokka.logApi.sequence();
+      const sequence = cluster.processAt(node)?.mokka.logApi.sequence(skipsConflicts);
       if (first >= 0)
         for (const { plan, record } of all.slice(first))
           this.tryOn(node, plan, record, () => undefined, sequence);

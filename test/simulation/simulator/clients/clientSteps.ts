@@ -106,12 +106,16 @@ export function sequenceStepsOf(random: Random, size: number, endAt: number): Cl
   const pause = random.pick([150, 400, 1000]);
   for (let at = 200 * MS; at < endAt; at += random.between(1, 2 * pause) * MS) {
     const number = steps.length;
+    const skipsConflicts = random.perMille(400);
     const plan = {
+      skipsConflicts,
       session: String(number).padStart(16, 'c'),
       pushes: Array.from({ length: random.between(2, 9) }, (_, position) => ({
         key: random.pick(KEYS),
         value: `s${number}.${position}`,
         behind: random.perMille(60) ? position + random.pick([0, 0, 3]) : null,
+        ...(skipsConflicts &&
+          random.perMille(500) && { behind: random.pick([-1, 0, 0]), behindKey: random.perMille(700) }),
       })),
       nodes: Array.from({ length: random.between(1, 4) }, () => random.below(size)),
       deadline: random.pick([100, 500, 3000]),
