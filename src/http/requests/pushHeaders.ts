@@ -1,7 +1,7 @@
 /** Reads the headers of an append: the name that makes a retry safe, the conditions, and the preferences. */
-import { createHash } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { SESSION } from '../../entry/Entry';
+import { sha256OfText } from '../../entry/sha256';
 import { RequestError } from '../../errors';
 import type { PushOptions } from '../../api';
 import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../limits/http';
@@ -148,7 +148,7 @@ function sessionOf(idempotencyKey: string): string {
   const key = /^"(.*)"$/.exec(idempotencyKey)?.[1] ?? idempotencyKey;
   if (key === '' || key.length > IDEMPOTENCY_KEY_LENGTH_MAX)
     throw badArgument(`an Idempotency-Key has 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} bytes`);
-  return createHash('sha256').update(`idempotency-key:${key}`).digest('hex').slice(0, 16);
+  return sha256OfText(`idempotency-key:${key}`).slice(0, 16);
 }
 
 export function headerOf(headers: IncomingHttpHeaders, name: string): string | undefined {

@@ -13,10 +13,20 @@ import type { PendingPush } from './PendingPushes';
 import { PushIndex } from './PushIndex';
 import { PushSearches, type SearchResults, type Wanted } from './PushSearches';
 
+/** A push that waits for the index. */
+interface Lookup {
+  readonly push: PendingPush;
+  /** The commitIndex when its search began. */
+  readonly until: number;
+  /** Its search by key. It has none if the index is nearly complete. */
+  readonly wanted: Wanted | null;
+}
+
 /** The pushes with one `since` that wait for the index. */
 interface Load {
-  /** `until`: the commitIndex when the search began. */
-  readonly lookups: Deque<{ readonly wanted: Wanted; readonly until: number }>;
+  readonly lookups: Deque<Lookup>;
+  /** Whether enough pushes had this `since` to be worth an index. */
+  isShared: boolean;
   /** The index is built up to here for pushes that ended without a result, because their repeats will need it. */
   buildTo: number;
 }
@@ -66,15 +76,17 @@ export class OldPushes {
     if (counts.size >= OLD_SINCES_MAX) counts.clear();
     counts.set(since, (counts.get(since) ?? 0) + 1);
     let load = loads.get(since);
-    if (load === undefined) loads.set(since, (load = { lookups: new Deque(), buildTo: 0 }));
-    load.lookups.push({ wanted: this.byKey.add(push, since), until: this.log.commitIndex });
+    if (load === undefined) loads.set(since, (load = { lookups: new Deque(), isShared: false, buildTo: 0 }));
+    load.isShared ||= this.isShared(since);
+    const wanted = this.covers(since) ? null : this.byKey.add(push, since);
+    load.lookups.push({ push, until: this.log.commitIndex, wanted });
   }
 
   /** Does the work of one turn, with at most this number of steps by key. */
   step(steps: number): void {
     for (const [since, load] of this.loads) {
       this.loads.delete(since);
-      if (!this.isShared(since)) continue;
+      if (!load.isShared) continue;
       const isFull = !this.build(since, load);
       this.lookUp(since, load, isFull);
       if (load.lookups.length > 0 || load.buildTo > 0) this.loads.set(since, load);
@@ -111,25 +123,23 @@ export class OldPushes {
     for (let count = 0; count < INDEX_TURN_ENTRIES && index.steps < stepsMax; count++) {
       const first = load.lookups.at(0);
       if (first === undefined) return;
-      const { wanted, until } = first;
-      if (!wanted.isDone && !wanted.push.isCommitted) {
-        if (wanted.push.ended) load.buildTo = until;
-        else if (reach >= until || isFull) this.decide(wanted, since, reach, until);
+      const { push, until, wanted } = first;
+      if (wanted?.isDone !== true && !push.isCommitted) {
+        if (push.ended) load.buildTo = until;
+        else if (reach >= until || isFull) this.decide(first, since, reach);
         else return;
       }
       load.lookups.shift();
     }
   }
 
-  private decide(wanted: Wanted, since: number, reach: number, until: number): void {
-    const { push } = wanted;
+  private decide({ push, until, wanted }: Lookup, since: number, reach: number): void {
     const entry = this.index.find(push, since);
     const isTrimmed = this.log.floor.index > since;
-    // The search by key goes on as it is. A new one after `reach` would not know of the trim.
-    if (entry === null && reach < until && isTrimmed) return;
-    this.byKey.drop(wanted);
+    if (wanted !== null) this.byKey.drop(wanted);
     if (entry !== null) this.results.found(push, entry);
-    else if (reach < until) this.byKey.add(push, since, reach);
+    // A search that begins after `reach` would not know of the trim.
+    else if (reach < until) this.byKey.add(push, since, isTrimmed ? since : reach);
     else this.results.missing(push, isTrimmed ? null : reach);
   }
 }
