@@ -214,6 +214,26 @@ test('an append with an old since returns its first index if it was stored, and 
   });
 });
 
+test('appendMany with one since goes on past the remembered pushes, and a shuffled repeat at a restarted node stores only new rows', async () => {
+  const since = await client().since();
+  const count = REMEMBERED_PUSHES_MAX + 20_000;
+  const row = (at: number) => ({ key: `load-${at % 100}`, value: '', idempotencyKey: `row-${at}` });
+  const { last } = await client().appendMany(
+    Array.from({ length: count }, (_, at) => row(at)),
+    { since },
+  );
+  const leader = await cluster.leader();
+  await leader.kill();
+  cluster.start(leader.options.index);
+  await cluster.leader();
+  // The first 1,000 rows are new, and then each tenth one, up to the last.
+  const repeat = Array.from({ length: 11_000 }, (_, at) =>
+    row(at < 1000 || at % 10 === 9 ? count + at : (at * 7919) % count),
+  );
+  const repeated = await client([leader.options.index]).appendMany(repeat, { since });
+  expect(repeated).toMatchObject({ count: repeat.length, last: { index: (last?.index ?? 0) + 2000 } });
+});
+
 test('a forwarded append that was resent gets STALE_NONCE when it is repeated after a trim past its since', async () => {
   const log = client();
   const leader = await cluster.leader();

@@ -188,6 +188,11 @@ export class Scenario {
     return this.clients.push({ ...plan, deadline: PATIENCE, patience: patience * MS });
   }
 
+  /** Makes a named push again. `number` counts those that were acknowledged, from 0. */
+  beginRepeat(node: number, number: number): void {
+    this.clients.repeat(node, number);
+  }
+
   /** Begins a sequence with a push for each of these conditions: see {@link PushPlan.behind}. */
   beginSequence(node: number, conditions: readonly (number | null)[], skipsConflicts = false): PushRecord[] {
     const pushes = conditions.map((behind) => ({ value: `v${++this.count}`, behind }));

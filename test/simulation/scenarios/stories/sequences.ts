@@ -60,7 +60,7 @@ export function repeatedLoad(it: Scenario): boolean {
   it.start(leader);
   it.leader();
   it.expectEqualLogs();
-  for (const node of it.nodes) for (let at = records.length - 1; at >= 0; at--) it.clients.repeat(node, at);
+  for (const node of it.nodes) for (let at = records.length - 1; at >= 0; at--) it.beginRepeat(node, at);
   it.until('all are answered', () => records.every(({ attempts }) => !attempts.includes(null)), 20_000);
   it.expectEqualLogs();
   return records.every(({ attempts }) => attempts.every((each) => each !== null && 'entry' in each));

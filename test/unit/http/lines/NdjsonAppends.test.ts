@@ -42,6 +42,7 @@ beforeEach(async () => {
       api: node.logApi,
       minimal: false,
       ordered: false,
+      skipsConflicts: false,
       session: undefined,
       since: undefined,
       headers: {},
