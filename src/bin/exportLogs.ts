@@ -1,8 +1,8 @@
 /** `mokka-cluster export [--from N] [--to N] [--key K]`: writes logs to stdout as NDJSON. See docs/import.md. */
 import type { LogEntry } from '../client';
-import { wholeNumber } from '../cli/commands/wholeNumber';
 import { stdoutJson } from '../cli/process/stdoutJson';
 import { connectTo } from '../cli/remote/ShellRequests';
+import { indexOrTime, TIME_FORMS } from '../cli/shell/indexOrTime';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { exportPages } from '../cli/transfer/exportPages';
 import { findCluster } from '../cli/transfer/findCluster';
@@ -14,9 +14,10 @@ import { TRANSFER_DEADLINE_MS } from '../limits';
 const USAGE = `npx mokka-cluster export [--from N] [--to N] [--key K] > FILE
 
 Writes the logs that are committed when it begins to stdout, oldest first: one line of JSON for each. import reads them.
+A time is like ${TIME_FORMS}.
 ${optionsHelp([
-  { usage: '--from N', summary: 'the first index (default: the first log that is not trimmed)' },
-  { usage: '--to N', summary: 'the last index (default: the last log)' },
+  { usage: '--from N', summary: 'the first index or time (default: the first log that is not trimmed)' },
+  { usage: '--to N', summary: 'the last index or time (default: the last log)' },
   { usage: '--key K', summary: 'only the logs of this key' },
   { usage: '--json', summary: 'an error is a line of JSON on stdout too' },
 ])}`;
@@ -38,9 +39,14 @@ export function run(args: readonly string[]): Promise<void> {
         'BAD_ARGUMENT',
         'export takes only options, and writes to stdout: npx mokka-cluster export > FILE',
       );
-    const [from, to, { key }] = [indexOf('--from', values.from), indexOf('--to', values.to), values];
-    if ((from ?? 1) > (to ?? Infinity))
-      throw new RequestError('BAD_ARGUMENT', '--from is after --to: give the lower index first');
+    const { key } = values;
+    const from = values.from === undefined ? undefined : indexOrTime('--from', values.from);
+    const to = values.to === undefined ? undefined : indexOrTime('--to', values.to);
+    if (typeof from === typeof to && Number(from) > Number(to))
+      throw new RequestError(
+        'BAD_ARGUMENT',
+        '--from is after --to: give the lower index, or the earlier time, first',
+      );
     if (key !== undefined) keyBytes(key);
     const client = connectTo(await findCluster(values, process.env), { deadline: TRANSFER_DEADLINE_MS });
     await exportPages(
@@ -57,13 +63,6 @@ export function run(args: readonly string[]): Promise<void> {
     );
     return null;
   });
-}
-
-function indexOf(option: string, text: string | undefined): number | undefined {
-  const index = text === undefined ? undefined : wholeNumber(text);
-  if (index === null)
-    throw new RequestError('BAD_ARGUMENT', `${option} is an index, a plain whole number from 1 to 2^53 - 1`);
-  return index;
 }
 
 /** Resolves when stdout has taken the logs. If it fails, watchOutput ends the process. */

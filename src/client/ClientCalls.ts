@@ -1,11 +1,12 @@
 import { contentOf, type NodeAnswer } from './answers';
+import { isEntry } from './answerShapes';
 import { AppendQueue } from './AppendQueue';
 import type { AppendSender } from './AppendSender';
 import { checkIdentity, headerText, idempotencyKeyOf, msOf, textOf, wholeNumber } from './checkArguments';
 import { checkOptions, checkSession } from './checkOptions';
-import { badArgument } from './clientErrors';
+import { badArgument, RequestError } from './clientErrors';
 import { CLIENT_WAITING_MAX } from './clientLimits';
-import type { AppendOptions, FollowOptions, LogEntry, RequestOptions } from './contract';
+import type { AppendOptions, LogEntry, RequestOptions, StreamOptions } from './contract';
 import { KeyFilter } from './KeyFilter';
 import { LogPages, type SendRequest } from './LogPages';
 import type { NodeRequests, RequestContent } from './NodeRequests';
@@ -13,6 +14,7 @@ import { RequestSlots, tooManyWait } from './RequestSlots';
 import { Retries } from './Retries';
 import type { Shape } from './shapes';
 import type { Append } from './WaitingAppends';
+import { NOTHING, onAbort, type Cancel } from './waits';
 
 /** The checked options of `connect`. */
 interface CallSettings {
@@ -30,8 +32,14 @@ export class ClientCalls {
   readonly isStrict: boolean;
   private readonly slots: RequestSlots;
   private lastSequence = 0;
-  /** Calls of `append` without a result. `appendMany` limits its own logs. */
+  /** Calls of `append` and `appendMany` without a result. The latter limits its own logs. */
   private waitingAppends = 0;
+  /** New appends wait here, in order, while a reader searches the end of the log. */
+  private readonly gate = new RequestSlots(1);
+  private readonly closing = new AbortController();
+  /** The result of `close`; null before its call. */
+  private closed: Promise<void> | null = null;
+  private onLastAppend = NOTHING;
 
   constructor(
     readonly requests: NodeRequests,
@@ -44,33 +52,129 @@ export class ClientCalls {
     this.slots = new RequestSlots(settings.underWay);
   }
 
+  /** Checks that a call may begin. @throws RequestError BAD_COMMAND after `close`; BAD_ARGUMENT */
+  check(call: Parameters<typeof checkOptions>[0], options: unknown): void {
+    if (this.closed !== null) throw closedError('nothing was sent');
+    checkOptions(call, options);
+  }
+
+  close(): Promise<void> {
+    this.closed ??= new Promise((resolve) => (this.onLastAppend = resolve));
+    this.closing.abort(closedError('the read was ended'));
+    if (this.waitingAppends === 0) this.onLastAppend();
+    return this.closed;
+  }
+
+  /** Aborts `stop` when the caller's signal is aborted, or the client is closed. */
+  link(stop: AbortController, signal: AbortSignal | undefined): Cancel {
+    const cancels = [signal, this.closing.signal].map((each) => {
+      if (each?.aborted === true) stop.abort(each.reason);
+      return onAbort(each, () => stop.abort(each?.reason));
+    });
+    return () => cancels.forEach((cancel) => cancel());
+  }
+
+  /** Runs a read, with a {@link link} for its duration. */
+  async linked<T>(
+    stop: AbortController,
+    signal: AbortSignal | undefined,
+    read: () => Promise<T>,
+  ): Promise<T> {
+    const unlink = this.link(stop, signal);
+    return read().finally(unlink);
+  }
+
+  /** @throws what a {@link link} would abort with */
+  throwIfEnded(signal: AbortSignal | undefined): void {
+    signal?.throwIfAborted();
+    this.closing.signal.throwIfAborted();
+  }
+
   append(key: string, value: string, options: AppendOptions): Promise<LogEntry> {
     return new Promise((resolve, reject) => {
-      checkOptions('append', options);
+      this.check('append', options);
       checkSession(options, this.settings.session);
       options.signal?.throwIfAborted();
       if (this.waitingAppends >= this.settings.underWay + CLIENT_WAITING_MAX) throw tooManyWait();
       const stored = (entry: LogEntry): void => {
-        this.waitingAppends--;
         resolve(entry);
+        this.appendEnded();
       };
       const refuse: Append['reject'] = reject;
       const failed = (reason: unknown): void => {
-        this.waitingAppends--;
         refuse(reason);
+        this.appendEnded();
       };
-      this.appends.add(this.appendOf(key, value, options, stored, failed));
+      const append = this.appendOf(key, value, options, stored, failed);
       this.waitingAppends++;
+      if (this.gate.isIdle) this.appends.add(append);
+      else this.addLater(append).catch(failed);
     });
   }
 
+  /** Runs a call of `appendMany`. If its signal is aborted, `run` reports that. */
+  async appendMany<T>(
+    { deadline = this.deadline, signal }: RequestOptions,
+    run: () => Promise<T>,
+  ): Promise<T> {
+    this.waitingAppends++;
+    try {
+      if (!this.gate.isIdle)
+        await this.inTurn(deadline, signal, NOTHING).catch((thrown: unknown) => {
+          if (signal?.aborted !== true) throw thrown;
+        });
+      return await run();
+    } finally {
+      this.appendEnded();
+    }
+  }
+
+  /** Holds later appends back until a search for the end of the log is over. So their logs come after that end. */
+  beforeAppends(search: Promise<number>): Promise<number> {
+    this.inTurn(Infinity, undefined, () => search).catch(NOTHING);
+    return search;
+  }
+
+  private addLater(append: Append): Promise<void> {
+    // Sequences rise in the queue, and a running `appendMany` may have added logs meanwhile.
+    const add = (): void => this.appends.add({ ...append, sequence: ++this.lastSequence });
+    return this.inTurn(append.deadline, append.signal, add);
+  }
+
+  private async inTurn(
+    deadline: number,
+    signal: AbortSignal | undefined,
+    step: () => unknown,
+  ): Promise<void> {
+    await this.gate.take(msOf(deadline), signal);
+    try {
+      signal?.throwIfAborted();
+      await step();
+    } finally {
+      this.gate.end();
+    }
+  }
+
+  private appendEnded(): void {
+    if (--this.waitingAppends === 0) this.onLastAppend();
+  }
+
   /** @param mustMove see {@link LogPages} */
-  pagesOf(options: FollowOptions, mustMove = this.isStrict): LogPages {
-    const { identity = null, deadline = this.deadline, signal } = options;
+  pagesOf(options: StreamOptions, request: RequestOptions, mustMove = this.isStrict): LogPages {
+    const { identity = null } = options;
     checkIdentity(identity);
-    const send: SendRequest = (content, read) =>
-      this.request(content, { deadline, ...(signal && { signal }) }, read);
+    const send: SendRequest = (content, read) => this.request(content, request, read);
     return new LogPages(send, new KeyFilter(options), identity, this.requests.idle, mustMove);
+  }
+
+  /** Reads one log; null if there is none. */
+  async readLog(path: string, options: RequestOptions): Promise<LogEntry | null> {
+    try {
+      return await this.read(path, options, isEntry);
+    } catch (thrown) {
+      if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
+      throw thrown;
+    }
   }
 
   read<T>(path: string, options: RequestOptions, shape: Shape<T>): Promise<T> {
@@ -135,4 +239,8 @@ export class ClientCalls {
         : 'a nonce needs a session that connect names, and a since needs that or an idempotencyKey',
     );
   }
+}
+
+function closedError(outcome: string): RequestError {
+  return new RequestError('BAD_COMMAND', `the client is closed; ${outcome}: connect makes a new one`);
 }

@@ -1,18 +1,12 @@
 import { contentOf, sinceIn } from './answers';
-import { isEntry, isInfo, isTrimmed } from './answerShapes';
+import { isInfo, isTrimmed } from './answerShapes';
 import { NO_APPENDS } from './appendRequests';
 import { AppendSender } from './AppendSender';
-import { askedKeyOf, checkIdentity, headerText, wholeNumber, wrongType } from './checkArguments';
+import { askedKeyOf, headerText, wholeNumber, wrongType } from './checkArguments';
 import { checkOptions } from './checkOptions';
 import { ClientCalls } from './ClientCalls';
-import { badArgument, RequestError } from './clientErrors';
-import {
-  CLIENT_DEADLINE_MS,
-  CLIENT_IDLE_MS,
-  CLIENT_IN_FLIGHT_MAX,
-  PAGE_LOGS_DEFAULT,
-  PAGE_LOGS_MAX,
-} from './clientLimits';
+import { badArgument } from './clientErrors';
+import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_IN_FLIGHT_MAX, PAGE_LOGS_DEFAULT } from './clientLimits';
 import type {
   Appended,
   AppendManyOptions,
@@ -26,15 +20,16 @@ import type {
   LogPage,
   NewLog,
   NodeInfo,
+  PageOptions,
   RequestOptions,
+  ScanOptions,
+  StreamOptions,
   Trimmed,
 } from './contract';
 import { Endpoints, NodeRequests } from './NodeRequests';
-import { KeyFilter } from './KeyFilter';
 import { historyIn } from './LogPages';
-import { LogStream } from './LogStream';
 import { ManyAppends } from './ManyAppends';
-import { Retries } from './Retries';
+import { followLogs, readPage, scanLogs } from './readers';
 import { namedSession, randomSession } from './sessions';
 import { transportOf } from './TransportChoice';
 
@@ -43,6 +38,17 @@ import { transportOf } from './TransportChoice';
  * would fail in a client that is wrapped in a Proxy.
  */
 const CALLS = Symbol('calls');
+
+declare global {
+  /** The library of ES2022 lacks this symbol. The declaration merges with those of later libraries, and of Node.js. */
+  interface SymbolConstructor {
+    readonly asyncDispose: unique symbol;
+  }
+}
+
+/** Where a runtime lacks the symbol, bundlers use the registered one for `await using`. */
+const DISPOSE: typeof Symbol.asyncDispose = ((Symbol.asyncDispose as symbol | undefined) ??
+  Symbol.for('Symbol.asyncDispose')) as typeof Symbol.asyncDispose;
 
 const TRIM = {
   path: '/v1/trim',
@@ -111,7 +117,7 @@ export class LogClient {
     logs: Iterable<NewLog> | AsyncIterable<NewLog>,
     options: AppendManyOptions = {},
   ): Promise<Appended> {
-    checkOptions('appendMany', options);
+    this[CALLS].check('appendMany', options);
     if (!isIterable(logs))
       throw wrongType('appendMany takes an array or another iterable of { key, value }', logs);
     const { deadline = this[CALLS].deadline, signal } = options;
@@ -127,7 +133,7 @@ export class LogClient {
         reject,
       );
     });
-    return many.run(logs, signal);
+    return this[CALLS].appendMany(options, () => many.run(logs, signal));
   }
 
   /**
@@ -136,13 +142,8 @@ export class LogClient {
    * @throws TrimmedError when the log is trimmed; RequestError; the signal's reason.
    */
   async get(index: number, options: RequestOptions = {}): Promise<LogEntry | null> {
-    checkOptions('get', options);
-    try {
-      return await this[CALLS].read(`/v1/log/${wholeNumber('index', index)}`, options, isEntry);
-    } catch (thrown) {
-      if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
-      throw thrown;
-    }
+    this[CALLS].check('get', options);
+    return this[CALLS].readLog(`/v1/log/${wholeNumber('index', index)}`, options);
   }
 
   /**
@@ -151,20 +152,15 @@ export class LogClient {
    * @throws TrimmedError if the log is trimmed and the key has no later log; RequestError; the signal's reason.
    */
   async latest(key: string, options: RequestOptions = {}): Promise<LogEntry | null> {
-    checkOptions('latest', options);
-    try {
-      return await this[CALLS].read(pathOf(key), options, isEntry);
-    } catch (thrown) {
-      if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
-      throw thrown;
-    }
+    this[CALLS].check('latest', options);
+    return this[CALLS].readLog(pathOf(key), options);
   }
 
   /**
    * Some logs of a key, the latest first. Pass `before: next` to get more. @throws RequestError; the signal's reason.
    */
   async history(key: string, options: HistoryOptions = {}): Promise<LogHistory> {
-    checkOptions('history', options);
+    this[CALLS].check('history', options);
     const { limit = PAGE_LOGS_DEFAULT, before } = options;
     const below = before === undefined ? Infinity : wholeNumber('before', before);
     const range = before === undefined ? '' : `&before=${below}`;
@@ -177,30 +173,18 @@ export class LogClient {
    *
    * @throws TrimmedError when the log at `from` is trimmed; RequestError; the signal's reason.
    */
-  async entries(options: EntriesOptions = {}): Promise<LogPage> {
-    checkOptions('entries', options);
-    const { from = 1, limit = PAGE_LOGS_DEFAULT, wait = 0, identity } = options;
-    if (typeof wait !== 'number' || !(wait >= 0)) throw wrongType('wait is a number of ms', wait);
-    const pages = this[CALLS].pagesOf(options);
-    const page = await pages.read(wholeNumber('from', from), wholeNumber('limit', limit), wait);
-    return identity === undefined ? page : { ...page, identity: identity ?? pages.cluster };
+  entries(options: EntriesOptions | PageOptions = {}): Promise<LogPage> {
+    return readPage(this[CALLS], options);
   }
 
   /**
-   * Yields the selected logs in order from `from` on, and ends at the end of the log. No log is missing that was committed
-   * before the call. The deadline counts for each page.
+   * Yields the selected logs in order from `from` on, up to `to` or the end of the log. That end is fixed before the first
+   * log is yielded. No log is missing that was committed before the call. The deadline counts for each request.
    *
    * @throws TrimmedError when the next log is trimmed; RequestError; the signal's reason.
    */
-  async *scan(options: FollowOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
-    checkOptions('scan', options);
-    const pages = this[CALLS].pagesOf(options, true);
-    for (let from = wholeNumber('from', options.from ?? 1); ;) {
-      const { logs, next, upToDate } = await pages.read(from, PAGE_LOGS_MAX);
-      yield* logs;
-      if (upToDate) return;
-      from = next;
-    }
+  scan(options: FollowOptions | ScanOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
+    return scanLogs(this[CALLS], options);
   }
 
   /**
@@ -211,7 +195,7 @@ export class LogClient {
    * trimmed.
    */
   async trim(index: number, options: RequestOptions = {}): Promise<Trimmed> {
-    checkOptions('trim', options);
+    this[CALLS].check('trim', options);
     if (typeof index !== 'number') throw wrongType('the index of a trim is a number', index);
     return this[CALLS].request({ ...TRIM, body: JSON.stringify({ index }) }, options, (answer) =>
       contentOf(answer, isTrimmed),
@@ -220,7 +204,7 @@ export class LogClient {
 
   /** The state of the node that answers. @throws RequestError; the signal's reason. */
   async info(options: RequestOptions = {}): Promise<NodeInfo> {
-    checkOptions('info', options);
+    this[CALLS].check('info', options);
     return this[CALLS].read('/v1/info', options, isInfo);
   }
 
@@ -231,42 +215,34 @@ export class LogClient {
    * @throws RequestError; the signal's reason.
    */
   async since(options: RequestOptions = {}): Promise<string> {
-    checkOptions('since', options);
+    this[CALLS].check('since', options);
     return this[CALLS].request(NO_APPENDS, options, sinceIn);
   }
 
   /**
    * Yields each selected log once and in order from `from` on, then new logs. It reconnects when nodes or connections fail. It
-   * reads no more logs than the loop takes, and ends with its signal.
+   * reads no more logs than the loop takes, and ends with its signal, with `return`, or with `close`. From `'end'` it yields
+   * all appends that this client makes after the call.
    *
    * @throws TrimmedError when the next log is trimmed; RequestError when no node sends anything for `deadline` ms, or
    * a node refuses; POSITION_FOREIGN when the cluster's data were restored or removed, so that the logs before the
    * next one may differ.
    */
-  async *follow(options: FollowOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
-    checkOptions('follow', options);
-    const { from = 1, identity = null, signal, deadline = this[CALLS].deadline } = options;
-    if (!Number.isSafeInteger(from) || from < 1)
-      throw wrongType('from is the index of a log, a number from 1 on', from);
-    checkIdentity(identity);
-    const retries = new Retries(deadline, signal);
-    const stream = new LogStream(
-      this[CALLS].requests,
-      retries,
-      signal,
-      new KeyFilter(options),
-      { next: from, identity },
-      this[CALLS].isStrict,
-    );
-    try {
-      for (;;) {
-        const entry = await stream.take();
-        if (entry === null) return;
-        yield entry;
-      }
-    } finally {
-      stream.close();
-    }
+  follow(options: FollowOptions | StreamOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
+    return followLogs(this[CALLS], options);
+  }
+
+  /**
+   * Refuses new calls with BAD_COMMAND, and ends each `follow`. A `scan`, and `entries` with `wait`, fail with that code. Resolves
+   * when each earlier `append` and `appendMany` has its result. It never rejects, and may be called again.
+   */
+  close(): Promise<void> {
+    return this[CALLS].close();
+  }
+
+  /** Closes the client at the end of an `await using`. */
+  [DISPOSE](): Promise<void> {
+    return this.close();
   }
 }
 

@@ -35,13 +35,18 @@ export class LogPages {
     private readonly mustMove: boolean,
   ) {}
 
-  /** Returns a page. If it has no log, waits up to `wait` ms for one. @throws RequestError */
-  async read(from: number, limit: number, wait = 0): Promise<LogPage> {
+  /** Returns a page that ends at `to` or before. If it has no log, waits up to `wait` ms for one. @throws RequestError */
+  async read(from: number, to: number, limit: number, wait = 0): Promise<LogPage> {
+    if (from > to) return { logs: [], next: from, upToDate: true };
     const endsAt = performance.now() + wait;
     // A node sends nothing while it waits, so one request must end well before it counts as idle.
     const secondsMax = Math.min(PAGE_WAIT_S_MAX, Math.max(1, Math.floor(this.idle / 2000)));
-    for (let next = from, left = wait; ;) {
-      const page = await this.moved(next, limit, Math.min(secondsMax, Math.ceil(left / 1000)));
+    // A node does not know `to`, and would wait for a log of the key beyond it. So then the first request does not wait.
+    for (let next = from, left = to === Infinity ? wait : 0; ;) {
+      const seconds = Math.min(secondsMax, Math.ceil(left / 1000));
+      const page = await this.moved(next, Math.min(limit, to - next + 1), seconds);
+      if (page.next > to)
+        return { logs: page.logs.filter(({ index }) => index <= to), next: to + 1, upToDate: true };
       left = endsAt - performance.now();
       if (page.logs.length > 0 || left <= TIMER_ERROR_MS) return page;
       next = page.next;
@@ -76,12 +81,14 @@ export class LogPages {
       const page = contentOf(answer, isPage);
       if (!page.logs.every((entry) => this.filter.canJudge(entry))) throw noAnswer(answer);
       this.url = answer.url;
-      this.checkCluster(identityIn(answer.since));
+      this.checkCluster(answer);
       return page;
     });
   }
 
-  private checkCluster(identity: string | null): void {
+  /** @throws RequestError POSITION_FOREIGN if the answer is of another cluster than the earlier ones */
+  checkCluster({ since }: NodeAnswer): void {
+    const identity = identityIn(since);
     this.cluster ??= identity;
     if (identity !== null && identity !== this.cluster)
       throw new RequestError(

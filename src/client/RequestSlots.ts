@@ -9,6 +9,10 @@ export class RequestSlots {
 
   constructor(private readonly max: number) {}
 
+  get isIdle(): boolean {
+    return this.inFlight === 0;
+  }
+
   /**
    * Resolves when it is the caller's turn. The caller must then call {@link end}.
    *

@@ -19,10 +19,21 @@ export function msOf(deadline: unknown): number {
  * @throws RequestError BAD_ARGUMENT
  */
 export function wholeNumber(name: string, given: unknown): number {
+  const number = wholeNumberIn(given);
+  if (number !== null) return number;
+  throw wrongType(`${name} is a whole number from 0 to 2^53 - 1`, given);
+}
+
+/** The same; null if it is no such number. */
+export function wholeNumberIn(given: unknown): number | null {
   const text = typeof given === 'number' ? null : ownText(given);
   const number = text !== null && /^\d+$/.test(text.trim()) ? Number(text) : given;
-  if (typeof number === 'number' && Number.isSafeInteger(number) && number >= 0) return number;
-  throw wrongType(`${name} is a whole number from 0 to 2^53 - 1`, given);
+  return typeof number === 'number' && Number.isSafeInteger(number) && number >= 0 ? number : null;
+}
+
+/** `instanceof` would miss a Date of another realm, as in a test runner. */
+export function isDate(given: unknown): given is Date {
+  return Object.prototype.toString.call(given) === '[object Date]';
 }
 
 /** Returns a key or value. An object whose JSON is a text, such as a Date, counts as that text. @throws RequestError */

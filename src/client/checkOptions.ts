@@ -1,5 +1,5 @@
 /** Checks the names in an object of options. The object may have other fields too, which are the program's own. */
-import { msOf, wrongType } from './checkArguments';
+import { msOf, wholeNumberIn, wrongType } from './checkArguments';
 import { badArgument } from './clientErrors';
 
 const REQUEST = ['signal', 'deadline'];
@@ -34,16 +34,19 @@ const OPTIONS = {
   latest: { own: REQUEST, foreign: ['before'], doubtful: ['from', 'identity'] },
   history: { own: [...REQUEST, 'limit', 'before'], foreign: ['from'], doubtful: ['identity'] },
   entries: {
-    own: [...REQUEST, ...KEYS, 'from', 'limit', 'identity', 'wait'],
+    own: [...REQUEST, ...KEYS, 'from', 'to', 'limit', 'identity', 'wait'],
     foreign: ['before'],
     doubtful: ['key', 'wait', 'prefix'],
   },
   follow: {
     own: [...REQUEST, ...KEYS, 'from', 'identity'],
     foreign: ['before'],
-    doubtful: ['key', 'limit', 'prefix'],
+    doubtful: ['key', 'limit', 'prefix', 'to'],
   },
-  scan: { own: [...REQUEST, ...KEYS, 'from', 'identity'], foreign: ['limit', 'before', 'wait', 'prefix'] },
+  scan: {
+    own: [...REQUEST, ...KEYS, 'from', 'to', 'identity'],
+    foreign: ['limit', 'before', 'wait', 'prefix'],
+  },
   trim: { own: REQUEST, foreign: CONDITIONS, doubtful: ['identity'] },
   info: { own: REQUEST },
   since: { own: REQUEST },
@@ -61,6 +64,7 @@ const isNumber = (value: unknown): boolean =>
  */
 const TAKES: Readonly<Partial<Record<string, (value: unknown) => boolean>>> = {
   from: isNumber,
+  to: isNumber,
   before: isNumber,
   limit: isNumber,
   wait: isNumber,
@@ -113,6 +117,17 @@ export function checkSession(
   warnOnce('append session', message);
 }
 
+/**
+ * The last index that a call reads; Infinity if it has none.
+ *
+ * For earlier releases: a `to` that is no index may be the program's own field, so it is not refused.
+ */
+export function toOf(call: 'entries' | 'scan', { to }: { readonly to?: unknown }): number {
+  const index = to == null || to === Infinity ? Infinity : wholeNumberIn(to);
+  if (index === null) warnOnce(`${call} to`, `the option to of ${call} is the index of a log`);
+  return index ?? Infinity;
+}
+
 function checkOtherField(call: keyof typeof OPTIONS, name: string, fields: Record<string, unknown>): void {
   const { own, foreign = [], doubtful = [] }: CallOptions = OPTIONS[call];
   const isListed = foreign.includes(name) || doubtful.includes(name);
@@ -144,6 +159,8 @@ function meansNone(call: keyof typeof OPTIONS, options: unknown): boolean {
 
 /** Whether two names differ only by case, by `_` and `-`, and by one letter that is wrong, missing, extra or swapped. */
 function isMisspelt(name: string, known: string): boolean {
+  // Too many words are that near to it, such as `ts` and `top`.
+  if (known === 'to') return false;
   const [one, other] = [name.toLowerCase().replace(/[-_]/g, ''), known.toLowerCase()];
   let at = 0;
   while (at < one.length && one[at] === other[at]) at++;

@@ -36,7 +36,7 @@ export interface LogPage {
   readonly logs: readonly LogEntry[];
   /** Pass this as `from` to get the next logs. It moves on over logs of other keys. */
   readonly next: number;
-  /** Whether the page reaches the end of the log, as a quorum confirmed. */
+  /** Whether the page reaches `to`, or the end of the log as a quorum confirmed. */
   readonly upToDate: boolean;
   /**
    * Only if the call has the option `identity`, which may be null: the cluster of these logs. Save it with `next`, and pass
@@ -225,3 +225,27 @@ export interface EntriesOptions extends RequestOptions, KeyOptions {
    */
   readonly wait?: number;
 }
+
+/**
+ * Where reading begins: at an index, after the present end of the log, or with the first log whose `createdAt` is not before
+ * a Date.
+ */
+export type LogStart = number | 'end' | Date;
+
+// For earlier releases: programs read `from` of FollowOptions and EntriesOptions as a number, and may extend them by a `to` of
+// their own. So those two types stay as they are.
+
+/** All options of {@link LogClient.follow}. */
+export interface StreamOptions extends Omit<FollowOptions, 'from'> {
+  /** 1 by default. */
+  readonly from?: LogStart;
+}
+
+/** All options of {@link LogClient.scan}. */
+export interface ScanOptions extends StreamOptions {
+  /** Index of the last log to read. That log need not exist. */
+  readonly to?: number | undefined;
+}
+
+/** All options of {@link LogClient.entries}. */
+export interface PageOptions extends ScanOptions, Pick<EntriesOptions, 'limit' | 'wait'> {}

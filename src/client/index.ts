@@ -21,10 +21,14 @@ export type {
   LogEntry,
   LogHistory,
   LogPage,
+  LogStart,
   NewLog,
   NodeInfo,
+  PageOptions,
   PeerInfo,
   RequestOptions,
+  ScanOptions,
+  StreamOptions,
   Trimmed,
 } from './contract';
 export { LogClient } from './LogClient';

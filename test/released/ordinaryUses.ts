@@ -103,6 +103,10 @@ export const CALLS: readonly [
     },
     BROKEN_IN_040,
   ],
+  [
+    'a program’s own to, ts and top',
+    ({ log }) => log.entries(untyped({ limit: 2, to: 'alice', ts: 1, top: 1 })),
+  ],
   ['a client in a Proxy', ({ log }) => new Proxy(log, {}).get(1)],
   [
     'a sparse mock of fetch',

@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { indexAt, type GetLog } from '../../client/findIndex';
 import { RequestError, TrimmedError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
 import { FOLLOW_RETRY_MS } from '../../limits';
@@ -12,8 +13,8 @@ import { otherNodesAdvice } from './runningNodes';
 
 /** Where following begins. */
 interface Position {
-  /** Index of the first log; null: begin with the last logs. */
-  readonly from: number | null;
+  /** Index or time of the first log; null: begin with the last logs. */
+  readonly from: number | Date | null;
   /** The cluster that the logs before `from` were read from; null: not known. */
   readonly identity: string | null;
   /** Only the logs of this key are read. */
@@ -49,12 +50,21 @@ export class FollowedNode implements TailedLog {
     this.key = key;
     this.identity = identity;
     this.isNamed = identity !== null;
-    this.last = { index: (from ?? 1) - 1, hash: null };
+    this.last = { index: typeof from === 'number' ? from - 1 : 0, hash: null };
     signal.addEventListener('abort', () => this.client?.close());
   }
 
   async committedIndex(): Promise<number> {
     return ((await this.request('info')) as NodeInfo).committedIndex;
+  }
+
+  /** The index at which following begins. @throws TrimmedError if logs of that time may be trimmed */
+  async indexOf(from: number | Date): Promise<number> {
+    if (typeof from === 'number') return from;
+    const get: GetLog = async (index) => ((await this.request(`list ${index} 1`)) as LogList).logs[0] ?? null;
+    const first = await indexAt(from.getTime(), await this.committedIndex(), get);
+    this.last = { index: first - 1, hash: null };
+    return first;
   }
 
   list(from: number, count: number): Promise<LogList> {

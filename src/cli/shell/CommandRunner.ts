@@ -15,8 +15,8 @@ export type Success = Pick<ClientAnswer & { ok: true }, 'ok' | 'result'>;
 
 /** A `tail` that follows. */
 export interface Following {
-  /** Index of the first log; null: begin with the result of the `tail`. */
-  readonly from: number | null;
+  /** Index or time of the first log; null: begin with the result of the `tail`. */
+  readonly from: number | Date | null;
   /** The cluster that the logs before `from` were read from; null: not given. */
   readonly identity: string | null;
   /** Only the logs of this key are shown. */

@@ -22,12 +22,13 @@ export function httpRunner(cluster: RemoteCluster): CommandRunner {
       const { client, context } = new HttpNode(cluster, signal, (why) =>
         notify(escapeControls(`${why}; when one does, its logs are shown here (Ctrl-C ends this)`)),
       );
-      const first: TailedList =
-        from === null ? ((await command.run(context, given)) as TailedList) : { logs: [], next: from };
-      trimmedNote(first.floor).forEach((note) => notify(note));
-      await show(first.logs);
-      for await (const entry of client.follow({ from: first.next, identity, key, signal }))
-        await show([entry]);
+      if (from === null) {
+        const first = (await command.run(context, given)) as TailedList;
+        trimmedNote(first.floor).forEach((note) => notify(note));
+        await show(first.logs);
+        from = first.next;
+      }
+      for await (const entry of client.follow({ from, identity, key, signal })) await show([entry]);
     },
   };
 }

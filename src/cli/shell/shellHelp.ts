@@ -1,6 +1,7 @@
 import { findCommand, shownCommands, COMMANDS } from '../commands/CommandTable';
 import { REMOTE_OPTIONS_HELP } from '../remote/remoteCluster';
 import { renderHelp, type Style } from '../render/render';
+import { TIME_FORMS } from './indexOrTime';
 
 /** One line of the help. */
 export interface HelpRow {
@@ -29,6 +30,8 @@ Options stand before add_log: what follows it is stored.`,
   tail: `--key KEY       shows only the logs of this key, the oldest first
 --follow        goes on with those that come, a line each, until Ctrl-C, also over a restart of the node
 --from INDEX    with --follow: begins with this log instead of the last ones, to go on after an interruption
+--from TIME     with --follow: begins with the first log of this time or later, which is like
+                ${TIME_FORMS}
 --identity ID   with --from: the cluster that the logs before were read of, as info shows it; where it is another now, as
                 after a restore, this ends with POSITION_FOREIGN`,
 };

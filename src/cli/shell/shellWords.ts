@@ -3,6 +3,7 @@ import { RequestError } from '../../errors';
 import { storesItsWords } from '../commands/addWords';
 import { REMOTE_OPTIONS } from '../remote/remoteCluster';
 import type { NodeChoice } from './chosenNode';
+import { indexOrTime } from './indexOrTime';
 import { parseOptions } from './parseOptions';
 
 /** The parsed arguments of `mokka-cluster`. */
@@ -11,8 +12,8 @@ export interface OneShot {
   readonly choice: NodeChoice;
   readonly json: boolean;
   readonly follow: boolean;
-  /** Index of the first log for a `tail` that follows; null: it begins with the last logs. */
-  readonly from: number | null;
+  /** Index or time of the first log for a `tail` that follows; null: it begins with the last logs. */
+  readonly from: number | Date | null;
   /** The cluster that the logs before `from` were read from; null: not given. */
   readonly identity: string | null;
   /** For a `tail` of one key. */
@@ -65,7 +66,7 @@ export function parseOneShot(given: readonly string[]): OneShot {
   // A key without a value cannot be stored, so `add_log --help` asks for help.
   const help = values.help === true || (stores && words.length === 2 && words[1] === '--help');
   checkOptionsFitCommand({ ...values, follow }, words);
-  const from = values.from === undefined ? null : indexOf(values.from);
+  const from = values.from === undefined ? null : indexOrTime('--from', values.from);
   const identity = values.identity === undefined ? null : identityOf(values.identity);
   const choice = { node: values.node, url: values.url, 'token-file': values['token-file'], ca: values.ca };
   return { choice, json, follow, from, identity, key: values.key, help, words };
@@ -102,7 +103,10 @@ function checkOptionsFitCommand(
   if (follow && words[0] !== 'tail')
     throw new RequestError('BAD_ARGUMENT', 'only tail follows: tail [N] --follow');
   if (from !== undefined && (!follow || words.length > 1))
-    throw new RequestError('BAD_ARGUMENT', '--from stands with tail --follow alone; else: list FROM [COUNT]');
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      '--from stands with tail --follow alone; else: list FROM [COUNT], or export --from TIME',
+    );
   if (identity !== undefined && from === undefined)
     throw new RequestError(
       'BAD_ARGUMENT',
@@ -135,12 +139,6 @@ function commandIndex(given: readonly string[]): number {
     tokens: true,
   });
   return tokens.find(({ kind }) => kind === 'positional')?.index ?? given.length;
-}
-
-function indexOf(text: string): number {
-  const index = /^[1-9]\d{0,15}$/.test(text) ? Number(text) : NaN;
-  if (Number.isSafeInteger(index)) return index;
-  throw new RequestError('BAD_ARGUMENT', '--from is an index, a plain whole number from 1 to 2^53 - 1');
 }
 
 function identityOf(text: string): string {

@@ -40,7 +40,8 @@ export function socketRunner(directory: string): CommandRunner {
       const { from, show, notify } = following;
       const node = new FollowedNode(directory, notify, signal, following);
       try {
-        const first: TailedList = from === null ? await node.logsOf(line) : { logs: [], next: from };
+        const first: TailedList =
+          from === null ? await node.logsOf(line) : { logs: [], next: await node.indexOf(from) };
         trimmedNote(first.floor).forEach((note) => notify(note));
         await show(first.logs);
         await followLogs(node, first.next, show, signal);

@@ -1,7 +1,7 @@
 import { TrimmedError, type LogClient, type LogEntry, type LogPage } from '../../client';
+import { indexAt, lastIndex, type GetLog } from '../../client/findIndex';
 import { LIST_ENTRIES_MAX, TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
 import { readAhead } from './readAhead';
-import { lastIndex } from '../remote/lastIndex';
 import { withEnding } from './transferErrors';
 
 /** The calls of the client that an export uses. */
@@ -10,10 +10,16 @@ export type ExportClient = Pick<LogClient, 'entries' | 'get' | 'info'>;
 /** The logs that the user wants. */
 export interface Selection {
   /** undefined: from the first log that is not trimmed. */
-  readonly from: number | undefined;
-  /** The last index; undefined: up to the end of the log. */
-  readonly to: number | undefined;
+  readonly from: number | Date | undefined;
+  /** The last index or time; undefined: up to the end of the log. */
+  readonly to: number | Date | undefined;
   readonly key: string | undefined;
+}
+
+/** The indexes of a selection. */
+interface Range {
+  readonly from: number | undefined;
+  readonly to: number;
 }
 
 /** Where an export goes. */
@@ -36,14 +42,13 @@ export async function exportPages(
   selection: Selection,
   output: ExportOutput,
 ): Promise<void> {
-  const { key, to = Infinity } = selection;
+  const { key } = selection;
   let writtenTo: number | null = null;
   try {
     const info = await client.info({ deadline: TRANSFER_FIRST_DEADLINE_MS });
-    const end =
-      to <= info.committedIndex
-        ? to
-        : Math.min(to, await lastIndex(info.committedIndex, (index) => client.get(index)));
+    const get: GetLog = (index) => client.get(index);
+    const range = await rangeOf(selection, (time) => indexAt(time, info.committedIndex, get));
+    const end = await lastIndex(info.committedIndex, get, range.to);
     // A node that has just started may have learnt it meanwhile.
     const identity = info.identity ?? (await client.info()).identity;
     const read = async (from: number): Promise<LogPage> => {
@@ -55,7 +60,7 @@ export async function exportPages(
         ...(key === undefined ? {} : { key }),
       });
     };
-    const { from, page: first } = await firstPage(read, selection);
+    const { from, page: first } = await firstPage(read, range);
     if (selection.from === undefined && from > 1)
       output.note(`the logs up to ${from - 1} are trimmed: the export begins after them`);
     for await (const { logs, next } of readAhead(pagesFrom(first, read))) {
@@ -73,6 +78,16 @@ export async function exportPages(
   }
 }
 
+async function rangeOf(
+  { from, to = Infinity }: Selection,
+  firstAt: (time: number) => Promise<number>,
+): Promise<Range> {
+  return {
+    from: from instanceof Date ? await firstAt(from.getTime()) : from,
+    to: to instanceof Date ? (await firstAt(to.getTime() + 1)) - 1 : to,
+  };
+}
+
 async function* pagesFrom(first: LogPage, read: (from: number) => Promise<LogPage>): AsyncGenerator<LogPage> {
   let page = first;
   yield page;
@@ -82,7 +97,7 @@ async function* pagesFrom(first: LogPage, read: (from: number) => Promise<LogPag
 /** Without `from` it begins after the floor, which may rise meanwhile. */
 async function firstPage(
   read: (from: number) => Promise<LogPage>,
-  { from: given, to = Infinity }: Selection,
+  { from: given, to }: Range,
 ): Promise<{ readonly from: number; readonly page: LogPage }> {
   for (let from = given ?? 1; ;) {
     try {

@@ -1,0 +1,28 @@
+import { RequestError } from '../../errors';
+import { wholeNumber } from '../commands/wholeNumber';
+
+const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+
+const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:?\d\d)?)?$/;
+
+/** The forms of a time, for help and errors. */
+export const TIME_FORMS = '2026-11-27, "2026-11-27 16:34", 2026-11-27T16:34:29Z, or an age: 90s, 15m, 2h, 7d';
+
+/** Parses the value of `--from` or `--to`. @throws RequestError BAD_ARGUMENT */
+export function indexOrTime(option: string, text: string): number | Date {
+  const value = wholeNumber(text) ?? new Date(timeOf(text));
+  if (!Number.isNaN(Number(value))) return value;
+  throw new RequestError(
+    'BAD_ARGUMENT',
+    `${option} is an index, a plain whole number from 1 to 2^53 - 1, or a time like ${TIME_FORMS}`,
+  );
+}
+
+/** Ms since 1970, or NaN. A time without a zone is local, as are those that commands print. */
+function timeOf(text: string): number {
+  if (/^\d+[a-z]$/.test(text)) return Date.now() - parseInt(text, 10) * (UNIT_MS[text.slice(-1)] ?? NaN);
+  const [, day = '', time = '00:00', zone = ''] = TIME.exec(text) ?? [];
+  // Date takes 30 February for a day in March.
+  const isDay = new Date(day).getUTCDate() === Number(day.slice(-2));
+  return isDay ? Date.parse(`${day}T${time}${zone}`) : NaN;
+}
