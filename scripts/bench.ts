@@ -9,6 +9,7 @@ import { StartError } from '../src/errors';
 import { compareFailover, comparePeers } from './bench/measures/peers';
 import { measureCatchUp } from './bench/measures/catchUp';
 import { compareClients } from './bench/measures/clients';
+import { measureClientPauses } from './bench/measures/clientPauses';
 import { measureFailover } from './bench/measures/failover';
 import { measureGrow } from './bench/measures/grow';
 import { measureHttp } from './bench/measures/http';
@@ -75,6 +76,7 @@ async function runMeasures(run: Run): Promise<void> {
   if (failover > 0 && peers) await compareFailover(run);
   if (catchUp > 0) await measureCatchUp(run);
   if (restart > 0) await measureRestart(run);
+  if (failover > 0) await measureClientPauses(run);
   const others = http || grow || failover + catchUp + restart + readers + keys + lines + outbox > 0;
   if (peers && !others) await comparePeers(run);
   else if (mode === 'client' && !others) await compareClients(run);

@@ -15,6 +15,7 @@ export interface Row {
     | 'get'
     | 'nodes'
     | 'failover'
+    | 'pause'
     | 'catch-up'
     | 'restart'
     | 'grow'

@@ -90,7 +90,8 @@ Other measures:
   --import N        the commands import and export with N lines, beside appendMany, in --rounds N: rates and peak memory
   --outbox N        rows a second through the relay of docs/recipes.md, when N rows wait. It needs PostgreSQL
   --get             get_log of random committed entries, after a fill of --entries N (default 100000)
-  --failover N      kill -9 of the leader, N times: ms to the next committed add
+  --failover N      kill -9 of the leader, N times: ms to the next committed add. Then a client's
+                    pause in appends, reads and follow, for N killed and N frozen leaders
   --catch-up N      a member that is N entries behind, while 1,000 adds a second go on
   --restart N       kill -9 and start of a member that holds N entries: ms to its first answers
   --grow            adds and memory by number of entries (up to --grow-to N, default 1000000), value and size

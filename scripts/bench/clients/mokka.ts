@@ -2,10 +2,10 @@ import { createRequire } from 'node:module';
 import type * as Shipped from '../../../src/client';
 import { HOST, type Client } from './Client';
 
-/** The client as a program gets it: from the build, with its defaults, and with one endpoint. */
-export function connectShipped(port: number, token: string): Shipped.LogClient {
+/** The client as a program gets it: from the build, and with its defaults. */
+export function connectShipped(ports: number | readonly number[], token: string): Shipped.LogClient {
   const { connect } = createRequire(__filename)('../../../dist/client') as typeof Shipped;
-  return connect({ endpoints: [`http://${HOST}:${port}`], token });
+  return connect({ endpoints: [ports].flat().map((port) => `http://${HOST}:${port}`), token });
 }
 
 export function mokkaClient(port: number, token: string): Client {

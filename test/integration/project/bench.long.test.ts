@@ -175,14 +175,20 @@ describe('npm run bench', () => {
     expect(get?.['rate']).toBeGreaterThan(0);
   });
 
-  test('measures a failover, a catch-up and a restart, and says why it skips a missing script', async () => {
+  test('measures a failover, a client’s pauses, a catch-up and a restart, and says why it skips a missing script', async () => {
     const { status, stdout, stderr } = await bench(
       ...['--json', '--failover', '1', '--catch-up', '500', '--restart', '500'],
       ...['--peers', path.join(directory, 'none')],
     );
     expect(stderr).toMatch(/^peers are skipped: .* is not there$/m);
     expect(status).toBe(0);
-    const [failover, catchUp, restart] = rowsOf(stdout);
+    const [failover, catchUp, restart, ...pauses] = rowsOf(stdout);
+    expect(pauses).toMatchObject(
+      ['killed', 'frozen'].flatMap((leader) =>
+        ['append', 'latest', 'follow'].map((call) => ({ measure: 'pause', leader, call })),
+      ),
+    );
+    for (const pause of pauses) expect(pause['median_ms']).toBeGreaterThan(0);
     expect(failover).toMatchObject({ measure: 'failover', kills: 1 });
     expect(failover?.['median_ms']).toBeGreaterThan(0);
     expect(catchUp).toMatchObject({ measure: 'catch-up', entries: 500 });
