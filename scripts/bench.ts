@@ -72,8 +72,10 @@ async function runMeasures(run: Run): Promise<void> {
   if (http) await measureHttp(run);
   if (readers > 0) await measureReaders(run);
   if (grow) await measureGrow(run);
-  if (failover > 0) await measureFailover(run);
-  if (failover > 0 && peers) await compareFailover(run);
+  if (failover > 0) {
+    await measureFailover(run);
+    if (peers) await compareFailover(run);
+  }
   if (catchUp > 0) await measureCatchUp(run);
   if (restart > 0) await measureRestart(run);
   if (failover > 0) await measureClientPauses(run);

@@ -47,8 +47,8 @@ declare global {
 }
 
 /** Where a runtime lacks the symbol, bundlers use the registered one for `await using`. */
-const DISPOSE: typeof Symbol.asyncDispose = ((Symbol.asyncDispose as symbol | undefined) ??
-  Symbol.for('Symbol.asyncDispose')) as typeof Symbol.asyncDispose;
+const DISPOSE: typeof Symbol.asyncDispose =
+  (Symbol as Partial<SymbolConstructor>).asyncDispose ?? (Symbol.for('Symbol.asyncDispose') as never);
 
 const TRIM = {
   path: '/v1/trim',

@@ -16,7 +16,7 @@ test('a time gives its first log, or TRIMMED if no kept log is earlier, for each
       for (let time = 1; time <= 9; time++) {
         const earlier = times.filter((each) => each < time).length;
         const found = await indexAt(time, known, logOf(times, floor)).catch(
-          (error: TrimmedError) => error.code,
+          (error: unknown) => (error as TrimmedError).code,
         );
         expect(found).toBe(floor > 0 && earlier <= floor ? 'TRIMMED' : earlier + 1);
       }
