@@ -28,6 +28,7 @@ export class ConfirmedReads {
    */
   private inFlight: { id: number; term: number; reads: WaitingRead[] }[] = [];
   private sentAt = -Infinity;
+  private sentInTerm = 0;
   /** Misses that a leader confirmed in a term, until this node's commitIndex reaches the confirmed one. */
   private confirmed: { term: number; commitIndex: number; reads: WaitingRead[] }[] = [];
   /** Begins at random, so that an answer to an earlier process of this node does not count. */
@@ -144,11 +145,12 @@ export class ConfirmedReads {
   private send(): void {
     const { agreedLeader, leads, term } = this.replicatedLog;
     const now = this.context.clock.now();
-    const isDue =
-      this.inFlight.length === 0 ? this.unsent.length > 0 : now - this.sentAt >= READ_CONFIRM_RETRY_MS;
+    const mayBeLost = term !== this.sentInTerm || now - this.sentAt >= READ_CONFIRM_RETRY_MS;
+    const isDue = this.inFlight.length === 0 ? this.unsent.length > 0 : mayBeLost;
     if (!isDue || (agreedLeader === null && !leads)) return;
     const id = ++this.lastId;
     this.sentAt = now;
+    this.sentInTerm = term;
     if (this.unsent.length > 0) this.inFlight.push({ id, term, reads: this.unsent });
     this.unsent = [];
     if (agreedLeader !== null) this.context.outbox.send(agreedLeader, { type: 'confirm', id });
