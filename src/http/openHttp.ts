@@ -60,21 +60,31 @@ export async function openHttp(
       `HTTP on ${host}, which other machines reach, needs TLS (settings.http.tls), or "plain": true behind a proxy or in a container`,
     );
   // Loaded only for a node that serves HTTP.
-  const [{ HttpServer }, { Origins }, { Tokens }, { MemoryBudget }, { allRoutes }, { Certificate }] =
-    await Promise.all([
-      import('./HttpServer'),
-      import('./access/Origins'),
-      import('./access/Tokens'),
-      import('./answers/MemoryBudget'),
-      import('./routes/allRoutes'),
-      import('./Certificate'),
-    ]);
+  const [
+    { HttpServer },
+    { Origins },
+    { Tokens },
+    { MemoryBudget },
+    { KeepAlives },
+    { allRoutes },
+    { Certificate },
+  ] = await Promise.all([
+    import('./HttpServer'),
+    import('./access/Origins'),
+    import('./access/Tokens'),
+    import('./answers/MemoryBudget'),
+    import('./answers/KeepAlives'),
+    import('./routes/allRoutes'),
+    import('./Certificate'),
+  ]);
   const { tokensFile = null, sharedTokenFile = null } = settings;
   const token = sharedTokenFile === null ? null : sharedToken(sharedTokenFile);
   const tokens = new Tokens(tokensFile, token, unexpected);
   await tokens.open();
+  const served = node.served ?? node;
   const context = {
-    node: node.served ?? node,
+    node: served,
+    keepAlives: new KeepAlives(served.storedLogs),
     bytes: new MemoryBudget(),
     readBytes: new MemoryBudget(),
     unread: new MemoryBudget(HTTP_UNREAD_BYTES_MAX),

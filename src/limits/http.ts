@@ -85,6 +85,22 @@ export const FOLLOW_COMMENT_MS = 10_000;
 export const FOLLOW_CHECKS_WITHOUT_LEADER_MAX = 2;
 
 /**
+ * A reader that asks for fast keep-alives gets them this often, ms: one tick. With many such readers, a new one gets them less
+ * often, by this time for each. So 10,000 readers cost about 4,000 writes a second.
+ */
+export const KEEP_ALIVE_MS_MIN = 250;
+export const KEEP_ALIVE_MS_PER_READER = 1;
+
+/**
+ * Such readers are ended when no quorum has confirmed the node's log for this many ticks. Most elections take less. A slow cluster
+ * gets twice its slowest recent confirmation more, up to the second number. With each confirmation the slowest counts less, by the
+ * third.
+ */
+export const UNCONFIRMED_TICKS_MIN = 2;
+export const UNCONFIRMED_TICKS_MAX = 7;
+export const UNCONFIRMED_TICKS_DECAY = 0.95;
+
+/**
  * The head of an answer to a follower waits until a leader confirms the follower's position, but at most this long, ms.
  */
 export const FOLLOW_POSITION_MS = 1000;

@@ -3,7 +3,8 @@ import { isLoopback, parseHost } from '../../config/members/Member';
 import { StatusError } from '../answers/problemAnswer';
 import { CORS_MAX_AGE_S } from '../../limits/http';
 
-const SHOWN_HEADERS = 'ETag, Location, Mokka-Role, Mokka-Since, Preference-Applied, Retry-After';
+const SHOWN_HEADERS =
+  'ETag, Location, Mokka-Keep-Alive, Mokka-Role, Mokka-Since, Preference-Applied, Retry-After';
 
 /** The methods and headers that a page of another origin may use (CORS). */
 export interface Allowed {

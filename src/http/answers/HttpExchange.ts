@@ -121,7 +121,7 @@ export class HttpExchange {
     return this.isAuthorized ? this.node.logApi.since : null;
   }
 
-  /** Sends a whole answer. */
+  /** Sends a whole answer. After an early head, only its body is sent. */
   answer({ status, headers, body }: HttpAnswer): void {
     const { outgoing } = this;
     if (this.gone) return;
@@ -136,7 +136,7 @@ export class HttpExchange {
     const sent =
       typeof body !== 'string' ? body.toSend() : body.length > HTTP_BYTES_OWN ? Buffer.from(body) : body;
     all['content-length'] = typeof body === 'string' ? Buffer.byteLength(sent) : body.length;
-    outgoing.writeHead(status, all);
+    if (!outgoing.headersSent) outgoing.writeHead(status, all);
     endTogether(outgoing, sent);
   }
 }

@@ -141,6 +141,8 @@ export function problemAnswer(thrown: unknown): HttpAnswer {
       'content-type': 'application/problem+json',
       'cache-control': 'no-store',
       ...(problem.status === 503 ? { 'retry-after': String(RETRY_AFTER_S) } : {}),
+      // A balancer may lead a new connection to another node.
+      ...(problem.code === 'NO_LEADER' ? { connection: 'close' } : {}),
       ...(thrown instanceof StatusError ? thrown.headers : {}),
     },
     body: JSON.stringify(problem),

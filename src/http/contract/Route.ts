@@ -1,6 +1,7 @@
 /** The contract between the server and its routes, and the part of a node that they use. */
 import type { z } from 'zod';
 import type { ServedNode } from '../../api';
+import type { KeepAlives } from '../answers/KeepAlives';
 import type { MemoryBudget } from '../answers/MemoryBudget';
 import type { Scope } from '../access/tokenFile';
 import type { HttpExchange } from '../answers/HttpExchange';
@@ -14,6 +15,7 @@ export interface RouteContext {
   readonly readBytes: MemoryBudget;
   /** Memory for answers to NDJSON lines that clients have not read yet. */
   readonly unread: MemoryBudget;
+  readonly keepAlives: KeepAlives;
   readonly metrics: HttpMetrics | null;
   /** The address of each member's HTTP server, by the member's number; null if none is known. */
   readonly memberUrls: readonly (string | null)[];

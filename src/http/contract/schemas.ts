@@ -274,6 +274,7 @@ export const readQuerySchema = z.strictObject({
 
 export const readyQuerySchema = z.strictObject({
   verbose: z.string().optional().describe('lists the checks'),
+  quorum: z.string().optional().describe('the only check is that a quorum confirms the log of this node now'),
 });
 
 export const noQuerySchema = z.strictObject({});

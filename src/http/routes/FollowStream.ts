@@ -14,6 +14,7 @@ import type { Release } from '../answers/MemoryBudget';
 import { STREAMED, NDJSON_TYPE, SSE_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { JsonText } from '../answers/JsonText';
+import { refuseReader, type KeepAlive } from '../answers/KeepAlives';
 import { problemOf, type Problem } from '../answers/problemAnswer';
 import type { RouteContext } from '../contract/Route';
 import { checkSeen } from '../requests/position';
@@ -87,10 +88,13 @@ export class FollowStream {
   private next = 1;
   /** The index from which the reader would continue. It is lower than `next` after skipped logs. */
   private readersNext = 1;
+  private keepAlive: KeepAlive | null = null;
+  /** `next` at the last fast keep-alive; 0 before the first. */
+  private keptAliveAt = 0;
 
   constructor(
     private readonly exchange: HttpExchange,
-    private readonly context: Pick<RouteContext, 'node' | 'readBytes'>,
+    private readonly context: Pick<RouteContext, 'node' | 'readBytes' | 'keepAlives'>,
     private readonly format: StreamFormat,
     private readonly keys: KeyOptions = {},
   ) {}
@@ -106,6 +110,7 @@ export class FollowStream {
     this.seen = seen;
     this.next = this.readersNext = from;
     const comments = setInterval(() => void this.comment(), FOLLOW_COMMENT_MS);
+    this.keepAlive = this.context.keepAlives.start(this.exchange, this.keepAliveDue);
     this.exchange.onProbe = () => this.probeClient();
     try {
       while (!signal.aborted) {
@@ -121,6 +126,7 @@ export class FollowStream {
       if (!this.exchange.gone) this.write(this.format.problem(problemOf(thrown)));
     } finally {
       clearInterval(comments);
+      this.keepAlive?.stop();
       this.release?.();
     }
     outgoing.end();
@@ -172,7 +178,12 @@ export class FollowStream {
     await Promise.race([first, isSeen, pause(FOLLOW_POSITION_MS, undefined, { ref: false })]);
     this.exchange.throwIfRefused();
     const since = this.exchange.sinceHeader();
-    outgoing.writeHead(200, { ...STREAMED, 'content-type': this.format.contentType, ...since });
+    outgoing.writeHead(200, {
+      ...STREAMED,
+      'content-type': this.format.contentType,
+      ...since,
+      ...this.keepAlive?.headers,
+    });
     outgoing.write(this.format.comment);
     // The answer to HEAD ends after its head.
     if (this.exchange.isHead) this.exchange.end();
@@ -241,6 +252,15 @@ export class FollowStream {
     const { outgoing, gone } = this.exchange;
     return outgoing.headersSent && !outgoing.writableNeedDrain && !outgoing.writableEnded && !gone;
   }
+
+  /** A node that gets no new logs still sends those that it has. */
+  private readonly keepAliveDue = (isServing: boolean): void => {
+    if (!this.takesComments) return;
+    const isQuiet = this.next === this.keptAliveAt;
+    this.keptAliveAt = this.next;
+    if (isQuiet && !isServing) refuseReader(this.exchange);
+    else if (!this.sendPosition()) this.probeClient();
+  };
 
   private probeClient(): void {
     if (this.takesComments) this.exchange.outgoing.write(this.format.comment);

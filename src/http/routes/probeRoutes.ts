@@ -3,6 +3,7 @@ import type { MemberStatus, NodeInfo } from '../../api';
 import { PROBE_MS_MAX, READY_BEHIND_ENTRIES } from '../../limits/http';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
+import { isConfirmed } from '../answers/KeepAlives';
 import type { RouteContext, Route } from '../contract/Route';
 import { livenessSchema, noQuerySchema, readinessSchema, readyQuerySchema } from '../contract/schemas';
 import { checked } from '../requests/requestBody';
@@ -44,13 +45,18 @@ export const readyRoute: Route = {
     503: { description: 'It cannot', content: { [JSON_TYPE]: readinessSchema } },
   },
   serve: async (exchange, { node }) => {
-    const { verbose } = checked(exchange.query, readyQuerySchema);
-    const { checks, problem } = await readiness(node);
+    const { verbose, quorum } = checked(exchange.query, readyQuerySchema);
+    const { checks, problem } = await (quorum === undefined ? readiness(node) : confirmation(node));
     const ready = checks.every(({ ok }) => ok);
-    sendResult(exchange, ready, {
-      status: ready ? 'ready' : 'not ready',
-      ...(verbose === undefined ? {} : { checks, problem }),
-    });
+    sendResult(
+      exchange,
+      ready,
+      {
+        status: ready ? 'ready' : 'not ready',
+        ...(verbose === undefined ? {} : { checks, problem }),
+      },
+      quorum === undefined ? {} : headersForClient(node, ready),
+    );
   },
 };
 
@@ -59,6 +65,21 @@ async function readiness(node: RouteContext['node']): Promise<{ checks: Check[];
   const state = node.getDb().getState();
   const [info, members] = await Promise.all([inTime(state.getInfo()), inTime(state.getStatus())]);
   return { checks: readyChecks(info, members), problem: info?.problem ?? null };
+}
+
+/** It waits for an election, so that a client learns at once when the node serves again. */
+async function confirmation(node: RouteContext['node']): ReturnType<typeof readiness> {
+  const ok = (await inTime(isConfirmed(node.storedLogs))) === true;
+  return {
+    checks: [{ name: 'quorum', ok }],
+    problem: ok ? null : 'No quorum confirms that this node has all logs.',
+  };
+}
+
+/** A client sends its next batch to a ready node. After any other, it needs a new connection to get past a balancer. */
+function headersForClient({ orderedApi }: RouteContext['node'], isReady: boolean): Record<string, string> {
+  if (!isReady) return { connection: 'close' };
+  return orderedApi === undefined ? {} : { 'mokka-role': orderedApi.leads ? 'leader' : 'follower' };
 }
 
 /** Checks whether a node is ready, from its info and status; null: it did not return them. */
@@ -74,8 +95,8 @@ export function readyChecks(info: NodeInfo | null, members: readonly MemberStatu
   ];
 }
 
-function sendResult(exchange: HttpExchange, ok: boolean, content: object): void {
-  exchange.answer(jsonAnswer(ok ? 200 : 503, content));
+function sendResult(exchange: HttpExchange, ok: boolean, content: object, headers = {}): void {
+  exchange.answer(jsonAnswer(ok ? 200 : 503, content, headers));
 }
 
 /** The result of a call to the node; null if the call fails or takes too long. */

@@ -3,9 +3,10 @@ import { entryHashHex, type Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
 import { HTTP_IDLE_MS, HTTP_PAGE_DEFAULT } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
-import { NOT_STORED, revalidated, JSON_TYPE } from '../answers/jsonAnswer';
+import { NOT_STORED, revalidated, JSON_TYPE, STREAMED } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
-import type { HttpAnswer } from '../answers/problemAnswer';
+import { refuseReader } from '../answers/KeepAlives';
+import { problemAnswer, type HttpAnswer } from '../answers/problemAnswer';
 import type { RouteContext, Route } from '../contract/Route';
 import {
   entryPathSchema,
@@ -72,7 +73,11 @@ export const logRoute: Route = {
     200: {
       description:
         'A page; or, with follow, events whose id is the index and whose data is a log, or a log a line. The last may be a problem: NO_LEADER at a node that has known none for 10 to 20 s, POSITION_FOREIGN where a log that was seen is not there',
-      headers: { ETag: 'of a full page: the hash of its last log' },
+      headers: {
+        ETag: 'of a full page: the hash of its last log',
+        'Mokka-Keep-Alive':
+          'with follow or wait, if Accept has the parameter keep-alive=fast: the ms between two keep-alives',
+      },
       content: {
         [JSON_TYPE]: pageSchema,
         [SSE.contentType]: entrySchema,
@@ -92,7 +97,7 @@ export const logRoute: Route = {
     // A client that names the cluster of its position has seen the log before that position.
     const seen = resumed ?? (identity === undefined ? 0 : from - 1);
     if (follow === undefined)
-      await readPage(exchange, context, {
+      await (wait ? longPoll : readPage)(exchange, context, {
         from,
         limit: limit ?? HTTP_PAGE_DEFAULT,
         wait: wait ?? 0,
@@ -115,6 +120,36 @@ interface PageRequest {
   /** Index of a log that the reader says it has seen; 0: none. */
   readonly seen: number;
   readonly keys: KeyOptions;
+}
+
+/** With keep-alives, the head leaves at once, with the status 200. Empty lines follow, and then the page or the problem. */
+async function longPoll(exchange: HttpExchange, context: RouteContext, request: PageRequest): Promise<void> {
+  const { incoming, outgoing } = exchange;
+  const sendLine = (): void => void (exchange.gone || outgoing.writableEnded || outgoing.write('\n'));
+  let end: (error: RequestError) => void = () => undefined;
+  const keepAlive = context.keepAlives.start(exchange, (isServing) => {
+    if (isServing) sendLine();
+    else end(refuseReader(exchange));
+  });
+  if (keepAlive === null) return readPage(exchange, context, request);
+  // It is too late for the status 304.
+  delete incoming.headers['if-none-match'];
+  outgoing.writeHead(200, {
+    ...STREAMED,
+    'content-type': JSON_TYPE,
+    ...exchange.sinceHeader(),
+    ...keepAlive.headers,
+  });
+  sendLine();
+  exchange.onProbe = sendLine;
+  try {
+    await Promise.race([readPage(exchange, context, request), new Promise((_, reject) => (end = reject))]);
+  } catch (thrown) {
+    if (!(thrown instanceof RequestError)) throw thrown;
+    exchange.answer(problemAnswer(thrown));
+  } finally {
+    keepAlive.stop();
+  }
 }
 
 async function readPage(

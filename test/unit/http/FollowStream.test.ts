@@ -2,6 +2,7 @@ import { createServer } from 'node:http';
 import { EventEmitter, once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { FOLLOW_COMMENT_MS, FOLLOW_SKIPPED_MAX, HTTP_BYTES_OWN } from '../../../src/limits/http';
+import { KeepAlives } from '../../../src/http/answers/KeepAlives';
 import { MemoryBudget } from '../../../src/http/answers/MemoryBudget';
 import { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { FollowStream, NDJSON, SSE } from '../../../src/http/routes/FollowStream';
@@ -15,7 +16,11 @@ test('a log waits for memory, is sent once, and then releases the memory', async
   for (const length of [1, 2 * HTTP_BYTES_OWN, 1]) node.add('key', 'v'.repeat(length));
   const server = createServer((incoming, outgoing) => {
     const exchange = new HttpExchange(incoming, outgoing, {}, {}, node);
-    void new FollowStream(exchange, { node, readBytes: bytes }, NDJSON).run(1);
+    void new FollowStream(
+      exchange,
+      { node, keepAlives: new KeepAlives(node.storedLogs), readBytes: bytes },
+      NDJSON,
+    ).run(1);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const release = bytes.tryTake(MAX);
@@ -53,7 +58,7 @@ test.each([
       tick = call;
       return setTimeout(() => undefined, 0);
     });
-    const parts = { node, readBytes: new MemoryBudget(MAX) };
+    const parts = { node, keepAlives: new KeepAlives(node.storedLogs), readBytes: new MemoryBudget(MAX) };
     const server = createServer((incoming, outgoing) => {
       void new FollowStream(new HttpExchange(incoming, outgoing, {}, {}, node), parts, format).run(1);
       every.mockRestore();
@@ -134,6 +139,7 @@ describe('a stream of one key', () => {
     outgoing = new FakeAnswer();
     const ending = new AbortController();
     const exchange = {
+      incoming: { headers: {} },
       outgoing,
       signal: ending.signal,
       throwIfRefused: () => undefined,
@@ -143,7 +149,7 @@ describe('a stream of one key', () => {
       tick = call;
       return setTimeout(() => undefined, 0);
     });
-    const parts = { node, readBytes: new MemoryBudget(MAX) };
+    const parts = { node, keepAlives: new KeepAlives(node.storedLogs), readBytes: new MemoryBudget(MAX) };
     const running = new FollowStream(exchange, parts, NDJSON, { key: 'rare' }).run(1);
     every.mockRestore();
     stop = () => (ending.abort(), running);

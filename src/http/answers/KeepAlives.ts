@@ -1,0 +1,110 @@
+import type { StoredLogs } from '../../api';
+import { RequestError } from '../../errors';
+import {
+  FOLLOW_COMMENT_MS,
+  KEEP_ALIVE_MS_MIN,
+  KEEP_ALIVE_MS_PER_READER,
+  UNCONFIRMED_TICKS_DECAY,
+  UNCONFIRMED_TICKS_MAX,
+  UNCONFIRMED_TICKS_MIN,
+} from '../../limits/http';
+import type { HttpExchange } from './HttpExchange';
+
+/** The keep-alives of one stream or long poll. */
+export interface KeepAlive {
+  /** Tells the client how often they come. */
+  readonly headers: Readonly<Record<string, string>>;
+  stop(): void;
+}
+
+interface Reader {
+  readonly everyTicks: number;
+  ticksLeft: number;
+  readonly due: (isServing: boolean) => void;
+}
+
+/** A parameter of Accept, because earlier releases refuse an unknown query, and let no browser send an unknown header. */
+const ASKED = /;\s*keep-alive="?fast\b/i;
+
+/**
+ * Times the fast keep-alives of all readers that ask for them. While there are such readers, it checks again and again that this
+ * node gets all committed logs. It counts ticks, so that time in which the node was blocked does not count.
+ */
+export class KeepAlives {
+  private readonly readers = new Set<Reader>();
+  private timer: NodeJS.Timeout | undefined;
+  private isChecking = false;
+  /** Ticks since the last check that passed, and the most that a recent one took. */
+  private unconfirmedTicks = 0;
+  private slowestTicks = 0;
+
+  constructor(private readonly logs: Pick<StoredLogs, 'get'>) {}
+
+  /** Calls `due` for each keep-alive. Returns null if the request does not ask for them. */
+  start({ incoming, isHead }: HttpExchange, due: Reader['due']): KeepAlive | null {
+    if (isHead || !ASKED.test(incoming.headers.accept ?? '')) return null;
+    const { readers } = this;
+    const ms = Math.min(FOLLOW_COMMENT_MS, (readers.size + 1) * KEEP_ALIVE_MS_PER_READER);
+    const everyTicks = Math.ceil(ms / KEEP_ALIVE_MS_MIN);
+    const reader = { everyTicks, ticksLeft: 1 + (readers.size % everyTicks), due };
+    readers.add(reader);
+    if (this.timer === undefined) void this.check();
+    this.timer ??= setInterval(() => this.tick(), KEEP_ALIVE_MS_MIN).unref();
+    return {
+      headers: { 'mokka-keep-alive': String(everyTicks * KEEP_ALIVE_MS_MIN) },
+      stop: () => readers.delete(reader),
+    };
+  }
+
+  private tick(): void {
+    if (this.readers.size === 0) {
+      clearInterval(this.timer);
+      this.timer = undefined;
+      return;
+    }
+    const ticksMax = Math.min(
+      UNCONFIRMED_TICKS_MAX,
+      UNCONFIRMED_TICKS_MIN + Math.round(2 * this.slowestTicks),
+    );
+    const isServing = this.unconfirmedTicks++ < ticksMax;
+    void this.check();
+    for (const reader of this.readers) {
+      if (--reader.ticksLeft > 0) continue;
+      reader.ticksLeft = reader.everyTicks;
+      reader.due(isServing);
+    }
+  }
+
+  private async check(): Promise<void> {
+    if (this.isChecking) return;
+    this.isChecking = true;
+    if (await isConfirmed(this.logs)) {
+      const took = this.unconfirmedTicks - 1;
+      // A longer time was an outage, which says nothing of the cluster's speed.
+      if (took <= UNCONFIRMED_TICKS_MAX)
+        this.slowestTicks = Math.max(took, UNCONFIRMED_TICKS_DECAY * this.slowestTicks);
+      this.unconfirmedTicks = 0;
+    }
+    this.isChecking = false;
+  }
+}
+
+/** Whether a quorum confirms that this node has all committed logs. It confirms each miss, and no log has this index. */
+export function isConfirmed(logs: Pick<StoredLogs, 'get'>): Promise<boolean> {
+  return logs.get(Number.MAX_SAFE_INTEGER).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Ends a reader whose node gets no new logs. Its connection is closed, since a balancer may lead the next one to another node. */
+export function refuseReader(exchange: HttpExchange): RequestError {
+  const error = new RequestError(
+    'NO_LEADER',
+    'no quorum confirms that this node gets new logs: go on at another node. It may be cut off, or its store may be full',
+  );
+  const { socket } = exchange.incoming;
+  exchange.outgoing.once('finish', () => socket.end());
+  exchange.refuse(error);
+  return error;
+}
