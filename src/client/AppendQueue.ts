@@ -5,7 +5,7 @@ import { lengthOf } from './BatchLength';
 import { Fault, RequestError } from './clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL, CLIENT_GATHER_STEPS } from './clientLimits';
 import { isPassed } from './isPassed';
-import type { Endpoints } from './NodeRequests';
+import type { Endpoints } from './Endpoints';
 import { finalError, pauseAfter } from './Retries';
 import { WaitingAppends, type Append } from './WaitingAppends';
 import { wait } from './waits';
@@ -100,7 +100,7 @@ export class AppendQueue {
     const { endpoints } = this;
     const node = endpoints.current;
     const recentSince = this.sender.since();
-    const appends = this.firstAppends(endpoints.roleOf(node) === null ? 1 : this.batchLogs);
+    const appends = this.firstAppends(endpoints.stateOf(node).role === null ? 1 : this.batchLogs);
     const renewed = appends.filter(({ keepsSince, isInDoubt }) => !keepsSince && !isInDoubt);
     for (const append of renewed) append.since = recentSince ?? undefined;
     const sendsThem = recentSince !== null || renewed.length === 0;
@@ -110,9 +110,7 @@ export class AppendQueue {
     const fault = this.settle(tried, outcome);
     if (fault === null || outcome.stored.length > 0) this.faults = 0;
     this.lastError = signal.aborted ? this.lastError : (fault?.error ?? null);
-    if (fault === null) return;
-    endpoints.failed(node);
-    if (this.waiting.count > 0) await wait(pauseAfter(this.faults++), signal);
+    if (fault !== null && this.waiting.count > 0) await wait(pauseAfter(this.faults++, fault), signal);
   }
 
   private firstAppends(countMax: number): Append[] {
@@ -126,10 +124,11 @@ export class AppendQueue {
     return first;
   }
 
-  private async send({ node, appends, sendsThem }: Try, signal: AbortSignal): Promise<Outcome> {
+  private async send({ appends, sendsThem }: Try, signal: AbortSignal): Promise<Outcome> {
+    const onDoubt = (): void => appends.forEach((append) => (append.isInDoubt = true));
     try {
-      if (sendsThem) return await this.sender.send(node, appends, signal);
-      await this.sender.fetchSince(node, signal);
+      if (sendsThem) return await this.sender.send(appends, signal, onDoubt);
+      await this.sender.fetchSince(signal);
       return { stored: [], failure: null, mayHaveStoredMore: false };
     } catch (thrown) {
       if (thrown instanceof LinesRefused) this.batchLogs = 1;
@@ -144,7 +143,10 @@ export class AppendQueue {
   }
 
   /** Ends the appends that have their result. Returns the fault if the others are to be tried again at another node. */
-  private settle({ appends, sendsThem }: Try, { stored, failure, mayHaveStoredMore }: Outcome): Fault | null {
+  private settle(
+    { node, appends, sendsThem }: Try,
+    { stored, failure, mayHaveStoredMore }: Outcome,
+  ): Fault | null {
     for (const [at, entry] of stored.entries()) {
       const append = appends[at];
       if (append !== undefined && this.waiting.end(append)) append.resolve(entry);
@@ -161,7 +163,11 @@ export class AppendQueue {
     if (failure instanceof Fault) return failure;
     // This try stored nothing, and no earlier one did. So the next one may have a newer `since`.
     const mayRenew = sendsThem && !failed.keepsSince && !failed.isInDoubt;
-    if (failure.code === 'STALE_NONCE' && mayRenew) return new Fault(failure, false);
+    if (failure.code === 'STALE_NONCE' && mayRenew) {
+      const fault = new Fault(failure, false);
+      this.endpoints.failed(node, fault);
+      return fault;
+    }
     // Otherwise each of many refusals would cost a whole batch.
     this.batchLogs = Math.max(CLIENT_BATCH_LOGS_AFTER_REFUSAL, 2 * stored.length);
     const isSettled = !failed.isInDoubt || isPassed(failure, failed.ifLast ?? failed.ifKeyLast);

@@ -1,4 +1,5 @@
 import { sinceIn } from './answers';
+import { AnswerTimes, slowestMs } from './AnswerTimes';
 import {
   linesOf,
   NO_APPENDS,
@@ -10,13 +11,16 @@ import {
   type Outcome,
 } from './appendRequests';
 import { answersOpenRequests, AppendStream } from './AppendStream';
-import { BatchLength } from './BatchLength';
+import { BatchLength, lengthOf } from './BatchLength';
+import { Fault } from './clientErrors';
 import {
   CLIENT_FIND_LEADER_MS,
+  CLIENT_FIND_LEADER_MS_MAX,
   CLIENT_PROBE_MS,
   CLIENT_STREAM_AFTER_BATCHES,
   CLIENT_STREAM_PROBE_PAUSE_MS,
 } from './clientLimits';
+import type { HttpRequest } from './HttpRequest';
 import type { NodeRequests } from './NodeRequests';
 
 /**
@@ -28,9 +32,13 @@ export class AppendSender {
   private stream: AppendStream | null = null;
   /** Batches that were stored whole since the last pause or failure. */
   private batchesInRow = 0;
-  /** For each node: whether it can take a stream, and when that was probed, monotonic ms. */
-  private readonly probes = new Map<string, { takesStream: boolean; readonly at: number }>();
-  private rolesRequestedAt = -Infinity;
+  /** For each node: whether it can take a stream, and when it may be probed again, monotonic ms. */
+  private readonly probes = new Map<string, { takesStream: boolean; nextAt: number }>();
+  private findLeaderAt = -Infinity;
+  private findLeaderMs = CLIENT_FIND_LEADER_MS;
+  /** Ends the requests that no append waits for; null: there were none since the last pause. */
+  private background: AbortController | null = null;
+  private readonly times = new AnswerTimes();
 
   constructor(
     private readonly requests: NodeRequests,
@@ -42,76 +50,116 @@ export class AppendSender {
   /** The `since` for first tries at the current node; null if {@link fetchSince} must get one. */
   since(): string | null {
     const { endpoints } = this.requests;
-    if (this.stream?.node !== endpoints.current || !this.stream.isFresh) this.closeStream();
+    if (this.stream?.request.node !== endpoints.current || !this.stream.isFresh) this.closeStream();
     return this.stream?.since ?? endpoints.recentSince;
   }
 
   /** @throws RequestError or Fault */
-  async fetchSince(node: string, signal: AbortSignal): Promise<void> {
-    sinceIn(await this.requests.requestOnce(node, NO_APPENDS, signal));
+  async fetchSince(signal: AbortSignal): Promise<void> {
+    const { requests } = this;
+    const attempt = async (request: HttpRequest): Promise<void> => {
+      sinceIn(await requests.answerTo(request, NO_APPENDS));
+      requests.endpoints.prefer(request.node);
+    };
+    await requests.failOver(requests.newRequest(signal), { times: requests.times, length: 0, attempt });
   }
 
-  /** Sends logs to the current node. Call {@link since} before. @throws RequestError or Fault if none was stored */
-  async send(node: string, logs: readonly NamedLog[], signal: AbortSignal): Promise<Outcome> {
+  /**
+   * Sends logs to the current node, and to others if that is late. Call {@link since} before.
+   *
+   * @param onDoubt see {@link Work.onDoubt}
+   * @throws RequestError or Fault if none was stored
+   */
+  async send(logs: readonly NamedLog[], signal: AbortSignal, onDoubt: () => void): Promise<Outcome> {
+    const { requests, times } = this;
+    const first = this.firstRequest(signal);
+    if (requests.endpoints.stateOf(first.node).role === 'follower') this.findLeader(first.node);
+    const length = logs.reduce((sum, log) => sum + lengthOf(log), 0);
+    // A single log cannot be fitted to the link, so it gets more time.
+    const ms = requests.idle + slowestMs(Math.max(0, length - this.batchLength.max));
+    const attempt = async (request: HttpRequest): Promise<[HttpRequest, Outcome]> => [
+      request,
+      await this.outcomeOf(request, logs, ms),
+    ];
     let isWhole = false;
     const sentAt = performance.now();
     try {
-      const outcome = await this.outcomeOf(node, logs, signal);
-      isWhole = outcome.failure === null;
+      const [request, outcome] = await requests.failOver(first, { times, length, attempt, onDoubt });
+      if (outcome.failure instanceof Fault) requests.endpoints.failed(request.node, outcome.failure);
+      isWhole = request === first && outcome.failure === null;
       return outcome;
     } catch (thrown) {
       // The way to the node may have changed.
-      if (this.stream !== null) this.probes.delete(node);
+      if (this.stream !== null) this.probes.delete(first.node);
       throw thrown;
     } finally {
-      this.batchLength.took(logs, performance.now() - sentAt, isWhole);
+      this.batchLength.took(length, performance.now() - sentAt, isWhole);
       if (isWhole) this.batchesInRow++;
       else this.pause();
-      if (this.requests.endpoints.roleOf(node) === 'follower') this.findLeader(node);
     }
   }
 
-  /** No batch follows at once. An open stream would occupy a slot at its node. */
+  /** No batch follows at once. An open stream would occupy a slot at its node, and any request keeps the process alive. */
   pause(): void {
     this.batchesInRow = 0;
     this.closeStream();
+    this.background?.abort();
+    this.background = null;
   }
 
-  private async outcomeOf(node: string, logs: readonly NamedLog[], signal: AbortSignal): Promise<Outcome> {
+  private firstRequest(signal: AbortSignal): HttpRequest {
+    if (this.stream !== null) return this.stream.request;
     const { requests } = this;
-    const session = await this.session();
-    const knowsPrefer = requests.endpoints.roleOf(node) !== null;
-    const [first] = logs;
-    const since = first?.since ?? '';
+    const request = requests.newRequest(signal);
     // Later appends take the stream's `since` for a fresh one, so it must not be a caller's.
     const { recentSince } = requests.endpoints;
-    if (knowsPrefer && recentSince !== null && this.takesStream(node))
-      this.stream ??= new AppendStream(requests, node, recentSince, signal);
-    if (this.stream !== null) return outcomeOfMany(logs, await this.stream.send(logs, session));
-    if (first !== undefined && logs.length === 1)
-      return outcomeOfOne(
-        first,
-        await requests.requestOnce(node, await requestForOne(first, session, knowsPrefer), signal),
-      );
-    return outcomeOfMany(
-      logs,
-      await requests.requestOnce(node, requestForLines(linesOf(logs, since), session, since), signal),
-    );
+    if (this.knowsPrefer(request.node) && recentSince !== null && this.takesStream(request.node))
+      this.stream = new AppendStream(requests, request, recentSince);
+    return request;
+  }
+
+  private async outcomeOf(request: HttpRequest, logs: readonly NamedLog[], ms: number): Promise<Outcome> {
+    const { requests, stream } = this;
+    const knowsPrefer = this.knowsPrefer(request.node);
+    const session = await this.session();
+    if (stream?.request === request) return outcomeOfMany(logs, await stream.send(logs, session, ms));
+    const [first] = logs;
+    // Only a second try brings a batch to a node that may keep no order.
+    if (first !== undefined && (logs.length === 1 || !knowsPrefer)) {
+      const content = await requestForOne(first, session, knowsPrefer);
+      return outcomeOfOne(first, await requests.answerTo(request, content, () => ms));
+    }
+    const since = first?.since ?? '';
+    const content = requestForLines(linesOf(logs, since), session, since);
+    return outcomeOfMany(logs, await requests.answerTo(request, content, () => ms));
+  }
+
+  private knowsPrefer(node: string): boolean {
+    return this.requests.endpoints.stateOf(node).role !== null;
+  }
+
+  private backgroundRequest(node: string): HttpRequest {
+    return this.requests.newRequest((this.background ??= new AbortController()).signal, node);
   }
 
   private takesStream(node: string): boolean {
     if (this.batchesInRow < CLIENT_STREAM_AFTER_BATCHES) return false;
     const known = this.probes.get(node);
     if (known?.takesStream === true) return true;
-    if (known !== undefined && performance.now() - known.at < CLIENT_STREAM_PROBE_PAUSE_MS) return false;
-    const probe = { takesStream: false, at: performance.now() };
+    if (known !== undefined && performance.now() < known.nextAt) return false;
+    const probe = { takesStream: false, nextAt: performance.now() + CLIENT_STREAM_PROBE_PAUSE_MS };
     this.probes.set(node, probe);
-    void answersOpenRequests(this.requests, node).then((answers) => (probe.takesStream = answers));
+    const request = this.backgroundRequest(node);
+    void answersOpenRequests(this.requests, request).then((answers) => {
+      probe.takesStream = answers;
+      // A pause has ended it before its result. Behind some proxies there never is one, so it is not repeated at once.
+      if (request.signal?.aborted === true) probe.nextAt = performance.now() + CLIENT_PROBE_MS;
+    });
     return false;
   }
 
   private closeStream(): void {
-    this.stream?.close();
+    this.stream?.close(this.times.lateMs);
     this.stream = null;
   }
 
@@ -119,14 +167,17 @@ export class AppendSender {
   private findLeader(follower: string): void {
     const { requests } = this;
     const { endpoints } = requests;
-    if (performance.now() - this.rolesRequestedAt < CLIENT_FIND_LEADER_MS) return;
-    this.rolesRequestedAt = performance.now();
+    if (performance.now() < this.findLeaderAt) return;
+    this.findLeaderAt = performance.now() + this.findLeaderMs;
+    this.findLeaderMs = Math.min(2 * this.findLeaderMs, CLIENT_FIND_LEADER_MS_MAX);
     for (const node of endpoints.urls.filter((url) => url !== follower))
       requests
-        .requestOnce(node, NO_APPENDS, undefined, () => CLIENT_PROBE_MS)
+        .answerTo(this.backgroundRequest(node), NO_APPENDS, () => CLIENT_PROBE_MS)
         .then(
           ({ status }) => {
-            if (status === 200 && endpoints.roleOf(node) === 'leader') endpoints.prefer(node);
+            if (status !== 200 || endpoints.stateOf(node).role !== 'leader') return;
+            endpoints.prefer(node);
+            this.findLeaderMs = CLIENT_FIND_LEADER_MS;
           },
           // A node that does not answer is not preferred.
           () => undefined,

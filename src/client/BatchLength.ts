@@ -24,8 +24,7 @@ export class BatchLength {
   }
 
   /** A batch was stored, or has failed, after this time. */
-  took(logs: readonly NamedLog[], ms: number, isStored: boolean): void {
-    const length = logs.reduce((sum, log) => sum + lengthOf(log), 0);
+  took(length: number, ms: number, isStored: boolean): void {
     const fitting = (length * this.wantedMs) / ms;
     if (ms > 2 * this.wantedMs) this.max = Math.max(CLIENT_BATCH_LENGTH_MIN, Math.min(this.max, fitting));
     // A link may carry a short burst faster than a long one, so a batch at most doubles.

@@ -1,42 +1,68 @@
-import { CLIENT_ANSWER_LENGTH_MAX, TIMER_MS_MAX } from './clientLimits';
-import type { AnswerHead, OutgoingRequest, Transfer, Transport } from './Transport';
+import { unreachable } from './answers';
+import { Fault } from './clientErrors';
+import { CLIENT_ANSWER_LENGTH_MAX } from './clientLimits';
+import {
+  NotSent,
+  reasonOf,
+  type AnswerHead,
+  type OutgoingRequest,
+  type Transfer,
+  type Transport,
+} from './Transport';
+import { NOTHING, onAbort, onTimeout, type Cancel } from './waits';
 
-/** One request to one node. Each wait ends with the signal, and has a time limit. */
+/** One request to one node. Each wait has a time limit, ends with the signal, and fails with a Fault. */
 export class HttpRequest {
+  /** null until it has come. Only this class sets it, and the next two. */
+  head: AnswerHead | null = null;
+  /** The characters that {@link readAll} has got. */
+  received = 0;
+  /** The time limit that a wait has reached; 0: none has. */
+  timedOutMs = 0;
+  /** How long a healthy node may pause between two pieces of this answer, ms. */
+  quietMs = 0;
+  /** Called when the head or a piece has come. */
+  onProgress: () => void = NOTHING;
   private transfer: Transfer | null = null;
   /** Whether the answer was read to its end. */
   private whole = false;
-  /** Ends the present wait. */
-  private fail: (reason: unknown) => void = () => undefined;
-  private readonly onAbort = (): void => {
-    this.fail(this.signal?.reason);
-    this.close();
-  };
+  private isClosed = false;
+  /** Ends the present wait; null: there is none. */
+  private fail: ((reason: unknown) => void) | null = null;
+  private readonly unlisten: Cancel;
 
   constructor(
     private readonly transport: Transport,
-    private readonly signal: AbortSignal | undefined,
+    readonly node: string,
+    readonly signal: AbortSignal | undefined,
   ) {
-    signal?.addEventListener('abort', this.onAbort);
+    this.unlisten = onAbort(signal, () => this.close());
   }
 
-  /** Sends the request, and resolves with the head of the answer. */
-  open(url: string, request: OutgoingRequest, ms: number): Promise<AnswerHead> {
-    this.signal?.throwIfAborted();
-    this.transfer = this.transport(url, request);
-    return this.within(ms, this.transfer.head);
+  /** A new request with the same signal. */
+  another(node: string): HttpRequest {
+    return new HttpRequest(this.transport, node, this.signal);
+  }
+
+  /** Sends the request, and resolves with the head of the answer. After a whole answer it may be called again. */
+  async open(path: string, request: OutgoingRequest, ms: number): Promise<AnswerHead> {
+    this.whole = false;
+    this.head = await this.within(ms, () => (this.transfer = this.transport(this.node + path, request)).head);
+    this.quietMs = Math.max(0, Number(this.head.header('mokka-keep-alive')) || 0);
+    this.onProgress();
+    return this.head;
   }
 
   /** See {@link Transfer.write}. */
   write(text: string | null): void {
-    this.transfer?.write?.(text);
+    if (!this.isClosed) this.transfer?.write?.(text);
   }
 
   /** The next piece of the answer; null after the last. */
   async read(ms: number): Promise<string | null> {
-    this.signal?.throwIfAborted();
-    const piece = this.transfer === null ? null : await this.within(ms, this.transfer.read());
-    this.whole = piece === null;
+    const piece = await this.within(ms, () => this.transfer?.read() ?? Promise.resolve(null));
+    if (piece === null) this.whole = true;
+    else this.onProgress();
     return piece;
   }
 
@@ -45,28 +71,49 @@ export class HttpRequest {
     let text = '';
     for (let piece = await this.read(ms()); piece !== null; piece = await this.read(ms())) {
       text += piece;
-      if (text.length > CLIENT_ANSWER_LENGTH_MAX) throw new Error('the answer is longer than any of a node');
+      this.received = text.length;
+      if (text.length > CLIENT_ANSWER_LENGTH_MAX)
+        throw this.faultOf('the answer is longer than any of a node');
     }
     return text;
   }
 
   /** Releases the connection, or aborts it if the answer was not read to its end. */
   close(): void {
-    this.signal?.removeEventListener('abort', this.onAbort);
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.onProgress = NOTHING;
+    this.unlisten();
+    this.fail?.(GIVEN_UP);
     if (!this.whole) this.transfer?.abort();
   }
 
-  private async within<T>(ms: number, come: Promise<T>): Promise<T> {
-    let timer: ReturnType<typeof setTimeout> | undefined;
+  /** Waits for a step of this request. */
+  async within<T>(ms: number, step: () => Promise<T>): Promise<T> {
+    if (this.isClosed || this.signal?.aborted === true) throw this.faultOf(GIVEN_UP);
+    let cancel = NOTHING;
     try {
       return await new Promise<T>((resolve, reject) => {
         this.fail = reject;
-        if (ms <= TIMER_MS_MAX)
-          timer = setTimeout(() => reject(new Error(`nothing came for ${Math.round(ms)} ms`)), ms);
-        come.then(resolve, reject);
+        cancel = onTimeout(ms, () => {
+          this.timedOutMs = ms;
+          reject(new Error(`nothing came for ${Math.round(ms)} ms`));
+        });
+        step().then(resolve, reject);
       });
+    } catch (thrown) {
+      throw this.faultOf(thrown);
     } finally {
-      clearTimeout(timer);
+      this.fail = null;
+      cancel();
     }
   }
+
+  private faultOf(thrown: unknown): Fault {
+    const cause = thrown instanceof NotSent ? thrown.cause : thrown;
+    const isSent = this.transfer !== null && !(thrown instanceof NotSent);
+    return new Fault(unreachable(this.node, reasonOf(cause), cause), isSent);
+  }
 }
+
+const GIVEN_UP = 'no answer came';

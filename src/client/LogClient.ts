@@ -26,7 +26,8 @@ import type {
   StreamOptions,
   Trimmed,
 } from './contract';
-import { Endpoints, NodeRequests } from './NodeRequests';
+import { Endpoints } from './Endpoints';
+import { NodeRequests } from './NodeRequests';
 import { historyIn } from './LogPages';
 import { ManyAppends } from './ManyAppends';
 import { followLogs, readPage, scanLogs } from './readers';

@@ -1,11 +1,12 @@
-import { contentOf, parse, refusalOf, reportedError, unreachable } from './answers';
+import { answerOf, contentOf, identityIn, parse, refusalOf, reportedError, unreachable } from './answers';
 import { isEntry, isListedEntry } from './answerShapes';
+import { AnswerTimes } from './AnswerTimes';
 import { Fault, RequestError } from './clientErrors';
-import { CLIENT_ANSWER_LENGTH_MAX } from './clientLimits';
+import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_EARLIER_KEEP_ALIVE_MS } from './clientLimits';
 import type { LogEntry } from './contract';
-import type { HttpRequest } from './HttpRequest';
+import { HttpRequest } from './HttpRequest';
 import type { KeyFilter } from './KeyFilter';
-import { faultOf, type NodeRequests } from './NodeRequests';
+import { KEEP_ALIVE, type NodeRequests } from './NodeRequests';
 import type { Retries } from './Retries';
 
 /** When a node ends the stream with one of these codes, another node may be able to go on. */
@@ -22,19 +23,17 @@ interface Position {
 /** A log, the position after skipped logs, or the error that ends the stream. */
 type StreamLine = Partial<LogEntry> & { readonly next?: number; readonly error?: object };
 
-interface Connection {
-  readonly node: string;
-  readonly exchange: HttpRequest;
-  /** Number of pieces that came. */
-  pieces: number;
-}
-
 /**
  * Yields the logs from an index on, then new logs, over one connection after another. Each connection begins after
  * the last log that the caller got, or that was skipped. Nothing is read until the caller requests the next log.
  */
 export class LogStream {
-  private connection: Connection | null = null;
+  private connection: HttpRequest | null = null;
+  /** The pieces that it has brought. */
+  private pieces = 0;
+  /** Whether no node has sent anything since the last fault. The deadline then runs. */
+  private isFailing = false;
+  private readonly times = new AnswerTimes();
   private text = '';
   private readFrom = 0;
   private next: number;
@@ -65,15 +64,13 @@ export class LogStream {
   async take(): Promise<LogEntry | null> {
     for (;;) {
       if (this.ended) return null;
-      const node = this.connection?.node ?? this.requests.endpoints.current;
       try {
         const line = this.line();
         if (line === null) await this.read();
-        const entry = line === null || line === '' ? null : this.entryOf(line, node);
+        const entry = line === null || line === '' ? null : this.entryOf(line, this.connection?.node ?? '');
         if (entry !== null && this.filter.selects(entry)) return entry;
       } catch (thrown) {
-        this.close();
-        await this.recover(node, thrown);
+        await this.recover(thrown);
       }
     }
   }
@@ -83,9 +80,17 @@ export class LogStream {
   }
 
   /** Handles a fault like that of any request. When the signal ends the pause, that is no error. */
-  private async recover(node: string, thrown: unknown): Promise<void> {
+  private async recover(thrown: unknown): Promise<void> {
+    const { connection, retries } = this;
+    if (connection !== null && thrown instanceof Fault && !this.ended) {
+      this.requests.endpoints.failed(connection.node, thrown);
+      // Time in which this process was stopped, or its loop took no log, does not count.
+      if (!this.isFailing) retries.restart(connection.timedOutMs);
+    }
+    this.isFailing = true;
+    this.close();
     try {
-      await this.requests.afterFault(node, {}, thrown, this.retries, this.signal);
+      await retries.pause(thrown);
     } catch (end) {
       if (!this.ended) throw end;
     }
@@ -93,8 +98,9 @@ export class LogStream {
 
   /** Releases the connection. */
   close(): void {
-    this.connection?.exchange.close();
+    this.connection?.close();
     this.connection = null;
+    this.pieces = 0;
     this.text = '';
     this.readFrom = 0;
   }
@@ -108,54 +114,56 @@ export class LogStream {
     return line;
   }
 
+  /** Waits for the next piece, or for a new connection. */
   private async read(): Promise<void> {
-    this.retries.begin();
-    const connection = (this.connection ??= await this.connect());
-    let piece: string | null;
-    try {
-      piece = await connection.exchange.read(this.requests.timeout(this.retries));
-    } catch (thrown) {
-      throw faultOf(connection.node, thrown);
-    }
-    if (piece === null) throw new Fault(unreachable(connection.node, 'it ended what it told'), false);
-    this.text = this.text.slice(this.readFrom) + piece;
+    const { requests, retries, connection, times } = this;
+    if (!this.isFailing) retries.restart();
+    const rest = this.text.slice(this.readFrom);
+    const result = await requests.failOver<HttpRequest | string | null>(
+      connection ?? requests.newRequest(this.signal),
+      {
+        times,
+        length: rest.length,
+        attempt: (request) =>
+          request === connection
+            ? request.read(Math.min(requests.idle, request.quietMs + retries.left))
+            : this.connect(request),
+      },
+    );
+    if (result instanceof HttpRequest) {
+      this.close();
+      this.connection = result;
+      await this.checkCluster(identityIn(result.head?.header('mokka-since') ?? null), result.node);
+    } else this.add(rest, result, connection?.node ?? '');
+  }
+
+  private add(rest: string, piece: string | null, node: string): void {
+    if (piece === null) throw new Fault(unreachable(node, 'it ended the stream'), false);
+    this.text = rest + piece;
     this.readFrom = 0;
     if (this.text.length > CLIENT_ANSWER_LENGTH_MAX && !this.text.includes('\n'))
-      throw new Fault(unreachable(connection.node, 'it sent a line longer than any log'), false);
+      throw new Fault(unreachable(node, 'it sent a line longer than any log'), false);
     // The first piece comes at once, even from a node that can send no logs.
-    if (++connection.pieces > 1) this.retries.succeeded();
+    if (++this.pieces === 1) return;
+    this.isFailing = false;
+    if (piece.trim() === '') this.retries.succeeded();
   }
 
-  private connect(): Promise<Connection> {
-    return this.open(this.filter.query).catch((thrown: unknown) => {
-      if (!this.filter.isUnknownTo(thrown)) throw thrown;
-      return this.open('');
-    });
-  }
-
-  private async open(query: string): Promise<Connection> {
+  private async connect(request: HttpRequest, query = this.filter.query): Promise<HttpRequest> {
+    const { requests, retries } = this;
     const path = `/v1/log?follow=ndjson&from=${this.next}${query}`;
-    const { requests, retries, signal } = this;
     const isSeen = this.next > 1 && (this.isNamed || this.hasMoved);
-    const headers = isSeen ? { 'last-event-id': String(this.next - 1) } : {};
-    const { node, exchange, status, identity } = await requests.open({ path, headers }, retries, signal);
-    if (status === 200) {
-      try {
-        await this.checkCluster(identity, node);
-        return { node, exchange, pieces: 0 };
-      } catch (thrown) {
-        exchange.close();
-        throw thrown;
-      }
+    const headers = { ...KEEP_ALIVE, ...(isSeen && { 'last-event-id': String(this.next - 1) }) };
+    const head = await requests.begin(request, { path, headers }, requests.timeout(retries));
+    if (head.status === 200) {
+      request.quietMs ||= CLIENT_EARLIER_KEEP_ALIVE_MS;
+      return request;
     }
-    try {
-      const text = await exchange.readAll(() => requests.timeout(retries));
-      throw refusalOf({ status, text, since: null, url: node });
-    } catch (thrown) {
-      throw thrown instanceof RequestError ? thrown : faultOf(node, thrown);
-    } finally {
-      exchange.close();
-    }
+    const refusal = refusalOf(
+      answerOf(request.node, head, await request.readAll(() => requests.timeout(retries))),
+    );
+    if (query !== '' && this.filter.isUnknownTo(refusal)) return this.connect(request, '');
+    throw refusal;
   }
 
   /**
@@ -210,6 +218,7 @@ export class LogStream {
       throw new Fault(unreachable(node, `it told something else than log ${this.next}`), false);
     this.next = next;
     this.hasMoved = true;
+    this.isFailing = false;
     this.retries.succeeded();
     this.last = entry && { index: entry.index, hash: entry.hash };
     return entry;

@@ -1,12 +1,15 @@
-import { identityIn, type NodeAnswer, unreachable } from './answers';
-import { Fault, RequestError, badArgument } from './clientErrors';
+import { answerOf, type NodeAnswer } from './answers';
+import { AnswerTimes } from './AnswerTimes';
+import { CLIENT_SEARCH_PROBE_MS } from './clientLimits';
+import type { Endpoints } from './Endpoints';
 import { HttpRequest } from './HttpRequest';
+import { NodeSearch } from './NodeSearch';
 import type { Retries } from './Retries';
-import { NotSent, reasonOf, type AnswerHead, type OutgoingRequest, type Transport } from './Transport';
-import { wrongType } from './checkArguments';
-import { CLIENT_SINCE_MS } from './clientLimits';
+import type { AnswerHead, OutgoingRequest, Transport } from './Transport';
+import { Tries, type Work } from './Tries';
 
-const SINCE = 'mokka-since';
+/** Asks a node for fast keep-alives, and to end the answer when it gets no new logs. Releases before 0.5.0 ignore it. */
+export const KEEP_ALIVE = { accept: '*/*; keep-alive=fast, */*' };
 
 /** A request that any node can answer. */
 export interface RequestContent {
@@ -25,31 +28,26 @@ export interface RequestContent {
   readonly doubt?: string;
 }
 
-/** An answer that is still being sent. */
-export interface OpenAnswer {
-  readonly node: string;
-  readonly exchange: HttpRequest;
-  readonly status: number;
-  /** The node's cluster; null: the node did not name it. */
-  readonly identity: string | null;
-}
-
 /** Sends requests to the given endpoints, and to no other address. */
 export class NodeRequests {
+  /** The times of all requests but appends, which wait for disks. */
+  readonly times = new AnswerTimes();
   private readonly authorization: Readonly<Record<string, string>>;
+  private readonly search: NodeSearch;
 
   constructor(
     readonly endpoints: Endpoints,
     token: string | undefined,
     /** See {@link ConnectOptions.idle}. */
     readonly idle: number,
-    private readonly transport: Transport,
+    protected readonly transport: Transport,
   ) {
     this.authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
+    this.search = new NodeSearch(endpoints, (node, signal) => this.canServe(node, signal));
   }
 
   /**
-   * Sends a request to one node after another until `read` accepts an answer.
+   * Repeats a request until `read` accepts an answer.
    *
    * @param read throws a Fault when the request should be retried
    * @throws RequestError; the signal's reason.
@@ -60,73 +58,66 @@ export class NodeRequests {
     signal: AbortSignal | undefined,
     read: (answer: NodeAnswer) => T,
   ): Promise<T> {
+    const attempt = async (request: HttpRequest): Promise<T> =>
+      read(await this.answerTo(request, content, () => this.timeout(retries)));
+    const onDoubt = (): void => retries.doubt(content.doubt);
     for (;;) {
-      const node = this.endpoints.current;
+      const { waitMs = 0 } = content;
       try {
-        return read(await this.requestOnce(node, content, signal, () => this.timeout(retries)));
+        return await this.failOver(this.newRequest(signal), {
+          times: this.times,
+          length: 0,
+          waitMs,
+          attempt,
+          onDoubt,
+        });
       } catch (thrown) {
-        await this.afterFault(node, content, thrown, retries, signal);
+        await retries.pause(thrown, content.doubt);
       }
     }
   }
 
+  /** Does the work with this request, and at other nodes if it is late. @throws RequestError or Fault */
+  failOver<T>(first: HttpRequest, work: Work<T>): Promise<T> {
+    return new Tries(this.endpoints, this.search, work).run(first);
+  }
+
+  newRequest(signal: AbortSignal | undefined, node = this.endpoints.current): HttpRequest {
+    return new HttpRequest(this.transport, node, signal);
+  }
+
   /**
-   * Sends a request to one node, once.
+   * Sends a request once, reads its whole answer, and closes it.
    *
    * @param timeout the time limit for the next piece of the answer, ms
    * @throws Fault
    */
-  async requestOnce(
-    node: string,
+  async answerTo(
+    request: HttpRequest,
     content: RequestContent,
-    signal: AbortSignal | undefined,
     timeout = (): number => this.idle,
   ): Promise<NodeAnswer> {
-    const { exchange, head } = await this.begin(node, content, signal, timeout());
     try {
-      return {
-        status: head.status,
-        text: await exchange.readAll(timeout),
-        since: head.header(SINCE),
-        url: node,
-      };
-    } catch (thrown) {
-      throw faultOf(node, thrown);
+      const head = await this.begin(request, content, timeout());
+      return answerOf(request.node, head, await request.readAll(timeout));
     } finally {
-      exchange.close();
+      request.close();
     }
   }
 
-  /** Opens a continuing answer at the current node. @throws Fault */
-  async open(
-    content: RequestContent,
-    retries: Retries,
-    signal: AbortSignal | undefined,
-  ): Promise<OpenAnswer> {
-    const node = this.endpoints.current;
-    const { exchange, head } = await this.begin(node, content, signal, this.timeout(retries));
-    const identity = identityIn(head.header(SINCE));
-    return { node, exchange, status: head.status, identity };
-  }
-
-  /** Sends a request, and resolves with the head of its answer. The caller must close the exchange. @throws Fault */
-  async begin(
-    node: string,
-    { path, method = 'GET', headers, body, staysOpen = false }: RequestContent,
-    signal: AbortSignal | undefined,
-    ms: number,
-  ): Promise<{ readonly exchange: HttpRequest; readonly head: AnswerHead }> {
-    const exchange = new HttpRequest(this.transport, signal);
-    try {
-      const request = { method, headers: { ...headers, ...this.authorization }, body, staysOpen };
-      const head = await exchange.open(node + path, request, ms);
-      // An answer to GET may come from a cache, and its since is as old as that answer.
-      if (method === 'POST') this.endpoints.reported(node, head.header(SINCE), head.header('mokka-role'));
-      return { exchange, head };
-    } catch (thrown) {
-      exchange.close();
-      throw faultOf(node, thrown);
-    }
+  /** Sends a request of a call, and resolves with the head of its answer. @throws Fault */
+  async begin(request: HttpRequest, content: RequestContent, ms: number): Promise<AnswerHead> {
+    const { method, waitMs = 0 } = content;
+    const sentAt = performance.now();
+    const head = await this.send(request, content, ms);
+    const state = this.endpoints.stateOf(request.node);
+    const now = performance.now();
+    // An answer to GET may come from a cache, and its since is as old as that answer.
+    const since = method === 'POST' ? head.header('mokka-since') : null;
+    if (since !== null) Object.assign(state, { since, sinceAt: now });
+    // A proxy may hold keep-alives back until the answer is whole.
+    if (waitMs > 0) state.keepsAlive = request.quietMs > 0 && now - sentAt < waitMs;
+    return head;
   }
 
   /** The time limit for the next piece of an answer, ms. */
@@ -134,110 +125,38 @@ export class NodeRequests {
     return Math.min(this.idle, retries.left);
   }
 
-  /**
-   * Moves on to the next node after a pause.
-   *
-   * @throws any error that is no Fault, and the error that ends the retries. A refusal becomes UNKNOWN_OUTCOME if an
-   * earlier try may have succeeded.
-   */
-  async afterFault(
-    node: string,
-    { doubt }: Pick<RequestContent, 'doubt'>,
-    thrown: unknown,
-    retries: Retries,
-    signal: AbortSignal | undefined,
-  ): Promise<void> {
-    signal?.throwIfAborted();
-    if (!(thrown instanceof Fault)) throw thrown instanceof RequestError ? retries.last(thrown) : thrown;
-    this.endpoints.failed(node);
-    await retries.pause(thrown.error, thrown.mayBeDone ? doubt : undefined);
-  }
-}
-
-/** Makes a Fault of an error on the way to a node or back. */
-export function faultOf(node: string, thrown: unknown): Fault {
-  if (thrown instanceof Fault) return thrown;
-  const isSent = !(thrown instanceof NotSent);
-  const cause = thrown instanceof NotSent ? thrown.cause : thrown;
-  return new Fault(unreachable(node, reasonOf(cause), cause), isSent);
-}
-
-/** A node's own statements in its last answer to an append. */
-interface Report {
-  /** null: the node has not named it. Releases before 0.4.0 never do. */
-  role: string | null;
-  since: string | null;
-  /** When `since` came, monotonic ms. */
-  at: number;
-}
-
-/** The nodes' addresses, what each has reported, and which of them gets the next request. */
-export class Endpoints {
-  readonly urls: readonly string[];
-  private at: number;
-  private readonly reports = new Map<string, Report>();
-
-  /** @throws RequestError BAD_ARGUMENT */
-  constructor(endpoints: readonly string[] | string) {
-    const all: unknown =
-      typeof endpoints === 'string' ? endpoints.split(',').filter((each) => each.trim() !== '') : endpoints;
-    if (!Array.isArray(all))
-      throw wrongType('endpoints is an address like http://127.0.0.1:2100, or an array of them', all);
-    if (all.length === 0) throw badArgument('endpoints names no node: give at least one address');
-    this.urls = all.map(baseOf);
-    // A random first node: many programs that start at once must not all use the same one.
-    this.at = Math.floor(Math.random() * this.urls.length);
+  private async send(
+    request: HttpRequest,
+    { path, method = 'GET', headers, body, staysOpen = false, waitMs = 0 }: RequestContent,
+    ms: number,
+  ): Promise<AnswerHead> {
+    const state = this.endpoints.stateOf(request.node);
+    const { reconnects } = state;
+    state.reconnects = false;
+    const all = { ...headers, ...(waitMs > 0 && KEEP_ALIVE), ...this.authorization };
+    const head = await request.open(path, { method, headers: all, body, staysOpen, reconnects }, ms);
+    state.role = head.header('mokka-role') ?? state.role;
+    return head;
   }
 
-  /** The node that gets the next request. */
-  get current(): string {
-    return this.urls[this.at] ?? '';
+  /** A proxy may refuse the path of the probe. Then only a try can show whether its node serves, so the probe passes. */
+  private async canServe(node: string, signal: AbortSignal): Promise<boolean> {
+    const request = this.newRequest(signal, node);
+    const statusOf = async (path: string): Promise<number> => {
+      const { status } = await this.send(request, { path }, CLIENT_SEARCH_PROBE_MS);
+      // The next try takes this connection, so behind a balancer it reaches the same node.
+      if (status < 500) await request.readAll(() => CLIENT_SEARCH_PROBE_MS);
+      return status;
+    };
+    try {
+      let status = await statusOf('/readyz?quorum');
+      // For earlier releases: their nodes refuse the query.
+      if (status === 400) status = await statusOf('/readyz');
+      return status < 500 && status !== 429;
+    } catch {
+      return false;
+    } finally {
+      request.close();
+    }
   }
-
-  /**
-   * The since that the current node sent a moment ago, for the next push; null when it is too old. The since of
-   * another node is not used, because that node may have been cut off for long.
-   */
-  get recentSince(): string | null {
-    const report = this.reports.get(this.current);
-    return report !== undefined && performance.now() - report.at < CLIENT_SINCE_MS ? report.since : null;
-  }
-
-  /** `leader` or `follower`. A node that names its role also knows the header Prefer. */
-  roleOf(url: string): string | null {
-    return this.reports.get(url)?.role ?? null;
-  }
-
-  /** A node has answered a POST with these headers. An error names no role. */
-  reported(url: string, since: string | null, role: string | null): void {
-    const report = this.reports.get(url) ?? { role, since, at: -Infinity };
-    report.role = role ?? report.role;
-    if (since !== null) Object.assign(report, { since, at: performance.now() });
-    this.reports.set(url, report);
-  }
-
-  /** A node has failed. The next node is used, unless another request has already moved on. */
-  failed(url: string): void {
-    // It may come back with another release.
-    const report = this.reports.get(url);
-    if (report !== undefined) report.role = null;
-    if (url === this.current) this.at = (this.at + 1) % this.urls.length;
-  }
-
-  /** This node is used from now on. */
-  prefer(url: string): void {
-    this.at = this.urls.indexOf(url);
-  }
-}
-
-function baseOf(endpoint: string): string {
-  let url: URL;
-  try {
-    url = new URL(endpoint);
-  } catch {
-    throw badArgument(`endpoint ${JSON.stringify(endpoint)} is no address like http://127.0.0.1:2100`);
-  }
-  if (!['http:', 'https:'].includes(url.protocol) || url.search !== '' || url.hash !== '')
-    throw badArgument(`endpoint ${JSON.stringify(endpoint)} is to be like http://127.0.0.1:2100`);
-  return url.href.replace(/\/+$/, '');
 }

@@ -1,59 +1,68 @@
-import { RequestError } from './clientErrors';
+import { msOf } from './checkArguments';
+import { Fault, RequestError } from './clientErrors';
 import { CLIENT_PAUSE_MS, CLIENT_PAUSE_MS_MAX } from './clientLimits';
-import { wait } from './waits';
+import { timeToWake, wait } from './waits';
 
-/** The retries of one request: how many tries failed, and when they must end. */
+/** The retries of one call: how many tries failed, and when they must end. */
 export class Retries {
   private faults = 0;
-  private doubt: string | undefined;
+  private doubtText: string | undefined;
   private endsAt: number;
+  private hasWoken = false;
 
   constructor(
     private readonly deadline: number,
     private readonly signal: AbortSignal | undefined,
   ) {
-    this.endsAt = performance.now() + deadline;
+    this.endsAt = performance.now() + msOf(deadline);
   }
 
-  /** Time until the deadline, ms. */
+  /** Time until the deadline, ms. A process that was stopped past it gets a moment more, once. */
   get left(): number {
+    if (!this.hasWoken && performance.now() >= this.endsAt) {
+      this.hasWoken = true;
+      this.endsAt = performance.now() + timeToWake(this.endsAt);
+    }
     return Math.max(0, this.endsAt - performance.now());
   }
 
-  /** Restarts the deadline, unless tries have failed. */
-  begin(): void {
-    if (this.faults === 0) this.endsAt = performance.now() + this.deadline;
+  /** Restarts the deadline, of which this much is spent already. */
+  restart(spentMs = 0): void {
+    this.endsAt = performance.now() + Math.max(0, msOf(this.deadline) - spentMs);
+    this.hasWoken = false;
   }
 
-  /** A try succeeded: earlier failures no longer count. */
+  /** A try succeeded: the next pause is short again. */
   succeeded(): void {
     this.faults = 0;
   }
 
-  /**
-   * Pauses before the next try.
-   *
-   * @param doubt the text for the final error if the failed try may have succeeded, or may yet
-   * @throws RequestError when the deadline leaves no time for another try; the signal's reason.
-   */
-  async pause(error: RequestError, doubt: string | undefined): Promise<void> {
-    this.doubt ??= doubt;
-    const ms = pauseAfter(this.faults++);
-    const isLast = ms >= this.left;
-    await wait(Math.min(ms, this.left), this.signal);
-    this.signal?.throwIfAborted();
-    if (isLast) throw finalError(error, this.doubt, this.deadline);
+  /** A try may have succeeded, or may yet. @param text says so in the final error; undefined: the call changes nothing */
+  doubt(text: string | undefined): void {
+    this.doubtText ??= text;
   }
 
-  /** The final error of a call that was refused. */
-  last(error: RequestError): RequestError {
-    return finalError(error, this.doubt);
+  /**
+   * Pauses after a Fault, until the next try may begin.
+   *
+   * @throws the signal's reason, any other error, and the Fault's error at the deadline. An error becomes UNKNOWN_OUTCOME if a try
+   * is in doubt.
+   */
+  async pause(thrown: unknown, doubtText?: string): Promise<void> {
+    this.signal?.throwIfAborted();
+    if (!(thrown instanceof Fault))
+      throw thrown instanceof RequestError ? finalError(thrown, this.doubtText) : thrown;
+    if (thrown.mayBeDone) this.doubt(doubtText);
+    const [ms, left] = [pauseAfter(this.faults++, thrown), this.left];
+    await wait(Math.min(ms, left), this.signal);
+    this.signal?.throwIfAborted();
+    if (ms >= left) throw finalError(thrown.error, this.doubtText, this.deadline);
   }
 }
 
 /** The pause after this many earlier failures, ms. It is random, so that clients that failed together do not come back together. */
-export function pauseAfter(faults: number): number {
-  return Math.random() * Math.min(CLIENT_PAUSE_MS_MAX, CLIENT_PAUSE_MS * 2 ** faults);
+export function pauseAfter(faults: number, { retryAfterMs }: Fault): number {
+  return retryAfterMs + Math.random() * Math.min(CLIENT_PAUSE_MS_MAX, CLIENT_PAUSE_MS * 2 ** faults);
 }
 
 /**

@@ -25,13 +25,12 @@ export function transportOf(urls: readonly string[], own: typeof fetch | undefin
  */
 class TransportChoice {
   private chosen: Transport | null = null;
-  private isProbing = false;
   /** The endpoints whose direct requests have failed. */
   private readonly failed = new Set<string>();
   /** The direct requests that have no answer yet. */
   private readonly waiting = new Set<Transfer>();
-  /** These end the requests and timers of the present probe. */
-  private readonly probes: AbortController[] = [];
+  /** Ends the requests and timers of the present probe; null: there is none. */
+  private probing: AbortController | null = null;
 
   constructor(
     private readonly urls: readonly string[],
@@ -45,6 +44,8 @@ class TransportChoice {
   private tryDirect(url: string, request: OutgoingRequest): Transfer {
     const transfer = this.direct(url, request);
     const node = this.urls.find((each) => url.startsWith(`${each}/v1/`)) ?? '';
+    // The probes of NodeSearch have a path that no mock knows.
+    if (node === '') return transfer;
     const probe = (): void => void this.probe(url.slice(node.length), request);
     // A firewall may drop direct connections in silence.
     const timer = setTimeout(probe, CLIENT_PROBE_MS);
@@ -73,8 +74,8 @@ class TransportChoice {
 
   /** Chooses a transport, if an endpoint answers through either. */
   private async probe(path: string, { method, headers, body }: OutgoingRequest): Promise<void> {
-    if (this.isProbing || this.chosen !== null) return;
-    this.isProbing = true;
+    if (this.probing !== null || this.chosen !== null) return;
+    this.probing = new AbortController();
     // A mock knows only the paths that its program uses. Without a body, a request changes nothing.
     const type = headers['content-type'];
     const bare = {
@@ -88,8 +89,8 @@ class TransportChoice {
       (await this.oneAnswersByFetch(path, bare)) &&
       // That node may have started just now.
       (await this.noneAnswersDirectly());
-    for (const ending of this.probes.splice(0)) ending.abort();
-    this.isProbing = false;
+    this.probing.abort();
+    this.probing = null;
     if (!turns) return;
     this.chosen = this.byFetch;
     // They fail, and are repeated.
@@ -101,7 +102,7 @@ class TransportChoice {
     const answered = (): void => void (this.chosen ??= this.direct);
     await Promise.race([
       this.askAll(this.direct, '/livez', LIVEZ, answered),
-      wait(CLIENT_PROBE_MS, this.newSignal()),
+      wait(CLIENT_PROBE_MS, this.probing?.signal),
     ]);
     return this.chosen === null;
   }
@@ -120,22 +121,15 @@ class TransportChoice {
     check: (head: AnswerHead, exchange: HttpRequest) => Promise<void> | void,
   ): Promise<boolean> {
     const ask = async (url: string): Promise<boolean> => {
-      const exchange = new HttpRequest(transport, this.newSignal());
+      const exchange = new HttpRequest(transport, url, this.probing?.signal);
       try {
-        await check(await exchange.open(url + path, request, CLIENT_CHOICE_PROBE_MS), exchange);
+        await check(await exchange.open(path, request, CLIENT_CHOICE_PROBE_MS), exchange);
         return true;
       } finally {
         exchange.close();
       }
     };
     return Promise.any(this.urls.map(ask)).catch(() => false);
-  }
-
-  /** One signal for all would make Node.js warn of too many listeners. */
-  private newSignal(): AbortSignal {
-    const ending = new AbortController();
-    this.probes.push(ending);
-    return ending.signal;
   }
 }
 

@@ -1,6 +1,6 @@
 import type { NamedLog } from './appendRequests';
-import { TIMER_MS_MAX } from './clientLimits';
 import type { LogEntry } from './contract';
+import { NOTHING, onAbort, onTimeout, type Cancel } from './waits';
 
 /** An append from its call until its result. */
 export interface Append extends NamedLog {
@@ -27,21 +27,17 @@ export interface Interruptions {
 }
 
 /**
- * The appends of a client that have no result yet, in the order of their calls. It watches their deadlines with one timer, and
- * each signal with one listener. One of each for every append would cost more than to send it.
+ * The appends of a client that have no result yet, in the order of their calls. It watches their deadlines with one timer.
+ * One for every append would cost more than to send it.
  */
 export class WaitingAppends {
   /** Only this class sets it. */
   count = 0;
   /** Some of these may have ended. */
   private appends: Append[] = [];
-  private timer: ReturnType<typeof setTimeout> | undefined;
+  private cancelTimer = NOTHING;
   private timerAt = Infinity;
-  /** The appends that wait with each signal, and its listener. */
-  private readonly signals = new Map<
-    AbortSignal,
-    { readonly appends: Set<Append>; readonly abort: () => void }
-  >();
+  private readonly listeners = new Map<Append, Cancel>();
 
   constructor(private readonly interruptions: Interruptions) {}
 
@@ -49,15 +45,9 @@ export class WaitingAppends {
     this.appends.push(append);
     this.count++;
     this.wakeAt(append.endsAt);
-    const { signal } = append;
-    if (signal === undefined) return;
-    const known = this.signals.get(signal);
-    known?.appends.add(append);
-    if (known !== undefined) return;
-    const appends = new Set([append]);
-    const abort = (): void => appends.forEach((each) => this.interruptions.aborted(each));
-    signal.addEventListener('abort', abort);
-    this.signals.set(signal, { appends, abort });
+    if (append.signal === undefined) return;
+    const abort = (): void => this.interruptions.aborted(append);
+    this.listeners.set(append, onAbort(append.signal, abort));
   }
 
   /** All that wait, in order. */
@@ -74,14 +64,9 @@ export class WaitingAppends {
       this.appends = [];
       this.stopTimer();
     } else if (this.appends.length > 2 * this.count) this.list();
-    const { signal } = append;
-    if (signal === undefined) return true;
-    const known = this.signals.get(signal);
-    known?.appends.delete(append);
-    if (known?.appends.size === 0) {
-      this.signals.delete(signal);
-      signal.removeEventListener('abort', known.abort);
-    }
+    if (append.signal === undefined) return true;
+    this.listeners.get(append)?.();
+    this.listeners.delete(append);
     return true;
   }
 
@@ -98,16 +83,13 @@ export class WaitingAppends {
 
   private wakeAt(at: number): void {
     if (at >= this.timerAt) return;
-    clearTimeout(this.timer);
+    this.cancelTimer();
     this.timerAt = at;
-    this.timer = setTimeout(
-      this.endLate,
-      Math.min(Math.ceil(Math.max(0, at - performance.now())), TIMER_MS_MAX),
-    );
+    this.cancelTimer = onTimeout(Math.max(0, at - performance.now()), this.endLate);
   }
 
   private stopTimer(): void {
-    clearTimeout(this.timer);
+    this.cancelTimer();
     this.timerAt = Infinity;
   }
 }

@@ -1,5 +1,7 @@
 import { ConditionFailedError, Fault, isCode, RequestError, TrimmedError } from './clientErrors';
+import { CLIENT_RETRY_AFTER_MS_MAX } from './clientLimits';
 import { whole, type Shape } from './shapes';
+import type { AnswerHead } from './Transport';
 
 /** Statuses after which a retry may succeed. */
 const TRIED_AGAIN = [503, 504];
@@ -7,6 +9,8 @@ const TRIED_AGAIN = [503, 504];
 const MAY_BE_DONE = 504;
 /** The request came too slowly, for instance because this program was blocked. */
 const TOO_SLOW = 408;
+/** A proxy limits the rate of requests, and has not passed this one on. */
+const TOO_MANY = 429;
 /** From this status on, the failure came after the server got the request. */
 const SERVER_FAULT = 500;
 
@@ -20,6 +24,28 @@ export interface NodeAnswer {
   readonly url: string;
   /** true: it is for the shell, which prints all fields. So none may be missing. */
   readonly isStrict?: boolean;
+}
+
+/** @throws Fault if a proxy has put the request off */
+export function answerOf(url: string, head: AnswerHead, text: string): NodeAnswer {
+  if (head.status === TOO_MANY) {
+    const error = new RequestError(
+      'BUSY',
+      `${url} answered 429: send fewer requests, or raise the proxy's limit`,
+    );
+    throw new Fault(error, false, retryAfterOf(head));
+  }
+  // The head of a long poll with keep-alives leaves before its result is known. An error has its true status in its body.
+  const late = head.header('mokka-keep-alive') === null ? null : /^\s*\{"type":.*?"status":(\d+)/.exec(text);
+  return { status: Number(late?.[1] ?? head.status), text, since: head.header('mokka-since'), url };
+}
+
+/** Retry-After has seconds, or a date by the server's clock. */
+function retryAfterOf(head: AnswerHead): number {
+  const text = head.header('retry-after')?.trim() ?? '';
+  const now = Date.parse(head.header('date') ?? '') || Date.now();
+  const ms = /^[\d.]+$/.test(text) ? 1000 * Number(text) : Date.parse(text) - now;
+  return ms > 0 ? Math.min(ms, CLIENT_RETRY_AFTER_MS_MAX) : 0;
 }
 
 /**

@@ -119,6 +119,8 @@ export class Fault extends Error {
   constructor(
     readonly error: RequestError,
     readonly mayBeDone: boolean,
+    /** The shortest pause before the next try. */
+    readonly retryAfterMs = 0,
   ) {
     super(error.message);
   }

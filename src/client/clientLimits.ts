@@ -20,7 +20,35 @@ export const CLIENT_WAKE_MS_MAX = 1_000;
  * up to the second.
  */
 export const CLIENT_PAUSE_MS = 50;
-export const CLIENT_PAUSE_MS_MAX = 2_000;
+export const CLIENT_PAUSE_MS_MAX = 1_000;
+
+/** The longest pause for a Retry-After, ms. Proxies count requests by the minute at most, and a wrong date must not stop a client. */
+export const CLIENT_RETRY_AFTER_MS_MAX = 60_000;
+
+/** An answer is late after this time, ms, and twice its usual time. Then nodes are probed. An election takes a little longer. */
+export const CLIENT_LATE_MS = 150;
+
+/** A late answer of a node that can serve counts as lost after this much more time, ms. A node's search for keys takes less. */
+export const CLIENT_LOST_MS = 1_000;
+
+/** Tries of one request that are open at once: the first, one that may only be slow too, and the newest. */
+export const CLIENT_OPEN_TRIES_MAX = 3;
+
+/** The pause between two probes grows by this factor, up to this time, ms. So a client sends two a second during an outage. */
+export const CLIENT_SEARCH_PAUSE_GROWTH = 1.25;
+export const CLIENT_SEARCH_PAUSE_MS_MAX = 500;
+
+/** The time limit of such a probe, ms: 1.5 s at the node, and a new connection over a long distance. */
+export const CLIENT_SEARCH_PROBE_MS = 4_000;
+
+/** Characters that the slowest link carries in a ms: 128 kbit/s. A body gets that much time before it is sent again. */
+export const CLIENT_SLOWEST_LENGTH_PER_MS = 16;
+
+/** A body that was answered in this time, ms, shows that the link is faster. Twice that body would not count as lost. */
+export const CLIENT_QUICK_BODY_MS = 500;
+
+/** For earlier releases: a quiet stream of their nodes is silent for up to this time, ms. */
+export const CLIENT_EARLIER_KEEP_ALIVE_MS = 15_000;
 
 /**
  * Requests other than appends that are in flight at once, unless `connect` gets another number. Further requests wait. A
@@ -68,10 +96,11 @@ export const CLIENT_BATCH_LOGS_AFTER_REFUSAL = 16;
  */
 export const CLIENT_GATHER_STEPS = 16;
 
-/** While appends go to a follower, the roles of the other endpoints are requested this often, ms. */
+/** While appends go to a follower, the roles of the other endpoints are requested this often, ms. The time doubles while no leader is found. */
 export const CLIENT_FIND_LEADER_MS = 2_000;
+export const CLIENT_FIND_LEADER_MS_MAX = 32_000;
 
-/** The time limit of a request that no call waits for, ms. It may keep a process from ending for that long. */
+/** The time limit of a request that no call waits for, ms. */
 export const CLIENT_PROBE_MS = 1_000;
 
 /** The same for the requests that choose between `node:http` and `fetch`, ms. Through a distant proxy they take five round trips. */

@@ -68,8 +68,9 @@ export class NodeTransfer implements Transfer {
     http: HttpModule,
     agent: Agent,
     url: string,
-    { method, headers, body, staysOpen }: OutgoingRequest,
+    { method, headers, body, staysOpen, reconnects }: OutgoingRequest,
   ) {
+    if (reconnects === true) closeIdle(agent, new URL(url));
     const outgoing = (this.outgoing = http.request(url, {
       method,
       headers: { ...USER_AGENT, ...headers },
@@ -127,4 +128,10 @@ export class NodeTransfer implements Transfer {
     this.end ??= end;
     this.wake();
   }
+}
+
+function closeIdle({ freeSockets = {} }: Partial<Agent>, { hostname, port, protocol }: URL): void {
+  const address = `${hostname.replace(/[[\]]/g, '')}:${port || (protocol === 'https:' ? 443 : 80)}:`;
+  for (const [name, sockets = []] of Object.entries(freeSockets))
+    if (name.startsWith(address)) for (const socket of sockets) socket.destroy();
 }

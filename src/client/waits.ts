@@ -47,7 +47,10 @@ export function timeToWake(dueAt: number): number {
 /** Resolves after this time, or when the signal is aborted. */
 export async function wait(ms: number, signal: AbortSignal | undefined): Promise<void> {
   if (signal?.aborted === true) return;
-  let cancels: Cancel[] = [];
-  await new Promise<void>((resolve) => (cancels = [onTimeout(ms, resolve), onAbort(signal, resolve)]));
-  for (const cancel of cancels) cancel();
+  let end = NOTHING;
+  const ended = new Promise<void>((resolve) => (end = resolve));
+  const [timer, unlisten] = [setTimeout(end, ms), onAbort(signal, end)];
+  await ended;
+  clearTimeout(timer);
+  unlisten();
 }

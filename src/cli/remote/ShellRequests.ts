@@ -4,7 +4,9 @@ import { LogClient, type ConnectOptions } from '../../client';
 import { refusalOf, unreachable, type NodeAnswer } from '../../client/answers';
 import { Fault, RequestError } from '../../client/clientErrors';
 import { CLIENT_IDLE_MS } from '../../client/clientLimits';
-import { Endpoints, NodeRequests, type RequestContent } from '../../client/NodeRequests';
+import { Endpoints } from '../../client/Endpoints';
+import type { HttpRequest } from '../../client/HttpRequest';
+import { NodeRequests, type RequestContent } from '../../client/NodeRequests';
 import { NodeTransfer } from '../../client/nodeTransport';
 import type { AnswerHead, Transport } from '../../client/Transport';
 import { bestOf, describeProbes, probeNodes, type Probe } from './probeNodes';
@@ -40,9 +42,9 @@ class ShellEndpoints extends Endpoints {
     return [...this.urls.slice(at), ...this.urls.slice(0, at)];
   }
 
-  override failed(url: string): void {
+  override failed(url: string, fault: Fault): void {
     if (url === this.current) this.isChecked = false;
-    super.failed(url);
+    super.failed(url, fault);
   }
 }
 
@@ -53,7 +55,6 @@ class ShellEndpoints extends Endpoints {
  */
 export class ShellRequests extends NodeRequests {
   declare readonly endpoints: ShellEndpoints;
-  private readonly probeTransport: Transport;
   private readonly hasToken: boolean;
   private readonly startedAt = performance.now();
   private hasAnswered = false;
@@ -65,38 +66,34 @@ export class ShellRequests extends NodeRequests {
     { endpoints, token, ca }: RemoteCluster,
     private readonly patience: Patience = {},
   ) {
-    const transport = transportTrusting(ca);
-    super(new ShellEndpoints(endpoints), token, CLIENT_IDLE_MS, transport);
-    this.probeTransport = transport;
+    super(new ShellEndpoints(endpoints), token, CLIENT_IDLE_MS, transportTrusting(ca));
     this.hasToken = token !== undefined;
   }
 
   /** @throws Fault; RequestError when no retry can help */
-  override async begin(
-    node: string,
-    content: RequestContent,
-    signal: AbortSignal | undefined,
-    ms: number,
-  ): ReturnType<NodeRequests['begin']> {
-    if (!this.endpoints.isChecked && node === this.endpoints.current) await this.check(node, signal);
-    const begun = await super.begin(node, content, signal, ms);
-    const refusal = this.refusalIn(begun.head, node);
-    if (refusal === null) return begun;
-    begun.exchange.close();
-    throw refusal;
+  override async begin(request: HttpRequest, content: RequestContent, ms: number): Promise<AnswerHead> {
+    if (!this.endpoints.isChecked && request.node === this.endpoints.current) await this.check(request);
+    const head = await super.begin(request, content, ms);
+    const refusal = this.refusalIn(head, request.node);
+    if (refusal !== null) throw refusal;
+    return head;
   }
 
-  override async requestOnce(...request: Parameters<NodeRequests['requestOnce']>): Promise<NodeAnswer> {
-    const answer = await super.requestOnce(...request);
+  override async answerTo(...request: Parameters<NodeRequests['answerTo']>): Promise<NodeAnswer> {
+    const answer = await super.answerTo(...request);
     const refusal = answer.status >= 500 ? refusalOf(answer) : null;
     if (refusal instanceof Fault) this.lastRefusal = refusal.error;
     return { ...answer, isStrict: true };
   }
 
-  /** Chooses the node for the next requests. @throws Fault if that is not `node`; RequestError to end the retries */
-  private async check(node: string, signal: AbortSignal | undefined): Promise<void> {
+  /** Chooses the node for the next requests. @throws Fault if that is not this request's; RequestError to end the retries */
+  private async check(request: HttpRequest): Promise<void> {
     const { endpoints } = this;
-    const probes = await probeNodes(endpoints.inTurn, this.probeTransport, signal);
+    const { node } = request;
+    const ending = new AbortController();
+    const probes = await request
+      .within(Infinity, () => probeNodes(endpoints.inTurn, this.transport, ending.signal))
+      .finally(() => ending.abort());
     const best = bestOf(probes);
     const all = describeProbes(endpoints.urls.flatMap((url) => probes.filter((probe) => probe.url === url)));
     const isLate = performance.now() - this.startedAt >= (this.patience.retryMs ?? Infinity);

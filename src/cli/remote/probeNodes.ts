@@ -1,7 +1,8 @@
 /** Checks all addresses of a cluster at once, and explains why one cannot be used. */
 import { parse } from '../../client/answers';
+import { Fault } from '../../client/clientErrors';
 import { HttpRequest } from '../../client/HttpRequest';
-import { fieldsOf, NotSent, reasonOf, type Transport } from '../../client/Transport';
+import { fieldsOf, reasonOf, type Transport } from '../../client/Transport';
 import { REMOTE_ORDER_MS, REMOTE_PROBE_MS_MAX } from '../../limits';
 
 /**
@@ -34,17 +35,16 @@ const NOT_TRUSTED = /SELF_SIGNED|^UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|^CERT_(UNTR
 export async function probeNodes(
   urls: readonly string[],
   transport: Transport,
-  signal: AbortSignal | undefined,
+  signal: AbortSignal,
 ): Promise<Probe[]> {
   const requests = urls.map((url) => ({ url, ending: new AbortController() }));
   const endFrom = (first: number): void => requests.slice(first).forEach(({ ending }) => ending.abort());
   const endAll = (): void => endFrom(0);
-  signal?.throwIfAborted();
-  signal?.addEventListener('abort', endAll);
+  signal.addEventListener('abort', endAll);
   let timer: NodeJS.Timeout | undefined;
   const probes = await Promise.all(
     requests.map(async ({ url, ending }, at) => {
-      const probe = await probeNode(url, new HttpRequest(transport, ending.signal));
+      const probe = await probeNode(url, new HttpRequest(transport, url, ending.signal));
       if (probe.state !== 'ready') return probe;
       endFrom(at + 1);
       timer ??= setTimeout(endAll, REMOTE_ORDER_MS);
@@ -52,8 +52,7 @@ export async function probeNodes(
     }),
   );
   clearTimeout(timer);
-  signal?.removeEventListener('abort', endAll);
-  signal?.throwIfAborted();
+  signal.removeEventListener('abort', endAll);
   return probes;
 }
 
@@ -74,7 +73,7 @@ export function describeProbes(probes: readonly Probe[]): string {
 async function probeNode(url: string, request: HttpRequest): Promise<Probe> {
   const endsAt = performance.now() + REMOTE_PROBE_MS_MAX;
   try {
-    const { status } = await request.open(`${url}/readyz`, READINESS, REMOTE_PROBE_MS_MAX);
+    const { status } = await request.open('/readyz', READINESS, REMOTE_PROBE_MS_MAX);
     const content = parse(await request.readAll(() => Math.max(1, endsAt - performance.now())));
     const said = content !== null && 'status' in content ? content.status : null;
     if (said === 'ready') return { url, state: 'ready', cause: 'the node is ready' };
@@ -85,7 +84,7 @@ async function probeNode(url: string, request: HttpRequest): Promise<Probe> {
       return { url, state: 'wrong', cause: 'the node has no such path: leave the path out of --url' };
     return { url, state: 'other', cause: `the answer (${status}) is not that of a node` };
   } catch (thrown) {
-    return { url, ...explain(url, thrown instanceof NotSent ? thrown.cause : thrown) };
+    return { url, ...explain(url, thrown instanceof Fault ? thrown.error.cause : thrown) };
   } finally {
     request.close();
   }

@@ -2,6 +2,9 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 
+/** The client sends it whenever an answer is late. */
+export const PROBE = '/readyz?quorum';
+
 type Serve = (request: IncomingMessage, answer: ServerResponse, body: string) => void;
 
 /** A request that a fake node has received. */
@@ -12,9 +15,12 @@ export interface ReceivedRequest {
   readonly body: string;
 }
 
-/** A server whose answers a test chooses. It answers the empty NDJSON request, which fetches a since, by itself. */
+/** A server whose answers a test chooses. It answers probes and the request for a since by itself. */
 export class FakeNode {
   readonly requests: ReceivedRequest[] = [];
+  probes = 0;
+  /** null: probes get no answer. By default they fail, so that a busy machine causes no second try. */
+  probeStatus: number | null = 503;
 
   private constructor(
     private readonly server: Server,
@@ -32,6 +38,11 @@ export class FakeNode {
       request.on('end', () => {
         if (request.method === 'POST' && body === '') {
           answer.writeHead(200, { 'mokka-since': 'mark-1' }).end();
+          return;
+        }
+        if (request.url === PROBE) {
+          node.probes++;
+          if (node.probeStatus !== null) answer.writeHead(node.probeStatus).end();
           return;
         }
         const { method = '', url = '', headers } = request;

@@ -48,6 +48,7 @@ export class ModelCluster {
     if (random.perMille(faults)) this.leader = random.below(3);
     if (random.perMille(faults / 2)) this.isEarlier[node] = !this.isEarlier[node];
     if (random.perMille(faults)) throw new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
+    if (new URL(url).pathname === '/readyz') return new Response('', { status: faults === 0 ? 503 : 200 });
     const answer = this.serve(node, new Headers(init?.headers), init?.body as string);
     if (random.perMille(faults)) throw new TypeError('fetch failed', { cause: { code: 'ECONNRESET' } });
     return random.perMille(faults / 2) ? new Promise(() => undefined) : answer;

@@ -212,13 +212,13 @@ describe('BatchLength', () => {
 
   test('does not grow after a batch that failed quickly', () => {
     const length = new BatchLength(CLIENT_IDLE_MS);
-    length.took([log], 1, false);
+    length.took(lengthOf(log), 1, false);
     expect(length.max).toBe(CLIENT_BATCH_LENGTH_FIRST);
   });
 
   test('shrinks after a slow batch, even if idle has no limit', () => {
     const length = new BatchLength(Infinity);
-    length.took([log], CLIENT_IDLE_MS, true);
+    length.took(lengthOf(log), CLIENT_IDLE_MS, true);
     expect(length.max).toBeLessThan(CLIENT_BATCH_LENGTH_FIRST);
   });
 

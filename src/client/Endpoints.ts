@@ -1,0 +1,90 @@
+import { wrongType } from './checkArguments';
+import { badArgument, type Fault } from './clientErrors';
+import { CLIENT_SINCE_MS } from './clientLimits';
+
+/** What a client knows of one address. */
+interface NodeState {
+  /** `leader` or `follower`; null: the node has not named it. Releases before 0.4.0 never do, and do not know Prefer. */
+  role: string | null;
+  /** That of its last answer to an append, and when it came, monotonic ms. */
+  since: string | null;
+  sinceAt: number;
+  /** Whether its long polls have keep-alives that arrive in time. */
+  keepsAlive: boolean;
+  /** See {@link OutgoingRequest.reconnects}. */
+  reconnects: boolean;
+}
+
+/** The nodes' addresses, what is known of each, and which of them gets the next request. */
+export class Endpoints {
+  readonly urls: readonly string[];
+  private at: number;
+  private readonly states = new Map<string, NodeState>();
+
+  /** @throws RequestError BAD_ARGUMENT */
+  constructor(endpoints: readonly string[] | string) {
+    const all: unknown =
+      typeof endpoints === 'string' ? endpoints.split(',').filter((each) => each.trim() !== '') : endpoints;
+    if (!Array.isArray(all))
+      throw wrongType('endpoints is an address like http://127.0.0.1:2100, or an array of them', all);
+    if (all.length === 0) throw badArgument('endpoints names no node: give at least one address');
+    this.urls = [...new Set(all.map(baseOf))];
+    // A random first node: many programs that start at once must not all use the same one.
+    this.at = Math.floor(Math.random() * this.urls.length);
+  }
+
+  /** The node that gets the next request. */
+  get current(): string {
+    return this.urls[this.at] ?? '';
+  }
+
+  /**
+   * The since that the current node sent a moment ago, for the next push; null when it is too old. The since of
+   * another node is not used, because that node may have been cut off for long.
+   */
+  get recentSince(): string | null {
+    const { since, sinceAt } = this.stateOf(this.current);
+    return performance.now() - sinceAt < CLIENT_SINCE_MS ? since : null;
+  }
+
+  stateOf(url: string): NodeState {
+    let state = this.states.get(url);
+    if (state === undefined) {
+      state = { role: null, since: null, sinceAt: -Infinity, keepsAlive: false, reconnects: false };
+      this.states.set(url, state);
+    }
+    return state;
+  }
+
+  /** The address that is this many places after another. */
+  after(url: string, places = 1): string {
+    return this.urls.at((this.urls.indexOf(url) + places) % this.urls.length) ?? url;
+  }
+
+  /** A node has failed. The next node is used, unless another request has already moved on. */
+  failed(url: string, { error }: Fault): void {
+    const state = this.stateOf(url);
+    // It may come back with another release.
+    state.role = null;
+    // New connections would only add to the load of a busy node.
+    state.reconnects ||= error.code !== 'BUSY';
+    if (url === this.current) this.prefer(this.after(url));
+  }
+
+  /** This node is used from now on. */
+  prefer(url: string): void {
+    this.at = this.urls.indexOf(url);
+  }
+}
+
+function baseOf(endpoint: string): string {
+  let url: URL;
+  try {
+    url = new URL(endpoint);
+  } catch {
+    throw badArgument(`endpoint ${JSON.stringify(endpoint)} is no address like http://127.0.0.1:2100`);
+  }
+  if (!['http:', 'https:'].includes(url.protocol) || url.search !== '' || url.hash !== '')
+    throw badArgument(`endpoint ${JSON.stringify(endpoint)} is to be like http://127.0.0.1:2100`);
+  return url.href.replace(/\/+$/, '');
+}

@@ -1,0 +1,142 @@
+import { slowestMs, type AnswerTimes } from './AnswerTimes';
+import { Fault } from './clientErrors';
+import { CLIENT_LOST_MS, CLIENT_OPEN_TRIES_MAX, CLIENT_SEARCH_PAUSE_MS_MAX } from './clientLimits';
+import type { Endpoints } from './Endpoints';
+import type { HttpRequest } from './HttpRequest';
+import type { NodeSearch } from './NodeSearch';
+import { pauseAfter } from './Retries';
+import { NOTHING, onTimeout, wait } from './waits';
+
+/** A read, a batch of appends, or the wait for the next piece of a stream. */
+export interface Work<T> {
+  readonly times: AnswerTimes;
+  /** Characters that a second try would transfer again. */
+  readonly length: number;
+  /** How long a healthy node may be silent on purpose, ms. */
+  readonly waitMs?: number;
+  /** Makes one try. The request of the try that succeeds is not closed for it. @throws Fault if another try may succeed */
+  attempt(request: HttpRequest): Promise<T>;
+  /** Called before each further try. The earlier ones may still take effect. */
+  onDoubt?(): void;
+}
+
+/**
+ * The client's one way to leave a bad node. When an answer is late, it searches for a node that can serve, and tries there too. The
+ * earlier try stays open, and the first result wins. So a wrong suspicion costs a request, and never a result.
+ *
+ * If the late node itself can serve, it is slow, or the connection is lost. Then the next try waits longer. If no node can serve,
+ * there is no further try.
+ */
+export class Tries<T> {
+  /** The tries without a result, the oldest first. */
+  private open: HttpRequest[] = [];
+  private count = 0;
+  private cancelTimer = NOTHING;
+  private searching: AbortController | null = null;
+  private resolve: (result: T) => void = NOTHING;
+  private reject: (reason: unknown) => void = NOTHING;
+
+  constructor(
+    private readonly endpoints: Endpoints,
+    private readonly search: NodeSearch,
+    private readonly work: Work<T>,
+  ) {}
+
+  /** @throws the first refusal, or the Fault of the last open try */
+  run(first: HttpRequest): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.resolve = resolve;
+      this.reject = reject;
+      this.begin(first);
+    });
+  }
+
+  private begin(request: HttpRequest): void {
+    const { work, open } = this;
+    const [number, begunAt, { lateMs }] = [++this.count, performance.now(), work.times];
+    open.push(request);
+    // The first try has come furthest.
+    if (open.length > CLIENT_OPEN_TRIES_MAX) open.splice(1, 1)[0]?.close();
+    request.onProgress = () => this.watch(request, request.quietMs);
+    request.onProgress();
+    work.attempt(request).then(
+      (result) => {
+        if (!this.remove(request)) return;
+        const ms = Math.max(0, performance.now() - begunAt - request.quietMs);
+        const wasOnlySlow = number < this.count && this.open.length > 0;
+        if (!work.waitMs) work.times.took(ms, wasOnlySlow ? Infinity : lateMs, work.length);
+        this.end();
+        this.resolve(result);
+      },
+      (thrown: unknown) => {
+        if (this.remove(request)) this.failed(request, thrown);
+      },
+    );
+  }
+
+  private failed(request: HttpRequest, thrown: unknown): void {
+    request.close();
+    const other = this.open.at(-1);
+    // A caller that gave up before any answer must not return to this node. One that ends a stream says nothing of it.
+    const isEndedByCaller = request.signal?.aborted === true && request.head !== null;
+    if (thrown instanceof Fault && !isEndedByCaller) this.endpoints.failed(request.node, thrown);
+    if (thrown instanceof Fault && other !== undefined) {
+      this.watch(other, pauseAfter(this.count, thrown));
+      return;
+    }
+    this.end();
+    this.reject(thrown);
+  }
+
+  /** Begins to wait anew for a sign of life, which is due after `ms`. */
+  private watch(request: HttpRequest, ms: number): void {
+    this.stopWatching();
+    this.cancelTimer = onTimeout(ms + this.work.times.lateMs, () => {
+      this.searching = new AbortController();
+      void this.tryElsewhere(request, this.searching.signal);
+    });
+  }
+
+  private async tryElsewhere(late: HttpRequest, signal: AbortSignal): Promise<void> {
+    const node = await this.nextNode(late, signal);
+    if (signal.aborted) return;
+    this.endpoints.prefer(node);
+    this.work.onDoubt?.();
+    this.begin(late.another(node));
+  }
+
+  private async nextNode(late: HttpRequest, signal: AbortSignal): Promise<string> {
+    const { times, length, waitMs = 0 } = this.work;
+    const { lateMs } = times;
+    const bodyMs = (this.count === 1 ? times.extraMs(length) : slowestMs(length)) + slowestMs(late.received);
+    const silentMs = this.endpoints.stateOf(late.node).keepsAlive ? 0 : waitMs;
+    const patience = (CLIENT_LOST_MS + lateMs) * 2 ** Math.max(0, this.count - 2) + bodyMs + silentMs;
+    // A probe may wait behind a long body.
+    const aloneMs = lateMs + Math.min(bodyMs, CLIENT_LOST_MS);
+    for (let left = patience; left > 0 && !signal.aborted; left -= CLIENT_SEARCH_PAUSE_MS_MAX) {
+      const node = await this.search.find(late.node, aloneMs, signal);
+      if (this.open.every((request) => request.node !== node)) return node;
+      await wait(Math.min(left, CLIENT_SEARCH_PAUSE_MS_MAX), signal);
+    }
+    return this.search.find(this.endpoints.after(late.node), lateMs, signal);
+  }
+
+  /** Returns false if the try was given up before. */
+  private remove(request: HttpRequest): boolean {
+    if (!this.open.includes(request)) return false;
+    this.open = this.open.filter((other) => other !== request);
+    request.onProgress = NOTHING;
+    return true;
+  }
+
+  private end(): void {
+    this.stopWatching();
+    for (const request of this.open.splice(0)) request.close();
+  }
+
+  private stopWatching(): void {
+    this.cancelTimer();
+    this.searching?.abort();
+    this.searching = null;
+  }
+}
