@@ -159,7 +159,7 @@ export class AppendSender {
   }
 
   private closeStream(): void {
-    this.stream?.close(this.times.lateMs);
+    this.stream?.close(this.requests.times.lateMs);
     this.stream = null;
   }
 

@@ -34,9 +34,9 @@ export class KeepAlives {
   private readonly readers = new Set<Reader>();
   private timer: NodeJS.Timeout | undefined;
   private isChecking = false;
-  /** Ticks since the last check that passed, and the most that a recent one took. */
+  /** Ticks since the last check that passed, and the most that a recent one took; null: none has passed. */
   private unconfirmedTicks = 0;
-  private slowestTicks = 0;
+  private slowestTicks: number | null = null;
 
   constructor(private readonly logs: Pick<StoredLogs, 'get'>) {}
 
@@ -64,7 +64,7 @@ export class KeepAlives {
     }
     const ticksMax = Math.min(
       UNCONFIRMED_TICKS_MAX,
-      UNCONFIRMED_TICKS_MIN + Math.round(2 * this.slowestTicks),
+      UNCONFIRMED_TICKS_MIN + Math.round(2 * (this.slowestTicks ?? Infinity)),
     );
     const isServing = this.unconfirmedTicks++ < ticksMax;
     void this.check();
@@ -82,7 +82,7 @@ export class KeepAlives {
       const took = this.unconfirmedTicks - 1;
       // A longer time was an outage, which says nothing of the cluster's speed.
       if (took <= UNCONFIRMED_TICKS_MAX)
-        this.slowestTicks = Math.max(took, UNCONFIRMED_TICKS_DECAY * this.slowestTicks);
+        this.slowestTicks = Math.max(took, UNCONFIRMED_TICKS_DECAY * (this.slowestTicks ?? 0));
       this.unconfirmedTicks = 0;
     }
     this.isChecking = false;
