@@ -26,8 +26,8 @@ interface Try {
  * Sends the appends of one client, so that those that succeed are in the log in the order of their calls.
  *
  * One batch is in flight at a time. It has the first appends that wait, and the node stores each only after all before it in
- * that request. So whichever try stores an append, each earlier one is in the log already, or has failed for its caller. After
- * a failure the rest is sent again: with the failed append if it may be retried, else without it.
+ * that request. So whichever try stores an append, each earlier one is in the log already, has failed for its caller, or can
+ * never be stored. After a failure the rest is sent again: with the failed append if it may be retried, else without it.
  *
  * For earlier releases: a node of 0.3.0 or before keeps no order, and gets one append at a time.
  */
@@ -108,7 +108,7 @@ export class AppendQueue {
     const outcome = await this.send(tried, signal);
     this.current = null;
     const fault = this.settle(tried, outcome);
-    if (fault === null || outcome.stored.length > 0) this.faults = 0;
+    if (fault === null || outcome.results.length > 0) this.faults = 0;
     this.lastError = signal.aborted ? this.lastError : (fault?.error ?? null);
     if (fault !== null && this.waiting.count > 0) await wait(pauseAfter(this.faults++, fault), signal);
   }
@@ -129,35 +129,37 @@ export class AppendQueue {
     try {
       if (sendsThem) return await this.sender.send(appends, signal, onDoubt);
       await this.sender.fetchSince(signal);
-      return { stored: [], failure: null, mayHaveStoredMore: false };
+      return { results: [], failure: null, mayHaveStoredMore: false };
     } catch (thrown) {
       if (thrown instanceof LinesRefused) this.batchLogs = 1;
       if (thrown instanceof Fault)
-        return { stored: [], failure: thrown, mayHaveStoredMore: thrown.mayBeDone };
+        return { results: [], failure: thrown, mayHaveStoredMore: thrown.mayBeDone };
       const failure =
         thrown instanceof RequestError
           ? thrown
           : new RequestError('INTERNAL', String(thrown), { cause: thrown });
-      return { stored: [], failure, mayHaveStoredMore: false };
+      return { results: [], failure, mayHaveStoredMore: false };
     }
   }
 
   /** Ends the appends that have their result. Returns the fault if the others are to be tried again at another node. */
   private settle(
     { node, appends, sendsThem }: Try,
-    { stored, failure, mayHaveStoredMore }: Outcome,
+    { results, failure, mayHaveStoredMore }: Outcome,
   ): Fault | null {
-    for (const [at, entry] of stored.entries()) {
+    for (const [at, result] of results.entries()) {
       const append = appends[at];
-      if (append !== undefined && this.waiting.end(append)) append.resolve(entry);
+      if (append === undefined || !this.waiting.end(append)) continue;
+      if (result instanceof RequestError) append.reject(result);
+      else append.resolve(result);
     }
-    const failed = appends[stored.length];
+    const failed = appends[results.length];
     if (failure === null || failed === undefined) {
       if (sendsThem) this.batchLogs = Math.min(CLIENT_BATCH_LOGS_MAX, 2 * this.batchLogs);
       return null;
     }
     // INTERNAL says by itself that the append may be stored.
-    const firstInDoubt = stored.length + (failure instanceof Fault ? 0 : 1);
+    const firstInDoubt = results.length + (failure instanceof Fault ? 0 : 1);
     if (sendsThem && mayHaveStoredMore)
       for (const append of appends.slice(firstInDoubt)) append.isInDoubt = true;
     if (failure instanceof Fault) return failure;
@@ -169,7 +171,7 @@ export class AppendQueue {
       return fault;
     }
     // Otherwise each of many refusals would cost a whole batch.
-    this.batchLogs = Math.max(CLIENT_BATCH_LOGS_AFTER_REFUSAL, 2 * stored.length);
+    this.batchLogs = Math.max(CLIENT_BATCH_LOGS_AFTER_REFUSAL, 2 * results.length);
     const isSettled = !failed.isInDoubt || isPassed(failure, failed.ifLast ?? failed.ifKeyLast);
     this.fail(failed, isSettled ? failure : finalError(failure, DOUBT));
     return null;

@@ -2,6 +2,7 @@ import { sinceIn } from './answers';
 import { AnswerTimes, slowestMs } from './AnswerTimes';
 import {
   linesOf,
+  maySkipConflicts,
   NO_APPENDS,
   outcomeOfMany,
   outcomeOfOne,
@@ -130,8 +131,10 @@ export class AppendSender {
       return outcomeOfOne(first, await requests.answerTo(request, content, () => ms));
     }
     const since = first?.since ?? '';
-    const content = requestForLines(linesOf(logs, since), session, since);
-    return outcomeOfMany(logs, await requests.answerTo(request, content, () => ms));
+    // A stream cannot ask for this, because its later logs are not known. Its first conflict ends it.
+    const skipsConflicts = maySkipConflicts(logs);
+    const content = requestForLines(linesOf(logs, since), session, since, { skipsConflicts });
+    return outcomeOfMany(logs, await requests.answerTo(request, content, () => ms), skipsConflicts);
   }
 
   private knowsPrefer(node: string): boolean {

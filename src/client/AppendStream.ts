@@ -37,7 +37,8 @@ export class AppendStream {
     this.length += body.length;
     if (request.head !== null) request.write(body);
     const head =
-      request.head ?? (await requests.begin(request, requestForLines(body, session, since, true), ms));
+      request.head ??
+      (await requests.begin(request, requestForLines(body, session, since, { staysOpen: true }), ms));
     return answerOf(request.node, head, await readLines(request, logs.length, ms));
   }
 

@@ -100,7 +100,10 @@ export class ManyAppends {
 
   private checked(log: NewLog, stored: Append['resolve']): Append {
     try {
-      return this.appendOf(log, stored, this.refused);
+      const append = this.appendOf(log, stored, this.refused);
+      return (append.ifLast ?? append.ifKeyLast) === undefined
+        ? append
+        : Object.assign(append, { stopsRest: true });
     } catch (thrown) {
       this.invalid.push(log);
       throw thrown;

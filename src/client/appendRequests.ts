@@ -2,6 +2,7 @@ import { contentOf, noAnswer, parse, refusalOf, reportedError, type NodeAnswer }
 import { isAppendResult, type AppendResult } from './answerShapes';
 import { Fault, type RequestError } from './clientErrors';
 import type { LogEntry } from './contract';
+import { isPassed } from './isPassed';
 import type { RequestContent } from './NodeRequests';
 import { isAscii, sessionOfKey } from './sessions';
 
@@ -17,12 +18,14 @@ export interface NamedLog {
   readonly since: string | undefined;
   readonly ifLast: number | undefined;
   readonly ifKeyLast: number | undefined;
+  /** Whether no later log of its request may be stored if its condition fails, as for `appendMany`. */
+  readonly stopsRest?: boolean;
 }
 
 /** The result of a request. */
 export interface Outcome {
-  /** The entries of its first logs. */
-  readonly stored: readonly LogEntry[];
+  /** The entries of its first logs, or their conflicts: see {@link maySkipConflicts}. */
+  readonly results: readonly (LogEntry | RequestError)[];
   /** Why the next log has none; null if all have one. */
   readonly failure: Fault | RequestError | null;
   /** Whether the request may have stored logs after that one. */
@@ -69,6 +72,15 @@ export async function requestForOne(
 }
 
 /**
+ * Whether a request for these logs asks the node to go on after a conflict: a condition that a committed log has passed. No try
+ * can store such a log, so the order holds even if the answer is lost.
+ */
+export function maySkipConflicts(logs: readonly NamedLog[]): boolean {
+  const conditional = logs.filter(({ ifLast, ifKeyLast }) => (ifLast ?? ifKeyLast) !== undefined);
+  return conditional.length > 0 && conditional.every(({ stopsRest }) => stopsRest !== true);
+}
+
+/**
  * The request for lines. A node stores each only after all earlier ones. A node that cannot promise this refuses the whole
  * request, because of its header Mokka-Session.
  */
@@ -76,12 +88,12 @@ export function requestForLines(
   body: string,
   session: string,
   since: string,
-  staysOpen = false,
+  { staysOpen = false, skipsConflicts = false } = {},
 ): RequestContent {
   const headers = {
     ...NDJSON,
     // Some proxies damage a body whose answer has begun. A request stays open only after a probe for that.
-    prefer: `ordered, return=minimal${staysOpen ? '' : ', answers=late'}`,
+    prefer: `ordered, return=minimal${staysOpen ? '' : ', answers=late'}${skipsConflicts ? ', conflicts=skip' : ''}`,
     'mokka-session': session,
     'mokka-since': since,
   };
@@ -108,38 +120,50 @@ export function linesOf(logs: readonly NamedLog[], shared: string): string {
 /** Reads the answer to {@link requestForOne}. @throws RequestError or Fault if the log was not stored */
 export function outcomeOfOne(log: NamedLog, answer: NodeAnswer): Outcome {
   return {
-    stored: [entryOf(log, contentOf(answer, isAppendResult))],
+    results: [entryOf(log, contentOf(answer, isAppendResult))],
     failure: null,
     mayHaveStoredMore: false,
   };
 }
 
 /** Reads the answer to {@link requestForLines}. @throws Fault if the request failed as a whole */
-export function outcomeOfMany(logs: readonly NamedLog[], answer: NodeAnswer): Outcome {
+export function outcomeOfMany(
+  logs: readonly NamedLog[],
+  answer: NodeAnswer,
+  skipsConflicts = false,
+): Outcome {
   if (answer.status >= 400) {
     const refusal = refusalOf(answer);
     throw refusal instanceof Fault ? refusal : new LinesRefused(refusal, refusal.code === 'INTERNAL');
   }
   const lines = answer.text.split('\n');
-  const stored: LogEntry[] = [];
+  const lineAt = (at: number): Line => parse(lines[at] ?? '') ?? {};
+  const results: (LogEntry | RequestError)[] = [];
   for (const log of logs) {
-    const { result, error } = (parse(lines[stored.length] ?? '') ?? {}) as Line;
+    const { result, error } = lineAt(results.length);
     if (isAppendResult(result, answer.isStrict === true)) {
-      stored.push(entryOf(log, result));
+      results.push(entryOf(log, result));
       continue;
     }
     const reported = reportedError(error ?? null, 'message');
-    if (reported === null) return { stored, failure: noAnswer(answer), mayHaveStoredMore: true };
+    if (reported === null) return { results, failure: noAnswer(answer), mayHaveStoredMore: true };
+    const isConflict =
+      reported.code === 'CONDITION_FAILED' && isPassed(reported, log.ifLast ?? log.ifKeyLast);
+    // For earlier releases: a node of 0.4.0 ignores the preference, and answers the next line with BUSY.
+    if (skipsConflicts && isConflict && lineAt(results.length + 1).error?.code !== 'BUSY') {
+      results.push(reported);
+      continue;
+    }
     const isUnknown = reported.code === 'UNKNOWN_OUTCOME';
     const failure = TRIED_AGAIN.includes(reported.code) ? new Fault(reported, isUnknown) : reported;
-    return { stored, failure, mayHaveStoredMore: isUnknown || reported.code === 'INTERNAL' };
+    return { results, failure, mayHaveStoredMore: isUnknown || reported.code === 'INTERNAL' };
   }
-  return { stored, failure: null, mayHaveStoredMore: false };
+  return { results, failure: null, mayHaveStoredMore: false };
 }
 
 interface Line {
   readonly result?: unknown;
-  readonly error?: object;
+  readonly error?: { readonly code?: unknown };
 }
 
 function entryOf({ key, value, nonce }: NamedLog, result: AppendResult): LogEntry {

@@ -1,6 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { connect, type KeyOptions, type LogClient, type LogEntry, TrimmedError } from '../../../src/client';
+import {
+  connect,
+  type ConnectOptions,
+  type KeyOptions,
+  type LogClient,
+  type LogEntry,
+  TrimmedError,
+} from '../../../src/client';
 import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
 import { REMEMBERED_PUSHES_MAX } from '../../../src/limits';
 import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
@@ -23,11 +30,11 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.end());
 
-function client(nodes: readonly number[] = [0, 1, 2]): LogClient {
+function client(nodes: readonly number[] = [0, 1, 2], options: Partial<ConnectOptions> = {}): LogClient {
   const endpoints = nodes.map((index) => `http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET + index}`);
   const token = readFileSync(join(cluster.dataDirectory, 'token'), 'utf8').trim();
   // Longer than any start of a node on a busy machine.
-  return connect({ endpoints, token, underWay: IN_FLIGHT, deadline: 300_000 });
+  return connect({ endpoints, token, underWay: IN_FLIGHT, deadline: 300_000, ...options });
 }
 
 test('while each node in turn is killed, every acknowledged append is stored once, and follow yields each once in order, also by key', async () => {
@@ -93,6 +100,34 @@ test('while each node in turn is killed, every acknowledged append is stored onc
   expect([ofKey, ofPrefix]).toEqual([withKey, withPrefix]);
   process.stdout.write(`${answered.size} appends over ${kills} kills\n`);
 });
+
+test.each([0, 1, 2])(
+  'at node %i, an append behind 500 conflicts takes a few requests, and appendMany stops at its conflict',
+  async (node) => {
+    let posts = 0;
+    const counting: typeof fetch = (url, init) => {
+      if (init?.method === 'POST') posts++;
+      return fetch(url, init);
+    };
+    const log = client([node], { fetch: counting });
+    const key = `seat-${node}`;
+    const first = log.append(key, 'taken', { ifKeyLast: 0 });
+    const others = Promise.allSettled(
+      Array.from({ length: 500 }, () => log.append(key, 'taken', { ifKeyLast: 0 })),
+    );
+    const { index } = await log.append('unrelated', 'x');
+    expect((await first).index).toBe(index - 1);
+    for (const other of await others)
+      expect(other).toMatchObject({ reason: { code: 'CONDITION_FAILED', lastIndex: index - 1 } });
+    expect(posts).toBeLessThan(20);
+    const many = log.appendMany([
+      { key, value: 'taken', ifKeyLast: 0 },
+      { key, value: 'later' },
+    ]);
+    await expect(many).rejects.toMatchObject({ code: 'CONDITION_FAILED', stored: 0 });
+    expect((await log.append('unrelated', 'y')).index).toBe(index + 1);
+  },
+);
 
 test('an append repeated by a new client with the same session is stored once', async () => {
   const token = readFileSync(join(cluster.dataDirectory, 'token'), 'utf8').trim();

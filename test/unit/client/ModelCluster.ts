@@ -33,6 +33,8 @@ export class ModelCluster {
   readonly requests: string[][] = [];
   /** Which nodes run release 0.3.0. */
   readonly isEarlier = [false, false, false];
+  /** Which nodes know `conflicts=skip`. Those of release 0.4.0 do not. */
+  readonly knowsSkip = [true, true, false];
   leader = 0;
   private readonly indexes = new Map<string, number>();
 
@@ -81,7 +83,8 @@ export class ModelCluster {
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line) as Line);
-    const answers = (await this.append(lines, session)).map((result) =>
+    const skips = this.knowsSkip[node] && headers.get('prefer')?.includes('conflicts=skip');
+    const answers = (await this.append(lines, session, skips)).map((result) =>
       'index' in result
         ? { ok: true, result: { ...result, hash: '' } }
         : { ok: false, error: { message: 'no', ...result } },
@@ -90,7 +93,7 @@ export class ModelCluster {
   }
 
   /** Resolves with the answers. After UNKNOWN_OUTCOME the remaining lines are still tried. */
-  private append(lines: Line[], session: string | null): Promise<Result[]> {
+  private append(lines: Line[], session: string | null, skipsConflicts = false): Promise<Result[]> {
     const { random, faults } = this;
     this.requests.push(lines.map(({ value }) => value));
     return new Promise((resolve) => {
@@ -103,7 +106,7 @@ export class ModelCluster {
           if (random.perMille(faults / 3)) await pause(random.pick([1, 100, 3000, 30_000]));
           const result = this.store(line, line.idempotencyKey ?? `${session} ${line.nonce}`);
           results.push(result);
-          if ('code' in result) break;
+          if ('code' in result && !(skipsConflicts && (result.lastIndex ?? 0) > (line.ifLast ?? 0))) break;
         }
         end('BUSY');
       })();

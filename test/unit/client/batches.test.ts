@@ -67,6 +67,15 @@ test('appends that are refused after INTERNAL for their whole request have an un
   expect(await ended(append(), append())).toEqual(['UNKNOWN_OUTCOME', 'UNKNOWN_OUTCOME']);
 });
 
+test('an append is in doubt if the answer breaks off after the conflict before it', async () => {
+  const conflict = JSON.stringify({
+    ok: false,
+    error: { code: 'CONDITION_FAILED', message: 'no', lastIndex: 1 },
+  });
+  const { append } = setUp([200, `${conflict}\n`], [507, problem('STORE_FULL')]);
+  expect(await ended(append({ ifLast: 0 }), append())).toEqual(['CONDITION_FAILED', 'UNKNOWN_OUTCOME']);
+});
+
 test('a request goes on when one of its appends is aborted and another waits', async () => {
   const { append, requests } = setUp([200, OK + OK]);
   const stop = new AbortController();

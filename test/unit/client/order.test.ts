@@ -140,6 +140,37 @@ describe('append', () => {
     expect([getEventListeners(never.signal, 'abort').length, jest.getTimerCount()]).toEqual([0, 0]);
   });
 
+  test.each([
+    ['one request', true, 1],
+    ['a request for each, without a pause, at a node of 0.4.0', false, 51],
+  ])('behind 50 conflicts is stored after %s', async (_, knowsSkip, requests) => {
+    const { cluster, log } = setUp();
+    cluster.knowsSkip.fill(knowsSkip);
+    const calls = Promise.allSettled(values(51).map((value) => log.append('k', value, { ifLast: 0 })));
+    void log.append('other', 'last');
+    await jest.advanceTimersByTimeAsync(2 * requests);
+    expect([cluster.log, cluster.requests.length]).toEqual([['v0', 'last'], requests]);
+    expect((await calls).slice(1)).toMatchObject(
+      values(50).map(() => ({ reason: { code: 'CONDITION_FAILED', lastIndex: 1 } })),
+    );
+  });
+
+  test('with a conflict does not let an appendMany in its batch go on after one', async () => {
+    const { cluster, log } = setUp();
+    const many = log.appendMany([
+      { key: 'k', value: 'a' },
+      { key: 'k', value: 'b', ifLast: 0 },
+      { key: 'k', value: 'c' },
+    ]);
+    const calls = [many, ...['x', 'y'].map((value) => log.append('k', value, { ifLast: 0 }))];
+    await ended(Promise.allSettled(calls));
+    await expect(many).rejects.toMatchObject({ code: 'CONDITION_FAILED', stored: 1, uncertain: 0 });
+    expect([cluster.requests[0], cluster.log]).toEqual([
+      ['x', 'y', 'a', 'b', 'c'],
+      ['x', 'a'],
+    ]);
+  });
+
   test('sends one log at a time to a node that was downgraded to an earlier release', async () => {
     const { cluster, log } = setUp();
     await ended(Promise.all(values(2).map((value) => log.append('k', value))));

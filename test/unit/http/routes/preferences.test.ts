@@ -53,6 +53,13 @@ test('ordered lines are one sequence, share a session and a since, and stop at a
   ]);
 });
 
+test.each([
+  ['ordered, conflicts=skip', 'ordered, conflicts=skip'],
+  ['conflicts=skip', null],
+])('of Prefer: %s, the node applies %s', async (prefer, applied) => {
+  expect((await postLines([LOG], { prefer })).answer.headers.get('preference-applied')).toBe(applied);
+});
+
 test('without the preference, lines go on after a failure, and share no session', async () => {
   const { answer, results } = await postLines([{ key: 'k' }, LOG], { prefer: 'respond-async' });
   expect([answer.headers.get('preference-applied'), sequences]).toEqual([null, 0]);
