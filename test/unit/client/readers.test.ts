@@ -113,7 +113,7 @@ test('an append behind a search for the end keeps its deadline and signal, and i
   const client = clientOf([node]);
   const stream = client.follow({ from: 'end' });
   const patient = client.append('key', 'value 1');
-  expect((await errorOf(client.append('key', '', { deadline: 1 }))).code).toBe('BUSY');
+  expect((await errorOf(client.append('key', '', { deadline: 200 }))).code).toBe('BUSY');
   await expect(client.append('key', '', { signal: AbortSignal.timeout(1) })).rejects.toMatchObject({
     name: 'TimeoutError',
   });

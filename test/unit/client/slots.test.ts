@@ -9,12 +9,16 @@ afterEach(() => {
 });
 
 test('latest is answered while more long polls wait than the client has slots', async () => {
+  let onPoll = (): void => undefined;
+  const polled = new Promise<void>((resolve) => (onPoll = resolve));
   const node = await fake(({ url = '' }, answer) => {
-    if (!url.includes('wait=')) respond(answer, 200, entry(1));
+    if (url.includes('wait=')) onPoll();
+    else respond(answer, 200, entry(1));
   });
   const log = clientOf([node], { underWay: 2 });
   const stop = new AbortController();
   const polls = Promise.allSettled([1, 2, 3].map(() => log.entries({ wait: 60_000, signal: stop.signal })));
+  await polled;
   await expect(log.latest('key', { deadline: 10_000 }).finally(() => stop.abort())).resolves.toEqual(
     entry(1),
   );
