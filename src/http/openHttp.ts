@@ -84,7 +84,7 @@ export async function openHttp(
   const served = node.served ?? node;
   const context = {
     node: served,
-    keepAlives: new KeepAlives(served.storedLogs),
+    keepAlives: new KeepAlives(served),
     bytes: new MemoryBudget(),
     readBytes: new MemoryBudget(),
     unread: new MemoryBudget(HTTP_UNREAD_BYTES_MAX),

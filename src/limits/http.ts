@@ -92,13 +92,11 @@ export const KEEP_ALIVE_MS_MIN = 250;
 export const KEEP_ALIVE_MS_PER_READER = 1;
 
 /**
- * Such readers are ended when no quorum has confirmed the node's log for this many ticks. Most elections take less. A slow cluster
- * gets twice its slowest recent confirmation more, up to the second number. With each confirmation the slowest counts less, by the
- * third.
+ * Such readers are ended when no quorum has confirmed the node's log for this many ticks, and the node reports a problem. Most
+ * elections take less. Without a problem the cluster may only be slow, and gets the second number: four syncs of 500 ms.
  */
 export const UNCONFIRMED_TICKS_MIN = 2;
-export const UNCONFIRMED_TICKS_MAX = 7;
-export const UNCONFIRMED_TICKS_DECAY = 0.95;
+export const UNCONFIRMED_TICKS_MAX = 8;
 
 /**
  * The head of an answer to a follower waits until a leader confirms the follower's position, but at most this long, ms.

@@ -1,10 +1,9 @@
-import type { StoredLogs } from '../../api';
+import type { ServedNode, StoredLogs } from '../../api';
 import { RequestError } from '../../errors';
 import {
   FOLLOW_COMMENT_MS,
   KEEP_ALIVE_MS_MIN,
   KEEP_ALIVE_MS_PER_READER,
-  UNCONFIRMED_TICKS_DECAY,
   UNCONFIRMED_TICKS_MAX,
   UNCONFIRMED_TICKS_MIN,
 } from '../../limits/http';
@@ -34,11 +33,12 @@ export class KeepAlives {
   private readonly readers = new Set<Reader>();
   private timer: NodeJS.Timeout | undefined;
   private isChecking = false;
-  /** Ticks since the last check that passed, and the most that a recent one took; null: none has passed. */
+  /** Ticks since the last check that passed. */
   private unconfirmedTicks = 0;
-  private slowestTicks: number | null = null;
+  /** Whether the node has reported a problem, or no leader, since then. */
+  private knowsCause = false;
 
-  constructor(private readonly logs: Pick<StoredLogs, 'get'>) {}
+  constructor(private readonly node: Pick<ServedNode, 'storedLogs' | 'getDb'>) {}
 
   /** Calls `due` for each keep-alive. Returns null if the request does not ask for them. */
   start({ incoming, isHead }: HttpExchange, due: Reader['due']): KeepAlive | null {
@@ -62,10 +62,8 @@ export class KeepAlives {
       this.timer = undefined;
       return;
     }
-    const ticksMax = Math.min(
-      UNCONFIRMED_TICKS_MAX,
-      UNCONFIRMED_TICKS_MIN + Math.round(2 * (this.slowestTicks ?? Infinity)),
-    );
+    const ticksMax = this.knowsCause ? UNCONFIRMED_TICKS_MIN : UNCONFIRMED_TICKS_MAX;
+    if (this.unconfirmedTicks > 0) void this.findCause();
     const isServing = this.unconfirmedTicks++ < ticksMax;
     void this.check();
     for (const reader of this.readers) {
@@ -78,14 +76,20 @@ export class KeepAlives {
   private async check(): Promise<void> {
     if (this.isChecking) return;
     this.isChecking = true;
-    if (await isConfirmed(this.logs)) {
-      const took = this.unconfirmedTicks - 1;
-      // A longer time was an outage, which says nothing of the cluster's speed.
-      if (took <= UNCONFIRMED_TICKS_MAX)
-        this.slowestTicks = Math.max(took, UNCONFIRMED_TICKS_DECAY * (this.slowestTicks ?? 0));
+    if (await isConfirmed(this.node.storedLogs)) {
       this.unconfirmedTicks = 0;
+      this.knowsCause = false;
     }
     this.isChecking = false;
+  }
+
+  private async findCause(): Promise<void> {
+    const info = await this.node
+      .getDb()
+      .getState()
+      .getInfo()
+      .catch(() => null);
+    this.knowsCause = this.unconfirmedTicks > 0 && (info?.problem !== null || info.leader === null);
   }
 }
 

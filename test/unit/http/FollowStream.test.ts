@@ -16,11 +16,9 @@ test('a log waits for memory, is sent once, and then releases the memory', async
   for (const length of [1, 2 * HTTP_BYTES_OWN, 1]) node.add('key', 'v'.repeat(length));
   const server = createServer((incoming, outgoing) => {
     const exchange = new HttpExchange(incoming, outgoing, {}, {}, node);
-    void new FollowStream(
-      exchange,
-      { node, keepAlives: new KeepAlives(node.storedLogs), readBytes: bytes },
-      NDJSON,
-    ).run(1);
+    void new FollowStream(exchange, { node, keepAlives: new KeepAlives(node), readBytes: bytes }, NDJSON).run(
+      1,
+    );
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const release = bytes.tryTake(MAX);
@@ -58,7 +56,7 @@ test.each([
       tick = call;
       return setTimeout(() => undefined, 0);
     });
-    const parts = { node, keepAlives: new KeepAlives(node.storedLogs), readBytes: new MemoryBudget(MAX) };
+    const parts = { node, keepAlives: new KeepAlives(node), readBytes: new MemoryBudget(MAX) };
     const server = createServer((incoming, outgoing) => {
       void new FollowStream(new HttpExchange(incoming, outgoing, {}, {}, node), parts, format).run(1);
       every.mockRestore();
@@ -149,7 +147,7 @@ describe('a stream of one key', () => {
       tick = call;
       return setTimeout(() => undefined, 0);
     });
-    const parts = { node, keepAlives: new KeepAlives(node.storedLogs), readBytes: new MemoryBudget(MAX) };
+    const parts = { node, keepAlives: new KeepAlives(node), readBytes: new MemoryBudget(MAX) };
     const running = new FollowStream(exchange, parts, NDJSON, { key: 'rare' }).run(1);
     every.mockRestore();
     stop = () => (ending.abort(), running);
