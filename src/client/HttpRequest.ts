@@ -39,6 +39,10 @@ export class HttpRequest {
     this.unlisten = onAbort(signal, () => this.close());
   }
 
+  get isSent(): boolean {
+    return this.transfer !== null;
+  }
+
   /** A new request with the same signal. */
   another(node: string): HttpRequest {
     return new HttpRequest(this.transport, node, this.signal);
@@ -111,7 +115,7 @@ export class HttpRequest {
 
   private faultOf(thrown: unknown): Fault {
     const cause = thrown instanceof NotSent ? thrown.cause : thrown;
-    const isSent = this.transfer !== null && !(thrown instanceof NotSent);
+    const isSent = this.isSent && !(thrown instanceof NotSent);
     return new Fault(unreachable(this.node, reasonOf(cause), cause), isSent);
   }
 }

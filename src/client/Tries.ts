@@ -16,7 +16,7 @@ export interface Work<T> {
   readonly waitMs?: number;
   /** Makes one try. The request of the try that succeeds is not closed for it. @throws Fault if another try may succeed */
   attempt(request: HttpRequest): Promise<T>;
-  /** Called before each further try. The earlier ones may still take effect. */
+  /** Called before the result if another try than the last may have taken effect, or may yet. */
   onDoubt?(): void;
 }
 
@@ -56,7 +56,7 @@ export class Tries<T> {
     const [number, begunAt, { lateMs }] = [++this.count, performance.now(), work.times];
     open.push(request);
     // The first try has come furthest.
-    if (open.length > CLIENT_OPEN_TRIES_MAX) open.splice(1, 1)[0]?.close();
+    if (open.length > CLIENT_OPEN_TRIES_MAX) this.giveUp(open.splice(1, 1));
     request.onProgress = () => this.watch(request, request.quietMs);
     request.onProgress();
     work.attempt(request).then(
@@ -81,6 +81,7 @@ export class Tries<T> {
     const isEndedByCaller = request.signal?.aborted === true && request.head !== null;
     if (thrown instanceof Fault && !isEndedByCaller) this.endpoints.failed(request.node, thrown);
     if (thrown instanceof Fault && other !== undefined) {
+      if (thrown.mayBeDone) this.work.onDoubt?.();
       this.watch(other, pauseAfter(this.count, thrown));
       return;
     }
@@ -101,7 +102,6 @@ export class Tries<T> {
     const node = await this.nextNode(late, signal);
     if (signal.aborted) return;
     this.endpoints.prefer(node);
-    this.work.onDoubt?.();
     this.begin(late.another(node));
   }
 
@@ -111,8 +111,9 @@ export class Tries<T> {
     const bodyMs = (this.count === 1 ? times.extraMs(length) : slowestMs(length)) + slowestMs(late.received);
     const silentMs = this.endpoints.stateOf(late.node).keepsAlive ? 0 : waitMs;
     const patience = (CLIENT_LOST_MS + lateMs) * 2 ** Math.max(0, this.count - 2) + bodyMs + silentMs;
-    // A probe may wait behind a long body.
-    const aloneMs = lateMs + Math.min(bodyMs, CLIENT_LOST_MS);
+    // A probe may wait behind a long body. The node of a further try has just passed one, so it is more likely slow than dead.
+    const isSlowLikely = this.count > 1 && this.endpoints.urls.length > 1;
+    const aloneMs = lateMs + (isSlowLikely ? CLIENT_LOST_MS : Math.min(bodyMs, CLIENT_LOST_MS));
     for (let left = patience; left > 0 && !signal.aborted; left -= CLIENT_SEARCH_PAUSE_MS_MAX) {
       const node = await this.search.find(late.node, aloneMs, signal);
       if (this.open.every((request) => request.node !== node)) return node;
@@ -131,7 +132,12 @@ export class Tries<T> {
 
   private end(): void {
     this.stopWatching();
-    for (const request of this.open.splice(0)) request.close();
+    this.giveUp(this.open.splice(0));
+  }
+
+  private giveUp(requests: readonly HttpRequest[]): void {
+    if (requests.some(({ isSent }) => isSent)) this.work.onDoubt?.();
+    for (const request of requests) request.close();
   }
 
   private stopWatching(): void {
