@@ -9,7 +9,7 @@ import { distantNetwork } from '../simulator/SimulatedNetwork';
 import { inSimulatedWorld } from '../simulator/world/inSimulatedWorld';
 import { inMacrotask } from '../simulator/world/microtasks';
 import { Random } from '../simulator/world/Random';
-import { AppendChecks } from './checks/AppendChecks';
+import { AppendChecks, SENDS_MAX } from './checks/AppendChecks';
 import { CommittedLogs } from './checks/CommittedLogs';
 import { TimeChecks } from './checks/TimeChecks';
 import { MS } from './ClientProcess';
@@ -38,9 +38,11 @@ export interface ClientScheduleResult {
   readonly words: readonly string[];
 }
 
-/** The programs work for this time, ms. */
-const WORK_MS = 20_000;
+/** A storm lasts this long, ms. */
 const STORM_MS = 10_000;
+
+/** A fault waits this long for an append, ms. */
+const AIM_MS = 400;
 
 /** Times are checked this often, ms. */
 const WATCH_MS = 25;
@@ -90,8 +92,8 @@ function settingsOf(seed: number, { nodesRoundTrip, faults }: Profile): ClusterS
       heartbeat: 500,
       electionTimeout: 2000,
     }),
-    // A node then finds the first try of an append only by its `since`.
-    ...(faults === 'storm' && { limits: { REMEMBERED_PUSHES_MAX: 8 } }),
+    // A node then finds the first try of an append only by its `since`. As for users, a batch is smaller than this.
+    ...(faults === 'storm' && { limits: { REMEMBERED_PUSHES_MAX: 48 } }),
   };
 }
 
@@ -108,6 +110,8 @@ class ClientSchedule implements World {
   readonly times: TimeChecks;
   private readonly programs: readonly Program[];
   private readonly random: Random;
+  /** Counts the bodies that programs have sent. */
+  private bodies = 0;
 
   constructor(
     readonly cluster: SimulatedCluster,
@@ -123,9 +127,12 @@ class ClientSchedule implements World {
   play(): void {
     const { profile, programs, times } = this;
     this.startCluster();
-    const endsAt = times.now + WORK_MS;
+    const endsAt = times.now + profile.lasts;
     for (const program of programs) {
-      if (profile.faults === 'none') program.network.onBody = (body) => this.appends.sent(body);
+      program.network.onBody = (body) => {
+        this.bodies++;
+        if (profile.faults === 'none') this.appends.sent(body);
+      };
       program.start(endsAt, someActivities);
     }
     if (profile.faults === 'storm') this.storm();
@@ -134,7 +141,10 @@ class ClientSchedule implements World {
     this.wait(RECOVERY_MS);
     this.appends.end();
     for (const { process, network, follows } of programs)
-      if (profile.name === 'calm' && network.streamsOpened > follows)
+      if (
+        profile.faults === 'none' &&
+        network.streamsOpened > follows * (profile.name === 'calm' ? 1 : SENDS_MAX)
+      )
         process.violated(`No end: ${follows} calls of follow have opened ${network.streamsOpened} streams`);
     // The cluster throws a violation after its next event.
     this.wait(RECOVERY_MS);
@@ -142,9 +152,9 @@ class ClientSchedule implements World {
 
   private startCluster(): void {
     const { cluster, profile } = this;
+    for (const machine of cluster.machines) machine.diskDelay = machine.diskDelayMin = profile.sync * MS;
     for (const node of cluster.nodes) cluster.start(node);
     this.untilHealthy();
-    for (const machine of cluster.machines) machine.diskDelay = machine.diskDelayMin = profile.sync * MS;
   }
 
   private singleFaults(endsAt: number): void {
@@ -155,6 +165,7 @@ class ClientSchedule implements World {
         random.between(100, 2000),
         this.profile.logWithin + random.between(500, 3000),
       ]);
+      this.aim();
       this.beginFault(lasts);
       this.wait(lasts + RECOVERY_MS + random.below(1000));
       this.untilHealthy();
@@ -167,8 +178,16 @@ class ClientSchedule implements World {
     times.excuse('outage', endsAt + RECOVERY_MS);
     while (times.now < endsAt) {
       this.beginFault(Math.min(endsAt - times.now, random.between(100, 3000)));
-      this.wait(random.below(1000));
+      this.wait(random.below(600));
+      this.aim();
     }
+  }
+
+  /** Waits a while for a moment at which an append is in flight. By chance few faults would hit one. */
+  private aim(): void {
+    const { cluster, bodies } = this;
+    cluster.runUntil(cluster.now + AIM_MS * MS, () => this.bodies > bodies);
+    this.wait(this.random.below(6));
   }
 
   private beginFault(lasts: number): void {

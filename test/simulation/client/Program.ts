@@ -1,9 +1,10 @@
 import { getEventListeners } from 'node:events';
 import { RequestError } from '../../../src/client/clientErrors';
-import { CLIENT_IDLE_MS } from '../../../src/client/clientLimits';
+import { CLIENT_IDLE_MS, CLIENT_WAKE_MS_MAX } from '../../../src/client/clientLimits';
 import type { RequestOptions } from '../../../src/client/contract';
+import { Endpoints } from '../../../src/client/Endpoints';
 import { LogClient } from '../../../src/client/LogClient';
-import { Endpoints, NodeRequests } from '../../../src/client/NodeRequests';
+import { NodeRequests } from '../../../src/client/NodeRequests';
 import type { SimulatedCluster } from '../simulator/SimulatedCluster';
 import { Random } from '../simulator/world/Random';
 import type { AppendChecks } from './checks/AppendChecks';
@@ -24,7 +25,7 @@ export interface World {
 }
 
 /** One use of the client. A program repeats it until its round is over. */
-export type Activity = (program: Program) => Promise<void>;
+export type Activity = (program: Program) => Promise<unknown>;
 
 /** How a call may end. */
 interface Expected {
@@ -101,26 +102,41 @@ export class Program {
 
   /** Options for a call. Among faults, some calls have a signal or a deadline that ends them soon. */
   someOptions(): RequestOptions {
-    const { random, process } = this;
+    const { random } = this;
     if (this.world.profile.faults === 'none' || random.perMille(800))
       return random.pick([{}, { signal: this.lasting }]);
-    const ms = random.pick([3, 100, 500, 1500]);
-    const soon = new AbortController();
-    process.after(ms, () => soon.abort());
-    return random.pick([{ deadline: ms }, { signal: soon.signal }, { signal: this.roundSignal }]);
+    return random.perMille(300)
+      ? { signal: this.roundSignal }
+      : this.endingAfter(random.pick([3, 100, 500, 1500]));
   }
 
-  /** Makes a call, and checks its time and its error. */
+  /** Repeats a call with a short time limit until it succeeds. The client must not return to a bad node each time. */
+  async insist(what: string, call: (options: RequestOptions) => Promise<boolean>): Promise<void> {
+    const { faults, callWithin } = this.world.profile;
+    const ms = faults === 'none' ? callWithin : this.random.pick([100, 250, 1000]);
+    await this.call(`${what}, again each ${ms} ms`, {}, { within: callWithin + ms }, async () => {
+      while (!(await call(this.endingAfter(ms))));
+    });
+  }
+
+  private endingAfter(ms: number): RequestOptions {
+    if (this.random.perMille(500)) return { deadline: ms };
+    const soon = new AbortController();
+    this.process.after(ms, () => soon.abort());
+    return { signal: soon.signal };
+  }
+
+  /** Makes a call, and checks its time and its error. Returns false if its signal or its deadline has ended it. */
   async call(
     what: string,
-    options: RequestOptions,
+    options: RequestOptions & { readonly wait?: number },
     expected: Expected,
     work: () => Promise<void>,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { process } = this;
     const { times, profile } = this.world;
     const { codes = [], within = profile.callWithin } = expected;
-    const { signal, deadline = Infinity } = options;
+    const { signal, deadline = Infinity, wait = 0 } = options;
     const name = `call ${++this.calls}, ${what},`;
     const begunAt = process.now();
     process.note(`${name} begins`);
@@ -128,10 +144,13 @@ export class Program {
       await times.during(work, () => {
         if (times.since(begunAt) > within)
           process.violated(`In time: ${name} has not ended within ${within} ms`);
+        if (times.since(begunAt) > deadline + CLIENT_WAKE_MS_MAX + wait)
+          process.violated(`In time: ${name} has passed its deadline`);
         if (signal !== undefined && getEventListeners(signal, 'abort').length > LISTENERS_MAX)
           process.violated(`Nothing left: a signal has more than ${LISTENERS_MAX} listeners`);
       });
       process.note(`${name} ends`);
+      return true;
     } catch (thrown) {
       const { code = '', cause } = thrown instanceof RequestError ? thrown : { cause: thrown };
       const isAborted = signal?.aborted === true && cause === signal.reason;
@@ -140,6 +159,7 @@ export class Program {
       const words = `${name} fails with ${code} ${String(thrown)}`;
       if (isAborted || isLate || codes.includes(code)) process.note(words);
       else process.violated(`No end: ${words}`);
+      return !isAborted && !isLate;
     }
   }
 

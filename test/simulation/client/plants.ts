@@ -1,4 +1,12 @@
-import type { Undo } from './wrap';
+import { AppendSender } from '../../../src/client/AppendSender';
+import { HttpRequest } from '../../../src/client/HttpRequest';
+import { LogStream } from '../../../src/client/LogStream';
+import { NodeRequests } from '../../../src/client/NodeRequests';
+import { NodeSearch } from '../../../src/client/NodeSearch';
+import { randomSession } from '../../../src/client/sessions';
+import { KeepAlives } from '../../../src/http/answers/KeepAlives';
+import { plantField } from '../plants/inside';
+import { wrap, type Undo } from './wrap';
 
 /** A known mistake, put into the client or the routes from outside. */
 export interface ClientPlant {
@@ -9,4 +17,112 @@ export interface ClientPlant {
   plant(): Undo;
 }
 
-export const CLIENT_PLANTS: readonly ClientPlant[] = [];
+export const CLIENT_PLANTS: readonly ClientPlant[] = [
+  {
+    name: 'retry-renamed',
+    story: 'Each try of an append has a session of its own.',
+    rule: 'Once',
+    plant: () => replaceHeader('mokka-session', randomSession),
+  },
+  {
+    name: 'retry-with-new-since',
+    story: 'Each try of an append has the latest since.',
+    rule: 'Once',
+    plant: () => replaceHeader('mokka-since', ({ endpoints }) => endpoints.recentSince),
+  },
+  {
+    name: 'batch-reversed',
+    story: 'A batch without conditions is sent last log first.',
+    rule: 'Order',
+    plant: () =>
+      wrap(AppendSender.prototype, 'send', async (send, _, logs, ...rest) => {
+        if (logs.every(({ ifLast, ifKeyLast }) => (ifLast ?? ifKeyLast) === undefined))
+          await send(logs.toReversed(), ...rest);
+        return send(logs, ...rest);
+      }),
+  },
+  {
+    name: 'first-try-not-in-doubt',
+    story: 'The refusal of a second try counts as certain.',
+    rule: 'Refusal',
+    plant: () =>
+      wrap(NodeRequests.prototype, 'failOver', (failOver, _, first, work) =>
+        failOver(first, { ...work, onDoubt: () => undefined }),
+      ),
+  },
+  {
+    name: 'stream-skips-log',
+    story: 'A stream goes on one log too late at its next node.',
+    rule: 'Every log',
+    plant: () =>
+      wrap(LogStream.prototype, 'close', (close, stream) => {
+        if (stream['connection'] !== null) stream['next']++;
+        close();
+      }),
+  },
+  {
+    name: 'stays-at-late-node',
+    story: 'The search for a node that can serve returns the current one.',
+    rule: 'In time',
+    plant: () =>
+      wrap(NodeSearch.prototype, 'find', (find, search, ...parameters) =>
+        find(...parameters).then(() => search['endpoints'].current),
+      ),
+  },
+  {
+    name: 'cut-node-keeps-streams',
+    story: 'A node that gets no logs goes on with its keep-alives.',
+    rule: 'In time',
+    plant: () => claimServing(true),
+  },
+  {
+    name: 'quiet-stream-ended',
+    story: 'A healthy node ends a stream that has no new logs.',
+    rule: 'No end',
+    plant: () => claimServing(false),
+  },
+  {
+    name: 'long-body-is-late',
+    story: 'A long body gets no more time than a short one.',
+    rule: 'Slow is not dead',
+    plant: () =>
+      wrap(NodeRequests.prototype, 'failOver', (failOver, _, first, work) =>
+        failOver(first, { ...work, length: 0 }),
+      ),
+  },
+  {
+    name: 'listener-stays',
+    story: 'A request that has ended still listens to its signal.',
+    rule: 'Nothing left',
+    plant: () =>
+      wrap(HttpRequest.prototype, 'close', (close, request) => {
+        plantField(request, 'unlisten', request['unlisten'], () => undefined);
+        close();
+      }),
+  },
+  {
+    name: 'request-stays-open',
+    story: 'A request that is given up keeps its connection.',
+    rule: 'Nothing left',
+    plant: () =>
+      wrap(HttpRequest.prototype, 'close', (close, request) => {
+        request['whole'] = true;
+        close();
+      }),
+  },
+];
+
+/** Gives a header another value in each request that has it; null leaves it as it is. */
+function replaceHeader(name: string, valueOf: (requests: NodeRequests) => string | null): Undo {
+  return wrap(NodeRequests.prototype, 'begin', (begin, requests, request, content, ...rest) => {
+    const value = content.headers?.[name] === undefined ? null : valueOf(requests);
+    const headers = { ...content.headers, ...(value !== null && { [name]: value }) };
+    return begin(request, { ...content, headers }, ...rest);
+  });
+}
+
+function claimServing(isServing: boolean): Undo {
+  return wrap(KeepAlives.prototype, 'start', (start, _, exchange, due) =>
+    start(exchange, () => due(isServing)),
+  );
+}

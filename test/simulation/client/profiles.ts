@@ -3,6 +3,8 @@ export interface Profile {
   readonly name: string;
   /** `single`: one after the other, so that a majority mostly stays healthy. `storm`: many at once. */
   readonly faults: 'none' | 'single' | 'storm';
+  /** How long the programs work. */
+  readonly lasts: number;
   readonly hasBalancer: boolean;
   /** Between a program and a node. */
   readonly roundTrip: number;
@@ -21,6 +23,7 @@ export interface Profile {
 const DIRECT: Profile = {
   name: 'direct',
   faults: 'single',
+  lasts: 20_000,
   hasBalancer: false,
   roundTrip: 2,
   bytesPerMs: 100_000,
@@ -40,13 +43,13 @@ const BALANCER: Profile = {
 };
 
 /** Slow is not dead: each call succeeds within its default deadline. */
-const SLOW: Profile = { ...DIRECT, faults: 'none', callWithin: 60_000, logWithin: 60_000 };
+const SLOW: Profile = { ...DIRECT, faults: 'none', lasts: 40_000, callWithin: 60_000, logWithin: 60_000 };
 
 /** Seeds take these in turn. */
 export const PROFILES: readonly Profile[] = [
   DIRECT,
   DIRECT,
-  DIRECT,
+  BALANCER,
   BALANCER,
   { ...DIRECT, name: 'storm', faults: 'storm' },
   { ...BALANCER, name: 'balancer-storm', faults: 'storm' },

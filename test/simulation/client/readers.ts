@@ -5,7 +5,16 @@ import { ReaderChecks } from './checks/ReaderChecks';
 import type { Activity, Program } from './Program';
 import { KEYS, QUIET_KEY } from './writers';
 
-export const READERS: readonly Activity[] = [get, latest, latestAtOnce, entries, scan, follow, follow];
+export const READERS: readonly Activity[] = [
+  get,
+  latest,
+  latestAtOnce,
+  insist,
+  entries,
+  scan,
+  follow,
+  follow,
+];
 
 const SELECTIONS: readonly KeyOptions[] = [{}, {}, { key: 'b' }, { keyPrefix: 'a' }, { key: QUIET_KEY }];
 
@@ -14,7 +23,7 @@ const codes = ['TRIMMED'];
 /** Nodes wait for whole seconds, so a wait that is repeated may be longer by this, ms. */
 const WAIT_ROUNDING_MS = 1000;
 
-function get(program: Program): Promise<void> {
+function get(program: Program): Promise<boolean> {
   const { last } = program.world.logs;
   const index = Math.max(1, last + program.random.between(-2, 2));
   const reader = new ReaderChecks(program, `get ${index}`, index, {});
@@ -26,10 +35,9 @@ function get(program: Program): Promise<void> {
   });
 }
 
-function latest(program: Program): Promise<void> {
+function latest(program: Program, options = program.someOptions()): Promise<boolean> {
   const key = program.random.pick(KEYS);
   const known = program.world.logs.lastOf(key);
-  const options = program.someOptions();
   return program.call(`latest ${key}`, options, { codes }, async () => {
     const index = (await program.client.latest(key, options))?.index ?? 0;
     if (index < known)
@@ -43,7 +51,11 @@ async function latestAtOnce(program: Program): Promise<void> {
   await Promise.all(Array.from({ length }, () => latest(program)));
 }
 
-function entries(program: Program): Promise<void> {
+function insist(program: Program): Promise<void> {
+  return program.insist('latest', (options) => latest(program, options));
+}
+
+function entries(program: Program): Promise<boolean> {
   const { logs, times, profile } = program.world;
   const { last } = logs;
   const wait = program.random.pick([0, 1000, 6000]);
@@ -57,7 +69,7 @@ function entries(program: Program): Promise<void> {
   });
 }
 
-function scan(program: Program): Promise<void> {
+function scan(program: Program): Promise<boolean> {
   const { last } = program.world.logs;
   const { reader, selection } = newReader(program, 'scan');
   const options = { ...program.someOptions(), ...selection };
@@ -68,10 +80,10 @@ function scan(program: Program): Promise<void> {
 }
 
 /** Follows until the round is over. */
-function follow(program: Program): Promise<void> {
+function follow(program: Program): Promise<boolean> {
   const { random, process, roundSignal: signal } = program;
   const { times, profile } = program.world;
-  const deadline = random.pick([profile.logWithin + 1000, 60_000]);
+  const deadline = random.pick([profile.name === 'calm' ? 100 : profile.logWithin + 1000, 60_000]);
   const { reader, selection } = newReader(program, `follow with deadline ${deadline}`);
   const read = async (): Promise<void> => {
     for await (const entry of program.client.follow({ ...selection, deadline, signal })) {

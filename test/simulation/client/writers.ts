@@ -10,13 +10,13 @@ export const KEYS = ['a1', 'a2', 'b'];
 /** Few logs have this key. */
 export const QUIET_KEY = 'quiet';
 
-export const WRITERS: readonly Activity[] = [append, appendAtOnce, appendInRow, appendMany];
+export const WRITERS: readonly Activity[] = [append, appendAtOnce, appendInRow, insist, appendMany];
 
-function append(program: Program): Promise<void> {
+function append(program: Program, ending = program.someOptions()): Promise<boolean> {
   const { appends } = program.world;
   const tag = program.nextTag();
   const { key, value, ...own } = logOf(program, tag, 150);
-  const options = { ...program.someOptions(), ...own };
+  const options = { ...ending, ...own };
   return program.call(`append ${tag}`, options, { codes: codesOf(program, [own]) }, async () => {
     try {
       appends.stored(tag, (await program.client.append(key, value, options)).index);
@@ -37,7 +37,11 @@ async function appendInRow(program: Program): Promise<void> {
     await append(program);
 }
 
-function appendMany(program: Program): Promise<void> {
+function insist(program: Program): Promise<void> {
+  return program.insist('append', (options) => append(program, options));
+}
+
+function appendMany(program: Program): Promise<boolean> {
   const { random, process } = program;
   const { appends } = program.world;
   const tags = Array.from({ length: random.between(1, 20) }, appends.newOrder());
@@ -63,7 +67,9 @@ export async function trim(program: Program): Promise<void> {
   const { floor, last } = program.world.logs;
   if (floor === last || program.random.perMille(600)) return;
   const index = program.random.between(floor + 1, last);
-  await program.call(`trim ${index}`, {}, {}, async () => void (await program.client.trim(index)));
+  await program.call(`trim ${index}`, {}, {}, async () => {
+    await program.client.trim(index);
+  });
 }
 
 /** @param conditional how many logs of a thousand have a condition, in schedules with faults */

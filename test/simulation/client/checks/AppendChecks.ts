@@ -6,11 +6,15 @@ import { TAGS, type CommittedLogs } from './CommittedLogs';
 export const DOUBTS: readonly string[] = ['UNKNOWN_OUTCOME', 'STALE_NONCE'];
 
 /** Without faults a log is sent at most this often. A client may take a slow node for a dead one, but only once. */
-const SENDS_MAX = 2;
+export const SENDS_MAX = 2;
+
+/** The clients of a schedule have learnt how slow it is after this many repeated bodies. */
+const REPEATS_MAX = 10;
 
 /** Each append is stored at most once, in its client's order, and never after a refusal. CommittedLogs finds a second copy. */
 export class AppendChecks {
   private tags = 0;
+  private repeats = 0;
   private readonly orders: string[][] = [];
   private readonly succeeded = new Set<string>();
   private readonly refusals = new Map<string, string>();
@@ -52,7 +56,10 @@ export class AppendChecks {
 
   /** Counts the logs of a body. Call it only if no node fails, and no append is refused. */
   sent(body: string): void {
-    for (const [tag] of body.matchAll(TAGS)) {
+    const tags: readonly string[] = body.match(TAGS) ?? [];
+    if (tags.some((tag) => this.sends.has(tag)) && ++this.repeats > REPEATS_MAX)
+      this.cluster.violated(`Slow is not dead: ${this.repeats} bodies are repeats`);
+    for (const tag of tags) {
       const sends = (this.sends.get(tag) ?? 0) + 1;
       this.sends.set(tag, sends);
       if (sends > SENDS_MAX) this.cluster.violated(`Slow is not dead: ${tag} is sent ${sends} times`);

@@ -2,6 +2,7 @@ import type { EventEmitter } from 'node:events';
 import { Origins } from '../../../../src/http/access/Origins';
 import { Tokens } from '../../../../src/http/access/Tokens';
 import { HttpExchange } from '../../../../src/http/answers/HttpExchange';
+import { KeepAlives } from '../../../../src/http/answers/KeepAlives';
 import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
 import { HttpServer } from '../../../../src/http/HttpServer';
 import { allRoutes } from '../../../../src/http/routes/allRoutes';
@@ -36,6 +37,7 @@ export class SimulatedServer {
     const node = process.mokka.served;
     const context = {
       node,
+      keepAlives: new KeepAlives(node.storedLogs),
       bytes: new MemoryBudget(),
       readBytes: new MemoryBudget(),
       unread: new MemoryBudget(HTTP_UNREAD_BYTES_MAX),
