@@ -29,13 +29,13 @@ export type Activity = (program: Program) => Promise<unknown>;
 
 /** How a call may end. */
 interface Expected {
-  /** The codes with which it may fail while a majority is healthy. */
+  /** The codes with which it may fail while a majority is healthy. BAD_COMMAND counts only after `close`. */
   readonly codes?: readonly string[];
   /** ms; by default that of the profile. */
   readonly within?: number;
 }
 
-/** After the last call, the end of an open request may take this long, ms, and one more round trip. */
+/** After the last call, the end of an open request may take this long, ms, and the time of one more answer. */
 const LINGER_MS = 200;
 
 /** Node.js warns of more listeners on one signal. */
@@ -54,6 +54,11 @@ export class Program {
   longValuesLeft: number;
   /** The number of its calls of `follow`. */
   follows = 0;
+  /** Its calls of `append` and `appendMany` without a result. */
+  openAppends = 0;
+  /** Whether the present round ends with `close`. */
+  closes = false;
+  roundOver = Promise.resolve();
   hasEnded = false;
   private made: LogClient | null = null;
   private round = new AbortController();
@@ -87,13 +92,16 @@ export class Program {
     return this.round.signal;
   }
 
+  private get isClosed(): boolean {
+    return this.closes && this.roundSignal.aborted;
+  }
+
   /** Works until this time, ms. `choose` returns the activities of a round. */
   start(endsAt: number, choose: (random: Random) => readonly Activity[]): void {
     const { process, random } = this;
     const work = async (): Promise<void> => {
       while (process.now() < endsAt) {
         await this.playRound(choose(random), Math.min(endsAt - process.now(), random.between(500, 15_000)));
-        if (random.perMille(300)) this.made = null;
       }
       this.hasEnded = true;
     };
@@ -115,7 +123,7 @@ export class Program {
     const { faults, callWithin } = this.world.profile;
     const ms = faults === 'none' ? callWithin : this.random.pick([100, 250, 1000]);
     await this.call(`${what}, again each ${ms} ms`, {}, { within: callWithin + ms }, async () => {
-      while (!(await call(this.endingAfter(ms))));
+      while (!(await call(this.endingAfter(ms))) && !this.isClosed);
     });
   }
 
@@ -157,7 +165,8 @@ export class Program {
       // A timer drops the fraction of a ms.
       const isLate = LATE.includes(code) && process.now() - begunAt >= deadline - 1;
       const words = `${name} fails with ${code} ${String(thrown)}`;
-      if (isAborted || isLate || codes.includes(code)) process.note(words);
+      const isExpected = codes.includes(code) && (code !== 'BAD_COMMAND' || this.isClosed);
+      if (isAborted || isLate || isExpected) process.note(words);
       else process.violated(`No end: ${words}`);
       return !isAborted && !isLate;
     }
@@ -166,7 +175,8 @@ export class Program {
   private async playRound(activities: readonly Activity[], ms: number): Promise<void> {
     const { process, random } = this;
     const round = (this.round = new AbortController());
-    process.after(ms, () => round.abort());
+    this.closes = random.perMille(300);
+    const over = (this.roundOver = process.sleep(ms));
     const repeat = async (activity: Activity): Promise<void> => {
       const pauseMax = random.pick([300, 1000, 2500]);
       while (!round.signal.aborted) {
@@ -174,17 +184,27 @@ export class Program {
         await Promise.race([over, process.sleep(random.between(1, pauseMax))]);
       }
     };
-    const over = process.sleep(ms);
-    await Promise.all(activities.map(repeat));
+    await Promise.all([over.then(() => this.endRound()), ...activities.map(repeat)]);
     await this.checkNothingLeft();
+    if (this.closes) this.made = null;
+  }
+
+  private async endRound(): Promise<void> {
+    this.round.abort();
+    if (!this.closes) return;
+    await this.call('close', {}, {}, () => this.client.close());
+    // The results pass some async functions on their way.
+    await this.process.sleep(0);
+    if (this.openAppends > 0) this.process.violated('Nothing left: close has not waited for all appends');
   }
 
   private async checkNothingLeft(): Promise<void> {
     const { process, network } = this;
+    const { roundTrip, sync } = this.world.profile;
     process.note('the last call has ended');
     // In steps, so that a pause of the process does not use up the time.
     const step = 10;
-    for (let ms = 0; ms < LINGER_MS + this.world.profile.roundTrip; ms += step) await process.sleep(step);
+    for (let ms = 0; ms < LINGER_MS + roundTrip + 2 * sync; ms += step) await process.sleep(step);
     const left = [
       ...process.liveTimers.map((ms) => `a timer of ${ms} ms`),
       ...network.open.flatMap(({ name, answer }) => (answer === null ? [] : `${answer.request} on ${name}`)),

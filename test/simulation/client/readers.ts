@@ -3,7 +3,7 @@ import { RequestError } from '../../../src/client/clientErrors';
 import type { KeyOptions } from '../../../src/client/contract';
 import { ReaderChecks } from './checks/ReaderChecks';
 import type { Activity, Program } from './Program';
-import { KEYS, QUIET_KEY } from './writers';
+import { codesOf, KEYS, QUIET_KEY } from './writers';
 
 export const READERS: readonly Activity[] = [
   get,
@@ -14,11 +14,12 @@ export const READERS: readonly Activity[] = [
   scan,
   follow,
   follow,
+  followFromEnd,
 ];
 
 const SELECTIONS: readonly KeyOptions[] = [{}, {}, { key: 'b' }, { keyPrefix: 'a' }, { key: QUIET_KEY }];
 
-const codes = ['TRIMMED'];
+const codes = ['TRIMMED', 'BAD_COMMAND'];
 
 /** Nodes wait for whole seconds, so a wait that is repeated may be longer by this, ms. */
 const WAIT_ROUNDING_MS = 1000;
@@ -72,21 +73,29 @@ function entries(program: Program): Promise<boolean> {
 function scan(program: Program): Promise<boolean> {
   const { last } = program.world.logs;
   const { reader, selection } = newReader(program, 'scan');
-  const options = { ...program.someOptions(), ...selection };
+  const to = program.random.perMille(300) ? selection.from + program.random.below(20) : undefined;
+  const options = { ...program.someOptions(), ...selection, to };
   return program.call(reader.name, options, { codes }, async () => {
-    for await (const entry of program.client.scan(options)) reader.got(entry);
-    reader.reached(last);
+    for await (const entry of program.client.scan(options)) {
+      reader.got(entry);
+      if (entry.index > (to ?? Infinity))
+        reader.violated('Every log', `gets log ${entry.index}, after its end`);
+    }
+    reader.reached(Math.min(last, to ?? last));
   });
 }
 
-/** Follows until the round is over. */
+/** Follows until the round is over. Then its signal, `return` or `close` ends it. */
 function follow(program: Program): Promise<boolean> {
   const { random, process, roundSignal: signal } = program;
   const { times, profile } = program.world;
   const deadline = random.pick([profile.name === 'calm' ? 100 : profile.logWithin + 1000, 60_000]);
   const { reader, selection } = newReader(program, `follow with deadline ${deadline}`);
   const read = async (): Promise<void> => {
-    for await (const entry of program.client.follow({ ...selection, deadline, signal })) {
+    const ending = program.closes ? 'close' : random.pick(['signal', 'return']);
+    const stream = program.client.follow({ ...selection, deadline, ...(ending === 'signal' && { signal }) });
+    if (ending === 'return') void program.roundOver.then(() => stream.return());
+    for await (const entry of stream) {
       reader.got(entry);
       if (random.perMille(3)) return;
       if (random.perMille(995)) continue;
@@ -96,13 +105,40 @@ function follow(program: Program): Promise<boolean> {
     }
     if (!signal.aborted) reader.violated('No end', 'ends by itself');
   };
+  const watch = (): void => {
+    if (!signal.aborted) reader.watch();
+    else if (times.since(reader.waitsSince) > 0) reader.violated('Nothing left', 'goes on after its end');
+  };
   program.follows++;
-  return program.call(reader.name, {}, { codes, within: Infinity }, () =>
-    times.during(read, reader.watch).catch((thrown: unknown) => {
+  return program.call(reader.name, {}, { codes: ['TRIMMED'], within: Infinity }, () =>
+    times.during(read, watch).catch((thrown: unknown) => {
       reader.failed(thrown);
       if (!(thrown instanceof RequestError && times.hadOutageWithin(deadline))) throw thrown;
     }),
   );
+}
+
+/** From `'end'` a reader gets no earlier log, and misses no later append of its own client. */
+function followFromEnd(program: Program): Promise<boolean> {
+  const { client, process, world } = program;
+  const { last } = world.logs;
+  const tag = program.nextTag();
+  const expected = { codes: [...codes, ...codesOf(program, [])], within: world.profile.logWithin };
+  program.follows++;
+  return program.call(`follow from the end, and append ${tag}`, {}, expected, async () => {
+    const stream = client.follow({ from: 'end' });
+    try {
+      const { index } = await client.append('b', tag);
+      world.appends.stored(tag, index);
+      const first = (await stream.next()).value?.index ?? index;
+      if (first <= last || first > index)
+        process.violated(
+          `Every log: a reader from the end begins with log ${first}, not ${last + 1} to ${index}`,
+        );
+    } finally {
+      await stream.return();
+    }
+  });
 }
 
 function newReader(

@@ -18,11 +18,14 @@ function append(program: Program, ending = program.someOptions()): Promise<boole
   const { key, value, ...own } = logOf(program, tag, 150);
   const options = { ...ending, ...own };
   return program.call(`append ${tag}`, options, { codes: codesOf(program, [own]) }, async () => {
+    program.openAppends++;
     try {
       appends.stored(tag, (await program.client.append(key, value, options)).index);
     } catch (thrown) {
       appends.failed(tag, thrown);
       throw thrown;
+    } finally {
+      program.openAppends--;
     }
   });
 }
@@ -51,6 +54,7 @@ function appendMany(program: Program): Promise<boolean> {
   }
   const options = program.someOptions();
   return program.call(`appendMany ${tags.join('')}`, options, { codes: codesOf(program, logs) }, async () => {
+    program.openAppends++;
     try {
       await program.client.appendMany(random.perMille(500) ? logs : slowly(), options);
       for (const tag of tags) appends.stored(tag);
@@ -59,6 +63,8 @@ function appendMany(program: Program): Promise<boolean> {
       for (const tag of tags.slice(0, thrown.stored)) appends.stored(tag);
       for (const tag of tags.slice(thrown.stored + thrown.uncertain)) appends.refused(tag, thrown);
       throw thrown;
+    } finally {
+      program.openAppends--;
     }
   });
 }
@@ -88,7 +94,8 @@ function logOf(program: Program, tag: string, conditional: number): NewLog {
   };
 }
 
-function codesOf({ world }: Program, logs: readonly AppendOptions[]): string[] {
+/** The codes with which these appends may fail. */
+export function codesOf({ world }: Program, logs: readonly AppendOptions[]): string[] {
   const hasCondition = logs.some(({ ifLast, ifKeyLast }) => (ifLast ?? ifKeyLast) !== undefined);
   return [
     // The refusal of a second try is not always certain.
