@@ -1,4 +1,5 @@
 import { spawn, spawnSync } from 'node:child_process';
+import { runClientSchedule } from './client/ClientSchedule';
 import { runSchedule } from './simulator/Schedule';
 import { BY_TS_NODE } from '../programs';
 
@@ -18,6 +19,13 @@ test('the same seed gives the same trace, in this process and in another', async
   const { stdout, status } = simulate('--schedules', '1', '--seed', '42', '--size', '3');
   expect(stdout).toContain(`trace ${first.trace}`);
   expect(stdout).toMatch(/\n1 passed, 0 failed\n$/);
+  expect(status).toBe(0);
+});
+
+test('a schedule of the client has the same trace in another process, and after another schedule', async () => {
+  const { trace } = await runClientSchedule({ seed: 5, plant: null, words: true });
+  const { stdout, status } = simulate('--client', '--schedules', '2', '--seed', '4');
+  expect(stdout).toContain(`trace ${trace} passed\n2 passed, 0 failed\n`);
   expect(status).toBe(0);
 });
 
@@ -66,6 +74,7 @@ test.each([
   [['--schedules', '0'], '--schedules is a whole number'],
   [['--plant', 'none-such'], "no planted bug 'none-such'"],
   [['--plant', 'old-fence'], "is for the scenario 'wiped-voter'"],
+  [['--client', '--shrink'], '--client takes no'],
   [['--seconds', '-1'], '--seconds'],
   [['--frobnicate'], "Unknown option '--frobnicate'"],
   [['7'], "Unexpected argument '7'"],

@@ -1,3 +1,4 @@
+import { ownSeed } from './ownSeed';
 import { planOf } from './simulator/plan';
 import { runSchedule } from './simulator/Schedule';
 import { runs } from '../runs';
@@ -8,12 +9,6 @@ import { runs } from '../runs';
  */
 const OWN_SCHEDULES = runs(60, 10);
 const FIXED_SEEDS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 2_009_469, 5_000_470, 5_001_674];
-
-/** CI_SEED, a number or a commit's hash, so that each commit brings schedules that were never run. */
-function ownSeed(): number {
-  const text = process.env['CI_SEED'] ?? '1';
-  return /^\d{1,9}$/.test(text) ? Number(text) : Number.parseInt(text.slice(0, 8), 16) || 1;
-}
 
 const own = Array.from({ length: OWN_SCHEDULES }, (_, number) => ownSeed() + number);
 

@@ -1,0 +1,41 @@
+import { runs } from '../../runs';
+import { table } from '../../unit/docs/pages';
+import { ownSeed } from '../ownSeed';
+import { runClientSchedule } from './ClientSchedule';
+import { CLIENT_PLANTS, type ClientPlant } from './plants';
+import { PROFILES } from './profiles';
+
+/** A simulator that needs more schedules than this to find a known bug would not find an unknown one. */
+const SCHEDULES_MAX = 200;
+
+/** Where to begin, so that a bug is found at once. The search stays in the profile of this seed. */
+const FIRST_SEEDS: Readonly<Record<string, number>> = {};
+
+async function failureOf(seed: number, plant: ClientPlant | null = null): Promise<string | null> {
+  return (await runClientSchedule({ seed, plant, words: false })).failure;
+}
+
+test(`the client keeps its rules in each profile, from seed ${ownSeed()} on`, async () => {
+  for (let seed = ownSeed(); seed < ownSeed() + runs(3, 1) * PROFILES.length; seed++)
+    expect({ seed, failure: await failureOf(seed) }).toEqual({ seed, failure: null });
+});
+
+/** The short run tries each third bug. The long one tries all. */
+const TRIED = CLIENT_PLANTS.filter((_, number) => number % runs(1, 3) === 0);
+
+test.each(TRIED)('$name is caught by the rule $rule: $story', async (plant) => {
+  let seed = FIRST_SEEDS[plant.name] ?? 0;
+  const end = seed + SCHEDULES_MAX * PROFILES.length;
+  while (seed < end && (await failureOf(seed, plant))?.includes(`${plant.rule}: `) !== true)
+    seed += PROFILES.length;
+  expect(seed).toBeLessThan(end);
+  // It is the bug that is caught, not the schedule that is wrong.
+  expect(await failureOf(seed)).toBeNull();
+});
+
+test('docs/developing.md lists each planted bug of the client with its rule', () => {
+  const listed = table('docs/developing.md', 'The client in the simulator', 'rule').flatMap(
+    ([rule, , bugs = '']) => [...bugs.matchAll(/`([\w-]+)`/g)].map(([, name]) => ({ rule, name })),
+  );
+  expect(listed).toEqual(CLIENT_PLANTS.map(({ rule, name }) => ({ rule, name })));
+});
