@@ -44,6 +44,10 @@ const LISTENERS_MAX = 10;
 /** The codes of a call whose deadline has passed. */
 const LATE = ['NODE_UNREACHABLE', 'NO_LEADER', 'BUSY', 'UNKNOWN_OUTCOME'];
 
+/** The codes of an append while the stores are full, and how long a leader may still believe that they are, ms. */
+const FULL = ['STORE_FULL', 'UNKNOWN_OUTCOME'];
+const FULL_KNOWN_MS = 500;
+
 /** A program with the shipped client. It works in rounds. After each one, nothing of the client may be left. */
 export class Program {
   readonly process: ClientProcess;
@@ -166,7 +170,8 @@ export class Program {
       const isLate = LATE.includes(code) && process.now() - begunAt >= deadline - 1;
       const words = `${name} fails with ${code} ${String(thrown)}`;
       const isExpected = codes.includes(code) && (code !== 'BAD_COMMAND' || this.isClosed);
-      if (isAborted || isLate || isExpected) process.note(words);
+      const isFull = FULL.includes(code) && times.hadOutageWithin(process.now() - begunAt + FULL_KNOWN_MS);
+      if (isAborted || isLate || isExpected || isFull) process.note(words);
       else process.violated(`No end: ${words}`);
       return !isAborted && !isLate;
     }

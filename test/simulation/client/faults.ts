@@ -40,6 +40,8 @@ export const FAULTS: readonly Fault[] = [
   { name: 'silent connections', begin: silence },
   { name: 'a lost answer', begin: atNextAnswer((connection) => connection.reset()) },
   { name: 'a late answer', begin: atNextAnswer(({ down }, { endsAt }) => (down.silentUntil = endsAt)) },
+  { name: 'late requests, and all stores are full', excuse: 'outage', begin: refuseSecondTries },
+  { name: 'a lost answer, and its program is paused', excuse: 'pause', begin: delaySecondTry },
   { name: 'all requests get 429', excuse: 'outage', begin: limitRate },
   { name: 'the programs are paused', excuse: 'pause', begin: pausePrograms },
 ];
@@ -125,6 +127,27 @@ function atNextAnswer(strike: (connection: Connection, target: Target) => void):
         strike(connection, target);
       };
     return () => target.networks.forEach((network) => (network.onAnswer = NOTHING));
+  };
+}
+
+/** Second tries are refused for good. The first ones arrive when the stores take logs again. */
+function refuseSecondTries({ cluster, networks, endsAt }: Target): Undo {
+  for (const { up } of networks.flatMap(({ open }) => open)) up.silentUntil = endsAt + 300 * MS;
+  for (const { disk } of cluster.machines) disk.room = 'full';
+  return () => cluster.machines.forEach(({ disk }) => (disk.room = 'some'));
+}
+
+/** The other program goes on, so the log grows between two tries of an append. */
+function delaySecondTry(target: Target): Undo {
+  const one = { ...target, networks: target.networks.filter((_, number) => number === target.node % 2) };
+  let resume = NOTHING;
+  const end = atNextAnswer((connection) => {
+    connection.reset();
+    resume = pausePrograms(one);
+  })(one);
+  return () => {
+    end();
+    resume();
   };
 }
 

@@ -22,13 +22,27 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
     name: 'retry-renamed',
     story: 'Each try of an append has a session of its own.',
     rule: 'Once',
-    plant: () => replaceHeader('mokka-session', randomSession),
+    plant: () =>
+      wrap(NodeRequests.prototype, 'begin', (begin, _, request, content, ...rest) => {
+        const renamed = content.headers?.['mokka-session'] !== undefined && {
+          'mokka-session': randomSession(),
+        };
+        return begin(request, { ...content, headers: { ...content.headers, ...renamed } }, ...rest);
+      }),
   },
   {
     name: 'retry-with-new-since',
     story: 'Each try of an append has the latest since.',
     rule: 'Once',
-    plant: () => replaceHeader('mokka-since', ({ endpoints }) => endpoints.recentSince),
+    plant: () =>
+      wrap(AppendSender.prototype, 'send', async (send, sender, logs, signal, ...rest) => {
+        if (sender.since() === null) await sender.fetchSince(signal);
+        return send(
+          logs.map((log) => ({ ...log, since: sender.since() ?? log.since })),
+          signal,
+          ...rest,
+        );
+      }),
   },
   {
     name: 'batch-reversed',
@@ -111,15 +125,6 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
       }),
   },
 ];
-
-/** Gives a header another value in each request that has it; null leaves it as it is. */
-function replaceHeader(name: string, valueOf: (requests: NodeRequests) => string | null): Undo {
-  return wrap(NodeRequests.prototype, 'begin', (begin, requests, request, content, ...rest) => {
-    const value = content.headers?.[name] === undefined ? null : valueOf(requests);
-    const headers = { ...content.headers, ...(value !== null && { [name]: value }) };
-    return begin(request, { ...content, headers }, ...rest);
-  });
-}
 
 function claimServing(isServing: boolean): Undo {
   return wrap(KeepAlives.prototype, 'start', (start, _, exchange, due) =>

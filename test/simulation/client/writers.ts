@@ -100,7 +100,7 @@ export function codesOf({ world }: Program, logs: readonly AppendOptions[]): str
   return [
     // The refusal of a second try is not always certain.
     ...(hasCondition ? ['CONDITION_FAILED', 'TRIMMED', 'UNKNOWN_OUTCOME'] : []),
-    // In a storm a majority may be full, and nodes remember few appends behind a trim.
-    ...(world.profile.faults === 'storm' ? ['STORE_FULL', ...DOUBTS] : []),
+    // In a storm nodes remember few appends behind a trim.
+    ...(world.profile.faults === 'storm' ? DOUBTS : []),
   ];
 }
