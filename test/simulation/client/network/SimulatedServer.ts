@@ -37,7 +37,7 @@ export class SimulatedServer {
     const node = process.mokka.served;
     const context = {
       node,
-      keepAlives: new KeepAlives(node.storedLogs),
+      keepAlives: new KeepAlives(node),
       bytes: new MemoryBudget(),
       readBytes: new MemoryBudget(),
       unread: new MemoryBudget(HTTP_UNREAD_BYTES_MAX),
