@@ -9,7 +9,13 @@ import { PROFILES } from './profiles';
 const SCHEDULES_MAX = 200;
 
 /** Where to begin, so that a bug is found at once. The search stays in the profile of this seed. */
-const FIRST_SEEDS: Readonly<Record<string, number>> = {};
+const FIRST_SEEDS: Readonly<Record<string, number>> = {
+  'first-try-not-in-doubt': 71,
+  'stream-skips-log': 30,
+  'cut-node-keeps-streams': 40,
+  'quiet-stream-ended': 6,
+  'long-body-is-late': 9,
+};
 
 async function failureOf(seed: number, plant: ClientPlant | null = null): Promise<string | null> {
   return (await runClientSchedule({ seed, plant, words: false })).failure;

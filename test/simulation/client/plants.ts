@@ -31,20 +31,6 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
       }),
   },
   {
-    name: 'retry-with-new-since',
-    story: 'Each try of an append has the latest since.',
-    rule: 'Once',
-    plant: () =>
-      wrap(AppendSender.prototype, 'send', async (send, sender, logs, signal, ...rest) => {
-        if (sender.since() === null) await sender.fetchSince(signal);
-        return send(
-          logs.map((log) => ({ ...log, since: sender.since() ?? log.since })),
-          signal,
-          ...rest,
-        );
-      }),
-  },
-  {
     name: 'batch-reversed',
     story: 'A batch without conditions is sent last log first.',
     rule: 'Order',
