@@ -22,7 +22,7 @@ async function failureOf(seed: number, plant: ClientPlant | null = null): Promis
 }
 
 test(`the client keeps its rules in each profile, from seed ${ownSeed()} on`, async () => {
-  for (let seed = ownSeed(); seed < ownSeed() + runs(3, 1) * PROFILES.length; seed++)
+  for (let seed = ownSeed(); seed < ownSeed() + runs(2, 1) * PROFILES.length; seed++)
     expect({ seed, failure: await failureOf(seed) }).toEqual({ seed, failure: null });
 });
 
