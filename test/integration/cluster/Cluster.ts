@@ -160,7 +160,8 @@ export class Cluster {
 
   /** The variables of a shell command on a member's machine, in a cluster with keys of its own. */
   environmentOf(index: number): NodeJS.ProcessEnv {
-    const CLUSTER_CONFIG = path.join(this.configDirectory, CLUSTER_FILE_NAME);
+    const CLUSTER_CONFIG =
+      this.proxied?.clusterFileOf(index) ?? path.join(this.configDirectory, CLUSTER_FILE_NAME);
     return { ...process.env, CLUSTER_CONFIG, DATA_DIR: this.dataDirectory, INDEX: String(index) };
   }
 

@@ -1,5 +1,5 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME, TOKENS_FILE_NAME } from '../../../src/config/httpConfig';
 import type { LogEntry } from '../../../src/entry/Entry';
 import { SCOPES, randomToken, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
@@ -27,10 +27,19 @@ export class HttpCluster {
     wrapper: readonly string[] = [],
   ): Promise<HttpCluster> {
     const cluster = (await Cluster.createWithOwnKeys({}, { ...CALM, ...settings })).wrappedIn(wrapper);
+    return HttpCluster.of(cluster, program);
+  }
+
+  /** Starts the nodes of a cluster with keys of its own. */
+  static async of(cluster: Cluster, program?: readonly string[]): Promise<HttpCluster> {
     const http = new HttpCluster(cluster, randomToken());
     const tokens = [{ sha256: hashToken(http.token).toString('hex'), scopes: SCOPES }];
-    writeFileSync(join(cluster.configDirectory, TOKENS_FILE_NAME), formatTokenFile(tokens), { mode: 0o600 });
-    for (const index of cluster.members.keys()) http.start(index, program);
+    const nodes = [0, 1, 2];
+    for (const index of nodes) {
+      const folder = dirname(cluster.environmentOf(index)['CLUSTER_CONFIG'] ?? '');
+      writeFileSync(join(folder, TOKENS_FILE_NAME), formatTokenFile(tokens), { mode: 0o600 });
+    }
+    for (const index of nodes) http.start(index, program);
     await cluster.leader();
     await cluster.identity();
     return http;

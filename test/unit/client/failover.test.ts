@@ -1,0 +1,286 @@
+import { getEventListeners } from 'node:events';
+import { LogClient, type ConnectOptions } from '../../../src/client';
+import { CLIENT_IDLE_MS, CLIENT_RETRY_AFTER_MS_MAX } from '../../../src/client/clientLimits';
+import { Endpoints } from '../../../src/client/Endpoints';
+import { NodeRequests } from '../../../src/client/NodeRequests';
+import type { OutgoingRequest, Transport } from '../../../src/client/Transport';
+import { entry, PROBE } from './FakeNode';
+
+/** An answer after `ms`. With `every`, an empty line follows its text that often. */
+interface Answer {
+  ms?: number;
+  status?: number;
+  headers?: Record<string, string>;
+  text?: string;
+  every?: number;
+}
+type Sent = OutgoingRequest & { node: string; path: string; at: number; isAborted: boolean };
+type Node = (request: Sent) => Answer;
+
+const MiB = 'v'.repeat(2 ** 20);
+const SILENT = { ms: Infinity };
+const problem = (status: number, code: string, more = {}) => ({
+  status,
+  text: JSON.stringify({ type: code, status, code, detail: code, ...more }),
+});
+const isCall = ({ path, body }: Sent) => !path.startsWith('/readyz') && body !== '';
+const healthy: Node = (request) => ({ text: isCall(request) ? `${JSON.stringify(entry(1))}\n` : '' });
+const frozen: Node = () => SILENT;
+/** It still gives a since. */
+const cutOff: Node = ({ body }) => (body === '' ? {} : SILENT);
+/** A healthy node whose calls get these answers in turn, and then the last. */
+const answering =
+  (...answers: Answer[]): Node =>
+  (request) => ({
+    ...healthy(request),
+    ...(isCall(request) && (answers.length > 1 ? answers.shift() : answers[0])),
+  });
+
+let sent: Sent[];
+const calls = () => sent.filter(isCall);
+
+function clientOf(nodes: Record<string, Node>, options: Partial<ConnectOptions> = {}) {
+  const transport: Transport = (url, outgoing) => {
+    const { host, pathname, search } = new URL(url);
+    const request = {
+      ...outgoing,
+      node: host,
+      path: pathname + search,
+      at: performance.now(),
+      isAborted: false,
+    };
+    sent.push(request);
+    const { ms = 1, status = 200, headers, text = '', every } = nodes[host]?.(request) ?? {};
+    const all: Record<string, string> = { 'mokka-since': `of-${host}`, ...headers };
+    const pieces = text === '' ? [] : [text];
+    let timer: NodeJS.Timeout | undefined;
+    const after = <T>(time: number, value: T) =>
+      new Promise<T>((resolve) => time < Infinity && (timer = setTimeout(resolve, time, value)));
+    return {
+      head: after(ms, { status, header: (name: string) => all[name] ?? null }),
+      read: async () => pieces.shift() ?? (every === undefined ? null : after(every, '\n')),
+      abort: () => {
+        clearTimeout(timer);
+        request.isAborted = true;
+      },
+    };
+  };
+  const endpoints = new Endpoints(Object.keys(nodes).map((name) => `http://${name}`));
+  endpoints.prefer('http://a');
+  const requests = new NodeRequests(endpoints, 'secret', CLIENT_IDLE_MS, transport);
+  return new LogClient({ endpoints: endpoints.urls, ...options }, requests);
+}
+
+/** The result or error of a call after this much simulated time. */
+async function within(ms: number, call: Promise<unknown>) {
+  let outcome: unknown = 'pending';
+  const settle = (value: unknown) => (outcome = value);
+  call.then(settle, settle);
+  await jest.advanceTimersByTimeAsync(ms);
+  return outcome;
+}
+
+/** The clock jumps, and no timer runs meanwhile. */
+function stopProcess(ms: number) {
+  const now = performance.now.bind(performance);
+  jest.spyOn(performance, 'now').mockImplementation(() => now() + ms);
+}
+
+beforeEach(() => {
+  sent = [];
+  jest.useFakeTimers();
+});
+afterEach(() => {
+  jest.restoreAllMocks();
+  jest.useRealTimers();
+});
+
+describe('a bad node', () => {
+  test.each([
+    ['append', (log: LogClient) => log.append('key', 'value')],
+    ['latest', (log: LogClient) => log.latest('key')],
+  ])('is left by %s within 0.5 s, and no timer or request stays', async (_, call) => {
+    const log = clientOf({ a: cutOff, b: healthy });
+    expect(await within(500, call(log))).toMatchObject({ index: 1 });
+    expect(sent.filter(({ node, body, isAborted }) => node === 'a' && body !== '' && !isAborted)).toEqual([]);
+    expect(jest.getTimerCount()).toBe(0);
+    expect(await within(5, call(log))).toMatchObject({ index: 1 });
+  });
+
+  test('is left by a long value within 2 s', async () => {
+    expect(await within(2000, clientOf({ a: cutOff, b: healthy }).append('key', MiB))).toMatchObject({
+      index: 1,
+    });
+  });
+
+  test('is left by a stream whose keep-alives stop', async () => {
+    const stream = { headers: { 'mokka-keep-alive': '250' }, text: '\n', every: Infinity };
+    const log = clientOf({ a: (request) => (isCall(request) ? stream : SILENT), b: healthy });
+    expect(await within(700, log.follow().next())).toMatchObject({ value: { index: 1 } });
+  });
+
+  test('is not asked again after a call that gave up before its answer was late', async () => {
+    const log = clientOf({ a: frozen, b: healthy });
+    const stop = new AbortController();
+    setTimeout(() => stop.abort('late'), 50);
+    expect(await within(50, log.latest('key', { signal: stop.signal }))).toBe('late');
+    expect(await within(5, log.latest('key'))).toMatchObject({ index: 1 });
+  });
+
+  test('is probed once for all late calls, which share one listener of their signal', async () => {
+    const log = clientOf({ a: frozen, b: healthy });
+    const { signal } = new AbortController();
+    const all = Promise.all(Array.from({ length: 50 }, () => log.latest('key', { signal })));
+    await within(100, all);
+    expect(getEventListeners(signal, 'abort')).toHaveLength(1);
+    expect(await within(400, all)).toHaveLength(50);
+    expect(sent.filter(({ path }) => path === PROBE).map(({ node }) => node)).toEqual(['a', 'b']);
+    expect(getEventListeners(signal, 'abort')).toEqual([]);
+  });
+
+  test('of an earlier release is left when its /readyz fails', async () => {
+    const earlier: Node = ({ path }) =>
+      ({ [PROBE]: { status: 400 }, '/readyz': { status: 503 } })[path] ?? SILENT;
+    expect(await within(500, clientOf({ a: earlier, b: healthy }).latest('key'))).toMatchObject({ index: 1 });
+  });
+
+  test('behind a proxy that refuses probes is left within 2 s', async () => {
+    const proxied =
+      (node: Node): Node =>
+      (request) =>
+        request.path === PROBE ? { status: 404 } : node(request);
+    const log = clientOf({ a: proxied(frozen), b: proxied(healthy) });
+    expect(await within(2000, log.latest('key'))).toMatchObject({ index: 1 });
+  });
+
+  test.each([
+    ['NO_LEADER', true],
+    ['BUSY', false],
+  ])('that answers %s gets a new connection: %s', async (code, reconnects) => {
+    await within(100, clientOf({ a: answering(problem(503, code), {}) }).latest('key'));
+    expect(sent.map((request) => request.reconnects)).toEqual([false, reconnects]);
+  });
+});
+
+describe('a second try', () => {
+  test('has the name and the since of the first', async () => {
+    await within(500, clientOf({ a: cutOff, b: healthy }).append('key', 'value'));
+    const [first, second] = calls();
+    expect(first?.headers).toMatchObject({ 'mokka-since': 'of-a', 'mokka-nonce': '1' });
+    expect(second?.headers).toEqual(first?.headers);
+  });
+
+  test.each([
+    ['an append', (log: LogClient) => log.append('key', 'value')],
+    ['a trim', (log: LogClient) => log.trim(1)],
+  ])('of %s that is refused ends with UNKNOWN_OUTCOME', async (_, call) => {
+    const log = clientOf({ a: cutOff, b: answering(problem(403, 'FORBIDDEN')) });
+    expect(await within(500, call(log))).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+  });
+
+  test.each([
+    [problem(504, 'UNKNOWN_OUTCOME'), 'UNKNOWN_OUTCOME'],
+    [problem(503, 'BUSY'), 'STORE_FULL'],
+  ])('that fails with %j leaves the first open, whose refusal is %s', async (failure, code) => {
+    const log = clientOf({
+      a: answering({ ms: 2000, ...problem(507, 'STORE_FULL') }),
+      b: answering(failure),
+    });
+    expect(await within(2100, log.append('key', 'value'))).toMatchObject({ code });
+    expect(calls().map(({ node }) => node)).toEqual(['a', 'b']);
+  });
+
+  test('does not begin while no node can serve', async () => {
+    const log = clientOf({ a: cutOff, b: () => ({ status: 503 }) });
+    expect(await within(10_000, log.append('key', 'value'))).toBe('pending');
+    expect(calls()).toHaveLength(1);
+    expect(sent.length).toBeLessThan(30);
+  });
+
+  test('follows a lost answer of a healthy node within 2 s', async () => {
+    const log = clientOf({ a: answering(SILENT, {}) });
+    expect(await within(2000, log.append('key', 'value'))).toMatchObject({ index: 1 });
+  });
+});
+
+describe('a slow cluster', () => {
+  test('gets only the first append twice', async () => {
+    const log = clientOf({ a: answering({ ms: 2500 }), b: answering({ ms: 2500 }) });
+    for (let count = 0; count < 10; count++)
+      expect(await within(2510, log.append('key', 'value'))).toMatchObject({ index: 1 });
+    expect(calls()).toHaveLength(11);
+  });
+
+  test('gets a long value once, even if it takes longer than idle', async () => {
+    const log = clientOf({ a: answering({ ms: 40_000 }), b: healthy });
+    expect(await within(40_010, log.append('key', MiB))).toMatchObject({ index: 1 });
+    expect(calls()).toHaveLength(1);
+  });
+
+  test('of an earlier release gets a silent long poll once', async () => {
+    const page = { ms: 8000, text: '{"logs":[],"next":1,"upToDate":true}' };
+    const log = clientOf({ a: answering(page), b: answering(page) });
+    expect(await within(8010, log.entries({ wait: 8000 }))).toMatchObject({ logs: [] });
+    expect(calls()).toHaveLength(1);
+  });
+});
+
+describe('429', () => {
+  test.each([
+    [{ 'retry-after': '3' }, 3000],
+    [{ 'retry-after': 'Sun, 27 Dec 2026 10:00:05 GMT', date: 'Sun, 27 Dec 2026 10:00:00 GMT' }, 5000],
+    [{ 'retry-after': '86400' }, CLIENT_RETRY_AFTER_MS_MAX],
+    [{ 'retry-after': 'soon' }, 0],
+  ])('with %j is repeated after %d ms by appends, reads and streams', async (headers, ms) => {
+    const client = () => clientOf({ a: answering({ status: 429, headers }, {}) }, { deadline: Infinity });
+    const all = Promise.all([client().append('key', 'value'), client().get(1), client().follow().next()]);
+    expect(await within(ms + 60, all)).toMatchObject([{ index: 1 }, { index: 1 }, { value: { index: 1 } }]);
+    expect(calls()[3]?.at).toBeGreaterThanOrEqual(ms);
+  });
+
+  test('until the deadline ends an append with BUSY', async () => {
+    const log = clientOf(
+      { a: answering({ status: 429, headers: { 'retry-after': '9' } }) },
+      { deadline: 1000 },
+    );
+    expect(await within(1000, log.append('key', 'value'))).toMatchObject({ code: 'BUSY' });
+  });
+});
+
+describe('a deadline', () => {
+  test.each([
+    ['this release', { headers: { 'mokka-keep-alive': '250' }, every: 250 }],
+    ['an earlier release', { every: 10_000 }],
+  ])('does not end a quiet stream of %s', async (_, stream) => {
+    const log = clientOf({ a: answering({ text: '\n', ...stream }) }, { deadline: 200 });
+    expect(await within(60_000, log.follow().next())).toBe('pending');
+    expect(sent).toHaveLength(1);
+  });
+
+  test('ends a stream whose only node has frozen', async () => {
+    const stream = { headers: { 'mokka-keep-alive': '250' }, text: '\n', every: Infinity };
+    const next = clientOf({ a: () => (sent.length === 1 ? stream : SILENT) }, { deadline: 5000 })
+      .follow()
+      .next();
+    expect(await within(5000, next)).toBe('pending');
+    expect(await within(300, next)).toMatchObject({ code: 'NODE_UNREACHABLE' });
+  });
+
+  test.each([
+    ['append', (log: LogClient) => log.append('key', 'value')],
+    ['latest', (log: LogClient) => log.latest('key')],
+  ])('that passed while the process was stopped lets %s read its answer', async (_, call) => {
+    const result = call(clientOf({ a: answering({ ms: 110 }) }, { deadline: 100 }));
+    await within(99, result);
+    stopProcess(65_000);
+    expect(await within(20, result)).toMatchObject({ index: 1 });
+  });
+});
+
+test('a problem after the early head of a long poll has its own status', async () => {
+  const late = ({ text }: Answer) => ({ headers: { 'mokka-keep-alive': '250' }, text: `\n\n${text}` });
+  const log = clientOf({
+    a: answering(late(problem(503, 'NO_LEADER')), late(problem(410, 'TRIMMED', { floor: 7 }))),
+  });
+  expect(await within(100, log.entries({ wait: 1000 }))).toMatchObject({ code: 'TRIMMED', floor: 7 });
+});
