@@ -293,6 +293,8 @@ export interface PageFollowOptions extends FollowOptions {
   readonly hasPlace?: boolean;
   /** Called when logs of other keys were skipped: all selected logs before `next` have been yielded. */
   readonly onSkip?: (next: number) => void;
+  /** Called when the log was trimmed up to this index, before the trim is answered. */
+  readonly onTrim?: (floor: number) => void;
 }
 
 /**

@@ -1,14 +1,11 @@
 import type { AppendQueue } from './AppendQueue';
 import { lengthOf } from './BatchLength';
 import { AppendManyError, RequestError, type RequestErrorCode } from './clientErrors';
-import { CLIENT_BATCH_LOGS_MAX } from './clientLimits';
+import { CLIENT_BATCH_LOGS_MAX, CLIENT_READ_SOURCE_MS } from './clientLimits';
 import type { Appended, LogEntry, NewLog } from './contract';
 import { fieldsOf } from './Transport';
 import type { Append } from './WaitingAppends';
 import { onAbort } from './waits';
-
-/** How long a source is read without a turn of the event loop, ms. A request takes several turns. */
-const CLIENT_READ_SOURCE_MS = 10;
 
 /** Checks a log, and makes its append. @throws RequestError BAD_ARGUMENT */
 export type AppendOf = (log: NewLog, resolve: Append['resolve'], reject: Append['reject']) => Append;

@@ -77,6 +77,9 @@ export const CLIENT_ANSWER_LENGTH_MAX = 8 * 1024 * 1024;
 export const CLIENT_BATCH_LOGS_MAX = 4096;
 export const CLIENT_BATCH_LENGTH_MAX = 512 * 1024;
 
+/** How long a source is read without a turn of the event loop, ms. A request takes several turns. */
+export const CLIENT_READ_SOURCE_MS = 10;
+
 /** Characters of a line beside its key, value and name. */
 export const CLIENT_LINE_LENGTH_OWN = 32;
 

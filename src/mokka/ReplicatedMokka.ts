@@ -316,6 +316,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   protected override onTick(now: number): void {
     super.onTick(now);
     for (const part of this.timed) part.tick(now);
+    this.nodeReads.subscriptions.trimmedTo(this.nodeReads.floor.logNumber);
     if (this.nodeReads.subscriptions.count > 0) this.replicatedLog.reportReaders(now);
     if (this.replicatedLog.sharedIndex !== null) this.nodeReads.subscriptions.readAgain();
     // In a step of its own: a heartbeat of this one would leave only after the write.

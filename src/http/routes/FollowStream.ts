@@ -141,6 +141,7 @@ export class FollowStream {
       signal,
       hasPlace: true,
       onSkip: this.skipped,
+      onTrim: this.trimmed,
     });
     try {
       for (let page = await this.begin(pages.next()); page.done !== true; page = await pages.next()) {
@@ -157,6 +158,11 @@ export class FollowStream {
   private readonly skipped = (next: number): void => {
     this.next = next;
     if (next - this.readersNext >= FOLLOW_SKIPPED_MAX) this.sendPosition();
+  };
+
+  /** With its old position, a reader that has missed nothing would get TRIMMED at the next node. */
+  private readonly trimmed = (floor: number): void => {
+    if (this.readersNext <= floor) this.sendPosition();
   };
 
   /** Sends the position if logs were skipped since the reader last got one. Returns whether it did. */

@@ -37,6 +37,8 @@ const AWAKE = (): void => undefined;
 export class Subscriptions {
   private readonly decoded = new DecodedEntries();
   private readonly waiting = new Set<Subscriber>();
+  private readonly trimListeners = new Map<Subscriber, (floor: number) => void>();
+  private floor = 0;
   private subscribers = 0;
   private lastTurn = Promise.resolve();
   private readonly pages: FollowedPages;
@@ -78,6 +80,13 @@ export class Subscriptions {
     for (const subscriber of this.waiting) if (subscriber.waitsFor <= logNumber) subscriber.wake();
   }
 
+  /** Called every few ms, with the number of the last trimmed log. */
+  trimmedTo(floor: number): void {
+    if (floor === this.floor) return;
+    this.floor = floor;
+    for (const listener of this.trimListeners.values()) listener(floor);
+  }
+
   /** No more logs come: the node has stopped, or histories differ. Each reader gets the reason when it reads. */
   readAgain(): void {
     this.committedTo(Infinity);
@@ -99,7 +108,7 @@ export class Subscriptions {
     subscriber: Subscriber,
   ): AsyncGenerator<readonly Entry[], void, undefined> {
     checkObject(options);
-    const { from = 1, signal, hasPlace = false, onSkip } = options;
+    const { from = 1, signal, hasPlace = false, onSkip, onTrim } = options;
     checkIndex('from', from);
     checkSignal(signal);
     const filter = keyFilterOf(options);
@@ -107,6 +116,7 @@ export class Subscriptions {
     const wake = (): void => subscriber.wake();
     if (signal !== undefined) setMaxListeners(0, signal);
     signal?.addEventListener('abort', wake);
+    if (onTrim !== undefined) this.trimListeners.set(subscriber, onTrim);
     try {
       let next = from;
       for (;;) {
@@ -128,6 +138,7 @@ export class Subscriptions {
       }
     } finally {
       signal?.removeEventListener('abort', wake);
+      this.trimListeners.delete(subscriber);
       leave?.();
     }
   }

@@ -190,6 +190,12 @@ describe('a second try', () => {
     expect(calls().map(({ node }) => node)).toEqual(['a', 'b']);
   });
 
+  test('that gets STALE_NONCE is not repeated with a new since', async () => {
+    const log = clientOf({ a: cutOff, b: answering(problem(409, 'STALE_NONCE'), {}) });
+    expect(await within(5000, log.append('key', 'value'))).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+    expect(calls()).toHaveLength(2);
+  });
+
   test('does not begin while no node can serve', async () => {
     const log = clientOf({ a: cutOff, b: () => ({ status: 503 }) });
     expect(await within(10_000, log.append('key', 'value'))).toBe('pending');
