@@ -1,24 +1,30 @@
-import { getEventListeners } from 'node:events';
+import { getEventListeners, once } from 'node:events';
+import http from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { LogClient, type ConnectOptions } from '../../../src/client';
 import { CLIENT_IDLE_MS, CLIENT_RETRY_AFTER_MS_MAX } from '../../../src/client/clientLimits';
 import { Endpoints } from '../../../src/client/Endpoints';
 import { NodeRequests } from '../../../src/client/NodeRequests';
+import { NodeTransfer } from '../../../src/client/nodeTransport';
 import type { OutgoingRequest, Transport } from '../../../src/client/Transport';
 import { entry, PROBE } from './FakeNode';
 
-/** An answer after `ms`. With `every`, an empty line follows its text that often. */
+/** An answer after `ms`. With `every`, an empty line follows its text that often, `beats` times. */
 interface Answer {
   ms?: number;
   status?: number;
   headers?: Record<string, string>;
   text?: string;
   every?: number;
+  beats?: number;
 }
 type Sent = OutgoingRequest & { node: string; path: string; at: number; isAborted: boolean };
 type Node = (request: Sent) => Answer;
 
 const MiB = 'v'.repeat(2 ** 20);
 const SILENT = { ms: Infinity };
+const KEEPS_ALIVE = { headers: { 'mokka-keep-alive': '250' } };
+const PAGE = { text: '{"logs":[],"next":1,"upToDate":true}' };
 const problem = (status: number, code: string, more = {}) => ({
   status,
   text: JSON.stringify({ type: code, status, code, detail: code, ...more }),
@@ -50,15 +56,24 @@ function clientOf(nodes: Record<string, Node>, options: Partial<ConnectOptions> 
       isAborted: false,
     };
     sent.push(request);
-    const { ms = 1, status = 200, headers, text = '', every } = nodes[host]?.(request) ?? {};
+    const {
+      ms = 1,
+      status = 200,
+      headers,
+      text = '',
+      every,
+      beats = Infinity,
+    } = nodes[host]?.(request) ?? {};
     const all: Record<string, string> = { 'mokka-since': `of-${host}`, ...headers };
     const pieces = text === '' ? [] : [text];
+    let beat = 0;
     let timer: NodeJS.Timeout | undefined;
     const after = <T>(time: number, value: T) =>
       new Promise<T>((resolve) => time < Infinity && (timer = setTimeout(resolve, time, value)));
     return {
       head: after(ms, { status, header: (name: string) => all[name] ?? null }),
-      read: async () => pieces.shift() ?? (every === undefined ? null : after(every, '\n')),
+      read: async () =>
+        pieces.shift() ?? (every === undefined ? null : after(every, beat++ < beats ? '\n' : null)),
       abort: () => {
         clearTimeout(timer);
         request.isAborted = true;
@@ -113,8 +128,54 @@ describe('a bad node', () => {
     });
   });
 
+  test.each([
+    ['a long value that was quick', {}, (log: LogClient) => log.append('key', MiB)],
+    [
+      'a long poll with keep-alives',
+      { ...KEEPS_ALIVE, text: JSON.stringify({ logs: [entry(1)], next: 2, upToDate: true }) },
+      (log: LogClient) => log.entries({ wait: 8000 }),
+    ],
+  ])('that passes probes is left within 2 s after %s', async (_, answer, call) => {
+    const log = clientOf({ a: answering(answer, SILENT), b: answering(answer) });
+    const first = await within(10, call(log));
+    expect(await within(2000, call(log))).toEqual(first);
+    expect(calls().map(({ node }) => node)).toEqual(['a', 'a', 'b']);
+  });
+
+  test('is left within 1 s after one answer that waited for an election', async () => {
+    const nodes: Record<string, Node> = { a: answering({ ms: 1000 }), b: healthy };
+    const log = clientOf(nodes);
+    await within(1000, log.latest('key'));
+    nodes['a'] = frozen;
+    expect(await within(1000, log.latest('key'))).toMatchObject({ index: 1 });
+  });
+
+  test('is left within 0.5 s after a long poll that has waited', async () => {
+    const nodes: Record<string, Node> = { a: answering({ ms: 8000, ...PAGE }), b: healthy };
+    const log = clientOf(nodes);
+    await within(8010, log.entries({ wait: 8000 }));
+    nodes['a'] = frozen;
+    expect(await within(500, log.latest('key'))).toMatchObject({ index: 1 });
+  });
+
+  test('is left by a call whose search another call began and gave up', async () => {
+    const log = clientOf({ a: frozen, b: healthy });
+    const stop = new AbortController();
+    setTimeout(() => stop.abort(), 200);
+    const both = Promise.allSettled([log.latest('key', { signal: stop.signal }), log.latest('key')]);
+    expect(await within(500, both)).toMatchObject([{ status: 'rejected' }, { value: { index: 1 } }]);
+  });
+
+  test('behind a balancer is left by a probe on a new connection', async () => {
+    const log = clientOf({
+      a: (request) => (sent.some(({ reconnects }) => reconnects) ? healthy(request) : SILENT),
+    });
+    expect(await within(2000, log.latest('key'))).toMatchObject({ index: 1 });
+    expect(calls().at(-1)?.reconnects).toBe(false);
+  });
+
   test('is left by a stream whose keep-alives stop', async () => {
-    const stream = { headers: { 'mokka-keep-alive': '250' }, text: '\n', every: Infinity };
+    const stream = { ...KEEPS_ALIVE, text: '\n', every: Infinity };
     const log = clientOf({ a: (request) => (isCall(request) ? stream : SILENT), b: healthy });
     expect(await within(700, log.follow().next())).toMatchObject({ value: { index: 1 } });
   });
@@ -196,11 +257,17 @@ describe('a second try', () => {
     expect(calls()).toHaveLength(2);
   });
 
-  test('does not begin while no node can serve', async () => {
-    const log = clientOf({ a: cutOff, b: () => ({ status: 503 }) });
+  test.each([503, 429])('does not begin while probes get %d', async (status) => {
+    const log = clientOf({ a: cutOff, b: () => ({ status }) });
     expect(await within(10_000, log.append('key', 'value'))).toBe('pending');
     expect(calls()).toHaveLength(1);
     expect(sent.length).toBeLessThan(30);
+  });
+
+  test('that gets Retry-After delays the third', async () => {
+    const log = clientOf({ a: cutOff, b: answering({ status: 429, headers: { 'retry-after': '5' } }, {}) });
+    expect(await within(8000, log.latest('key'))).toMatchObject({ index: 1 });
+    expect(calls()[2]?.at).toBeGreaterThan(5000);
   });
 
   test('follows a lost answer of a healthy node within 2 s', async () => {
@@ -217,6 +284,17 @@ describe('a slow cluster', () => {
     expect(calls()).toHaveLength(11);
   });
 
+  test('has at most three open tries of a call, and the first is among them', async () => {
+    await within(8000, clientOf({ a: answering(SILENT) }).latest('key'));
+    expect(calls().map(({ isAborted }) => isAborted)).toEqual([false, true, false, false]);
+  });
+
+  test('behind a proxy that holds keep-alives back gets each long poll once', async () => {
+    const log = clientOf({ a: answering({ ms: 8000, ...PAGE, ...KEEPS_ALIVE }) });
+    for (let count = 0; count < 2; count++) await within(8010, log.entries({ wait: 8000 }));
+    expect(calls()).toHaveLength(2);
+  });
+
   test('gets a long value once, even if it takes longer than idle', async () => {
     const log = clientOf({ a: answering({ ms: 40_000 }), b: healthy });
     expect(await within(40_010, log.append('key', MiB))).toMatchObject({ index: 1 });
@@ -224,7 +302,7 @@ describe('a slow cluster', () => {
   });
 
   test('of an earlier release gets a silent long poll once', async () => {
-    const page = { ms: 8000, text: '{"logs":[],"next":1,"upToDate":true}' };
+    const page = { ms: 8000, ...PAGE };
     const log = clientOf({ a: answering(page), b: answering(page) });
     expect(await within(8010, log.entries({ wait: 8000 }))).toMatchObject({ logs: [] });
     expect(calls()).toHaveLength(1);
@@ -255,7 +333,7 @@ describe('429', () => {
 
 describe('a deadline', () => {
   test.each([
-    ['this release', { headers: { 'mokka-keep-alive': '250' }, every: 250 }],
+    ['this release', { ...KEEPS_ALIVE, every: 250 }],
     ['an earlier release', { every: 10_000 }],
   ])('does not end a quiet stream of %s', async (_, stream) => {
     const log = clientOf({ a: answering({ text: '\n', ...stream }) }, { deadline: 200 });
@@ -263,8 +341,36 @@ describe('a deadline', () => {
     expect(sent).toHaveLength(1);
   });
 
+  test('that passed while the process was stopped lets a stream reconnect', async () => {
+    const stream = { ...KEEPS_ALIVE, text: '\n', every: 250, beats: 1 };
+    const next = clientOf({ a: answering(stream, { status: 429, headers: { 'retry-after': '2' } }, {}) })
+      .follow()
+      .next();
+    await within(400, next);
+    stopProcess(65_000);
+    expect(await within(3000, next)).toMatchObject({ value: { index: 1 } });
+  });
+
+  test.each([
+    ['ends', 'no', 0, expect.objectContaining({ code: 'NODE_UNREACHABLE' })],
+    ['does not end', 'one', 1, 'pending'],
+  ])('%s a stream whose connections each bring %s keep-alive', async (_, __, beats, outcome) => {
+    const log = clientOf(
+      { a: answering({ ...KEEPS_ALIVE, text: '\n', every: 250, beats }) },
+      { deadline: 2000 },
+    );
+    expect(await within(5000, log.follow().next())).toEqual(outcome);
+  });
+
+  test('that passed while the process was stopped lets a read try again', async () => {
+    const result = clientOf({ a: answering({ ms: 100, ...problem(503, 'NO_LEADER') }, {}) }).latest('key');
+    await within(99, result);
+    stopProcess(65_000);
+    expect(await within(100, result)).toMatchObject({ index: 1 });
+  });
+
   test('ends a stream whose only node has frozen', async () => {
-    const stream = { headers: { 'mokka-keep-alive': '250' }, text: '\n', every: Infinity };
+    const stream = { ...KEEPS_ALIVE, text: '\n', every: Infinity };
     const next = clientOf({ a: () => (sent.length === 1 ? stream : SILENT) }, { deadline: 5000 })
       .follow()
       .next();
@@ -284,9 +390,57 @@ describe('a deadline', () => {
 });
 
 test('a problem after the early head of a long poll has its own status', async () => {
-  const late = ({ text }: Answer) => ({ headers: { 'mokka-keep-alive': '250' }, text: `\n\n${text}` });
+  const late = ({ text }: Answer) => ({ ...KEEPS_ALIVE, text: `\n\n${text}` });
   const log = clientOf({
     a: answering(late(problem(503, 'NO_LEADER')), late(problem(410, 'TRIMMED', { floor: 7 }))),
   });
   expect(await within(100, log.entries({ wait: 1000 }))).toMatchObject({ code: 'TRIMMED', floor: 7 });
+});
+
+describe('the search for the leader', () => {
+  const follower: Node = (request) => ({ ...healthy(request), headers: { 'mokka-role': 'follower' } });
+  const searches = () => sent.filter(({ node }) => node === 'b');
+
+  test('ends with the last append', async () => {
+    await within(50, clientOf({ a: follower, b: frozen }).append('key', 'value'));
+    expect(searches()).toMatchObject([{ isAborted: true }]);
+    expect(jest.getTimerCount()).toBe(0);
+  });
+
+  test('doubles its pause while it finds none', async () => {
+    const log = clientOf({ a: follower, b: follower });
+    for (let count = 0; count < 20; count++) await within(1000, log.append('key', 'value'));
+    expect(searches()).toHaveLength(4);
+  });
+});
+
+test('a stream that its caller ends leaves the client at its node', async () => {
+  const log = clientOf({ a: answering({ text: '\n', every: 250 }, {}), b: healthy });
+  const stop = new AbortController();
+  setTimeout(() => stop.abort(), 50);
+  await within(60, log.follow({ signal: stop.signal }).next());
+  await within(5, log.latest('key'));
+  expect(sent.at(-1)).toMatchObject({ node: 'a', reconnects: false });
+});
+
+test('a request by node:http that reconnects takes no idle connection', async () => {
+  jest.useRealTimers();
+  let connections = 0;
+  const server = http.createServer((_, answer) => answer.end()).on('connection', () => connections++);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const agent = new http.Agent({ keepAlive: true });
+  const request = { method: 'GET', headers: {}, body: undefined, staysOpen: false } as const;
+  try {
+    for (const reconnects of [false, false, true]) {
+      await Promise.all([
+        once(agent, 'free'),
+        new NodeTransfer(http, agent, url, { ...request, reconnects }).head,
+      ]);
+      expect(connections).toBe(reconnects ? 2 : 1);
+    }
+  } finally {
+    agent.destroy();
+    server.close();
+  }
 });
