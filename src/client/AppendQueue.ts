@@ -110,7 +110,8 @@ export class AppendQueue {
     const fault = this.settle(tried, outcome);
     if (fault === null || outcome.results.length > 0) this.faults = 0;
     this.lastError = signal.aborted ? this.lastError : (fault?.error ?? null);
-    if (fault !== null && this.waiting.count > 0) await wait(pauseAfter(this.faults++, fault), signal);
+    if (fault !== null && this.waiting.count > 0)
+      await wait(endpoints.retryAfter() + pauseAfter(this.faults++), signal);
   }
 
   private firstAppends(countMax: number): Append[] {

@@ -13,6 +13,8 @@ interface NodeState {
   keepsAlive: boolean;
   /** See {@link OutgoingRequest.reconnects}. */
   reconnects: boolean;
+  /** The end of its Retry-After, monotonic ms. */
+  retryAt: number;
 }
 
 /** The nodes' addresses, what is known of each, and which of them gets the next request. */
@@ -50,7 +52,14 @@ export class Endpoints {
   stateOf(url: string): NodeState {
     let state = this.states.get(url);
     if (state === undefined) {
-      state = { role: null, since: null, sinceAt: -Infinity, keepsAlive: false, reconnects: false };
+      state = {
+        role: null,
+        since: null,
+        sinceAt: -Infinity,
+        keepsAlive: false,
+        reconnects: false,
+        retryAt: 0,
+      };
       this.states.set(url, state);
     }
     return state;
@@ -62,13 +71,21 @@ export class Endpoints {
   }
 
   /** A node has failed. The next node is used, unless another request has already moved on. */
-  failed(url: string, { error }: Fault): void {
+  failed(url: string, { error, retryAfterMs }: Fault): void {
     const state = this.stateOf(url);
     // It may come back with another release.
     state.role = null;
     // New connections would only add to the load of a busy node.
     state.reconnects ||= error.code !== 'BUSY';
-    if (url === this.current) this.prefer(this.after(url));
+    if (retryAfterMs > 0) state.retryAt = performance.now() + retryAfterMs;
+    if (url !== this.current) return;
+    const inTurn = this.urls.map((_, at) => this.after(url, at + 1));
+    this.prefer(inTurn.reduce((best, next) => (this.retryAfter(next) < this.retryAfter(best) ? next : best)));
+  }
+
+  /** What is left of an address's Retry-After, ms. */
+  retryAfter(url = this.current): number {
+    return Math.max(0, this.stateOf(url).retryAt - performance.now());
   }
 
   /** This node is used from now on. */

@@ -21,7 +21,7 @@ export class HttpRequest {
   timedOutMs = 0;
   /** How long a healthy node may pause between two pieces of this answer, ms. */
   quietMs = 0;
-  /** Called when the head or a piece has come. */
+  /** Called when the head or a piece has come, and the wait for the next piece begins. */
   onProgress: () => void = NOTHING;
   private transfer: Transfer | null = null;
   /** Whether the answer was read to its end. */
@@ -53,7 +53,6 @@ export class HttpRequest {
     this.whole = false;
     this.head = await this.within(ms, () => (this.transfer = this.transport(this.node + path, request)).head);
     this.quietMs = Math.max(0, Number(this.head.header('mokka-keep-alive')) || 0);
-    this.onProgress();
     return this.head;
   }
 
@@ -64,14 +63,17 @@ export class HttpRequest {
 
   /** The next piece of the answer; null after the last. */
   async read(ms: number): Promise<string | null> {
+    this.onProgress();
     const piece = await this.within(ms, () => this.transfer?.read() ?? Promise.resolve(null));
-    if (piece === null) this.whole = true;
-    else this.onProgress();
+    this.whole = piece === null;
     return piece;
   }
 
   /** Returns the whole answer; `ms` is the time limit of each piece. */
   async readAll(ms: () => number): Promise<string> {
+    const arrived = this.transfer?.rest?.() ?? null;
+    this.whole = arrived !== null;
+    if (arrived !== null) return arrived;
     let text = '';
     for (let piece = await this.read(ms()); piece !== null; piece = await this.read(ms())) {
       text += piece;

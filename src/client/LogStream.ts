@@ -82,18 +82,21 @@ export class LogStream {
   /** Handles a fault like that of any request. When the signal ends the pause, that is no error. */
   private async recover(thrown: unknown): Promise<void> {
     const { connection, retries } = this;
-    if (connection !== null && thrown instanceof Fault && !this.ended) {
+    if (connection !== null && thrown instanceof Fault && !this.ended)
       this.requests.endpoints.failed(connection.node, thrown);
-      // Time in which this process was stopped, or its loop took no log, does not count.
-      if (!this.isFailing) retries.restart(connection.timedOutMs);
-    }
-    this.isFailing = true;
-    this.close();
+    this.lose();
     try {
-      await retries.pause(thrown);
+      await retries.pause(thrown, this.requests.endpoints.retryAfter());
     } catch (end) {
       if (!this.ended) throw end;
     }
+  }
+
+  /** Gives up the connection. The deadline runs from its silence on, without time in which this process was stopped. */
+  private lose(): void {
+    if (this.connection !== null && !this.isFailing) this.retries.restart(this.connection.timedOutMs);
+    this.isFailing = true;
+    this.close();
   }
 
   /** Releases the connection. */
@@ -131,7 +134,7 @@ export class LogStream {
       },
     );
     if (result instanceof HttpRequest) {
-      this.close();
+      if (connection !== null) this.lose();
       this.connection = result;
       await this.checkCluster(identityIn(result.head?.header('mokka-since') ?? null), result.node);
     } else this.add(rest, result, connection?.node ?? '');

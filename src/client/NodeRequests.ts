@@ -72,7 +72,7 @@ export class NodeRequests {
           onDoubt,
         });
       } catch (thrown) {
-        await retries.pause(thrown, content.doubt);
+        await retries.pause(thrown, this.endpoints.retryAfter(), content.doubt);
       }
     }
   }
@@ -141,6 +141,7 @@ export class NodeRequests {
 
   /** A proxy may refuse the path of the probe. Then only a try can show whether its node serves, so the probe passes. */
   private async canServe(node: string, signal: AbortSignal): Promise<boolean> {
+    if (this.endpoints.retryAfter(node) > 0) return false;
     const request = this.newRequest(signal, node);
     const statusOf = async (path: string): Promise<number> => {
       const { status } = await this.send(request, { path }, CLIENT_SEARCH_PROBE_MS);

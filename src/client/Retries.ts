@@ -48,12 +48,12 @@ export class Retries {
    * @throws the signal's reason, any other error, and the Fault's error at the deadline. An error becomes UNKNOWN_OUTCOME if a try
    * is in doubt.
    */
-  async pause(thrown: unknown, doubtText?: string): Promise<void> {
+  async pause(thrown: unknown, msMin: number, doubtText?: string): Promise<void> {
     this.signal?.throwIfAborted();
     if (!(thrown instanceof Fault))
       throw thrown instanceof RequestError ? finalError(thrown, this.doubtText) : thrown;
     if (thrown.mayBeDone) this.doubt(doubtText);
-    const [ms, left] = [pauseAfter(this.faults++, thrown), this.left];
+    const [ms, left] = [msMin + pauseAfter(this.faults++), this.left];
     await wait(Math.min(ms, left), this.signal);
     this.signal?.throwIfAborted();
     if (ms >= left) throw finalError(thrown.error, this.doubtText, this.deadline);
@@ -61,8 +61,8 @@ export class Retries {
 }
 
 /** The pause after this many earlier failures, ms. It is random, so that clients that failed together do not come back together. */
-export function pauseAfter(faults: number, { retryAfterMs }: Fault): number {
-  return retryAfterMs + Math.random() * Math.min(CLIENT_PAUSE_MS_MAX, CLIENT_PAUSE_MS * 2 ** faults);
+export function pauseAfter(faults: number): number {
+  return Math.random() * Math.min(CLIENT_PAUSE_MS_MAX, CLIENT_PAUSE_MS * 2 ** faults);
 }
 
 /**

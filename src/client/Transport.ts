@@ -21,6 +21,8 @@ export interface Transfer {
   readonly head: Promise<AnswerHead>;
   /** The next piece of the answer's body; null after the last. Call it after the head has come. */
   read(): Promise<string | null>;
+  /** The unread body if all of it has arrived, else null. This saves the timers of two reads. */
+  rest?(): string | null;
   /** Sends more of a body that stays open; null ends it. `fetch` cannot do this. */
   write?(text: string | null): void;
   /** Closes the connection. Promises that wait need not settle. */

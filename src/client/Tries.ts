@@ -82,7 +82,7 @@ export class Tries<T> {
     if (thrown instanceof Fault && !isEndedByCaller) this.endpoints.failed(request.node, thrown);
     if (thrown instanceof Fault && other !== undefined) {
       if (thrown.mayBeDone) this.work.onDoubt?.();
-      this.watch(other, pauseAfter(this.count, thrown));
+      this.watch(other, pauseAfter(this.count));
       return;
     }
     this.end();

@@ -119,7 +119,7 @@ export class Fault extends Error {
   constructor(
     readonly error: RequestError,
     readonly mayBeDone: boolean,
-    /** The shortest pause before the next try. */
+    /** The shortest pause before the next try at the same address. */
     readonly retryAfterMs = 0,
   ) {
     super(error.message);

@@ -44,6 +44,7 @@ export function nodeTransport(redirected: Transport): Transport | null {
     return {
       head,
       read: () => transfer.read(),
+      rest: () => transfer.rest?.() ?? null,
       write: (text) => transfer.write?.(text),
       abort: () => transfer.abort(),
     };
@@ -102,6 +103,10 @@ export class NodeTransfer implements Transfer {
     if (text !== '') return text;
     if (end === 'whole' || end === null) return null;
     throw end;
+  }
+
+  rest(): string | null {
+    return this.end === 'whole' ? this.text : null;
   }
 
   write(text: string | null): void {

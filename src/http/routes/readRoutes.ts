@@ -125,7 +125,9 @@ interface PageRequest {
 /** With keep-alives, the head leaves at once, with the status 200. Empty lines follow, and then the page or the problem. */
 async function longPoll(exchange: HttpExchange, context: RouteContext, request: PageRequest): Promise<void> {
   const { incoming, outgoing } = exchange;
-  const sendLine = (): void => void (exchange.gone || outgoing.writableEnded || outgoing.write('\n'));
+  const sendLine = (): void => {
+    if (!exchange.gone && !outgoing.writableEnded) outgoing.write('\n');
+  };
   let end: (error: RequestError) => void = () => undefined;
   const keepAlive = context.keepAlives.start(exchange, (isServing) => {
     if (isServing) sendLine();

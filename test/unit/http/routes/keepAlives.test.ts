@@ -11,7 +11,7 @@ function loseQuorum(node: FakeHttpNode, info: object = { leader: null }) {
 }
 
 describe('KeepAlives', () => {
-  const exchange = { incoming: { headers: KEEP_ALIVE } } as HttpExchange;
+  const exchange = { incoming: { headers: KEEP_ALIVE } } as unknown as HttpExchange;
   const ticks = (count: number) => jest.advanceTimersByTimeAsync(count * KEEP_ALIVE_MS_MIN);
   beforeEach(() => void jest.useFakeTimers());
   afterEach(() => void jest.useRealTimers());
