@@ -322,6 +322,15 @@ describe('429', () => {
     expect(calls()[3]?.at).toBeGreaterThanOrEqual(ms);
   });
 
+  test('of one address does not hold a call back from another', async () => {
+    const log = clientOf({
+      a: answering({ status: 429, headers: { 'retry-after': '30' } }),
+      b: answering(problem(503, 'BUSY'), {}),
+    });
+    expect(await within(200, log.get(1))).toMatchObject({ index: 1 });
+    expect(calls().map(({ node }) => node)).toEqual(['a', 'b', 'b']);
+  });
+
   test('until the deadline ends an append with BUSY', async () => {
     const log = clientOf(
       { a: answering({ status: 429, headers: { 'retry-after': '9' } }) },
@@ -367,6 +376,13 @@ describe('a deadline', () => {
     await within(99, result);
     stopProcess(65_000);
     expect(await within(100, result)).toMatchObject({ index: 1 });
+  });
+
+  test('ends a stream of which a proxy passes only the head', async () => {
+    const log = clientOf({ a: answering({ headers: { 'mokka-keep-alive': '250' }, every: Infinity }) });
+    expect(await within(6000, log.follow({ deadline: 3000 }).next())).toMatchObject({
+      code: 'NODE_UNREACHABLE',
+    });
   });
 
   test('ends a stream whose only node has frozen', async () => {
