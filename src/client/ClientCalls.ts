@@ -5,7 +5,7 @@ import type { AppendSender } from './AppendSender';
 import { checkIdentity, headerText, idempotencyKeyOf, msOf, textOf, wholeNumber } from './checkArguments';
 import { checkOptions, checkSession } from './checkOptions';
 import { badArgument, RequestError } from './clientErrors';
-import { CLIENT_WAITING_MAX } from './clientLimits';
+import { CLIENT_POLL_START_MS, CLIENT_POLL_STARTS_MAX, CLIENT_WAITING_MAX } from './clientLimits';
 import type { AppendOptions, LogEntry, RequestOptions, StreamOptions } from './contract';
 import { KeyFilter } from './KeyFilter';
 import { LogPages, type SendRequest } from './LogPages';
@@ -14,7 +14,7 @@ import { RequestSlots, tooManyWait } from './RequestSlots';
 import { Retries } from './Retries';
 import type { Shape } from './shapes';
 import type { Append } from './WaitingAppends';
-import { NOTHING, onAbort, type Cancel } from './waits';
+import { NOTHING, onAbort, onTimeout, type Cancel } from './waits';
 
 /** The checked options of `connect`. */
 interface CallSettings {
@@ -31,6 +31,7 @@ export class ClientCalls {
   readonly deadline: number;
   readonly isStrict: boolean;
   private readonly slots: RequestSlots;
+  private readonly pollStarts = new RequestSlots(CLIENT_POLL_STARTS_MAX);
   private lastSequence = 0;
   /** Calls of `append` and `appendMany` without a result. The latter limits its own logs. */
   private waitingAppends = 0;
@@ -188,13 +189,19 @@ export class ClientCalls {
   ): Promise<T> {
     const { waitMs = 0 } = content;
     const retries = new Retries(msOf(deadline) + waitMs, signal);
-    // A long poll takes no slot, or idle readers would hold up all other calls. Nodes limit their number, as that of streams.
-    if (waitMs > 0) return this.requests.request(content, retries, signal, read);
-    await this.slots.take(msOf(deadline), signal);
+    // A long poll has a slot only for its start, or idle readers would hold up other calls. Nodes limit their number, as that of streams.
+    let slots: RequestSlots | null = waitMs > 0 ? this.pollStarts : this.slots;
+    await slots.take(msOf(deadline) + waitMs, signal);
+    const release = (): void => {
+      slots?.end();
+      slots = null;
+    };
+    const cancel = waitMs > 0 ? onTimeout(CLIENT_POLL_START_MS, release) : NOTHING;
     try {
       return await this.requests.request(content, retries, signal, read);
     } finally {
-      this.slots.end();
+      cancel();
+      release();
     }
   }
 

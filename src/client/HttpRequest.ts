@@ -1,6 +1,6 @@
 import { unreachable } from './answers';
 import { Fault } from './clientErrors';
-import { CLIENT_ANSWER_LENGTH_MAX } from './clientLimits';
+import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_KEEP_ALIVE_MS_MAX } from './clientLimits';
 import {
   NotSent,
   reasonOf,
@@ -52,7 +52,8 @@ export class HttpRequest {
   async open(path: string, request: OutgoingRequest, ms: number): Promise<AnswerHead> {
     this.whole = false;
     this.head = await this.within(ms, () => (this.transfer = this.transport(this.node + path, request)).head);
-    this.quietMs = Math.max(0, Number(this.head.header('mokka-keep-alive')) || 0);
+    const promised = Number(this.head.header('mokka-keep-alive'));
+    this.quietMs = promised > 0 ? Math.min(promised, CLIENT_KEEP_ALIVE_MS_MAX) : 0;
     return this.head;
   }
 

@@ -2,7 +2,7 @@ import { contentOf, sinceIn } from './answers';
 import { isInfo, isTrimmed } from './answerShapes';
 import { NO_APPENDS } from './appendRequests';
 import { AppendSender } from './AppendSender';
-import { askedKeyOf, headerText, wholeNumber, wrongType } from './checkArguments';
+import { askedKeyOf, headerText, msOf, wholeNumber, wrongType } from './checkArguments';
 import { checkOptions } from './checkOptions';
 import { ClientCalls } from './ClientCalls';
 import { badArgument } from './clientErrors';
@@ -84,7 +84,8 @@ export class LogClient {
       throw wrongType('fetch is a function', fetcher);
     const endpoints = new Endpoints(options.endpoints);
     const bearer = token === undefined ? undefined : headerText('token', token);
-    const nodes = requests ?? new NodeRequests(endpoints, bearer, idle, transportOf(endpoints.urls, fetcher));
+    const nodes =
+      requests ?? new NodeRequests(endpoints, bearer, msOf(idle), transportOf(endpoints.urls, fetcher));
     let made: string | Promise<string> | undefined;
     const sessionOf = (): string | Promise<string> =>
       (made ??= session === undefined ? randomSession() : namedSession(session));

@@ -2,7 +2,7 @@ import { answerOf, contentOf, identityIn, parse, refusalOf, reportedError, unrea
 import { isEntry, isListedEntry } from './answerShapes';
 import { AnswerTimes } from './AnswerTimes';
 import { Fault, RequestError } from './clientErrors';
-import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_EARLIER_KEEP_ALIVE_MS } from './clientLimits';
+import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_KEEP_ALIVE_MS_MAX } from './clientLimits';
 import type { LogEntry } from './contract';
 import { HttpRequest } from './HttpRequest';
 import type { KeyFilter } from './KeyFilter';
@@ -159,7 +159,7 @@ export class LogStream {
     const headers = { ...KEEP_ALIVE, ...(isSeen && { 'last-event-id': String(this.next - 1) }) };
     const head = await requests.begin(request, { path, headers }, requests.timeout(retries));
     if (head.status === 200) {
-      request.quietMs ||= CLIENT_EARLIER_KEEP_ALIVE_MS;
+      request.quietMs ||= CLIENT_KEEP_ALIVE_MS_MAX;
       return request;
     }
     const refusal = refusalOf(

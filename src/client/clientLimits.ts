@@ -47,14 +47,18 @@ export const CLIENT_SLOWEST_LENGTH_PER_MS = 16;
 /** A body that was answered in this time, ms, shows that the link is faster. Twice that body would not count as lost. */
 export const CLIENT_QUICK_BODY_MS = 500;
 
-/** For earlier releases: a quiet stream of their nodes is silent for up to this time, ms. */
-export const CLIENT_EARLIER_KEEP_ALIVE_MS = 15_000;
+/** The longest silence of a healthy stream, ms. It counts for nodes before 0.5.0, which name no time. */
+export const CLIENT_KEEP_ALIVE_MS_MAX = 15_000;
 
 /**
  * Requests other than appends that are in flight at once, unless `connect` gets another number. Further requests wait. A
  * quarter of what one node accepts.
  */
 export const CLIENT_IN_FLIGHT_MAX = 64;
+
+/** Long polls that may begin within this time, ms. Thousands of new connections at once would delay a leader's heartbeats. */
+export const CLIENT_POLL_STARTS_MAX = 64;
+export const CLIENT_POLL_START_MS = 100;
 
 /** Calls that may wait for their turn. Further calls fail with BUSY: the program does not await its calls. */
 export const CLIENT_WAITING_MAX = 16_384;

@@ -460,3 +460,12 @@ test('a request by node:http that reconnects takes no idle connection', async ()
     server.close();
   }
 });
+
+test('200 long polls all begin, but only 64 at once', async () => {
+  const log = clientOf({ a: answering({ headers: { 'mokka-keep-alive': '250' }, every: 250 }) });
+  const all = Promise.all(Array.from({ length: 200 }, () => log.entries({ wait: 10_000 })));
+  await within(50, all);
+  expect(calls()).toHaveLength(64);
+  await within(300, all);
+  expect(calls()).toHaveLength(200);
+});
