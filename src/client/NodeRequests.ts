@@ -133,7 +133,7 @@ export class NodeRequests {
     const state = this.endpoints.stateOf(request.node);
     const { reconnects } = state;
     state.reconnects = false;
-    const all = { ...headers, ...(waitMs > 0 && KEEP_ALIVE), ...this.authorization };
+    const all = Object.assign({}, headers, waitMs > 0 ? KEEP_ALIVE : null, this.authorization);
     const head = await request.open(path, { method, headers: all, body, staysOpen, reconnects }, ms);
     state.role = head.header('mokka-role') ?? state.role;
     return head;

@@ -71,12 +71,14 @@ export class NodeTransfer implements Transfer {
     url: string,
     { method, headers, body, staysOpen, reconnects }: OutgoingRequest,
   ) {
-    if (reconnects === true) closeIdle(agent, new URL(url));
-    const outgoing = (this.outgoing = http.request(url, {
-      method,
-      headers: { ...USER_AGENT, ...headers },
-      agent,
-    }));
+    const { protocol, hostname, port, pathname, search, username, password } = new URL(url);
+    const host = hostname.startsWith('[') ? hostname.slice(1, -1) : hostname;
+    if (reconnects === true) closeIdle(agent, `${host}:${port || (protocol === 'https:' ? 443 : 80)}:`);
+    // Node.js is slow to make these options of a URL, and to spread headers.
+    const all = Object.assign({}, USER_AGENT, headers);
+    const options = { protocol, hostname: host, port, path: pathname + search, method, headers: all, agent };
+    const outgoing = username + password === '' ? http.request(options) : http.request(url, options);
+    this.outgoing = outgoing;
     // Only a socket that is seen connecting proves anything. Cloudflare's workerd has `node:http` without sockets.
     let isConnecting = false;
     if (!outgoing.reusedSocket)
@@ -135,8 +137,7 @@ export class NodeTransfer implements Transfer {
   }
 }
 
-function closeIdle({ freeSockets = {} }: Partial<Agent>, { hostname, port, protocol }: URL): void {
-  const address = `${hostname.replace(/[[\]]/g, '')}:${port || (protocol === 'https:' ? 443 : 80)}:`;
+function closeIdle({ freeSockets = {} }: Partial<Agent>, address: string): void {
   for (const [name, sockets = []] of Object.entries(freeSockets))
     if (name.startsWith(address)) for (const socket of sockets) socket.destroy();
 }
