@@ -379,7 +379,9 @@ describe('a deadline', () => {
   });
 
   test('ends a stream of which a proxy passes only the head', async () => {
-    const log = clientOf({ a: answering({ headers: { 'mokka-keep-alive': '250' }, every: Infinity }) });
+    const log = clientOf({
+      a: answering({ headers: { 'mokka-keep-alive': '250' }, text: '', every: Infinity }),
+    });
     expect(await within(6000, log.follow({ deadline: 3000 }).next())).toMatchObject({
       code: 'NODE_UNREACHABLE',
     });
