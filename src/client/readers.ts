@@ -123,7 +123,7 @@ function interruptible(logs: Logs, stop: AbortController): Logs {
 async function firstIndex(calls: ClientCalls, from: unknown, request: RequestOptions): Promise<number> {
   if (from === 'end') return (await calls.beforeAppends(endOf(calls, request))) + 1;
   if (typeof from === 'string' && /[^\d\s]/.test(from))
-    throw wrongType("from is an index, 'end' or a Date", from);
+    throw wrongType("from is a whole number, 'end' or a Date", from);
   if (!isDate(from)) return wholeNumber('from', from);
   if (Number.isNaN(from.getTime())) throw badArgument('from is an invalid Date');
   return indexAt(from.getTime(), ...(await searchOf(calls, request)));
