@@ -22,6 +22,11 @@ export class NodeSearch {
     private readonly probe: ProbeNode,
   ) {}
 
+  /** One whose probes no other request shares. */
+  unshared(): NodeSearch {
+    return new NodeSearch(this.endpoints, this.probe);
+  }
+
   /**
    * Resolves with a node that has passed, or with `first` when the signal is aborted.
    *

@@ -119,7 +119,9 @@ export class Tries<T> {
       if (this.open.every((request) => request.node !== node)) return node;
       await wait(Math.min(left, CLIENT_SEARCH_PAUSE_MS_MAX), signal);
     }
-    return this.search.find(this.endpoints.after(late.node), lateMs, signal);
+    // Behind a balancer, a probe proves only its own connection. So each try needs its own probe.
+    const next = this.endpoints.after(late.node);
+    return (next === late.node ? this.search.unshared() : this.search).find(next, lateMs, signal);
   }
 
   /** Returns false if the try was given up before. */

@@ -270,6 +270,13 @@ describe('a second try', () => {
     expect(calls()[2]?.at).toBeGreaterThan(5000);
   });
 
+  test('behind one address has a probe of its own, whose connection it takes', async () => {
+    const log = clientOf({ a: answering(SILENT, SILENT, SILENT, {}) });
+    expect(await within(2000, Promise.all([1, 2, 3].map(() => log.get(1))))).toHaveLength(3);
+    const at = (calls()[3]?.at ?? 0) - 1;
+    expect(sent.filter((request) => request.path === PROBE && request.at === at)).toHaveLength(3);
+  });
+
   test('follows a lost answer of a healthy node within 2 s', async () => {
     const log = clientOf({ a: answering(SILENT, {}) });
     expect(await within(2000, log.append('key', 'value'))).toMatchObject({ index: 1 });
