@@ -2,7 +2,7 @@ import { wrongType } from './checkArguments';
 import { badArgument, type Fault } from './clientErrors';
 import { CLIENT_SINCE_MS } from './clientLimits';
 
-/** What a client knows of one address. */
+/** The state of one address, as the client last saw it. */
 interface NodeState {
   /** `leader` or `follower`; null: the node has not named it. Releases before 0.4.0 never do, and do not know Prefer. */
   role: string | null;
@@ -83,7 +83,7 @@ export class Endpoints {
     this.prefer(inTurn.reduce((best, next) => (this.retryAfter(next) < this.retryAfter(best) ? next : best)));
   }
 
-  /** What is left of an address's Retry-After, ms. */
+  /** The remaining time of an address's Retry-After, ms. */
   retryAfter(url = this.current): number {
     return Math.max(0, this.stateOf(url).retryAt - performance.now());
   }

@@ -133,7 +133,7 @@ async function endOf(calls: ClientCalls, request: RequestOptions): Promise<numbe
   return lastIndex(...(await searchOf(calls, request)));
 }
 
-/** What a search begins with. @param pages were read before it, and must be of the same cluster */
+/** A committed index, and a way to read logs. @param pages were read before it, and must be of the same cluster */
 async function searchOf(
   calls: ClientCalls,
   request: RequestOptions,

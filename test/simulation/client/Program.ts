@@ -15,7 +15,7 @@ import { ClientNetwork } from './network/ClientNetwork';
 import { TOKEN } from './network/SimulatedServer';
 import type { Profile } from './profiles';
 
-/** What the programs of a schedule share. */
+/** The parts that all programs of a schedule share. */
 export interface World {
   readonly cluster: SimulatedCluster;
   readonly profile: Profile;

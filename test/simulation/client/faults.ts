@@ -5,7 +5,7 @@ import type { Connection } from './network/Connection';
 import { SimulatedServer } from './network/SimulatedServer';
 import type { Undo } from './wrap';
 
-/** What a fault acts on. */
+/** The targets of a fault. */
 export interface Target {
   readonly cluster: SimulatedCluster;
   readonly networks: readonly ClientNetwork[];

@@ -11,7 +11,7 @@ import type { Pipe } from './Pipe';
 import { SimulatedServer } from './SimulatedServer';
 import { SimulatedRequest, SimulatedSocket, type Reply, type SimulatedResponse } from './standIns';
 
-/** What a connection needs of the network. */
+/** The part of the network that a connection uses. */
 export interface ConnectionSurroundings {
   readonly program: ClientProcess;
   /** Whether a gateway answers each request with 429. */
@@ -36,7 +36,7 @@ export class Connection {
   isClosed = false;
   /** When its last request ended, ms. */
   idleSince = 0;
-  /** What waits for the handshake; null after it. */
+  /** The steps that wait for the handshake; null after it. */
   private unsent: (() => void)[] | null = [];
   private isBodyOpen = false;
   private peer: SimulatedProcess | null = null;

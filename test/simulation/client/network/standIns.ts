@@ -6,7 +6,7 @@ export type Headers = Readonly<Record<string, string>>;
 /** Above this many unsent bytes, a writer is to wait for `drain`. */
 const HIGH_WATER_BYTES = 16 * 1024;
 
-/** What a node sends on a connection. */
+/** A node's output on a connection. */
 export type Reply =
   | { readonly kind: 'head'; readonly status: number; readonly headers: Headers }
   | { readonly kind: 'bytes'; readonly bytes: Buffer }
