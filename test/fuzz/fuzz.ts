@@ -85,6 +85,9 @@ export async function fuzz(options: FuzzOptions): Promise<FuzzResult> {
     for (const index of [...HONEST, STOLEN]) cluster.start(index);
     await cluster.leader();
     await cluster.node(STOLEN).kill();
+    // The stolen member may have led. As the leader, a thief gets the users' pushes and can make them fail, which the checks here
+    // do not allow. usurper.long.test.ts tests such a leader.
+    await cluster.leader();
     return await new Fuzzer(cluster, options).run();
   } finally {
     await cluster.end();
