@@ -7,6 +7,7 @@ import { isConfirmed } from '../answers/KeepAlives';
 import type { RouteContext, Route } from '../contract/Route';
 import { livenessSchema, noQuerySchema, readinessSchema, readyQuerySchema } from '../contract/schemas';
 import { checked } from '../requests/requestBody';
+import { roleHeader } from './roleHeader';
 
 /** `GET /livez`: the process answers and can read its store. A lost quorum is no reason to restart it. */
 export const liveRoute: Route = {
@@ -77,9 +78,8 @@ async function confirmation(node: RouteContext['node']): ReturnType<typeof readi
 }
 
 /** A client sends its next batch to a ready node. After any other, it needs a new connection to get past a balancer. */
-function headersForClient({ orderedApi }: RouteContext['node'], isReady: boolean): Record<string, string> {
-  if (!isReady) return { connection: 'close' };
-  return orderedApi === undefined ? {} : { 'mokka-role': orderedApi.leads ? 'leader' : 'follower' };
+function headersForClient(node: RouteContext['node'], isReady: boolean): Record<string, string> {
+  return isReady ? roleHeader(node) : { connection: 'close' };
 }
 
 /** Checks whether a node is ready, from its info and status; null: it did not return them. */

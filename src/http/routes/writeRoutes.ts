@@ -23,6 +23,7 @@ import {
   withoutRepeats,
 } from '../requests/pushHeaders';
 import { mediaType, parseBody, readBody, requireJson } from '../requests/requestBody';
+import { roleHeader } from './roleHeader';
 
 /** The media types under which clients send NDJSON. */
 const NDJSON_TYPES = [NDJSON_TYPE, 'application/ndjson', 'application/jsonl'];
@@ -130,13 +131,6 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
   return new NdjsonAppends(exchange, context, request).run();
 }
 
-/** The role lets a client find the leader. It also shows that the node knows the preferences. */
-function headersOf(
-  { orderedApi }: RouteContext['node'],
-  preferences: Preferences,
-): Readonly<Record<string, string>> {
-  const applied = appliedHeader(preferences);
-  return orderedApi === undefined
-    ? applied
-    : { 'mokka-role': orderedApi.leads ? 'leader' : 'follower', ...applied };
+function headersOf(node: RouteContext['node'], preferences: Preferences): Readonly<Record<string, string>> {
+  return Object.assign(roleHeader(node), appliedHeader(preferences));
 }
