@@ -22,7 +22,7 @@ export interface Work<T> {
 
 /**
  * The client's one way to leave a bad node. When an answer is late, it searches for a node that can serve, and tries there too. The
- * earlier try stays open, and the first result wins. So a wrong suspicion costs a request, and never a result.
+ * earlier try stays open, and the first result wins. A refusal is a result too. So a wrong suspicion costs only a request.
  *
  * If the late node itself can serve, it is slow, or the connection is lost. Then the next try waits longer. If no node can serve,
  * there is no further try.
