@@ -140,12 +140,13 @@ class ClientSchedule implements World {
     this.until('the programs end', () => programs.every(({ hasEnded }) => hasEnded));
     this.wait(RECOVERY_MS);
     this.appends.end();
-    for (const { process, network, follows } of programs)
-      if (
-        profile.faults === 'none' &&
-        network.streamsOpened > follows * (profile.name === 'calm' ? 1 : SENDS_MAX)
-      )
-        process.violated(`No end: ${follows} calls of follow have opened ${network.streamsOpened} streams`);
+    for (const { process, network, follows } of programs) {
+      // At a slow node a stream may begin with a second try. The try that loses was never a stream.
+      const isCalm = profile.name === 'calm';
+      const streams = isCalm ? network.streamsRequested : network.streamsOpened;
+      if (profile.faults === 'none' && streams > follows * (isCalm ? 1 : SENDS_MAX))
+        process.violated(`No end: ${follows} calls of follow have opened ${streams} streams`);
+    }
     // The cluster throws a violation after its next event.
     this.wait(RECOVERY_MS);
   }

@@ -1,4 +1,4 @@
-import type { Transport } from '../../../../src/client/Transport';
+import type { Transfer, Transport } from '../../../../src/client/Transport';
 import type { Random } from '../../simulator/world/Random';
 import { MS, type ClientProcess } from '../ClientProcess';
 import type { Profile } from '../profiles';
@@ -16,7 +16,8 @@ export class ClientNetwork implements ConnectionSurroundings {
   onAnswer: (connection: Connection) => void = () => undefined;
   /** Called with each part of a request's body. */
   onBody: (text: string) => void = () => undefined;
-  /** The number of requests that have begun a stream of logs. */
+  /** The number of requests for a stream of logs, and of those whose head has reached the client. */
+  streamsRequested = 0;
   streamsOpened = 0;
   private connections: Connection[] = [];
   private made = 0;
@@ -42,10 +43,16 @@ export class ClientNetwork implements ConnectionSurroundings {
     const url = new URL(address);
     const idle = this.open.filter(({ origin, answer }) => origin === url.origin && answer === null);
     if (request.reconnects === true) for (const each of idle.splice(0)) each.close('closed while idle');
-    if (url.searchParams.has('follow')) this.streamsOpened++;
     const connection = idle.sort((a, b) => a.idleSince - b.idleSince).at(-1) ?? this.connect(url.origin);
-    return connection.send(url, request, this.onBody);
+    const transfer = connection.send(url, request, this.onBody);
+    if (url.searchParams.has('follow')) this.countStream(transfer);
+    return transfer;
   };
+
+  private countStream({ head }: Transfer): void {
+    this.streamsRequested++;
+    head.then(() => this.streamsOpened++).catch(() => undefined);
+  }
 
   private connect(origin: string): Connection {
     const { cluster } = this.program;
