@@ -9,8 +9,8 @@ interface NodeState {
   /** That of its last answer to an append, and when it came, monotonic ms. */
   since: string | null;
   sinceAt: number;
-  /** Whether its long polls have keep-alives that arrive in time. */
-  keepsAlive: boolean;
+  /** Whether its long polls have keep-alives that arrive in time; null: not known yet. */
+  keepsAlive: boolean | null;
   /** See {@link OutgoingRequest.reconnects}. */
   reconnects: boolean;
   /** The end of its Retry-After, monotonic ms. */
@@ -56,7 +56,7 @@ export class Endpoints {
         role: null,
         since: null,
         sinceAt: -Infinity,
-        keepsAlive: false,
+        keepsAlive: null,
         reconnects: false,
         retryAt: 0,
       };

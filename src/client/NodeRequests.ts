@@ -144,7 +144,10 @@ export class NodeRequests {
     if (this.endpoints.retryAfter(node) > 0) return false;
     const request = this.newRequest(signal, node);
     const statusOf = async (path: string): Promise<number> => {
-      const { status } = await this.send(request, { path }, CLIENT_SEARCH_PROBE_MS);
+      const head = await this.send(request, { path }, CLIENT_SEARCH_PROBE_MS);
+      const { status } = head;
+      // Only releases with keep-alives name their role here. A long poll shows later whether a proxy holds them back.
+      if (head.header('mokka-role') !== null) this.endpoints.stateOf(node).keepsAlive ??= true;
       // The next try takes this connection, so behind a balancer it reaches the same node.
       if (status < 500) await request.readAll(() => CLIENT_SEARCH_PROBE_MS);
       return status;

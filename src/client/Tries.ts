@@ -112,15 +112,16 @@ export class Tries<T> {
     const { times, length, waitMs = 0 } = this.work;
     const { lateMs } = times;
     const bodyMs = (this.count === 1 ? times.extraMs(length) : slowestMs(length)) + slowestMs(late.received);
-    const silentMs = this.endpoints.stateOf(late.node).keepsAlive ? 0 : waitMs;
-    const patience = (CLIENT_LOST_MS + lateMs) * 2 ** Math.max(0, this.count - 2) + bodyMs + silentMs;
+    // A probe below may show that keep-alives are due.
+    const silentMs = (): number => (this.endpoints.stateOf(late.node).keepsAlive === true ? 0 : waitMs);
+    const patience = (CLIENT_LOST_MS + lateMs) * 2 ** Math.max(0, this.count - 2) + bodyMs;
     // A probe may wait behind a long body. The node of a further try has just passed one, so it is more likely slow than dead.
     const isSlowLikely = this.count > 1 && this.endpoints.urls.length > 1;
     const aloneMs = lateMs + (isSlowLikely ? CLIENT_LOST_MS : Math.min(bodyMs, CLIENT_LOST_MS));
-    for (let left = patience; left > 0 && !signal.aborted; left -= CLIENT_SEARCH_PAUSE_MS_MAX) {
+    for (let left = patience; left + silentMs() > 0 && !signal.aborted; left -= CLIENT_SEARCH_PAUSE_MS_MAX) {
       const node = await this.search.find(late.node, aloneMs, signal);
       if (this.open.every((request) => request.node !== node)) return node;
-      await wait(Math.min(left, CLIENT_SEARCH_PAUSE_MS_MAX), signal);
+      await wait(Math.min(Math.max(0, left + silentMs()), CLIENT_SEARCH_PAUSE_MS_MAX), signal);
     }
     // Behind a balancer, a probe proves only its own connection. So each try needs its own probe.
     const next = this.endpoints.after(late.node);

@@ -41,6 +41,11 @@ const answering =
     ...healthy(request),
     ...(isCall(request) && (answers.length > 1 ? answers.shift() : answers[0])),
   });
+/** Its probes name its role, as those of a node with keep-alives do. */
+const withRole =
+  (node: Node): Node =>
+  (request) =>
+    request.path === PROBE ? { headers: { 'mokka-role': 'leader' } } : node(request);
 
 let sent: Sent[];
 const calls = () => sent.filter(isCall);
@@ -174,6 +179,12 @@ describe('a bad node', () => {
     expect(calls().at(-1)?.reconnects).toBe(false);
   });
 
+  test('behind a balancer is left by the first long poll within 2 s', async () => {
+    const page = { logs: [entry(1)], next: 2, upToDate: true };
+    const log = clientOf({ a: withRole(answering(SILENT, { text: JSON.stringify(page) })) });
+    expect(await within(2000, log.entries({ wait: 8000 }))).toEqual(page);
+  });
+
   test('is left by a stream whose keep-alives stop', async () => {
     const stream = { ...KEEPS_ALIVE, text: '\n', every: Infinity };
     const log = clientOf({ a: (request) => (isCall(request) ? stream : SILENT), b: healthy });
@@ -296,8 +307,11 @@ describe('a slow cluster', () => {
     expect(calls().map(({ isAborted }) => isAborted)).toEqual([false, true, false, false]);
   });
 
-  test('behind a proxy that holds keep-alives back gets each long poll once', async () => {
-    const log = clientOf({ a: answering({ ms: 8000, ...PAGE, ...KEEPS_ALIVE }) });
+  test('behind a proxy that holds keep-alives back gets each long poll after the first once', async () => {
+    const log = clientOf({ a: withRole(answering({ ms: 8000, ...PAGE, ...KEEPS_ALIVE })) });
+    expect(await within(8010, log.entries({ wait: 8000 }))).toMatchObject({ logs: [] });
+    expect(calls().length).toBeLessThanOrEqual(4);
+    sent = [];
     for (let count = 0; count < 2; count++) await within(8010, log.entries({ wait: 8000 }));
     expect(calls()).toHaveLength(2);
   });
