@@ -33,6 +33,12 @@ async function saveRemoval(): Promise<void> {
   store.close();
 }
 
+/** Waits until a node has the version of the members that another has. */
+async function hasRegisterOf(sender: number, node: number): Promise<void> {
+  const [version = ''] = /"version":\d+\D/.exec(await person.see(/"version":\d/, sender, 'members')) ?? [];
+  await person.see(new RegExp(version), node, 'members');
+}
+
 /** Only the removed member has log 2, and nobody can be elected. */
 beforeEach(async () => {
   person = await Operator.ofFounders(2);
@@ -48,6 +54,7 @@ beforeEach(async () => {
   // The empty node must hear of the removal first. Otherwise the cluster mends itself.
   start(AWARE, WIPED);
   await person.see(/lost their data.*also on removed members/, AWARE, 'info');
+  await hasRegisterOf(AWARE, WIPED);
   start(REMOVED);
 });
 
@@ -55,8 +62,7 @@ test('a removed member’s last log is kept without a restore if the empty node 
   await person.kill(AWARE, WIPED);
   wipe(WIPED);
   start(WIPED);
-  const [version = ''] = /"version":\d+\D/.exec(await person.see(/"version":\d/, REMOVED, 'members')) ?? [];
-  await person.see(new RegExp(version), WIPED, 'members');
+  await hasRegisterOf(REMOVED, WIPED);
   start(AWARE);
   expect(await person.addLog(AWARE)).toBe(3);
   await person.see(/"waitsFor":null/, AWARE, 'remove_member', String(REMOVED));
