@@ -34,7 +34,7 @@ const layers = [
   ...within('mokka', ['status', 'requests', 'changes', '']),
   'metrics',
   ...within('cli', ['files', 'answers', 'render', 'process', 'commands', 'lines', 'terminal']),
-  ...within('cli', ['socket', 'client', 'remote', 'shell', 'transfer', 'cluster', '']),
+  ...within('cli', ['socket', 'local', 'remote', 'shell', 'transfer', 'cluster', '']),
   ...['TCPMokka.ts', 'node', 'cluster_node.ts', 'index.ts'],
   ...within('bin', ['members', '']),
 ];

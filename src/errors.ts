@@ -110,7 +110,7 @@ export class StartError extends Error {
 }
 
 /** The codes of `npm run backup` and `npm run restore` for problems with their files. */
-export type BackupErrorCode =
+export type FileErrorCode =
   'TARGET_EXISTS' | 'BACKUP_DAMAGED' | 'BACKUP_FOREIGN' | 'SAME_CLUSTER' | 'FILE_FAILED';
 
 const BACKUP_EXIT_STATUS = {
@@ -119,14 +119,15 @@ const BACKUP_EXIT_STATUS = {
   BACKUP_FOREIGN: 9,
   SAME_CLUSTER: 10,
   FILE_FAILED: 11,
-} as const satisfies Record<BackupErrorCode, number>;
+} as const satisfies Record<FileErrorCode, number>;
 
-/** A backup was not made or not restored. Each code has its own exit status; 1 to 6 are those of other commands. */
-export class BackupError extends Error {
+/** A program could not read or write a file or stdout. Each code has its own exit status; 1 to 6 are those of other commands. */
+export class FileError extends Error {
+  // For earlier releases, which gave it this name.
   override readonly name = 'BackupError';
   readonly exitStatus: number;
   constructor(
-    readonly code: BackupErrorCode,
+    readonly code: FileErrorCode,
     message: string,
     options?: ErrorOptions,
   ) {

@@ -6,7 +6,7 @@
 import { join, resolve } from 'node:path';
 import { z } from 'zod';
 import { takeBackup, type OnProgress, type TakenBackup } from '../storage/backup/takeBackup';
-import { backupSourceOf } from '../cli/client/backupSource';
+import { backupSourceOf } from '../cli/local/backupSource';
 import {
   logsInWords,
   runFileScript,
@@ -14,8 +14,8 @@ import {
   type FileResult,
   type OptionValues,
 } from '../cli/shell/fileScript';
-import type { NodeClient } from '../cli/client/NodeClient';
-import { connectToChosen } from '../cli/client/runningNodes';
+import type { NodeClient } from '../cli/local/NodeClient';
+import { connectToChosen } from '../cli/local/runningNodes';
 import { nodeNumber } from '../cli/shell/chosenNode';
 
 const USAGE = `npx mokka-cluster backup [--node N] [--unconfirmed] [--all] [--json] OUT

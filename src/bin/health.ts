@@ -4,7 +4,7 @@
  * can serve; 1: it cannot, or does not answer; 2: wrong usage or configuration.
  */
 import type { MemberStatus, NodeInfo } from '../api';
-import { NodeClient } from '../cli/client/NodeClient';
+import { NodeClient } from '../cli/local/NodeClient';
 import { stdoutJson } from '../cli/process/stdoutJson';
 import { parseOptions } from '../cli/shell/parseOptions';
 import { endWithError } from '../cli/shell/programFailure';
@@ -12,7 +12,7 @@ import { nodeNumber } from '../cli/shell/chosenNode';
 import { readConfig } from '../config/ClusterConfig';
 import type { HttpSettings } from '../config/HttpSettings';
 import { readyChecks } from '../http/routes/probeRoutes';
-import { httpHealth, healthText, type Health } from '../cli/client/httpHealth';
+import { httpHealth, healthText, type Health } from '../cli/local/httpHealth';
 
 const USAGE = `npx mokka-cluster health [--live] [--node N] [--json]
 

@@ -4,7 +4,7 @@
  */
 import { statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { fingerprintOf, nodesIn, resultOf } from '../cli/client/localNodes';
+import { fingerprintOf, nodesIn, resultOf } from '../cli/local/localNodes';
 import { changeText } from '../cli/files/changeText';
 import { writing } from '../cli/files/Replacement';
 import { parseOptions } from '../cli/shell/parseOptions';

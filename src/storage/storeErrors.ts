@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { StartError, BackupError, InvariantError, toError } from '../errors';
+import { StartError, FileError, InvariantError, toError } from '../errors';
 import { lacksDescriptors } from '../system/systemErrors';
 
 /** The errors of a store, each with advice: DATA_DAMAGED for damaged files, STORE_FAILED for errors of the system. */
@@ -69,7 +69,7 @@ export function isDiskFull(thrown: unknown): boolean {
  * program are returned unchanged.
  */
 export function asStoreFailed(thrown: unknown, what: string): Error {
-  for (const own of [StartError, BackupError, InvariantError]) if (thrown instanceof own) return thrown;
+  for (const own of [StartError, FileError, InvariantError]) if (thrown instanceof own) return thrown;
   const error: NodeJS.ErrnoException = toError(thrown);
   const advice = ADVICE[error.code ?? ''] ?? ADVICE_ELSE;
   return new StartError('STORE_FAILED', `${what}: ${error.message}; ${advice}`, { cause: error });

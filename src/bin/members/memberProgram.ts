@@ -1,9 +1,9 @@
 import type { ClusterMembers, MemberChange } from '../../api';
-import { NodeUnreachableError } from '../../cli/client/NodeClient';
-import { connectToChosen } from '../../cli/client/runningNodes';
+import { NodeUnreachableError } from '../../cli/local/NodeClient';
+import { connectToChosen } from '../../cli/local/runningNodes';
 import { CHANGE, SHOW } from '../../cli/commands/memberCommands';
 import { stdoutJson } from '../../cli/process/stdoutJson';
-import { HttpNode } from '../../cli/remote/HttpNode';
+import { ClusterOverHttp } from '../../cli/remote/ClusterOverHttp';
 import { REMOTE_OPTIONS, REMOTE_OPTIONS_HELP, type RemoteCluster } from '../../cli/remote/remoteCluster';
 import { renderMembers } from '../../cli/render/renderTables';
 import type { Style } from '../../cli/render/render';
@@ -87,7 +87,7 @@ export async function runMemberProgram(
 
 /** As {@link overSocket}, at any node of a cluster. */
 async function overHttp(cluster: RemoteCluster, change: MemberChange | null): Promise<ClusterMembers> {
-  const node = new HttpNode(cluster);
+  const node = new ClusterOverHttp(cluster);
   try {
     return await (change === null ? node.getMembers() : node.changeMembers(change));
   } catch (thrown) {

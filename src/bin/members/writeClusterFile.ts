@@ -20,7 +20,7 @@ const SHARED_FILE_MODE = 0o644;
  * @param inUse the path of the cluster.json in use; undefined: CLUSTER_CONFIG is not set
  * @returns the absolute path of the written file
  * @throws StartError BAD_CONFIG when there is no cluster.json to take the settings from, or it has faults, or is of another
- * cluster; BackupError FILE_FAILED when the file cannot be written.
+ * cluster; FileError FILE_FAILED when the file cannot be written.
  */
 export function writeClusterFile(path: string, members: ClusterMembers, inUse: string | undefined): string {
   requireWorkingDirectory(path);

@@ -7,7 +7,7 @@ import { clusterCommands, nodeInUse, type ClusterControl } from './clusterComman
 import { ClusterWatch } from './ClusterWatch';
 import type { PromptEnd } from '../lines/Prompt';
 import { PromptHistory } from '../terminal/PromptHistory';
-import { RemoteNode } from './RemoteNode';
+import { SocketNode } from './SocketNode';
 import { wrap } from '../render/render';
 import { renderClusterState } from './renderClusterState';
 import type { Stderr } from '../process/Stderr';
@@ -26,7 +26,7 @@ interface StartedNodes extends Omit<ClusterControl, 'use'> {
 export class ClusterPrompt {
   readonly ended: Promise<PromptEnd>;
   private readonly prompt: TerminalPrompt;
-  private readonly nodes: readonly RemoteNode[];
+  private readonly nodes: readonly SocketNode[];
   private readonly watch: ClusterWatch;
   private inUse = 0;
 
@@ -36,7 +36,7 @@ export class ClusterPrompt {
     this.nodes = Array.from(
       { length: control.size },
       (_, index) =>
-        new RemoteNode(join(dataDirectory, `node-${index}`), {
+        new SocketNode(join(dataDirectory, `node-${index}`), {
           isRunning: () => control.isRunning(index),
           isServing: () => control.isServing(index),
         }),
@@ -80,7 +80,7 @@ export class ClusterPrompt {
     for (const node of this.nodes) node.close();
   }
 
-  private node(index: number): RemoteNode {
+  private node(index: number): SocketNode {
     const node = this.nodes[index];
     if (node === undefined) throw new RangeError(`node ${index} of ${this.nodes.length}`);
     return node;

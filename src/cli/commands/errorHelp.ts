@@ -1,11 +1,11 @@
-import { RequestError, type BackupErrorCode, type RequestErrorCode, type StartErrorCode } from '../../errors';
+import { RequestError, type FileErrorCode, type RequestErrorCode, type StartErrorCode } from '../../errors';
 import type { ErrorHelp } from '../render/render';
 import { nearestName } from './suggestions';
 
 /** For each code that a user can see: the exit status of a program that ends with it, its meaning, and advice. */
 type Rows = Readonly<
   Record<
-    RequestErrorCode | StartErrorCode | BackupErrorCode | 'INVARIANT',
+    RequestErrorCode | StartErrorCode | FileErrorCode | 'INVARIANT',
     readonly [number | null, string, string]
   >
 >;

@@ -17,7 +17,7 @@ import {
   type Stats,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { BackupError, toError } from '../../errors';
+import { FileError, toError } from '../../errors';
 import { isMissing } from '../../storage/directory/durableFile';
 import { syncDirectory } from '../../system/files';
 
@@ -90,7 +90,7 @@ export class Replacement {
  * Replaces a file, or makes it with this mode: see {@link Replacement}.
  *
  * @returns the absolute path of the written file
- * @throws BackupError FILE_FAILED
+ * @throws FileError FILE_FAILED
  */
 export function replaceText(path: string, text: string, mode: number): string {
   return writing(path, () => {
@@ -121,13 +121,13 @@ export function draftsOf(target: string): string[] {
     .map((other) => join(directory, other));
 }
 
-/** Runs a step of writing a file. @throws BackupError FILE_FAILED for any of its errors */
+/** Runs a step of writing a file. @throws FileError FILE_FAILED for any of its errors */
 export function writing<T>(path: string, step: () => T): T {
   try {
     return step();
   } catch (thrown) {
     const { message } = toError(thrown);
-    throw new BackupError('FILE_FAILED', `${JSON.stringify(path)} was not written: ${message}`, {
+    throw new FileError('FILE_FAILED', `${JSON.stringify(path)} was not written: ${message}`, {
       cause: thrown,
     });
   }

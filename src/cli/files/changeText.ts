@@ -12,7 +12,7 @@ import { draftsOf, Replacement, targetOf, writing } from './Replacement';
  * was only slow, it has no draft left to rename, and begins again. So no clock and no process id has to be trusted.
  *
  * @param mode that of a file which does not exist yet
- * @throws the errors of `next`; BackupError FILE_FAILED
+ * @throws the errors of `next`; FileError FILE_FAILED
  */
 export async function changeText(path: string, mode: number, next: () => string): Promise<void> {
   const target = writing(path, () => targetOf(path));

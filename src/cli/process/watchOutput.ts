@@ -1,4 +1,4 @@
-import { BackupError } from '../../errors';
+import { FileError } from '../../errors';
 
 /**
  * Ends the process when its output cannot be written. If the reader is gone, as with head, it ends silently.
@@ -8,7 +8,7 @@ import { BackupError } from '../../errors';
 export function watchOutput({ stdout, stderr } = process): void {
   stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit();
-    const { code, message, exitStatus } = new BackupError(
+    const { code, message, exitStatus } = new FileError(
       'FILE_FAILED',
       `stdout cannot be written to (${error.message}); what was asked for may be done all the same`,
     );

@@ -1,6 +1,6 @@
 import type { NodeInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import type { ClientAnswer } from '../client/NodeClient';
+import type { ClientAnswer } from '../local/NodeClient';
 import type { Command } from '../commands/Command';
 
 /** A command, with its line for a node's socket, and its parsed arguments. */

@@ -2,7 +2,7 @@ import { ConditionFailedError, RequestError, TrimmedError } from '../../client';
 import { escapeControls } from '../../text/escapeControls';
 import { trimmedNote } from '../commands/keyCommands';
 import type { TailedList } from '../commands/tailCommands';
-import { HttpNode } from '../remote/HttpNode';
+import { ClusterOverHttp } from '../remote/ClusterOverHttp';
 import type { RemoteCluster } from '../remote/remoteCluster';
 import type { CommandRunner, Failure } from './CommandRunner';
 
@@ -11,15 +11,15 @@ export function httpRunner(cluster: RemoteCluster): CommandRunner {
   return {
     run: async ({ command, given }, signal) => {
       try {
-        return { ok: true, result: await command.run(new HttpNode(cluster, signal).context, given) };
+        return { ok: true, result: await command.run(new ClusterOverHttp(cluster, signal).context, given) };
       } catch (thrown) {
         if (thrown instanceof RequestError) return failureOf(thrown);
         throw thrown;
       }
     },
-    info: (signal) => new HttpNode(cluster, signal).getDb().getState().getInfo(),
+    info: (signal) => new ClusterOverHttp(cluster, signal).getDb().getState().getInfo(),
     follow: async ({ command, given }, { from, identity, key, show, notify }, signal) => {
-      const { client, context } = new HttpNode(cluster, signal, (why) =>
+      const { client, context } = new ClusterOverHttp(cluster, signal, (why) =>
         notify(escapeControls(`${why}; when one does, its logs are shown here (Ctrl-C ends this)`)),
       );
       if (from === null) {

@@ -4,7 +4,7 @@ import { escapeControls } from '../../text/escapeControls';
 import { encodePayload, type LogEntry } from '../../entry/Entry';
 import { findCommand, helpOf, isCommand, parseArguments, splitLine } from '../commands/CommandTable';
 import { statusOfCode } from '../commands/errorHelp';
-import { NodeUnreachableError } from '../client/NodeClient';
+import { NodeUnreachableError } from '../local/NodeClient';
 import { stdoutJson } from '../process/stdoutJson';
 import { paint, renderError, type CommandHelp, type HelpResult, type Style } from '../render/render';
 import { renderLogs } from '../render/renderTables';

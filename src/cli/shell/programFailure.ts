@@ -1,7 +1,7 @@
 import { RequestError as ClientError } from '../../client/clientErrors';
 import { escapeControls } from '../../text/escapeControls';
-import { BackupError, InvariantError, RequestError, StartError, toError } from '../../errors';
-import { NodeUnreachableError } from '../client/NodeClient';
+import { FileError, InvariantError, RequestError, StartError, toError } from '../../errors';
+import { NodeUnreachableError } from '../local/NodeClient';
 import { statusOfCode } from '../commands/errorHelp';
 
 /** An error that ends a program. `code` is INTERNAL for errors that are not this project's. */
@@ -15,7 +15,7 @@ export interface ProgramFailure {
 export function programFailure(thrown: unknown): ProgramFailure {
   const error = toError(thrown);
   const { message } = error;
-  if (error instanceof BackupError || error instanceof StartError)
+  if (error instanceof FileError || error instanceof StartError)
     return { code: error.code, message, status: error.exitStatus };
   const known =
     error instanceof RequestError ||

@@ -1,8 +1,8 @@
 import type { NodeInfo } from '../../api';
 import { RequestError } from '../../errors';
-import { FollowedNode } from '../client/FollowedNode';
-import { NodeClient, NodeUnreachableError } from '../client/NodeClient';
-import { connectToChosen } from '../client/runningNodes';
+import { FollowedNode } from '../local/FollowedNode';
+import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
+import { connectToChosen } from '../local/runningNodes';
 import { trimmedNote } from '../commands/keyCommands';
 import { followLogs } from '../commands/logLists';
 import { exactTail, type TailedList } from '../commands/tailCommands';

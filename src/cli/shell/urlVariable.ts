@@ -3,8 +3,8 @@
  * node of DATA_DIR and INDEX. MOKKA_URL wins, with the two exceptions in this file.
  */
 import { RequestError } from '../../errors';
-import { identityOf, membersOf, resultOf } from '../client/localNodes';
-import { numberOfNode, runningNodesIn } from '../client/runningNodes';
+import { identityOf, membersOf, resultOf } from '../local/localNodes';
+import { numberOfNode, runningNodesIn } from '../local/runningNodes';
 import { nonEmpty, type RemoteCluster } from '../remote/remoteCluster';
 import { HTTP_ADDRESS, httpAddressSchema } from '../socket/httpAddressCommand';
 import { chosenNode, localDirectory, type ChosenNode, type NodeChoice } from './chosenNode';
@@ -69,8 +69,8 @@ async function requireSameCluster(
   cluster: RemoteCluster,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const { HttpNode } = await import('../remote/HttpNode');
-  const state = new HttpNode(cluster, signal).getDb().getState();
+  const { ClusterOverHttp } = await import('../remote/ClusterOverHttp');
+  const state = new ClusterOverHttp(cluster, signal).getDb().getState();
   const info = await state.getInfo().catch((thrown: unknown) => {
     // The command itself is then refused too, and its error names the right scope.
     if (programFailure(thrown).code === 'FORBIDDEN') return null;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { realpathSync, statSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
-import { BackupError, RequestError, toError } from '../../errors';
+import { FileError, RequestError, toError } from '../../errors';
 import { IMPORT_BLOCK_BYTES } from '../../limits';
 import { isMissing } from '../../storage/directory/durableFile';
 import type { InputLog } from './logOfLine';
@@ -33,7 +33,7 @@ export class CheckedFile {
    * Opens a file, and checks all its lines. Call {@link close} in the end.
    *
    * @param onProgress is called with the bytes that are checked, and those of the file
-   * @throws RequestError BAD_ARGUMENT or TOO_LARGE; BackupError FILE_FAILED
+   * @throws RequestError BAD_ARGUMENT or TOO_LARGE; FileError FILE_FAILED
    */
   static async check(given: string, onProgress: (done: number, total: number) => void): Promise<CheckedFile> {
     const name = JSON.stringify(given);
@@ -64,7 +64,7 @@ export class CheckedFile {
     return file;
   }
 
-  /** @throws RequestError BAD_ARGUMENT when the file has changed; BackupError FILE_FAILED */
+  /** @throws RequestError BAD_ARGUMENT when the file has changed; FileError FILE_FAILED */
   logs(): AsyncGenerator<InputLog[]> {
     return readLogs(this.sameBlocks(), this.name);
   }
@@ -121,6 +121,6 @@ async function reading<T>(name: string, step: () => T | Promise<T>): Promise<T> 
     const why = isMissing(cause)
       ? 'does not exist: check its name'
       : `cannot be read (${toError(cause).message})`;
-    throw new BackupError('FILE_FAILED', `${name} ${why}`, { cause });
+    throw new FileError('FILE_FAILED', `${name} ${why}`, { cause });
   }
 }

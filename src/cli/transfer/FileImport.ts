@@ -6,7 +6,7 @@ import {
   type AppendManyOptions,
   type LogClient,
 } from '../../client';
-import { BackupError, RequestError } from '../../errors';
+import { FileError, RequestError } from '../../errors';
 import {
   IMPORT_PART_LENGTH_MAX,
   IMPORT_PART_LOGS_MAX,
@@ -56,7 +56,7 @@ export class FileImport {
     private readonly parts: ImportParts,
   ) {}
 
-  /** Resolves with the number of logs that were known to be stored already. @throws RequestError; BackupError */
+  /** Resolves with the number of logs that were known to be stored already. @throws RequestError; FileError */
   async run(): Promise<number> {
     const progress = await this.begin().catch((thrown: unknown) => {
       throw withEnding(thrown, 'this run has stored nothing');
@@ -195,8 +195,8 @@ export class FileImport {
     });
   }
 
-  private replaced(): BackupError {
-    return new BackupError(
+  private replaced(): FileError {
+    return new FileError(
       'FILE_FAILED',
       `${this.progressFile.name} was removed or replaced during the import, so it cannot continue: import the remaining lines from another file`,
     );

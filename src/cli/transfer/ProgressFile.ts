@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { z } from 'zod';
 import { readTextFile } from '../../config/input/textFile';
-import { BackupError, StartError, toError } from '../../errors';
+import { FileError, StartError, toError } from '../../errors';
 import { changeText } from '../files/changeText';
 
 /** The name of the progress file is that of the input with this ending, unless the user gives another. */
@@ -40,14 +40,14 @@ export class ProgressFile {
     this.name = JSON.stringify(path);
   }
 
-  /** null: there is no such file. @throws BackupError FILE_FAILED, or TARGET_EXISTS if it holds something else */
+  /** null: there is no such file. @throws FileError FILE_FAILED, or TARGET_EXISTS if it holds something else */
   read(): Progress | null {
     let text: string;
     try {
       if (statSync(this.path, { throwIfNoEntry: false }) === undefined) return null;
       text = readTextFile(this.path, (reason) => new StartError('BAD_CONFIG', `it ${reason}`));
     } catch (cause) {
-      throw new BackupError(
+      throw new FileError(
         'FILE_FAILED',
         `the progress cannot be read from ${this.name} (${toError(cause).message}): --progress names another file`,
         { cause },
@@ -56,7 +56,7 @@ export class ProgressFile {
     try {
       return progressSchema.parse(JSON.parse(text));
     } catch (cause) {
-      throw new BackupError(
+      throw new FileError(
         'TARGET_EXISTS',
         `${this.name} is not the progress of an import, or is damaged: move it away, or name another file by --progress. Then all lines are imported, also those that an earlier run has stored`,
         { cause },
@@ -67,7 +67,7 @@ export class ProgressFile {
   /**
    * Saves the result of `next` durably, and returns it. No other process changes the file between its reading and that.
    *
-   * @throws the errors of `next` and of {@link read}; BackupError FILE_FAILED
+   * @throws the errors of `next` and of {@link read}; FileError FILE_FAILED
    */
   async change(next: (saved: Progress | null) => Progress): Promise<Progress> {
     const step: { result?: Progress; failure?: Error } = {};
@@ -86,9 +86,9 @@ export class ProgressFile {
     return progressSchema.parse(step.result);
   }
 
-  private notSaved(error: Error): BackupError {
+  private notSaved(error: Error): FileError {
     const { code, message }: NodeJS.ErrnoException = toError(error.cause ?? error);
-    return new BackupError(
+    return new FileError(
       'FILE_FAILED',
       `the progress cannot be saved in ${this.name} (${code ?? message}): allow writing there, or begin the import with --progress FILE in another directory`,
       { cause: error },

@@ -1,5 +1,5 @@
 import { AppendManyError, type LogClient, type NewLog } from '../../client';
-import { BackupError, toError } from '../../errors';
+import { FileError, toError } from '../../errors';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
 import { grouped } from '../process/ProgressLine';
 import { readLogs } from './readLogs';
@@ -9,7 +9,7 @@ import { withEnding } from './transferErrors';
  * Stores the logs of stdin as they come, and resolves with their number. It stops at the first bad line.
  *
  * @param onProgress is called with the number of logs that are read
- * @throws RequestError or BackupError, whose message says how many logs are stored
+ * @throws RequestError or FileError, whose message says how many logs are stored
  */
 export async function importStream(
   input: AsyncIterable<Buffer>,
@@ -45,6 +45,6 @@ async function* chunksOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   try {
     yield* input;
   } catch (cause) {
-    throw new BackupError('FILE_FAILED', `stdin cannot be read (${toError(cause).message})`, { cause });
+    throw new FileError('FILE_FAILED', `stdin cannot be read (${toError(cause).message})`, { cause });
   }
 }

@@ -1,4 +1,4 @@
-import { BackupError, MalformedEntryError } from '../../errors';
+import { FileError, MalformedEntryError } from '../../errors';
 import { RELEASE_BYTES, releaseIn, writtenLater } from '../laterVersion';
 import { RECEIPTS_MAX } from '../StoreLimits';
 import {
@@ -143,7 +143,7 @@ function encodePlainHead({ entries, logs, clusterId, headHash, floor, identity }
 /**
  * Reads the head at the beginning of a file.
  *
- * @throws BackupError BACKUP_FOREIGN when the file is no backup, or of a later version; BACKUP_DAMAGED when it is
+ * @throws FileError BACKUP_FOREIGN when the file is no backup, or of a later version; BACKUP_DAMAGED when it is
  * cut, or its head is impossible.
  */
 export function decodeHead(file: HeadSource): BackupHead {
@@ -174,7 +174,7 @@ function readFormat(file: HeadSource): number {
   const bytes = file.takeUpTo(ENTRIES_AT);
   const magic = bytes.subarray(0, MAGIC.length);
   if (!magic.equals(MAGIC.subarray(0, magic.length)))
-    throw new BackupError(
+    throw new FileError(
       'BACKUP_FOREIGN',
       `${path} is no backup: name a file that mokka-cluster backup wrote`,
     );
@@ -183,10 +183,10 @@ function readFormat(file: HeadSource): number {
   if (format >= FORMAT_OF_WHOLE_LOGS && format <= BACKUP_FORMAT) return format;
   const release = releaseIn(file.takeUpTo(RELEASE_BYTES));
   if (!file.endsWithChecksum()) throw damagedBackup(path, 'is damaged: its checksum is wrong');
-  throw new BackupError('BACKUP_FOREIGN', `${path} ${writtenLater(release)}`);
+  throw new FileError('BACKUP_FOREIGN', `${path} ${writtenLater(release)}`);
 }
 
-/** Returns the next bytes. @throws BackupError BACKUP_DAMAGED when the file ends before. */
+/** Returns the next bytes. @throws FileError BACKUP_DAMAGED when the file ends before. */
 function takeWhole(file: HeadSource, length: number): Buffer {
   const bytes = file.takeUpTo(length);
   if (bytes.length === length) return bytes;
@@ -221,8 +221,8 @@ function decodeBeginning(file: HeadSource): Pick<BackupHead, 'floor' | 'identity
 }
 
 /** BACKUP_DAMAGED. `reason` continues the file's name. */
-export function damagedBackup(path: string, reason: string, cause?: unknown): BackupError {
-  return new BackupError(
+export function damagedBackup(path: string, reason: string, cause?: unknown): FileError {
+  return new FileError(
     'BACKUP_DAMAGED',
     `${path} ${reason}; nothing was restored: take another copy or an older backup`,
     { cause },

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { entryHash, parseEntry, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
-import { MalformedEntryError, BackupError, toError } from '../../errors';
+import { MalformedEntryError, FileError, toError } from '../../errors';
 import { LENGTH_BYTES, readEntryLength } from '../../entry/entryFrames';
 import { chainFault } from '../storeRules';
 import {
@@ -21,7 +21,7 @@ export class BackupReader {
     private readonly file: HashedFile,
   ) {}
 
-  /** @throws BackupError FILE_FAILED, BACKUP_FOREIGN, BACKUP_DAMAGED */
+  /** @throws FileError FILE_FAILED, BACKUP_FOREIGN, BACKUP_DAMAGED */
   static open(path: string): BackupReader {
     const file = HashedFile.open(path);
     try {
@@ -36,7 +36,7 @@ export class BackupReader {
    * Returns all entries, in pages of at most `maxBytes` (at least one entry). The last page is only returned after
    * the head hash and the checksum were found correct. Call this once.
    *
-   * @throws BackupError BACKUP_DAMAGED, FILE_FAILED
+   * @throws FileError BACKUP_DAMAGED, FILE_FAILED
    */
   *pages(maxBytes: number): Generator<readonly Entry[], void> {
     const { floor } = this.head;
@@ -103,13 +103,13 @@ class HashedFile {
     private readonly file: number,
   ) {}
 
-  /** @throws BackupError FILE_FAILED when there is no such file or it cannot be read. */
+  /** @throws FileError FILE_FAILED when there is no such file or it cannot be read. */
   static open(path: string): HashedFile {
     // Non-blocking: opening a pipe would otherwise wait for its writer.
     const file = attempt(path, () => openSync(path, constants.O_RDONLY | constants.O_NONBLOCK));
     if (attempt(path, () => fstatSync(file)).isFile()) return new HashedFile(path, file);
     closeSync(file);
-    throw new BackupError('FILE_FAILED', `${path} is not a file: name one that mokka-cluster backup wrote`);
+    throw new FileError('FILE_FAILED', `${path} is not a file: name one that mokka-cluster backup wrote`);
   }
 
   /** The number of bytes taken, which is the offset of the next one. */
@@ -127,7 +127,7 @@ class HashedFile {
     return bytes;
   }
 
-  /** Returns the next bytes. @throws BackupError BACKUP_DAMAGED when the file ends before. */
+  /** Returns the next bytes. @throws FileError BACKUP_DAMAGED when the file ends before. */
   take(length: number): Buffer {
     const bytes = this.takeUpTo(length);
     if (bytes.length === length) return bytes;
@@ -165,6 +165,6 @@ function attempt<T>(path: string, read: () => T): T {
   try {
     return read();
   } catch (cause) {
-    throw new BackupError('FILE_FAILED', `cannot read ${path}: ${toError(cause).message}`, { cause });
+    throw new FileError('FILE_FAILED', `cannot read ${path}: ${toError(cause).message}`, { cause });
   }
 }

@@ -10,7 +10,7 @@ import {
   rmSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { BackupError, invariant, toError } from '../../errors';
+import { FileError, invariant, toError } from '../../errors';
 import { BACKUP_ROOM_BYTES_MIN } from '../../limits';
 import { FILE_MODE, writeWhole } from '../directory/durableFile';
 import { syncDirectory } from '../../system/files';
@@ -33,7 +33,7 @@ export class BackupWriter {
     private readonly file: number,
   ) {}
 
-  /** Creates the file, and checks that its disk is not full. @throws BackupError TARGET_EXISTS, FILE_FAILED */
+  /** Creates the file, and checks that its disk is not full. @throws FileError TARGET_EXISTS, FILE_FAILED */
   static create(out: string): BackupWriter {
     const path = resolve(out);
     const partial = `${path}.partial`;
@@ -53,20 +53,20 @@ export class BackupWriter {
     }
   }
 
-  /** Writes the head. Call this first. @throws BackupError FILE_FAILED */
+  /** Writes the head. Call this first. @throws FileError FILE_FAILED */
   begin(head: BackupHead): void {
     this.head = head;
     this.put(encodeHead(head));
   }
 
-  /** Writes the next entries, which the caller must have checked. @throws BackupError FILE_FAILED */
+  /** Writes the next entries, which the caller must have checked. @throws FileError FILE_FAILED */
   write(entries: readonly Entry[]): void {
     this.last = entries.at(-1) ?? this.last;
     this.put(encodeEntries(entries));
   }
 
   /**
-   * Writes the checksum, syncs the file, and gives it its final name. @throws BackupError TARGET_EXISTS, FILE_FAILED
+   * Writes the checksum, syncs the file, and gives it its final name. @throws FileError TARGET_EXISTS, FILE_FAILED
    */
   finish(): void {
     const { path, partial, file, head, last } = this;
@@ -96,16 +96,13 @@ export class BackupWriter {
   }
 }
 
-/** @throws BackupError TARGET_EXISTS when anything has this name, even a symbolic link whose target is missing. */
+/** @throws FileError TARGET_EXISTS when anything has this name, even a symbolic link whose target is missing. */
 function refuseExisting(path: string): void {
   const stats = lstatSync(path, { throwIfNoEntry: false });
   if (stats === undefined) return;
   if (!stats.isFile() && !stats.isDirectory() && !stats.isSymbolicLink())
-    throw new BackupError(
-      'TARGET_EXISTS',
-      `${path} is a pipe or a device: name a file that is not there yet`,
-    );
-  throw new BackupError('TARGET_EXISTS', `${path} is there already: name another file, or remove it first`);
+    throw new FileError('TARGET_EXISTS', `${path} is a pipe or a device: name a file that is not there yet`);
+  throw new FileError('TARGET_EXISTS', `${path} is there already: name another file, or remove it first`);
 }
 
 function attempt<T>(path: string, work: () => T): T {
@@ -114,7 +111,7 @@ function attempt<T>(path: string, work: () => T): T {
   } catch (cause) {
     const { code, message }: NodeJS.ErrnoException = toError(cause);
     if (code === 'EEXIST')
-      throw new BackupError(
+      throw new FileError(
         'TARGET_EXISTS',
         `${path} is there already: another backup writes it now, or one was killed; then remove it`,
         { cause },
@@ -122,6 +119,6 @@ function attempt<T>(path: string, work: () => T): T {
     const advice = existsSync(dirname(path))
       ? 'see that this user may write there and that the disk has space'
       : 'make its directory first';
-    throw new BackupError('FILE_FAILED', `cannot write ${path}: ${message}; ${advice}`, { cause });
+    throw new FileError('FILE_FAILED', `cannot write ${path}: ${message}; ${advice}`, { cause });
   }
 }

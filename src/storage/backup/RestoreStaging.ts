@@ -14,7 +14,7 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { BackupError, StartError, toError } from '../../errors';
+import { FileError, StartError, toError } from '../../errors';
 import { syncDirectory } from '../../system/files';
 import { DirectoryLock } from '../directory/DirectoryLock';
 import { FILE_MODE, makeDirectory, writeWhole } from '../directory/durableFile';
@@ -57,7 +57,7 @@ export class RestoreStaging {
   /**
    * Begins a restore, and removes what a killed restore has left.
    *
-   * @throws BackupError TARGET_EXISTS; StartError DATA_LOCKED; the system's errors.
+   * @throws FileError TARGET_EXISTS; StartError DATA_LOCKED; the system's errors.
    */
   static async open(directory: string): Promise<RestoreStaging> {
     const inside = lstatSync(directory, { throwIfNoEntry: false }) !== undefined;
@@ -93,7 +93,7 @@ export class RestoreStaging {
     return join(this.building, BUILT_NAME);
   }
 
-  /** Makes the built data the content of the target directory. @throws BackupError TARGET_EXISTS, FILE_FAILED */
+  /** Makes the built data the content of the target directory. @throws FileError TARGET_EXISTS, FILE_FAILED */
   finish(): void {
     const { directory, built, inside } = this;
     try {
@@ -107,7 +107,7 @@ export class RestoreStaging {
       const { code, message }: NodeJS.ErrnoException = toError(cause);
       // A node has used the directory in the meantime.
       if (code === 'ENOTEMPTY' || code === 'EEXIST' || code === 'ENOTDIR') throw targetExists(directory);
-      throw new BackupError('FILE_FAILED', `cannot make ${directory}: ${message}`, { cause });
+      throw new FileError('FILE_FAILED', `cannot make ${directory}: ${message}`, { cause });
     }
   }
 
@@ -194,7 +194,7 @@ async function acquire(directory: string): Promise<DirectoryLock> {
 }
 
 /**
- * @throws BackupError TARGET_EXISTS unless the directory is missing or empty. Files of a killed restore do not count.
+ * @throws FileError TARGET_EXISTS unless the directory is missing or empty. Files of a killed restore do not count.
  */
 function refuseData(directory: string, building: string): void {
   if (lstatSync(directory, { throwIfNoEntry: false }) === undefined) return;
@@ -208,7 +208,7 @@ function refuseData(directory: string, building: string): void {
   if (!readdirSync(directory).every(isFree)) throw targetExists(directory);
 }
 
-/** @throws BackupError TARGET_EXISTS when something that no restore made has the name of the folder for building. */
+/** @throws FileError TARGET_EXISTS when something that no restore made has the name of the folder for building. */
 function refuseForeign(building: string): void {
   const stats = lstatSync(building, { throwIfNoEntry: false });
   if (stats === undefined) return;
@@ -217,7 +217,7 @@ function refuseForeign(building: string): void {
     if (names.length === 0) return;
     if (isMarked(building) && names.every((name) => name === MARK_NAME || name === BUILT_NAME)) return;
   }
-  throw new BackupError(
+  throw new FileError(
     'TARGET_EXISTS',
     `${building}, where a restore builds, holds what no restore has made: move it elsewhere, then restore again`,
   );
@@ -251,8 +251,8 @@ function isWritable(path: string): boolean {
   }
 }
 
-function targetExists(directory: string): BackupError {
-  return new BackupError(
+function targetExists(directory: string): FileError {
+  return new FileError(
     'TARGET_EXISTS',
     `${directory} is not empty, and a restore overwrites nothing: name another DATA_DIR or, if nothing needs ` +
       'what it holds, stop its node, remove the directory, and restore again',

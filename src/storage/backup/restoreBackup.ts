@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { resolve } from 'node:path';
 import { keyOf } from '../../config/members/Member';
-import { BackupError } from '../../errors';
+import { FileError } from '../../errors';
 import { RESTORE_STEP_BYTES } from '../../limits';
 import { restoredEnd } from '../../entry/RestoredEnd';
 import { DurableLogStore } from '../durable/DurableLogStore';
@@ -43,7 +43,7 @@ export interface RestoreOptions {
  * The node does not remember its earlier votes. So use this only if no member of the cluster has run since the
  * backup, or if nobody will use their data any more.
  *
- * @throws BackupError; StartError DATA_LOCKED (another restore or a node uses the directory), STORE_FAILED.
+ * @throws FileError; StartError DATA_LOCKED (another restore or a node uses the directory), STORE_FAILED.
  */
 export async function restoreBackup(options: RestoreOptions): Promise<BackupHead> {
   const directory = resolve(options.directory);
@@ -114,8 +114,8 @@ function registerOf({ version, members }: RestoredMembers, term: number): Member
   };
 }
 
-function sameCluster(file: string): BackupError {
-  return new BackupError(
+function sameCluster(file: string): FileError {
+  return new FileError(
     'SAME_CLUSTER',
     `${file} was taken of this very cluster. A single member that lost its data needs no restore: start it, and it gets ` +
       'the log from the others. Only where all members lose what they hold, stop all, remove the data of all, and ' +

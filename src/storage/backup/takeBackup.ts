@@ -39,7 +39,7 @@ export type OnProgress = (done: number, total: number) => void;
  * Committed entries never change, so the copy is consistent even while logs are added. The hash of each entry is
  * checked. If the backup fails, no file remains. `onProgress` is called after each page.
  *
- * @throws BackupError TARGET_EXISTS, FILE_FAILED; RequestError TRIMMED when the log is trimmed before the copy is
+ * @throws FileError TARGET_EXISTS, FILE_FAILED; RequestError TRIMMED when the log is trimmed before the copy is
  * complete, BUSY when its end is replaced; the errors of the source.
  */
 export async function takeBackup(

@@ -7,7 +7,7 @@ import type { OnProgress } from './takeBackup';
 /**
  * Reads a whole backup, and checks each entry, the head hash and the checksum.
  *
- * @throws BackupError BACKUP_DAMAGED, BACKUP_FOREIGN, FILE_FAILED
+ * @throws FileError BACKUP_DAMAGED, BACKUP_FOREIGN, FILE_FAILED
  */
 export async function verifyBackup(path: string, onProgress: OnProgress): Promise<BackupHead> {
   const reader = BackupReader.open(path);

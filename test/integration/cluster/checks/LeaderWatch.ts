@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { NodeClient } from '../../../../src/cli/client/NodeClient';
+import { NodeClient } from '../../../../src/cli/local/NodeClient';
 import type { NodeInfo } from '../../../../src/api';
 import type { Cluster } from '../Cluster';
 

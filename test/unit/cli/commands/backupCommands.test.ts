@@ -1,11 +1,11 @@
 import { encodeEntries } from '../../../../src/entry/entryFrames';
-import { backupSourceOf } from '../../../../src/cli/client/backupSource';
+import { backupSourceOf } from '../../../../src/cli/local/backupSource';
 import { backupCommands } from '../../../../src/cli/commands/backupCommands';
 import { CommandQueue } from '../../../../src/cli/lines/CommandQueue';
 import { COMMANDS, findCommand } from '../../../../src/cli/commands/CommandTable';
 import type { HelpResult } from '../../../../src/cli/render/render';
 import { answerJson } from '../../../../src/cli/lines/PipePrompt';
-import { NodeClient, type ClientAnswer } from '../../../../src/cli/client/NodeClient';
+import { NodeClient, type ClientAnswer } from '../../../../src/cli/local/NodeClient';
 import { RequestError, TrimmedError } from '../../../../src/errors';
 import type { CommittedLog } from '../../../../src/api';
 import type { Entry } from '../../../../src/entry/Entry';

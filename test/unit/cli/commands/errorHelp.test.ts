@@ -4,9 +4,9 @@ import { COMMANDS, helpOf } from '../../../../src/cli/commands/CommandTable';
 import { parseErrorHelp, statusOfCode } from '../../../../src/cli/commands/errorHelp';
 import { renderHelp } from '../../../../src/cli/render/render';
 import {
-  BackupError,
+  FileError,
   StartError,
-  type BackupErrorCode,
+  type FileErrorCode,
   type RequestErrorCode,
   type StartErrorCode,
 } from '../../../../src/errors';
@@ -46,7 +46,7 @@ describe('errors', () => {
     DATA_FOREIGN: true,
     STORE_FAILED: true,
   };
-  const backupCodes: Record<BackupErrorCode, true> = {
+  const backupCodes: Record<FileErrorCode, true> = {
     TARGET_EXISTS: true,
     BACKUP_DAMAGED: true,
     BACKUP_FOREIGN: true,
@@ -57,7 +57,7 @@ describe('errors', () => {
   const statuses = new Map<string, number | null>([
     ...Object.entries(requestCodes),
     ...codes(startCodes).map((code) => [code, new StartError(code, '').exitStatus] as const),
-    ...codes(backupCodes).map((code) => [code, new BackupError(code, '').exitStatus] as const),
+    ...codes(backupCodes).map((code) => [code, new FileError(code, '').exitStatus] as const),
     ['INVARIANT', 6],
   ]);
 

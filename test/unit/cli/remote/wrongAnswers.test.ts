@@ -1,4 +1,4 @@
-import { HttpNode } from '../../../../src/cli/remote/HttpNode';
+import { ClusterOverHttp } from '../../../../src/cli/remote/ClusterOverHttp';
 import { PagedLogs } from '../../../../src/cli/remote/PagedLogs';
 import { exportPages } from '../../../../src/cli/transfer/exportPages';
 import { connect, type LogClient } from '../../../../src/client';
@@ -15,14 +15,14 @@ const INFO = {
 };
 
 /** The shell's view of a server that is ready, and sends these answers to all other requests. */
-async function serverWith(contentOf: (url: string) => object): Promise<HttpNode> {
+async function serverWith(contentOf: (url: string) => object): Promise<ClusterOverHttp> {
   const { url } = await fake(({ url: path = '' }, answer) => {
     const content = path === '/readyz' ? { status: 'ready' } : contentOf(path);
     if ('code' in content) refuse(answer, 410, String(content.code), content);
     else if (path.includes('follow')) answer.end(`${JSON.stringify(content)}\n`);
     else respond(answer, 200, content);
   });
-  return new HttpNode({ endpoints: [url], token: 'secret', ca: undefined });
+  return new ClusterOverHttp({ endpoints: [url], token: 'secret', ca: undefined });
 }
 
 /** Copies of a value. In each, one field at some depth is missing or has another type. */
@@ -34,7 +34,7 @@ function damaged(value: unknown): unknown[] {
   );
 }
 
-test.each<[string, object, (node: HttpNode) => Promise<unknown> | undefined]>([
+test.each<[string, object, (node: ClusterOverHttp) => Promise<unknown> | undefined]>([
   ['get', entry(1), ({ client }) => client.get(1)],
   ['follow', entry(1), ({ client }) => client.follow().next()],
   ['entries', { logs: [entry(1)], next: 2 }, ({ client }) => client.entries()],

@@ -5,9 +5,9 @@ import {
   type OptionValues,
   logsInWords,
 } from '../../../../src/cli/shell/fileScript';
-import { NodeUnreachableError } from '../../../../src/cli/client/NodeClient';
+import { NodeUnreachableError } from '../../../../src/cli/local/NodeClient';
 import { GENESIS } from '../../../../src/entry/LogPoint';
-import { BackupError, InvariantError, RequestError, StartError } from '../../../../src/errors';
+import { FileError, InvariantError, RequestError, StartError } from '../../../../src/errors';
 
 const fields = { entries: 1234, logs: 1230, clusterId: 'c0'.repeat(32), headHash: 'ab'.repeat(32) };
 const head = { ...fields, floor: { ...GENESIS, index: 9, logNumber: 7 }, identity: null };
@@ -78,11 +78,11 @@ test.each([
   [new RequestError('NO_LEADER', 'none'), 4],
   [new InvariantError('a bug'), 6],
   [new TypeError('a bug'), 6],
-  [new BackupError('TARGET_EXISTS', 'there'), 7],
-  [new BackupError('BACKUP_DAMAGED', 'cut'), 8],
-  [new BackupError('BACKUP_FOREIGN', 'a zip'), 9],
-  [new BackupError('SAME_CLUSTER', 'same'), 10],
-  [new BackupError('FILE_FAILED', 'no file'), 11],
+  [new FileError('TARGET_EXISTS', 'there'), 7],
+  [new FileError('BACKUP_DAMAGED', 'cut'), 8],
+  [new FileError('BACKUP_FOREIGN', 'a zip'), 9],
+  [new FileError('SAME_CLUSTER', 'same'), 10],
+  [new FileError('FILE_FAILED', 'no file'), 11],
 ])('%s ends a script with status %i, as text and as JSON', async (error, status) => {
   const fail = (): void => {
     throw error;

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
-import { identityOf, membersOf, resultOf } from '../../../../src/cli/client/localNodes';
-import { runningNodesIn } from '../../../../src/cli/client/runningNodes';
+import { identityOf, membersOf, resultOf } from '../../../../src/cli/local/localNodes';
+import { runningNodesIn } from '../../../../src/cli/local/runningNodes';
 import { checkedNode } from '../../../../src/cli/shell/urlVariable';
 import { TestServer } from '../../http/FakeHttpNode';
 
-jest.mock('../../../../src/cli/client/localNodes');
-jest.mock('../../../../src/cli/client/runningNodes');
+jest.mock('../../../../src/cli/local/localNodes');
+jest.mock('../../../../src/cli/local/runningNodes');
 
 /** Two nodes run in `data`. They report the address in MOKKA_URL, but the server there is of another cluster. */
 

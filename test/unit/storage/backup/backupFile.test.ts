@@ -20,7 +20,7 @@ import {
 } from '../../../../src/storage/backup/BackupHead';
 import { encodeEntries, LENGTH_BYTES } from '../../../../src/entry/entryFrames';
 import { takeBackup } from '../../../../src/storage/backup/takeBackup';
-import { BackupError, TrimmedError } from '../../../../src/errors';
+import { FileError, TrimmedError } from '../../../../src/errors';
 import {
   buildEntry,
   ENTRY_BYTES_MAX,
@@ -64,8 +64,8 @@ function refusal(bytes: Buffer): { code: string; message: string } | null {
   writeFileSync(path, bytes);
   const thrown = thrownBy(() => readAll(path));
   if (thrown === undefined) return null;
-  expect(thrown).toBeInstanceOf(BackupError);
-  return thrown as BackupError;
+  expect(thrown).toBeInstanceOf(FileError);
+  return thrown as FileError;
 }
 
 describe('a backup', () => {
@@ -226,7 +226,7 @@ describe('a damaged file', () => {
     }
   });
 
-  test('with bytes cut, changed, inserted or moved anywhere is refused with a BackupError', async () => {
+  test('with bytes cut, changed, inserted or moved anywhere is refused with a FileError', async () => {
     const whole = await backupOf(entries);
     const offset = fc.nat(whole.length - 1);
     const piece = fc.uint8Array({ minLength: 1, maxLength: 300 });

@@ -1,6 +1,6 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { BackupError, StartError } from '../../../../src/errors';
+import { FileError, StartError } from '../../../../src/errors';
 import { restoreBackup } from '../../../../src/storage/backup/restoreBackup';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { verifyStore } from '../../../../src/storage/durable/verifyStore';
@@ -14,12 +14,12 @@ import { filesIn, onDisk, openSmall, ownerOf, sample } from './samples';
 
 /** A directory of format 3 that is not converted has the files that it had. */
 
-async function refusal(work: Promise<unknown>): Promise<StartError | BackupError> {
+async function refusal(work: Promise<unknown>): Promise<StartError | FileError> {
   const error: unknown = await work.then(
     () => null,
     (thrown: unknown) => thrown,
   );
-  if (error instanceof StartError || error instanceof BackupError) return error;
+  if (error instanceof StartError || error instanceof FileError) return error;
   throw new Error(`this was not refused: ${String(error)}`);
 }
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { CommandSocket } from '../../../../src/cli/socket/CommandSocket';
-import { RemoteNode } from '../../../../src/cli/cluster/RemoteNode';
+import { SocketNode } from '../../../../src/cli/cluster/SocketNode';
 import { until } from '../../../integration/cluster/until';
 import { KEYS } from '../../storage/logFixture';
 import { FakeNode } from '../FakeNode';
@@ -16,7 +16,7 @@ const STARTS_MS = 300;
 let directory: string;
 let running: boolean;
 let serving: boolean;
-let remote: RemoteNode;
+let remote: SocketNode;
 let socket: CommandSocket | null;
 let node: FakeNode;
 
@@ -25,7 +25,7 @@ beforeEach(() => {
   running = true;
   serving = true;
   socket = null;
-  remote = new RemoteNode(directory, { isRunning: () => running, isServing: () => serving }, START_MS_MAX);
+  remote = new SocketNode(directory, { isRunning: () => running, isServing: () => serving }, START_MS_MAX);
 });
 afterEach(async () => {
   remote.close();

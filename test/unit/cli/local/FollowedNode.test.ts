@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { FollowedNode } from '../../../../src/cli/client/FollowedNode';
+import { FollowedNode } from '../../../../src/cli/local/FollowedNode';
 import { eachLine } from '../../../../src/cli/lines/eachLine';
 import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
 

@@ -4,7 +4,7 @@ import { LIST_ENTRIES_MAX, NODE_START_MS_MAX } from '../../limits';
 import type { ClusterNode, Db, LogHistory, PushApi, MemberStatus, NodeInfo, Trimmed } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import type { WatchedNode } from './ClusterWatch';
-import { NodeClient, NodeUnreachableError } from '../client/NodeClient';
+import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
 import { exactAddLine } from '../commands/addWords';
 import { exactGetLine, exactHistoryLine } from '../commands/keyCommands';
 
@@ -26,7 +26,7 @@ export interface NodeLife {
 }
 
 /** A node in another process of this machine, reached through the socket in its data directory. */
-export class RemoteNode implements ClusterNode, WatchedNode {
+export class SocketNode implements ClusterNode, WatchedNode {
   /**
    * Separate connections. On a single one, the answer to `info` would wait for earlier reads, and these for earlier
    * adds.

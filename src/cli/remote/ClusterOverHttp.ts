@@ -16,7 +16,7 @@ const CHANGE_IN_DOUBT = 'the members may be changed: give the command again, whi
  * A cluster over HTTP, as the node of one command. Its calls fail over to any address, and reject with the errors of the
  * client.
  */
-export class HttpNode implements ClusterNode, MemberApi {
+export class ClusterOverHttp implements ClusterNode, MemberApi {
   readonly client: LogClient;
   private readonly requests: ShellRequests;
   private readonly deadline: number;

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer as createHttpServer, type RequestListener } from 'node:http';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { httpHealth, healthText } from '../../../../src/cli/client/httpHealth';
+import { httpHealth, healthText } from '../../../../src/cli/local/httpHealth';
 import { HEALTH_LENGTH_MAX } from '../../../../src/limits/http';
 import { TestServer } from '../../http/FakeHttpNode';
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { NodeClient, NodeUnreachableError, whyUnreachable } from '../../../../src/cli/client/NodeClient';
+import { NodeClient, NodeUnreachableError, whyUnreachable } from '../../../../src/cli/local/NodeClient';
 import { StartError } from '../../../../src/errors';
 import { localSockets } from '../../../../src/system/localSockets';
 import { CLIENT_PROBE_MS_MAX, CLIENT_SILENT_MS, LINE_BYTES_MAX } from '../../../../src/limits';
