@@ -74,14 +74,14 @@ const clientAlone = {
   message: 'the client imports nothing of a node',
 };
 
+const sharedByTests = [
+  { target: './test/support', from: './test', except: ['./support'] },
+  { target: './test/!(unit)/**', from: './test/unit' },
+  { target: './test/!(integration)/**', from: './test/integration' },
+].map((zone) => ({ ...zone, message: 'what tests share belongs in test/support' }));
+
 /** Programs that no compiler has seen: they run before there is one, or inside the compiled product. */
-const PLAIN_SCRIPTS = [
-  '*.mjs',
-  '*.js',
-  'scripts/build/*.js',
-  'test/*.cjs',
-  'test/{integration/cluster,portability,released}/*.cjs',
-];
+const PLAIN_SCRIPTS = ['*.mjs', '*.js', 'scripts/build/*.js', 'test/{support/*,portability,released}/*.cjs'];
 
 export default tseslint.config(
   { ignores: ['dist/', 'coverage/', 'data/', 'node_modules/'] },
@@ -177,7 +177,12 @@ export default tseslint.config(
   },
   {
     files: ['test/**/*.ts'],
-    rules: { 'max-lines-per-function': 'off' },
+    plugins: { 'import-x': importX },
+    settings: { 'import-x/resolver-next': [createNodeResolver({ extensions: ['.ts'] })] },
+    rules: {
+      'max-lines-per-function': 'off',
+      'import-x/no-restricted-paths': ['error', { zones: sharedByTests }],
+    },
   },
   {
     // What a browser runs as it is: it is in no TypeScript project that eslint knows; `npm run typecheck` checks its types.

@@ -1,7 +1,7 @@
 /** Tests run from their TypeScript sources; types are checked by `npm run typecheck`, once, not in every test file. */
 
 // Files named so run in `npm run test:long` alone. It sets TESTS to `long` for these, then to `full` for the others, whose
-// numbers of cases then are the larger ones (test/runs.ts).
+// numbers of cases then are the larger ones (test/support/runs.ts).
 const LONG = '*.long';
 // This one runs in `npm run test:wine`, by itself: Wine needs both cores.
 const WINE = '*.wine';
@@ -14,19 +14,19 @@ const BUILT_INS =
 
 module.exports = {
   // As node's, and the processes that tests start print no colours: they are read.
-  testEnvironment: '<rootDir>/test/PlainEnvironment.ts',
+  testEnvironment: '<rootDir>/test/support/jest/PlainEnvironment.ts',
   roots: ['<rootDir>/src', '<rootDir>/test'],
   testMatch: [`**/${tests}.test.ts`],
-  globalSetup: '<rootDir>/test/globalSetup.ts',
+  globalSetup: '<rootDir>/test/support/jest/globalSetup.ts',
   // Of one test, ms: what a slow or busy machine may take, not what it should.
   testTimeout: 600_000,
-  setupFilesAfterEnv: ['<rootDir>/test/unitTimeout.ts'],
+  setupFilesAfterEnv: ['<rootDir>/test/support/jest/unitTimeout.ts'],
   transform: {
     '^.+\\.ts$': ['@swc/jest', { swcrc: false, jsc: { parser: { syntax: 'typescript' }, target: 'es2022' } }],
   },
   // So many files at once keep two cores busy. With more, each test only gets less of them, and misses its deadlines.
   maxWorkers: 3,
-  testSequencer: '<rootDir>/test/longestFirst.cjs',
+  testSequencer: '<rootDir>/test/support/jest/longestFirst.cjs',
   sandboxInjectedGlobals: BUILT_INS,
   // zod loads its messages in 60 languages, in each test file anew. These tests need English alone.
   moduleNameMapper: { '^\\.\\./locales/index\\.cjs$': '<rootDir>/node_modules/zod/v4/locales/en.cjs' },

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Answer } from '../integration/cluster/NodeProcess';
+import type { Answer } from '../support/cluster/NodeProcess';
 
 /** One line that a program sent to a node, and what it was answered. */
 export interface RecordedLine {

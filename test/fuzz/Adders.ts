@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { LogEntry } from '../../src/entry/Entry';
-import { AwakeTime } from '../AwakeTime';
-import type { NodeProcess } from '../integration/cluster/NodeProcess';
+import { AwakeTime } from '../support/AwakeTime';
+import type { NodeProcess } from '../support/cluster/NodeProcess';
 
 /** No line may wait longer for its answer, ms. */
 const ANSWER_MS_MAX = 20_000;

@@ -1,6 +1,6 @@
 import { EntryKind, toLogEntry, type Entry, type LogEntry } from '../../src/entry/Entry';
 import { DurableLogStore } from '../../src/storage/durable/DurableLogStore';
-import type { Cluster } from '../integration/cluster/Cluster';
+import type { Cluster } from '../support/cluster/Cluster';
 import { payloadDigest } from './frames';
 
 /** Bytes of an entry before its payload, and after it. */

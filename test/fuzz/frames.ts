@@ -6,7 +6,7 @@ import { decodeLogMessage } from '../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../src/transport/hello';
 import { decodeRequest, encodeFrame, encodeRequest } from '../../src/transport/frames';
 import { FrameParser } from '../../src/transport/FrameParser';
-import type { Random } from '../simulation/simulator/world/Random';
+import type { Random } from '../support/Random';
 import { mutate } from './mutate';
 import { PacketMaker } from './packets';
 import type { ClusterView } from './ClusterView';

@@ -5,7 +5,7 @@ import { PROTOCOL_VERSION } from '../../src/transport/hello';
 import { buildEntry, encodePayload, ENTRY_NUMBER_MAX, EntryKind, type Entry } from '../../src/entry/Entry';
 import { HASH_BYTES, IDENTITY_BYTES } from '../../src/entry/LogPoint';
 import { encodeTrim } from '../../src/entry/trim';
-import type { Random } from '../simulation/simulator/world/Random';
+import type { Random } from '../support/Random';
 import type { ClusterView } from './ClusterView';
 
 /** That of most pushes, as of one process; nonces tell them apart. */

@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { Cluster } from '../integration/cluster/Cluster';
+import { Cluster } from '../support/cluster/Cluster';
 
 /** A test that never ends, for leftovers.long.test.ts: it writes down where its nodes are, and waits. */
 test('holds a cluster', async () => {

@@ -1,14 +1,14 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { isFree } from '../ports';
-import { until } from '../integration/cluster/until';
-import { isAlive } from '../linuxProcesses';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { isFree } from '../support/ports';
+import { until } from '../support/until';
+import { isAlive } from '../support/processes/linuxProcesses';
+import { REPOSITORY } from '../support/repository';
+import { temporaryFolder } from '../support/temporaryFolder';
 
-const ROOT = resolve(__dirname, '../..');
-const JEST = join(ROOT, 'node_modules', 'jest', 'bin', 'jest.js');
+const JEST = join(REPOSITORY, 'node_modules', 'jest', 'bin', 'jest.js');
 /** With a second file, jest runs both in workers. */
 const FILES = ['**/leftovers/holdsCluster.ts', '**/plainEnvironment.test.ts'];
 /** Of jest's start with three nodes, and of the end of all. */
@@ -23,11 +23,11 @@ interface Held {
 test.each(['SIGINT', 'SIGTERM', 'SIGKILL'] as const)(
   '%s to jest alone leaves no node and no port behind',
   async (signal) => {
-    const home = mkdtempSync(join(tmpdir(), 'mokka-leftovers-'));
+    const home = temporaryFolder();
     const file = join(home, 'cluster.json');
     // Without pipes, as a StartedProgram has them: what jest leaves behind would hold them open.
     const jest = spawn(process.execPath, [JEST, '--testMatch', ...FILES, '-w', '2'], {
-      cwd: ROOT,
+      cwd: REPOSITORY,
       env: { ...process.env, HELD_CLUSTER_FILE: file },
       stdio: 'ignore',
     });

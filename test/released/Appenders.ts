@@ -1,6 +1,6 @@
 import type { LogEntry } from '../../src/entry/Entry';
-import { until } from '../integration/cluster/until';
-import type { HttpCluster } from '../integration/http/HttpCluster';
+import { until } from '../support/until';
+import type { HttpCluster } from '../support/cluster/HttpCluster';
 import { LongestPause } from './LongestPause';
 
 const NODES = 3;

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { generateKeyPair } from '../../src/config/members/keyPair';
-import { CALM, Cluster } from '../integration/cluster/Cluster';
-import type { NodeProcess } from '../integration/cluster/NodeProcess';
+import { CALM, Cluster } from '../support/cluster/Cluster';
+import type { NodeProcess } from '../support/cluster/NodeProcess';
 import { LongestPause } from './LongestPause';
 import { TODAY } from './Release';
 

@@ -1,4 +1,4 @@
-import { AwakeTime } from '../AwakeTime';
+import { AwakeTime } from '../support/AwakeTime';
 
 /** The longest time between two events of a kind, as far as this process got to run. */
 export class LongestPause {

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { REPOSITORY } from '../integration/cluster/NodeProcess';
+import { REPOSITORY } from '../support/repository';
 import { newFolder, unpack, VERSIONS, type Version } from './samples';
 
 /** The compiled programs and modules of one version. */

@@ -32,8 +32,8 @@ import { ReceiptFiles } from '../../src/storage/receipts/ReceiptFiles';
 import { Segment, SegmentClosing } from '../../src/storage/segments/Segment';
 import { STORE_LIMITS } from '../../src/storage/StoreLimits';
 import type { FoundRecord } from '../../src/storage/journal/JournalRecord';
-import { CrashingDisk } from '../CrashingDisk';
-import { recordsOf, recordsWrittenAgain } from './journalRecords';
+import { CrashingDisk } from '../support/storage/CrashingDisk';
+import { recordsOf, recordsWrittenAgain } from '../support/storage/journalRecords';
 import { KEYS, newFolder, ownerOf, sample, unpack } from './samples';
 
 /**

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as Client from '../../src/client';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig';
-import { Cluster, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
-import { until } from '../integration/cluster/until';
+import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import { until } from '../support/until';
 import { releasePairs } from './Release';
 
 /** A program with the client of one release, and the nodes of another. */

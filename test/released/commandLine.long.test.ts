@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig';
 import type { LogEntry } from '../../src/entry/Entry';
-import { Cluster, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
-import { until } from '../integration/cluster/until';
-import { StartedProgram, type Ending } from '../StartedProgram';
+import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import { until } from '../support/until';
+import { StartedProgram, type Ending } from '../support/processes/StartedProgram';
 import { releasePairs, TODAY } from './Release';
 import { newFolder } from './samples';
 

@@ -1,11 +1,11 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LogEntry } from '../../src/entry/Entry';
-import { CALM, Cluster } from '../integration/cluster/Cluster';
-import type { NodeProcess } from '../integration/cluster/NodeProcess';
-import { until } from '../integration/cluster/until';
-import { BY_TS_NODE, NODE } from '../programs';
-import { StartedProgram } from '../StartedProgram';
+import { CALM, Cluster } from '../support/cluster/Cluster';
+import type { NodeProcess } from '../support/cluster/NodeProcess';
+import { until } from '../support/until';
+import { BY_TS_NODE, NODE } from '../support/processes/programs';
+import { StartedProgram } from '../support/processes/StartedProgram';
 import { earlierKeys, earlierLogs, unpackEarlier } from './earlierSamples';
 
 /** Real nodes on the data of three members of release 0.1.0 that were killed while adds were in flight. */

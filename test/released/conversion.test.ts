@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { CALM, Cluster } from '../integration/cluster/Cluster';
+import { CALM, Cluster } from '../support/cluster/Cluster';
 import { earlierKeys, earlierLogs, unpackEarlier } from './earlierSamples';
 
 /** A real node on the data of release 0.1.0. */

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { connect, type AppendOptions, type LogEntry } from '../../src/client';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig';
 import { VALUE_BYTES_MAX } from '../../src/limits';
-import { Cluster, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
-import type { NodeProcess } from '../integration/cluster/NodeProcess';
-import { until } from '../integration/cluster/until';
-import { runToEnd } from '../StartedProgram';
+import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import type { NodeProcess } from '../support/cluster/NodeProcess';
+import { until } from '../support/until';
+import { runToEnd } from '../support/processes/StartedProgram';
 import { TODAY, unpackRelease, type Release } from './Release';
 
 /**

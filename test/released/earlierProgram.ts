@@ -1,7 +1,6 @@
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-
-const ROOT = resolve(__dirname, '..', '..');
+import { join } from 'node:path';
+import { REPOSITORY } from '../support/repository';
 
 /** The program of the README of 0.1.0, as it was printed there, but for its port. */
 export function earlierProgram(port: number): string {
@@ -15,9 +14,9 @@ export function earlierProgram(port: number): string {
 export function linkPackages(directory: string, names: readonly string[] = ['bunyan']): void {
   const installed = join(directory, 'node_modules');
   mkdirSync(installed);
-  symlinkSync(ROOT, join(installed, 'mokka-cluster'));
+  symlinkSync(REPOSITORY, join(installed, 'mokka-cluster'));
   for (const name of names) {
     mkdirSync(join(installed, name, '..'), { recursive: true });
-    symlinkSync(join(ROOT, 'node_modules', name), join(installed, name));
+    symlinkSync(join(REPOSITORY, 'node_modules', name), join(installed, name));
   }
 }

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { asksForMore, isHeld } from '../face/lineHolds';
-import { BY_TS_NODE } from '../programs';
-import { runToEnd } from '../StartedProgram';
+import { BY_TS_NODE } from '../support/processes/programs';
+import { runToEnd } from '../support/processes/StartedProgram';
+import { REPOSITORY } from '../support/repository';
 import { EXCEPTIONS, RENAMED } from './faceExceptions';
 import { sample, VERSIONS, type Version } from './samples';
 
@@ -11,15 +11,13 @@ import { sample, VERSIONS, type Version } from './samples';
  * says what is held of a line, and what is prose.
  */
 
-const ROOT = join(__dirname, '..', '..');
-
 let today: string[];
 beforeAll(async () => {
   const { status, stdout, stderr } = await runToEnd([
     process.execPath,
     ...BY_TS_NODE,
     'test/face/face.ts',
-    ROOT,
+    REPOSITORY,
   ]);
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
   today = linesOf(stdout);

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Cluster, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
-import { until } from '../integration/cluster/until';
+import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import { until } from '../support/until';
 import { TODAY, unpackRelease } from './Release';
 import { newFolder } from './samples';
 

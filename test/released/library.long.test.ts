@@ -1,12 +1,13 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { runToEnd } from '../StartedProgram';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { runToEnd } from '../support/processes/StartedProgram';
+import { REPOSITORY } from '../support/repository';
+import { temporaryFolder } from '../support/temporaryFolder';
 import { earlierProgram, linkPackages } from './earlierProgram';
 
 /** Programs that were written for earlier releases compile with today's types, under strict rules. */
 
-const TSC = join(resolve(__dirname, '..', '..'), 'node_modules', 'typescript', 'bin', 'tsc');
+const TSC = join(REPOSITORY, 'node_modules', 'typescript', 'bin', 'tsc');
 
 /** All names that the package of 0.1.0 exported, as a program uses them. */
 const NAMES = `
@@ -106,8 +107,7 @@ export class Watching extends TCPMokka {
 `;
 
 let directory: string;
-beforeAll(() => (directory = mkdtempSync(join(tmpdir(), 'mokka-earlier-'))));
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
+beforeAll(() => (directory = temporaryFolder()));
 
 test('the program of the README of 0.1.0, one that uses each name, and one of 0.2.0 compile', async () => {
   linkPackages(directory, ['bunyan', '@types/bunyan', '@types/node']);

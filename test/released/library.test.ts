@@ -1,20 +1,19 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ModuleKind, ScriptTarget, transpileModule } from 'typescript';
-import { freePort } from '../ports';
-import { MOKKA_CLUSTER } from '../programs';
-import { runToEnd } from '../StartedProgram';
+import { freePort } from '../support/ports';
+import { MOKKA_CLUSTER } from '../support/processes/programs';
+import { runToEnd } from '../support/processes/StartedProgram';
+import { temporaryFolder } from '../support/temporaryFolder';
 import { earlierProgram, linkPackages } from './earlierProgram';
 
 /** A program that was written for 0.1.0 runs with today's package, in JavaScript. */
 
 let directory: string;
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-earlier-'));
+  directory = temporaryFolder();
   linkPackages(directory);
 });
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 test('the program of the README of 0.1.0 stores its log with today’s package, and exits', async () => {
   const compilerOptions = { module: ModuleKind.ESNext, target: ScriptTarget.ES2022 };

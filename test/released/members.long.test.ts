@@ -1,4 +1,4 @@
-import { EmbeddedCluster } from '../integration/embedded/EmbeddedCluster';
+import { EmbeddedCluster } from '../support/embedded/EmbeddedCluster';
 import { releasePairs } from './Release';
 
 /**

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { Operator } from '../integration/members/Operator';
+import { Operator } from '../support/cluster/Operator';
 import { TODAY } from './Release';
 
 /** Programs that were written for 0.2.0 run with today's library while the members change. */

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, type LogClient, type LogEntry } from '../../src/client';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig';
-import { Cluster, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
-import { until } from '../integration/cluster/until';
-import { StartedProgram } from '../StartedProgram';
+import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import { until } from '../support/until';
+import { StartedProgram } from '../support/processes/StartedProgram';
 import { TODAY, unpackReleases } from './Release';
 
 /** Where today's readers begin and end, with the nodes of each release. */

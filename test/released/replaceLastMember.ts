@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
-import { until } from '../integration/cluster/until';
-import type { HttpCluster } from '../integration/http/HttpCluster';
-import { joiningOf } from '../integration/members/ChangingCluster';
-import { runToEnd } from '../StartedProgram';
+import { SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import { until } from '../support/until';
+import type { HttpCluster } from '../support/cluster/HttpCluster';
+import { joiningOf } from '../support/cluster/ChangingCluster';
+import { runToEnd } from '../support/processes/StartedProgram';
 import type { Release } from './Release';
 
 /**

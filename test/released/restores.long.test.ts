@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
-import { CALM, Cluster } from '../integration/cluster/Cluster';
-import { healthy } from '../integration/cluster/onCluster';
-import { runToEnd, type Ending } from '../StartedProgram';
+import { CALM, Cluster } from '../support/cluster/Cluster';
+import { healthy } from '../support/cluster/onCluster';
+import { runToEnd, type Ending } from '../support/processes/StartedProgram';
 import { TODAY, unpackRelease, type Release } from './Release';
 import { KEYS, sample } from './samples';
 

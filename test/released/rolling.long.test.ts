@@ -1,9 +1,9 @@
 import { checkLogs } from '../fuzz/checkLogs';
-import { CALM, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
-import { printedSeed } from '../integration/cluster/checks/rounds';
-import { until } from '../integration/cluster/until';
-import { HttpCluster } from '../integration/http/HttpCluster';
-import { Random } from '../simulation/simulator/world/Random';
+import { CALM, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import { printedSeed } from '../support/cluster/checks/rounds';
+import { until } from '../support/until';
+import { HttpCluster } from '../support/cluster/HttpCluster';
+import { Random } from '../support/Random';
 import { Appenders } from './Appenders';
 import { ControlCluster } from './ControlCluster';
 import { TODAY, unpackRelease, type Release } from './Release';

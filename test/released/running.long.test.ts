@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HTTP_PORT_OFFSET } from '../../src/config/httpConfig';
-import { CALM, Cluster } from '../integration/cluster/Cluster';
-import { MOKKA_CLUSTER, NODE } from '../programs';
-import { runToEnd, type Ending } from '../StartedProgram';
+import { CALM, Cluster } from '../support/cluster/Cluster';
+import { MOKKA_CLUSTER, NODE } from '../support/processes/programs';
+import { runToEnd, type Ending } from '../support/processes/StartedProgram';
 import { DIRECTORIES, RETRIES, TOKEN } from './levelSamples';
 import { answeredLogs, KEYS, MANIFEST, readJson, sample, unpack } from './samples';
 

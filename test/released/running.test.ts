@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HTTP_PORT_OFFSET, TOKENS_FILE_NAME } from '../../src/config/httpConfig';
-import { CALM, Cluster } from '../integration/cluster/Cluster';
+import { CALM, Cluster } from '../support/cluster/Cluster';
 import { answeredLogs, KEYS, readJson, unpack } from './samples';
 
 /** Three real nodes on data of release 0.2.0 that kill -9 left. */

@@ -5,8 +5,8 @@ import type * as Client from '../../src/client';
 import { HTTP_PORT_OFFSET, TOKENS_FILE_NAME } from '../../src/config/httpConfig';
 import { generateKeyPair } from '../../src/config/members/keyPair';
 import { formatTokenFile, hashToken, randomToken, SCOPES } from '../../src/http/access/tokenFile';
-import { Cluster } from '../integration/cluster/Cluster';
-import { runToEnd } from '../StartedProgram';
+import { Cluster } from '../support/cluster/Cluster';
+import { runToEnd } from '../support/processes/StartedProgram';
 import { CALLS, LINES, type Exceptions, type Program } from './ordinaryUses';
 import { TODAY, unpackReleases, type Release } from './Release';
 

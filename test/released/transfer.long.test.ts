@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { connect, type NewLog } from '../../src/client';
 import { HTTP_PORT_OFFSET, TOKENS_FILE_NAME } from '../../src/config/httpConfig';
-import { CALM, Cluster } from '../integration/cluster/Cluster';
-import { logsIn } from '../integration/transfer/shell';
-import { MOKKA_CLUSTER } from '../programs';
-import { runToEnd } from '../StartedProgram';
+import { CALM, Cluster } from '../support/cluster/Cluster';
+import { logsIn } from '../support/cluster/transferShell';
+import { MOKKA_CLUSTER } from '../support/processes/programs';
+import { runToEnd } from '../support/processes/StartedProgram';
 import { foundersOf, readJson, sample, unpack } from './samples';
 
 /** Imports, an export and a backup of release 0.4.0, with today's nodes and command line. */

@@ -1,7 +1,7 @@
 import type { MemberStatus } from '../../src/api';
 import { packageVersion } from '../../src/system/packageVersion';
-import { Cluster, SERVES_WITHIN_MS } from '../integration/cluster/Cluster';
-import { until } from '../integration/cluster/until';
+import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import { until } from '../support/until';
 import { TODAY, unpackRelease } from './Release';
 
 /** A cluster is upgraded one machine at a time: each node of today's release shows which member runs which one. */

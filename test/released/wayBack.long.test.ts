@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { entryHashHex } from '../../src/entry/Entry';
 import { DirectoryArchive } from '../../src/storage/archive/DirectoryArchive';
 import { STORE_LIMITS } from '../../src/storage/StoreLimits';
-import { until } from '../integration/cluster/until';
-import { runToEnd } from '../StartedProgram';
-import { SteppedDisk } from '../unit/storage/durable/SteppedDisk';
-import { buildLog, logs } from '../unit/storage/logFixture';
-import { openOn } from '../unit/storage/openOn';
+import { until } from '../support/until';
+import { runToEnd } from '../support/processes/StartedProgram';
+import { SteppedDisk } from '../support/storage/SteppedDisk';
+import { buildLog, logs } from '../support/storage/logFixture';
+import { openOn } from '../support/storage/openOn';
 import { unpackReleases } from './Release';
 import { newFolder } from './samples';
 

@@ -1,7 +1,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { runClientSchedule } from './client/ClientSchedule';
 import { runSchedule } from './simulator/Schedule';
-import { BY_TS_NODE } from '../programs';
+import { BY_TS_NODE } from '../support/processes/programs';
 
 function simulate(...options: string[]): { status: number | null; stdout: string; stderr: string } {
   const command = [...BY_TS_NODE, 'scripts/simulate.ts', ...options];

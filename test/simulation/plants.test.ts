@@ -3,7 +3,7 @@ import { plantField, plantInLeaders } from './plants/inside';
 import { plants } from './plants/plants';
 import { playStory } from './scenarios/stories/stories';
 import { runSchedule } from './simulator/Schedule';
-import { runs } from '../runs';
+import { runs } from '../support/runs';
 
 /** A simulator that needs more schedules than this to find a known bug would not find an unknown one. */
 const SCHEDULES_MAX = 200;

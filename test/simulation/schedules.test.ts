@@ -1,7 +1,7 @@
 import { ownSeed } from './ownSeed';
 import { planOf } from './simulator/plan';
 import { runSchedule } from './simulator/Schedule';
-import { runs } from '../runs';
+import { runs } from '../support/runs';
 
 /**
  * Schedules of the run's own seed, and the fixed ones: one at least of each kind, and some whose write fails at a start, or

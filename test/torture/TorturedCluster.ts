@@ -3,10 +3,10 @@ import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { NodeInfo } from '../../src/api';
-import { freeStartPort } from '../ports';
-import { whyNoTrace } from '../integration/cluster/disturbances';
-import { NodeProcess } from '../integration/cluster/NodeProcess';
-import { ProxiedLinks } from '../integration/cluster/ProxiedLinks';
+import { freeStartPort } from '../support/ports';
+import { whyNoTrace } from '../support/processes/disturbances';
+import { NodeProcess } from '../support/cluster/NodeProcess';
+import { ProxiedLinks } from '../support/cluster/ProxiedLinks';
 
 export const SIZE = 3;
 

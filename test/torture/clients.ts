@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { AwakeTime } from '../AwakeTime';
-import type { NodeProcess } from '../integration/cluster/NodeProcess';
-import type { Recorder } from '../integration/cluster/checks/Recorder';
-import type { Random } from '../simulation/simulator/world/Random';
+import { AwakeTime } from '../support/AwakeTime';
+import type { NodeProcess } from '../support/cluster/NodeProcess';
+import type { Recorder } from '../support/cluster/checks/Recorder';
+import type { Random } from '../support/Random';
 import { SIZE, type TorturedCluster } from './TorturedCluster';
 
 const CLIENTS = 8;

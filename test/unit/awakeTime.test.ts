@@ -1,4 +1,4 @@
-import { AwakeTime } from '../AwakeTime';
+import { AwakeTime } from '../support/AwakeTime';
 
 const HELD_MS = 300;
 /** One poll counts no more of that time than this. */

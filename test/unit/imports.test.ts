@@ -1,8 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { preProcessFile } from 'typescript';
-
-const ROOT = join(__dirname, '..', '..');
+import { REPOSITORY } from '../support/repository';
 
 /** The files of this project that a file imports. The lint's rule against circles ignores imports of types. */
 function importsOf(file: string): string[] {
@@ -17,14 +16,16 @@ test.each(['src', 'scripts'])('no import in %s runs in a circle, not even one of
   const circles: string[] = [];
   const visit = (file: string, path: readonly string[]): void => {
     if (path.includes(file))
-      circles.push([...path.slice(path.indexOf(file)), file].map((each) => relative(ROOT, each)).join(' > '));
+      circles.push(
+        [...path.slice(path.indexOf(file)), file].map((each) => relative(REPOSITORY, each)).join(' > '),
+      );
     if (checked.has(file)) return;
     checked.add(file);
     for (const imported of importsOf(file))
-      if (imported.startsWith(join(ROOT, folder))) visit(imported, [...path, file]);
+      if (imported.startsWith(join(REPOSITORY, folder))) visit(imported, [...path, file]);
   };
-  const names = readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' });
-  for (const name of names) if (name.endsWith('.ts')) visit(join(ROOT, folder, name), []);
+  const names = readdirSync(join(REPOSITORY, folder), { recursive: true, encoding: 'utf8' });
+  for (const name of names) if (name.endsWith('.ts')) visit(join(REPOSITORY, folder, name), []);
   expect(checked.size).toBeGreaterThan(50);
   expect(circles).toEqual([]);
 });

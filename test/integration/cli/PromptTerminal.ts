@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { endTmux, processesBelow } from '../../../scripts/transcripts/processes';
 import { hasTerminals } from '../../../scripts/transcripts/Terminal';
-import { freeStartPort } from '../../ports';
-import { unless } from '../cluster/disturbances';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { withoutNotices } from '../cluster/notices';
-import { until } from '../cluster/until';
+import { freeStartPort } from '../../support/ports';
+import { unless } from '../../support/processes/disturbances';
+import { withoutNotices } from '../../support/cluster/notices';
+import { until } from '../../support/until';
+import { REPOSITORY } from '../../support/repository';
 
 const WITHIN_MS = 120_000;
 

@@ -1,6 +1,6 @@
-import { MOKKA_CLUSTER } from '../../programs';
-import { StartedProgram, type Ending } from '../../StartedProgram';
-import type { HttpCluster } from '../http/HttpCluster';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { StartedProgram, type Ending } from '../../support/processes/StartedProgram';
+import type { HttpCluster } from '../../support/cluster/HttpCluster';
 
 /** `mokka-cluster WORDS…` with these variables, and none of the user's own that choose a node. */
 export function startShell(env: NodeJS.ProcessEnv, ...words: string[]): StartedProgram {

@@ -1,4 +1,4 @@
-import { isFree } from '../../ports';
+import { isFree } from '../../support/ports';
 import { inTerminal, PromptTerminal } from './PromptTerminal';
 
 /** `npm start` as a person sees it: a real terminal, tmux's. */

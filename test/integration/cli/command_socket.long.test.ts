@@ -1,10 +1,10 @@
 import { once } from 'node:events';
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { until } from '../cluster/until';
-import { StartedProgram } from '../../StartedProgram';
+import { until } from '../../support/until';
+import { StartedProgram } from '../../support/processes/StartedProgram';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** Who may talk to a node at its socket, on real processes. Port of this file: 22903. */
 const PORT = 22_903;
@@ -44,7 +44,7 @@ const mayBecomeNobody = process.getuid?.() === 0;
 (mayBecomeNobody ? test : test.skip)(
   `the command socket never answers another user, in ${STARTS} starts without a umask`,
   async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'mokka-strangers-'));
+    const directory = temporaryFolder();
     chmodSync(directory, 0o755);
     const data = join(directory, 'node-0');
     // A directory that its user made, open as such a umask leaves it.
@@ -69,7 +69,6 @@ const mayBecomeNobody = process.getuid?.() === 0;
       expect(stranger.printed).toBe('tries');
     } finally {
       await kill(stranger);
-      rmSync(directory, { recursive: true });
     }
   },
 );

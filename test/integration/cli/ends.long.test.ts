@@ -1,18 +1,18 @@
 import { type ChildProcess, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NodeInfo } from '../../../src/api';
-import { freeStartPort } from '../../ports';
-import type { Answer } from '../cluster/NodeProcess';
-import { linesWithoutRecords } from '../cluster/notices';
-import { until } from '../cluster/until';
-import { NODE } from '../../programs';
-import { StartedProgram } from '../../StartedProgram';
+import { freeStartPort } from '../../support/ports';
+import type { Answer } from '../../support/cluster/NodeProcess';
+import { linesWithoutRecords } from '../../support/cluster/notices';
+import { until } from '../../support/until';
+import { NODE } from '../../support/processes/programs';
+import { StartedProgram } from '../../support/processes/StartedProgram';
 import { environmentOf } from '../../../src/system/processes';
-import { cpuMs } from '../../linuxProcesses';
+import { cpuMs } from '../../support/processes/linuxProcesses';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** How a node and npm start end, on real processes. */
 /** What ends within 5 s by itself has so long on a busy machine, ms. */
@@ -27,7 +27,7 @@ let port: number;
 let started: ChildProcess[];
 beforeEach(async () => {
   port = await freeStartPort();
-  directory = mkdtempSync(join(tmpdir(), 'mokka-ends-'));
+  directory = temporaryFolder();
   started = [];
 });
 afterEach(async () => {
@@ -35,7 +35,6 @@ afterEach(async () => {
   for (const { pid } of started) if (pid !== undefined) killGroup(pid);
   await Promise.all(started.map(ended));
   await portsFree();
-  rmSync(directory, { recursive: true });
 });
 
 const wait = async (ms: number, what: string, poll: () => boolean | Promise<boolean>): Promise<void> => {

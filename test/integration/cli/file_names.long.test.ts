@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { MOKKA_CLUSTER } from '../../programs';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** What programs say of files whose names break lines, turn the direction of text or steer a terminal. */
 const NAME = 'a\nb\x1b[2J\u202e\u061c\u200b\u{e0041}z';
@@ -13,10 +13,9 @@ const SHOWN = /a\\(x0a|n)b\\(x1b|u001b)\[2J\\u202e\\u061c\\u200b\\u\{e0041\}z/;
 let directory: string;
 let path: string;
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-names-'));
+  directory = temporaryFolder();
   path = join(directory, NAME);
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 function run(words: readonly string[], env: NodeJS.ProcessEnv): string {
   const { stdout, stderr, status } = spawnSync(process.execPath, [...MOKKA_CLUSTER, ...words], {

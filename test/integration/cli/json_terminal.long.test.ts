@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { MOKKA_CLUSTER, NODE } from '../../programs';
-import { runToEnd } from '../../StartedProgram';
-import { Cluster } from '../cluster/Cluster';
-import { unless } from '../cluster/disturbances';
+import { MOKKA_CLUSTER, NODE } from '../../support/processes/programs';
+import { runToEnd } from '../../support/processes/StartedProgram';
+import { Cluster } from '../../support/cluster/Cluster';
+import { unless } from '../../support/processes/disturbances';
 
 const withScript = unless(
   spawnSync('script', ['--version']).status === 0

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { COMMANDS } from '../../../src/cli/commands/CommandTable';
 import { SOCKET_CLIENTS_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
 import type { LogEntry } from '../../../src/entry/Entry';
-import { Cluster } from '../cluster/Cluster';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
-import { StartedProgram, type Ending } from '../../StartedProgram';
-import { BY_TS_NODE, MOKKA_CLUSTER, NODE } from '../../programs';
+import { Cluster } from '../../support/cluster/Cluster';
+import { until } from '../../support/until';
+import { StartedProgram, type Ending } from '../../support/processes/StartedProgram';
+import { BY_TS_NODE, MOKKA_CLUSTER, NODE } from '../../support/processes/programs';
+import { REPOSITORY } from '../../support/repository';
 
 /** `npm run cli` against real nodes, whose directory's path is longer than a Unix socket's may be. */
 

@@ -1,8 +1,7 @@
 import { spawnSync, type SpawnSyncReturns, type StdioOptions } from 'node:child_process';
-import { closeSync, mkdtempSync, openSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { MOKKA_CLUSTER } from '../../programs';
+import { closeSync, openSync } from 'node:fs';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** What becomes of `mokka-cluster` when its words have nowhere to go, and when its stdin is none. No node runs. */
 
@@ -11,12 +10,11 @@ const LIMIT_MS = 60_000;
 let directory: string;
 let full: number;
 beforeAll(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-output-'));
+  directory = temporaryFolder();
   full = openSync('/dev/full', 'w');
 });
 afterAll(() => {
   closeSync(full);
-  rmSync(directory, { recursive: true });
 });
 
 function run(words: readonly string[], stdio: StdioOptions): SpawnSyncReturns<string> {

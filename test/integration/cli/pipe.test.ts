@@ -1,13 +1,11 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { LogEntry } from '../../../src/entry/Entry';
 import type { NodeInfo } from '../../../src/api';
-import { freeStartPort } from '../../ports';
-import { Cluster } from '../cluster/Cluster';
-import { NodeProcess } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
-import { runs } from '../../runs';
+import { freeStartPort } from '../../support/ports';
+import { Cluster } from '../../support/cluster/Cluster';
+import { NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
+import { runs } from '../../support/runs';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 const LINES = runs(5_000, 1_000);
 
@@ -70,7 +68,7 @@ describe('lines that arrive together', () => {
 
 test(`info right after an add shows that add, on each of ${STARTS} new clusters`, async () => {
   for (let count = 0; count < STARTS; count++) {
-    const directory = mkdtempSync(join(tmpdir(), 'mokka-first-'));
+    const directory = temporaryFolder();
     const start = new NodeProcess({
       index: 0,
       script: 'start',
@@ -89,7 +87,6 @@ test(`info right after an add shows that add, on each of ${STARTS} new clusters`
       // The end of its input stops it.
       start.child.stdin?.end();
       await start.exited;
-      rmSync(directory, { recursive: true, force: true });
     }
   }
 });

@@ -1,7 +1,7 @@
 import type { NodeInfo } from '../../../src/api';
 import { PUSH_DEADLINE_MS } from '../../../src/limits';
-import { AwakeTime } from '../../AwakeTime';
-import { Cluster } from '../cluster/Cluster';
+import { AwakeTime } from '../../support/AwakeTime';
+import { Cluster } from '../../support/cluster/Cluster';
 
 /** As long as a node tries an add, with a wide margin for a slow machine: less than two such waits in turn. */
 const ANSWERS_MS_MAX = 1.9 * PUSH_DEADLINE_MS;

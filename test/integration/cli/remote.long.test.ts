@@ -2,12 +2,12 @@ import type { ClusterMembers } from '../../../src/api';
 import { connect } from '../../../src/client';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import type { LogEntry } from '../../../src/entry/Entry';
-import type { Ending } from '../../StartedProgram';
-import { freeStartPort } from '../../ports';
-import { SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { healthy } from '../cluster/onCluster';
-import { until } from '../cluster/until';
-import { HttpCluster } from '../http/HttpCluster';
+import type { Ending } from '../../support/processes/StartedProgram';
+import { freeStartPort } from '../../support/ports';
+import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { healthy } from '../../support/cluster/onCluster';
+import { until } from '../../support/until';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { RemoteShell, startShell } from './RemoteShell';
 
 /** Commands with --url against real nodes. The tests share one cluster, and each continues the log of the one before. */

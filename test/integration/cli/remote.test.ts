@@ -1,4 +1,4 @@
-import { HttpCluster } from '../http/HttpCluster';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { RemoteShell } from './RemoteShell';
 
 let http: HttpCluster;

@@ -8,7 +8,7 @@ import { HTTP_PORT_OFFSET, TOKENS_FILE_NAME } from '../../../src/config/httpConf
 import { CLUSTER_FILE_NAME } from '../../../src/config/writeCluster';
 import { formatTokenFile, hashToken, randomToken } from '../../../src/http/access/tokenFile';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
-import { Cluster } from '../cluster/Cluster';
+import { Cluster } from '../../support/cluster/Cluster';
 import { startShell } from './RemoteShell';
 
 /** Certificates and tokens of commands with --url, against one real node with TLS. */

@@ -1,7 +1,7 @@
-import { Cluster } from '../cluster/Cluster';
-import type { NodeProcess } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
-import { runs } from '../../runs';
+import { Cluster } from '../../support/cluster/Cluster';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
+import { runs } from '../../support/runs';
 
 const ORDERS = [
   [2, 0, 1],

@@ -1,11 +1,11 @@
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { SOCKET_CLIENTS_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
-import { AwakeTime } from '../../AwakeTime';
-import { residentBytes } from '../../fuzz/memory';
-import { CALM, Cluster } from '../cluster/Cluster';
-import type { NodeProcess } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
+import { AwakeTime } from '../../support/AwakeTime';
+import { residentBytes } from '../../support/processes/memory';
+import { CALM, Cluster } from '../../support/cluster/Cluster';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
 
 /** Programs at the socket that ask for much and read nothing, on real processes. */
 

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
-import type { Ending } from '../../StartedProgram';
-import { Cluster } from '../cluster/Cluster';
-import { HttpCluster } from '../http/HttpCluster';
+import type { Ending } from '../../support/processes/StartedProgram';
+import { Cluster } from '../../support/cluster/Cluster';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { startShell } from './RemoteShell';
 
 /** MOKKA_URL names the cluster `live`, and DATA_DIR `scratch`. Both have the demo keys. */

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import path from 'node:path';
-import { CALM, Cluster } from '../cluster/Cluster';
+import { CALM, Cluster } from '../../support/cluster/Cluster';
 import {
   fillUp,
   injectInto,
@@ -9,9 +9,9 @@ import {
   unmount,
   whyNoMount,
   whyNoTrace,
-} from '../cluster/disturbances';
-import type { NodeProcess } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
+} from '../../support/processes/disturbances';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
 
 /** Disks that are full, read-only, broken or hung under one node of three, on real processes. */
 

@@ -1,10 +1,10 @@
 import { HANG_POLL_MS, HUNG_WRITE_MS_MAX } from '../../../src/limits';
 import type { NodeInfo } from '../../../src/api';
-import { Cluster } from '../cluster/Cluster';
-import { injectInto, unless, whyNoTrace } from '../cluster/disturbances';
-import { type NodeProcess } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
-import { runToEnd } from '../../StartedProgram';
+import { Cluster } from '../../support/cluster/Cluster';
+import { injectInto, unless, whyNoTrace } from '../../support/processes/disturbances';
+import { type NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
+import { runToEnd } from '../../support/processes/StartedProgram';
 
 /** A disk that hangs in a sync, and with it the node's main thread, on real processes. */
 jest.setTimeout(180_000);

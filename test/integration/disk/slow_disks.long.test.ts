@@ -1,7 +1,7 @@
-import { Cluster } from '../cluster/Cluster';
-import { injectInto, unless, whyNoTrace } from '../cluster/disturbances';
-import type { NodeProcess } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
+import { Cluster } from '../../support/cluster/Cluster';
+import { injectInto, unless, whyNoTrace } from '../../support/processes/disturbances';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
 
 /** Disks whose every sync takes longer than the election timeout of 200 ms, on real processes. */
 

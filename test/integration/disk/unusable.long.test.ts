@@ -5,26 +5,24 @@ import {
   chownSync,
   constants,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
-  rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { takeBackup } from '../../../src/storage/backup/takeBackup';
 import { clusterFingerprint } from '../../../src/config/members/clusterFingerprint';
 import { demoKeys } from '../../../src/config/members/demoCluster';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
-import { sourceOf } from '../../unit/storage/backup/backupFixture';
-import { buildLog, logs } from '../../unit/storage/logFixture';
-import { fillUp, mountSmall, unless, unmount, whyNoMount } from '../cluster/disturbances';
-import { freeStartPort } from '../../ports';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { linesWithoutRecords } from '../cluster/notices';
-import { MOKKA_CLUSTER } from '../../programs';
-import { runToEnd, type Ending } from '../../StartedProgram';
+import { sourceOf } from '../../support/storage/backupFixture';
+import { buildLog, logs } from '../../support/storage/logFixture';
+import { fillUp, mountSmall, unless, unmount, whyNoMount } from '../../support/processes/disturbances';
+import { freeStartPort } from '../../support/ports';
+import { linesWithoutRecords } from '../../support/cluster/notices';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { runToEnd, type Ending } from '../../support/processes/StartedProgram';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** Directories, disks and files that cannot be used: each program says in one line what it is. */
 jest.setTimeout(180_000);
@@ -38,14 +36,13 @@ let home: string;
 let data: string;
 let directory: string;
 beforeEach(() => {
-  home = mkdtempSync(join(tmpdir(), 'mokka-unusable-'));
+  home = temporaryFolder();
   chmodSync(home, 0o755);
   data = join(home, 'data');
   directory = join(data, 'node-0');
 });
 afterEach(() => {
   for (const mounted of mounts.splice(0)) unmount(mounted);
-  rmSync(home, { recursive: true });
 });
 
 /** Runs `mokka-cluster` with these words, below `prefix`, to its end. */

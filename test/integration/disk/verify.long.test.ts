@@ -2,7 +2,6 @@ import { spawnSync } from 'node:child_process';
 import {
   closeSync,
   mkdirSync,
-  mkdtempSync,
   openSync,
   readFileSync,
   rmSync,
@@ -11,18 +10,18 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { takeBackup } from '../../../src/storage/backup/takeBackup';
 import { entryHash } from '../../../src/entry/Entry';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { sourceOf } from '../../unit/storage/backup/backupFixture';
-import { buildLog, empty, logs } from '../../unit/storage/logFixture';
-import { SteppedDisk } from '../../unit/storage/durable/SteppedDisk';
-import { openOn } from '../../unit/storage/openOn';
-import { OWNER } from '../../unit/storage/owner';
-import { MOKKA_CLUSTER } from '../../programs';
+import { sourceOf } from '../../support/storage/backupFixture';
+import { buildLog, empty, logs } from '../../support/storage/logFixture';
+import { SteppedDisk } from '../../support/storage/SteppedDisk';
+import { openOn } from '../../support/storage/openOn';
+import { OWNER } from '../../support/storage/owner';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** `npm run verify` on stores of real files, damaged as disks damage them. */
 
@@ -35,7 +34,7 @@ let directory: string;
 let segment: string;
 let journals: string[];
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-verify-'));
+  directory = temporaryFolder();
   segment = join(directory, 'log', '00000000000000000001.seg');
   journals = ['journal-0', 'journal-1', 'journal-2'].map((name) => join(directory, name));
   const disk = new SteppedDisk(directory);
@@ -48,7 +47,6 @@ beforeEach(() => {
   }
   store.close();
 });
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 function verify(...given: string[]): { status: number | null; stdout: string; stderr: string } {
   return spawnSync(process.execPath, [...MOKKA_CLUSTER, 'verify', ...given], {

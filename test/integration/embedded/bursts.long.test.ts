@@ -1,4 +1,4 @@
-import { EmbeddedCluster } from './EmbeddedCluster';
+import { EmbeddedCluster } from '../../support/embedded/EmbeddedCluster';
 
 jest.setTimeout(600_000);
 

@@ -1,5 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
   clusterFingerprint,
@@ -11,7 +9,8 @@ import {
   type PageOptions,
 } from '../../../src/index';
 import { LIST_ENTRIES_MAX } from '../../../src/limits';
-import { freePort } from '../../ports';
+import { freePort } from '../../support/ports';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** A program's own node, a cluster of one, that reads its log in order. */
 
@@ -39,13 +38,12 @@ async function stop(): Promise<void> {
 }
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-follow-'));
+  directory = temporaryFolder();
   address = `tcp://127.0.0.1:${await freePort()}/${keys.publicKey}`;
   await start();
 });
 afterEach(async () => {
   await stop();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 function push(from: number, to: number): Promise<LogEntry[]> {

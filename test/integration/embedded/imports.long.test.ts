@@ -1,5 +1,5 @@
 import { PUSH_BYTES_OWN, PUSHES_WAITING_BYTES_MAX } from '../../../src/limits';
-import { EmbeddedCluster } from './EmbeddedCluster';
+import { EmbeddedCluster } from '../../support/embedded/EmbeddedCluster';
 
 jest.setTimeout(900_000);
 

@@ -1,17 +1,17 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { once } from 'node:events';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { CLUSTER_FILE_NAME, writeCluster } from '../../../src/config/writeCluster';
-import { freeStartPort } from '../../ports';
-import { SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
-import { BY_TS_NODE, LIBRARY } from '../../programs';
-import { StartedProgram } from '../../StartedProgram';
+import { freeStartPort } from '../../support/ports';
+import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { until } from '../../support/until';
+import { BY_TS_NODE, LIBRARY } from '../../support/processes/programs';
+import { StartedProgram } from '../../support/processes/StartedProgram';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** A node in a program that does not listen for 'fatal', on a port that is taken. */
 const PROGRAM = `
@@ -66,7 +66,7 @@ describe('the program of docs/library.md', () => {
 
   /** Its file in a project of its own, and a cluster of one member for it. */
   beforeAll(async () => {
-    directory = mkdtempSync(join(tmpdir(), 'mokka-library-'));
+    directory = temporaryFolder();
     const page = readFileSync(join(REPOSITORY, 'docs', 'library.md'), 'utf8');
     const code = /## Run a node[^]*?```ts\n([^]*?)```/.exec(page)?.[1] ?? '';
     writeFileSync(join(directory, 'program.ts'), code);
@@ -83,7 +83,6 @@ describe('the program of docs/library.md', () => {
   });
   afterAll(() => {
     for (const program of running) program.child.kill('SIGKILL');
-    rmSync(directory, { recursive: true, force: true });
   });
 
   test('compiles under strict rules', () => {

@@ -1,6 +1,6 @@
 import { createLogger, RingBuffer } from 'bunyan';
 import { generateKeyPair, MemoryLogStore, TCPMokka, type TCPMokkaSettings } from '../../../src/index';
-import { freePort } from '../../ports';
+import { freePort } from '../../support/ports';
 
 /** Starts and stops a cluster of one in this process. */
 async function runNode(logger: TCPMokkaSettings['logger']): Promise<void> {

@@ -10,9 +10,9 @@ import {
 } from '../../../src/client';
 import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
 import { REMEMBERED_PUSHES_MAX } from '../../../src/limits';
-import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { until } from '../cluster/until';
-import { runs } from '../../runs';
+import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { until } from '../../support/until';
+import { runs } from '../../support/runs';
 import { setTimeout as delay } from 'node:timers/promises';
 
 /** Appends in flight at once. */

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { hasTerminals, Terminal } from '../../../scripts/transcripts/Terminal';
 import { Workspace } from '../../../scripts/transcripts/Workspace';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../../src/config/httpConfig';
-import { MOKKA_CLUSTER } from '../../programs';
-import { runToEnd, type Ending } from '../../StartedProgram';
-import { freeStartPort, isFree } from '../../ports';
-import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { unless } from '../cluster/disturbances';
-import { until } from '../cluster/until';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { runToEnd, type Ending } from '../../support/processes/StartedProgram';
+import { freeStartPort, isFree } from '../../support/ports';
+import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { unless } from '../../support/processes/disturbances';
+import { until } from '../../support/until';
 
 /** HTTP on a default port never stops a start: neither of its own cluster, nor of another one that was given the port. */
 

@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { connect as connectTcp, createServer, type AddressInfo, type Socket } from 'node:net';
 import { connect, type ConnectOptions, type LogClient } from '../../../src/client';
-import { Cluster } from '../cluster/Cluster';
-import { HttpCluster } from './HttpCluster';
+import { Cluster } from '../../support/cluster/Cluster';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
 
 let http: HttpCluster;
 const clients: LogClient[] = [];

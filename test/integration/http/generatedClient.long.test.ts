@@ -1,10 +1,11 @@
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { runToEnd } from '../../StartedProgram';
-import { TestServer } from '../../unit/http/FakeHttpNode';
+import { runToEnd } from '../../support/processes/StartedProgram';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
+import { TestServer } from '../../support/fakes/FakeHttpNode';
 
-const MODULES = join(__dirname, '..', '..', '..', 'node_modules');
+const MODULES = join(REPOSITORY, 'node_modules');
 
 const PROGRAM = `
 import createClient from 'openapi-fetch';
@@ -24,7 +25,7 @@ console.log(index, logs.map(({ log }) => log.value.value).join(), missing.error?
 
 test('a client generated from the OpenAPI document by openapi-typescript compiles, appends and reads', async () => {
   const opened = await TestServer.open();
-  const directory = mkdtempSync(join(tmpdir(), 'mokka-generated-'));
+  const directory = temporaryFolder();
   const at = (name: string) => join(directory, name);
   const run = (...args: string[]) => runToEnd([process.execPath, ...args]);
   try {
@@ -54,6 +55,5 @@ test('a client generated from the OpenAPI document by openapi-typescript compile
     });
   } finally {
     await opened.close();
-    rmSync(directory, { recursive: true });
   }
 });

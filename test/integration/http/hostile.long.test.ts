@@ -1,8 +1,8 @@
 import { connect, type Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { NodeInfo } from '../../../src/api';
-import { residentBytes } from '../../fuzz/memory';
-import { HttpCluster } from './HttpCluster';
+import { residentBytes } from '../../support/processes/memory';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
 
 const MiB = 1024 * 1024;
 const GROWTH_MIB_MAX = 50;

@@ -1,7 +1,7 @@
 import type { LogEntry } from '../../../src/entry/Entry';
 import { STOP_MS_MAX } from '../../../src/limits';
-import { AwakeTime } from '../../AwakeTime';
-import { HttpCluster } from './HttpCluster';
+import { AwakeTime } from '../../support/AwakeTime';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
 
 const PUSHERS = 8;
 const PUSHES_EACH = 60;

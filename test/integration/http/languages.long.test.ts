@@ -1,13 +1,13 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
-import { Cluster } from '../cluster/Cluster';
-import { unless } from '../cluster/disturbances';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
-import { StartedProgram } from '../../StartedProgram';
+import { Cluster } from '../../support/cluster/Cluster';
+import { unless } from '../../support/processes/disturbances';
+import { until } from '../../support/until';
+import { StartedProgram } from '../../support/processes/StartedProgram';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** Runs the examples of the pages for each language, unchanged, at real nodes. */
 
@@ -19,7 +19,7 @@ let home: string;
 let env: NodeJS.ProcessEnv;
 const running: StartedProgram[] = [];
 beforeAll(async () => {
-  home = mkdtempSync(join(tmpdir(), 'mokka-page-'));
+  home = temporaryFolder();
   cluster = await Cluster.started();
   env = {
     ...process.env,
@@ -32,7 +32,6 @@ afterEach(() => {
     if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGKILL');
 });
 afterAll(async () => {
-  rmSync(home, { recursive: true, force: true });
   await cluster.end();
 });
 

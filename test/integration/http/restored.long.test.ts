@@ -2,12 +2,12 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { connect, type LogClient } from '../../../src/client';
 import type { NodeInfo } from '../../../src/api';
-import { MOKKA_CLUSTER } from '../../programs';
-import { runToEnd, StartedProgram } from '../../StartedProgram';
-import { SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { until } from '../cluster/until';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
+import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { until } from '../../support/until';
 import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from './page/Browser';
-import { HttpCluster } from './HttpCluster';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
 
 /** A cluster that is restored from a backup of log 10, after its followers have read up to log 20. */
 

@@ -1,13 +1,13 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
-import { runToEnd } from '../../StartedProgram';
-import { fake, stopFakes } from '../../unit/client/clientFixture';
-import { entry, respond } from '../../unit/client/FakeNode';
-import { unless } from '../cluster/disturbances';
-import { REPOSITORY } from '../cluster/NodeProcess';
+import { runToEnd } from '../../support/processes/StartedProgram';
+import { fake, stopFakes } from '../../support/fakes/clientFixture';
+import { entry, respond } from '../../support/fakes/FakeNode';
+import { unless } from '../../support/processes/disturbances';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** The client in other runtimes, each of which reports a lost connection in its own way. */
 
@@ -25,11 +25,10 @@ const config :Workerd.Config = (services = [
   (name = "internet", network = (allow = ["127.0.0.1/32"])),
 ]);`;
 
-const folder = mkdtempSync(join(tmpdir(), 'mokka-runtimes-'));
+const folder = temporaryFolder();
 writeFileSync(join(folder, 'worker.capnp'), WORKER);
 writeFileSync(join(folder, 'main.mjs'), `import program from './program.mjs'; await program.test();`);
 afterEach(stopFakes);
-afterAll(() => rmSync(folder, { recursive: true }));
 
 for (const { name, command } of RUNTIMES) {
   const isInstalled = spawnSync(command[0] ?? '', ['--version']).status === 0;

@@ -4,8 +4,8 @@ import { createServer } from 'node:http';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
-import { Cluster } from '../cluster/Cluster';
-import { REPOSITORY } from '../cluster/NodeProcess';
+import { Cluster } from '../../support/cluster/Cluster';
+import { REPOSITORY } from '../../support/repository';
 
 const PROGRAM = join(REPOSITORY, 'dist', 'bin', 'mokkaCluster.js');
 

@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { LogEntry } from '../../../src/client';
 import { DEFAULT_SETTINGS } from '../../../src/config/clusterFile';
-import { History } from '../../simulation/simulator/checks/History';
-import type { Random } from '../../simulation/simulator/world/Random';
-import { SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { until } from '../cluster/until';
-import { ChangeRefused, ChangingCluster } from './ChangingCluster';
+import { History } from '../../support/history/History';
+import type { Random } from '../../support/Random';
+import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { until } from '../../support/until';
+import { ChangeRefused, ChangingCluster } from '../../support/cluster/ChangingCluster';
 
 const CLIENTS = 4;
 /** Between two adds of a client, ms. It keeps the log short enough to be read whole from each member. */

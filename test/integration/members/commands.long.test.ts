@@ -1,5 +1,5 @@
 import type { LogEntry } from '../../../src/entry/Entry';
-import { ChangingCluster } from './ChangingCluster';
+import { ChangingCluster } from '../../support/cluster/ChangingCluster';
 
 const ADDED = 20;
 

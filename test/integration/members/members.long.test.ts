@@ -1,6 +1,6 @@
-import { Random } from '../../simulation/simulator/world/Random';
-import { printedSeed } from '../cluster/checks/rounds';
-import { unless, whyNoTrace, withDelayedSyncs } from '../cluster/disturbances';
+import { Random } from '../../support/Random';
+import { printedSeed } from '../../support/cluster/checks/rounds';
+import { unless, whyNoTrace, withDelayedSyncs } from '../../support/processes/disturbances';
 import { MemberTorture } from './MemberTorture';
 
 const SECONDS = Number(process.env['MEMBERS_SECONDS'] ?? 60);

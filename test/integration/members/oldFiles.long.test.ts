@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { NODE } from '../../programs';
-import { freeStartPort } from '../../ports';
-import { Operator } from './Operator';
+import { NODE } from '../../support/processes/programs';
+import { freeStartPort } from '../../support/ports';
+import { Operator } from '../../support/cluster/Operator';
 
 /** Real nodes whose cluster.json and register disagree, and the cures of docs/members.md. */
 

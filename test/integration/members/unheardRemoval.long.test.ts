@@ -2,8 +2,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { readConfig } from '../../../src/config/ClusterConfig';
 import { openStore } from '../../../src/storage/durable/openStore';
-import { NODE } from '../../programs';
-import { Operator } from './Operator';
+import { NODE } from '../../support/processes/programs';
+import { Operator } from '../../support/cluster/Operator';
 
 /** The steps of docs/members.md, "A removal and a lost disk". */
 

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { runToEnd } from '../../StartedProgram';
+import { runToEnd } from '../../support/processes/StartedProgram';
 
 const HAS_PROMTOOL = spawnSync('promtool', ['--version']).status === 0;
 const REASON = HAS_PROMTOOL ? '' : ' (skipped: promtool of Prometheus is not on the PATH)';

@@ -1,5 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BackupReader } from '../../../src/storage/backup/BackupReader';
 import { CLUSTER_FILE_NAME } from '../../../src/config/writeCluster';
@@ -8,11 +7,12 @@ import { entryPushId, toLogEntry, type LogEntry, type PushId } from '../../../sr
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
 import { VALUE_BYTES_MAX } from '../../../src/limits';
 import { TCPMokka } from '../../../src/TCPMokka';
-import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import type { NodeProcess } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
-import { MOKKA_CLUSTER } from '../../programs';
-import { runToEnd, type Ending } from '../../StartedProgram';
+import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { runToEnd, type Ending } from '../../support/processes/StartedProgram';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** `npm run backup` of a cluster under load, and `npm run restore` into others, with other keys. */
 
@@ -41,7 +41,7 @@ let ofFollower: Backup;
 let ofLeader: Backup;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-backups-'));
+  directory = temporaryFolder();
   const cluster = await Cluster.createWithOwnKeys();
   try {
     for (const index of MEMBERS) cluster.start(index);
@@ -58,7 +58,6 @@ beforeAll(async () => {
     await cluster.end();
   }
 });
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 test('a backup of a follower or of the leader holds, unchanged, every log acknowledged before it', () => {
   for (const backup of [ofFollower, ofLeader]) {

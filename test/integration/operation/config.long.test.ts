@@ -1,16 +1,17 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { CLUSTER_FILE_NAME, writeCluster, type MemberWithKeys } from '../../../src/config/writeCluster';
 import type { NodeInfo } from '../../../src/api';
-import { freeStartPort } from '../../ports';
-import { SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { NodeProcess, REPOSITORY } from '../cluster/NodeProcess';
-import { linesWithoutRecords } from '../cluster/notices';
-import { until } from '../cluster/until';
-import { NODE } from '../../programs';
+import { freeStartPort } from '../../support/ports';
+import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { NodeProcess } from '../../support/cluster/NodeProcess';
+import { linesWithoutRecords } from '../../support/cluster/notices';
+import { until } from '../../support/until';
+import { NODE } from '../../support/processes/programs';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** Wrong configurations on real processes: those that end the start, and those that only peers can see. */
 
@@ -22,14 +23,13 @@ let startPort: number;
 let started: NodeProcess[];
 
 beforeEach(async () => {
-  directory = mkdtempSync(path.join(tmpdir(), 'mokka-config-'));
+  directory = temporaryFolder();
   startPort = await freeStartPort();
   started = [];
 });
 
 afterEach(async () => {
   await Promise.all(started.map((node) => node.kill()));
-  rmSync(directory, { recursive: true });
 });
 
 function start(index: number, env: NodeJS.ProcessEnv): NodeProcess {

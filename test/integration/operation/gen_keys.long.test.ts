@@ -2,21 +2,19 @@ import {
   existsSync,
   lstatSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
-  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readConfig } from '../../../src/config/ClusterConfig';
 import { readKeyFile } from '../../../src/config/members/keyFile';
 import { keyPairFromSecret } from '../../../src/config/members/keyPair';
-import { MOKKA_CLUSTER } from '../../programs';
-import { runToEnd, type Ending } from '../../StartedProgram';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { runToEnd, type Ending } from '../../support/processes/StartedProgram';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 // Each run of npm and ts-node takes 1 to 3 s; on a busy machine many times that.
 const RUN_DEADLINE_MS = 60_000;
@@ -57,11 +55,7 @@ function expectRefusal(run: Ending, message: RegExp): void {
 let directory: string;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'gen-keys-'));
-});
-
-afterEach(() => {
-  rmSync(directory, { recursive: true });
+  directory = temporaryFolder();
 });
 
 describe('gen-keys without --out', () => {

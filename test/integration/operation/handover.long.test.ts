@@ -1,6 +1,6 @@
 import type { LogEntry } from '../../../src/entry/Entry';
-import { Cluster } from '../cluster/Cluster';
-import type { NodeProcess } from '../cluster/NodeProcess';
+import { Cluster } from '../../support/cluster/Cluster';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
 
 /** Keeps adds in flight on the nodes that run, until stopped. A node that stops answers what it took. */
 class Load {

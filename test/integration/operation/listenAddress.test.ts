@@ -1,14 +1,13 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { writeCluster } from '../../../src/config/writeCluster';
-import { MOKKA_CLUSTER, NODE } from '../../programs';
-import { runToEnd, StartedProgram } from '../../StartedProgram';
-import { freeStartPort } from '../../ports';
-import { LinkProxy } from '../cluster/LinkProxy';
-import { NodeProcess } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
+import { MOKKA_CLUSTER, NODE } from '../../support/processes/programs';
+import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
+import { freeStartPort } from '../../support/ports';
+import { LinkProxy } from '../../support/cluster/LinkProxy';
+import { NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 const WITHIN_MS = 60_000;
 
@@ -20,13 +19,12 @@ let port: number;
 let nodes: NodeProcess[];
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-listen-'));
+  directory = temporaryFolder();
   port = await freeStartPort();
   nodes = [];
 });
 afterEach(async () => {
   await Promise.all(nodes.map((node) => node.kill()));
-  rmSync(directory, { recursive: true });
 });
 
 function membersAt(host: string, ...ports: number[]): void {

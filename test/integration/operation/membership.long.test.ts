@@ -1,10 +1,10 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { rounds } from '../cluster/checks/rounds';
-import { freeStartPort } from '../../ports';
-import { CALM, Cluster } from '../cluster/Cluster';
-import { NodeProcess } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
+import { rounds } from '../../support/cluster/checks/rounds';
+import { freeStartPort } from '../../support/ports';
+import { CALM, Cluster } from '../../support/cluster/Cluster';
+import { NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
 
 const ADDED = 100;
 /** A wiped follower is whole again without a write; within this time on a busy machine. */

@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../../src/config/httpConfig';
 import { JOURNAL_BYTES } from '../../../src/storage/StoreLimits';
-import { RULES } from '../../unit/metrics/alertRules';
-import { type Exposed, parseExposition } from '../../unit/metrics/exposition';
-import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { until } from '../cluster/until';
+import { RULES } from '../../support/metrics/alertRules';
+import { type Exposed, parseExposition } from '../../support/metrics/exposition';
+import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { until } from '../../support/until';
 
 const ADDS = 5;
 

@@ -5,13 +5,13 @@ import { connect, type Socket } from 'node:net';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { TOKENS_FILE_NAME } from '../../../src/config/httpConfig';
-import { writeTokens } from '../../unit/http/FakeHttpNode';
-import { CALM, Cluster } from '../cluster/Cluster';
-import { unless } from '../cluster/disturbances';
-import type { NodeProcess } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
-import { HttpCluster } from '../http/HttpCluster';
-import { cpuMs, openFiles } from '../../linuxProcesses';
+import { writeTokens } from '../../support/fakes/FakeHttpNode';
+import { CALM, Cluster } from '../../support/cluster/Cluster';
+import { unless } from '../../support/processes/disturbances';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
+import { cpuMs, openFiles } from '../../support/processes/linuxProcesses';
 
 /** What an operator's machine does to a node that runs for years, on real processes. */
 

@@ -1,9 +1,9 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { MemberStatus, NodeInfo } from '../../../src/api';
-import { freeStartPort } from '../../ports';
-import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import type { NodeProcess } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
+import { freeStartPort } from '../../support/ports';
+import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
 
 /** What `info` says on a node when nothing can be committed at it: each cause in its own words, on real processes. */
 jest.setTimeout(180_000);

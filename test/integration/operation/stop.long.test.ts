@@ -8,12 +8,12 @@ import type { Entry } from '../../../src/entry/Entry';
 import type { Told } from '../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 import { TCPMokka } from '../../../src/TCPMokka';
-import { freeStartPort, isFree } from '../../ports';
-import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { injectInto, unless, whyNoTrace } from '../cluster/disturbances';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { rounds } from '../cluster/checks/rounds';
-import { until } from '../cluster/until';
+import { freeStartPort, isFree } from '../../support/ports';
+import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { injectInto, unless, whyNoTrace } from '../../support/processes/disturbances';
+import { rounds } from '../../support/cluster/checks/rounds';
+import { until } from '../../support/until';
+import { REPOSITORY } from '../../support/repository';
 
 /** A clean stop forgets nothing that the node knew, on real processes. CASES_ROUNDS_FACTOR=1 does all rounds. */
 jest.setTimeout(3_600_000);

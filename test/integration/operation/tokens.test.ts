@@ -4,7 +4,6 @@ import {
   copyFileSync,
   lstatSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -13,21 +12,22 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { changeText } from '../../../src/cli/files/changeText';
 import { PromptHistory } from '../../../src/cli/terminal/PromptHistory';
 import { hashToken, readTokenFile } from '../../../src/http/access/tokenFile';
 import { HISTORY_LINES_MAX } from '../../../src/limits';
-import { MOKKA_CLUSTER, NODE } from '../../programs';
-import { runToEnd, StartedProgram, type Ending } from '../../StartedProgram';
-import { freePort, freeStartPort } from '../../ports';
-import { Cluster } from '../cluster/Cluster';
-import { unless } from '../cluster/disturbances';
-import { NodeProcess, REPOSITORY } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
+import { MOKKA_CLUSTER, NODE } from '../../support/processes/programs';
+import { runToEnd, StartedProgram, type Ending } from '../../support/processes/StartedProgram';
+import { freePort, freeStartPort } from '../../support/ports';
+import { Cluster } from '../../support/cluster/Cluster';
+import { unless } from '../../support/processes/disturbances';
+import { NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
 import { writeCluster } from '../../../src/config/writeCluster';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** The token file, and the routine that replaces it and other files, with real processes. */
 
@@ -39,10 +39,9 @@ let directory: string;
 let file: string;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-tokens-'));
+  directory = temporaryFolder();
   file = join(directory, 'tokens.json');
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 const token = (...args: string[]): Promise<Ending> =>
   runToEnd([process.execPath, ...MOKKA_CLUSTER, 'token', ...args, '--file', file]);

@@ -1,11 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { MemberStatus, PeerInfo } from '../../../src/api';
-import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import type { HeldNames } from '../cluster/heldNames';
-import { REPOSITORY, type NodeProcess } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
+import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import type { HeldNames } from '../../support/cluster/heldNames';
+import { type NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 jest.setTimeout(240_000);
 
@@ -66,13 +67,13 @@ test('two followers report each other unreachable when their idle link drops all
 
 /** Names of nodes that resolve by a file which the test writes. */
 class Names {
-  private readonly directory = mkdtempSync(path.join(tmpdir(), 'mokka-names-'));
+  private readonly directory = temporaryFolder();
   private readonly file = path.join(this.directory, 'held.json');
   readonly env: NodeJS.ProcessEnv;
 
   constructor() {
     this.hold();
-    const held = path.join(REPOSITORY, 'test/integration/cluster/heldNames.ts');
+    const held = path.join(REPOSITORY, 'test/support/cluster/heldNames.ts');
     this.env = { NODE_OPTIONS: `--require ts-node/register --require ${held}`, HELD_NAMES: this.file };
   }
 

@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freeStartPort } from '../../ports';
-import { StartedProgram, type Ending } from '../../StartedProgram';
-import { until } from '../cluster/until';
+import { freeStartPort } from '../../support/ports';
+import { StartedProgram, type Ending } from '../../support/processes/StartedProgram';
+import { until } from '../../support/until';
 
 const WITHIN_MS = 120_000;
 

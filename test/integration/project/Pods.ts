@@ -15,10 +15,10 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { shellQuote } from '../../../src/system/shell';
-import { childOf } from '../../linuxProcesses';
-import { runToEnd, StartedProgram, type Ending } from '../../StartedProgram';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
+import { childOf } from '../../support/processes/linuxProcesses';
+import { runToEnd, StartedProgram, type Ending } from '../../support/processes/StartedProgram';
+import { until } from '../../support/until';
+import { REPOSITORY } from '../../support/repository';
 import { CONTAINER, POD, POD_HOSTS, STATEFUL_SET } from './manifest';
 
 const WITHIN_MS = 60_000;

@@ -1,20 +1,12 @@
-import {
-  chmodSync,
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { serverPath } from '../../../scripts/bench/peers/installed';
 import { runningProcesses } from '../../../scripts/transcripts/processes';
-import { unless } from '../cluster/disturbances';
-import { until } from '../cluster/until';
-import { BY_TS_NODE } from '../../programs';
-import { StartedProgram, type Ending } from '../../StartedProgram';
+import { unless } from '../../support/processes/disturbances';
+import { until } from '../../support/until';
+import { BY_TS_NODE } from '../../support/processes/programs';
+import { StartedProgram, type Ending } from '../../support/processes/StartedProgram';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** A run of a second or two, on a busy machine, ms. */
 const RUN_MS_MAX = 120_000;
@@ -23,12 +15,11 @@ const runs = new Set<StartedProgram>();
 let directory: string;
 
 beforeEach(() => {
-  directory = mkdtempSync(path.join(tmpdir(), 'mokka-bench-'));
+  directory = temporaryFolder();
 });
 
 afterEach(() => {
   for (const run of runs) run.child.kill('SIGTERM');
-  rmSync(directory, { recursive: true, force: true });
 });
 
 function startBench(...args: string[]): StartedProgram {

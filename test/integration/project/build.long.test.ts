@@ -1,19 +1,10 @@
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { runToEnd } from '../../StartedProgram';
+import { runToEnd } from '../../support/processes/StartedProgram';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 const PAGE = '<!doctype html>\n';
 
@@ -23,7 +14,7 @@ let clone: string;
 let source: string;
 let compiled: string;
 beforeEach(() => {
-  clone = mkdtempSync(join(tmpdir(), 'mokka-build-'));
+  clone = temporaryFolder();
   for (const name of ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'scripts/build'])
     cpSync(join(REPOSITORY, name), join(clone, name), { recursive: true });
   // Node.js's types are most of what would be compiled.
@@ -35,7 +26,6 @@ beforeEach(() => {
   source = join(clone, 'src', 'given.ts');
   compiled = join(clone, 'dist', 'given.js');
 });
-afterEach(() => rmSync(clone, { recursive: true }));
 
 function build(): SpawnSyncReturns<string> {
   return spawnSync(process.execPath, ['scripts/build'], { cwd: clone, encoding: 'utf8' });

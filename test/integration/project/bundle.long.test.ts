@@ -1,9 +1,9 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { LIBRARY } from '../../programs';
-import { runToEnd } from '../../StartedProgram';
-import { freeStartPort } from '../../ports';
+import { LIBRARY } from '../../support/processes/programs';
+import { runToEnd } from '../../support/processes/StartedProgram';
+import { freeStartPort } from '../../support/ports';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** The library in one minified file of another program, with no node_modules and none of its own files around it. */
 
@@ -42,8 +42,7 @@ const WITH_REQUIRE = `--banner:js=import { createRequire } from 'node:module'; c
 const ESBUILD = join(dirname(require.resolve('esbuild/package.json')), '..', '.bin', 'esbuild');
 
 let home: string;
-beforeEach(() => (home = mkdtempSync(join(tmpdir(), 'mokka-bundle-'))));
-afterEach(() => rmSync(home, { recursive: true }));
+beforeEach(() => (home = temporaryFolder()));
 
 async function bundle(program: string, format: 'cjs' | 'esm'): Promise<string> {
   const source = join(home, 'program.cjs');

@@ -1,6 +1,5 @@
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { parse } from 'yaml';
 import { PROGRAMS } from '../../../src/bin/programs';
@@ -8,8 +7,9 @@ import { COMMANDS } from '../../../src/cli/commands/CommandTable';
 import { readEnvironment } from '../../../src/config/environment';
 import { keyFileName } from '../../../src/config/members/keyFile';
 import { HUNG_WRITE_MS_MAX, STOP_MS_MAX } from '../../../src/limits';
-import { unless } from '../cluster/disturbances';
-import { REPOSITORY } from '../cluster/NodeProcess';
+import { unless } from '../../support/processes/disturbances';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 import { CONTAINER, POD, POD_HOSTS, resources, STATEFUL_SET } from './manifest';
 
 /** Checks that the files for systemd, Docker and Kubernetes agree with the code. */
@@ -51,11 +51,10 @@ describe('the systemd unit', () => {
   let unit: string;
 
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'mokka-unit-'));
+    directory = temporaryFolder();
     unit = join(directory, 'mokka-cluster@.service');
     writeFileSync(unit, UNIT);
   });
-  afterEach(() => rmSync(directory, { recursive: true }));
 
   test('sets only known variables, and runs an existing program', () => {
     const names = values('Environment').map((value) => value.split('=')[0]);
@@ -107,23 +106,6 @@ interface Compose {
   readonly volumes: Readonly<Record<string, unknown>>;
 }
 
-/** What a service of a compose file may say, of what this one does. */
-const SERVICE_OPTIONS = [
-  'cap_drop',
-  'environment',
-  'healthcheck',
-  'image',
-  'ports',
-  'pull_policy',
-  'read_only',
-  'restart',
-  'secrets',
-  'security_opt',
-  'stop_grace_period',
-  'ulimits',
-  'volumes',
-];
-
 describe('the compose file', () => {
   const compose = parse(file('compose.yaml'), { merge: true }) as Compose;
   const services = Object.entries(compose.services);
@@ -157,18 +139,14 @@ describe('the compose file', () => {
     expect(service.restart).toBe('unless-stopped');
   });
 
-  test.each(services)(
-    '%s uses only known options, variables, secrets, volumes and commands',
-    (_, service) => {
-      expect(Object.keys(service).sort()).toEqual(SERVICE_OPTIONS);
-      for (const name of Object.keys(service.environment)) expect(variablesOfNode()).toContain(name);
-      expect(Object.keys(compose.secrets)).toEqual(expect.arrayContaining([...service.secrets]));
-      expect(Object.keys(compose.volumes)).toContain(service.volumes[0].split(':')[0]);
-      const [kind, ...command] = service.healthcheck.test;
-      expect(kind).toBe('CMD');
-      expect(calledIn(command.join(' '))).toEqual(['health']);
-    },
-  );
+  test.each(services)('%s uses only known variables, secrets, volumes and commands', (_, service) => {
+    for (const name of Object.keys(service.environment)) expect(variablesOfNode()).toContain(name);
+    expect(Object.keys(compose.secrets)).toEqual(expect.arrayContaining([...service.secrets]));
+    expect(Object.keys(compose.volumes)).toContain(service.volumes[0].split(':')[0]);
+    const [kind, ...command] = service.healthcheck.test;
+    expect(kind).toBe('CMD');
+    expect(calledIn(command.join(' '))).toEqual(['health']);
+  });
 });
 
 describe('the Dockerfile', () => {

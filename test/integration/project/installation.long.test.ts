@@ -3,21 +3,19 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
-  rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { MOKKA_CLUSTER } from '../../programs';
-import { registryEnvironment } from '../../registry';
-import { runToEnd, StartedProgram } from '../../StartedProgram';
-import { freeStartPort } from '../../ports';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { registryEnvironment } from '../../support/registry';
+import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
+import { freeStartPort } from '../../support/ports';
+import { until } from '../../support/until';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** Starts in a clone without packages, and with an old Node.js. */
 
@@ -33,13 +31,12 @@ let home: string;
 let clone: string;
 let env: NodeJS.ProcessEnv;
 beforeEach(() => {
-  home = mkdtempSync(join(tmpdir(), 'mokka-bare-'));
+  home = temporaryFolder();
   clone = copyTo(join(home, 'a clone'));
   mkdirSync(join(home, 'bin'));
   const outside = (process.env['PATH'] ?? '').split(':').filter((folder) => !folder.startsWith(REPOSITORY));
   env = { ...registryEnvironment(), PATH: [join(home, 'bin'), ...outside].join(':') };
 });
-afterEach(() => rmSync(home, { recursive: true }));
 
 function copyTo(folder: string): string {
   for (const name of [...FILES, 'src', 'scripts'])

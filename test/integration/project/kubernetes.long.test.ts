@@ -1,12 +1,12 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { MOKKA_CLUSTER } from '../../programs';
-import { runToEnd, type Ending } from '../../StartedProgram';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { runToEnd, type Ending } from '../../support/processes/StartedProgram';
 import { sample } from '../../released/samples';
-import { unless } from '../cluster/disturbances';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
+import { unless } from '../../support/processes/disturbances';
+import { until } from '../../support/until';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 import { ControlPlane, whyNoControlPlane } from './ControlPlane';
 import { CONTAINER, MANIFEST_PATH, POD_HOSTS } from './manifest';
 import { Pods, whyNoPods } from './Pods';
@@ -19,8 +19,7 @@ const PAGE = readFileSync(join(REPOSITORY, 'docs/services.md'), 'utf8');
 const SECTION = PAGE.split(/^## /m).find((section) => section.startsWith('Kubernetes\n')) ?? '';
 
 let directory: string;
-beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'mokka-kubernetes-'))));
-afterEach(() => rmSync(directory, { recursive: true }));
+beforeEach(() => (directory = temporaryFolder()));
 
 /** The words of the page's first line that begins with this text. */
 function lineOfPage(beginning: string): string[] {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { REPOSITORY } from '../cluster/NodeProcess';
+import { REPOSITORY } from '../../support/repository';
 
 /** scripts/deploy/kubernetes.yaml, as far as tests read it. */
 

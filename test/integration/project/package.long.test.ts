@@ -4,20 +4,18 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
-  rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { freeStartPort } from '../../ports';
-import { SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
-import { StartedProgram } from '../../StartedProgram';
+import { freeStartPort } from '../../support/ports';
+import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { until } from '../../support/until';
+import { StartedProgram } from '../../support/processes/StartedProgram';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /**
  * What a user of the package does: install it, compile the program of docs/library.md with strict types, run it as three members,
@@ -45,7 +43,7 @@ let home: string;
 let packed: string;
 const running: StartedProgram[] = [];
 beforeAll(() => {
-  home = mkdtempSync(join(tmpdir(), 'mokka-package-'));
+  home = temporaryFolder();
   // Its prepare would recompile what other tests' nodes run from.
   execFileSync('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', home], {
     cwd: REPOSITORY,
@@ -54,7 +52,6 @@ beforeAll(() => {
 });
 afterAll(() => {
   for (const program of running) program.child.kill('SIGKILL');
-  rmSync(home, { recursive: true, force: true });
 });
 
 /** The folders below node_modules of what the package depends on, as the lock file has them. */

@@ -3,16 +3,14 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
-  rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { REPOSITORY } from '../cluster/NodeProcess';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** Tests the steps of an npm script before its program runs, in a tiny clone with a fake npm. */
 
@@ -20,8 +18,7 @@ const RECORD = 'node_modules/.package-lock.json';
 const PACKAGE = 'node_modules/needed/package.json';
 
 let clone: string;
-beforeEach(() => (clone = mkdtempSync(join(tmpdir(), 'mokka-scripts-'))));
-afterEach(() => rmSync(clone, { recursive: true }));
+beforeEach(() => (clone = temporaryFolder()));
 
 function write(name: string, text: string): void {
   mkdirSync(dirname(join(clone, name)), { recursive: true });

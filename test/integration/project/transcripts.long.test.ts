@@ -1,8 +1,8 @@
 import { record, type Transcripts } from '../../../scripts/transcripts/record';
 import { transcriptsOf, readPages } from '../../../scripts/transcripts/pages';
 import { hasTerminals } from '../../../scripts/transcripts/Terminal';
-import { freeStartPort } from '../../ports';
-import { withoutNotices } from '../cluster/notices';
+import { freeStartPort } from '../../support/ports';
+import { withoutNotices } from '../../support/cluster/notices';
 
 /** The pages show what their commands print today, except for values that differ in each run. */
 

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { DatabaseError, type Client } from 'pg';
 import { SinglePostgres } from '../../../scripts/bench/systems/SinglePostgres';
 import { until } from '../../../scripts/bench/until';
-import type { Random } from '../../simulation/simulator/world/Random';
-import { freeStartPort } from '../../ports';
+import type { Random } from '../../support/Random';
+import { freeStartPort } from '../../support/ports';
 import { examplePath, STEP_MS_MAX } from './examples';
 
 const WRITERS = 8;

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { transformFileSync } from '@swc/core';
-import { StartedProgram } from '../../StartedProgram';
+import { StartedProgram } from '../../support/processes/StartedProgram';
 import { examplePath } from './examples';
 
 const RESTART_MS = 200;

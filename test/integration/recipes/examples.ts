@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { connect, type LogClient } from '../../../src/client';
-import { section } from '../../unit/docs/pages';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import type { HttpCluster } from '../http/HttpCluster';
+import { section } from '../../support/pages';
+import type { HttpCluster } from '../../support/cluster/HttpCluster';
+import { REPOSITORY } from '../../support/repository';
 
 /** How the tests reach the programs of docs/recipes.md, and how those reach a cluster. */
 

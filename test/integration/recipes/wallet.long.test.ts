@@ -1,7 +1,7 @@
 import type { LogClient } from '../../../src/client';
-import { BY_TS_NODE } from '../../programs';
-import { runToEnd, type Ending } from '../../StartedProgram';
-import { HttpCluster } from '../http/HttpCluster';
+import { BY_TS_NODE } from '../../support/processes/programs';
+import { runToEnd, type Ending } from '../../support/processes/StartedProgram';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { AppendGate } from './AppendGate';
 import { clientOf, commandsOf, environmentOf, examplePath, STEP_MS_MAX } from './examples';
 

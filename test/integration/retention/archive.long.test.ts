@@ -3,11 +3,11 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { VALUE_BYTES_MAX } from '../../../src/limits';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
-import { MOKKA_CLUSTER } from '../../programs';
-import { SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
-import { HttpCluster } from '../http/HttpCluster';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { until } from '../../support/until';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
+import { REPOSITORY } from '../../support/repository';
 
 /** `settings.archive` on three real nodes: what a trim forgets is kept, whatever is killed, and can be checked. */
 jest.setTimeout(300_000);

@@ -1,7 +1,7 @@
 import { VALUE_BYTES_MAX } from '../../../src/limits';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
-import { until } from '../cluster/until';
-import { HttpCluster } from '../http/HttpCluster';
+import { until } from '../../support/until';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
 
 /** `settings.storeBytesMax` on three real nodes: adds end, all else goes on, and a trim brings the adds back. */
 

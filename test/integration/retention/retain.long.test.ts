@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import type { Retain } from '../../../src/api';
 import { RETAIN_POLL_MS, REMEMBERED_PUSHES_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
 import { SEGMENT_BYTES } from '../../../src/storage/StoreLimits';
-import { SERVES_WITHIN_MS } from '../cluster/Cluster';
-import type { Answer } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
-import { HttpCluster } from '../http/HttpCluster';
+import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import type { Answer } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
 
 /** `settings.retain` on three real nodes: nobody trims, and what is too much goes from every disk. */
 

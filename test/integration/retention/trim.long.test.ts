@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
-import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { until } from '../cluster/until';
+import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { until } from '../../support/until';
 
 /** A log that forgets its beginning, on three real nodes. */
 jest.setTimeout(120_000);

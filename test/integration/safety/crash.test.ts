@@ -1,8 +1,8 @@
 import type { LogEntry } from '../../../src/entry/Entry';
-import { Cluster } from '../cluster/Cluster';
-import { rounds } from '../cluster/checks/rounds';
-import type { NodeProcess } from '../cluster/NodeProcess';
-import { runs } from '../../runs';
+import { Cluster } from '../../support/cluster/Cluster';
+import { rounds } from '../../support/cluster/checks/rounds';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
+import { runs } from '../../support/runs';
 
 /** CASES_ROUNDS_FACTOR=1 does all rounds. */
 const ROUNDS = rounds(20, runs(6, 3));

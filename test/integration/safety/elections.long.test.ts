@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { Random } from '../../simulation/simulator/world/Random';
-import { CALM, Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { Load } from '../cluster/checks/Load';
-import { healthy, onCluster } from '../cluster/onCluster';
-import { printedSeed, rounds } from '../cluster/checks/rounds';
-import { until } from '../cluster/until';
+import { Random } from '../../support/Random';
+import { CALM, Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { Load } from '../../support/cluster/checks/Load';
+import { healthy, onCluster } from '../../support/cluster/onCluster';
+import { printedSeed, rounds } from '../../support/cluster/checks/rounds';
+import { until } from '../../support/until';
 
 /** Elections of real processes under faults. CASES_ROUNDS_FACTOR=1 does all rounds. */
 jest.setTimeout(3_600_000);

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { fuzz } from '../../fuzz/fuzz';
-import { REPOSITORY } from '../cluster/NodeProcess';
-import { BY_TS_NODE } from '../../programs';
+import { BY_TS_NODE } from '../../support/processes/programs';
+import { REPOSITORY } from '../../support/repository';
 
 const FRAMES = 8_000;
 const SEED = 5;

@@ -1,7 +1,7 @@
 import { cpSync, renameSync, rmSync } from 'node:fs';
-import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { healthy, problemOf } from '../cluster/onCluster';
-import { until } from '../cluster/until';
+import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { healthy, problemOf } from '../../support/cluster/onCluster';
+import { until } from '../../support/until';
 
 /** Disks that went back in time: what Raft takes for impossible, and a person with a backup does all the same. */
 jest.setTimeout(300_000);

@@ -9,12 +9,12 @@ import { encodeFrame } from '../../../src/transport/frames';
 import { encodeHello, helloOf } from '../../../src/transport/hello';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { Adders } from '../../fuzz/Adders';
-import { LITTLE_GARBAGE, residentBytes } from '../../fuzz/memory';
-import { inBatches } from '../../portability/inBatches';
-import { CALM, Cluster } from '../cluster/Cluster';
-import { NodeProcess, type Answer } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
-import { commandLines } from '../../linuxProcesses';
+import { LITTLE_GARBAGE, residentBytes } from '../../support/processes/memory';
+import { inBatches } from '../../support/inBatches';
+import { CALM, Cluster } from '../../support/cluster/Cluster';
+import { NodeProcess, type Answer } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
+import { commandLines } from '../../support/processes/linuxProcesses';
 
 /** Garbage on a node's port, odd commands, and secrets, on real processes. */
 

@@ -1,12 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { residentBytes } from '../../fuzz/memory';
-import { Random } from '../../simulation/simulator/world/Random';
-import { CALM, Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { Load } from '../cluster/checks/Load';
-import type { NodeProcess } from '../cluster/NodeProcess';
-import { healthy, onCluster, type World } from '../cluster/onCluster';
-import { printedSeed, rounds } from '../cluster/checks/rounds';
-import { until } from '../cluster/until';
+import { residentBytes } from '../../support/processes/memory';
+import { Random } from '../../support/Random';
+import { CALM, Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { Load } from '../../support/cluster/checks/Load';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
+import { healthy, onCluster, type World } from '../../support/cluster/onCluster';
+import { printedSeed, rounds } from '../../support/cluster/checks/rounds';
+import { until } from '../../support/until';
 
 /** Nodes that come back. CASES_ROUNDS_FACTOR=1 does all rounds. */
 jest.setTimeout(3_600_000);

@@ -1,12 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { Random } from '../../simulation/simulator/world/Random';
-import { isFree } from '../../ports';
-import { Cluster } from '../cluster/Cluster';
-import { Load } from '../cluster/checks/Load';
-import type { NodeProcess } from '../cluster/NodeProcess';
-import { healthy, onCluster } from '../cluster/onCluster';
-import { printedSeed, rounds } from '../cluster/checks/rounds';
-import { until } from '../cluster/until';
+import { Random } from '../../support/Random';
+import { isFree } from '../../support/ports';
+import { Cluster } from '../../support/cluster/Cluster';
+import { Load } from '../../support/cluster/checks/Load';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
+import { healthy, onCluster } from '../../support/cluster/onCluster';
+import { printedSeed, rounds } from '../../support/cluster/checks/rounds';
+import { until } from '../../support/until';
 
 /** Nodes that are started again at once on the same port and data. CASES_ROUNDS_FACTOR=1 does all rounds. */
 jest.setTimeout(3_600_000);

@@ -1,10 +1,10 @@
 import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { MOKKA_CLUSTER } from '../../programs';
-import { runToEnd } from '../../StartedProgram';
-import { CALM, Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { healthy, problemOf } from '../cluster/onCluster';
-import { until } from '../cluster/until';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { runToEnd } from '../../support/processes/StartedProgram';
+import { CALM, Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { healthy, problemOf } from '../../support/cluster/onCluster';
+import { until } from '../../support/until';
 
 /** One backup that is restored twice, for the same members: directories that are left over from before are refused. */
 jest.setTimeout(300_000);

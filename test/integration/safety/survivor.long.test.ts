@@ -1,9 +1,9 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { MOKKA_CLUSTER } from '../../programs';
-import { runToEnd } from '../../StartedProgram';
-import { Cluster, SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { until } from '../cluster/until';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { runToEnd } from '../../support/processes/StartedProgram';
+import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { until } from '../../support/until';
 
 /** The recovery of docs/backup.md, "Without a majority". */
 

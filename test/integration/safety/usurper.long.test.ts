@@ -11,10 +11,10 @@ import { ImpostorListener } from '../../fuzz/ImpostorListener';
 import { MemberConnection } from '../../fuzz/MemberConnection';
 import { mutate } from '../../fuzz/mutate';
 import { Usurper } from '../../fuzz/Usurper';
-import { Random } from '../../simulation/simulator/world/Random';
-import { Cluster } from '../cluster/Cluster';
-import type { NodeProcess } from '../cluster/NodeProcess';
-import { until } from '../cluster/until';
+import { Random } from '../../support/Random';
+import { Cluster } from '../../support/cluster/Cluster';
+import type { NodeProcess } from '../../support/cluster/NodeProcess';
+import { until } from '../../support/until';
 
 /** What a stolen key can do at worst: its holder is elected, and lies as the leader (docs/security.md, A stolen key). */
 

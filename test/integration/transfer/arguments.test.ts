@@ -1,6 +1,6 @@
-import { withLinuxFile } from '../../portability/linuxOnly';
-import { MOKKA_CLUSTER } from '../../programs';
-import { runToEnd } from '../../StartedProgram';
+import { withLinuxFile } from '../../support/processes/linuxOnly';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { runToEnd } from '../../support/processes/StartedProgram';
 import { startShell } from '../cli/RemoteShell';
 
 const BY_NPM = { npm_lifecycle_event: 'cli', DATA_DIR: 'nowhere' };

@@ -1,5 +1,5 @@
-import { HttpCluster } from '../http/HttpCluster';
-import { fileOf, logsIn, start, urlsOf } from './shell';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
+import { fileOf, logsIn, start, urlsOf } from '../../support/cluster/transferShell';
 
 let http: HttpCluster;
 beforeAll(async () => {

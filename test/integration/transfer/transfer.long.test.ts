@@ -1,11 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { Progress } from '../../../src/cli/transfer/ProgressFile';
 import { IMPORT_PART_LOGS_MAX, REMEMBERED_PUSHES_MAX } from '../../../src/limits';
-import type { StartedProgram } from '../../StartedProgram';
-import { SERVES_WITHIN_MS } from '../cluster/Cluster';
-import { until } from '../cluster/until';
-import { HttpCluster } from '../http/HttpCluster';
-import { clientOf, fileOf, logsIn, start } from './shell';
+import type { StartedProgram } from '../../support/processes/StartedProgram';
+import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { until } from '../../support/until';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
+import { clientOf, fileOf, logsIn, start } from '../../support/cluster/transferShell';
 
 /** Import and export with real nodes, each with a cluster of its own. */
 

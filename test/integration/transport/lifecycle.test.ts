@@ -14,9 +14,11 @@ import {
   untilLinked,
   MemberProcess,
   type TestMember,
-} from './members';
+} from '../../support/embedded/members';
 
-jest.mock('../../../src/mokka/ReplicatedMokka', () => jest.requireActual<object>('./FakeReplicatedMokka'));
+jest.mock('../../../src/mokka/ReplicatedMokka', () =>
+  jest.requireActual<object>('../../support/embedded/FakeReplicatedMokka'),
+);
 // There are no elections to warm up for, and in jest's sandbox a round of it takes a second.
 jest.mock('../../../src/mokka/MokkaNode', () => ({ warmUpVoting: () => () => undefined }));
 function pick(members: TestMember[], index: number): TestMember {

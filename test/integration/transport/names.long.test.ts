@@ -8,7 +8,7 @@ import { Link } from '../../../src/transport/Link';
 import { Listener } from '../../../src/transport/Listener';
 import type { NameLookup } from '../../../src/transport/nameLookup';
 import { makeNodeCertificate, signingPart } from '../../../src/transport/tls/NodeCertificate';
-import { makeMembers, until, type TestMember } from './members';
+import { makeMembers, until, type TestMember } from '../../support/embedded/members';
 
 const ABSENT = '192.0.2.1';
 const hasIPv6 = Object.values(networkInterfaces()).some((all) =>

@@ -1,8 +1,16 @@
 import { ANSWER_MS_MAX, LINK_BYTES_UNANSWERED_MAX } from '../../../src/limits';
 import type { TCPMokka } from '../../../src/TCPMokka';
-import { makeMembers, MemberProcess, startMember, until, type TestMember } from './members';
+import {
+  makeMembers,
+  MemberProcess,
+  startMember,
+  until,
+  type TestMember,
+} from '../../support/embedded/members';
 
-jest.mock('../../../src/mokka/ReplicatedMokka', () => jest.requireActual<object>('./FakeReplicatedMokka'));
+jest.mock('../../../src/mokka/ReplicatedMokka', () =>
+  jest.requireActual<object>('../../support/embedded/FakeReplicatedMokka'),
+);
 // There are no elections to warm up for, and in jest's sandbox a round of it takes a second.
 jest.mock('../../../src/mokka/MokkaNode', () => ({ warmUpVoting: () => () => undefined }));
 

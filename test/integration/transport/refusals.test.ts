@@ -4,8 +4,8 @@ import { helloOf } from '../../../src/transport/hello';
 import { Link } from '../../../src/transport/Link';
 import { Listener } from '../../../src/transport/Listener';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
-import { freePort } from '../../ports';
-import { until } from './members';
+import { freePort } from '../../support/ports';
+import { until } from '../../support/embedded/members';
 
 /** A link calls a listener that does not know its key. */
 

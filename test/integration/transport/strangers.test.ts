@@ -10,10 +10,19 @@ import { encodeHello, helloOf, type Hello } from '../../../src/transport/hello';
 import { Listener } from '../../../src/transport/Listener';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import type { TCPMokka } from '../../../src/TCPMokka';
-import { inBatches } from '../../portability/inBatches';
-import { makeMembers, startMember, until, untilLinked, type TestLog, type TestMember } from './members';
+import { inBatches } from '../../support/inBatches';
+import {
+  makeMembers,
+  startMember,
+  until,
+  untilLinked,
+  type TestLog,
+  type TestMember,
+} from '../../support/embedded/members';
 
-jest.mock('../../../src/mokka/ReplicatedMokka', () => jest.requireActual<object>('./FakeReplicatedMokka'));
+jest.mock('../../../src/mokka/ReplicatedMokka', () =>
+  jest.requireActual<object>('../../support/embedded/FakeReplicatedMokka'),
+);
 // There are no elections to warm up for, and in jest's sandbox a round of it takes a second.
 jest.mock('../../../src/mokka/MokkaNode', () => ({ warmUpVoting: () => () => undefined }));
 

@@ -4,8 +4,8 @@ import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { UNDECRYPTED_BYTES_MAX } from '../../../src/limits';
 import { helloOf, type Hello } from '../../../src/transport/hello';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
-import { residentBytes } from '../../fuzz/memory';
-import { makeMembers, MemberProcess, until, type TestMember } from './members';
+import { residentBytes } from '../../support/processes/memory';
+import { makeMembers, MemberProcess, until, type TestMember } from '../../support/embedded/members';
 import { TlsAttacker } from './TlsAttacker';
 import { ContentType, recordWithWrongMac } from './TlsRecords';
 

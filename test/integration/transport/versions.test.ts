@@ -7,9 +7,11 @@ import { helloOf, PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST, type Hello } from '
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { ImpostorListener } from '../../fuzz/ImpostorListener';
 import { MemberConnection } from '../../fuzz/MemberConnection';
-import { makeMembers, startMember, until, untilLinked, type TestLog } from './members';
+import { makeMembers, startMember, until, untilLinked, type TestLog } from '../../support/embedded/members';
 
-jest.mock('../../../src/mokka/ReplicatedMokka', () => jest.requireActual<object>('./FakeReplicatedMokka'));
+jest.mock('../../../src/mokka/ReplicatedMokka', () =>
+  jest.requireActual<object>('../../support/embedded/FakeReplicatedMokka'),
+);
 jest.mock('../../../src/mokka/MokkaNode', () => ({ warmUpVoting: () => () => undefined }));
 
 let node: TCPMokka;

@@ -2,7 +2,7 @@ import { WALL_START } from '../simulator/Machine';
 import type { SimulatedCluster } from '../simulator/SimulatedCluster';
 import { SimulatedTimer, type Host } from '../simulator/world/hostGlobals';
 import { drainMicrotasks } from '../simulator/world/microtasks';
-import type { Random } from '../simulator/world/Random';
+import type { Random } from '../../support/Random';
 
 /** The simulator counts in µs. */
 export const MS = 1000;

@@ -8,7 +8,7 @@ import {
 import { distantNetwork } from '../simulator/SimulatedNetwork';
 import { inSimulatedWorld } from '../simulator/world/inSimulatedWorld';
 import { inMacrotask } from '../simulator/world/microtasks';
-import { Random } from '../simulator/world/Random';
+import { Random } from '../../support/Random';
 import { AppendChecks, SENDS_MAX } from './checks/AppendChecks';
 import { CommittedLogs } from './checks/CommittedLogs';
 import { TimeChecks } from './checks/TimeChecks';

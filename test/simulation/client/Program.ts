@@ -6,7 +6,7 @@ import { Endpoints } from '../../../src/client/Endpoints';
 import { LogClient } from '../../../src/client/LogClient';
 import { NodeRequests } from '../../../src/client/NodeRequests';
 import type { SimulatedCluster } from '../simulator/SimulatedCluster';
-import { Random } from '../simulator/world/Random';
+import { Random } from '../../support/Random';
 import type { AppendChecks } from './checks/AppendChecks';
 import type { CommittedLogs } from './checks/CommittedLogs';
 import type { TimeChecks } from './checks/TimeChecks';

@@ -1,5 +1,5 @@
-import { runs } from '../../runs';
-import { table } from '../../unit/docs/pages';
+import { runs } from '../../support/runs';
+import { table } from '../../support/pages';
 import { ownSeed } from '../ownSeed';
 import { runClientSchedule } from './ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from './plants';

@@ -1,7 +1,7 @@
 import { toError } from '../../../src/errors';
 import type { NodeInfo } from '../../../src/api';
 import { Clients, type PushPlan } from '../simulator/clients/Clients';
-import { DENIALS, History, type PushRecord } from '../simulator/checks/History';
+import { DENIALS, History, type PushRecord } from '../../support/history/History';
 import { describePacket } from '../simulator/checks/describePacket';
 import { inSimulatedWorld } from '../simulator/world/inSimulatedWorld';
 import type { LogLimits } from '../../../src/mokka/context';

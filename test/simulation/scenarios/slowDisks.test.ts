@@ -1,4 +1,4 @@
-import { runs } from '../../runs';
+import { runs } from '../../support/runs';
 import { add, votersOn } from './changes';
 import { story, type Scenario } from './Scenario';
 

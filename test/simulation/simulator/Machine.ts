@@ -2,7 +2,7 @@ import type { NodeKeys } from '../../../src/config/members/keyPair';
 import type { Membership } from '../../../src/api';
 import type { StoreSnapshot } from '../../../src/storage/MemoryLogStore';
 import { PROTOCOL_VERSION } from '../../../src/transport/hello';
-import type { Random } from './world/Random';
+import type { Random } from '../../support/Random';
 import type { ClusterFile } from './members/ClusterFile';
 import { SimulatedDisk } from './SimulatedDisk';
 import type { SimulatedStore } from './SimulatedStore';

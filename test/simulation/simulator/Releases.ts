@@ -3,7 +3,7 @@ import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../../src/transpor
 import type { Machine } from './Machine';
 import type { SimulatedMokka } from './SimulatedMokka';
 import type { SimulatedProcess } from './SimulatedProcess';
-import type { Random } from './world/Random';
+import type { Random } from '../../support/Random';
 
 /** The part of the simulated cluster that decides about releases. */
 interface RollingWorld {

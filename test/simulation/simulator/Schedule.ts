@@ -1,7 +1,7 @@
 import { CLOCK_APART_MS, CLOCK_JUMP_REST_MS, MEMBERS_MAX } from '../../../src/limits';
 import { LOG_LIMITS } from '../../../src/mokka/context';
 import { Clients } from './clients/Clients';
-import { History } from './checks/History';
+import { History } from '../../support/history/History';
 import { inSimulatedWorld } from './world/inSimulatedWorld';
 import { inMacrotask } from './world/microtasks';
 import type { ClientStep } from './clients/clientSteps';
@@ -9,7 +9,7 @@ import { ListClients } from './clients/ListClients';
 import { LATE_REPORT_DELAYS, WALL_START } from './Machine';
 import { DISTANT_PACE, errorsOf, planOf, type SchedulePlan } from './plan';
 import type { Plant } from './Plant';
-import { Random } from './world/Random';
+import { Random } from '../../support/Random';
 import { hashOf } from './checks/SafetyChecks';
 import { RETENTION_PACE } from './SimulatedMokka';
 import { SimulatedCluster, ViolationError } from './SimulatedCluster';

@@ -15,7 +15,7 @@ import { fileOf, firstFile, lists, type ClusterFile } from './members/ClusterFil
 import { keyOf } from '../../../src/config/members/Member';
 import { Electorates } from './members/Electorates';
 import { Operators } from './members/Operators';
-import { Random } from './world/Random';
+import { Random } from '../../support/Random';
 import { SafetyChecks } from './checks/SafetyChecks';
 import type { StoreLimits } from '../../../src/storage/StoreLimits';
 import { SimulatedStore } from './SimulatedStore';

@@ -3,7 +3,7 @@ import { StartError } from '../../../src/errors';
 import { drainMicrotasks } from './world/microtasks';
 import { SimulatedTimer, type Host } from './world/hostGlobals';
 import { UnfitPlantError } from './Plant';
-import type { Random } from './world/Random';
+import type { Random } from '../../support/Random';
 import type { DiskWrite } from './DiskWrite';
 import type { SimulatedDisk } from './SimulatedDisk';
 import type { SimulatedMokka } from './SimulatedMokka';

@@ -1,7 +1,7 @@
-import { CrashingDisk } from '../../CrashingDisk';
+import { CrashingDisk } from '../../support/storage/CrashingDisk';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
 import type { StoreLimits } from '../../../src/storage/StoreLimits';
-import type { Random } from './world/Random';
+import type { Random } from '../../support/Random';
 import { withBytesOf } from './world/hostGlobals';
 
 /** Changes of a disk after which one of them fails that is to fail. */

@@ -12,8 +12,8 @@ import {
   trimStepsOf,
   type ClientStep,
 } from './clients/clientSteps';
-import { DENIALS } from './checks/History';
-import { Random } from './world/Random';
+import { DENIALS } from '../../support/history/History';
+import { Random } from '../../support/Random';
 import { SPARES_MAX, type ClusterSettings } from './SimulatedCluster';
 import { distantNetwork, QUIET_NETWORK, type NetworkSettings } from './SimulatedNetwork';
 

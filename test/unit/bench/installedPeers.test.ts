@@ -1,16 +1,14 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { installedPeers } from '../../../scripts/bench/systems/installedPeers';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 let directory: string;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-peers-'));
+  directory = temporaryFolder();
   mkdirSync(join(directory, 'bin'));
 });
-
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 function installServer(name: string, printed: string): void {
   writeFileSync(join(directory, 'bin', name), `#!/bin/sh\necho '${printed}'\n`, { mode: 0o755 });

@@ -1,7 +1,7 @@
 import { RequestError } from '../../../src/errors';
 import type { ClusterNode, MemberStatus, NodeInfo, PushOptions, Trimmed } from '../../../src/api';
 import type { LogEntry } from '../../../src/entry/Entry';
-import { CALM_INFO } from '../calmInfo';
+import { CALM_INFO } from '../../support/fakes/calmInfo';
 
 /** A node that answers at once, or, while it is `holding`, when it is released. */
 export class FakeNode implements ClusterNode {

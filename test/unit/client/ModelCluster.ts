@@ -1,4 +1,4 @@
-import type { Random } from '../../simulation/simulator/world/Random';
+import type { Random } from '../../support/Random';
 
 interface Line {
   key: string;

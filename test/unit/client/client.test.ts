@@ -14,8 +14,8 @@ import {
   TrimmedError,
 } from '../../../src/client';
 import { sinceIn } from '../../../src/client/answers';
-import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
-import { entry, FakeNode, refuse, respond } from './FakeNode';
+import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
+import { entry, FakeNode, refuse, respond } from '../../support/fakes/FakeNode';
 
 afterEach(stopFakes);
 

@@ -1,12 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import ts from 'typescript';
-import { runToEnd } from '../../StartedProgram';
+import { runToEnd } from '../../support/processes/StartedProgram';
+import { REPOSITORY } from '../../support/repository';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
-const CLIENT = JSON.stringify(resolve(__dirname, '../../../dist/client'));
-const directory = mkdtempSync(join(tmpdir(), 'mokka-types-'));
-afterAll(() => rmSync(directory, { recursive: true }));
+const CLIENT = JSON.stringify(resolve(REPOSITORY, 'dist/client'));
+const directory = temporaryFolder();
 
 /** Compiles a program to program.js, and returns the errors in it and in the client's declarations. */
 function compile(source: string, ...libraries: string[]): string[] {

@@ -7,7 +7,7 @@ import { Endpoints } from '../../../src/client/Endpoints';
 import { NodeRequests } from '../../../src/client/NodeRequests';
 import { NodeTransfer } from '../../../src/client/nodeTransport';
 import type { OutgoingRequest, Transport } from '../../../src/client/Transport';
-import { entry, PROBE } from './FakeNode';
+import { entry, PROBE } from '../../support/fakes/FakeNode';
 
 /** An answer after `ms`. With `every`, an empty line follows its text that often, `beats` times. */
 interface Answer {

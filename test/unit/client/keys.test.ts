@@ -1,9 +1,9 @@
 import { request } from 'node:http';
 import { connect, type KeyOptions, type LogClient, type LogEntry } from '../../../src/client';
 import { FOLLOW_SKIPPED_MAX } from '../../../src/limits/http';
-import { TestServer } from '../http/FakeHttpNode';
-import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
-import { entry, refuse, respond } from './FakeNode';
+import { TestServer } from '../../support/fakes/FakeHttpNode';
+import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
+import { entry, refuse, respond } from '../../support/fakes/FakeNode';
 
 /** `key` and `keyPrefix`, from the client through the HTTP server to a log in memory. */
 

@@ -1,7 +1,7 @@
 import { connect, LogClient } from '../../../src/client';
 import { lineNameOf, pushNameOf } from '../../../src/http/requests/pushHeaders';
-import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
-import { entry, refuse, respond } from './FakeNode';
+import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
+import { entry, refuse, respond } from '../../support/fakes/FakeNode';
 
 afterEach(stopFakes);
 afterEach(() => jest.restoreAllMocks());

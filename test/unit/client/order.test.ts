@@ -6,8 +6,8 @@ import {
   CLIENT_LINE_LENGTH_OWN,
   CLIENT_WAITING_MAX,
 } from '../../../src/client/clientLimits';
-import { runs } from '../../runs';
-import { Random } from '../../simulation/simulator/world/Random';
+import { runs } from '../../support/runs';
+import { Random } from '../../support/Random';
 import { ENDPOINTS, ModelCluster } from './ModelCluster';
 
 /** A failing seed replays with CI_SEED set to the first seed of its run. */

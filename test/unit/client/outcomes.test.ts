@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { connect, type AppendOptions } from '../../../src/client';
-import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
-import { entry, refuse, respond } from './FakeNode';
+import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
+import { entry, refuse, respond } from '../../support/fakes/FakeNode';
 
 /** The outcomes of an append: a success, "nothing was stored", or UNKNOWN_OUTCOME. */
 

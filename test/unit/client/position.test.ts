@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { connect, type FollowOptions, type LogClient } from '../../../src/client';
-import { clientOf, errorOf, fake, stopFakes } from './clientFixture';
-import { refuse, respond, type FakeNode } from './FakeNode';
+import { clientOf, errorOf, fake, stopFakes } from '../../support/fakes/clientFixture';
+import { refuse, respond, type FakeNode } from '../../support/fakes/FakeNode';
 
 /** A follower's position is one of a cluster: after a restore the logs before it may be others. */
 

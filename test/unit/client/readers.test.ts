@@ -1,9 +1,9 @@
 import { getEventListeners, once } from 'node:events';
 import { Readable } from 'node:stream';
 import { connect, LogClient, type LogEntry } from '../../../src/client';
-import { TestServer } from '../http/FakeHttpNode';
-import { clientOf, errorOf, fake, stopFakes } from './clientFixture';
-import { entry, respond } from './FakeNode';
+import { TestServer } from '../../support/fakes/FakeHttpNode';
+import { clientOf, errorOf, fake, stopFakes } from '../../support/fakes/clientFixture';
+import { entry, respond } from '../../support/fakes/FakeNode';
 
 /** Where readers begin and end, and `close`. The node's `info` is always stale. */
 

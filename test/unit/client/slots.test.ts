@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { RequestSlots } from '../../../src/client/RequestSlots';
-import { clientOf, fake, inOrder, stopFakes } from './clientFixture';
-import { entry, refuse, respond } from './FakeNode';
+import { clientOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
+import { entry, refuse, respond } from '../../support/fakes/FakeNode';
 
 afterEach(() => {
   stopFakes();

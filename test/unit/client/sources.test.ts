@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
-import { clientOf, fake, stopFakes } from './clientFixture';
-import { entry, respond } from './FakeNode';
+import { clientOf, fake, stopFakes } from '../../support/fakes/clientFixture';
+import { entry, respond } from '../../support/fakes/FakeNode';
 
 afterEach(stopFakes);
 

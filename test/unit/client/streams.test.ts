@@ -4,9 +4,9 @@ import {
   CLIENT_STREAM_LENGTH_MAX,
   CLIENT_STREAM_MS_MAX,
 } from '../../../src/client/clientLimits';
-import { TestServer } from '../http/FakeHttpNode';
-import { fake, stopFakes } from './clientFixture';
-import { entry } from './FakeNode';
+import { TestServer } from '../../support/fakes/FakeHttpNode';
+import { fake, stopFakes } from '../../support/fakes/clientFixture';
+import { entry } from '../../support/fakes/FakeNode';
 
 /** Appends that follow each other without a pause share a request. Before Node.js 20.16 the client cannot do that. */
 

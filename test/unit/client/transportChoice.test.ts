@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { connect } from '../../../src/client';
-import { until } from '../../integration/cluster/until';
-import { TestServer } from '../http/FakeHttpNode';
-import { clientOf, errorOf, fake, stopFakes } from './clientFixture';
-import { entry, respond } from './FakeNode';
+import { until } from '../../support/until';
+import { TestServer } from '../../support/fakes/FakeHttpNode';
+import { clientOf, errorOf, fake, stopFakes } from '../../support/fakes/clientFixture';
+import { entry, respond } from '../../support/fakes/FakeNode';
 
 /** Programs that have a proxy or a mock in the global `fetch`. */
 

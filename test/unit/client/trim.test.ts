@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
-import { clientOf, errorOf, fake, inOrder, stopFakes } from './clientFixture';
-import { refuse, respond } from './FakeNode';
+import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
+import { refuse, respond } from '../../support/fakes/FakeNode';
 
 afterEach(stopFakes);
 

@@ -1,5 +1,4 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execFileSync } from 'node:child_process';
 import { readConfig } from '../../../src/config/ClusterConfig';
@@ -7,6 +6,7 @@ import { demoKeys } from '../../../src/config/members/demoCluster';
 import { generateKeyPair, type NodeKeys } from '../../../src/config/members/keyPair';
 import { StartError } from '../../../src/errors';
 import { CONFIG_FILE_BYTES_MAX, MEMBERS_MAX } from '../../../src/limits';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** Made once: the pure JavaScript of tweetnacl takes its time. */
 const KEYS: readonly NodeKeys[] = Array.from({ length: MEMBERS_MAX + 1 }, generateKeyPair);
@@ -14,11 +14,7 @@ const KEYS: readonly NodeKeys[] = Array.from({ length: MEMBERS_MAX + 1 }, genera
 let directory: string;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'config-'));
-});
-
-afterEach(() => {
-  rmSync(directory, { recursive: true });
+  directory = temporaryFolder();
 });
 
 function keysAt(index: number): NodeKeys {

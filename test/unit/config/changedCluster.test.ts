@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readConfig } from '../../../src/config/ClusterConfig';
 import { clusterFingerprint, foundersOf } from '../../../src/config/members/clusterFingerprint';
@@ -8,6 +7,7 @@ import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { updatedClusterFile } from '../../../src/config/updatedClusterFile';
 import { StartError } from '../../../src/errors';
 import { MEMBER_NUMBER_MAX, MEMBERS_LISTED_MAX } from '../../../src/limits';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** A cluster.json that was written after the members have changed. */
 
@@ -18,10 +18,9 @@ const cluster = { founders: 3, fingerprint: FINGERPRINT, version: 4 };
 let directory: string;
 let CLUSTER_CONFIG: string;
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'changed-'));
+  directory = temporaryFolder();
   CLUSTER_CONFIG = join(directory, 'cluster.json');
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 function member(number: number, position = number): object {
   return { number, address: `tcp://127.0.0.1:${2000 + position}`, publicKey: KEYS[position]?.publicKey };

@@ -1,17 +1,16 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { readClusterFile } from '../../../src/config/clusterFile';
 import { demoMembers } from '../../../src/config/members/demoCluster';
 import { findRepeatedName, describeSyntaxFault } from '../../../src/config/input/textFile';
 import { StartError } from '../../../src/errors';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** A cluster.json as editors and people write it. */
 
-const directory = mkdtempSync(join(tmpdir(), 'config-text-'));
+const directory = temporaryFolder();
 const path = join(directory, 'cluster.json');
-afterAll(() => rmSync(directory, { recursive: true }));
 
 const members = demoMembers(2000).map(({ host, port, publicKey }) => ({
   address: `tcp://${host}:${port}`,

@@ -1,10 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readConfig } from '../../../src/config/ClusterConfig';
 import { clusterFingerprint } from '../../../src/config/members/clusterFingerprint';
 import { formatKeyFile } from '../../../src/config/members/keyFile';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** A node whose publicKey has a wrong half in cluster.json. Its key file has the right one. */
 
@@ -13,8 +13,7 @@ const OTHER = generateKeyPair().publicKey;
 const MISTYPED = OWN.publicKey.slice(0, 66) + generateKeyPair().publicKey.slice(66);
 
 let directory: string;
-beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'mistyped-'))));
-afterEach(() => rmSync(directory, { recursive: true }));
+beforeEach(() => (directory = temporaryFolder()));
 
 test.each([
   ['a founder', {}, 'Correct it in the cluster.json of every node'],

@@ -1,5 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { clusterFingerprint } from '../../../src/config/members/clusterFingerprint';
 import { demoMembers } from '../../../src/config/members/demoCluster';
@@ -7,6 +6,7 @@ import { readKeyFile } from '../../../src/config/members/keyFile';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { makeNewMember } from '../../../src/config/newMember';
 import { StartError, toError } from '../../../src/errors';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 const [{ publicKey: first }, { publicKey: second }] = [generateKeyPair(), generateKeyPair()];
 const members = [
@@ -17,11 +17,10 @@ const members = [
 let directory: string;
 let clusterFile: string;
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'new-member-'));
+  directory = temporaryFolder();
   clusterFile = join(directory, 'cluster.json');
   writeFileSync(clusterFile, JSON.stringify({ members }));
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 /** The refusal of a new member. It leaves no file. */
 function refusalOf(address: string): string {

@@ -1,8 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readConfig, type NodeConfig } from '../../../src/config/ClusterConfig';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** The settings of a cluster.json for the nodes' stores. */
 
@@ -12,9 +12,8 @@ const RETAIN_BYTES_MIN = 67_108_864;
 let directory: string;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'config-'));
+  directory = temporaryFolder();
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 /** The configuration of the one node of a cluster with these settings. */
 function configOf(settings: object): NodeConfig {

@@ -1,11 +1,11 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { writeCluster } from '../../../src/config/writeCluster';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 test('a directory whose parent is missing is refused, naming the directory to create', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'write-cluster-'));
+  const directory = temporaryFolder();
   const member = { host: '127.0.0.1', port: 2000, keys: generateKeyPair() };
   const parent = join(directory, 'a');
   expect(() => writeCluster(join(parent, 'cluster'), [member])).toThrow(
@@ -13,5 +13,4 @@ test('a directory whose parent is missing is refused, naming the directory to cr
   );
   expect(existsSync(parent)).toBe(false);
   expect(writeCluster(parent, [member])).toHaveLength(2);
-  rmSync(directory, { recursive: true });
 });

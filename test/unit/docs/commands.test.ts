@@ -1,7 +1,7 @@
 import { COMMANDS } from '../../../src/cli/commands/CommandTable';
 import { PROGRAMS } from '../../../src/bin/programs';
 import { readPages } from '../../../scripts/transcripts/pages';
-import { rows, textOf } from './pages';
+import { rows, textOf } from '../../support/pages';
 
 /** docs/commands.md has the commands of the code, and every page names scripts and options that exist. */
 const PAGE = 'docs/commands.md';

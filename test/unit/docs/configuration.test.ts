@@ -1,19 +1,18 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readConfig, type NodeConfig } from '../../../src/config/ClusterConfig';
 import { LOG_LEVELS } from '../../../src/config/environment';
 import { generateKeyPair, PUBLIC_KEY_HEX_LENGTH } from '../../../src/config/members/keyPair';
 import { writeCluster } from '../../../src/config/writeCluster';
 import { StartError, toError } from '../../../src/errors';
-import { rows, sources, textOf } from './pages';
+import { rows, sources, textOf } from '../../support/pages';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** docs/configuration.md has the variables, fields, defaults and ranges of the code. */
 const PAGE = 'docs/configuration.md';
 
 let directory: string;
-beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'mokka-docs-'))));
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
+beforeEach(() => (directory = temporaryFolder()));
 
 /** `low to high`, as a range is written in the page. */
 function rangeOf(cell: string): [number, number] {

@@ -2,7 +2,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { REMEMBERED_PUSHES_MAX } from '../../../src/limits';
 import { plants } from '../../simulation/plants/plants';
-import { ROOT, section, table, textOf } from './pages';
+import { section, table, textOf } from '../../support/pages';
+import { REPOSITORY } from '../../support/repository';
 
 /** What the pages for developers say of the code. */
 
@@ -20,7 +21,7 @@ test('every file and folder named in the pages on architecture, storage and cons
   expect(named.length).toBeGreaterThan(40);
   const exists = (name: string): boolean =>
     ['src', 'src/mokka', 'src/cli', '.'].some((folder) =>
-      ['', '.ts'].some((ending) => existsSync(join(ROOT, folder, `${name}${ending}`))),
+      ['', '.ts'].some((ending) => existsSync(join(REPOSITORY, folder, `${name}${ending}`))),
     );
   expect(named.filter((name) => !exists(name))).toEqual([]);
 });

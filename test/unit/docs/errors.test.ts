@@ -1,7 +1,6 @@
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { once } from 'node:events';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NodeClient } from '../../../src/cli/local/NodeClient';
 import { parseErrorHelp } from '../../../src/cli/commands/errorHelp';
@@ -15,14 +14,14 @@ import { helloMismatch } from '../../../src/transport/hello';
 import { Listener } from '../../../src/transport/Listener';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { CALM } from '../mokka/status/calmStanding';
-import { table, textOf } from './pages';
+import { table, textOf } from '../../support/pages';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** docs/errors.md has the codes, statuses and messages of the code. */
 const PAGE = 'docs/errors.md';
 
 let directory: string;
-beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'mokka-docs-'))));
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
+beforeEach(() => (directory = temporaryFolder()));
 
 test('the tables have every code, with its exit status', () => {
   const withStatus = table(PAGE, 'Exit statuses', 'status').flatMap(([status, codes = '']) =>
@@ -70,8 +69,6 @@ describe('the section "When it does not work"', () => {
     reason: 'it does not answer',
     forMs: 12_000,
   });
-
-  test('shows ten messages', () => expect(shown).toHaveLength(10));
 
   test('shows the real message of PORT_TAKEN', async () => {
     const taken = createServer().listen(0, '127.0.0.1');

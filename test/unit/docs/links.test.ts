@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readPages } from '../../../scripts/transcripts/pages';
-import { ROOT, section, sources, textOf } from './pages';
+import { section, sources, textOf } from '../../support/pages';
+import { REPOSITORY } from '../../support/repository';
 
 const PAGES = readPages();
 
@@ -18,7 +19,7 @@ function anchorsOf(text: string): string[] {
 test.each([...PAGES.keys()])('every link in %s leads to a file, and to a heading in it', (from) => {
   for (const [, file = '', anchor] of textOf(from).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]+))?\)/g)) {
     const target = file === '' ? from : join(from, '..', file);
-    expect([target, existsSync(join(ROOT, target))]).toEqual([target, true]);
+    expect([target, existsSync(join(REPOSITORY, target))]).toEqual([target, true]);
     if (anchor !== undefined) expect(anchorsOf(textOf(target))).toContain(anchor);
   }
 });

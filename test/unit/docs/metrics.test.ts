@@ -1,9 +1,9 @@
 import { FOLLOWERS_MAX, PUSHES_WAITING_BYTES_MAX } from '../../../src/limits';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
 import { LoneNode } from '../mokka/LoneNode';
-import { RULES } from '../metrics/alertRules';
-import { type Exposed, parseExposition } from '../metrics/exposition';
-import { textOf } from './pages';
+import { RULES } from '../../support/metrics/alertRules';
+import { type Exposed, parseExposition } from '../../support/metrics/exposition';
+import { textOf } from '../../support/pages';
 
 const PAGE = textOf('docs/metrics.md');
 

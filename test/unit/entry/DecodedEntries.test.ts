@@ -1,6 +1,6 @@
 import { DecodedEntries } from '../../../src/entry/DecodedEntries';
 import { toLogEntry } from '../../../src/entry/Entry';
-import { buildLog, logs } from '../storage/logFixture';
+import { buildLog, logs } from '../../support/storage/logFixture';
 
 test('each log is decoded once for all its copies, and not mistaken for an earlier one', () => {
   const decoded = new DecodedEntries();

@@ -6,7 +6,7 @@ import { KeepAlives } from '../../../src/http/answers/KeepAlives';
 import { MemoryBudget } from '../../../src/http/answers/MemoryBudget';
 import { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { FollowStream, NDJSON, SSE } from '../../../src/http/routes/FollowStream';
-import { FakeHttpNode } from './FakeHttpNode';
+import { FakeHttpNode } from '../../support/fakes/FakeHttpNode';
 
 const MAX = 4 * HTTP_BYTES_OWN;
 

@@ -6,8 +6,8 @@ import type { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { ReaderSlots, TlsHandshakes } from '../../../src/http/HttpServer';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
-import { inBatches } from '../../portability/inBatches';
-import { TestServer } from './FakeHttpNode';
+import { inBatches } from '../../support/inBatches';
+import { TestServer } from '../../support/fakes/FakeHttpNode';
 
 describe('the slots for requests', () => {
   let opened: TestServer;

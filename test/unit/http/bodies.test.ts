@@ -2,7 +2,7 @@ import { request } from 'node:http';
 import { entryHashHex, type LogEntry } from '../../../src/entry/Entry';
 import { RequestError } from '../../../src/errors';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN } from '../../../src/limits/http';
-import { TestServer } from './FakeHttpNode';
+import { TestServer } from '../../support/fakes/FakeHttpNode';
 
 let opened: TestServer;
 beforeEach(async () => (opened = await TestServer.open()));

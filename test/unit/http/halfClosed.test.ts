@@ -1,20 +1,19 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
-import { until } from '../../integration/cluster/until';
-import { TestServer } from './FakeHttpNode';
+import { until } from '../../support/until';
+import { TestServer } from '../../support/fakes/FakeHttpNode';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** Clients that close their half of the connection behind the request and read on, and those that have gone. */
 
 const WITHIN_MS = 60_000;
 
-const certificates = mkdtempSync(join(tmpdir(), 'mokka-half-'));
+const certificates = temporaryFolder();
 const tls = { cert: join(certificates, 'cert.pem'), key: join(certificates, 'key.pem') };
-afterAll(() => rmSync(certificates, { recursive: true }));
 
 let opened: TestServer;
 let clients: Socket[];

@@ -1,5 +1,5 @@
 import { HTTP_DETAIL_LENGTH_MAX, JSON_PARTS_MAX } from '../../../src/limits/http';
-import { TestServer } from './FakeHttpNode';
+import { TestServer } from '../../support/fakes/FakeHttpNode';
 
 let opened: TestServer;
 beforeEach(async () => (opened = await TestServer.open()));

@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { TestServer } from './FakeHttpNode';
+import { TestServer } from '../../support/fakes/FakeHttpNode';
 
 let opened: TestServer;
 beforeAll(async () => (opened = await TestServer.open()));

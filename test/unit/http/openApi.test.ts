@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { allRoutes } from '../../../src/http/routes/allRoutes';
 import { inlined } from '../../face/http';
-import { TestServer } from './FakeHttpNode';
+import { TestServer } from '../../support/fakes/FakeHttpNode';
 
 interface Content {
   readonly headers?: object;

@@ -3,17 +3,14 @@ import {
   chmodSync,
   lstatSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   realpathSync,
-  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { changeProgram, type ChangeName } from '../../../src/bin/members/changeMembers';
 import { runMemberProgram } from '../../../src/bin/members/memberProgram';
@@ -28,6 +25,7 @@ import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { updatedClusterFile } from '../../../src/config/updatedClusterFile';
 import { RequestError } from '../../../src/errors';
 import { FakeNode } from '../cli/FakeNode';
+import { temporaryFolder } from '../../support/temporaryFolder';
 import { FakeMemberApi, NEW_KEY } from './FakeMemberApi';
 
 const ADDRESS = `tcp://10.0.0.4:2000/${NEW_KEY}`;
@@ -39,14 +37,13 @@ let socket: CommandSocket;
 
 beforeEach(async () => {
   // `members --write` names the real path of its file, and TMPDIR may be behind a link.
-  data = realpathSync(mkdtempSync(join(tmpdir(), 'mokka-members-')));
+  data = realpathSync(temporaryFolder());
   environment = { DATA_DIR: data, INDEX: '1' };
   api = new FakeMemberApi();
   socket = await openNode(1, true);
 });
 afterEach(async () => {
   await socket.stop();
-  rmSync(data, { recursive: true });
 });
 
 /** Opens the socket of a node, which knows of members or, as one of release 0.2.0, does not. */

@@ -1,5 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AddCounts } from '../../../src/mokka/pushes/AddCounts';
 import { DURATION_BOUNDS_MS, DurationCounts } from '../../../src/collections/DurationCounts';
@@ -8,7 +7,8 @@ import type { MemberStatus } from '../../../src/api';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
 import type { NodeVitals } from '../../../src/mokka/status/NodeView';
 import { LoneNode } from '../mokka/LoneNode';
-import { type Exposed, parseExposition } from './exposition';
+import { type Exposed, parseExposition } from '../../support/metrics/exposition';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 const TYPES = {
   mokka_has_leader: 'gauge',
@@ -73,12 +73,11 @@ let directory: string;
 let open: NodeMetrics[];
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-metrics-'));
+  directory = temporaryFolder();
   open = [];
 });
 afterEach(() => {
   for (const metrics of open) metrics.close();
-  rmSync(directory, { recursive: true });
 });
 
 function metricsOf(vitals: () => NodeVitals, dataDirectory: string | null = directory): NodeMetrics {

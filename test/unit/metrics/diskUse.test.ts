@@ -1,9 +1,9 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, rmdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { diskUse } from '../../../src/metrics/NodeMetrics';
-import { LIBRARY } from '../../programs';
-import { runToEnd } from '../../StartedProgram';
+import { LIBRARY } from '../../support/processes/programs';
+import { runToEnd } from '../../support/processes/StartedProgram';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** Root may read everything, so it becomes nobody first. */
 const AS_PLAIN_USER = `
@@ -14,10 +14,9 @@ diskUse('.').then(({ storeBytes }) => console.log(String(storeBytes)));`;
 let directory: string;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-disk-use-'));
+  directory = temporaryFolder();
   writeFileSync(join(directory, 'journal-0'), 'x'.repeat(1000));
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 test('a lost+found that the user may not read counts as empty', async () => {
   chmodSync(directory, 0o755);

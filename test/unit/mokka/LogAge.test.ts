@@ -3,7 +3,7 @@ import type { Entry } from '../../../src/entry/Entry';
 import { Receipts } from '../../../src/entry/Receipts';
 import { LogAge } from '../../../src/mokka/Retention';
 import type { LogPart, LogStore } from '../../../src/storage/LogStore';
-import { buildLog, logs } from '../storage/logFixture';
+import { buildLog, logs } from '../../support/storage/logFixture';
 
 const DAY = 86_400_000;
 const [entry] = buildLog(logs(1));

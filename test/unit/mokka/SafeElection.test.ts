@@ -1,7 +1,7 @@
 import { packageVersion } from '../../../src/system/packageVersion';
 import { PacketType } from '../../../src/mokka/messages/ElectionPacket';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
-import { buildLog, logs } from '../storage/logFixture';
+import { buildLog, logs } from '../../support/storage/logFixture';
 import { LoneElection, useFakeTime, useRealTime, type SentPacket } from './LoneElection';
 
 beforeEach(useFakeTime);

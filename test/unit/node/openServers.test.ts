@@ -1,8 +1,5 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type Logger from 'bunyan';
 import type { NodeConfig } from '../../../src/config/ClusterConfig';
 import type { HttpSettings } from '../../../src/config/HttpSettings';
@@ -11,24 +8,22 @@ import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
 import { openServers, type OpenServers } from '../../../src/node/openServers';
 import { Listener } from '../../../src/transport/Listener';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
-import { freePort } from '../../ports';
+import { freePort } from '../../support/ports';
 import { LoneNode } from '../mokka/LoneNode';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 const warn = jest.fn();
 const logger = { info: () => undefined, warn } as unknown as Logger;
-const directories: string[] = [];
 const opened: OpenServers[] = [];
 beforeEach(() => warn.mockClear());
 afterEach(async () => {
   for (const deadline of [0, 0]) await Promise.all(opened.map((servers) => servers.stop(deadline)));
   opened.length = 0;
-  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true });
 });
 
 /** The servers of a node with a directory of its own. */
 async function open(http: HttpSettings | null, more: Partial<NodeConfig> = {}): Promise<OpenServers> {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'mokka-servers-'));
-  directories.push(dataDirectory);
+  const dataDirectory = temporaryFolder();
   const config = { dataDirectory, http, ...more } as unknown as NodeConfig;
   const servers = await openServers(new LoneNode(), config, logger, {});
   opened.push(servers);

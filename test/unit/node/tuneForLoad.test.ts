@@ -1,8 +1,6 @@
 import { spawnSync } from 'node:child_process';
-import { resolve } from 'node:path';
 import { flagsOf } from '../../../src/node/tuneForLoad';
-
-const ROOT = resolve(__dirname, '..', '..', '..');
+import { REPOSITORY } from '../../support/repository';
 
 /** Says how many calls of a small function V8 takes to optimise it, up to a million. */
 const COUNT_CALLS = `
@@ -38,7 +36,7 @@ type How = 'tuned' | 'as usual';
 /** Runs code, and returns its stdout. V8 says on stderr which flags it does not know. */
 function output(flags: readonly string[], code: string, how: How): string {
   const { stdout, stderr, status } = spawnSync(process.execPath, [...flags, '-e', code, how], {
-    cwd: ROOT,
+    cwd: REPOSITORY,
     encoding: 'utf8',
   });
   expect({ stderr, status }).toEqual({ stderr: '', status: 0 });

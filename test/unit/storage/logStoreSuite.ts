@@ -5,8 +5,16 @@ import { EntryKind, hasKey, type Entry } from '../../../src/entry/Entry';
 import type { MemberRegister } from '../../../src/storage/MemberRegister';
 import type { LogStore } from '../../../src/storage/LogStore';
 import { append, asVoter, saveTerm, type Call } from './calls';
-import { buildLog, empty, indexesOfKey, KEYS, lastOfKey, logs, someSpecs } from './logFixture';
-import { runs } from '../../runs';
+import {
+  buildLog,
+  empty,
+  indexesOfKey,
+  KEYS,
+  lastOfKey,
+  logs,
+  someSpecs,
+} from '../../support/storage/logFixture';
+import { runs } from '../../support/runs';
 
 /** A store's disk, and the ways to come to it. */
 export interface Disk {

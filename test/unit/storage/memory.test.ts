@@ -4,7 +4,7 @@ import { toLogEntry } from '../../../src/entry/Entry';
 import { MemoryLogStore, type EarlierSnapshot } from '../../../src/storage/MemoryLogStore';
 import { LoneNode } from '../mokka/LoneNode';
 import { asVoter, append, make } from './calls';
-import { buildLog, logs } from './logFixture';
+import { buildLog, logs } from '../../support/storage/logFixture';
 import { logStoreSuite } from './logStoreSuite';
 
 logStoreSuite('MemoryLogStore', () => {

@@ -8,8 +8,8 @@ import { z } from 'zod';
 import { StartError, toError } from '../../../src/errors';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
 import { make, type Call } from './calls';
-import { buildLog, logs } from './logFixture';
-import { OWNER } from './owner';
+import { buildLog, logs } from '../../support/storage/logFixture';
+import { OWNER } from '../../support/storage/owner';
 
 const [, , task = '', file = '', ...directories] = process.argv;
 

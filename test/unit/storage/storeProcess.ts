@@ -2,8 +2,8 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { BY_TS_NODE } from '../../programs';
-import { StartedProgram } from '../../StartedProgram';
+import { BY_TS_NODE } from '../../support/processes/programs';
+import { StartedProgram } from '../../support/processes/StartedProgram';
 
 const CHILD = join(__dirname, 'storeChild.ts');
 

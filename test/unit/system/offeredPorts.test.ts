@@ -1,22 +1,22 @@
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import os from 'node:os';
 import { join } from 'node:path';
 import { claimPort, offerPort } from '../../../src/system/offeredPorts';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 let home: string;
 let folder: string;
 beforeEach(() => {
   // Not below TMPDIR: on macOS that leaves enough of a socket's path for the folder of offers, but not for one more.
-  home = mkdtempSync('/tmp/mokka-ports-');
+  home = temporaryFolder('/tmp');
   folder = join(home, `mokka-cluster-${process.geteuid?.() ?? ''}`);
   jest.spyOn(os, 'tmpdir').mockReturnValue(home);
 });
 afterEach(() => {
   jest.restoreAllMocks();
-  rmSync(home, { recursive: true });
 });
 
 test('an offered port is released once, however many claim it', async () => {

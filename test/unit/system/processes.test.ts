@@ -1,5 +1,5 @@
 import { environmentOf, ownCommandLine, parentOf, processFile } from '../../../src/system/processes';
-import { withLinuxFile } from '../../portability/linuxOnly';
+import { withLinuxFile } from '../../support/processes/linuxOnly';
 
 jest.mock('node:fs', () => {
   const files = jest.requireActual<typeof import('node:fs')>('node:fs');

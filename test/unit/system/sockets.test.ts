@@ -1,11 +1,12 @@
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join, relative } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { PIPE_SECRET_MS_MAX } from '../../../src/limits';
 import { NamedPipes } from '../../../src/system/NamedPipes';
 import { unixSockets } from '../../../src/system/unixSockets';
+import { temporaryFolder } from '../../support/temporaryFolder';
 
 let temporary = '';
 jest.mock('node:os', () => ({ ...jest.requireActual<object>('node:os'), tmpdir: () => temporary }));
@@ -18,7 +19,7 @@ let pipes: NamedPipes;
 let served: number;
 beforeEach(() => {
   // These tests use Unix sockets as pipes, and TMPDIR may be too long for a socket's path.
-  directory = mkdtempSync('/tmp/sockets-');
+  directory = temporaryFolder('/tmp');
   pipes = new NamedPipes(join(directory, 'pipe-'));
   server = createServer();
   served = 0;
@@ -26,7 +27,6 @@ beforeEach(() => {
 afterEach(() => {
   jest.useRealTimers();
   server.close();
-  rmSync(directory, { recursive: true });
 });
 
 function echo(client: Socket): void {

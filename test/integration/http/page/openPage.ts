@@ -1,5 +1,5 @@
 import type { Browser, Page } from 'playwright-core';
-import { SERVES_WITHIN_MS } from '../../cluster/Cluster';
+import { SERVES_WITHIN_MS } from '../../../support/cluster/Cluster';
 
 export const WIDE = { width: 1400, height: 900 };
 

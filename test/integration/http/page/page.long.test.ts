@@ -3,10 +3,10 @@ import path from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../../../src/config/httpConfig';
 import { packageVersion } from '../../../../src/system/packageVersion';
-import { MOKKA_CLUSTER } from '../../../programs';
-import { runToEnd } from '../../../StartedProgram';
-import { Cluster, SERVES_WITHIN_MS } from '../../cluster/Cluster';
-import { until } from '../../cluster/until';
+import { MOKKA_CLUSTER } from '../../../support/processes/programs';
+import { runToEnd } from '../../../support/processes/StartedProgram';
+import { Cluster, SERVES_WITHIN_MS } from '../../../support/cluster/Cluster';
+import { until } from '../../../support/until';
 import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from './Browser';
 import { focusByTab, openPage as openPageIn, WIDE } from './openPage';
 

@@ -1,7 +1,7 @@
 import type { Browser, Page } from 'playwright-core';
-import { SERVES_WITHIN_MS } from '../../cluster/Cluster';
+import { SERVES_WITHIN_MS } from '../../../support/cluster/Cluster';
 import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from './Browser';
-import { HttpCluster } from '../HttpCluster';
+import { HttpCluster } from '../../../support/cluster/HttpCluster';
 import { focusByTab, focused, openPage } from './openPage';
 
 /** As many as a page of a key has. */

@@ -2,11 +2,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../../ports';
-import { StartedProgram } from '../../../StartedProgram';
-import { SERVES_WITHIN_MS } from '../../cluster/Cluster';
-import { REPOSITORY } from '../../cluster/NodeProcess';
-import { until } from '../../cluster/until';
+import { freePort } from '../../../support/ports';
+import { StartedProgram } from '../../../support/processes/StartedProgram';
+import { SERVES_WITHIN_MS } from '../../../support/cluster/Cluster';
+import { until } from '../../../support/until';
+import { REPOSITORY } from '../../../support/repository';
 
 /** How a proxy is started. Its configuration is the file `proxy.yaml` in its folder: Traefik needs that ending. */
 interface Setup {

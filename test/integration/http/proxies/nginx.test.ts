@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { request, type ClientRequest, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { FOLLOW_COMMENT_MS, HTTP_WAIT_S_MAX } from '../../../../src/limits/http';
-import { TestServer } from '../../../unit/http/FakeHttpNode';
-import { unless } from '../../cluster/disturbances';
-import { REPOSITORY } from '../../cluster/NodeProcess';
+import { TestServer } from '../../../support/fakes/FakeHttpNode';
+import { unless } from '../../../support/processes/disturbances';
+import { REPOSITORY } from '../../../support/repository';
 import { missing, ReverseProxy } from './ReverseProxy';
 
 /** A node's HTTP server behind nginx, as it is by default and with our file. */

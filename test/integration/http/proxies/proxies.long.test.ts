@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { connect } from '../../../../src/client';
 import { HTTP_UNREAD_BYTES_MAX } from '../../../../src/limits/http';
-import { unless } from '../../cluster/disturbances';
-import { HttpCluster } from '../HttpCluster';
+import { unless } from '../../../support/processes/disturbances';
+import { HttpCluster } from '../../../support/cluster/HttpCluster';
 import { missing, PROXIES, ReverseProxy, type ProxyName } from './ReverseProxy';
 import { pausing, SENDERS, waiting, type Sender } from './senders';
 import { slowLink } from './slowLink';

@@ -7,10 +7,10 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import type * as Client from '../../../../src/client';
 import { EARLY_AFTER_PAUSE_MS } from '../../../../src/limits/earlyAnswers';
-import { MOKKA_CLUSTER } from '../../../programs';
+import { MOKKA_CLUSTER } from '../../../support/processes/programs';
 import { moduleIn, TODAY, unpackRelease, type Release } from '../../../released/Release';
 import { newFolder } from '../../../released/samples';
-import { runToEnd, StartedProgram } from '../../../StartedProgram';
+import { runToEnd, StartedProgram } from '../../../support/processes/StartedProgram';
 
 /** Programs that send logs. Each resolves if its answers say that all are stored. */
 

@@ -1,5 +1,5 @@
 import type { Transfer, Transport } from '../../../../src/client/Transport';
-import type { Random } from '../../simulator/world/Random';
+import type { Random } from '../../../support/Random';
 import { MS, type ClientProcess } from '../ClientProcess';
 import type { Profile } from '../profiles';
 import { Connection, type ConnectionSurroundings } from './Connection';

@@ -1,4 +1,4 @@
-import { codeOf, type AttemptOutcome, type PushRecord } from '../../simulator/checks/History';
+import { codeOf, type AttemptOutcome, type PushRecord } from '../../../support/history/History';
 import { Overthrow } from './overthrow';
 import type { Scenario } from '../Scenario';
 

@@ -1,4 +1,4 @@
-import { runs } from '../../../runs';
+import { runs } from '../../../support/runs';
 import { playStory, storyNames } from './stories';
 
 const SEEDS = [1, 2, 3, 4, 5, 6];

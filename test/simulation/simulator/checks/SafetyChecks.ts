@@ -5,6 +5,7 @@ import type { HardState } from '../../../../src/storage/LogStore';
 import type { StoreSnapshot } from '../../../../src/storage/MemoryLogStore';
 import type { Electorate, Electorates } from '../members/Electorates';
 import type { SimulatedProcess } from '../SimulatedProcess';
+import type { CommittedTrim } from '../../../support/history/History';
 import { MemberChecks } from './MemberChecks';
 import { RetentionChecks } from './RetentionChecks';
 import type { Trace } from './Trace';
@@ -23,12 +24,6 @@ export interface CommittedEntry {
   readonly committedIn: number;
   /** The voters by whom it was counted. */
   readonly electorate: Electorate;
-}
-
-/** The log up to which a trim removes logs, and the last log before the trim's own entry. */
-export interface CommittedTrim {
-  readonly floor: number;
-  readonly afterLog: number;
 }
 
 /** What the checks need to see of the world. */

@@ -1,7 +1,7 @@
 import { ConditionFailedError, toError, TrimmedError } from '../../../../src/errors';
 import type { PushApi } from '../../../../src/api';
 import type { LogEntry } from '../../../../src/entry/Entry';
-import { History, type AttemptOutcome, type PushRecord } from '../checks/History';
+import { History, type AttemptOutcome, type PushRecord } from '../../../support/history/History';
 import type { SimulatedCluster } from '../SimulatedCluster';
 import type { SimulatedProcess } from '../SimulatedProcess';
 

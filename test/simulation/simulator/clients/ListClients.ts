@@ -1,6 +1,6 @@
 import { RequestError, toError, TrimmedError } from '../../../../src/errors';
-import type { History } from '../checks/History';
-import type { ListRecord } from '../checks/lists';
+import type { History } from '../../../support/history/History';
+import type { ListRecord } from '../../../support/history/lists';
 import type { SimulatedCluster } from '../SimulatedCluster';
 import type { SimulatedMokka } from '../SimulatedMokka';
 

@@ -1,4 +1,4 @@
-import type { Random } from '../world/Random';
+import type { Random } from '../../../support/Random';
 import type { PushPlan, SequencePlan } from './Clients';
 
 const MS = 1000;

@@ -4,7 +4,7 @@
  */
 import type { Transition } from '../Transitions';
 import type { SimulatedCluster } from '../SimulatedCluster';
-import type { Random } from '../world/Random';
+import type { Random } from '../../../support/Random';
 import { later, MS, type Strike } from './Fault';
 import { between, cutFor } from './links';
 import { wipeOne } from './wipes';

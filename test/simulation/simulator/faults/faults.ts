@@ -1,4 +1,4 @@
-import type { Random } from '../world/Random';
+import type { Random } from '../../../support/Random';
 import { aimedCrash, aimedCut, aimedWipe } from './aimed';
 import { blackout, crash, dieInEvent, pause, rivals, stop, storm } from './crashes';
 import type { Fault, Strike } from './Fault';

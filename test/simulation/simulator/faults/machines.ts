@@ -1,5 +1,5 @@
 import type { Room } from '../../../../src/storage/LogStore';
-import type { Random } from '../world/Random';
+import type { Random } from '../../../support/Random';
 import { later, MS, someNode, type Strike } from './Fault';
 
 const HOUR = 3_600_000;

@@ -1,4 +1,4 @@
-import type { Random } from '../world/Random';
+import type { Random } from '../../../support/Random';
 import { later, MS, type Strike } from './Fault';
 
 /** Somebody asks a node for other members. Some of those that left are stopped after a while, the others go on. */

@@ -1,7 +1,7 @@
 import crypto from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import timersPromises from 'node:timers/promises';
-import type { Random } from './Random';
+import type { Random } from '../../../support/Random';
 
 /** What a simulated process takes from its machine. */
 export interface Host {

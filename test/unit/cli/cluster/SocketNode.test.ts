@@ -1,12 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { CommandSocket } from '../../../../src/cli/socket/CommandSocket';
 import { SocketNode } from '../../../../src/cli/cluster/SocketNode';
-import { until } from '../../../integration/cluster/until';
-import { KEYS } from '../../storage/logFixture';
+import { until } from '../../../support/until';
+import { KEYS } from '../../../support/storage/logFixture';
 import { FakeNode } from '../FakeNode';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 /** Shorter than users have it. */
 const START_MS_MAX = 2500;
@@ -21,7 +19,7 @@ let socket: CommandSocket | null;
 let node: FakeNode;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-remote-'));
+  directory = temporaryFolder();
   running = true;
   serving = true;
   socket = null;
@@ -30,7 +28,6 @@ beforeEach(() => {
 afterEach(async () => {
   remote.close();
   await socket?.stop(0);
-  rmSync(directory, { recursive: true });
 });
 
 async function start(): Promise<void> {

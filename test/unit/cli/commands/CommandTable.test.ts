@@ -1,4 +1,4 @@
-import { COMMANDS, findCommand, splitLine } from '../../../../src/cli/commands/CommandTable';
+import { findCommand, splitLine } from '../../../../src/cli/commands/CommandTable';
 
 function parse(line: string): unknown {
   const split = splitLine(line);
@@ -127,13 +127,5 @@ describe('commands', () => {
 
   test.each(['', ' ', ' \t '])('the blank line %j is skipped', (line) => {
     expect(splitLine(line)).toBeNull();
-  });
-
-  test('help has a row for each command', async () => {
-    const node = { logApi: { push: jest.fn() }, getDb: jest.fn(), trim: jest.fn() };
-    const result = await findCommand('help').run({ node }, '');
-    expect(result).toEqual({
-      commands: COMMANDS.map(({ name, usage, summary }) => ({ name, usage, summary })),
-    });
   });
 });

@@ -10,8 +10,8 @@ import { RequestError, TrimmedError } from '../../../../src/errors';
 import type { CommittedLog } from '../../../../src/api';
 import type { Entry } from '../../../../src/entry/Entry';
 import { GENESIS, type LogPoint } from '../../../../src/entry/LogPoint';
-import { CLUSTER_ID, headOf, IDENTITY, pointOf } from '../../storage/backup/backupFixture';
-import { buildLog, empty, logs } from '../../storage/logFixture';
+import { CLUSTER_ID, headOf, IDENTITY, pointOf } from '../../../support/storage/backupFixture';
+import { buildLog, empty, logs } from '../../../support/storage/logFixture';
 import { FakeNode } from '../FakeNode';
 
 const entries = buildLog([empty(1), ...logs(5)]);

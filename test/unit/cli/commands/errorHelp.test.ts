@@ -10,6 +10,7 @@ import {
   type RequestErrorCode,
   type StartErrorCode,
 } from '../../../../src/errors';
+import { REPOSITORY } from '../../../support/repository';
 
 describe('errors', () => {
   const listed = parseErrorHelp('errors') ?? [];
@@ -68,10 +69,9 @@ describe('errors', () => {
   });
 
   test('errors.ts has no other code than these and the internal PROTOCOL and MALFORMED_ENTRY', () => {
-    const written = readFileSync(
-      join(__dirname, '..', '..', '..', '..', 'src', 'errors.ts'),
-      'utf8',
-    ).matchAll(/'([A-Z]+(?:_[A-Z]+)*)'/g);
+    const written = readFileSync(join(REPOSITORY, 'src', 'errors.ts'), 'utf8').matchAll(
+      /'([A-Z]+(?:_[A-Z]+)*)'/g,
+    );
     const known = [...statuses.keys(), 'PROTOCOL', 'MALFORMED_ENTRY'];
     expect([...new Set([...written].map(([, code]) => code))].sort()).toEqual(known.sort());
   });

@@ -2,7 +2,7 @@ import type { LogHistory } from '../../../../src/api';
 import { findCommand, splitLine } from '../../../../src/cli/commands/CommandTable';
 import { exactGetLine, exactHistoryLine } from '../../../../src/cli/commands/keyCommands';
 import type { LogEntry } from '../../../../src/entry/Entry';
-import { KEYS } from '../../storage/logFixture';
+import { KEYS } from '../../../support/storage/logFixture';
 import { FakeNode } from '../FakeNode';
 
 function parse(line: string): unknown {

@@ -4,7 +4,7 @@ import { findCommand, splitLine } from '../../../../src/cli/commands/CommandTabl
 import { followLogs, oneByOne, sourceOf } from '../../../../src/cli/commands/logLists';
 import { exactTailLine, tail } from '../../../../src/cli/commands/tailCommands';
 import { RequestError, TrimmedError } from '../../../../src/errors';
-import { KEYS } from '../../storage/logFixture';
+import { KEYS } from '../../../support/storage/logFixture';
 import { FakeNode } from '../FakeNode';
 
 const style = { columns: 80, color: false };

@@ -1,15 +1,13 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FollowedNode } from '../../../../src/cli/local/FollowedNode';
 import { eachLine } from '../../../../src/cli/lines/eachLine';
 import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 let directory: string;
-beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'mokka-followed-'))));
-afterEach(() => rmSync(directory, { recursive: true }));
+beforeEach(() => (directory = temporaryFolder()));
 
 test('waits for a node that does not run yet, and reports that once, with its directory', async () => {
   const notices: string[] = [];

@@ -1,19 +1,18 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NodeClient, NodeUnreachableError, whyUnreachable } from '../../../../src/cli/local/NodeClient';
 import { StartError } from '../../../../src/errors';
 import { localSockets } from '../../../../src/system/localSockets';
 import { CLIENT_PROBE_MS_MAX, CLIENT_SILENT_MS, LINE_BYTES_MAX } from '../../../../src/limits';
 import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 let directory: string;
 let server: Server;
 let answer: (socket: Socket) => void;
 
 beforeEach((done) => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-client-'));
+  directory = temporaryFolder();
   // A client that has gone resets the connection if data are still in flight.
   server = createServer((socket) => socket.on('error', () => undefined).on('data', () => answer(socket)));
   server.listen(join(directory, SOCKET_NAME), done);
@@ -22,7 +21,6 @@ afterEach((done) => {
   jest.useRealTimers();
   jest.restoreAllMocks();
   server.close(done);
-  rmSync(directory, { recursive: true });
 });
 
 test('accepts an answer that is longer than the longest input line', async () => {

@@ -3,7 +3,7 @@ import { createServer as createHttpServer, type RequestListener } from 'node:htt
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { httpHealth, healthText } from '../../../../src/cli/local/httpHealth';
 import { HEALTH_LENGTH_MAX } from '../../../../src/limits/http';
-import { TestServer } from '../../http/FakeHttpNode';
+import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 let servers: Server[];
 let sockets: Socket[];

@@ -1,8 +1,8 @@
 import type { ServerResponse } from 'node:http';
 import { connectTo } from '../../../../src/cli/remote/ShellRequests';
 import type { LogEntry } from '../../../../src/client';
-import { errorOf, fake, stopFakes } from '../../client/clientFixture';
-import { entry, refuse, respond, type FakeNode } from '../../client/FakeNode';
+import { errorOf, fake, stopFakes } from '../../../support/fakes/clientFixture';
+import { entry, refuse, respond, type FakeNode } from '../../../support/fakes/FakeNode';
 
 afterEach(stopFakes);
 

@@ -1,27 +1,23 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { remoteClusterOf } from '../../../../src/cli/remote/remoteCluster';
 import { connectTo } from '../../../../src/cli/remote/ShellRequests';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 test.each(['\r', ' ', '\n    '])(
   'a file of --ca with %j as its line ends gives the same certificate',
   (end) => {
-    const directory = mkdtempSync(join(tmpdir(), 'mokka-ca-'));
+    const directory = temporaryFolder();
     const caOf = (pem: string): string | undefined => {
       writeFileSync(join(directory, 'ca'), pem);
       return remoteClusterOf({ url: 'https://a', ca: join(directory, 'ca') }, {})?.ca;
     };
-    try {
-      const [pem = ''] = rootCertificates;
-      expect(caOf(pem.replaceAll('\n', end))).toBe(caOf(pem));
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
+    const [pem = ''] = rootCertificates;
+    expect(caOf(pem.replaceAll('\n', end))).toBe(caOf(pem));
   },
 );
 

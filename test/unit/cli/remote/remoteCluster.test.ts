@@ -1,15 +1,14 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { givenToken, remoteClusterOf } from '../../../../src/cli/remote/remoteCluster';
 import { toError } from '../../../../src/errors';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const SECRET = 'the-secret_1';
 
 let directory: string;
-beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'mokka-remote-'))));
-afterEach(() => rmSync(directory, { recursive: true }));
+beforeEach(() => (directory = temporaryFolder()));
 
 function fileWith(content: string | Buffer): string {
   writeFileSync(join(directory, 'file'), content);

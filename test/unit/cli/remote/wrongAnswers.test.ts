@@ -2,8 +2,8 @@ import { ClusterOverHttp } from '../../../../src/cli/remote/ClusterOverHttp';
 import { PagedLogs } from '../../../../src/cli/remote/PagedLogs';
 import { exportPages } from '../../../../src/cli/transfer/exportPages';
 import { connect, type LogClient } from '../../../../src/client';
-import { errorOf, fake, stopFakes } from '../../client/clientFixture';
-import { entry, refuse, respond } from '../../client/FakeNode';
+import { errorOf, fake, stopFakes } from '../../../support/fakes/clientFixture';
+import { entry, refuse, respond } from '../../../support/fakes/FakeNode';
 
 afterEach(stopFakes);
 

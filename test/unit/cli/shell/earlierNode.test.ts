@@ -1,7 +1,6 @@
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { eachLine } from '../../../../src/cli/lines/eachLine';
@@ -10,6 +9,7 @@ import { runOneShot } from '../../../../src/cli/shell/oneShot';
 import { parseOneShot } from '../../../../src/cli/shell/shellWords';
 import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
 import { findCluster } from '../../../../src/cli/transfer/findCluster';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 /** As a node of 0.3.0, it knows `info`, and none of the later commands. */
 const node = createServer((socket) =>
@@ -24,13 +24,12 @@ const node = createServer((socket) =>
 
 let directory: string;
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-earlier-'));
+  directory = temporaryFolder();
   mkdirSync(join(directory, 'node-0'));
   await once(node.listen(join(directory, 'node-0', SOCKET_NAME)), 'listening');
 });
 afterAll(async () => {
   await once(node.close(), 'close');
-  rmSync(directory, { recursive: true });
 });
 
 test.each(['tail --key a', 'tail --follow --key a', 'tail --follow --from 1 --key a'])(

@@ -1,8 +1,7 @@
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { eachLine } from '../../../../src/cli/lines/eachLine';
@@ -10,6 +9,7 @@ import { shellStyle } from '../../../../src/cli/render/render';
 import { runOneShot } from '../../../../src/cli/shell/oneShot';
 import { parseOneShot } from '../../../../src/cli/shell/shellWords';
 import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const IDENTITY = 'a'.repeat(32);
 const LOGS = [1, 2].map((index) => ({
@@ -23,10 +23,9 @@ const PACED = ['log', 'waits', 'goes on', 'log', 'waits', 'goes on'];
 
 let directory: string;
 let server: Server;
-beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'mokka-slow-'))));
+beforeEach(() => (directory = temporaryFolder()));
 afterEach(() => {
   server.close();
-  rmSync(directory, { recursive: true });
 });
 
 /** Follows both logs, and returns what happened. The reader takes each log when `read` resolves. */

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { identityOf, membersOf, resultOf } from '../../../../src/cli/local/localNodes';
 import { runningNodesIn } from '../../../../src/cli/local/runningNodes';
 import { checkedNode } from '../../../../src/cli/shell/urlVariable';
-import { TestServer } from '../../http/FakeHttpNode';
+import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 jest.mock('../../../../src/cli/local/localNodes');
 jest.mock('../../../../src/cli/local/runningNodes');

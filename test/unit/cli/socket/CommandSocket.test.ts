@@ -1,14 +1,13 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CommandSocket, SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
 import { localSockets } from '../../../../src/system/localSockets';
 import { FakeNode } from '../FakeNode';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 let directory: string;
-beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'mokka-command-socket-'))));
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
+beforeEach(() => (directory = temporaryFolder()));
 
 const context = { node: new FakeNode() };
 const open = (): Promise<CommandSocket> => CommandSocket.open(directory, context, () => undefined);

@@ -3,18 +3,16 @@ import {
   existsSync,
   lstatSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readlinkSync,
-  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { createServer, Server } from 'node:net';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { listenPrivately, removeSocket } from '../../../../src/cli/socket/privateSocket';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const NAME = 'commands.sock';
 const OTHERS = 0o077;
@@ -24,7 +22,7 @@ let umask: number;
 let servers: Server[];
 beforeEach(() => {
   umask = process.umask(0);
-  directory = mkdtempSync(join(tmpdir(), 'mokka-socket-'));
+  directory = temporaryFolder();
   chmodSync(directory, 0o777);
   servers = [];
 });
@@ -32,7 +30,6 @@ afterEach(() => {
   jest.restoreAllMocks();
   process.umask(umask);
   for (const server of servers) server.close();
-  rmSync(directory, { recursive: true });
 });
 
 const open = (where = directory): Promise<void> => {

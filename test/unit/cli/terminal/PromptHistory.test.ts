@@ -1,10 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { COMMANDS } from '../../../../src/cli/commands/CommandTable';
 import { complete, RecentKeys } from '../../../../src/cli/terminal/completion';
 import { PromptHistory } from '../../../../src/cli/terminal/PromptHistory';
 import { HISTORY_LINES_MAX, HISTORY_LINE_LENGTH_MAX, RECENT_KEYS_MAX } from '../../../../src/limits';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const unexpected = (error: Error): never => {
   throw error;
@@ -14,10 +14,9 @@ describe('PromptHistory', () => {
   let directory: string;
   let file: string;
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'mokka-history-'));
+    directory = temporaryFolder();
     file = join(directory, 'prompt_history');
   });
-  afterEach(() => rmSync(directory, { recursive: true }));
 
   test('keeps lines for the next run, newest first, for the owner alone', () => {
     const history = new PromptHistory(file, unexpected);

@@ -1,11 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { PromptHistory } from '../../../../src/cli/terminal/PromptHistory';
 import { TerminalPrompt } from '../../../../src/cli/terminal/TerminalPrompt';
 import { FakeNode } from '../FakeNode';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 import { Screen } from './Screen';
 
 /** The status line as it is seen under a prompt, on a screen of 40 columns and 12 rows. */
@@ -21,7 +20,7 @@ let screen: Screen;
 let prompt: TerminalPrompt;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-status-'));
+  directory = temporaryFolder();
   const node = new FakeNode();
   input = new PassThrough();
   screen = new Screen(COLUMNS, ROWS);
@@ -36,7 +35,6 @@ beforeEach(() => {
 });
 afterEach(async () => {
   await prompt.stop(0);
-  rmSync(directory, { recursive: true });
 });
 
 function status(text: string): void {

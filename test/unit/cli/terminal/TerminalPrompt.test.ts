@@ -1,5 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -7,6 +6,7 @@ import { PromptHistory } from '../../../../src/cli/terminal/PromptHistory';
 import { TerminalPrompt } from '../../../../src/cli/terminal/TerminalPrompt';
 import { FOLLOW_POLL_MS } from '../../../../src/limits';
 import { FakeNode, noLeader } from '../FakeNode';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const CTRL_C = '\x03';
 const CTRL_D = '\x04';
@@ -59,13 +59,12 @@ describe('TerminalPrompt', () => {
   let directory: string;
   let terminal: Terminal;
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'mokka-terminal-'));
+    directory = temporaryFolder();
     terminal = new Terminal(directory);
   });
   afterEach(async () => {
     terminal.node.release();
     await terminal.prompt.stop(0);
-    rmSync(directory, { recursive: true });
   });
 
   test('an answer is formatted for people, above the next prompt', async () => {

@@ -1,5 +1,4 @@
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import {
@@ -13,6 +12,7 @@ import { CheckedFile } from '../../../../src/cli/transfer/CheckedFile';
 import { FileImport, type ImportClient } from '../../../../src/cli/transfer/FileImport';
 import { ProgressFile, type Progress } from '../../../../src/cli/transfer/ProgressFile';
 import { IMPORT_PART_LENGTH_MAX, IMPORT_PART_LOGS_MAX, IMPORT_REPEAT_LOGS_MAX } from '../../../../src/limits';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const LINES = 2 * IMPORT_PART_LOGS_MAX + 100;
 
@@ -85,12 +85,11 @@ const isWholeFile = ({ values }: ForgetfulCluster, count = LINES): boolean =>
   values.length === count && values.every((value, at) => value === String(at));
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-import-'));
+  directory = temporaryFolder();
   [input, progress] = [join(directory, 'logs'), join(directory, 'progress')];
   writeFileSync(input, textOf(LINES));
   cluster = new ForgetfulCluster();
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 async function run(into = cluster): Promise<number> {
   const file = await CheckedFile.check(input, () => undefined);

@@ -1,16 +1,15 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LogEntry } from '../../../../src/client';
 import { CheckedFile } from '../../../../src/cli/transfer/CheckedFile';
 import { FileImport, type ImportClient } from '../../../../src/cli/transfer/FileImport';
 import { ProgressFile } from '../../../../src/cli/transfer/ProgressFile';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const LINE = '{"key":"k","value":1}\n';
 
 let directory: string;
-beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'mokka-progress-'))));
-afterEach(() => rmSync(directory, { recursive: true }));
+beforeEach(() => (directory = temporaryFolder()));
 
 /** Imports a file with this text, and returns the number of logs that were sent. */
 async function importOf(text: string): Promise<number> {

@@ -1,14 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TLSSocket } from 'node:tls';
 import { Certificate } from '../../../../src/http/Certificate';
 import { openHttp, type OpenHttp } from '../../../../src/http/openHttp';
-import { until } from '../../../integration/cluster/until';
-import { FakeHttpNode } from '../FakeHttpNode';
+import { until } from '../../../support/until';
+import { FakeHttpNode } from '../../../support/fakes/FakeHttpNode';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const WITHIN_MS = 20_000;
 
@@ -19,13 +19,12 @@ let errors: Error[];
 let problems: string[];
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-certificate-'));
+  directory = temporaryFolder();
   files = { cert: join(directory, 'http.pem'), key: join(directory, 'http.key') };
   [errors, problems] = [[], []];
 });
 afterEach(async () => {
   await server.stop(0);
-  rmSync(directory, { recursive: true });
 });
 
 // Node.js makes the keys: the openssl of macOS has no ed25519, and writes curves in a form that TLS does not take.

@@ -1,6 +1,5 @@
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TOKENS_MAX } from '../../../../src/limits/http';
 import { Authorizer } from '../../../../src/http/access/Authorizer';
@@ -12,7 +11,8 @@ import {
   readTokenFile,
 } from '../../../../src/http/access/tokenFile';
 import { Tokens } from '../../../../src/http/access/Tokens';
-import { writeTokens } from '../FakeHttpNode';
+import { writeTokens } from '../../../support/fakes/FakeHttpNode';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 let directory: string;
 let path: string;
@@ -20,14 +20,13 @@ let unreadable: Error[];
 let tokens: Tokens;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-tokens-'));
+  directory = temporaryFolder();
   path = join(directory, 'tokens.json');
   unreadable = [];
   tokens = new Tokens(path, 'given', (error) => unreadable.push(error));
 });
 afterEach(() => {
   tokens.close();
-  rmSync(directory, { recursive: true });
 });
 
 describe('a token file that a node polls', () => {

@@ -1,12 +1,12 @@
-import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { sharedToken } from '../../../../src/http/access/tokenFile';
 import { allRoutes } from '../../../../src/http/routes/allRoutes';
 import { PUSH_HEADERS } from '../../../../src/http/requests/pushHeaders';
-import { TestServer, writeTokens } from '../FakeHttpNode';
+import { TestServer, writeTokens } from '../../../support/fakes/FakeHttpNode';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 let opened: TestServer;
 afterEach(() => opened.close());
@@ -85,7 +85,7 @@ describe('a file of tokens', () => {
   });
 
   test('for the demo’s shared token is made once, and only its owner can read it', () => {
-    const directory = mkdtempSync(join(tmpdir(), 'mokka-token-'));
+    const directory = temporaryFolder();
     const path = join(directory, 'token');
     const token = sharedToken(path);
     expect([sharedToken(path), readFileSync(path, 'utf8')]).toEqual([token, `${token}\n`]);
@@ -93,7 +93,6 @@ describe('a file of tokens', () => {
     expect(statSync(path).mode & 0o777).toBe(0o600);
     chmodSync(path, 0o644);
     expect(() => sharedToken(path)).toThrow(/chmod 600/);
-    rmSync(directory, { recursive: true });
   });
 });
 

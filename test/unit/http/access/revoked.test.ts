@@ -5,8 +5,8 @@ import { text } from 'node:stream/consumers';
 import { connect } from '../../../../src/client';
 import { formatTokenFile, hashToken, type Scope } from '../../../../src/http/access/tokenFile';
 import { NDJSON_WINDOW_BYTES_MAX } from '../../../../src/limits/http';
-import { until } from '../../../integration/cluster/until';
-import { TestServer } from '../FakeHttpNode';
+import { until } from '../../../support/until';
+import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 /** Requests that are open while their token is removed, or loses its scope. */
 

@@ -20,7 +20,7 @@ import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
 import { HttpExchange } from '../../../../src/http/answers/HttpExchange';
 import { LineWindow } from '../../../../src/http/lines/LineWindow';
 import { NdjsonAppends } from '../../../../src/http/lines/NdjsonAppends';
-import { FakeHttpNode } from '../FakeHttpNode';
+import { FakeHttpNode } from '../../../support/fakes/FakeHttpNode';
 
 /** Memory for one long line. */
 const MAX = HTTP_BODY_BYTES_MAX;

@@ -22,8 +22,8 @@ import {
   NDJSON_WINDOW_BYTES_MAX,
   NDJSON_WINDOW_STEP_BYTES,
 } from '../../../../src/limits/http';
-import { until } from '../../../integration/cluster/until';
-import { FakeHttpNode } from '../FakeHttpNode';
+import { until } from '../../../support/until';
+import { FakeHttpNode } from '../../../support/fakes/FakeHttpNode';
 
 const MEMORY = NDJSON_WINDOW_STEP_BYTES;
 /** The answers to this many lines are several times that. */

@@ -2,7 +2,7 @@ import { get } from 'node:http';
 import type { Route } from '../../../../src/http/contract/Route';
 import { noQuerySchema } from '../../../../src/http/contract/schemas';
 import { RouteTable } from '../../../../src/http/RouteTable';
-import { TestServer } from '../FakeHttpNode';
+import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 function routeOf(method: 'get' | 'post', path: string): Route {
   const served = {

@@ -1,4 +1,4 @@
-import { TestServer } from '../FakeHttpNode';
+import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 let opened: TestServer;
 beforeEach(async () => (opened = await TestServer.open()));

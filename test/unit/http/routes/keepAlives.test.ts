@@ -3,7 +3,7 @@ import { RequestError } from '../../../../src/errors';
 import type { HttpExchange } from '../../../../src/http/answers/HttpExchange';
 import { KeepAlives } from '../../../../src/http/answers/KeepAlives';
 import { KEEP_ALIVE_MS_MIN, UNCONFIRMED_TICKS_MAX, UNCONFIRMED_TICKS_MIN } from '../../../../src/limits/http';
-import { FakeHttpNode, TestServer } from '../FakeHttpNode';
+import { FakeHttpNode, TestServer } from '../../../support/fakes/FakeHttpNode';
 
 function loseQuorum(node: FakeHttpNode, info: object = { leader: null }) {
   node.info = { ...node.info, ...info };

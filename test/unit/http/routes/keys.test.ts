@@ -1,5 +1,5 @@
-import { KEYS } from '../../storage/logFixture';
-import { TestServer } from '../FakeHttpNode';
+import { KEYS } from '../../../support/storage/logFixture';
+import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 let opened: TestServer;
 beforeEach(async () => (opened = await TestServer.open()));

@@ -1,5 +1,5 @@
 import { RequestError } from '../../../../src/errors';
-import { TestServer } from '../FakeHttpNode';
+import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 let opened: TestServer;
 beforeEach(async () => (opened = await TestServer.open()));

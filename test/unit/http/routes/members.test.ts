@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { RequestError } from '../../../../src/errors';
 import { membersSchema } from '../../../../src/http/contract/schemas';
 import { FakeMemberApi, NEW_KEY } from '../../members/FakeMemberApi';
-import { TestServer } from '../FakeHttpNode';
+import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 /** The routes for the members of the cluster. */
 

@@ -1,4 +1,4 @@
-import { TestServer } from '../FakeHttpNode';
+import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 const SESSION = '00000000000000aa';
 const NDJSON = { 'content-type': 'application/x-ndjson' };

@@ -5,7 +5,7 @@ import { WriteTimes } from '../../../../src/mokka/election/WriteTimes';
 import { PacketType, type ElectionPacket } from '../../../../src/mokka/messages/ElectionPacket';
 import type { HardState } from '../../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
-import { buildLog, logs } from '../../storage/logFixture';
+import { buildLog, logs } from '../../../support/storage/logFixture';
 import { electorateOf } from './electionParts';
 
 /** The rules of election alone: no Mokka, no time but the test's. This member is `m`, of three or five. */

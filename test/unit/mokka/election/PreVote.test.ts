@@ -3,7 +3,7 @@ import { ElectionTimer } from '../../../../src/mokka/election/ElectionTimer';
 import { PreVote } from '../../../../src/mokka/election/PreVote';
 import { PacketType, type PacketOf } from '../../../../src/mokka/messages/ElectionPacket';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
-import { buildLog, logs } from '../../storage/logFixture';
+import { buildLog, logs } from '../../../support/storage/logFixture';
 import { HEAD, HEARTBEAT, NOW, OF_SENDER, partsOf, StandInNode, TIMEOUT } from './electionParts';
 
 /** This member is `m`, of three, in term 4; its log has three entries, and it has heard no leader. */

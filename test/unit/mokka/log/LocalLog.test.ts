@@ -6,7 +6,7 @@ import { encodeTrim } from '../../../../src/entry/trim';
 import { LocalLog } from '../../../../src/mokka/log/LocalLog';
 import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
-import { buildLog, logs } from '../../storage/logFixture';
+import { buildLog, logs } from '../../../support/storage/logFixture';
 import { SESSION, votingStore } from '../replication/LogBus';
 
 const IDENTITY = '1d'.repeat(16);

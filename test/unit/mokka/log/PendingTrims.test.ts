@@ -2,7 +2,7 @@ import { buildEntry, EntryKind, type Entry } from '../../../../src/entry/Entry';
 import { GENESIS, type LogPoint } from '../../../../src/entry/LogPoint';
 import { encodeTrim } from '../../../../src/entry/trim';
 import { PendingTrims } from '../../../../src/mokka/log/PendingTrims';
-import { buildLog, logs } from '../../storage/logFixture';
+import { buildLog, logs } from '../../../support/storage/logFixture';
 
 const IDENTITY = '1d'.repeat(16);
 const LOG = buildLog(logs(20));

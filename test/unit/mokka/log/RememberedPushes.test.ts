@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { REMEMBERED_PUSHES_MAX } from '../../../../src/limits';
 import { RememberedPushes } from '../../../../src/mokka/log/RememberedPushes';
 import type { PushId } from '../../../../src/entry/Entry';
-import { runs } from '../../../runs';
+import { runs } from '../../../support/runs';
 
 const SESSIONS = ['000000000000000a', '000000000000000b'];
 

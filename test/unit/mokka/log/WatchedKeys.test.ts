@@ -4,8 +4,8 @@ import { encodePayload, hasKey, type Entry } from '../../../../src/entry/Entry';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { WatchedKeys } from '../../../../src/mokka/log/WatchedKeys';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
-import { buildLog } from '../../storage/logFixture';
-import { runs } from '../../../runs';
+import { buildLog } from '../../../support/storage/logFixture';
+import { runs } from '../../../support/runs';
 
 const SEED = 20_261_128;
 

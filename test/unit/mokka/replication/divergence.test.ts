@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { DIVERGENCE_PROBE_MS } from '../../../../src/limits';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { hashAt, LogBus, run, votingStore } from './LogBus';
-import { runs } from '../../../runs';
+import { runs } from '../../../support/runs';
 import { votersOf } from './votersOf';
 
 /**

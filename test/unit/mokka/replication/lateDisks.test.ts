@@ -4,7 +4,7 @@ import { LocalLog } from '../../../../src/mokka/log/LocalLog';
 import { entryHash, type Entry } from '../../../../src/entry/Entry';
 import type { Told } from '../../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
-import { buildLog, logs } from '../../storage/logFixture';
+import { buildLog, logs } from '../../../support/storage/logFixture';
 import { LogBus, run } from './LogBus';
 
 /** Stores that report an append after its call: until then it counts for nothing. */

@@ -7,7 +7,7 @@ import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
 import { buildEntry, encodePayload, entryHash, type Entry } from '../../../../src/entry/Entry';
 import { GENESIS_HASH } from '../../../../src/entry/LogPoint';
 import { LogBus, run, SESSION } from './LogBus';
-import { runs } from '../../../runs';
+import { runs } from '../../../support/runs';
 import { votersOf } from './votersOf';
 
 /** What a member that lies, or whose key was stolen, can do to an honest one: never break its own invariants. */

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { FOLLOW_PAGE_BYTES_MAX, FOLLOW_TURN_BYTES_MAX, FOLLOW_TURN_PAGES_MAX } from '../../../../src/limits';
 import { FollowedPages } from '../../../../src/mokka/requests/Subscriptions';
-import { buildLog, logs } from '../../storage/logFixture';
+import { buildLog, logs } from '../../../support/storage/logFixture';
 
 const PAGE = buildLog(logs(1));
 

@@ -14,7 +14,7 @@ import { KeyReads, type SearchedLogs } from '../../../../src/mokka/requests/KeyR
 import { searchForwards, type KeyFilter, type Selected } from '../../../../src/mokka/requests/keyFilter';
 import { firstOfKey } from '../../../../src/storage/firstOfKey';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
-import { buildLog, empty, KEYS, logs, type EntrySpec } from '../../storage/logFixture';
+import { buildLog, empty, KEYS, logs, type EntrySpec } from '../../../support/storage/logFixture';
 
 /** A node that knows of some of its entries to be committed, and of all once the leader was asked. */
 class FakeLogs implements SearchedLogs {

@@ -1,7 +1,7 @@
 import { MEMBER_REPORT_MS } from '../../../../src/limits';
 import { CHANGING_MEMBERS } from '../../../../src/mokka/members/ClusterLevel';
 import { packageVersion } from '../../../../src/system/packageVersion';
-import { buildLog, empty, logs } from '../../storage/logFixture';
+import { buildLog, empty, logs } from '../../../support/storage/logFixture';
 import { LoneNode } from '../LoneNode';
 
 let node: LoneNode;

@@ -17,8 +17,9 @@ import { join } from 'node:path';
 import { StartError } from '../../../../src/errors';
 import { DirectoryArchive, type ArchiveOptions } from '../../../../src/storage/archive/DirectoryArchive';
 import type { Rename } from '../../../../src/storage/archive/moveFile';
-import { unless } from '../../../integration/cluster/disturbances';
-import { until } from '../../../integration/cluster/until';
+import { unless } from '../../../support/processes/disturbances';
+import { until } from '../../../support/until';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const IDENTITY = '5a'.repeat(16);
 const NAME = '00000000000000000001.seg';
@@ -29,14 +30,13 @@ let archive: string;
 let folder: string;
 let file: string;
 beforeEach(() => {
-  home = mkdtempSync(join(tmpdir(), 'archive-'));
+  home = temporaryFolder();
   archive = join(home, 'new', 'archive');
   folder = join(archive, `cluster-${IDENTITY}`, 'node-2');
   mkdirSync(join(home, 'log'));
   file = join(home, 'log', NAME);
   writeFileSync(file, 'entries', { mode: 0o600 });
 });
-afterEach(() => rmSync(home, { recursive: true }));
 
 /** As between two file systems. */
 const elsewhere: Rename = () =>

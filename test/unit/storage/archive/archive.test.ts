@@ -4,10 +4,10 @@ import type { Entry } from '../../../../src/entry/Entry';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import type { SegmentArchive } from '../../../../src/storage/segments/TrimmedSegments';
 import { Segment } from '../../../../src/storage/segments/Segment';
-import { CrashingDisk } from '../../../CrashingDisk';
-import { runs } from '../../../runs';
-import { buildLog, empty, logs } from '../logFixture';
-import { openOn, SMALL_STEPS } from '../openOn';
+import { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { runs } from '../../../support/runs';
+import { buildLog, empty, logs } from '../../../support/storage/logFixture';
+import { openOn, SMALL_STEPS } from '../../../support/storage/openOn';
 
 /** A store whose trimmed segments go to an archive, on a disk that crashes at any moment. */
 

@@ -5,12 +5,12 @@ import { DirectoryArchive } from '../../../../src/storage/archive/DirectoryArchi
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { verifyStore, type VerifiedStore } from '../../../../src/storage/durable/verifyStore';
 import { STORE_LIMITS } from '../../../../src/storage/StoreLimits';
-import { until } from '../../../integration/cluster/until';
-import { runs } from '../../../runs';
-import { buildLog, empty, logs } from '../logFixture';
-import { openOn } from '../openOn';
+import { until } from '../../../support/until';
+import { runs } from '../../../support/runs';
+import { buildLog, empty, logs } from '../../../support/storage/logFixture';
+import { openOn } from '../../../support/storage/openOn';
 import { home, newDirectory, refusal } from '../durable/directories';
-import { SteppedDisk } from '../durable/SteppedDisk';
+import { SteppedDisk } from '../../../support/storage/SteppedDisk';
 
 /** A check of a data directory together with the archives of its cluster's nodes. */
 

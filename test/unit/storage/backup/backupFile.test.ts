@@ -1,16 +1,6 @@
 import fc from 'fast-check';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
   BACKUP_FORMAT,
@@ -30,9 +20,17 @@ import {
 } from '../../../../src/entry/Entry';
 import { encodeTrim } from '../../../../src/entry/trim';
 import { encodePoint, GENESIS, IDENTITY_BYTES, POINT_BYTES } from '../../../../src/entry/LogPoint';
-import { buildLog, empty, logs } from '../logFixture';
-import { headOf, IDENTITY, pointOf, readAll, sourceOf, thrownBy } from './backupFixture';
-import { runs } from '../../../runs';
+import { buildLog, empty, logs } from '../../../support/storage/logFixture';
+import {
+  headOf,
+  IDENTITY,
+  pointOf,
+  readAll,
+  sourceOf,
+  thrownBy,
+} from '../../../support/storage/backupFixture';
+import { runs } from '../../../support/runs';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const entries = buildLog([empty(1), ...logs(4), empty(3), ...logs(3, 3, 200)]);
 /** Larger than the pieces in which a file is read, an entry of the largest kind among others. */
@@ -41,10 +39,9 @@ const longLog = buildLog([empty(1), ...logs(2, 1, 1_048_576), ...logs(2000, 2, 7
 let directory: string;
 let path: string;
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-backup-'));
+  directory = temporaryFolder();
   path = join(directory, 'out');
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 async function backupOf(log: readonly Entry[]): Promise<Buffer> {
   await takeBackup(sourceOf(log), path);

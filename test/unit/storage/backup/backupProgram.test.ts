@@ -1,17 +1,17 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CommittedLog } from '../../../../src/api';
 import { backupCommands } from '../../../../src/cli/commands/backupCommands';
 import { COMMANDS } from '../../../../src/cli/commands/CommandTable';
 import { CommandSocket } from '../../../../src/cli/socket/CommandSocket';
 import type { Entry } from '../../../../src/entry/Entry';
-import { MOKKA_CLUSTER } from '../../../programs';
-import { runToEnd } from '../../../StartedProgram';
-import { CALM_INFO } from '../../calmInfo';
+import { MOKKA_CLUSTER } from '../../../support/processes/programs';
+import { runToEnd } from '../../../support/processes/StartedProgram';
+import { CALM_INFO } from '../../../support/fakes/calmInfo';
 import { FakeNode } from '../../cli/FakeNode';
-import { buildLog, empty, logs } from '../logFixture';
-import { CLUSTER_ID, IDENTITY, pointOf } from './backupFixture';
+import { buildLog, empty, logs } from '../../../support/storage/logFixture';
+import { CLUSTER_ID, IDENTITY, pointOf } from '../../../support/storage/backupFixture';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 /** `mokka-cluster backup` at a node that has the logs 3 to 5, and no leader. */
 
@@ -28,7 +28,7 @@ function logOf(held: readonly Entry[]): CommittedLog {
 }
 
 async function backup(option: string, committedIndex: number): Promise<{ result: unknown; stderr: string }> {
-  const data = mkdtempSync(join(tmpdir(), 'mokka-backup-'));
+  const data = temporaryFolder();
   const directory = join(data, 'node-0');
   mkdirSync(directory);
   const node = new FakeNode();
@@ -48,7 +48,6 @@ async function backup(option: string, committedIndex: number): Promise<{ result:
     return { ...(JSON.parse(stdout) as { result: unknown }), stderr };
   } finally {
     await socket.stop();
-    rmSync(data, { recursive: true });
   }
 }
 

@@ -1,13 +1,4 @@
-import fs, {
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import fs, { mkdirSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { restoreBackup } from '../../../../src/storage/backup/restoreBackup';
 import { takeBackup } from '../../../../src/storage/backup/takeBackup';
@@ -17,9 +8,10 @@ import { Receipts } from '../../../../src/entry/Receipts';
 import { RESTORE_STEP_BYTES, VALUE_BYTES_MAX } from '../../../../src/limits';
 import { DirectoryLock } from '../../../../src/storage/directory/DirectoryLock';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { buildLog, empty, logs } from '../logFixture';
-import { OWNER } from '../owner';
-import { CLUSTER_ID, headOf, pointOf, sourceOf } from './backupFixture';
+import { buildLog, empty, logs } from '../../../support/storage/logFixture';
+import { OWNER } from '../../../support/storage/owner';
+import { CLUSTER_ID, headOf, pointOf, sourceOf } from '../../../support/storage/backupFixture';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const entries = buildLog([empty(2), ...logs(50, 2, 100), empty(7), ...logs(50, 7)]);
 
@@ -27,12 +19,11 @@ let data: string;
 let directory: string;
 let file: string;
 beforeEach(async () => {
-  data = mkdtempSync(join(tmpdir(), 'mokka-restore-'));
+  data = temporaryFolder();
   directory = join(data, 'nodes', 'node-0');
   file = join(data, 'backup');
   await takeBackup(sourceOf(entries, { pageSize: 40 }), file);
 });
-afterEach(() => rmSync(data, { recursive: true }));
 
 function restore({ owner = OWNER, sameCluster = false } = {}): Promise<BackupHead> {
   return restoreBackup({ file, directory, owner, sameCluster });

@@ -4,10 +4,10 @@ import { DirectoryDisk } from '../../../../src/storage/directory/DirectoryDisk';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { SPARE_DESCRIPTORS } from '../../../../src/storage/StoreLimits';
 import { writeFailed } from '../../../../src/storage/storeErrors';
-import { LIBRARY } from '../../../programs';
-import { runToEnd } from '../../../StartedProgram';
+import { LIBRARY } from '../../../support/processes/programs';
+import { runToEnd } from '../../../support/processes/StartedProgram';
 import { newDirectory } from '../durable/directories';
-import { OWNER } from '../owner';
+import { OWNER } from '../../../support/storage/owner';
 
 const MODULE = join(dirname(LIBRARY), 'storage', 'directory', 'SpareDescriptors.js');
 

@@ -5,11 +5,11 @@ import { StartError } from '../../../../src/errors';
 import { DirectoryLock } from '../../../../src/storage/directory/DirectoryLock';
 import { localSockets } from '../../../../src/system/localSockets';
 import { IS_MACOS } from '../../../../src/system/platform';
-import { unless } from '../../../integration/cluster/disturbances';
-import { buildLog, logs } from '../logFixture';
-import { OWNER } from '../owner';
+import { unless } from '../../../support/processes/disturbances';
+import { buildLog, logs } from '../../../support/storage/logFixture';
+import { OWNER } from '../../../support/storage/owner';
 import { holdStore, runStore } from '../storeProcess';
-import { runs } from '../../../runs';
+import { runs } from '../../../support/runs';
 import { newDirectory, open, filledDirectory, refusal } from '../durable/directories';
 
 describe('the lock', () => {

@@ -5,8 +5,8 @@ import { clusterFingerprint } from '../../../../src/config/members/clusterFinger
 import { readConfig } from '../../../../src/config/ClusterConfig';
 import { InvariantError } from '../../../../src/errors';
 import { readStoreOwner } from '../../../../src/storage/directory/MarkerFile';
-import { CrashingDisk } from '../../../CrashingDisk';
-import { OWNER } from '../owner';
+import { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { OWNER } from '../../../support/storage/owner';
 import {
   newDirectory,
   open,

@@ -10,15 +10,15 @@ import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { StoreRoom } from '../../../../src/storage/room/StoreRoom';
 import { segmentName } from '../../../../src/storage/segments/Segment';
 import { SECTOR_BYTES } from '../../../../src/storage/StoreDisk';
-import { buildLog, empty, logs } from '../logFixture';
+import { buildLog, empty, logs } from '../../../support/storage/logFixture';
 import { logStoreSuite } from '../logStoreSuite';
-import { openOn, SMALL_STEPS } from '../openOn';
-import { OWNER } from '../owner';
+import { openOn, SMALL_STEPS } from '../../../support/storage/openOn';
+import { OWNER } from '../../../support/storage/owner';
 import { runStore } from '../storeProcess';
-import { CrashingDisk } from '../../../CrashingDisk';
-import { runs } from '../../../runs';
+import { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { runs } from '../../../support/runs';
 import { home, newDirectory, open, openSmall, refusal, SMALL, thrownBy } from './directories';
-import { SteppedDisk } from './SteppedDisk';
+import { SteppedDisk } from '../../../support/storage/SteppedDisk';
 
 logStoreSuite('DurableLogStore', () => {
   const directory = newDirectory();

@@ -1,19 +1,17 @@
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { StartError, type StartErrorCode } from '../../../../src/errors';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import type { StoreLimits } from '../../../../src/storage/StoreLimits';
-import { buildLog, empty, logs } from '../logFixture';
-import { openOn } from '../openOn';
-import { OWNER } from '../owner';
-import { SteppedDisk } from './SteppedDisk';
+import { buildLog, empty, logs } from '../../../support/storage/logFixture';
+import { openOn } from '../../../support/storage/openOn';
+import { OWNER } from '../../../support/storage/owner';
+import { SteppedDisk } from '../../../support/storage/SteppedDisk';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 /** The folder for the stores of one test file; it is removed after the file. */
-export const home = mkdtempSync(join(tmpdir(), 'store-'));
+export const home = temporaryFolder();
 let made = 0;
-
-afterAll(() => rmSync(home, { recursive: true }));
 
 /** A path where nothing is yet. */
 export function newDirectory(): string {

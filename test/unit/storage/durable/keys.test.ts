@@ -4,10 +4,10 @@ import { StartError } from '../../../../src/errors';
 import { KeyHash } from '../../../../src/storage/keys/KeyHash';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { footerBytes, TRAILER_BYTES } from '../../../../src/storage/segments/SegmentFooter';
-import { buildLog, indexesOfKey, lastOfKey } from '../logFixture';
-import { SMALL_STEPS } from '../openOn';
+import { buildLog, indexesOfKey, lastOfKey } from '../../../support/storage/logFixture';
+import { SMALL_STEPS } from '../../../support/storage/openOn';
 import { newDirectory, openSmall, thrownBy } from './directories';
-import { SteppedDisk } from './SteppedDisk';
+import { SteppedDisk } from '../../../support/storage/SteppedDisk';
 
 const LIMITS = {
   JOURNAL_BYTES: 65_536,

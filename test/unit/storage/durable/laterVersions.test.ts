@@ -10,10 +10,10 @@ import {
   type RecordKind,
   type RecordPosition,
 } from '../../../../src/storage/journal/JournalRecord';
-import { CrashingDisk } from '../../../CrashingDisk';
-import { recordsOf } from '../../../released/journalRecords';
-import { buildLog, empty } from '../logFixture';
-import { openOn } from '../openOn';
+import { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { recordsOf } from '../../../support/storage/journalRecords';
+import { buildLog, empty } from '../../../support/storage/logFixture';
+import { openOn } from '../../../support/storage/openOn';
 import { newDirectory, refusal, thrownBy } from './directories';
 import { LIMITS, usedDisk } from './usedDisk';
 

@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { SEGMENT_WRITE_BYTES } from '../../../../src/storage/StoreLimits';
-import { buildLog, logs } from '../logFixture';
+import { buildLog, logs } from '../../../support/storage/logFixture';
 import { newDirectory, open } from './directories';
 
 /** On a real disk, committed entries are written to a segment after the turn in which they are appended. */

@@ -2,9 +2,9 @@ import { entryHash, entryPushId, type Entry } from '../../../../src/entry/Entry'
 import { GENESIS_HASH } from '../../../../src/entry/LogPoint';
 import { Receipts } from '../../../../src/entry/Receipts';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { CrashingDisk } from '../../../CrashingDisk';
-import { buildLog, logs } from '../logFixture';
-import { openOn, SMALL_STEPS } from '../openOn';
+import { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { buildLog, logs } from '../../../support/storage/logFixture';
+import { openOn, SMALL_STEPS } from '../../../support/storage/openOn';
 
 const LIMITS = {
   JOURNAL_BYTES: 10_240,

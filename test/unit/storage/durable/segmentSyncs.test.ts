@@ -1,6 +1,6 @@
-import { CrashingDisk } from '../../../CrashingDisk';
-import { buildLog, logs } from '../logFixture';
-import { openOn, SMALL_STEPS } from '../openOn';
+import { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { buildLog, logs } from '../../../support/storage/logFixture';
+import { openOn, SMALL_STEPS } from '../../../support/storage/openOn';
 
 /** Syncs of segments that end late, one after the other: what they do not hold for certain stays in the journal. */
 

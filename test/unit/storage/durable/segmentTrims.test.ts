@@ -1,7 +1,7 @@
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { CrashingDisk } from '../../../CrashingDisk';
-import { buildLog, logs } from '../logFixture';
-import { openOn, SMALL_STEPS } from '../openOn';
+import { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { buildLog, logs } from '../../../support/storage/logFixture';
+import { openOn, SMALL_STEPS } from '../../../support/storage/openOn';
 
 /** Which files of segments a trim leaves, wherever the floor lies in them. */
 

@@ -1,8 +1,8 @@
 import { StartError } from '../../../../src/errors';
 import type { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
-import { CrashingDisk } from '../../../CrashingDisk';
-import { buildLog, empty, KEYS, logs } from '../logFixture';
-import { answersOn, openOn, SMALL_STEPS } from '../openOn';
+import { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { buildLog, empty, KEYS, logs } from '../../../support/storage/logFixture';
+import { answersOn, openOn, SMALL_STEPS } from '../../../support/storage/openOn';
 
 /** A store with small files and a past, for tests that change its files. */
 

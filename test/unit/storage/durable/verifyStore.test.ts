@@ -1,11 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { entryHash, type Entry } from '../../../../src/entry/Entry';
 import { DurableLogStore } from '../../../../src/storage/durable/DurableLogStore';
 import { verifyStore, type VerifyProgress } from '../../../../src/storage/durable/verifyStore';
-import { buildLog, empty, logs } from '../logFixture';
-import { OWNER } from '../owner';
+import { buildLog, empty, logs } from '../../../support/storage/logFixture';
+import { OWNER } from '../../../support/storage/owner';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const entries = buildLog([empty(1), ...logs(60)]);
 const bytesOf = (some: readonly Entry[]): number => some.reduce((sum, { bytes }) => sum + bytes.length, 0);
@@ -15,13 +14,12 @@ const headHash = entryHash(buildLog([empty(1), ...logs(60)])[60] ?? { bytes: Buf
 
 let directory: string;
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-verify-'));
+  directory = temporaryFolder();
   const store = await DurableLogStore.open({ directory, ...OWNER });
   store.setMembership('voter');
   store.append(entries, 61);
   store.close();
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 test('an untrimmed log is checked from its first entry on', async () => {
   const reported: VerifyProgress[] = [];

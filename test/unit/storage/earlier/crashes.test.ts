@@ -1,9 +1,9 @@
 import { convertEarlier } from '../../../../src/storage/earlier/convertEarlier';
 import type { LogStore } from '../../../../src/storage/LogStore';
 import type { StoreDisk } from '../../../../src/storage/StoreDisk';
-import type { CrashingDisk } from '../../../CrashingDisk';
-import { runs } from '../../../runs';
-import { Random } from '../../../simulation/simulator/world/Random';
+import type { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { runs } from '../../../support/runs';
+import { Random } from '../../../support/Random';
 import { onDisk, openSmall, ownerOf, sample } from './samples';
 
 /** A conversion ends before each change of its disk, by kill -9 or a loss of power, and the next start goes on. */

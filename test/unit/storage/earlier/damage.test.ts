@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { StartError } from '../../../../src/errors';
 import { findEarlierStore } from '../../../../src/storage/earlier/findEarlierStore';
-import type { CrashingDisk } from '../../../CrashingDisk';
-import { runs } from '../../../runs';
+import type { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { runs } from '../../../support/runs';
 import { headOf, onDisk, sample } from './samples';
 
 /** Damage to the files of formats 3 and 4 is reported, or changes nothing in the log. */

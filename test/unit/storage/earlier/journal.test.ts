@@ -5,7 +5,7 @@ import { sha256 } from '../../../../src/entry/sha256';
 import { EarlierLog } from '../../../../src/storage/earlier/EarlierLog';
 import { findEarlierStore } from '../../../../src/storage/earlier/findEarlierStore';
 import { SECTOR_BYTES } from '../../../../src/storage/StoreDisk';
-import type { CrashingDisk } from '../../../CrashingDisk';
+import type { CrashingDisk } from '../../../support/storage/CrashingDisk';
 import { onDisk, sample } from './samples';
 
 /** Which records of the journal of formats 3 and 4 count. EarlierJournal.ts has their layout. */

@@ -8,8 +8,8 @@ import { convertEarlier } from '../../../../src/storage/earlier/convertEarlier';
 import type { LogStore } from '../../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import type { StoreDisk } from '../../../../src/storage/StoreDisk';
-import type { CrashingDisk } from '../../../CrashingDisk';
-import { buildLog, logs } from '../logFixture';
+import type { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { buildLog, logs } from '../../../support/storage/logFixture';
 import { filesIn, onDisk, openSmall, ownerOf, sample } from './samples';
 
 /** A directory of format 3 that is not converted has the files that it had. */

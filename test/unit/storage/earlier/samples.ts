@@ -1,7 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { entryHashHex } from '../../../../src/entry/Entry';
 import type { StoreOwner } from '../../../../src/storage/directory/MarkerFile';
@@ -10,16 +9,15 @@ import { EarlierLog } from '../../../../src/storage/earlier/EarlierLog';
 import { findEarlierStore } from '../../../../src/storage/earlier/findEarlierStore';
 import type { LogStore } from '../../../../src/storage/LogStore';
 import type { StoreDisk } from '../../../../src/storage/StoreDisk';
-import { CrashingDisk } from '../../../CrashingDisk';
-import { SMALL_STEPS } from '../openOn';
+import { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { SMALL_STEPS } from '../../../support/storage/openOn';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 /** Data directories of release 0.1.0: see test/released/README.md. */
 const RELEASED = resolve(__dirname, '../../../released/ca35129');
 
-const home = mkdtempSync(join(tmpdir(), 'earlier-'));
+const home = temporaryFolder();
 let unpacked = 0;
-
-afterAll(() => rmSync(home, { recursive: true }));
 
 /** Unpacks a sample, which another call does again, and returns the data directory of a node in it. */
 export function sample(name: string, node = 0): string {

@@ -5,10 +5,10 @@ import { GENESIS } from '../../../../src/entry/LogPoint';
 import { Journal, type JournalState } from '../../../../src/storage/journal/Journal';
 import { NOTHING_STORED } from '../../../../src/storage/segments/Segment';
 import { SECTOR_BYTES } from '../../../../src/storage/StoreDisk';
-import { runs } from '../../../runs';
-import { CrashingDisk } from '../../../CrashingDisk';
-import { buildLog, logs } from '../logFixture';
-import { SMALL_STEPS } from '../openOn';
+import { runs } from '../../../support/runs';
+import { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { buildLog, logs } from '../../../support/storage/logFixture';
+import { SMALL_STEPS } from '../../../support/storage/openOn';
 
 const LIMITS = {
   JOURNAL_BYTES: 8192,

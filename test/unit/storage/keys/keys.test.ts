@@ -13,8 +13,8 @@ import {
 import { KeyPagesWriter } from '../../../../src/storage/keys/KeyPagesWriter';
 import { NO_KEY, RecentKeys } from '../../../../src/storage/keys/RecentKeys';
 import type { Entry } from '../../../../src/entry/Entry';
-import { buildLog } from '../logFixture';
-import { runs } from '../../../runs';
+import { buildLog } from '../../../support/storage/logFixture';
+import { runs } from '../../../support/runs';
 
 const SEED = 20_261_128;
 const HASH_SEED = '0123456789abcdef'.repeat(2);

@@ -1,5 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Room } from '../../../../src/storage/LogStore';
 import {
@@ -10,7 +9,8 @@ import {
 } from '../../../../src/storage/room/DiskSpaceMonitor';
 import { RESERVE_AFTER_MS } from '../../../../src/storage/StoreLimits';
 import type { DiskLook } from '../../../../src/storage/room/StoreRoom';
-import { until } from '../../../integration/cluster/until';
+import { until } from '../../../support/until';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const MiB = 1024 * 1024;
 const WITHIN_MS = 60_000;
@@ -19,10 +19,9 @@ let directory: string;
 let path: string;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'mokka-room-'));
+  directory = temporaryFolder();
   path = join(directory, RESERVE_NAME);
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 /** A store that wants a reserve of so many bytes. */
 class FakeStore {

@@ -1,22 +1,20 @@
 import childProcess from 'node:child_process';
 import fs from 'node:fs';
 import promises from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { diskUse } from '../../../../src/metrics/NodeMetrics';
 import { diskSpaceNow } from '../../../../src/storage/room/diskSpace';
 import { freeBytes, DiskSpaceMonitor } from '../../../../src/storage/room/DiskSpaceMonitor';
 import type { DiskLook } from '../../../../src/storage/room/StoreRoom';
-import { withLinuxFile } from '../../../portability/linuxOnly';
+import { withLinuxFile } from '../../../support/processes/linuxOnly';
+import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const MiB = 1024 * 1024;
 const [EXT4, NFS, FUSE, FAKEOWNER] = [0xef53, 0x6969, 0x65735546, 0x6a656a63];
 
 let directory: string;
-beforeEach(() => (directory = fs.mkdtempSync(join(tmpdir(), 'mokka-space-'))));
+beforeEach(() => (directory = temporaryFolder()));
 afterEach(() => {
   jest.restoreAllMocks();
-  fs.rmSync(directory, { recursive: true });
 });
 
 /** From now on every disk has 1000 blocks, and 10 of them are free. */

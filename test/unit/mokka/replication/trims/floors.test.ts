@@ -4,7 +4,7 @@ import { LOG_LIMITS } from '../../../../../src/mokka/context';
 import { ReplicatedLog } from '../../../../../src/mokka/replication/ReplicatedLog';
 import type { LogMessage } from '../../../../../src/mokka/messages/LogMessage';
 import type { MemoryLogStore } from '../../../../../src/storage/MemoryLogStore';
-import { buildLog, logs } from '../../../storage/logFixture';
+import { buildLog, logs } from '../../../../support/storage/logFixture';
 import { run, votingStore } from '../LogBus';
 
 /** What a follower makes of its leader's appends where one log, or both, have forgotten their beginning. */

@@ -3,7 +3,7 @@ import { GENESIS } from '../../../../../src/entry/LogPoint';
 import { restoredEnd } from '../../../../../src/entry/RestoredEnd';
 import { encodeTrim } from '../../../../../src/entry/trim';
 import { MemoryLogStore, type StoreSnapshot } from '../../../../../src/storage/MemoryLogStore';
-import { buildLog, logs } from '../../../storage/logFixture';
+import { buildLog, logs } from '../../../../support/storage/logFixture';
 import { LogBus, run } from '../LogBus';
 
 /** Members that were restored from one backup, each by itself. */

@@ -3,7 +3,7 @@ import { buildEntry, EntryKind, entryTrim } from '../../../../../src/entry/Entry
 import type { LogPoint } from '../../../../../src/entry/LogPoint';
 import { encodeTrim } from '../../../../../src/entry/trim';
 import { MemoryLogStore } from '../../../../../src/storage/MemoryLogStore';
-import { buildLog, empty, logs } from '../../../storage/logFixture';
+import { buildLog, empty, logs } from '../../../../support/storage/logFixture';
 import { LogBus, run } from '../LogBus';
 
 const NAMES = ['a', 'b', 'c'];

@@ -1,6 +1,6 @@
 import type { DurableLogStore } from '../../../../../src/storage/durable/DurableLogStore';
-import { runs } from '../../../../runs';
-import { buildLog, logs } from '../../logFixture';
+import { runs } from '../../../../support/runs';
+import { buildLog, logs } from '../../../../support/storage/logFixture';
 import { answersOf, usedDisk } from '../usedDisk';
 
 /** One flipped bit anywhere in a small store is reported, or changes nothing that the store answers. */

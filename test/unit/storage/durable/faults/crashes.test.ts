@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Entry } from '../../../../../src/entry/Entry';
-import { runs } from '../../../../runs';
+import { runs } from '../../../../support/runs';
 import { append, asVoter, saveTerm } from '../../calls';
-import { buildLog, empty, logs } from '../../logFixture';
+import { buildLog, empty, logs } from '../../../../support/storage/logFixture';
 import { runStore, startAppending } from '../../storeProcess';
 import { home, newDirectory, open } from '../directories';
 

@@ -10,11 +10,11 @@ import {
 import { join } from 'node:path';
 import { StartError } from '../../../../../src/errors';
 import type { DurableLogStore } from '../../../../../src/storage/durable/DurableLogStore';
-import { CrashingDisk } from '../../../../CrashingDisk';
-import { openOn } from '../../openOn';
+import { CrashingDisk } from '../../../../support/storage/CrashingDisk';
+import { openOn } from '../../../../support/storage/openOn';
 import { runStore } from '../../storeProcess';
 import { openSmall, filledDirectory, smallDirectory, thrownBy, flipBit } from '../directories';
-import { SteppedDisk } from '../SteppedDisk';
+import { SteppedDisk } from '../../../../support/storage/SteppedDisk';
 
 const SECTOR_BYTES = 512;
 

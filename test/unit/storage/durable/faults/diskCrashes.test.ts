@@ -4,10 +4,10 @@ import { GENESIS, HASH_BYTES, type LogPoint } from '../../../../../src/entry/Log
 import type { DurableLogStore } from '../../../../../src/storage/durable/DurableLogStore';
 import type { HardState } from '../../../../../src/storage/LogStore';
 import { segmentName } from '../../../../../src/storage/segments/Segment';
-import { runs } from '../../../../runs';
-import { buildLog, indexesOfKey, someSpecs, type EntrySpec } from '../../logFixture';
-import { openOn, SMALL_STEPS } from '../../openOn';
-import { CrashingDisk, type Draw } from '../../../../CrashingDisk';
+import { runs } from '../../../../support/runs';
+import { buildLog, indexesOfKey, someSpecs, type EntrySpec } from '../../../../support/storage/logFixture';
+import { openOn, SMALL_STEPS } from '../../../../support/storage/openOn';
+import { CrashingDisk, type Draw } from '../../../../support/storage/CrashingDisk';
 
 /** Crashes of the machine at every write, with any of the sectors that were not synced (Raft, figure 2: what is durable). */
 

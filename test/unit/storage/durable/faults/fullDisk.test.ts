@@ -2,10 +2,10 @@ import { StartError } from '../../../../../src/errors';
 import type { Entry } from '../../../../../src/entry/Entry';
 import type { DurableLogStore } from '../../../../../src/storage/durable/DurableLogStore';
 import type { StoreDisk, StoreFile } from '../../../../../src/storage/StoreDisk';
-import { runs } from '../../../../runs';
-import { buildLog, empty, logs } from '../../logFixture';
-import { openOn, SMALL_STEPS } from '../../openOn';
-import { CrashingDisk } from '../../../../CrashingDisk';
+import { runs } from '../../../../support/runs';
+import { buildLog, empty, logs } from '../../../../support/storage/logFixture';
+import { openOn, SMALL_STEPS } from '../../../../support/storage/openOn';
+import { CrashingDisk } from '../../../../support/storage/CrashingDisk';
 
 /** Disks that are full, or fail once, at any moment of a store's life, its first start included. */
 

@@ -1,7 +1,7 @@
 import type { LogStore } from '../../../../../src/storage/LogStore';
-import { CrashingDisk } from '../../../../CrashingDisk';
-import { buildLog, logs } from '../../logFixture';
-import { openOn, SMALL_STEPS } from '../../openOn';
+import { CrashingDisk } from '../../../../support/storage/CrashingDisk';
+import { buildLog, logs } from '../../../../support/storage/logFixture';
+import { openOn, SMALL_STEPS } from '../../../../support/storage/openOn';
 
 /**
  * A process is killed amid a write, the next one starts and acts on what it found, and then the machine loses its power: what

@@ -1,4 +1,4 @@
-import { CrashingDisk } from '../../../../CrashingDisk';
+import { CrashingDisk } from '../../../../support/storage/CrashingDisk';
 import { answersOf, usedDisk } from '../usedDisk';
 
 /** Whole files of a small store that are missing, or that have the content of another time or file. */

@@ -1,0 +1,47 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { REPOSITORY } from './repository';
+
+/** The text of a file of the repository. */
+export function textOf(file: string): string {
+  return readFileSync(join(REPOSITORY, file), 'utf8');
+}
+
+/** The text below a heading of a page, up to the next heading of that level. */
+export function section(page: string, heading: string): string {
+  const [, text] = textOf(page).split(`\n## ${heading}\n`);
+  if (text === undefined) throw new Error(`${page} has no section "${heading}"`);
+  return text.split('\n## ')[0] ?? '';
+}
+
+/** The rows of the table with this title of its first column, as lists of cells. */
+export function table(page: string, heading: string, title: string): string[][] {
+  const lines = section(page, heading).split('\n');
+  const start = lines.findIndex((line) => line.startsWith(`| ${title} `));
+  const end = lines.findIndex((line, at) => at > start && !line.startsWith('|'));
+  if (start < 0) throw new Error(`"${heading}" of ${page} has no table of "${title}"`);
+  return lines.slice(start + 2, end).map((line) =>
+    line
+      .split('|')
+      .slice(1, -1)
+      .map((cell) => cell.trim()),
+  );
+}
+
+/** The cells of a table by the name in its first column, without backquotes. */
+export function rows(page: string, heading: string, title: string): Map<string, string[]> {
+  return new Map(
+    table(page, heading, title).map(([name = '', ...cells]) => [name.replaceAll('`', ''), cells]),
+  );
+}
+
+/** The text of all source files in these folders. */
+export function sources(...folders: string[]): string {
+  return folders
+    .flatMap((folder) =>
+      readdirSync(join(REPOSITORY, folder), { recursive: true, encoding: 'utf8' })
+        .filter((name) => name.endsWith('.ts'))
+        .map((name) => textOf(join(folder, name))),
+    )
+    .join('\n');
+}

@@ -1,0 +1,16 @@
+import { join } from 'node:path';
+import { REPOSITORY } from '../repository';
+
+/** What tests start, from the repository's folder: the compiled programs, and those of the tests' own by ts-node. */
+
+/** Node.js's arguments for one node, as `npm run node:0` runs it. */
+export const NODE = [join(REPOSITORY, 'dist', 'cluster_node.js')] as const;
+
+/** Node.js's arguments for `mokka-cluster`. */
+export const MOKKA_CLUSTER = [join(REPOSITORY, 'dist', 'bin', 'mokkaCluster.js')] as const;
+
+/** Node.js's arguments before a TypeScript file, in the repository's folder or with its TS_NODE_PROJECT. */
+export const BY_TS_NODE = ['-r', join(REPOSITORY, 'node_modules', 'ts-node', 'register')] as const;
+
+/** What `require('mokka-cluster')` gives in a program of a user's. */
+export const LIBRARY = join(REPOSITORY, 'dist', 'index.js');

@@ -1,0 +1,4 @@
+import { resolve } from 'node:path';
+
+/** The folder of this repository's package.json. */
+export const REPOSITORY = resolve(__dirname, '..', '..');
