@@ -1,6 +1,6 @@
 # Lets one line of package.json work in sh and in Windows' cmd.exe:
 #
-#   set INDEX=0 && node scripts/build ; . scripts/exec.sh && node dist/cluster_node.js
+#   set INDEX=0 && node scripts/build/start.js ; . scripts/exec.sh && node dist/cluster_node.js
 #
 # For cmd.exe, `set` sets a variable, and `; . scripts/exec.sh` are arguments that the build ignores. sh reads this file.
 
@@ -11,6 +11,7 @@ before=$?
 if [ $# -gt 0 ]; then export "$@"; fi
 
 # npm sends signals to its shell alone. So the program must take the place of the shell.
-node() { exec node "$@"; }
+# zsh's `exec` would call this function again.
+node() { unset -f node; exec node "$@"; }
 
 return $before

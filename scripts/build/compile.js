@@ -3,13 +3,24 @@
  * (half a second of each start), its errors go to stderr, and each file is written whole, so that three nodes that
  * start at once may all compile while one of them already runs. Plain JavaScript: it is what compiles TypeScript.
  */
-const { chmodSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync } = require('node:fs');
+const {
+  chmodSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+} = require('node:fs');
 const { dirname, join, resolve } = require('node:path');
-const { IS_INSTALLED, ROOT, manifestOf, requirePackages } = require('./packages');
+const { IS_BEFORE_NPX, IS_INSTALLED, ROOT, manifestOf, requirePackages } = require('./packages');
 
 const PROJECT = join(ROOT, 'tsconfig.build.json');
-/** tsc's own record of what it compiled. Its time is that at which the compiling began. */
-const RECORD = join(ROOT, 'dist', '.tsbuildinfo');
+/** tsc's own record. Its time is that at which the last build with types began. */
+const CHECKED = join(ROOT, 'dist', '.tsbuildinfo');
+/** The same for the last build, with or without types. After a failed build its time is 0. */
+const COMPILED = join(ROOT, 'dist', '.compiled');
 /** The page that nodes serve: its files go as they are. */
 const PAGE = join(ROOT, 'src', 'http', 'page');
 const PAGE_FILE = /\.(?:html|css|js|svg)$/;
@@ -18,15 +29,36 @@ const LICENCE = join(ROOT, 'dist', 'AGPL-3.0.txt');
 /** What npx and a shell start as a program. */
 const PROGRAM = join(ROOT, 'dist', 'bin', 'mokkaCluster.js');
 
-function isUpToDate() {
+/**
+ * Installs and compiles what is missing, and returns the exit status.
+ * The first start in a clone checks no types, which would take most of its time. A start after an edit checks them.
+ */
+function build({ isStart = IS_BEFORE_NPX } = {}) {
+  const records = isStart ? [CHECKED, COMPILED] : [CHECKED];
+  requirePackages(records.some(isUpToDate) ? [] : ['typescript'], { only: isStart });
+  // An installation may have compiled in the meantime.
+  if (records.some(isUpToDate)) return 0;
+  try {
+    const begun = new Date();
+    const isFirstStart = isStart && !records.some(existsSync);
+    const isCompiled = (isFirstStart && compileWithoutTypes()) || compileWithTypes(begun);
+    writeWhole(COMPILED, '', isCompiled ? begun : 0);
+    return isCompiled ? 0 : 1;
+  } catch ({ message }) {
+    process.stderr.write(`STORE_FAILED: dist is older than src and cannot be written: ${message}\n`);
+    return 1;
+  }
+}
+
+function isUpToDate(record) {
   if (IS_INSTALLED) return true;
-  const compiledMs = timeOf(RECORD);
+  const compiledMs = timeOf(record);
   // The compiler is missing where only the packages that a node runs with are installed.
   const settings = [PROJECT, join(ROOT, 'tsconfig.json'), manifestOf('typescript') ?? PROJECT];
   return [...settings, ...below(join(ROOT, 'src'))].every((path) => timeOf(path) < compiledMs);
 }
 
-/** A folder and all in it: a folder's own time tells of files that were removed. */
+/** A folder and all in it: a folder's own time changes when a file is removed. */
 function below(folder) {
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
   return [folder, ...names.map((name) => join(folder, name))];
@@ -37,23 +69,55 @@ function timeOf(path) {
   return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }
 
-function compile() {
+/** Writes the same JavaScript as a full build, but no declarations. Returns false for an error of syntax or settings. */
+function compileWithoutTypes() {
+  showStep('compiling');
   const ts = require('typescript');
-  const begun = new Date();
+  const quick = {
+    noCheck: true,
+    noResolve: true,
+    noLib: true,
+    declaration: false,
+    incremental: false,
+    types: [],
+  };
+  const system = { ...ts.sys, onUnRecoverableConfigFileDiagnostic: () => undefined };
+  const project = ts.getParsedCommandLineOfConfigFile(PROJECT, quick, system);
+  if (project?.errors.length !== 0) return false;
+  const program = ts.createProgram(project.fileNames, project.options);
+  if (program.getSyntacticDiagnostics().length > 0) return false;
+  const files = [];
+  program.emit(undefined, (path, text) => files.push({ path, text }));
+  copyFiles();
+  // The program comes last: mokkaCluster.js takes it as the sign of a whole dist.
+  files.sort((one, other) => isProgram(one.path) - isProgram(other.path));
+  for (const { path, text } of files) writeWhole(path, text);
+  return true;
+}
+
+function compileWithTypes(begun) {
+  showStep('checking types and compiling');
+  const ts = require('typescript');
   const report = (diagnostic) => process.stderr.write(ts.formatDiagnostic(diagnostic, formatHost));
   const formatHost = {
     getCurrentDirectory: () => ROOT,
     getCanonicalFileName: (name) => name,
     getNewLine: () => '\n',
   };
-  const system = { ...ts.sys, writeFile: writeWhole };
+  const system = { ...ts.sys, writeFile: (path, text) => writeWhole(path, text) };
   const host = ts.createSolutionBuilderHost(system, undefined, report, () => undefined);
-  const status = ts.createSolutionBuilder(host, [PROJECT], {}).build();
-  if (status === ts.ExitStatus.Success) copyFiles();
-  // What did not compile is compiled, and told, the next time too.
-  if (status !== ts.ExitStatus.Success) rmSync(RECORD, { force: true });
-  else utimesSync(RECORD, begun, begun);
-  return status;
+  if (ts.createSolutionBuilder(host, [PROJECT], {}).build() !== ts.ExitStatus.Success) {
+    // So the next build reports the errors again.
+    rmSync(CHECKED, { force: true });
+    return false;
+  }
+  copyFiles();
+  utimesSync(CHECKED, begun, begun);
+  return true;
+}
+
+function showStep(step) {
+  if (process.stderr.isTTY) process.stderr.write(`${step}\n`);
 }
 
 function copyFiles() {
@@ -62,21 +126,16 @@ function copyFiles() {
     writeWhole(join(ROOT, 'dist', 'http', 'page', name), readFileSync(join(PAGE, name), 'utf8'));
 }
 
-function writeWhole(path, text, writeByteOrderMark) {
+function writeWhole(path, text, time) {
   const next = `${path}.${process.pid}`;
-  require('typescript').sys.writeFile(next, text, writeByteOrderMark);
-  if (resolve(path) === PROGRAM) chmodSync(next, 0o755);
+  require('typescript').sys.writeFile(next, text);
+  if (isProgram(path)) chmodSync(next, 0o755);
+  if (time !== undefined) utimesSync(next, time, time);
   renameSync(next, path);
 }
 
-const wasUpToDate = isUpToDate();
-requirePackages(wasUpToDate ? [] : ['typescript']);
-// An installation may have compiled in the meantime.
-if (!wasUpToDate && !isUpToDate()) {
-  try {
-    process.exitCode = compile() === 0 ? 0 : 1;
-  } catch ({ message }) {
-    process.stderr.write(`STORE_FAILED: dist is older than src and cannot be written: ${message}\n`);
-    process.exitCode = 1;
-  }
+function isProgram(path) {
+  return resolve(path) === PROGRAM;
 }
+
+module.exports = { build };

@@ -1,6 +1,3 @@
-/**
- * `npm run build`, and what npm's scripts do first: installs the packages that are missing in a clone, and compiles src to
- * dist where dist is not up to date. Prints nothing to stdout.
- */
+/** `npm run build`: installs the missing packages, checks types, and compiles src to dist. Prints nothing to stdout. */
 require('./checkNode');
-require('./compile');
+process.exitCode = require('./compile').build();

@@ -3,20 +3,25 @@ const { spawnSync } = require('node:child_process');
 const {
   accessSync,
   constants,
+  cpSync,
   existsSync,
   lstatSync,
   readFileSync,
+  renameSync,
   rmSync,
   writeFileSync,
 } = require('node:fs');
 const { basename, dirname, join, resolve } = require('node:path');
-const { dependencies } = require('../../package.json');
+const manifest = require('../../package.json');
 const { withInstallLock } = require('./installLock');
 
 const ROOT = resolve(__dirname, '..', '..');
 
 /** Whether this is a package that another project has installed. It comes compiled, and changes nothing. */
 const IS_INSTALLED = basename(dirname(ROOT)) === 'node_modules';
+
+/** `prepare` is a step of an installation. But up to npm 11, npx also runs it in a clone, before the command. */
+const IS_BEFORE_NPX = process.env.npm_lifecycle_event === 'prepare' && process.env.npm_command === 'exec';
 
 /** npm writes this file last. So an installation without it was interrupted. */
 const NPM_RECORD = 'node_modules/.package-lock.json';
@@ -36,11 +41,13 @@ const SIGNAL_STATUS = 128;
 /** The lines of npm's output that a failure shows. npm names the cause first. */
 const OUTPUT_LINES_MAX = 12;
 
-/** Returns when the packages of a node and these others are installed. Ends the process if they cannot be. */
-function requirePackages(others) {
-  const needed = [...Object.keys(dependencies), ...others];
-  // `prepare` is a step of an installation, except when npx runs it in a clone.
-  const isPreparing = process.env.npm_lifecycle_event === 'prepare' && process.env.npm_command !== 'exec';
+/**
+ * Returns when the packages of a node and these others are installed. Ends the process if they cannot be.
+ * With `only`, a clone without packages gets no more than these, which is a tenth of all.
+ */
+function requirePackages(others, { only = false } = {}) {
+  const needed = [...Object.keys(manifest.dependencies), ...others];
+  const isPreparing = process.env.npm_lifecycle_event === 'prepare' && !IS_BEFORE_NPX;
   // npm installs nothing that would compile the package there, and has no other place for it.
   if (isPreparing && process.env.npm_config_global === 'true')
     fail(
@@ -48,7 +55,7 @@ function requirePackages(others) {
     );
   const isComplete = () => needed.every(isThere) && (has(NPM_RECORD) || !has('node_modules'));
   if (IS_INSTALLED || isPreparing || !mayInstall()) refuseMissing(needed);
-  else if (!isComplete()) install(isComplete);
+  else if (!isComplete()) install(isComplete, only ? (env) => installOnly(others, env) : installAll);
 }
 
 /** Whether the clone can be written, and its packages are neither shared through a link nor another installer's. */
@@ -72,13 +79,13 @@ function refuseMissing(needed) {
   fail(`packages are not installed (${missing.join(', ')}): ${advice}`);
 }
 
-function install(isComplete) {
-  process.stderr.write('installing the packages of package-lock.json, once: this can take a minute\n');
+function install(isComplete, work) {
+  process.stderr.write('installing the missing packages\n');
   let output = '';
   try {
     withInstallLock(join(ROOT, 'dist'), (env) => {
       // The previous holder of the lock may have done the work.
-      if (!isComplete()) output = runNpm(env);
+      if (!isComplete()) output = work(env);
     });
   } catch ({ message }) {
     output = message;
@@ -93,24 +100,47 @@ function install(isComplete) {
  * Returns npm's errors. `npm ci` removes all packages first. So a finished installation, such as one without the
  * development packages, is only added to: nodes may run from it, and the registry may be out of reach.
  */
-function runNpm(env) {
+function installAll(env) {
   const path = join(ROOT, NPM_RECORD);
   const record = has(NPM_RECORD) ? readFileSync(path) : null;
   rmSync(path, { force: true });
-  const command = `npm ${record === null ? 'ci' : 'install --no-save'} ${OPTIONS}`;
-  // No stdin: it may hold commands for the node.
-  const stdio = ['ignore', 'ignore', 'pipe'];
-  const { status, stderr, error } = spawnSync(command, {
-    cwd: ROOT,
-    env,
-    stdio,
-    shell: true,
-    encoding: 'utf8',
-  });
+  const { status, errors } = runNpm(record === null ? 'ci' : 'install --no-save', ROOT, env);
   // An npm that fails by itself has undone its changes.
   const wasKilled = status === null || status >= SIGNAL_STATUS;
   if (record !== null && !wasKilled && !has(NPM_RECORD)) writeFileSync(path, record);
-  return error?.message ?? stderr;
+  return errors;
+}
+
+/**
+ * Returns npm's errors. npm has no option to install only some development packages. So it runs in a folder with the same
+ * lock file and a shorter package.json, and its node_modules is then moved into the clone.
+ */
+function installOnly(names, env) {
+  if (has('node_modules')) return installAll(env);
+  const folder = join(ROOT, 'dist', '.packages');
+  const devDependencies = Object.fromEntries(names.map((name) => [name, manifest.devDependencies[name]]));
+  try {
+    for (const name of ['package-lock.json', '.npmrc'].filter(has))
+      cpSync(join(ROOT, name), join(folder, name));
+    writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...manifest, devDependencies }));
+    // The packages with native parts bring them compiled.
+    const { status, errors } = runNpm('ci --ignore-scripts', folder, env);
+    if (status === 0) renameSync(join(folder, 'node_modules'), join(ROOT, 'node_modules'));
+    return errors;
+  } catch {
+    // dist may be on another file system, and Windows moves no folder that a virus scanner reads.
+    return installAll(env);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function runNpm(command, cwd, env) {
+  // No stdin: it may hold commands for the node.
+  const stdio = ['ignore', 'ignore', 'pipe'];
+  const options = { cwd, env, stdio, shell: true, encoding: 'utf8' };
+  const { status, stderr, error } = spawnSync(`npm ${command} ${OPTIONS}`, options);
+  return { status, errors: error?.message ?? stderr };
 }
 
 function has(name) {
@@ -131,4 +161,4 @@ function fail(message) {
   process.exit(2);
 }
 
-module.exports = { IS_INSTALLED, ROOT, manifestOf, requirePackages };
+module.exports = { IS_BEFORE_NPX, IS_INSTALLED, ROOT, manifestOf, requirePackages };

@@ -9,7 +9,7 @@ cd "$(dirname "$0")/../.."
 # The programs of every Mac, then two optional ones. A test that starts another program does not find it.
 PROGRAMS='awk basename bash cat chmod chown cmp cp curl cut date dd df diff dirname du echo env false find git grep gzip
   head id kill ln ls mkdir mkfifo mktemp mv openssl pgrep printf ps readlink rm rmdir sed seq sh sleep sort stty tail tar
-  tee test touch tr true uname wc xargs
+  tee test touch tr true uname wc xargs zsh
   nginx tmux'
 # /var/folders/xx/<30 characters>/T has 48 bytes, and the path of a socket may have 4 bytes more on Linux than on macOS.
 TMPDIR_BYTES=52

@@ -1,5 +1,5 @@
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { runToEnd } from '../../support/processes/StartedProgram';
@@ -27,8 +27,8 @@ beforeEach(() => {
   compiled = join(clone, 'dist', 'given.js');
 });
 
-function build(): SpawnSyncReturns<string> {
-  return spawnSync(process.execPath, ['scripts/build'], { cwd: clone, encoding: 'utf8' });
+function build(script = 'scripts/build'): SpawnSyncReturns<string> {
+  return spawnSync(process.execPath, [script], { cwd: clone, encoding: 'utf8' });
 }
 
 const DONE = { status: 0, stdout: '', stderr: '' };
@@ -99,4 +99,54 @@ test('the mokka-cluster command is executable after each build', () => {
     expect(build()).toMatchObject(DONE);
     expect(statSync(program).mode & 0o777).toBe(0o755);
   }
+});
+
+describe('a start', () => {
+  const START = 'scripts/build/start.js';
+  const WRONG_TYPE = 'export const said: string = 1;\n';
+
+  test('checks no types the first time, but a build then does, and so does each later start', () => {
+    writeFileSync(source, WRONG_TYPE);
+    expect([build(START), build(START), build(), build(START)].map(({ status }) => status)).toEqual([
+      0, 0, 1, 1,
+    ]);
+  });
+
+  test('checks types after an edit', () => {
+    writeFileSync(source, 'export const said = 1;\n');
+    expect(build(START)).toMatchObject(DONE);
+    writeFileSync(source, WRONG_TYPE);
+    expect(build(START).stderr).toContain('error TS2322');
+  });
+
+  test('reports a syntax error the first time too', () => {
+    writeFileSync(source, 'export const = ;\n');
+    expect(build(START)).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining('src/given.ts(1,') as string,
+    });
+  });
+
+  // npm 12 runs no `prepare` for npx.
+  test.each(['true', 'false'])(
+    'by npx with --ignore-scripts=%s compiles a new clone, without types',
+    (ignores) => {
+      mkdirSync(join(clone, 'src', 'bin'));
+      const program =
+        'declare const console: { log(text: string): void };\nconsole.log("ran");\nexport {};\n';
+      writeFileSync(join(clone, 'src', 'bin', 'mokkaCluster.ts'), program);
+      const options = ['--offline', `--cache=${temporaryFolder()}`, `--ignore-scripts=${ignores}`];
+      const ran = spawnSync('npx', [...options, 'mokka-cluster'], { cwd: clone, encoding: 'utf8' });
+      expect(ran).toMatchObject({ status: 0, stdout: 'ran\n' });
+      expect(existsSync(join(clone, 'dist', 'bin', 'mokkaCluster.d.ts'))).toBe(false);
+    },
+  );
+
+  test('names its step at a terminal', () => {
+    writeFileSync(source, 'export const said = 1;\n');
+    const atTerminal = `process.stderr.isTTY = true; require('./${START}')`;
+    expect(spawnSync(process.execPath, ['-e', atTerminal], { cwd: clone, encoding: 'utf8' }).stderr).toBe(
+      'compiling\n',
+    );
+  });
 });

@@ -19,7 +19,7 @@ import { temporaryFolder } from '../../support/temporaryFolder';
 
 /** Starts in a clone without packages, and with an old Node.js. */
 
-const INSTALLING = 'installing the packages of package-lock.json, once: this can take a minute\n';
+const INSTALLING = 'installing the missing packages\n';
 /** npm and the compiler need over a minute of CPU time. Beside other tests they may get a tenth of a core. */
 const INSTALL_MS_MAX = 1_200_000;
 const NPM = execFileSync('sh', ['-c', 'command -v npm'], { encoding: 'utf8' }).trim();
@@ -72,15 +72,22 @@ function installForProduction(folder: string, record: string): void {
   cpSync(join(REPOSITORY, 'dist'), join(folder, 'dist'), { recursive: true });
 }
 
+/** The text of each JavaScript file in a clone's dist. */
+function compiledIn(folder: string): Map<string, string> {
+  const names = readdirSync(join(folder, 'dist'), { recursive: true, encoding: 'utf8' });
+  const scripts = names.filter((name) => name.endsWith('.js'));
+  return new Map(scripts.map((name) => [name, readFileSync(join(folder, 'dist', name), 'utf8')]));
+}
+
 const GEN_KEYS = ['run', '--silent', 'gen-keys', '--', '--nodes', '1'];
 
-test('three terminals at once, after an install that was killed, install once and commit a log', async () => {
+test('three terminals at once, after an install that was killed, install once and commit a log, and npm test adds the rest', async () => {
   npmDoes(`exec '${NPM}' "$@"`);
   const killed = new StartedProgram([NPM, ...GEN_KEYS], { cwd: clone, env, detached: true });
   await until(
     INSTALL_MS_MAX,
     'a package',
-    () => existsSync(join(clone, 'node_modules', 'axon', 'package.json')) || undefined,
+    () => existsSync(join(clone, 'dist/.packages/node_modules/axon')) || undefined,
   );
   process.kill(-Number(killed.child.pid), 'SIGKILL');
   await killed.ended;
@@ -119,12 +126,23 @@ test('three terminals at once, after an install that was killed, install once an
   }
   // npm reports the node's own status, so the signal has reached the node.
   for (const node of nodes) expect(await node.ended).toMatchObject({ status: 0 });
-  expect(run(NPM, ['test', '--silent', '--', '--version'], clone)).toMatchObject({ status: 0, stderr: '' });
-  expect(calls()).toEqual(['ci', 'ci']);
-  expect(readdirSync(join(clone, 'dist')).filter((name) => name.startsWith('.installing'))).toEqual([]);
+  const later = () => ['node_modules/jest', 'dist/index.d.ts'].map((name) => existsSync(join(clone, name)));
+  expect(later()).toEqual([false, false]);
+  const unchecked = compiledIn(clone);
+
+  expect(run(NPM, ['test', '--silent', '--', '--version'], clone)).toMatchObject({
+    status: 0,
+    stderr: INSTALLING,
+  });
+  expect(later()).toEqual([true, true]);
+  expect(compiledIn(clone)).toEqual(unchecked);
+  expect(calls()).toEqual(['ci', 'ci', 'install']);
+  expect(readdirSync(join(clone, 'dist')).filter((name) => /^\.(installing|packages)/.test(name))).toEqual(
+    [],
+  );
 });
 
-test.each(['start', 'test', 'node:0', 'gen-keys', 'simulate'])(
+test.each(['start', 'test', 'node:0', 'gen-keys', 'simulate', 'lint'])(
   'npm run %s whose install fails shows the cause, and starts nothing',
   (script) => {
     npmDoes('echo "npm error code ENOTFOUND" >&2; exit 1');
@@ -185,7 +203,8 @@ test('prepare, which is a step of an installation, starts no other', () => {
 });
 
 test.each([
-  ['npm’s scripts in a clone', ['scripts/build']],
+  ['npm run build', ['scripts/build']],
+  ['npm start', ['scripts/build/start.js']],
   ['npm’s scripts from the source', ['scripts/build/install.js']],
   ['mokka-cluster', [...MOKKA_CLUSTER, 'node']],
 ])('%s reports an old Node.js in one line', (_who, program) => {
@@ -207,6 +226,8 @@ test('mokka-cluster needs the Node.js that package.json names', () => {
 test.each([
   ['scripts/build/index.js', 'ES5'],
   ['scripts/build/install.js', 'ES5'],
+  ['scripts/build/start.js', 'ES5'],
+  ['scripts/build/mokkaCluster.js', 'ES5'],
   ['scripts/build/checkNode.js', 'ES5'],
   ['dist/bin/mokkaCluster.js', 'ES2015'],
   ['dist/bin/requireNode.js', 'ES2015'],

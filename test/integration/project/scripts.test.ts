@@ -25,12 +25,15 @@ function write(name: string, text: string): void {
   writeFileSync(join(clone, name), text, { mode: 0o755 });
 }
 
-function sh(line: string, input = ''): SpawnSyncReturns<string> {
+function sh(line: string, { input = '', shell = 'sh' } = {}): SpawnSyncReturns<string> {
   const env = { ...process.env, PATH: `${join(clone, 'bin')}:${process.env['PATH'] ?? ''}` };
-  return spawnSync('sh', ['-c', line], { cwd: clone, env, input, encoding: 'utf8' });
+  return spawnSync(shell, ['-c', line], { cwd: clone, env, input, encoding: 'utf8' });
 }
 
-describe('the script node:1', () => {
+/** npm's `script-shell` can be any of these. */
+const SHELLS = ['sh', 'bash', 'zsh'].filter((shell) => spawnSync(shell, ['-c', '']).status === 0);
+
+describe.each(SHELLS)('the script node:1 in %s', (shell) => {
   const { scripts } = JSON.parse(readFileSync(join(REPOSITORY, 'package.json'), 'utf8')) as {
     scripts: { 'node:1': string };
   };
@@ -40,14 +43,14 @@ describe('the script node:1', () => {
   });
 
   test('replaces its shell with the node after a build, with INDEX=1', () => {
-    write('scripts/build/index.js', '');
-    const { pid, stdout } = sh(scripts['node:1']);
+    write('scripts/build/start.js', '');
+    const { pid, stdout } = sh(scripts['node:1'], { shell });
     expect(stdout).toBe(`${pid} 1`);
   });
 
   test('starts no node after a failed build, and exits with the build’s status', () => {
-    write('scripts/build/index.js', 'process.exit(3)');
-    expect(sh(scripts['node:1'])).toMatchObject({ status: 3, stdout: '' });
+    write('scripts/build/start.js', 'process.exit(3)');
+    expect(sh(scripts['node:1'], { shell })).toMatchObject({ status: 3, stdout: '' });
   });
 });
 
@@ -65,7 +68,7 @@ describe('the installation of a missing package', () => {
 
   test('leaves stdin to the program, and leaves no lock', () => {
     write('bin/npm', `#!/bin/sh\ncat; echo added; ${UNPACK} ${RECORD}`);
-    expect(sh(`${INSTALL} && cat`, 'info\n')).toMatchObject({ status: 0, stdout: 'info\n' });
+    expect(sh(`${INSTALL} && cat`, { input: 'info\n' })).toMatchObject({ status: 0, stdout: 'info\n' });
     expect(readdirSync(join(clone, 'dist'))).toEqual([]);
   });
 
@@ -91,6 +94,27 @@ describe('the installation of a missing package', () => {
     const { status, stderr } = sh(INSTALL);
     expect([status, existsSync(join(clone, PACKAGE))]).toEqual([2, false]);
     expect(stderr).toMatch(/^BAD_CONFIG: packages are not installed \(needed\): install them in /);
+  });
+
+  describe('for a first start', () => {
+    const START = `node -e "require('./scripts/build/packages').requirePackages([], { only: true })"`;
+
+    test('leaves no node_modules when npm is killed', () => {
+      write('bin/npm', `#!/bin/sh\n${UNPACK}; kill -9 $$`);
+      expect([sh(START).status, existsSync(join(clone, 'node_modules'))]).toEqual([2, false]);
+      expect(readdirSync(join(clone, 'dist'))).toEqual([]);
+    });
+
+    test('uses the clone’s .npmrc', () => {
+      write('.npmrc', 'fund=false');
+      write('bin/npm', `#!/bin/sh\n${UNPACK}; cp .npmrc ${RECORD}`);
+      expect([sh(START).status, readFileSync(join(clone, RECORD), 'utf8')]).toEqual([0, 'fund=false']);
+    });
+
+    test('is repeated in the clone itself when the packages cannot be moved there', () => {
+      write('bin/npm', `#!/bin/sh\nmkdir -p '${clone}/node_modules/in-the-way'; ${UNPACK} ${RECORD}`);
+      expect(sh(START).status).toBe(0);
+    });
   });
 
   test('happens when npx prepares the clone', () => {
