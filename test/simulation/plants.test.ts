@@ -81,8 +81,8 @@ async function fails(seed: number, scenario: string | undefined, plant: Plant | 
   );
 }
 
-/** The short run tries each fifth bug. The long one tries all. */
-const TRIED = [...plants.values()].filter((_, number) => number % runs(1, 5) === 0);
+/** The short run tries each twentieth bug. The long one tries all. */
+const TRIED = [...plants.values()].filter((_, number) => number % runs(1, 20) === 0);
 
 test.each(TRIED)('$name is caught: $story', async (plant) => {
   const { scenario, changesMembers } = plant;

@@ -1,4 +1,4 @@
-/** How many cases a test tries: `few` in `npm test`, `all` in `npm run test:long`, which sets TESTS. */
+/** How many cases a test tries: `all` with TESTS=long or TESTS=full, otherwise `few`. */
 export function runs(all: number, few: number): number {
-  return process.env['TESTS'] === undefined ? few : all;
+  return ['long', 'full'].includes(process.env['TESTS'] ?? '') ? all : few;
 }

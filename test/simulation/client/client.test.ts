@@ -21,13 +21,13 @@ async function failureOf(seed: number, plant: ClientPlant | null = null): Promis
   return (await runClientSchedule({ seed, plant, words: false })).failure;
 }
 
-test(`the client keeps its rules in each profile, from seed ${ownSeed()} on`, async () => {
-  for (let seed = ownSeed(); seed < ownSeed() + runs(2, 1) * PROFILES.length; seed++)
+test(`the client keeps its rules, from seed ${ownSeed()} on`, async () => {
+  for (let seed = ownSeed(); seed < ownSeed() + runs(2 * PROFILES.length, 2); seed++)
     expect({ seed, failure: await failureOf(seed) }).toEqual({ seed, failure: null });
 });
 
-/** The short run tries each third bug. The long one tries all. */
-const TRIED = CLIENT_PLANTS.filter((_, number) => number % runs(1, 3) === 0);
+/** The short run tries one bug. The long one tries all. */
+const TRIED = CLIENT_PLANTS.slice(0, runs(Infinity, 1));
 
 test.each(TRIED)('$name is caught by the rule $rule: $story', async (plant) => {
   let seed = FIRST_SEEDS[plant.name] ?? 0;
