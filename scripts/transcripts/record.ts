@@ -20,7 +20,7 @@ const ENTRY = /hash .*/;
 const LEADS = / leads, term \d+\n(?:.*\n)*enter command >/;
 
 /** The status line of `npm start` once all its nodes serve. */
-const ALL_THREE = /(?=.*node (?<leader>\d) leader)node 0 \w+er {2}node 1 \w+er {2}node 2 \w+er {2}.*/;
+export const ALL_THREE = /(?=.*node (?<leader>\d) leader)node 0 \w+er {2}node 1 \w+er {2}node 2 \w+er {2}.*/;
 
 /** Runs every command whose output the pages show, each session in a workspace of its own, all at the same time. */
 export async function record(ports: StartPorts): Promise<Transcripts> {
@@ -38,7 +38,9 @@ export async function record(ports: StartPorts): Promise<Transcripts> {
   );
 }
 
-async function inWorkspace(session: (workspace: Workspace) => Promise<Transcripts>): Promise<Transcripts> {
+export async function inWorkspace<Result>(
+  session: (workspace: Workspace) => Promise<Result>,
+): Promise<Result> {
   const workspace = new Workspace();
   try {
     return await session(workspace);

@@ -170,8 +170,7 @@ async function followLogs(signal) {
     }
     if (next === 0 || committedIndex - next > SKIP_LOGS) {
       const from = Math.max(floor + 1, committedIndex - LOGS_SHOWN_MAX + 1);
-      if (next !== 0 && from > next)
-        say('logs-note', 'More come than can be shown: some were left out.', 'hint');
+      if (next !== 0 && from > next) say('logs-note', 'Logs arrive too fast to show them all.', 'hint');
       next = from;
     }
     following = new AbortController();
@@ -185,7 +184,7 @@ async function followLogs(signal) {
       next = thrown.floor + 1;
     }
   };
-  await forever(signal, once, (why) => say('logs-note', `No more logs come: ${why}.`, 'bad'));
+  await forever(signal, once, (why) => say('logs-note', `Cannot receive new logs: ${why}.`, 'bad'));
 }
 
 /** Shows new logs as they come, once a frame. @param {AbortSignal} signal */
@@ -266,7 +265,9 @@ function isTriedAgain(thrown, push) {
 function notAdded(push, thrown, why) {
   const isStale = thrown instanceof api.Refusal && thrown.code === 'STALE_NONCE';
   if (!push.mayBeStored || isStale) pending = null;
-  const what = push.mayBeStored ? 'Not known to be added, as a try had no answer. The last one' : 'Not added';
+  const what = push.mayBeStored
+    ? 'The log may have been added, because one try got no answer. The last try failed'
+    : 'Not added';
   const advice = push.mayBeStored && !isStale ? ' Add again: it is stored once.' : '';
   say('add-result', `${what}: ${why}.${advice}`, 'bad');
 }
@@ -309,7 +310,8 @@ function onSubmit(id, submit) {
 onSubmit('token-form', () => {
   api.keepToken(field('token').value);
   field('token').value = '';
-  if (api.keptToken() === null) say('token-why', 'That is no token: it has letters, digits, - and _ only.');
+  if (api.keptToken() === null)
+    say('token-why', 'That is not a token. A token has only letters, digits, - and _.');
   else start();
 });
 onSubmit('add-form', add);
@@ -319,7 +321,7 @@ listenForKeys(whole);
 part('pause').addEventListener('click', () => {
   paused = !paused;
   part('pause').setAttribute('aria-pressed', String(paused));
-  say('logs-note', paused ? 'Paused: those that come are not shown.' : '', 'hint');
+  say('logs-note', paused ? 'Paused: new logs are not shown.' : '', 'hint');
   if (paused) following.abort();
 });
 document.addEventListener('visibilitychange', () => {

@@ -6,7 +6,7 @@ import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { until } from '../../support/until';
-import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from './page/Browser';
+import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from '../../../scripts/transcripts/chromium';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 
 /** A cluster that is restored from a backup of log 10, after its followers have read up to log 20. */

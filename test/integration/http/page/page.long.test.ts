@@ -7,12 +7,14 @@ import { MOKKA_CLUSTER } from '../../../support/processes/programs';
 import { runToEnd } from '../../../support/processes/StartedProgram';
 import { Cluster, SERVES_WITHIN_MS } from '../../../support/cluster/Cluster';
 import { until } from '../../../support/until';
-import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from './Browser';
+import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from '../../../../scripts/transcripts/chromium';
 import { focusByTab, openPage as openPageIn, WIDE } from './openPage';
 
 /** As at any other text: WCAG 2.2, 1.4.3. */
 const CONTRAST_MIN = 4.5;
 const NARROW = { width: 400, height: 900 };
+/** What the bars of a browser and of the system leave of a screen of 1366 by 768. */
+const LAPTOP = { width: 1366, height: 620 };
 const NASTY = '<img src=x onerror="document.title=1">\u0007\u001b[31m\u202e<script>document.title=1</script>';
 
 let cluster: Cluster;
@@ -143,7 +145,7 @@ describe('the files of the page', () => {
       await page.locator('#add-key').fill(code);
       await page.locator('#add-value').fill('once');
       await page.keyboard.press('Enter');
-      await page.getByText('Not known to be added, as a try had no answer.').waitFor();
+      await page.getByText('The log may have been added, because one try got no answer.').waitFor();
       await page.locator('#add-value').press('Enter');
       await page.getByText(/^Added as #\d+\.$/).waitFor();
       const answer = await fetch(`${addressOf(0)}/v1/keys/${code}/log`, {
@@ -182,7 +184,7 @@ describe('the files of the page', () => {
   test('the focus ring of a field does not cover its label', async () => {
     const page = await openPage(`${addressOf(0)}/#token=${token}`);
     await page.locator('#add-key').waitFor();
-    for (const id of ['add-key', 'add-value', 'key', 'look-index']) {
+    for (const id of ['key', 'look-index', 'add-key', 'add-value']) {
       await focusByTab(page, id);
       const [textEnds, ringBegins] = await page.evaluate<[number, number]>(`(() => {
         const field = document.activeElement;
@@ -214,7 +216,7 @@ describe('the files of the page', () => {
     await comes(page, 'before');
     const button = page.getByRole('button', { name: 'Pause', exact: true });
     await button.press('Space');
-    await page.getByText('Paused: those that come are not shown.').waitFor();
+    await page.getByText('Paused: new logs are not shown.').waitFor();
     await push('pause', 'meanwhile');
     // Two polls of the node later it would be there.
     for (let polls = 0; polls < 2; polls++) await page.waitForResponse(/\/v1\/status$/);
@@ -240,6 +242,17 @@ describe('the files of the page', () => {
     expect(await long.textContent()).not.toContain('end');
     await long.getByRole('button', { name: 'whole' }).press('Enter');
     await page.locator('#look-entry').getByText('xend').waitFor();
+    await page.close();
+  });
+
+  test('shows ten logs on a laptop without scrolling', async () => {
+    for (let log = 1; log <= 10; log++) await push('laptop', `row ${log}`);
+    const page = await openPage(`${addressOf(0)}/#token=${token}`);
+    await page.setViewportSize(LAPTOP);
+    await page.locator('#add-key').waitFor();
+    await comes(page, 'row 10');
+    const bottom = "document.querySelectorAll('#logs li')[9].getBoundingClientRect().bottom";
+    expect(await page.evaluate(bottom)).toBeLessThanOrEqual(LAPTOP.height);
     await page.close();
   });
 

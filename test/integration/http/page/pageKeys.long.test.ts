@@ -1,6 +1,6 @@
 import type { Browser, Page } from 'playwright-core';
 import { SERVES_WITHIN_MS } from '../../../support/cluster/Cluster';
-import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from './Browser';
+import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from '../../../../scripts/transcripts/chromium';
 import { HttpCluster } from '../../../support/cluster/HttpCluster';
 import { focusByTab, focused, openPage } from './openPage';
 
