@@ -75,7 +75,7 @@ export class TCPMokka extends ReplicatedMokka {
     if (!settings.address.endsWith(signingKey))
       throw new StartError(
         'BAD_KEY',
-        `the secretKey is not that of this node's address, ${settings.address}`,
+        `the secretKey does not match the public key in this node's address, ${settings.address}`,
       );
     const listenAt = listenAddressOf(settings);
     super(settings);
@@ -112,7 +112,7 @@ export class TCPMokka extends ReplicatedMokka {
     else {
       const instead = this.listener.bindInstead(this.address, this.listenAt);
       this.loggerOf('listen_address').info(
-        `listens on ${instead}: connections to the address above must be forwarded there`,
+        `listening on ${instead}: connections to the address above must be forwarded there`,
       );
     }
     for (const node of this.nodes.values()) this.link(node);
@@ -257,13 +257,13 @@ export class TCPMokka extends ReplicatedMokka {
   private logAbsent(absent: readonly string[]): void {
     if (absent.length > 0)
       this.loggerOf('address_absent').info(
-        `does not listen on ${absent.join(', ')}: this machine has no such address`,
+        `not listening on ${absent.join(', ')}: this machine has no such address`,
       );
   }
 
   private logRefusal(peer: string, reason: string): void {
     const address = this.nodes.get(peer)?.address;
-    if (address === undefined) this.refusals.stranger(`refused a connection of ${peer}: ${reason}`);
+    if (address === undefined) this.refusals.stranger(`refused a connection from ${peer}: ${reason}`);
     else this.refusals.member(peer, `refused the member ${address}: ${reason}`);
   }
 }

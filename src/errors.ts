@@ -72,7 +72,7 @@ export class TrimmedError extends RequestError {
   /** @param floor index of the last trimmed log */
   constructor(
     readonly floor: number,
-    message = `the log was trimmed: it begins with ${floor + 1} on every node; what came before is in backups and archives only`,
+    message = `the log was trimmed: it begins with ${floor + 1} on every node; earlier logs are only in backups and archives`,
   ) {
     super('TRIMMED', message);
   }

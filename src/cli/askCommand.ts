@@ -28,7 +28,10 @@ export function askCommand(
   if (!stdin.isTTY || !stdout.isTTY)
     return new PipePrompt(context, { input: stdin, output: stdout, unexpected });
   const history = new PromptHistory(join(dataDirectory, 'prompt_history'), (error) =>
-    logger.warn({ event: 'history_failed', err: error }, `the prompt keeps no history: ${error.message}`),
+    logger.warn(
+      { event: 'history_failed', err: error },
+      `the prompt cannot save its history: ${error.message}`,
+    ),
   );
   const color = (process.env['NO_COLOR'] ?? '') === '' && stdout.hasColors();
   const prompt = new TerminalPrompt(context, { input: stdin, output: stdout, history, color, unexpected });

@@ -10,7 +10,7 @@ import { finalError, pauseAfter } from './Retries';
 import { WaitingAppends, type Append } from './WaitingAppends';
 import { wait } from './waits';
 
-const DOUBT = 'an earlier try may have been stored, or may be yet: look for it in the log';
+const DOUBT = 'an earlier try may have been stored, or may still be: look for it in the log';
 
 /** One request, and the appends that wait for it. */
 interface Try {

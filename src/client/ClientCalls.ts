@@ -61,7 +61,7 @@ export class ClientCalls {
 
   close(): Promise<void> {
     this.closed ??= new Promise((resolve) => (this.onLastAppend = resolve));
-    this.closing.abort(closedError('the read was ended'));
+    this.closing.abort(closedError('the read was cancelled'));
     if (this.waitingAppends === 0) this.onLastAppend();
     return this.closed;
   }
@@ -238,12 +238,12 @@ export class ClientCalls {
 
   private checkName(hasKey: boolean, hasNonce: boolean, hasSince: boolean): void {
     const isNamed = this.settings.session !== undefined;
-    if (hasKey && hasNonce) throw badArgument('an append has an idempotencyKey or a nonce, not both');
+    if (hasKey && hasNonce) throw badArgument('give an idempotencyKey or a nonce, not both');
     if (hasKey || (isNamed === hasNonce && isNamed === hasSince)) return;
     throw badArgument(
       isNamed
-        ? 'an append of a named session brings its nonce and its since'
-        : 'a nonce needs a session that connect names, and a since needs that or an idempotencyKey',
+        ? 'an append in a named session needs both nonce and since'
+        : 'nonce needs the session option of connect; since needs that option or an idempotencyKey',
     );
   }
 }

@@ -28,8 +28,8 @@ export class Endpoints {
     const all: unknown =
       typeof endpoints === 'string' ? endpoints.split(',').filter((each) => each.trim() !== '') : endpoints;
     if (!Array.isArray(all))
-      throw wrongType('endpoints is an address like http://127.0.0.1:2100, or an array of them', all);
-    if (all.length === 0) throw badArgument('endpoints names no node: give at least one address');
+      throw wrongType('endpoints must be a URL like http://127.0.0.1:2100, or an array of URLs', all);
+    if (all.length === 0) throw badArgument('endpoints is empty: give at least one URL');
     this.urls = [...new Set(all.map(baseOf))];
     // A random first node: many programs that start at once must not all use the same one.
     this.at = Math.floor(Math.random() * this.urls.length);
@@ -99,9 +99,13 @@ function baseOf(endpoint: string): string {
   try {
     url = new URL(endpoint);
   } catch {
-    throw badArgument(`endpoint ${JSON.stringify(endpoint)} is no address like http://127.0.0.1:2100`);
+    throw badArgument(
+      `endpoint ${JSON.stringify(endpoint)} is not a valid URL: write it like http://127.0.0.1:2100`,
+    );
   }
   if (!['http:', 'https:'].includes(url.protocol) || url.search !== '' || url.hash !== '')
-    throw badArgument(`endpoint ${JSON.stringify(endpoint)} is to be like http://127.0.0.1:2100`);
+    throw badArgument(
+      `endpoint ${JSON.stringify(endpoint)} must begin with http:// or https://, and have no ? or #: write it like http://127.0.0.1:2100`,
+    );
   return url.href.replace(/\/+$/, '');
 }

@@ -80,7 +80,7 @@ export class HttpRequest {
       text += piece;
       this.received = text.length;
       if (text.length > CLIENT_ANSWER_LENGTH_MAX)
-        throw this.faultOf('the answer is longer than any of a node');
+        throw this.faultOf('the response is too long to come from a node');
     }
     return text;
   }
@@ -104,7 +104,7 @@ export class HttpRequest {
         this.fail = reject;
         cancel = onTimeout(ms, () => {
           this.timedOutMs = ms;
-          reject(new Error(`nothing came for ${Math.round(ms)} ms`));
+          reject(new Error(`no data arrived for ${Math.round(ms)} ms`));
         });
         step().then(resolve, reject);
       });

@@ -21,7 +21,7 @@ export class KeyFilter {
     this.isPrefix = key === undefined;
     this.text = this.isPrefix && keyPrefix === undefined ? '' : askedKeyOf(this.isPrefix ? keyPrefix : key);
     if ((!this.isPrefix && this.text === '') || /\p{Surrogate}/u.test(this.text))
-      throw badArgument('a key is not empty, and has no half of a surrogate pair');
+      throw badArgument('a key must not be empty or contain half a surrogate pair');
     const name = this.isPrefix ? 'keyPrefix' : 'key';
     this.query = this.text === '' ? '' : `&${name}=${encodeURIComponent(this.text)}`;
   }

@@ -55,7 +55,7 @@ const TRIM = {
   path: '/v1/trim',
   method: 'POST',
   headers: { 'content-type': 'application/json' },
-  doubt: 'an earlier try may have trimmed the log, or may yet: ask again, which does no harm',
+  doubt: 'an earlier try may have trimmed the log, or may still do so: it is safe to try again',
 } as const;
 
 /**
@@ -76,12 +76,12 @@ export class LogClient {
     checkOptions('connect', options);
     const { token, session, fetch: fetcher } = options;
     const { deadline = CLIENT_DEADLINE_MS, idle = CLIENT_IDLE_MS, underWay = CLIENT_IN_FLIGHT_MAX } = options;
-    if (!(deadline > 0) || !(idle > 0)) throw badArgument('deadline and idle are numbers of ms above 0');
+    if (!(deadline > 0) || !(idle > 0)) throw badArgument('deadline and idle must be numbers of ms above 0');
     if (!Number.isSafeInteger(underWay) || underWay < 1)
-      throw wrongType('underWay is a whole number from 1 on', underWay);
-    if (session === '') throw badArgument('a session is named by a text that is not empty');
+      throw wrongType('underWay must be a whole number of at least 1', underWay);
+    if (session === '') throw badArgument('session must be a non-empty string');
     if (fetcher !== undefined && typeof fetcher !== 'function')
-      throw wrongType('fetch is a function', fetcher);
+      throw wrongType('fetch must be a function', fetcher);
     const endpoints = new Endpoints(options.endpoints);
     const bearer = token === undefined ? undefined : headerText('token', token);
     const nodes =
@@ -198,7 +198,7 @@ export class LogClient {
    */
   async trim(index: number, options: RequestOptions = {}): Promise<Trimmed> {
     this[CALLS].check('trim', options);
-    if (typeof index !== 'number') throw wrongType('the index of a trim is a number', index);
+    if (typeof index !== 'number') throw wrongType('the index of a trim must be a number', index);
     return this[CALLS].request({ ...TRIM, body: JSON.stringify({ index }) }, options, (answer) =>
       contentOf(answer, isTrimmed),
     );
@@ -259,7 +259,7 @@ function pathOf(given: unknown): string {
   const key = askedKeyOf(given);
   if (key === '' || key === '.' || key === '..' || /\p{Surrogate}/u.test(key))
     throw badArgument(
-      'latest and history cannot ask for this key over HTTP: it is empty, . or .., or has half a surrogate pair',
+      'latest and history cannot read this key over HTTP: it is empty, . or .., or has half a surrogate pair',
     );
   return `/v1/keys/${encodeURIComponent(key)}`;
 }

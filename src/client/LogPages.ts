@@ -93,7 +93,7 @@ export class LogPages {
     if (identity !== null && identity !== this.cluster)
       throw new RequestError(
         'POSITION_FOREIGN',
-        `the earlier pages were of the cluster ${this.cluster ?? ''}, and this one is of ${identity}: its data were restored from a backup, or removed; read again from the beginning`,
+        `the earlier pages came from the cluster ${this.cluster ?? ''}, and this one from ${identity}: its data were restored from a backup, or removed; read again from the beginning`,
       );
   }
 }
@@ -127,6 +127,6 @@ export function historyIn(answer: NodeAnswer, before: number): LogHistory {
 function stalled(url: string, index: number): RequestError {
   return unreachable(
     url,
-    `its pages do not move on from log ${index}: check that it is a node, and that no proxy drops or ignores the query`,
+    `its pages do not advance past log ${index}: check that it is a node, and that no proxy drops or ignores the query`,
   );
 }

@@ -180,12 +180,12 @@ export class LogStream {
     const before = this.identity;
     if (identity === before) return;
     if (identity === null)
-      throw new Fault(new RequestError('NO_LEADER', `${node} has not met its cluster yet`), false);
+      throw new Fault(new RequestError('NO_LEADER', `${node} has not joined its cluster yet`), false);
     const isOther = before !== null && (this.isNamed || (this.next > 1 && !(await this.isLastThere())));
     if (isOther)
       throw new RequestError(
         'POSITION_FOREIGN',
-        `the logs before ${this.next} were read of the cluster ${before}, and ${node} is of ${identity}: its data were restored from a backup, or removed; look where the logs differ, and follow from there`,
+        `the logs before ${this.next} were read from the cluster ${before}, and ${node} belongs to ${identity}: its data were restored from a backup, or removed; find where the logs differ, and follow from there`,
       );
     this.identity = identity;
   }
@@ -215,10 +215,10 @@ export class LogStream {
       throw RETRIED_ELSEWHERE.includes(reported.code) ? new Fault(reported, false) : reported;
     const entry = content?.index === undefined ? null : (content as LogEntry);
     if (entry !== null && !(isListedEntry(entry, this.isStrict) && this.filter.canJudge(entry)))
-      throw new Fault(unreachable(node, 'it sent a line that is no log'), false);
+      throw new Fault(unreachable(node, 'it sent a line that is not a log'), false);
     const next = entry === null ? content?.next : entry.index + 1;
     if (!this.mayMoveTo(next, entry))
-      throw new Fault(unreachable(node, `it told something else than log ${this.next}`), false);
+      throw new Fault(unreachable(node, `it sent something other than log ${this.next}`), false);
     this.next = next;
     this.hasMoved = true;
     this.isFailing = false;

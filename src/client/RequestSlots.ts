@@ -52,7 +52,7 @@ export class RequestSlots {
       };
       const late = (): void => {
         leave();
-        reject(new RequestError('BUSY', `no request under way ended within ${ms} ms; nothing was sent`));
+        reject(new RequestError('BUSY', `no request in flight finished within ${ms} ms; nothing was sent`));
       };
       const cancels = [onTimeout(ms, late), onAbort(signal, abort)];
       this.waiting.add(go);
@@ -64,6 +64,6 @@ export class RequestSlots {
 export function tooManyWait(): RequestError {
   return new RequestError(
     'BUSY',
-    `${CLIENT_WAITING_MAX} calls wait for their turn; nothing was sent: await earlier calls first, or use appendMany`,
+    `${CLIENT_WAITING_MAX} calls are already queued; nothing was sent: await earlier calls first, or use appendMany`,
   );
 }

@@ -73,7 +73,7 @@ export function pauseAfter(faults: number): number {
  */
 export function finalError(error: RequestError, doubt: string | undefined, triedMs?: number): RequestError {
   if (doubt === undefined && triedMs === undefined) return error;
-  const message = triedMs === undefined ? error.message : `${error.message} (it was tried for ${triedMs} ms)`;
+  const message = triedMs === undefined ? error.message : `${error.message} (tried for ${triedMs} ms)`;
   const isKnown = doubt === undefined || error.code === 'UNKNOWN_OUTCOME';
   return new RequestError(
     doubt === undefined ? error.code : 'UNKNOWN_OUTCOME',

@@ -109,7 +109,7 @@ class TransportChoice {
 
   private oneAnswersByFetch(path: string, request: OutgoingRequest): Promise<boolean> {
     return this.askAll(this.byFetch, path, request, async (head, exchange) => {
-      if (!(await isOfNode(head, exchange))) throw new Error('no answer of a node');
+      if (!(await isOfNode(head, exchange))) throw new Error('the response is not from a node');
     });
   }
 

@@ -68,7 +68,7 @@ export function refusalOf(answer: NodeAnswer, content = parse(answer.text)): Req
   // that nothing was done.
   if (status >= SERVER_FAULT || status === TOO_SLOW)
     return new Fault(unreachable(answer.url, `it answered ${status}`), true);
-  return new RequestError('BAD_ARGUMENT', `${answer.url} is no node: it answered ${status}`);
+  return new RequestError('BAD_ARGUMENT', `${answer.url} is not a mokka-cluster node: it answered ${status}`);
 }
 
 /** The error that a node sent, with its code and message; null: the content is no such error. */
@@ -106,7 +106,7 @@ export function sinceIn(answer: NodeAnswer): string {
   if (answer.text.trim() !== '') throw new Fault(noAnswer(answer).error, false);
   const error = new RequestError(
     'NO_LEADER',
-    `${answer.url} has not met its cluster yet; nothing was stored`,
+    `${answer.url} has not joined its cluster yet; nothing was stored`,
   );
   throw new Fault(error, false);
 }
@@ -118,5 +118,5 @@ export function identityIn(since: string | null): string | null {
 
 /** The fault for an answer that is not one of a node. */
 export function noAnswer({ url, status }: NodeAnswer): Fault {
-  return new Fault(unreachable(url, `what it answered (${status}) is no answer of a node`), true);
+  return new Fault(unreachable(url, `its response (${status}) is not from a mokka-cluster node`), true);
 }

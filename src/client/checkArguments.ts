@@ -9,7 +9,7 @@ export function msOf(deadline: unknown): number {
   // `Number` of a variable that is not set has never ended a call.
   if (Number.isNaN(deadline)) return Infinity;
   const ms = Number(deadline);
-  if (Number.isNaN(ms)) throw wrongType('deadline is a number of ms', deadline);
+  if (Number.isNaN(ms)) throw wrongType('deadline must be a number of ms', deadline);
   return ms;
 }
 
@@ -21,7 +21,7 @@ export function msOf(deadline: unknown): number {
 export function wholeNumber(name: string, given: unknown): number {
   const number = wholeNumberIn(given);
   if (number !== null) return number;
-  throw wrongType(`${name} is a whole number from 0 to 2^53 - 1`, given);
+  throw wrongType(`${name} must be a whole number from 0 to 2^53 - 1`, given);
 }
 
 /** The same; null if it is no such number. */
@@ -40,7 +40,7 @@ export function isDate(given: unknown): given is Date {
 export function textOf(name: 'key' | 'value', given: unknown): string {
   const text = jsonText(given);
   if (text !== null) return text;
-  throw wrongType(`the ${name} of a log is a string`, given);
+  throw wrongType(`the ${name} of a log must be a string`, given);
 }
 
 /** Returns a key that is read. A number, a Buffer and an object with its own `toString` count too. @throws RequestError */
@@ -69,19 +69,21 @@ function ownText(given: unknown): string | null {
 /** Returns a text that a header can hold, without white space at its ends. @throws RequestError BAD_ARGUMENT */
 export function headerText(name: string, given: unknown): string {
   const text = String(given).trim();
-  if (!isAscii(text)) throw badArgument(`${name} has a line end, or another character that no ${name} has`);
+  if (!isAscii(text))
+    throw badArgument(`${name} contains a line break or another character that is not allowed`);
   return text;
 }
 
 /** Returns an idempotency key. It must name the same append in a header and in a line. @throws RequestError BAD_ARGUMENT */
 export function idempotencyKeyOf(given: unknown): string {
-  if (typeof given !== 'string') throw wrongType('idempotencyKey is a string, such as String(row.id)', given);
+  if (typeof given !== 'string')
+    throw wrongType('idempotencyKey must be a string, such as String(row.id)', given);
   const isLong =
     3 * given.length > IDEMPOTENCY_KEY_BYTES_MAX &&
     new TextEncoder().encode(given).length > IDEMPOTENCY_KEY_BYTES_MAX;
   if (given === '' || isLong || /^ | $|[\p{Cc}\p{Surrogate}]/u.test(given))
     throw badArgument(
-      `idempotencyKey has 1 to ${IDEMPOTENCY_KEY_BYTES_MAX} bytes of UTF-8, no control character, and no space at its ends`,
+      `idempotencyKey must have 1 to ${IDEMPOTENCY_KEY_BYTES_MAX} bytes of UTF-8, no control character, and no space at its ends`,
     );
   return given;
 }
@@ -89,7 +91,7 @@ export function idempotencyKeyOf(given: unknown): string {
 /** @throws RequestError BAD_ARGUMENT */
 export function checkIdentity(identity: string | null): void {
   if (identity !== null && !/^[0-9a-f]{32}$/.test(identity))
-    throw badArgument('identity is that of a cluster, as info() gives it');
+    throw badArgument('identity must be a cluster’s identity, as info() returns it');
 }
 
 /** The message has a wrong value only if it is a number, since it may be confidential. */

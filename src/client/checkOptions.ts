@@ -98,7 +98,7 @@ export function checkOptions(call: keyof typeof OPTIONS, options: unknown): void
     if (!own.includes(name) && fields[name] != null) checkOtherField(call, name, fields);
   const { signal, deadline } = fields;
   if (own.includes('signal') && signal != null && !isSignal(signal))
-    throw wrongType('signal is the signal of an AbortController', signal);
+    throw wrongType('signal must be an AbortSignal', signal);
   if (own.includes('deadline') && deadline !== undefined) msOf(deadline);
 }
 
@@ -112,7 +112,7 @@ export function checkSession(
   ofClient: string | undefined,
 ): void {
   if (!isText(session) || session === ofClient) return;
-  const message = 'session is no option of append: give it to connect';
+  const message = 'session is not an option of append: give it to connect';
   if (nonce !== undefined) throw badArgument(message);
   warnOnce('append session', message);
 }
@@ -124,7 +124,7 @@ export function checkSession(
  */
 export function toOf(call: 'entries' | 'scan', { to }: { readonly to?: unknown }): number {
   const index = to == null || to === Infinity ? Infinity : wholeNumberIn(to);
-  if (index === null) warnOnce(`${call} to`, `the option to of ${call} is the index of a log`);
+  if (index === null) warnOnce(`${call} to`, `the option to of ${call} must be the index of a log`);
   return index ?? Infinity;
 }
 
@@ -136,7 +136,7 @@ function checkOtherField(call: keyof typeof OPTIONS, name: string, fields: Recor
   const meant = option === 'prefix' ? 'keyPrefix' : option;
   if (meant !== name && fields[meant] !== undefined) return;
   const advice = meant === name ? `, which takes ${own.join(', ')}` : `: write ${meant}`;
-  const message = `${name} is no option of ${call}${advice}`;
+  const message = `${name} is not an option of ${call}${advice}`;
   if (!doubtful.includes(option)) throw badArgument(message);
   warnOnce(`${call} ${option}`, message);
 }

@@ -20,7 +20,7 @@ type Logs = AsyncGenerator<LogEntry, void, undefined>;
 export async function readPage(calls: ClientCalls, options: PageOptions): Promise<LogPage> {
   calls.check('entries', options);
   const { from = 1, limit = PAGE_LOGS_DEFAULT, wait = 0, identity, deadline = calls.deadline } = options;
-  if (typeof wait !== 'number' || !(wait >= 0)) throw wrongType('wait is a number of ms', wait);
+  if (typeof wait !== 'number' || !(wait >= 0)) throw wrongType('wait must be a number of ms', wait);
   const [count, to] = [wholeNumber('limit', limit), toOf('entries', options)];
   const read = async (signal: AbortSignal | undefined): Promise<LogPage> => {
     const request = { deadline, ...(signal && { signal }) };
@@ -89,7 +89,7 @@ async function streamOf(
   calls.check('follow', options);
   const { from = 1, identity = null, deadline = calls.deadline } = options;
   if (from !== 'end' && !isDate(from) && !(Number.isSafeInteger(from) && from >= 1))
-    throw wrongType("from is 'end', a Date, or the index of a log, a number from 1 on", from);
+    throw wrongType("from must be 'end', a Date, or the index of a log (1 or more)", from);
   checkIdentity(identity);
   const filter = new KeyFilter(options);
   const { signal } = stop;
@@ -123,7 +123,7 @@ function interruptible(logs: Logs, stop: AbortController): Logs {
 async function firstIndex(calls: ClientCalls, from: unknown, request: RequestOptions): Promise<number> {
   if (from === 'end') return (await calls.beforeAppends(endOf(calls, request))) + 1;
   if (typeof from === 'string' && /[^\d\s]/.test(from))
-    throw wrongType("from is a whole number, 'end' or a Date", from);
+    throw wrongType("from must be a whole number, 'end' or a Date", from);
   if (!isDate(from)) return wholeNumber('from', from);
   if (Number.isNaN(from.getTime())) throw badArgument('from is an invalid Date');
   return indexAt(from.getTime(), ...(await searchOf(calls, request)));

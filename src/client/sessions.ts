@@ -13,7 +13,9 @@ export async function namedSession(name: string): Promise<string> {
   // Browsers offer it only to pages with https and to those of this machine.
   const { subtle } = crypto as Partial<typeof crypto>;
   if (subtle === undefined)
-    throw badArgument('a page without https cannot name a session, and its idempotency keys are ASCII');
+    throw badArgument(
+      'on a page without https, session is not available, and idempotency keys must be ASCII',
+    );
   const digest = await subtle.digest('SHA-256', new TextEncoder().encode(name));
   return hex(new Uint8Array(digest).subarray(0, SESSION_BYTES));
 }

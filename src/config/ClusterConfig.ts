@@ -179,8 +179,7 @@ function wrongKeyMessage(
 ): string {
   if (shareAKey(keys.publicKey, memberAt(listed, index).publicKey))
     return (
-      `member ${index} has a mistyped publicKey in cluster file ${JSON.stringify(clusterFile)}: by key file ` +
-      `${JSON.stringify(keyPath)} it is ${keys.publicKey}. ` +
+      `member ${index} has a mistyped publicKey in cluster file ${JSON.stringify(clusterFile)}: according to key file ${JSON.stringify(keyPath)} it is ${keys.publicKey}. ` +
       ((listed.changed ?? null) === null
         ? 'Correct it in the cluster.json of every node'
         : `Use remove_member ${index}, then add_member with this key`)
@@ -188,8 +187,5 @@ function wrongKeyMessage(
   const position = listed.members.findIndex(({ publicKey }) => publicKey === keys.publicKey);
   const owner = memberNumbers(listed)[position];
   const found = owner === undefined ? 'of no member' : `of member ${owner}`;
-  return (
-    `key file ${JSON.stringify(keyPath)} holds the secret ${found} of cluster file ${JSON.stringify(clusterFile)}, ` +
-    `not that of member ${index}: mend INDEX, NODE_KEY_FILE or the file's publicKey`
-  );
+  return `key file ${JSON.stringify(keyPath)} holds the secret ${found} of cluster file ${JSON.stringify(clusterFile)}, not that of member ${index}: correct INDEX, NODE_KEY_FILE or the file's publicKey`;
 }

@@ -102,7 +102,10 @@ const MEMBERS_LEAST = 'must have at least one member';
 const foundersSchema = z
   .array(strictFields({ ...memberFields, number: noNumberSchema }), MEMBERS_ALLOWED)
   .min(1, MEMBERS_LEAST)
-  .max(MEMBERS_MAX, `must have at most ${MEMBERS_MAX} members: above, Mokka's key combinations take seconds`);
+  .max(
+    MEMBERS_MAX,
+    `must have at most ${MEMBERS_MAX} members: with more, Mokka's key combinations take seconds`,
+  );
 
 const numberedMembersSchema = z
   .array(strictFields({ ...memberFields, number: numberSchema }), MEMBERS_ALLOWED)
@@ -124,7 +127,7 @@ const retainSchema = strictFields({
   bytes: atLeast(RETAIN_BYTES_MIN).optional(),
   days: z.number('must be a number of days').positive('must be more than 0 days').optional(),
 }).refine((retain) => Object.values(retain).some((value) => value !== undefined), {
-  error: 'must have logs, bytes or days, or more of them; without settings.retain every log is kept',
+  error: 'must have at least one of logs, bytes and days; without settings.retain every log is kept',
 });
 
 /** `settings.storeBytesMax` of a cluster.json. */
@@ -133,7 +136,7 @@ const storeBytesMaxSchema = atLeast(RETAIN_BYTES_MIN);
 /** The fault when {@link isRetainBelowMax} is false. */
 const RETAIN_BELOW_MAX = {
   path: ['retain', 'bytes'],
-  error: 'must be less than settings.storeBytesMax: else adds are refused before anything is trimmed',
+  error: 'must be less than settings.storeBytesMax: otherwise adds are refused before anything is trimmed',
 };
 
 const ARCHIVE_ALLOWED = 'must be the name of a directory';
@@ -277,7 +280,7 @@ function orderFaults(numbers: readonly (number | null)[]): Fault[] {
   return numbers.flatMap((number, at) => {
     const before = numbers[at - 1] ?? null;
     if (number === null || before === null || number > before) return [];
-    const message = `must be more than members[${at - 1}].number: numbers rise, and none stands twice`;
+    const message = `must be more than members[${at - 1}].number: list the members by rising number, each once`;
     return [{ path: `members[${at}].number`, message }];
   });
 }

@@ -92,12 +92,12 @@ export function payloadBytes(id: PushId, key: string, value: string): number {
   if ((keyBytes > key.length && isBroken(key)) || (valueBytes > value.length && isBroken(value)))
     throw new RequestError(
       'BAD_ARGUMENT',
-      'the key or the value has one half of a surrogate pair without the other, which UTF-8 cannot hold: it could not be read back as it was given',
+      'the key or the value has half a surrogate pair, which UTF-8 cannot encode: remove it',
     );
   if (!Number.isSafeInteger(id.nonce) || id.nonce < 0)
-    throw new RequestError('BAD_ARGUMENT', 'a nonce is a whole number from 0 to 2^53 - 1');
+    throw new RequestError('BAD_ARGUMENT', 'a nonce must be a whole number from 0 to 2^53 - 1');
   if (id.session !== lastSession.name && !SESSION.test(id.session))
-    throw new RequestError('BAD_ARGUMENT', 'a session is 16 hex digits (0-9, a-f)');
+    throw new RequestError('BAD_ARGUMENT', 'a session must be 16 hex digits (0-9, a-f)');
   return PAYLOAD_HEADER_BYTES + keyBytes + valueBytes;
 }
 
@@ -107,7 +107,8 @@ export function payloadBytes(id: PushId, key: string, value: string): number {
  * @throws RequestError TOO_LARGE, or BAD_ARGUMENT for an empty key, broken text or another type.
  */
 export function keyBytes(key: string): Buffer {
-  if (typeof key !== 'string') throw new RequestError('BAD_ARGUMENT', `a key is a string, not ${typeof key}`);
+  if (typeof key !== 'string')
+    throw new RequestError('BAD_ARGUMENT', `a key must be a string, not ${typeof key}`);
   payloadBytes(NO_PUSH, key, '');
   return Buffer.from(key);
 }

@@ -23,6 +23,6 @@ export function decodeTrim(content: Buffer): Trim {
   if (content.length !== TRIM_BYTES || content[0] !== LAYOUT)
     throw new MalformedEntryError(`a trim of ${content.length} bytes and layout ${String(content[0])}`);
   const floor = decodePoint(content.subarray(1));
-  if (floor.index === 0) throw new MalformedEntryError('a trim that forgets nothing');
+  if (floor.index === 0) throw new MalformedEntryError('a trim that removes nothing');
   return { floor, identity: content.toString('hex', IDENTITY_AT) };
 }

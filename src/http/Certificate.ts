@@ -77,7 +77,7 @@ export class Certificate {
     if (leftMs > soonMs) return null;
     const days = Math.floor(Math.abs(leftMs) / DAY_MS);
     const when = leftMs < 0 ? `expired ${days} days ago` : `expires in ${days} days`;
-    return `The certificate of HTTP, ${escapeControls(this.files.cert)}, ${when}: renew it there, and the node serves the new one by itself.`;
+    return `The HTTPS certificate, ${escapeControls(this.files.cert)}, ${when}: renew it there, and the node serves the new one by itself.`;
   }
 
   /** Says that the files have changed and cannot be used; null while they can. */
@@ -139,8 +139,8 @@ function adviceFor({ cert, key }: TlsPair, message: string): string {
   if (!/-----BEGIN ([A-Z]+ )?PRIVATE KEY-----/.test(text))
     return '; the second file has no key in PEM, which is text with a line -----BEGIN PRIVATE KEY-----';
   if (text.includes('ENCRYPTED'))
-    return '; the key has a passphrase: write it without one by  openssl pkey -in KEY -out NEW_KEY';
+    return '; the key has a passphrase: remove it with  openssl pkey -in KEY -out NEW_KEY';
   return message.includes('key values mismatch')
-    ? '; the key is not that of this certificate: name the one that it was made with'
+    ? '; the key does not match the certificate: name the key that the certificate was made with'
     : '';
 }

@@ -95,7 +95,8 @@ export class HttpServer {
           notBound(
             {
               where: `for HTTP on ${host}:${port}`,
-              taken: 'choose another port with HTTP_PORT or settings.http.port, or do without: HTTP_PORT=off',
+              taken:
+                'choose another port with HTTP_PORT or settings.http.port, or turn HTTP off with HTTP_PORT=off',
               setting: 'settings.http.host and the port',
             },
             error,
@@ -215,12 +216,12 @@ export class HttpServer {
     const { incoming, outgoing } = request.exchange;
     if (this.stopping) {
       outgoing.setHeader('connection', 'close');
-      throw new RequestError('NODE_UNREACHABLE', 'this node stops: ask another');
+      throw new RequestError('NODE_UNREACHABLE', 'this node is stopping: try another node');
     }
     if (active.isFull)
       throw new RequestError(
         'BUSY',
-        `${HTTP_REQUESTS_MAX} requests are under way at this node; nothing was done: try again when some are answered`,
+        `${HTTP_REQUESTS_MAX} requests are in flight at this node; nothing was done: try again when some have finished`,
       );
     const slot = active.add(request);
     outgoing.once('close', () => {
@@ -367,7 +368,10 @@ function refuseMalformed(server: Server, connections: Connections): void {
   });
   server.on('connect', (_, socket: Duplex) => {
     socket.on('error', () => socket.destroy());
-    refuse(socket, new StatusError(405, 'BAD_COMMAND', 'this is no proxy: it takes no CONNECT'));
+    refuse(
+      socket,
+      new StatusError(405, 'BAD_COMMAND', 'CONNECT is not supported: this server is not a proxy'),
+    );
   });
 }
 
@@ -386,11 +390,15 @@ function refusalOf({ code, message }: NodeJS.ErrnoException): StatusError {
     return new StatusError(
       431,
       'TOO_LARGE',
-      `the head of a request has at most ${HTTP_HEAD_BYTES_MAX} bytes`,
+      `the request line and headers are longer than ${HTTP_HEAD_BYTES_MAX} bytes`,
     );
   if (code === 'HPE_CHUNK_EXTENSIONS_OVERFLOW')
     return new StatusError(413, 'TOO_LARGE', 'the extensions of a chunk are too long');
   if (code === 'ERR_HTTP_REQUEST_TIMEOUT')
-    return new StatusError(408, 'BAD_ARGUMENT', `no whole head of a request came within ${HTTP_HEAD_MS} ms`);
-  return new StatusError(400, 'BAD_ARGUMENT', `this is no request of HTTP/1.1: ${message}`);
+    return new StatusError(
+      408,
+      'BAD_ARGUMENT',
+      `the request headers did not arrive within ${HTTP_HEAD_MS} ms`,
+    );
+  return new StatusError(400, 'BAD_ARGUMENT', `this is not a valid HTTP/1.1 request: ${message}`);
 }

@@ -33,7 +33,7 @@ class PathRoutes {
 
   private readonly wrongMethod: RouteMatch['route'] = refusing(() => {
     const allow = servedMethods(this.byMethod.keys());
-    return new StatusError(405, 'BAD_COMMAND', `${this.path} takes ${allow}`, { allow });
+    return new StatusError(405, 'BAD_COMMAND', `${this.path} only allows ${allow}`, { allow });
   });
 }
 
@@ -44,7 +44,7 @@ const NAMED = /^([^{}]*\/)\{(\w+)\}(\/[^{}]*)?$/;
 const ORIGIN = /^https?:\/\/[^/?]*/i;
 
 const NO_TEXT = refusing(
-  () => new RequestError('BAD_ARGUMENT', 'what follows a % in the path is no UTF-8 in hex digits'),
+  () => new RequestError('BAD_ARGUMENT', 'the path is not valid percent-encoded UTF-8: write a % as %25'),
 );
 
 const NO_SUCH_PATH = refusing(

@@ -57,7 +57,7 @@ export async function openHttp(
   if (tls === null && !plain && !isLoopback(host))
     throw new StartError(
       'BAD_CONFIG',
-      `HTTP on ${host}, which other machines reach, needs TLS (settings.http.tls), or "plain": true behind a proxy or in a container`,
+      `HTTP on ${host}, which other machines can reach, needs TLS (settings.http.tls), or "plain": true behind a proxy or in a container`,
     );
   // Loaded only for a node that serves HTTP.
   const [

@@ -110,20 +110,20 @@ export class NodeMetrics {
       ({ info }) => info.leader !== null,
     );
     metrics.gauge(
-      { name: 'mokka_is_leader', help: 'Whether this node leads.' },
+      { name: 'mokka_is_leader', help: 'Whether this node is the leader.' },
       ({ info }) => info.state === 'leader',
     );
     metrics.counters(
       {
         name: 'mokka_leader_changes_total',
-        help: 'Leaders that this node came to know, one in two terms twice.',
+        help: 'Leader changes seen by this node. A leader that is elected again counts again.',
         labelNames: [],
       },
       ({ leaderChanges }) => [{ labels: {}, value: leaderChanges }],
     );
     metrics.gauge({ name: 'mokka_term', help: 'The term of this node.' }, ({ info }) => info.currentTerm);
     metrics.gauge(
-      { name: 'mokka_problem', help: 'Whether info tells of a problem of this node or its cluster.' },
+      { name: 'mokka_problem', help: 'Whether info reports a problem with this node or its cluster.' },
       ({ info }) => info.problem !== null,
     );
   }
@@ -137,7 +137,7 @@ export class NodeMetrics {
     metrics.counters(
       {
         name: 'mokka_adds_total',
-        help: "Adds at this node that were answered, by ok or the error's code.",
+        help: 'Finished adds at this node, by result: ok or the error code.',
         labelNames: ['result'],
       },
       ({ adds }) => addsByResult(adds),
@@ -145,18 +145,18 @@ export class NodeMetrics {
     metrics.durations(
       {
         name: 'mokka_add_duration_seconds',
-        help: 'Adds at this node that were committed, until the answer.',
+        help: 'Latency of committed adds at this node, from request to response.',
       },
       ({ adds }) => adds.committed,
     );
     metrics.gauge(
-      { name: 'mokka_pending_adds', help: 'Adds at this node that wait for their answers.' },
+      { name: 'mokka_pending_adds', help: 'Adds in flight at this node.' },
       ({ pendingAdds }) => pendingAdds,
     );
     metrics.durations(
       {
         name: 'mokka_journal_sync_duration_seconds',
-        help: 'Writes of entries at this node, each until it was on disk.',
+        help: "Time to write entries to this node's disk and sync them.",
       },
       ({ writes }) => writes,
     );
@@ -174,12 +174,12 @@ export class NodeMetrics {
     );
     this.peerGauge(
       'mokka_peer_behind_entries',
-      "Entries of the leader's log that the peer does not hold yet, as the leader knows.",
+      'Entries that the peer is behind the leader, as far as the leader knows.',
       ({ behind }) => behind,
     );
     this.peerGauge(
       'mokka_peer_clock_offset_seconds',
-      "The peer's wall clock less this node's, to within a packet's way.",
+      "The peer's wall clock minus this node's, accurate to within the network delay.",
       ({ clockOffset }) => (clockOffset === null ? null : clockOffset / MS_PER_S),
     );
   }
@@ -196,7 +196,7 @@ export class NodeMetrics {
     this.metrics.gauges(
       {
         name: 'mokka_peer_info',
-        help: 'Always 1: the version that the peer runs, or ran when it was last heard.',
+        help: 'Always 1: the version that the peer runs, or ran at the last contact.',
         labelNames: ['peer', 'version'],
       },
       ({ info, members }) =>
@@ -212,24 +212,24 @@ export class NodeMetrics {
   private measureProcess(): void {
     const { metrics, eventLoopDelay } = this;
     metrics.gauge(
-      { name: 'mokka_store_bytes', help: 'Length of all files in the data directory.' },
+      { name: 'mokka_store_bytes', help: 'Total size of all files in the data directory.' },
       ({ storeBytes }) => storeBytes,
     );
     metrics.gauge(
       {
         name: 'mokka_store_fill_ratio',
-        help: 'Which part of what it may take of its disk the store takes: at 1 it takes no more adds.',
+        help: 'Fraction of its allowed disk space that the store uses. At 1 it refuses adds.',
       },
       ({ storeFill }) => storeFill,
     );
     metrics.gauge(
-      { name: 'mokka_disk_free_bytes', help: 'What this node may still write to the disk of the log.' },
+      { name: 'mokka_disk_free_bytes', help: 'Free space available to this node on the disk of the log.' },
       ({ freeBytes }) => freeBytes,
     );
     metrics.gauges(
       {
         name: 'mokka_http_certificate_expiry_timestamp_seconds',
-        help: 'When the certificate of HTTP expires, in seconds since 1970.',
+        help: 'When the HTTPS certificate expires, in seconds since 1970.',
         labelNames: [],
       },
       () => {
@@ -240,7 +240,7 @@ export class NodeMetrics {
     metrics.summary(
       {
         name: 'mokka_event_loop_delay_seconds',
-        help: 'How late the event loop came to what was due; quantiles since the look before.',
+        help: 'Event loop delay. The quantiles cover the time since the previous scrape.',
       },
       () => eventLoopDelay.samples(),
     );

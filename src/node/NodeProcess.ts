@@ -29,7 +29,7 @@ export class NodeProcess {
     const level = config.logLevel ?? (process.stdin.isTTY ? 'warn' : 'info');
     const logger = createNodeLogger({ level, node: config.index }, life.stderr);
     life.reportTo((err) => logger.fatal({ event: 'unexpected_error', err }, err.message));
-    process.on('SIGHUP', () => logger.info({ event: 'hangup' }, 'SIGHUP changes nothing here'));
+    process.on('SIGHUP', () => logger.info({ event: 'hangup' }, 'ignoring SIGHUP'));
     if (config.demo) logger.warn({ event: 'demo_keys' }, DEMO_KEYS_NOTICE);
     this.logger = logger;
   }
@@ -39,7 +39,7 @@ export class NodeProcess {
     const { config, logger } = this;
     const opened = await openStore(config, new ConversionLog(logger));
     const unwatched = (err: Error): void =>
-      logger.warn({ event: 'unwatched', err }, `nobody watches the disk: ${err.message}`);
+      logger.warn({ event: 'unwatched', err }, `cannot monitor the disk for stalled writes: ${err.message}`);
     const store = watchedStore(opened, { node: config.index, unwatched });
     this.life.beforeExit(() => store.close());
     tuneForLoad();

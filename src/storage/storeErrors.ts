@@ -36,27 +36,26 @@ export function damagedSegment(path: string, reason: string, cause?: unknown): S
 export const damagedArchive: DamagedAs = (path, reason, cause) =>
   new StartError(
     'DATA_DAMAGED',
-    `${path} ${reason}; take it away, and check again with a copy of it, or with the archive of another node, which has the same logs`,
+    `${path} ${reason}; move it away, and check again with a copy of it, or with the archive of another node, which has the same logs`,
     { cause },
   );
 
 /** Advice for errors of the system, which follows the system's message. */
 const ADVICE: Readonly<Record<string, string>> = {
-  EACCES: 'this user may not do that: run it as the user whose data these are, or name another directory',
-  EPERM: 'this user may not do that: run it as the user whose data these are, or name another directory',
+  EACCES: 'permission denied: run it as the user who owns the data, or name another directory',
+  EPERM: 'permission denied: run it as the user who owns the data, or name another directory',
   EROFS: 'the file system is read-only: mount it for writing, or name another directory',
-  ENOSPC: 'the file system is full: make room, then start again',
-  EDQUOT: 'the quota is used up: make room, then start again',
-  EEXIST:
-    'something else has that name, such as a link that leads nowhere: remove it, or name another directory',
+  ENOSPC: 'the file system is full: free disk space, then start again',
+  EDQUOT: 'the quota is used up: free disk space, then start again',
+  EEXIST: 'something else has that name, such as a broken link: remove it, or name another directory',
   ENOENT: 'nothing can be made there: name another directory',
-  ENOTDIR: 'that is no directory: name another directory',
-  EMFILE: 'this process may open too few files: raise that limit (ulimit -n), then start again',
+  ENOTDIR: 'that is not a directory: name another directory',
+  EMFILE: 'this process has too many open files: raise the limit (ulimit -n), then start again',
   ENFILE: 'this machine has too many files open: close some, then start again',
 };
 
 const ADVICE_ELSE =
-  'see that this user may write there and that the disk works and has space, then start again';
+  'check that this user may write there and that the disk works and has space, then start again';
 
 /** Whether an error of the system says that there is no space left on the disk. */
 export function isDiskFull(thrown: unknown): boolean {
@@ -79,7 +78,7 @@ export function asStoreFailed(thrown: unknown, what: string): Error {
 export function writeFailed(thrown: unknown, place: string): StartError {
   const { code = '', message }: NodeJS.ErrnoException = toError(thrown);
   const ofFiles = lacksDescriptors(thrown) ? ADVICE[code] : undefined;
-  const advice = ofFiles ?? 'see that the disk works and has space, then start again';
+  const advice = ofFiles ?? 'check that the disk works and has space, then start again';
   return new StartError('STORE_FAILED', `cannot write to ${place}: ${message}; ${advice}`, { cause: thrown });
 }
 
@@ -90,9 +89,7 @@ export function writeFailed(thrown: unknown, place: string): StartError {
 export function damagedEarlier(file: string, reason: string, cause?: unknown): StartError {
   return new StartError(
     'DATA_DAMAGED',
-    `${file} ${reason}; the log was not converted. Keep ${dirname(file)}, whose files are as they were. If it is a copy, copy it ` +
-      'again, from a node that is stopped. Else, where other members hold the log, start this node with another DATA_DIR, and it ' +
-      'gets the log from them; or restore a backup there',
+    `${file} ${reason}; the log was not converted. Keep ${dirname(file)}, whose files are unchanged. If it is a copy, copy it again, from a node that is stopped. Otherwise, if other members hold the log, start this node with another DATA_DIR, and it gets the log from them; or restore a backup there`,
     { cause },
   );
 }

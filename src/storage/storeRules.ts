@@ -118,10 +118,10 @@ export function pointAt(store: LogStore, index: number): LogPoint | null {
  */
 export function orderFault(entry: Entry, previous: LogPoint | null): string | null {
   const { index, logNumber, term } = previous ?? GENESIS;
-  if (entry.index !== index + 1) return `position ${entry.index} follows on ${index}`;
-  if (entry.term < term) return `term ${entry.term} follows on ${term}`;
+  if (entry.index !== index + 1) return `position ${entry.index} follows ${index}`;
+  if (entry.term < term) return `term ${entry.term} follows ${term}`;
   if (entry.logNumber !== logNumber + (entry.kind === EntryKind.Log ? 1 : 0))
-    return `index ${entry.logNumber} follows on ${logNumber}`;
+    return `index ${entry.logNumber} follows ${logNumber}`;
   return null;
 }
 

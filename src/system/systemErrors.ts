@@ -51,6 +51,6 @@ function whyNot(setting: string, error: NodeJS.ErrnoException): string {
   if (lacksDescriptors(error))
     return `${code}; too many files are open: raise the limit (ulimit -n), or open fewer`;
   if (code === 'EACCES')
-    return 'EACCES; this user may not use the port: choose one from 1024 on, or give the right to it';
+    return 'EACCES; this user may not use the port: choose 1024 or higher, or grant the permission';
   return `${code ?? message}; check ${setting}`;
 }

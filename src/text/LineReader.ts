@@ -126,6 +126,9 @@ export class LineReader {
 function refuseLength(bytes: Buffer, start: number, end: number): RefusedLine {
   return new RefusedLine(
     bytes.toString('utf8', start, Math.min(end, start + HEAD_BYTES)),
-    new RequestError('TOO_LARGE', `the line is longer than ${LINE_BYTES_MAX} bytes; nothing of it was done`),
+    new RequestError(
+      'TOO_LARGE',
+      `the line is longer than ${LINE_BYTES_MAX} bytes; the whole line was ignored`,
+    ),
   );
 }

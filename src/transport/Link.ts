@@ -57,7 +57,7 @@ export interface LinkPeer {
  * Emits 'link' (connected: boolean), 'packet' (packet: Buffer, protocolVersion: number) and 'refused' (reason: string).
  */
 export class Link extends ReqSocket implements ConnectionOwner {
-  readonly wrongKey = 'its key is not that of the member with this address';
+  readonly wrongKey = 'its key does not match the member with this address';
   private raw: Socket | null = null;
   private connection: TlsConnection | null = null;
   private reason = 'it is not connected yet';
@@ -126,7 +126,7 @@ export class Link extends ReqSocket implements ConnectionOwner {
     const connection = this.connection;
     if (connection?.isOpen !== true || packet.length > PACKET_BYTES_MAX) return;
     if (this.isOverLimit(packet.length)) {
-      connection.close('overload', 'it left too much unanswered: it is frozen or overloaded');
+      connection.close('overload', 'it left too many requests unanswered: it is frozen or overloaded');
       return;
     }
     this.request(packet);

@@ -160,7 +160,7 @@ export class Listener extends RepSocket implements ConnectionOwner {
     this.strangers.add(new TlsConnection(raw, this.acceptor.accept, this.hello, this));
     if (this.strangers.size <= HANDSHAKES_MAX) return;
     const [oldest] = this.strangers;
-    oldest?.close('timeout', `${HANDSHAKES_MAX} others have come since`);
+    oldest?.close('timeout', `${HANDSHAKES_MAX} newer connections are waiting for their handshake`);
   }
 
   metStranger(theirs: Hello): void {
@@ -172,7 +172,7 @@ export class Listener extends RepSocket implements ConnectionOwner {
     if (peer === null) return;
     this.strangers.delete(connection);
     // After a crash of the peer its old connection may remain for a while. The peer uses the latest one.
-    this.members.get(peer)?.close('replaced', 'the member has connected anew');
+    this.members.get(peer)?.close('replaced', 'the member has reconnected');
     this.members.set(peer, connection);
   }
 

@@ -91,10 +91,10 @@ export class TlsConnection {
   ) {
     raw.setNoDelay(true);
     raw.once('close', () => this.close('lost', this.isOpen ? BROKE : CLOSED_EARLY));
-    this.setDeadline(HANDSHAKE_MS_MAX, 'the handshake was not ended in time');
+    this.setDeadline(HANDSHAKE_MS_MAX, 'the handshake timed out');
     const watch = new PlaintextWatch(raw, () => this.tls);
     this.watch = setInterval(() => {
-      if (!watch.check()) this.close('malformed', 'it sent bytes without end that are no frames');
+      if (!watch.check()) this.close('malformed', 'it sent too many bytes that are not frames');
     }, UNDECRYPTED_POLL_MS);
     handshake(raw, {
       secured: (tls) => this.secured(tls),
@@ -155,7 +155,7 @@ export class TlsConnection {
     this.signingKey = certificate === undefined ? null : signingKeyOf(certificate.publicKey);
     this.peer = this.signingKey === null ? null : this.owner.memberOf(this.signingKey);
     this.state = 'hello';
-    if (this.signingKey === null) this.close('refused', 'it has shown no Ed25519 certificate');
+    if (this.signingKey === null) this.close('refused', 'it presented no Ed25519 certificate');
     else this.write(encodeFrame([encodeHello(this.hello())]));
   }
 
@@ -168,7 +168,7 @@ export class TlsConnection {
       if (!(thrown instanceof ProtocolError)) throw thrown;
     }
     if (this.isOpen && this.parser.isWithinFrame && this.deadline === null)
-      this.setDeadline(FRAME_MS_MAX, 'a frame was begun and not ended in time');
+      this.setDeadline(FRAME_MS_MAX, 'a frame was not completed in time');
   }
 
   private takeFrame(args: Buffer[]): void {
@@ -210,7 +210,7 @@ export class TlsConnection {
       !knowsIdentity(theirs) ||
       !isDeepStrictEqual({ ...this.theirs, identity, lowestVersion }, theirs)
     )
-      throw new ProtocolError('a later hello is another than the first');
+      throw new ProtocolError('a later hello differs from the first');
     this.theirs = theirs;
     this.refusesIdentity(theirs);
   }
@@ -225,7 +225,8 @@ export class TlsConnection {
   private refuse(ending: ConnectionEnding, reason: string): void {
     this.state = 'refusing';
     this.refusal = { ending, reason };
-    if (this.deadline === null) this.setDeadline(HANDSHAKE_MS_MAX, 'it did not take its refusal');
+    if (this.deadline === null)
+      this.setDeadline(HANDSHAKE_MS_MAX, 'it kept the connection open after it was refused');
     this.tls?.end();
   }
 

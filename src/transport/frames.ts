@@ -61,7 +61,7 @@ function decode(args: readonly Buffer[], first: number): ReceivedFrame {
   const packets: Buffer[] = [];
   for (let i = first; i < last; i++) {
     const arg = args[i];
-    if (arg?.[0] !== PACKET_KIND) throw new ProtocolError('an argument is no packet');
+    if (arg?.[0] !== PACKET_KIND) throw new ProtocolError('an argument is not a packet');
     packets.push(arg.subarray(1));
   }
   return { id: id.slice(ID_PREFIX.length), packets };

@@ -77,7 +77,7 @@ export function isHello(args: readonly Buffer[]): boolean {
 export function decodeHello(args: readonly Buffer[]): Hello {
   const [bytes] = args;
   if (bytes === undefined || bytes.length < LOWEST_AT || !isHello(args))
-    throw new ProtocolError('the first frame is no hello');
+    throw new ProtocolError('the first frame is not a hello');
   const protocolVersion = bytes.readUInt16BE(VERSION_AT);
   const head = {
     protocolVersion,
@@ -121,10 +121,7 @@ export function helloMismatch(own: Hello, theirs: Hello): string | null {
 export function identityMismatch(own: Hello, theirs: Hello): string | null {
   if (own.identity === null || theirs.identity === null) return null;
   if (mayBeSameCluster(own.identity, theirs.identity)) return null;
-  return (
-    `its data are of another cluster that had the same keys (identity ${inWords(theirs.identity)} there, ` +
-    `${inWords(own.identity)} here): info says what to do`
-  );
+  return `its data belong to another cluster that had the same keys (identity ${inWords(theirs.identity)} there, ${inWords(own.identity)} here): info says what to do`;
 }
 
 /** Whether a node knows its cluster's identity. */

@@ -49,7 +49,7 @@ export class ClusterPrompt {
       throw asStoreFailed(error, `cannot use ${historyDirectory}`);
     }
     const history = new PromptHistory(join(historyDirectory, 'prompt_history'), (error) =>
-      stderr.writeLine(escapeControls(`the prompt keeps no history: ${error.message}`)),
+      stderr.writeLine(escapeControls(`the prompt cannot save its history: ${error.message}`)),
     );
     const color = (env['NO_COLOR'] ?? '') === '' && stdout.hasColors();
     this.watch = new ClusterWatch(this.nodes, (state) => {

@@ -12,9 +12,9 @@ import { exactGetLine, exactHistoryLine } from '../commands/keyCommands';
 const CONNECT_AGAIN_MS = 50;
 
 /** Errors for a node that does not answer, with advice. */
-const NOT_RUNNING = 'the node of this prompt does not answer: start it, or use another';
+const NOT_RUNNING = 'the node of this prompt does not answer: start it, or switch nodes with use N';
 const notStarted = (startMsMax: number): string =>
-  `the node of this prompt has not started within ${startMsMax} ms: wait, or use another`;
+  `the node of this prompt has not started within ${startMsMax} ms: wait, or switch nodes with use N`;
 
 /** The state of a node's process. */
 export interface NodeLife {
@@ -130,7 +130,8 @@ class Connection {
   }
 
   private async connect(): Promise<NodeClient> {
-    if (this.life.isRunning() && !this.life.isServing()) throw new NodeUnreachableError('it starts', false);
+    if (this.life.isRunning() && !this.life.isServing())
+      throw new NodeUnreachableError('it is starting', false);
     return NodeClient.connect(this.directory);
   }
 

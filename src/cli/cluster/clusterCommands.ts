@@ -32,15 +32,15 @@ export function clusterCommands(control: ClusterControl): readonly Command[] {
   const own = [
     row('use', 'move this prompt to node N', (node) => {
       control.use(node);
-      return `commands go to node ${node}${control.isRunning(node) ? '' : `, which does not run: start ${node}`}`;
+      return `commands go to node ${node}${control.isRunning(node) ? '' : `, which is not running: start ${node}`}`;
     }),
     row('kill', 'kill -9 node N, to watch a failover', async (node) => {
-      if (!control.isRunning(node)) throw new RequestError('BAD_ARGUMENT', `node ${node} does not run`);
+      if (!control.isRunning(node)) throw new RequestError('BAD_ARGUMENT', `node ${node} is not running`);
       await control.kill(node);
       return `killed node ${node}${lostMajority(control)}`;
     }),
     row('start', 'start node N again', (node) => {
-      if (control.isRunning(node)) throw new RequestError('BAD_ARGUMENT', `node ${node} runs`);
+      if (control.isRunning(node)) throw new RequestError('BAD_ARGUMENT', `node ${node} is already running`);
       control.start(node);
       return `starting node ${node}`;
     }),
@@ -75,7 +75,7 @@ function lostMajority(control: ClusterControl): string {
   ).length;
   const needed = majorityOf(size);
   if (running >= needed) return '';
-  return `: nothing can be committed now, since ${running} of ${size} nodes run and ${needed} are needed: start one again`;
+  return `: nothing can be committed now, since ${running} of ${size} nodes are running and ${needed} are needed: start one again`;
 }
 
 function parseNode(text: string, size: number): number {

@@ -21,7 +21,7 @@ const addLog: Command<AddWords, LogEntry> = {
   usage: 'add_log KEY VALUE…',
   summary: 'store a log; VALUE is the rest of the line',
   details:
-    'It answers when the log is on the disks of a majority. "my key" in double quotes is one KEY; VALUE is taken as it is, quotes too.',
+    'It returns when the log is on the disks of a majority. Put a KEY with spaces in double quotes. VALUE is stored as typed, including any quotes.',
   effect: 'write',
   parse: parseAddLine,
   // The node picks the nonce, since it knows the nonces of all its inputs.
@@ -36,9 +36,9 @@ const addLogIf: Command<AddWords, LogEntry> = {
   ...addLog,
   name: 'add_log_if',
   usage: 'add_log_if INDEX KEY VALUE…',
-  summary: 'store a log, if INDEX is that of the last one',
+  summary: 'store a log only if the last log has this index',
   details:
-    'So whoever has read the log up to INDEX, 0 for an empty one, adds only if nobody added before; else CONDITION_FAILED tells the last index.',
+    'Use it to add a log only if nobody has added one since you read up to INDEX. Give 0 for an empty log. Otherwise it fails with CONDITION_FAILED, which reports the last index.',
   parse: (text) => parseConditionalAdd('add_log_if', text),
 };
 
@@ -46,9 +46,9 @@ const addLogIfKey: Command<AddWords, LogEntry> = {
   ...addLog,
   name: 'add_log_if_key',
   usage: 'add_log_if_key INDEX KEY VALUE…',
-  summary: 'store a log, if INDEX is that of the last one of KEY',
+  summary: 'store a log only if KEY’s last log has this index',
   details:
-    'So whoever has read KEY, with 0 for no log of it, changes it only if nobody did before; else CONDITION_FAILED tells its last index. Where a trim has left none of it, TRIMMED tells the floor, which then stands for INDEX.',
+    'Use it to change KEY only if nobody has changed it since you read it. Give 0 for a new key. Otherwise it fails with CONDITION_FAILED, which reports the key’s last index. If the log was trimmed and has no log of KEY, TRIMMED reports the floor: give that as INDEX.',
   parse: (text) => parseConditionalAdd('add_log_if_key', text),
 };
 
@@ -59,7 +59,8 @@ const addBase64: Command<AddWords, LogEntry> = {
   ...addLog,
   name: 'add_base64',
   usage: 'add_base64 KEY VALUE [[key] INDEX]',
-  summary: 'as add_log, add_log_if, or with key before INDEX add_log_if_key, key and value in base64',
+  summary:
+    'like add_log, with KEY and VALUE in base64; with INDEX like add_log_if; with key INDEX like add_log_if_key',
   internal: true,
   parse: parseExactAdd,
   warning: () => null,
@@ -69,7 +70,7 @@ const getLog: Command<number, LogEntry> = {
   name: 'get_log',
   usage: 'get_log INDEX',
   summary: 'show the log with this index',
-  details: 'Indexes are 1, 2, 3, … without gaps; what is shown is committed.',
+  details: 'Indexes are 1, 2, 3, … without gaps. Only committed logs are shown.',
   effect: 'read',
   parse: parseIndex,
   run: async ({ node }, index) => {
@@ -86,7 +87,7 @@ const list: Command<{ from: number; count: number }, LogList> = {
   name: 'list',
   usage: 'list FROM [COUNT]',
   summary: 'show the logs from this index on',
-  details: `COUNT is ${LIST_ENTRIES_DEFAULT} where it is left out, at most ${LIST_ENTRIES_MAX}.`,
+  details: `COUNT is ${LIST_ENTRIES_DEFAULT} by default, and at most ${LIST_ENTRIES_MAX}.`,
   effect: 'read',
   parse: parseFromAndCount,
   run: ({ node, logs }, { from, count }) => listLogs(node, from, count, logs),
@@ -99,9 +100,9 @@ const TRIM_USAGE = 'trim INDEX --yes';
 const trim: Command<number, Trimmed> = {
   name: 'trim',
   usage: TRIM_USAGE,
-  summary: 'forget the logs up to this index, on every node, for ever',
+  summary: 'permanently remove the logs up to this index, on all nodes',
   details:
-    'The index of each later log stays as it is. Whoever asks for a forgotten one is told TRIMMED. Without --yes nothing is done but to say what would be.',
+    'Later logs keep their indexes. Reading a removed log fails with TRIMMED. Without --yes, trim only says what it would remove.',
   effect: 'control',
   parse: parseTrim,
   run: ({ node }, index) => node.trim(index),
@@ -113,7 +114,7 @@ const info: Command<undefined, NodeInfo> = {
   usage: 'info',
   summary: 'show this node, its leader and its peers',
   details:
-    'Where the log was trimmed, floor is the last log that is forgotten. Where nothing can be committed, its last lines say why and what to do.',
+    'If the log was trimmed, floor is the index of the last trimmed log. If nothing can be committed, the last lines say why and what to do.',
   effect: 'inspect',
   parse: parseNothing,
   run: ({ node }) => node.getDb().getState().getInfo(),
@@ -123,9 +124,9 @@ const info: Command<undefined, NodeInfo> = {
 const status: Command<undefined, ClusterStatus> = {
   name: 'status',
   usage: 'status',
-  summary: 'show all members, a line each, as this node sees them',
+  summary: 'show all members, one per line, as this node sees them',
   details:
-    'Of each its role, whether it is reachable and if not why, how many entries it is behind the leader, and how its clock differs from this node’s.',
+    'Each line shows the member’s role, whether it is reachable (and if not, why), how many entries it is behind the leader, and how far its clock is from this node’s.',
   effect: 'inspect',
   parse: parseNothing,
   run: async (context) => {
@@ -141,7 +142,7 @@ const help: Command<string, HelpResult> = {
   name: 'help',
   synonyms: ['?'],
   usage: 'help [NAME]',
-  summary: 'show the commands, or explain a command or the code of an error; help errors: all codes',
+  summary: 'list the commands, or explain a command or an error code; help errors lists all codes',
   effect: 'inspect',
   parse: (text) => text.trim(),
   run: ({ commands = COMMANDS }, word) => Promise.resolve(helpOf(word, commands)),
@@ -152,7 +153,7 @@ const exit: Command<undefined, Record<string, never>> = {
   name: 'exit',
   synonyms: ['quit'],
   usage: 'exit',
-  summary: 'stop the node, when all lines before are answered',
+  summary: 'stop the node, after all earlier commands have finished',
   effect: 'exit',
   parse: parseNothing,
   run: () => Promise.resolve({}),
@@ -274,7 +275,7 @@ export function unknownCommand(
   if (name.includes('\0'))
     return new RequestError(
       'BAD_COMMAND',
-      'the line has NUL characters, as text in UTF-16 has: send it in UTF-8',
+      'the line has NUL characters, so it may be UTF-16: send it in UTF-8',
     );
   const nearest = name.length <= NAME_SHOWN_MAX ? nearestName(name, names) : null;
   const guess = nearest === null ? `use one of ${names.join(', ')}` : `did you mean ${nearest}?`;
@@ -346,7 +347,7 @@ function parseTrim(text: string): number {
   if (yes === undefined)
     throw new RequestError(
       'BAD_ARGUMENT',
-      `this would forget all logs up to ${index}, on every node and for ever; nothing was done: trim ${index} --yes does it`,
+      `this would permanently remove all logs up to ${index}, on every node; nothing was done: to confirm, run trim ${index} --yes`,
     );
   return index;
 }

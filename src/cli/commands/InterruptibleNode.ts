@@ -7,7 +7,7 @@ import { ADD_WAIT_NOTICE_MS } from '../../limits';
 export const endedWait = (): RequestError =>
   new RequestError(
     'UNKNOWN_OUTCOME',
-    'you ended the wait; the node tries for 10 s in all, so it may or may not be committed: look with tail before you add it again',
+    'you ended the wait; the node keeps trying for up to 10 s, so it may or may not be committed: check with tail before you add it again',
   );
 
 /** A node for a prompt with a person. The person sees why an add waits, and can end the wait. */
@@ -81,7 +81,7 @@ export function reportWhyWaiting(
     polling = false;
     if (problem === null || ended) return;
     end();
-    notify(`the add waits; info says: ${problem} Ctrl-C ends the wait.`);
+    notify(`the add is waiting; info says: ${problem} Ctrl-C ends the wait.`);
   };
   const timer = setInterval(() => void poll(), ADD_WAIT_NOTICE_MS);
   return end;

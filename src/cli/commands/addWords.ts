@@ -42,7 +42,7 @@ export function parseAddLine(text: string): AddWords {
     throw new RequestError('BAD_ARGUMENT', 'add_log needs a key and a value: add_log KEY VALUE…');
   const { key, end } = readKey(text, 'add_log "KEY" VALUE…');
   if (end < text.length && text[end] !== ' ')
-    throw new RequestError('BAD_ARGUMENT', 'a space must follow the " that ends a key, and then the value');
+    throw new RequestError('BAD_ARGUMENT', 'put a space between the key’s closing " and the value');
   if (end >= text.length - 1)
     throw new RequestError(
       'BAD_ARGUMENT',
@@ -92,7 +92,7 @@ export function parseExactAdd(text: string): AddWords {
   if (key === null || value === null || others.length > 0 || (ofKey && index === undefined))
     throw new RequestError(
       'BAD_ARGUMENT',
-      'add_base64 needs a key and a value, each UTF-8 in base64, one space between them, and nothing more, or INDEX, or key INDEX',
+      'add_base64 needs a key and a value, each UTF-8 in base64, separated by one space: add_base64 KEY VALUE [[key] INDEX]',
     );
   if (index === undefined) return { key, value, condition: {} };
   return { key, value, condition: parseCondition(ofKey ? 'add_log_if_key' : 'add_log_if', index) };
@@ -127,12 +127,12 @@ function quotedKey(text: string, start: number, usage: string): { key: string; e
     if (character === '\\') at++;
     const taken = text[at] ?? '';
     if (character === '\\' && taken !== QUOTE && taken !== '\\')
-      throw new RequestError('BAD_ARGUMENT', 'in a key in quotes a backslash may stand before " and \\ only');
+      throw new RequestError('BAD_ARGUMENT', 'in a quoted key, a backslash may only come before " or \\');
     key += taken;
   }
   throw new RequestError(
     'BAD_ARGUMENT',
-    `the key begins with " and nothing closes it: ${usage}, with \\" for a quote in the key`,
+    `the key has no closing ": write ${usage}, with \\" for a quote inside the key`,
   );
 }
 

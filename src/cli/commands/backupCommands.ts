@@ -36,7 +36,7 @@ export function backupCommands(log: CommittedLog, clusterId: string): readonly C
   const committed = commandsOf(
     log,
     clusterId,
-    'this node knows no entry to be committed: backup --all copies all that it has',
+    'this node knows of no committed entry: backup --all copies all that it has',
   );
   const all = log.whole
     ? commandsOf(log.whole, clusterId, 'this node has no log: there is nothing to back up')
@@ -88,7 +88,7 @@ function internal(usage: string): Pick<Command, 'usage' | 'summary' | 'effect' |
 function parseConfirmed(text: string): boolean {
   if (text === '') return true;
   if (text === UNCONFIRMED) return false;
-  throw new RequestError('BAD_ARGUMENT', `${HEAD} takes nothing or ${UNCONFIRMED}`);
+  throw new RequestError('BAD_ARGUMENT', `${HEAD} takes no argument except ${UNCONFIRMED}`);
 }
 
 function parsePosition(name: string, text: string): number {

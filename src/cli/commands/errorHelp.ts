@@ -15,59 +15,59 @@ const ROWS: Rows = {
   BAD_ARGUMENT: [2, 'an argument is missing or malformed', 'the message says what is allowed'],
   TOO_LARGE: [
     2,
-    'a key over 1 KiB, a value over 1 MiB, or a line over 2 MiB; nothing was stored',
+    'the key is over 1 KiB, the value over 1 MiB, or the line over 2 MiB; nothing was stored',
     'split it into several logs',
   ],
   NOT_FOUND: [
     3,
-    'there is no such log, as a quorum confirmed, or no such member',
-    'info shows the last index, mokka-cluster members the members',
+    'there is no such log (a quorum confirmed that), or no such member',
+    'info shows the last index, and mokka-cluster members lists the members',
   ],
   TRIMMED: [
     15,
-    'the log begins later: what was asked for was forgotten on every node',
-    'the message says where it begins; backups and archives may hold what came before',
+    'the requested logs were trimmed on every node',
+    'the message says where the log begins; backups and archives may have the earlier logs',
   ],
   POSITION_FOREIGN: [
     17,
-    'the position to go on from is of another cluster: its data were restored from a backup, or removed',
-    'look where the logs differ, and follow from there with the new identity, which info shows',
+    'the position to continue from belongs to another cluster, because the data were restored from a backup or removed',
+    'find where the logs differ, and follow from there with the new identity, which info shows',
   ],
   NO_LEADER: [4, 'nothing was committed', 'try again; info says what is missing'],
   UNKNOWN_OUTCOME: [
     5,
-    'no answer came in time: it may have been committed',
+    'no answer came in time, so it may have been committed',
     'look for it before you try again; a change of members can be repeated',
   ],
   CONDITION_FAILED: [
     14,
-    'the log, or the key’s, does not end where the push wants it to; nothing was stored',
-    'read what came, then try again behind it',
+    'the last log, or the key’s last log, does not have the index in the condition; nothing was stored',
+    'read the newer logs, then try again with the new index',
   ],
   STORE_FULL: [
     16,
-    'no quorum of the nodes has room on its disk for more logs; nothing was stored',
-    'trim the log, or make room on the disks; info says which are full',
+    'too few nodes have disk space for more logs; nothing was stored',
+    'trim the log, or free disk space; info says which disks are full',
   ],
-  INTERNAL: [6, 'a bug (a node ends with 1)', 'report it, with the log of the node'],
+  INTERNAL: [6, 'a bug (a node exits with status 1)', 'report it, with the log of the node'],
   INVARIANT: [
     6,
-    'a rule of the algorithm does not hold: a bug (a node ends with 1)',
+    'an internal check failed, which is a bug (a node exits with status 1)',
     'report it, with the log of the node',
   ],
   BUSY: [
     12,
-    'more waits than a node takes at once: 256 MiB of adds, 16,384 reads; nothing was stored',
-    'try again when some are answered',
+    'the node is at its limit of waiting requests (256 MiB of adds, 16,384 reads); nothing was stored',
+    'try again when some have finished',
   ],
   HISTORIES_DIFFER: [
     13,
-    'the members that are needed hold other logs for committed; nothing was stored or told',
+    'the members disagree about which logs are committed; nothing was stored or read',
     'info says what to do',
   ],
   CHANGE_REFUSED: [
     18,
-    'the members of the cluster cannot be changed like this now; nothing was changed',
+    'this change of members is not possible now; nothing was changed',
     'the message says why, and what to do first',
   ],
   STALE_NONCE: [
@@ -78,7 +78,7 @@ const ROWS: Rows = {
   NONCE_REUSED: [
     null,
     'another log has this idempotency key, or this session and nonce',
-    'give each log a name of its own',
+    'give each log its own idempotency key or nonce',
   ],
   UNAUTHENTICATED: [
     null,
@@ -87,20 +87,20 @@ const ROWS: Rows = {
   ],
   FORBIDDEN: [
     null,
-    'HTTP only: the token has not the scope for it, or the Host of the request is another machine',
+    'HTTP only: the token lacks the required scope, or the Host header names another machine',
     'the detail says which',
   ],
   NODE_UNREACHABLE: [
     1,
-    'no node runs there, it is not connected, has stopped, or does not answer',
-    'start it, or name its directory by DATA_DIR and --node, or its address by --url',
+    'the node is not running, is not connected, or does not answer',
+    'start it, or select it with DATA_DIR and --node, or with --url',
   ],
   BAD_CONFIG: [
     2,
-    'environment, options or cluster.json cannot be used, or Node.js or packages are missing',
+    'a variable, an option or cluster.json is invalid, or Node.js or packages are missing',
     'the message names each fault and what is allowed',
   ],
-  BAD_KEY: [2, 'a key file is missing, open to others or no key', 'the message says how to mend it'],
+  BAD_KEY: [2, 'a key file is missing, invalid, or open to other users', 'the message says how to fix it'],
   PORT_TAKEN: [
     1,
     'another process listens on the address of the node',
@@ -110,32 +110,36 @@ const ROWS: Rows = {
   DATA_LOCKED: [1, 'another process uses the data directory', 'stop that process, or name another directory'],
   DATA_DAMAGED: [
     1,
-    'the store is not what was written',
-    'while a majority of the other members runs, remove the directory of the node and start it: it rejoins; else restore a backup',
+    'the files of the store are damaged',
+    'if a majority runs without this node, remove its directory and start it, so that it rejoins; otherwise restore a backup',
   ],
   DATA_FOREIGN: [
     1,
-    'the data are whole, and of another node or cluster, or of another version of mokka-cluster',
+    'the data are intact, but belong to another node, cluster or version of mokka-cluster',
     'remove nothing: the message says whose they are and what to check (CLUSTER_CONFIG, INDEX, DATA_DIR), or which version reads them',
   ],
   STORE_FAILED: [
     1,
-    'the disk is full, read-only or broken, holds no data of a node, or something stands in the place of the socket for commands',
-    'mend it, then start again',
+    'the disk is full, read-only or broken, the directory has no node’s data, or another file is in the way of the command socket',
+    'fix the cause, then start again',
   ],
   TARGET_EXISTS: [7, 'a backup or restore would overwrite something', 'name another file or directory'],
-  BACKUP_DAMAGED: [8, 'the backup is not what was written', 'take another copy, or an older backup'],
+  BACKUP_DAMAGED: [8, 'the backup is damaged', 'use another copy, or an older backup'],
   BACKUP_FOREIGN: [
     9,
-    'the file is no backup, or a later version wrote it',
-    'name one that the command backup wrote, or restore it with the version that the message names',
+    'the file is not a backup, or a later version wrote it',
+    'name a file that mokka-cluster backup wrote, or restore it with the version that the message names',
   ],
   SAME_CLUSTER: [
     10,
-    'the backup is of this very cluster',
+    'the backup was taken from this same cluster',
     'a single member rejoins by itself; if all lost their data, restore each with --same-cluster',
   ],
-  FILE_FAILED: [11, 'a file cannot be read or written', 'see that the disk has space and the user the right'],
+  FILE_FAILED: [
+    11,
+    'a file cannot be read or written',
+    'check the path, the permissions and the free disk space',
+  ],
 };
 
 const ERRORS: readonly ErrorHelp[] = Object.entries(ROWS).map(([code, [status, happened, advice]]) => ({
@@ -174,8 +178,5 @@ export function parseErrorHelp(text: string, names: readonly string[] = []): rea
   const nearest = word.length <= CODE_LENGTH_MAX ? nearestName(word, [...names, ...codes]) : null;
   const meant = nearest !== null && codes.includes(nearest) ? nearest.toUpperCase() : nearest;
   const advice = meant === null ? `help ${ALL} lists the codes` : `did you mean ${meant}?`;
-  throw new RequestError(
-    'BAD_ARGUMENT',
-    `help takes nothing, the name of a command or the code of an error: ${advice}`,
-  );
+  throw new RequestError('BAD_ARGUMENT', `help takes the name of a command or an error code: ${advice}`);
 }

@@ -15,7 +15,7 @@ export const get: Command<string, LogEntry> = {
   name: 'get',
   usage: 'get KEY',
   summary: 'show the last log of this key',
-  details: 'KEY may stand in double quotes. A quorum has confirmed that there is no later one.',
+  details: 'Put a KEY with spaces in double quotes. A quorum confirms that the key has no later log.',
   effect: 'read',
   parse: parseGet,
   run: async ({ node }, key) => {
@@ -36,7 +36,7 @@ export const history: Command<HistoryWords, LogHistory> = {
   name: 'history',
   usage: 'history KEY [COUNT] [--before INDEX]',
   summary: 'show the last logs of this key, the latest first',
-  details: `COUNT is ${LIST_ENTRIES_DEFAULT} where it is left out, at most ${LIST_ENTRIES_MAX}. --before INDEX shows older ones only, to go on from those shown.`,
+  details: `COUNT is ${LIST_ENTRIES_DEFAULT} by default, and at most ${LIST_ENTRIES_MAX}. --before INDEX shows only older logs: use it to get the next page.`,
   effect: 'read',
   parse: parseHistory,
   run: ({ node }, { key, count, before }) =>
@@ -45,7 +45,7 @@ export const history: Command<HistoryWords, LogHistory> = {
       .getEntry()
       .history(key, { limit: count, ...(before === null ? {} : { before }) }),
   json: listJson,
-  render: ({ logs }, style) => (logs.length === 0 ? 'no log of this key there' : renderLogs(logs, style)),
+  render: ({ logs }, style) => (logs.length === 0 ? 'no logs found for this key' : renderLogs(logs, style)),
   caveats: ({ floor }) => trimmedNote(floor),
   note: ({ next }) => (next === null ? null : `older ones: --before ${next}`),
 };
@@ -83,7 +83,7 @@ function parseGet(text: string): string {
   if (rest !== '')
     throw new RequestError(
       'BAD_ARGUMENT',
-      'get needs one key: get KEY; one with spaces stands in double quotes',
+      'get needs one key: get KEY; put a key with spaces in double quotes',
     );
   return key;
 }
@@ -96,10 +96,7 @@ function parseHistory(text: string): HistoryWords {
   const { key, rest } = keyAndRest(text, HISTORY_USAGE);
   const [, count, before] = /^(?:(\d+) *)?(?:--before[ =]+(\d+))?$/.exec(rest) ?? [];
   if (rest !== '' && count === undefined && before === undefined)
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      `history needs a key, and may have a count after it: ${HISTORY_USAGE}`,
-    );
+    throw new RequestError('BAD_ARGUMENT', `history takes a key and an optional count: ${HISTORY_USAGE}`);
   return {
     key,
     count: count === undefined ? LIST_ENTRIES_DEFAULT : numberIn(count, LIST_ENTRIES_MAX, 'the count'),
@@ -135,7 +132,7 @@ function keyAndRest(text: string, usage: string): { key: string; rest: string } 
   if (key === '' || /^ *--before(?: |=|$)/.test(text))
     throw new RequestError('BAD_ARGUMENT', `a key is missing: ${usage}`);
   if (end < text.length && text[end] !== ' ')
-    throw new RequestError('BAD_ARGUMENT', `a space must follow the " that ends a key: ${usage}`);
+    throw new RequestError('BAD_ARGUMENT', `put a space after the key’s closing ": ${usage}`);
   return { key, rest: text.slice(end).trim() };
 }
 
@@ -143,12 +140,12 @@ function numberIn(digits: string, max: number, what: string): number {
   const number = wholeNumber(digits);
   if (number !== null && number <= max) return number;
   const most = max === Number.MAX_SAFE_INTEGER ? '2^53 - 1' : String(max);
-  throw new RequestError('BAD_ARGUMENT', `${what} of history is a plain whole number from 1 to ${most}`);
+  throw new RequestError('BAD_ARGUMENT', `${what} of history must be a whole number from 1 to ${most}`);
 }
 
 /** @throws RequestError BAD_ARGUMENT */
 export function decodedKey(base64: string): string {
   const key = fromBase64(base64);
   if (key !== null) return key;
-  throw new RequestError('BAD_ARGUMENT', 'the key is UTF-8 in base64 here');
+  throw new RequestError('BAD_ARGUMENT', 'the key must be UTF-8 in base64');
 }

@@ -54,7 +54,7 @@ export function parseCount(text: string, command: string): number {
   if (count !== null && count <= LIST_ENTRIES_MAX) return count;
   throw new RequestError(
     'BAD_ARGUMENT',
-    `the count of ${command} is a plain whole number from 1 to ${LIST_ENTRIES_MAX}`,
+    `the count of ${command} must be a whole number from 1 to ${LIST_ENTRIES_MAX}`,
   );
 }
 

@@ -54,7 +54,7 @@ function internal(usage: string): Pick<Command, 'usage' | 'summary' | 'internal'
 }
 
 function parseNothing(text: string): undefined {
-  if (text.trim() !== '') throw new RequestError('BAD_ARGUMENT', `${SHOW} takes nothing`);
+  if (text.trim() !== '') throw new RequestError('BAD_ARGUMENT', `${SHOW} takes no arguments`);
 }
 
 function parseJson(text: string): unknown {

@@ -87,9 +87,10 @@ export function shellAdvice(word: string, commands: readonly string[]): string |
 }
 
 /** Some editors and spreadsheets on a Mac end lines with CR alone. */
-export const ONLY_CR = 'CR alone ends no line: save the commands with LF or CRLF as line ends';
+export const ONLY_CR = 'CR alone does not end a line: save the commands with LF or CRLF as line ends';
 
-const SEMICOLON = 'a semicolon separates nothing: put each command on its own line, and spaces between words';
+const SEMICOLON =
+  'a semicolon does not separate commands: put each command on its own line, and spaces between words';
 
 /** Finds out why a line has several commands, or none that can be read. It only gives advice, and splits no line. */
 export class JoinedCommands {

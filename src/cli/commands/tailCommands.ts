@@ -29,8 +29,8 @@ export interface TailedList extends LogList {
 export const tail: Command<TailWords, TailedList> = {
   name: 'tail',
   usage: 'tail [N]',
-  summary: 'show the last logs; at a node’s prompt also those that follow, until a key is pressed',
-  details: `N is ${LIST_ENTRIES_DEFAULT} where it is left out, at most ${LIST_ENTRIES_MAX}. ${KEY_USAGE} shows only the logs of this key.`,
+  summary: 'show the last logs; at a node’s prompt, keep showing new ones until a key is pressed',
+  details: `N is ${LIST_ENTRIES_DEFAULT} by default, and at most ${LIST_ENTRIES_MAX}. ${KEY_USAGE} shows only the logs of this key.`,
   effect: 'read',
   parse: parseTail,
   run: (context, { count, key }) =>
@@ -69,7 +69,7 @@ function parseTail(text: string): TailWords {
   if (!/^( +\d+)? *$/.test(after))
     throw new RequestError(
       'BAD_ARGUMENT',
-      `${KEY_USAGE} takes one key; one with spaces stands in double quotes`,
+      `${KEY_USAGE} takes one key; put a key with spaces in double quotes`,
     );
   return { count: countIn(text.slice(0, option.index) + after), key };
 }
@@ -105,6 +105,6 @@ async function historyBefore(
 }
 
 function renderTail({ logs, key }: TailedList, style: Style): string {
-  const none = key === undefined ? 'no log yet' : 'no log of this key there';
+  const none = key === undefined ? 'no log yet' : 'no logs found for this key';
   return logs.length === 0 ? none : renderLogs(logs, style);
 }

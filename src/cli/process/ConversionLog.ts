@@ -29,7 +29,7 @@ export class ConversionLog implements ConversionListener {
     const soFar = describeProgress({ done, total, unit, elapsed: now - this.stepBeganAt });
     this.logger.warn(
       { event: 'converting', ...progress },
-      `converts ${directory} from format ${format}: ${soFar}`,
+      `converting ${directory} from format ${format}: ${soFar}`,
     );
   }
 
@@ -37,8 +37,7 @@ export class ConversionLog implements ConversionListener {
     const { directory, format, logs, kept } = conversion;
     this.logger.warn(
       { event: 'converted', ...conversion },
-      `converted ${directory} from format ${format}: ${grouped(logs)} logs. The earlier files are in ${kept}: remove that folder ` +
-        'when you will not go back to the version that wrote them',
+      `converted ${directory} from format ${format}: ${grouped(logs)} logs. The earlier files are in ${kept}: remove that folder once you no longer need to go back to the version that wrote them`,
     );
   }
 }

@@ -53,7 +53,7 @@ export class ProcessLife {
     if (this.stopping) return;
     this.stopping = true;
     setTimeout(() => {
-      this.stderr.writeLine(`the stop took longer than ${STOP_MS_MAX} ms and was cut`);
+      this.stderr.writeLine(`stopping took longer than ${STOP_MS_MAX} ms and was cut short`);
       process.exit(1);
     }, STOP_MS_MAX);
     try {

@@ -10,7 +10,7 @@ export function watchOutput({ stdout, stderr } = process): void {
     if (error.code === 'EPIPE') process.exit();
     const { code, message, exitStatus } = new FileError(
       'FILE_FAILED',
-      `stdout cannot be written to (${error.message}); what was asked for may be done all the same`,
+      `stdout cannot be written to (${error.message}); the command may still have taken effect`,
     );
     stderr.write(`${code}: ${message}\n`);
     process.exit(exitStatus);

@@ -48,7 +48,10 @@ export class CommandSocket {
   ): Promise<CommandSocket> {
     const path = join(directory, SOCKET_NAME);
     if (CommandSocket.paths.has(path))
-      throw new StartError('STORE_FAILED', `this process listens on ${path} already: stop that socket first`);
+      throw new StartError(
+        'STORE_FAILED',
+        `this process already listens on ${path}: close that socket first`,
+      );
     // Half-open: a client may end its input and then read the answers.
     const server = createServer({ allowHalfOpen: true });
     server.maxConnections = SOCKET_CLIENTS_MAX;

@@ -44,7 +44,7 @@ export async function listenPrivately(
     const cause = toError(thrown);
     throw new StartError(
       'STORE_FAILED',
-      `cannot make ${path}, the socket for commands (${cause.message}): see that the directory can be written to`,
+      `cannot make ${path}, the socket for commands (${cause.message}): check that the directory is writable`,
       { cause },
     );
   }
@@ -80,7 +80,7 @@ function inTheWay(path: string, stats: Stats, options?: ErrorOptions): StartErro
   const kind = stats.isDirectory() ? 'directory' : stats.isSymbolicLink() ? 'symbolic link' : 'file';
   return new StartError(
     'STORE_FAILED',
-    `${path} is a ${kind} in the place of the node's socket for commands: move it away, then start again`,
+    `${path} is a ${kind} where the node's command socket should be: move it away, then start again`,
     options,
   );
 }

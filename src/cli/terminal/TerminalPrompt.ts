@@ -218,7 +218,7 @@ export class TerminalPrompt implements Prompt {
     if (!this.open || !this.queue.idle || this.lines.length > 0 || this.interface.line !== '') return;
     const following: State = { is: 'following', end: new AbortController() };
     this.enter(following);
-    this.notify('more logs follow here as they come; press any key to end this');
+    this.notify('new logs appear here as they arrive; press any key to stop');
     const show = (logs: readonly LogEntry[]): void => this.write(renderLogs(logs, this.style));
     try {
       await followLogs(sourceOf(this.node, key), from, show, following.end.signal);
@@ -341,6 +341,9 @@ function checkLength(line: string): InputLine {
   if (Buffer.byteLength(line) <= LINE_BYTES_MAX) return line;
   return new RefusedLine(
     line.slice(0, 64),
-    new RequestError('TOO_LARGE', `the line is longer than ${LINE_BYTES_MAX} bytes; nothing of it was done`),
+    new RequestError(
+      'TOO_LARGE',
+      `the line is longer than ${LINE_BYTES_MAX} bytes; the whole line was ignored`,
+    ),
   );
 }

@@ -104,7 +104,7 @@ export class FileImport {
       );
     if (earlier.firstLog !== file.firstLog) {
       this.parts.note(
-        `another content was imported from ${file.name} before: all lines of this one are imported`,
+        `${file.name} had different content when it was last imported: importing all its lines`,
       );
       return;
     }
@@ -116,7 +116,7 @@ export class FileImport {
     if (earlier.isComplete && (await isEmpty(client, this.parts.signal))) return;
     throw new RequestError(
       'POSITION_FOREIGN',
-      `${file.name} was ${earlier.isComplete ? '' : 'partly '}imported into the cluster ${identityIn(earlier.since)}, and this one is ${identity}. If it was restored from a backup, it may have these logs. To import all lines here, ${anew}, or name another file by --progress`,
+      `${file.name} was ${earlier.isComplete ? '' : 'partly '}imported into the cluster ${identityIn(earlier.since)}, and this one is ${identity}. If it was restored from a backup, it may have these logs. To import all lines here, ${anew}, or name another file with --progress`,
     );
   }
 

@@ -58,7 +58,7 @@ export class ProgressFile {
     } catch (cause) {
       throw new FileError(
         'TARGET_EXISTS',
-        `${this.name} is not the progress of an import, or is damaged: move it away, or name another file by --progress. Then all lines are imported, also those that an earlier run has stored`,
+        `${this.name} is not the progress of an import, or is damaged: move it away, or name another file with --progress. Then all lines are imported, also those that an earlier run has stored`,
         { cause },
       );
     }

@@ -143,7 +143,7 @@ function checkRequest(key: string, value: string): void {
   if (bytes > bytesMax)
     throw new RequestError(
       'TOO_LARGE',
-      `with the escapes of JSON, key and value have ${bytes} bytes, and at most ${bytesMax} can be sent over HTTP`,
+      `escaped as JSON, the key and the value have ${bytes} bytes, and at most ${bytesMax} can be sent over HTTP`,
     );
 }
 

@@ -12,7 +12,7 @@ const TUTORIAL_SECRETS = [
 const DEMO_HOST = '127.0.0.1';
 
 /** The warning of each node in a cluster with a demo key. */
-export const DEMO_KEYS_NOTICE = 'demo keys, whose secrets are public: for tries on this machine only';
+export const DEMO_KEYS_NOTICE = 'demo keys, whose secrets are public: for testing on this machine only';
 
 let keys: readonly NodeKeys[] | null = null;
 

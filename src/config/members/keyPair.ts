@@ -57,8 +57,7 @@ export function keyPairFromSecret(secretKey: string): NodeKeys {
   if (!/^[0-9a-f]*$/i.test(secretKey) || secretKey.length !== SECRET_KEY_HEX_LENGTH)
     throw new StartError(
       'BAD_KEY',
-      `a secretKey is ${SECRET_KEY_HEX_LENGTH} hex digits (this one has ${secretKey.length} characters): ` +
-        'make one with npx mokka-cluster gen-keys',
+      `a secretKey must be ${SECRET_KEY_HEX_LENGTH} hex digits (this one has ${secretKey.length} characters): make one with npx mokka-cluster gen-keys`,
     );
   const secret = Buffer.from(secretKey, 'hex');
   const pair = nacl.sign.keyPair.fromSeed(secret.subarray(0, SEED_BYTES));

@@ -11,7 +11,7 @@ const ALLOWED =
 
 /** Everybody knows the secret of a demo key and can pose as that member. */
 const DEMO_KEY_REFUSED =
-  'has a demo key, whose secret is public, and other machines reach it: make keys with npx mokka-cluster gen-keys';
+  'has a demo key, whose secret is public, and other machines can reach it: make keys with npx mokka-cluster gen-keys';
 
 /**
  * The address of a new member, `tcp://host:port/publicKey`. The result is in its canonical form. No message repeats the

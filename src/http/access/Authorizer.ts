@@ -43,9 +43,14 @@ export class Authorizer {
   check({ headers: { authorization }, socket }: RequestHead, scope: Scope): void {
     const scopes = this.scopesOf(authorization, socket);
     if (!allows(scopes, scope))
-      throw new StatusError(403, 'FORBIDDEN', `the token has no scope ${scope}, only ${scopes.join(', ')}`, {
-        'www-authenticate': `${CHALLENGE}, error="insufficient_scope", scope="${scope}"`,
-      });
+      throw new StatusError(
+        403,
+        'FORBIDDEN',
+        `the token lacks the scope ${scope}: it only has ${scopes.join(', ')}`,
+        {
+          'www-authenticate': `${CHALLENGE}, error="insufficient_scope", scope="${scope}"`,
+        },
+      );
   }
 
   /** Ends those requests in progress that the present tokens do not allow. */
@@ -88,7 +93,7 @@ export class Authorizer {
       throw unauthenticated(
         authorization === undefined
           ? 'the request has no token: send Authorization: Bearer TOKEN'
-          : 'the request’s Authorization is not Bearer TOKEN',
+          : 'the Authorization header must have the form Bearer TOKEN',
         CHALLENGE,
       );
     const scopes = this.tokens.scopesOf(token);

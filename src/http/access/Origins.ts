@@ -35,12 +35,12 @@ export class Origins {
   checkHost({ headers: { host = '' }, httpVersion }: IncomingMessage): void {
     if (host === this.lastHost) return;
     if ((host === '' && httpVersion !== '1.0') || host.includes(','))
-      throw new StatusError(400, 'BAD_ARGUMENT', 'a request has one Host');
+      throw new StatusError(400, 'BAD_ARGUMENT', 'a request must have exactly one Host header');
     if (this.checksHost && !this.isHere(host))
       throw new StatusError(
         403,
         'FORBIDDEN',
-        'the Host of the request is not of this machine: ask for 127.0.0.1 or localhost, or list the origin in settings.http.origins',
+        'the Host header does not name this machine: use 127.0.0.1 or localhost, or list the origin in settings.http.origins',
       );
     if (host !== '') this.lastHost = host;
   }

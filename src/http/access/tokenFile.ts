@@ -88,7 +88,7 @@ export function sharedToken(path: string): string {
   if (statSync(path, { throwIfNoEntry: false }) === undefined) makeToken(path);
   requireOwnersAlone(path, statSync(path), refuse);
   const token = readFileSync(path, 'utf8').trim();
-  if (!TOKEN.test(token)) throw refuse('holds no token: remove it, and a start makes another');
+  if (!TOKEN.test(token)) throw refuse('holds no token: remove it, and the next start creates a new one');
   return token;
 }
 

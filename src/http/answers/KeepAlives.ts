@@ -105,7 +105,7 @@ export function isConfirmed(logs: Pick<StoredLogs, 'get'>): Promise<boolean> {
 export function refuseReader(exchange: HttpExchange): RequestError {
   const error = new RequestError(
     'NO_LEADER',
-    'no quorum confirms that this node gets new logs: go on at another node. It may be cut off, or its store may be full',
+    'no quorum confirms that this node gets new logs: continue at another node. It may be cut off, or its store may be full',
   );
   const { socket } = exchange.incoming;
   exchange.outgoing.once('finish', () => socket.end());

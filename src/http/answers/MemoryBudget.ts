@@ -52,7 +52,7 @@ export class MemoryBudget {
         reject(
           new RequestError(
             'BUSY',
-            'other requests hold all the memory that this node gives to HTTP; nothing was done: try again',
+            'other requests are using all of this node’s memory budget for HTTP; nothing was done: try again',
           ),
         );
         this.serveWaiting();

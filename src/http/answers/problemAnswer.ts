@@ -5,9 +5,9 @@ import type { JsonText } from './JsonText';
 /** For each code: its status, what happened, and what to do. */
 const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>> = {
   BAD_COMMAND: [404, 'There is no such path or method', '/openapi.json lists them'],
-  BAD_ARGUMENT: [400, 'Something of the request is missing or malformed', 'the detail says what is allowed'],
+  BAD_ARGUMENT: [400, 'Part of the request is missing or malformed', 'the detail says what is allowed'],
   UNAUTHENTICATED: [401, 'A token is needed', 'send one as Authorization: Bearer TOKEN'],
-  FORBIDDEN: [403, 'This may not be asked for so', 'the detail says what is missing'],
+  FORBIDDEN: [403, 'The request is not permitted', 'the detail says what is missing'],
   NOT_FOUND: [
     404,
     'There is no such log or member',
@@ -15,56 +15,56 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   ],
   TRIMMED: [
     410,
-    'The log begins later: this was forgotten on every node',
-    'go on behind floor; backups and archives may hold what came before',
+    'The requested logs were trimmed on every node',
+    'continue at floor + 1; backups and archives may have the earlier logs',
   ],
   POSITION_FOREIGN: [
     409,
-    'The position is of another cluster than this log',
-    'look where the logs differ, and follow from there with the new identity: GET /v1/info has it',
+    'The position belongs to another cluster',
+    'find where the logs differ, and follow from there with the new identity: GET /v1/info has it',
   ],
   STALE_NONCE: [
     409,
-    'The log cannot show whether this push was stored; it was not appended again',
+    'The log cannot show whether this append was stored; it was not appended again',
     'look for it in the log, a backup or an archive; do not try it again',
   ],
   CONDITION_FAILED: [
     412,
-    'The last log, or the key’s, is another; nothing was stored',
-    'read what was added since, and decide anew',
+    'The last log, or the key’s last log, does not have the index in the condition; nothing was stored',
+    'read the newer logs, then try again with the new index',
   ],
   TOO_LARGE: [
     413,
-    'A key over 1 KiB, a value over 1 MiB, or a body or line over 2 MiB; nothing was stored',
+    'The key is over 1 KiB, the value over 1 MiB, or the body or line over 2 MiB; nothing was stored',
     'send less; split a long value into several logs',
   ],
   NONCE_REUSED: [
     422,
-    'This session and nonce, or Idempotency-Key, named another log before; nothing was stored',
-    'give each log its own',
+    'This Idempotency-Key, or this session and nonce, was already used for another log; nothing was stored',
+    'give each log its own Idempotency-Key or nonce',
   ],
-  INTERNAL: [500, 'A bug', 'report it, with the log of the node'],
+  INTERNAL: [500, 'Internal error', 'report it, with the log of the node'],
   NO_LEADER: [503, 'There is no leader; nothing was stored', 'try again, here or at another node'],
   CHANGE_REFUSED: [
     409,
-    'The members cannot be changed like this now; nothing was changed',
+    'This change of members is not possible now; nothing was changed',
     'read the detail, which says why and what to do first',
   ],
-  BUSY: [503, 'Too much is asked at once; nothing was stored', 'try again, here or at another node'],
+  BUSY: [503, 'The node has too many requests; nothing was stored', 'try again, here or at another node'],
   NODE_UNREACHABLE: [503, 'This node has stopped, or is about to', 'try again at another node'],
   HISTORIES_DIFFER: [
     503,
-    'The members that are needed hold other logs for committed; nothing was stored or told',
+    'The members disagree about which logs are committed; nothing was stored or read',
     'GET /v1/info says what to do',
   ],
   STORE_FULL: [
     507,
-    'No quorum of the nodes has room on its disk for more logs; nothing was stored',
-    'trim the log, or make room on the disks; GET /v1/info says which are full',
+    'Too few nodes have disk space for more logs; nothing was stored',
+    'trim the log, or free disk space; GET /v1/info says which disks are full',
   ],
   UNKNOWN_OUTCOME: [
     504,
-    'No answer came in time: it may have been done, or may be yet',
+    'No answer came in time: it may have been done, or may still be',
     'repeat a change of members; repeat an append with the same session and nonce, or Idempotency-Key, and the same Mokka-Since: it is stored once',
   ],
 };
@@ -99,7 +99,7 @@ export function problemOf(thrown: unknown): Problem {
   const error =
     thrown instanceof RequestError
       ? thrown
-      : new RequestError('INTERNAL', 'the request failed by a fault of the node: see its log', {
+      : new RequestError('INTERNAL', 'the request failed because of an internal error: see the node’s log', {
           cause: toError(thrown),
         });
   const [status, title, advice] = ROWS[error.code];

@@ -33,9 +33,10 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
 const AS_INPUT = { io: 'input' } as const;
 
 const SINCE_HEADER = {
-  'Mokka-Since': 'for appends that are first tried from now on, once the cluster has formed',
+  'Mokka-Since':
+    'send it with appends whose first try comes after this response; absent until the cluster has formed',
 };
-const PROBLEM_HEADERS = { 'Retry-After': 'with 503: seconds until the next try' };
+const PROBLEM_HEADERS = { 'Retry-After': 'with 503: seconds to wait before trying again' };
 
 /** The OpenAPI 3.1 document of some routes. */
 export function openApi(routes: readonly Route[], version: string): Json {
@@ -50,15 +51,14 @@ export function openApi(routes: readonly Route[], version: string): Json {
       title: 'mokka-cluster',
       version,
       description:
-        'The replicated log of a mokka cluster, at any of its nodes. Errors are problems (RFC 9457). ' +
-        'Answers may get more fields in later versions: pass over those that you do not know.',
+        'The replicated log of a mokka cluster. Every node serves this API. Errors are problem details (RFC 9457). Later versions may add fields to responses: ignore those that you do not know.',
       license: { name: 'AGPL-3.0-only', identifier: 'AGPL-3.0-only' },
     },
     servers: [{ url: '/', description: 'The node that serves this document' }],
     components: {
       schemas: { ...namedSchemas(), Stream: false },
       securitySchemes: {
-        token: { type: 'http', scheme: 'bearer', description: 'as mokka-cluster token create prints it' },
+        token: { type: 'http', scheme: 'bearer', description: 'a token from mokka-cluster token create' },
       },
     },
     paths,

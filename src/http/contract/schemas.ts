@@ -16,10 +16,13 @@ export const entrySchema = z
     index,
     term: z.int().min(1).describe('the term of the leader that made it'),
     hash: z.string().length(64).describe('covers this log and all before it; hex digits'),
-    createdAt: z.int().describe('by its leader’s clock, ms since 1970'),
+    createdAt: z.int().describe('when the leader created it, in ms since 1970'),
     log: z.object({
       key: z.string(),
-      value: z.object({ value: z.string(), nonce: z.number().describe('that of the push') }),
+      value: z.object({
+        value: z.string(),
+        nonce: z.number().describe('the nonce of the append that stored this log'),
+      }),
     }),
   })
   .describe('A committed log. It never changes.');
@@ -27,39 +30,43 @@ export const entrySchema = z
 export const pageSchema = z
   .object({
     logs: z.array(entrySchema),
-    next: index.describe('the index to go on from; with key or keyPrefix it moves on over other logs'),
+    next: index.describe(
+      'the `from` of the next page; with key or keyPrefix it skips the logs of other keys',
+    ),
     upToDate: z
       .boolean()
       .optional()
       .describe(
-        'true: there were no more, as a quorum confirmed; false: there are more; not there on a full page',
+        'true: a quorum confirmed that there were no more logs; false: there are more; absent on a full page',
       ),
   })
-  .describe('Logs one after the other: at most `limit`, and 1 MiB of them.');
+  .describe('A page of logs, in order: at most `limit` logs, and at most 1 MiB.');
 
 export const streamLineSchema = z
-  .union([entrySchema, z.object({ next: index.describe('the index to go on from') })])
-  .describe('A log. With key or keyPrefix also a position, after logs of other keys were skipped.');
+  .union([entrySchema, z.object({ next: index.describe('the index to continue from') })])
+  .describe(
+    'A log. With key or keyPrefix, a line may instead be a position, sent after logs of other keys were skipped.',
+  );
 
 export const historySchema = z
   .object({
     logs: z.array(entrySchema),
-    next: index.nullable().describe('the `before` to go on with; null: there are no more'),
+    next: index.nullable().describe('the `before` of the next page; null: there are no more'),
     floor: index
       .optional()
       .describe(
         'only if the log is trimmed: index of the last trimmed log; the key may have had earlier logs',
       ),
   })
-  .describe('Logs of a key, the latest first: at most `limit`, and 1 MiB of them.');
+  .describe('Logs of a key, the latest first: at most `limit` logs, and at most 1 MiB.');
 
 export const trimSchema = z
-  .strictObject({ index: z.int().min(1).describe('the last log to forget') })
-  .describe('Up to where the log is forgotten.');
+  .strictObject({ index: z.int().min(1).describe('index of the last log to remove') })
+  .describe('How far to trim the log.');
 
 export const trimmedSchema = z
-  .object({ floor: z.int().min(1).describe('index of the last log that is forgotten') })
-  .describe('The log begins behind it.');
+  .object({ floor: z.int().min(1).describe('index of the last trimmed log') })
+  .describe('The result of a trim. The log now begins at floor + 1.');
 
 export const appendSchema = z
   .strictObject({
@@ -72,19 +79,16 @@ export const appendLineSchema = appendSchema
   .extend({
     idempotencyKey: z
       .string()
-      .refine(
-        (key) => !/\p{Surrogate}/u.test(key),
-        'has one half of a surrogate pair, which UTF-8 cannot hold',
-      )
+      .refine((key) => !/\p{Surrogate}/u.test(key), 'has half a surrogate pair, which UTF-8 cannot encode')
       .optional()
-      .describe('as Idempotency-Key'),
-    session: z.string().optional().describe('16 hex digits; as Mokka-Session'),
-    nonce: z.int().min(0).optional().describe('as Mokka-Nonce'),
-    since: z.string().optional().describe('as Mokka-Since'),
-    ifLast: z.int().min(0).optional().describe('as Mokka-If-Last'),
-    ifKeyLast: z.int().min(0).optional().describe('as Mokka-If-Key-Last'),
+      .describe('same as the header Idempotency-Key'),
+    session: z.string().optional().describe('16 hex digits; same as the header Mokka-Session'),
+    nonce: z.int().min(0).optional().describe('same as the header Mokka-Nonce'),
+    since: z.string().optional().describe('same as the header Mokka-Since'),
+    ifLast: z.int().min(0).optional().describe('same as the header Mokka-If-Last'),
+    ifKeyLast: z.int().min(0).optional().describe('same as the header Mokka-If-Key-Last'),
   })
-  .describe('One line: a log to append, and which push it is.');
+  .describe('One line of NDJSON: a log to append, with its options.');
 
 export const answerLineSchema = z
   .union([
@@ -92,7 +96,10 @@ export const answerLineSchema = z
       command: z.literal('add_log'),
       ok: z.literal(true),
       result: entrySchema,
-      since: z.string().optional().describe('where the line named a session: as Mokka-Since'),
+      since: z
+        .string()
+        .optional()
+        .describe('only if the line named a session; same as the header Mokka-Since'),
     }),
     z.object({
       command: z.literal('add_log'),
@@ -105,7 +112,7 @@ export const answerLineSchema = z
       }),
     }),
   ])
-  .describe('The answer to a line, in the order of the lines.');
+  .describe('The result of one line. Results are in the order of the lines.');
 
 const level = z
   .int()
@@ -118,9 +125,7 @@ const program = {
     .string()
     .nullable()
     .optional()
-    .describe(
-      'the release that it runs, or ran when it was last heard; null: it was not heard since this node started',
-    ),
+    .describe('the release that it ran at the last contact; null: no contact since this node started'),
 };
 
 const peerSchema = z.object({
@@ -133,12 +138,12 @@ const peerSchema = z.object({
 });
 
 export const infoSchema = z.object({
-  index: z.int().describe('of the last log that this node holds; 0: none'),
+  index: z.int().describe('index of the last log that this node holds; 0: none'),
   hash: z.string(),
   term: z.int(),
   createdAt: z.int(),
   committedIndex: z.int().describe('index of the last log that this node knows to be committed'),
-  floor: z.int().describe('index of the last log that is forgotten: the log begins behind it; 0: none is'),
+  floor: z.int().describe('index of the last trimmed log; 0: the log was never trimmed'),
   node: z.int().describe('this node’s number'),
   state: z.enum(['leader', 'follower', 'candidate']),
   leader: z.int().nullable().describe('the leader’s number; null: none is known'),
@@ -149,7 +154,7 @@ export const infoSchema = z.object({
     .nullable()
     .optional()
     .describe(
-      'which cluster it is, 32 hex digits: another after a restore, and where the data were removed; null: not known yet',
+      'identifies the cluster, 32 hex digits; it changes after a restore, or if all data were removed; null: not known yet',
     ),
   level,
   peers: z.array(peerSchema),
@@ -168,8 +173,8 @@ export const statusSchema = z.object({
       role: z.enum(['leader', 'follower', 'candidate', 'unknown']),
       reachable: z.boolean(),
       reason: z.string().optional(),
-      behind: z.int().nullable().describe('entries that it lacks; null: unknown'),
-      clockOffset: z.number().nullable().describe('its clock less this node’s, ms'),
+      behind: z.int().nullable().describe('how many entries it is behind the leader; null: unknown'),
+      clockOffset: z.number().nullable().describe('its clock minus this node’s, in ms'),
       http: z.string().nullable().describe('the address of its HTTP server, if the configuration has it'),
       ...program,
     }),
@@ -194,10 +199,13 @@ export const problemSchema = z
     title: z.string(),
     status: z.int(),
     detail: z.string().describe('what happened'),
-    code: z.string().describe('stable, as everywhere in mokka-cluster'),
+    code: z.string().describe('a stable error code, the same as in the commands and the client'),
     advice: z.string().describe('what to do'),
-    lastIndex: z.int().optional().describe('with CONDITION_FAILED: index of the last log, or of the key’s'),
-    floor: z.int().optional().describe('with TRIMMED: index of the last log that is forgotten'),
+    lastIndex: z
+      .int()
+      .optional()
+      .describe('with CONDITION_FAILED: index of the last log, or of the key’s last log'),
+    floor: z.int().optional().describe('with TRIMMED: index of the last trimmed log'),
   })
   .describe('An error (RFC 9457).');
 
@@ -218,7 +226,7 @@ export function isWholeNumber(text: string): boolean {
 
 /** A whole number in a query or path. */
 export function numberIn(min: number, max: number): z.ZodType<number, string> {
-  const allowed = `is a whole number from ${min} to ${max === Number.MAX_SAFE_INTEGER ? '2^53 - 1' : max}`;
+  const allowed = `must be a whole number from ${min} to ${max === Number.MAX_SAFE_INTEGER ? '2^53 - 1' : max}`;
   return z
     .string()
     .regex(WHOLE_NUMBER, allowed)
@@ -230,13 +238,13 @@ export function numberIn(min: number, max: number): z.ZodType<number, string> {
 export const entryPathSchema = z.strictObject({ index: numberIn(1, Number.MAX_SAFE_INTEGER) });
 
 export const keyPathSchema = z.strictObject({
-  key: z.string().describe('percent-encoded UTF-8; a / in it as %2F'),
+  key: z.string().describe('percent-encoded UTF-8; write a / as %2F'),
 });
 
 export const historyQuerySchema = z.strictObject({
   limit: numberIn(1, LIST_ENTRIES_MAX)
     .optional()
-    .describe(`at most so many logs; ${HTTP_PAGE_DEFAULT} by default`),
+    .describe(`the maximum number of logs; ${HTTP_PAGE_DEFAULT} by default`),
   before: numberIn(1, Number.MAX_SAFE_INTEGER)
     .optional()
     .describe('only logs before the one with this index'),
@@ -248,33 +256,31 @@ export const readQuerySchema = z.strictObject({
     .describe('index of the first log; 1 by default. It need not exist yet'),
   limit: numberIn(1, LIST_ENTRIES_MAX)
     .optional()
-    .describe(`at most so many logs; ${HTTP_PAGE_DEFAULT} by default`),
-  key: z.string().optional().describe('only the logs of this key, which an index finds'),
+    .describe(`the maximum number of logs; ${HTTP_PAGE_DEFAULT} by default`),
+  key: z.string().optional().describe('only the logs of this key; they are looked up in an index'),
   keyPrefix: z
     .string()
     .optional()
     .describe('only the logs whose keys begin with this text; the log is scanned'),
   wait: numberIn(0, HTTP_WAIT_S_MAX)
     .optional()
-    .describe(
-      'where there is no log yet: so many seconds for one to come; 503 where none did, and no leader confirms it',
-    ),
+    .describe('seconds to wait if there is no log yet; 503 if none arrives and no leader can confirm that'),
   follow: z
-    .enum(['sse', 'ndjson'], 'is sse or ndjson')
+    .enum(['sse', 'ndjson'], 'must be sse or ndjson')
     .optional()
-    .describe('all logs from there on, and those that come, until the connection is closed'),
+    .describe('stream the existing logs and then new ones, until the connection is closed'),
   identity: z
     .string()
-    .regex(/^[0-9a-f]{32}$/, 'is 32 hex digits, as /v1/info has them')
+    .regex(/^[0-9a-f]{32}$/, 'must be 32 hex digits, as in /v1/info')
     .optional()
     .describe(
-      'the cluster that the logs before from were read of, as /v1/info has it; 409 POSITION_FOREIGN where this is another',
+      'the identity (see /v1/info) of the cluster that the earlier logs were read from; 409 POSITION_FOREIGN if this cluster has another',
     ),
 });
 
 export const readyQuerySchema = z.strictObject({
   verbose: z.string().optional().describe('lists the checks'),
-  quorum: z.string().optional().describe('the only check is that a quorum confirms the log of this node now'),
+  quorum: z.string().optional().describe('check only that a quorum confirms now that this node has all logs'),
 });
 
 export const noQuerySchema = z.strictObject({});
@@ -302,7 +308,7 @@ export const membersSchema = z
           .describe('the number of the member that this learner replaces; null: none, or it has left'),
         leads: z.boolean(),
         reachable: z.boolean(),
-        behind: z.int().nullable().describe('entries that it lacks; null: unknown'),
+        behind: z.int().nullable().describe('how many entries it is behind the leader; null: unknown'),
         ...program,
       }),
     ),
@@ -311,13 +317,13 @@ export const membersSchema = z
       .string()
       .nullable()
       .describe(
-        'what the change under way waits for, or that the list may be old, because the node knows no leader; null: no change is under way',
+        'what the change in progress waits for, or that the list may be old, because the node knows no leader; null: no change is in progress',
       ),
     founders: z
       .object({
         size: z.int(),
-        fingerprint: z.string().describe('of their public keys, 64 hex digits'),
+        fingerprint: z.string().describe('a hash of their public keys, 64 hex digits'),
       })
-      .describe('They name the cluster for ever.'),
+      .describe('The founding members, which identify the cluster permanently.'),
   })
   .describe('The members of the cluster.');

@@ -50,14 +50,14 @@ const UNREAD = new RequestError(
 
 const TOO_MANY_HELD = new RequestError(
   'BUSY',
-  'the answers wait for the end of the body, and there is no memory for more: send fewer lines in one request',
+  'the answers are held until the end of the body, and there is no memory for more: send fewer lines in one request',
 );
 
-const STOPS = new RequestError('NODE_UNREACHABLE', 'this node stops: send them to another');
+const STOPS = new RequestError('NODE_UNREACHABLE', 'this node is stopping: send them to another node');
 
 const STALLED = new RequestError(
   'BUSY',
-  `the rest of the body did not come for ${HTTP_IDLE_MS} ms: send it again, behind a proxy with Prefer: answers=last`,
+  `the rest of the body did not arrive within ${HTTP_IDLE_MS} ms: send it again; behind a proxy, use Prefer: answers=last`,
 );
 
 /**

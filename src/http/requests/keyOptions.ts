@@ -13,7 +13,10 @@ export function keyOptionsIn({ query: { key, keyPrefix }, incoming }: HttpExchan
   const { url = '' } = incoming;
   const query = url.slice(url.indexOf('?') + 1);
   if (new Set(new URLSearchParams(query).getAll(key === undefined ? 'keyPrefix' : 'key')).size > 1)
-    throw new RequestError('BAD_ARGUMENT', 'a request selects one key or one keyPrefix: send one for each');
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      'give only one key or one keyPrefix: send a separate request for each',
+    );
   if (!isEncoded(query))
     throw new RequestError(
       'BAD_ARGUMENT',

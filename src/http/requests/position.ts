@@ -16,12 +16,12 @@ export async function checkIdentity(node: HttpNode, given: string): Promise<void
   if (identity === null)
     throw new RequestError(
       'NO_LEADER',
-      'this node has not met its cluster yet: try again, or at another node',
+      'this node has not joined its cluster yet: try again, here or at another node',
     );
   if (identity !== given)
     throw new RequestError(
       'POSITION_FOREIGN',
-      `the position is of the cluster ${given}, and this one is ${identity}: its data were restored from a backup, or removed, and other logs may stand before the position`,
+      `the position belongs to the cluster ${given}, and this one is ${identity}: its data were restored from a backup, or removed, and the logs before the position may differ`,
     );
 }
 
@@ -40,6 +40,6 @@ export async function checkSeen(node: HttpNode, index: number): Promise<void> {
   }
   throw new RequestError(
     'POSITION_FOREIGN',
-    `the position is behind log ${index}, and a quorum confirmed that there is no such log: the data of the cluster were restored from a backup, or removed`,
+    `the position is after log ${index}, and a quorum confirmed that there is no such log: the data of the cluster were restored from a backup, or removed`,
   );
 }

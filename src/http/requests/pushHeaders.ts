@@ -46,7 +46,8 @@ export function withoutRepeats(incoming: IncomingMessage): IncomingHttpHeaders {
   for (const name of PUSH_HEADERS) {
     if (headers[name]?.includes(',') !== true) continue;
     const [value, ...others] = new Set(incoming.headersDistinct[name]);
-    if (others.length > 0) throw badArgument(`the header ${name} stands twice, with different values`);
+    if (others.length > 0)
+      throw badArgument(`the header ${name} was sent twice, with different values: send it once`);
     headers = { ...headers, [name]: value };
   }
   return headers;
@@ -73,8 +74,8 @@ export function refuseIgnored({ headers }: IncomingMessage, query: Readonly<Reco
   );
   const parameter = ignoredParameter(query);
   if (header === undefined && parameter === undefined) return;
-  const what = header === undefined ? `${parameter} in the address` : `the header ${header}`;
-  throw badArgument(`${what} is not known here, and nothing was stored: use ${PUSH_HEADERS.join(', ')}`);
+  const what = header === undefined ? `the query parameter ${parameter}` : `the header ${header}`;
+  throw badArgument(`${what} is not supported, and nothing was stored: use ${PUSH_HEADERS.join(', ')}`);
 }
 
 /** `session` alone is a common name of a caller's own. It names a push only with a session's value, and beside a nonce. */
@@ -123,7 +124,7 @@ function namedBy({ idempotencyKey, session, nonce, since, ifLast, ifKeyLast }: P
   if (since !== undefined) options.since = since;
   if (idempotencyKey !== undefined) {
     if (session !== undefined || nonce !== undefined)
-      throw badArgument('an append has an Idempotency-Key, or Mokka-Session and Mokka-Nonce, not both');
+      throw badArgument('send either an Idempotency-Key, or Mokka-Session and Mokka-Nonce, not both');
     options.session = sessionOf(idempotencyKey);
     return { nonce: 0, options };
   }
@@ -133,9 +134,10 @@ function namedBy({ idempotencyKey, session, nonce, since, ifLast, ifKeyLast }: P
       throw badArgument('since (Mokka-Since) needs a session (Mokka-Session), or an Idempotency-Key');
     return { nonce, options };
   }
-  if (!SESSION.test(session)) throw badArgument('a session (Mokka-Session) is 16 hex digits, 0-9 and a-f');
+  if (!SESSION.test(session))
+    throw badArgument('a session (Mokka-Session) must be 16 hex digits, 0-9 and a-f');
   if (nonce === undefined)
-    throw badArgument('a session (Mokka-Session) needs a nonce (Mokka-Nonce) for each push');
+    throw badArgument('a session (Mokka-Session) needs a nonce (Mokka-Nonce) for each append');
   options.session = session;
   return { nonce, options };
 }
@@ -147,19 +149,19 @@ function namedBy({ idempotencyKey, session, nonce, since, ifLast, ifKeyLast }: P
 function sessionOf(idempotencyKey: string): string {
   const key = /^"(.*)"$/.exec(idempotencyKey)?.[1] ?? idempotencyKey;
   if (key === '' || key.length > IDEMPOTENCY_KEY_LENGTH_MAX)
-    throw badArgument(`an Idempotency-Key has 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} bytes`);
+    throw badArgument(`an Idempotency-Key must have 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} bytes`);
   return sha256OfText(`idempotency-key:${key}`).slice(0, 16);
 }
 
 export function headerOf(headers: IncomingHttpHeaders, name: string): string | undefined {
   const value = headers[name];
-  if (Array.isArray(value)) throw badArgument(`the header ${name} stands twice`);
+  if (Array.isArray(value)) throw badArgument(`the header ${name} was sent twice: send it once`);
   return value;
 }
 
 function numberOf(name: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
-  if (!isWholeNumber(text)) throw badArgument(`${name} is a whole number from 0 to 2^53 - 1`);
+  if (!isWholeNumber(text)) throw badArgument(`${name} must be a whole number from 0 to 2^53 - 1`);
   return Number(text);
 }
 

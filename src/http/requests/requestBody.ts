@@ -25,7 +25,7 @@ export function requireJson({ incoming }: HttpExchange, what: string, also = '')
     throw new StatusError(
       415,
       'BAD_ARGUMENT',
-      `${what} comes as Content-Type: ${JSON_TYPE} (curl: --json)${also}`,
+      `send ${what} with Content-Type: ${JSON_TYPE} (curl: --json)${also}`,
     );
 }
 
@@ -165,7 +165,7 @@ export function refuseUnsupported({ method, headers }: IncomingMessage): void {
     throw new StatusError(
       415,
       'BAD_ARGUMENT',
-      `a body with Content-Encoding: ${coding} is not read, and nothing was stored: send it as it is`,
+      `Content-Encoding: ${coding} is not supported, and nothing was stored: send the body uncompressed`,
       { 'accept-encoding': 'identity' },
     );
   // `If-Match: *` only requires that the log exists.
@@ -178,6 +178,6 @@ export function refuseUnsupported({ method, headers }: IncomingMessage): void {
     throw new StatusError(
       412,
       'BAD_ARGUMENT',
-      `${condition} is not looked at here, and nothing was stored: the conditions are Mokka-If-Last and Mokka-If-Key-Last`,
+      `${condition} is not supported, and nothing was stored: use Mokka-If-Last or Mokka-If-Key-Last`,
     );
 }

@@ -305,12 +305,12 @@ function textOf(page: readonly Entry[], format: StreamFormat): PageText {
 function cutOff(): RequestError {
   return new RequestError(
     'NO_LEADER',
-    'this node has known no leader for a while, and is told nothing: go on at another',
+    'this node has had no leader for a while, and receives no new logs: continue at another node',
   );
 }
 
 function stops(): RequestError {
-  return new RequestError('NODE_UNREACHABLE', 'this node stops: go on at another');
+  return new RequestError('NODE_UNREACHABLE', 'this node is stopping: continue at another node');
 }
 
 /** Waits long enough for `follow` to begin, or to be refused. */

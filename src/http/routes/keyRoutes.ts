@@ -21,7 +21,7 @@ export const keyRoute: Route = {
   path: '/v1/keys/{key}',
   operationId: 'getLatest',
   scope: 'read',
-  summary: 'The last log of a key, as a quorum confirms.',
+  summary: 'The last log of a key, confirmed by a quorum.',
   pathSchema: keyPathSchema,
   querySchema: noQuerySchema,
   answers: { 200: { description: 'The log', content: { [JSON_TYPE]: entrySchema } } },
@@ -42,10 +42,10 @@ export const keyHistoryRoute: Route = {
   operationId: 'getHistory',
   scope: 'read',
   summary:
-    'The logs of a key, the latest first, none for a key without any. A quorum confirms that none is missing.',
+    'The logs of a key, the latest first. The list is empty for an unknown key. A quorum confirms that no log is missing.',
   pathSchema: keyPathSchema,
   querySchema: historyQuerySchema,
-  answers: { 200: { description: 'A page of them', content: { [JSON_TYPE]: historySchema } } },
+  answers: { 200: { description: 'A page of the key’s logs', content: { [JSON_TYPE]: historySchema } } },
   serve: (exchange, { node, readBytes }) => {
     const { key } = checked(exchange.path, keyPathSchema);
     const { limit = HTTP_PAGE_DEFAULT, before } = checked(exchange.query, historyQuerySchema);

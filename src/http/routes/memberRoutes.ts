@@ -8,7 +8,7 @@ import { checked, parseBody, readBody, requireJson } from '../requests/requestBo
 
 const CHANGED = {
   200: {
-    description: 'The cluster has saved the change, and goes on by itself: waitsFor says how far it is',
+    description: 'The change is saved, and the cluster completes it by itself: waitsFor shows its progress',
     content: { [JSON_TYPE]: membersSchema },
   },
 };
@@ -19,7 +19,7 @@ const showRoute: Route = {
   path: '/v1/members',
   operationId: 'getMembers',
   scope: 'admin',
-  summary: 'The members of the cluster, and what the change under way waits for.',
+  summary: 'The members of the cluster, and what the change in progress waits for.',
   querySchema: noQuerySchema,
   answers: { 200: { description: 'The members', content: { [JSON_TYPE]: membersSchema } } },
   serve: async (exchange, { node }) => exchange.answer(jsonAnswer(200, await memberApiOf(node).getMembers())),
@@ -31,7 +31,7 @@ const addRoute: Route = {
   path: '/v1/members',
   operationId: 'addMember',
   scope: 'admin',
-  summary: 'Adds a member. To ask again does no harm.',
+  summary: 'Adds a member. It is safe to repeat the request.',
   querySchema: noQuerySchema,
   body: { [JSON_TYPE]: newMemberSchema },
   answers: CHANGED,
@@ -46,7 +46,7 @@ const replaceRoute: Route = {
   operationId: 'replaceMember',
   scope: 'admin',
   summary:
-    'Replaces a member by a new one, which gets its own number. For a new key at the same address, stop the node first. To ask again does no harm.',
+    'Replaces a member with a new one, which gets its own number. For a new key at the same address, stop the node first. It is safe to repeat the request.',
   pathSchema: memberPathSchema,
   querySchema: noQuerySchema,
   body: { [JSON_TYPE]: newMemberSchema },
@@ -63,7 +63,7 @@ const removeRoute: Route = {
   path: '/v1/members/{node}',
   operationId: 'removeMember',
   scope: 'admin',
-  summary: 'Removes a member, for ever. To ask again does no harm.',
+  summary: 'Removes a member permanently. It is safe to repeat the request.',
   pathSchema: memberPathSchema,
   querySchema: noQuerySchema,
   answers: CHANGED,
@@ -90,6 +90,6 @@ function memberApiOf({ memberApi }: RouteContext['node']): MemberApi {
   if (memberApi !== undefined) return memberApi;
   throw new RequestError(
     'BAD_COMMAND',
-    'this node is a program’s own, which cannot show or change the members: ask another node of the cluster',
+    'this node is embedded in a program, and cannot show or change the members: use another node of the cluster',
   );
 }

@@ -48,7 +48,7 @@ export const pageRoute: Route = {
   operationId: 'getPage',
   scope: null,
   summary:
-    'A page for a browser: who leads, the members, the last logs, those of a key. It asks for a token.',
+    'A web page that shows the leader, the members, the last logs and the logs of a key. It asks for a token.',
   querySchema: noQuerySchema,
   answers: { 200: { description: 'The page', content: { 'text/html': null } } },
   serve: (exchange) => serveFile(exchange, 'index.html'),
@@ -60,7 +60,7 @@ export const pageFileRoute: Route = {
   path: '/page/{file}',
   operationId: 'getPageFile',
   scope: null,
-  summary: 'What the page is made of.',
+  summary: 'The scripts, styles and other files of the web page.',
   pathSchema: z.strictObject({ file: z.string() }),
   querySchema: noQuerySchema,
   answers: {
@@ -94,6 +94,6 @@ async function serveFile({ outgoing }: HttpExchange, name: string): Promise<void
 function noPage(): RequestError {
   return new RequestError(
     'BAD_COMMAND',
-    'this program lacks the files of the page, as a bundle does: keep mokka-cluster out of the bundle, or open the page of another node',
+    'the files of the page are missing, perhaps because this program is bundled: keep mokka-cluster out of the bundle, or open the page of another node',
   );
 }

@@ -18,8 +18,8 @@ export const liveRoute: Route = {
   summary: 'Whether the process and its store work.',
   querySchema: noQuerySchema,
   answers: {
-    200: { description: 'They do', content: { [JSON_TYPE]: livenessSchema } },
-    503: { description: 'They do not', content: { [JSON_TYPE]: livenessSchema } },
+    200: { description: 'The node is live', content: { [JSON_TYPE]: livenessSchema } },
+    503: { description: 'The node is not live', content: { [JSON_TYPE]: livenessSchema } },
   },
   serve: async (exchange, { node }) => {
     const live = (await inTime(node.getDb().getState().getInfo())) !== null;
@@ -42,8 +42,8 @@ export const readyRoute: Route = {
   summary: 'Whether the node can serve: a leader is known and its log is nearly up to date.',
   querySchema: readyQuerySchema,
   answers: {
-    200: { description: 'It can', content: { [JSON_TYPE]: readinessSchema } },
-    503: { description: 'It cannot', content: { [JSON_TYPE]: readinessSchema } },
+    200: { description: 'The node is ready', content: { [JSON_TYPE]: readinessSchema } },
+    503: { description: 'The node is not ready', content: { [JSON_TYPE]: readinessSchema } },
   },
   serve: async (exchange, { node }) => {
     const { verbose, quorum } = checked(exchange.query, readyQuerySchema);

@@ -28,13 +28,17 @@ export const entryRoute: Route = {
   path: '/v1/log/{index}',
   operationId: 'getLog',
   scope: 'read',
-  summary: 'One log. A miss is confirmed by a quorum.',
+  summary: 'One log, by its index. A 404 is confirmed by a quorum.',
   pathSchema: entryPathSchema,
   querySchema: noQuerySchema,
-  headers: { 'If-None-Match': 'the ETag of the log, where it is known' },
+  headers: { 'If-None-Match': 'the ETag of a cached copy of the log' },
   answers: {
-    200: { description: 'The log', headers: { ETag: 'its hash' }, content: { [JSON_TYPE]: entrySchema } },
-    304: { description: 'It is what the ETag names' },
+    200: {
+      description: 'The log',
+      headers: { ETag: 'the hash of the log' },
+      content: { [JSON_TYPE]: entrySchema },
+    },
+    304: { description: 'Not modified: the log matches the ETag' },
   },
   serve: (exchange, { node, readBytes }) => {
     const index = indexIn(exchange.path);
@@ -63,18 +67,18 @@ export const logRoute: Route = {
   operationId: 'getLogs',
   scope: 'read',
   summary:
-    'Logs in order, of all keys or of some: a page; with wait, as soon as there are some; with follow, those that come too.',
+    'A page of logs in order, optionally filtered by key. With wait, it waits for the first log. With follow, it streams new logs too.',
   querySchema: readQuerySchema,
   headers: {
-    'Last-Event-ID': 'with follow: index of the last log that was seen; stands above from',
-    'If-None-Match': 'the ETag of a full page, where it is known',
+    'Last-Event-ID': 'with follow: index of the last log received; overrides from',
+    'If-None-Match': 'the ETag of a cached full page',
   },
   answers: {
     200: {
       description:
-        'A page; or, with follow, events whose id is the index and whose data is a log, or a log a line. The last may be a problem: NO_LEADER at a node that has known none for 10 to 20 s, POSITION_FOREIGN where a log that was seen is not there',
+        'A page. With follow, a stream: events whose id is the index and whose data is the log, or one log per line. A stream may end with a problem: NO_LEADER if the node has had no leader for 10 to 20 s, or POSITION_FOREIGN if a log that the reader has received does not exist here',
       headers: {
-        ETag: 'of a full page: the hash of its last log',
+        ETag: 'only on a full page: the hash of its last log',
         'Mokka-Keep-Alive':
           'with follow or wait, if Accept has the parameter keep-alive=fast: the ms between two keep-alives',
       },
@@ -84,13 +88,13 @@ export const logRoute: Route = {
         [NDJSON.contentType]: streamLineSchema,
       },
     },
-    304: { description: 'The page is what the ETag names' },
+    304: { description: 'Not modified: the page matches the ETag' },
   },
   isLive: ({ follow, wait = '0' }) => follow !== undefined || wait !== '0',
   serve: async (exchange, context) => {
     const { from = 1, limit, wait, follow, identity } = checked(exchange.query, readQuerySchema);
     if (follow !== undefined && (limit !== undefined || wait !== undefined))
-      throw new RequestError('BAD_ARGUMENT', 'follow takes neither limit nor wait');
+      throw new RequestError('BAD_ARGUMENT', 'follow cannot be combined with limit or wait');
     const resumed = follow === undefined ? null : seenIn(exchange);
     const keys = keyOptionsIn(exchange);
     if (identity !== undefined) await checkIdentity(context.node, identity);
@@ -221,6 +225,6 @@ function seenIn({ incoming: { headers } }: HttpExchange): number | null {
   const seen = headers['last-event-id'];
   if (seen === undefined || seen === '') return null;
   if (typeof seen !== 'string' || !isWholeNumber(seen))
-    throw new RequestError('BAD_ARGUMENT', 'Last-Event-ID is the index of a log');
+    throw new RequestError('BAD_ARGUMENT', 'Last-Event-ID must be the index of a log');
   return Number(seen);
 }

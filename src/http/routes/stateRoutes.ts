@@ -10,7 +10,9 @@ export const infoRoute: Route = {
   scope: 'read',
   summary: 'The last log, and the state of this node; problem says why nothing can be committed.',
   querySchema: noQuerySchema,
-  answers: { 200: { description: 'As info at the prompt', content: { [JSON_TYPE]: infoSchema } } },
+  answers: {
+    200: { description: 'The same fields as the info command', content: { [JSON_TYPE]: infoSchema } },
+  },
   serve: async (exchange, { node }) =>
     exchange.answer(jsonAnswer(200, await node.getDb().getState().getInfo())),
 };
@@ -21,10 +23,11 @@ export const statusRoute: Route = {
   path: '/v1/status',
   operationId: 'getStatus',
   scope: 'read',
-  summary:
-    'A row a member: role, whether it is reachable, how far it is behind, its clock, its HTTP address.',
+  summary: 'Each member’s role, reachability, lag, clock offset and HTTP address.',
   querySchema: noQuerySchema,
-  answers: { 200: { description: 'As status at the prompt', content: { [JSON_TYPE]: statusSchema } } },
+  answers: {
+    200: { description: 'The same fields as the status command', content: { [JSON_TYPE]: statusSchema } },
+  },
   serve: async (exchange, { node, memberUrls }) => {
     const state = node.getDb().getState();
     const [members, { level = 0 }] = await Promise.all([state.getStatus(), state.getInfo()]);
@@ -43,7 +46,7 @@ export const metricsRoute: Route = {
   path: '/metrics',
   operationId: 'getMetrics',
   scope: 'read',
-  summary: 'The node’s figures for Prometheus.',
+  summary: 'The node’s metrics for Prometheus.',
   querySchema: noQuerySchema,
   answers: { 200: { description: 'Prometheus’ text format', content: { 'text/plain': null } } },
   serve: async (exchange, { metrics }) => {

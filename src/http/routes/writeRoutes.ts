@@ -35,7 +35,7 @@ const NDJSON_TYPES = [NDJSON_TYPE, 'application/ndjson', 'application/jsonl'];
 const SHARED_HEADERS: readonly string[] = ['mokka-session', 'mokka-since'];
 
 const APPEND_HEADERS = {
-  'Mokka-Role': 'leader or follower; an append at the leader takes one step less',
+  'Mokka-Role': 'leader or follower; an append at the leader saves one network hop',
   'Preference-Applied': 'the preferences of the request that the node has applied',
 };
 
@@ -46,31 +46,31 @@ export const appendRoute: Route = {
   operationId: 'append',
   scope: 'append',
   summary:
-    'Appends a log, answered when it is on the disks of a majority; or a log a line, answered a line each.',
+    'Appends a log, and responds when it is on the disks of a majority. With NDJSON, appends one log per line, and returns one result per line.',
   querySchema: noQuerySchema,
   headers: {
     'Mokka-Session':
-      '16 hex digits of the caller’s own: with Mokka-Nonce, a push that is tried again is stored once',
-    'Mokka-Nonce': 'whole number, higher for each push of a session',
+      '16 hex digits that the caller chooses; with Mokka-Nonce, a retried append is stored only once',
+    'Mokka-Nonce': 'a whole number that rises with each append of a session',
     'Mokka-Since':
-      'that of an earlier answer, the same for each try of a push: it is never stored twice, however late it comes',
-    'Idempotency-Key': 'any text of its own for each push, in place of session and nonce',
-    'Mokka-If-Last': 'store only behind the log with this index (0: as the first)',
-    'Mokka-If-Key-Last':
-      'store only if the log with this index is the last one of the key (0: there is none)',
+      'the Mokka-Since of an earlier response; send the same value with each try of an append, so that even a late retry is never stored twice',
+    'Idempotency-Key':
+      'a unique text for each append, so that a retry is stored only once; replaces session and nonce',
+    'Mokka-If-Last': 'store only if the last log has this index (0: only if the log is empty)',
+    'Mokka-If-Key-Last': 'store only if the key’s last log has this index (0: only if the key has no log)',
     Prefer:
-      'return=minimal: the answer has no `log`. ordered, with NDJSON: a line is stored only after all earlier ones. conflicts=skip, with ordered: later lines go on after a CONDITION_FAILED whose lastIndex is above the index in the condition. answers=early or answers=last, with NDJSON: lines are answered while the body arrives, or only after it. answers=late: after it, unless it is very slow',
+      'return=minimal: the answer has no `log`. ordered, with NDJSON: a line is stored only after all earlier ones. conflicts=skip, with ordered: later lines continue after a CONDITION_FAILED whose lastIndex is above the index in the condition. answers=early or answers=last, with NDJSON: lines are answered while the body arrives, or only after it. answers=late: after it, unless it is very slow',
   },
   body: { [JSON_TYPE]: appendSchema, [NDJSON_TYPE]: appendLineSchema },
   answers: {
     200: {
-      description: 'A line for each line, in their order. One log as JSON is answered with 201',
+      description: 'With NDJSON: one result per line, in order. A single log sent as JSON gets 201 instead',
       headers: APPEND_HEADERS,
       // openapi-fetch needs some JSON type for each status of success. Otherwise that of 201 is of no use.
       content: { [NDJSON_TYPE]: answerLineSchema, [JSON_TYPE]: entrySchema },
     },
     201: {
-      description: 'It is committed. With Prefer: return=minimal the entry has no `log`',
+      description: 'The log is committed. With Prefer: return=minimal the entry has no `log`',
       headers: { ...APPEND_HEADERS, ETag: 'the hash of the log', Location: 'the path of the log' },
       content: { [JSON_TYPE]: entrySchema },
     },
@@ -84,10 +84,12 @@ export const trimRoute: Route = {
   path: '/v1/trim',
   operationId: 'trim',
   scope: 'admin',
-  summary: 'Forgets the logs up to an index, on every node, for ever. To ask again does no harm.',
+  summary: 'Permanently removes the logs up to an index, on every node. It is safe to repeat the request.',
   querySchema: noQuerySchema,
   body: { [JSON_TYPE]: trimSchema },
-  answers: { 200: { description: 'This node has', content: { [JSON_TYPE]: trimmedSchema } } },
+  answers: {
+    200: { description: 'The log is trimmed on this node', content: { [JSON_TYPE]: trimmedSchema } },
+  },
   serve: async (exchange, { node, bytes }) => {
     requireJson(exchange, 'a trim');
     const { index } = parseBody(await readBody(exchange, bytes), trimSchema);
@@ -101,7 +103,7 @@ async function append(exchange: HttpExchange, context: RouteContext): Promise<vo
   refuseIgnored(incoming, exchange.query);
   if (NDJSON_TYPES.includes(mediaType(incoming.headers['content-type'])))
     return appendLines(exchange, context);
-  requireJson(exchange, 'a log', `, or lines of them as ${NDJSON_TYPE}`);
+  requireJson(exchange, 'a log', `, or one log per line with ${NDJSON_TYPE}`);
   const preferences = preferencesOf(incoming.headers, false);
   const { nonce, options } = pushNameOf(withoutRepeats(incoming));
   const { key, value } = parseBody(await readBody(exchange, bytes), appendSchema);
@@ -122,7 +124,7 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
     throw new StatusError(
       400,
       'BAD_ARGUMENT',
-      `with NDJSON each line names its own push: idempotencyKey, session, nonce, since, ifLast and ifKeyLast stand in it, not in the header ${found}`,
+      `the header ${found} cannot be used with NDJSON: put idempotencyKey, session, nonce, since, ifLast or ifKeyLast in each line`,
     );
   const [session, since] = SHARED_HEADERS.map((name) => headerOf(headers, name));
   const api =

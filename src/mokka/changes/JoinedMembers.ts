@@ -72,7 +72,7 @@ export class JoinedMembers implements PresentMembers {
       if (!listed.includes(address))
         throw new StartError(
           'BAD_CONFIG',
-          `${address} cannot join: it is none of the members in this node's settings`,
+          `${address} cannot join: it is not one of the members in this node's settings`,
         );
       const node = this.join(this.addressOf(address));
       // The tutorial joins after `connect`. A replaced member must not take back the address of its replacement then.
@@ -217,11 +217,11 @@ export class JoinedMembers implements PresentMembers {
  */
 export function memberKeys(members: readonly string[], self: string): string[] {
   if (!members.includes(self))
-    throw new StartError('BAD_CONFIG', `members must list all members and this node, ${self}, among them`);
+    throw new StartError('BAD_CONFIG', `members must list all members, including this node, ${self}`);
   const keys = members.map((address) => keyOf({ address }));
   const twice = keys.find((key, at) => keys.indexOf(key) < at);
   if (twice !== undefined)
-    throw new StartError('BAD_CONFIG', `members must list each member once: ${twice} stands twice`);
+    throw new StartError('BAD_CONFIG', `members must list each member once: ${twice} appears twice`);
   return keys;
 }
 

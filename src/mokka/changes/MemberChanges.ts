@@ -216,7 +216,7 @@ export class LeaderOfMembers implements ChangingLeader {
       .join(' and ');
     return {
       code: 'CHANGE_REFUSED',
-      message: `${names} cannot save other members: a program’s own LogStore needs memberRegister and setMemberRegister (docs/library.md)`,
+      message: `${names} cannot save a change of members: a program’s own LogStore needs memberRegister and setMemberRegister (docs/library.md)`,
     };
   }
 

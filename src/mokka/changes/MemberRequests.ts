@@ -73,7 +73,10 @@ export class MemberRequests implements MemberApi {
     const refusal = this.parts.gate.refusal();
     if (refusal !== null) throw refusal;
     if (this.isFull)
-      throw new RequestError('BUSY', 'too many changes of members wait for the leader: ask again later');
+      throw new RequestError(
+        'BUSY',
+        'too many changes of members are waiting for the leader: try again later',
+      );
     return this.request(change, this.parts.limits.READ_DEADLINE_MS);
   }
 
@@ -198,14 +201,14 @@ export class MemberRequests implements MemberApi {
 function neverSent(): RequestError {
   return new RequestError(
     'NO_LEADER',
-    'no leader was there to change the members; nothing was changed: info says what is missing',
+    'there was no leader to change the members; nothing was changed: info says what is missing',
   );
 }
 
 function notAnswered(): RequestError {
   return new RequestError(
     'UNKNOWN_OUTCOME',
-    'the leader has not answered in time; the members may be changed yet: ask again, which does no harm',
+    'the leader has not answered in time; the members may still change: it is safe to try again',
   );
 }
 
@@ -253,11 +256,11 @@ function waitsFor(members: readonly ClusterMember[]): string | null {
   const sentences = members.flatMap(({ node, role, reachable, behind, leads }) => {
     if (role === 'voter') return [];
     if (role === 'leaving')
-      return [leads ? `node ${node} hands over first` : `node ${node} is about to leave`];
+      return [leads ? `node ${node} is handing over the leadership first` : `node ${node} is about to leave`];
     if (!reachable) return [`node ${node} has not connected yet: start it with a current cluster.json`];
     // A link to the learner does not show that entries reach its disk.
     const state = behind === null || behind === 0 ? 'does not vote yet' : `lacks ${behind} entries`;
-    return [`node ${node} ${state}: if that lasts, run info on node ${node}`];
+    return [`node ${node} ${state}: if that persists, run info on node ${node}`];
   });
   return sentences.length === 0 ? null : sentences.join('; ');
 }

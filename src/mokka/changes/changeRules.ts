@@ -109,7 +109,7 @@ export function planChange(
   const kept = known === undefined ? null : keptBeside(register, known, change);
   if (kept !== null)
     return refused(
-      `node ${known?.number} is a member already, and does not replace node ${kept}: remove node ${kept} if it is to leave`,
+      `node ${known?.number} is a member already, and does not replace node ${kept}: remove node ${kept} if it should leave`,
     );
   if (known !== undefined)
     return known.address === change.address ? null : move(register, known, change, view);
@@ -118,7 +118,7 @@ export function planChange(
   const learner: RegisteredMember = { number: nextNumber, address: change.address, role: 'learner' };
   if (change.type === 'add') {
     if (finalVoterCount(register) >= MEMBERS_MAX)
-      return refused(`there are ${MEMBERS_MAX} voters, which is the most: replace or remove one`);
+      return refused(`there are ${MEMBERS_MAX} voters, which is the maximum: replace or remove one`);
     return { members: [...members, learner], nextNumber: nextNumber + 1 };
   }
   const old = members.find(({ number }) => number === change.node);
@@ -126,11 +126,11 @@ export function planChange(
   const other = members.find(({ replaces }) => replaces === change.node);
   if (other !== undefined)
     return refused(
-      `node ${other.number} is about to replace node ${change.node}: to end that, remove node ${other.number}`,
+      `node ${other.number} is about to replace node ${change.node}: to cancel that, remove node ${other.number}`,
     );
   if (old.role === 'leaving' && finalVoterCount(register) >= MEMBERS_MAX)
     return refused(
-      `node ${old.number} is leaving, and there will be ${MEMBERS_MAX} voters without it, which is the most: replace another one`,
+      `node ${old.number} is leaving, and there will be ${MEMBERS_MAX} voters without it, which is the maximum: replace another one`,
     );
   if (endpointOf(old) === endpointOf(change) && old.role !== 'learner')
     return swap(register, old, learner, view);
@@ -177,7 +177,7 @@ function removal(
   if (member.role === 'learner') return { members: others, nextNumber };
   if (member.role === 'leaving') return null;
   if (!others.some(({ role }) => role === 'voter'))
-    return refused(`node ${number} is the only voter that stays: add another member first`);
+    return refused(`node ${number} is the only remaining voter: add another member first`);
   const silent = missingVoters(others, view);
   if (silent !== null) return refused(`without node ${number} ${noMajority(silent)}`);
   return {

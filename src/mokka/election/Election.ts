@@ -207,7 +207,7 @@ export class Election {
     const isReplayed = proof === this.node.proof && (from !== leader || term !== this.node.term);
     const isSecondLeader = term === this.node.term && leader !== null && leader !== from;
     if (isReplayed || isSecondLeader)
-      throw new ProtocolError(`it claims the term ${term}, which another leads`);
+      throw new ProtocolError(`it claims the term ${term}, which has another leader`);
     return true;
   }
 

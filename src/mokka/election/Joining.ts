@@ -86,7 +86,7 @@ export class Joining {
     const { publicKey, term, data } = packet;
     if (this.hasJoined || data.incarnation !== this.parts.incarnation) return;
     if (data.lastPosition === 0 && term >= TERMS_AHEAD_MAX)
-      throw new ProtocolError(`it claims the term ${term} and to have no log`);
+      throw new ProtocolError(`it claims the term ${term} but has no log`);
     this.forming.count(publicKey, data.round, { term, lastPosition: data.lastPosition });
     this.decide();
   }

@@ -25,7 +25,7 @@ export class Leadership {
   tick(now: number): void {
     const { node, timing, logger } = this.parts;
     if (this.hasLostQuorum(now)) {
-      logger.warn({ event: 'quorum_lost', term: node.term }, 'stepping down: no quorum was heard');
+      logger.warn({ event: 'quorum_lost', term: node.term }, 'stepping down: lost contact with the quorum');
       node.becomeFollower(node.term);
     } else if (now - this.heartbeatSentAt >= timing.heartbeat) this.sendHeartbeats(now);
   }

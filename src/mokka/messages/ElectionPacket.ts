@@ -166,13 +166,13 @@ export function decodeElectionPacket(bytes: Buffer, from: string): ElectionPacke
   try {
     json = JSON.parse(bytes.toString('utf8'));
   } catch (cause) {
-    throw new ProtocolError('an election packet is no JSON', { cause });
+    throw new ProtocolError('an election packet is not JSON', { cause });
   }
   const parsed = (compiledSchema ??= z.compile(packetSchema)).safeParse(json);
   if (!parsed.success)
     throw new ProtocolError(`an election packet is malformed: ${describeIssues(parsed.error)}`);
   if (parsed.data.publicKey !== from)
-    throw new ProtocolError('an election packet names another sender than its link');
+    throw new ProtocolError('an election packet names a sender that does not match its link');
   return parsed.data;
 }
 

@@ -71,7 +71,7 @@ export function decodeLogMessage(bytes: Buffer, version: number): LogMessage {
   try {
     unpacked = unpacker.unpack(bytes);
   } catch (cause) {
-    throw new ProtocolError('a log message is no msgpack', { cause });
+    throw new ProtocolError('a log message is not msgpack', { cause });
   }
   const fromWire = Array.isArray(unpacked) ? byTag.get(unpacked[0]) : undefined;
   if (fromWire === undefined) throw new ProtocolError('a log message of no known type');

@@ -11,11 +11,11 @@ import { isEntryNumber } from '../messages/LogMessage';
  * @throws RequestError BAD_ARGUMENT
  */
 export function checkPush(key: unknown, value: unknown, options: unknown): void {
-  if (typeof key !== 'string') throw badArgument('a key is a string', key);
+  if (typeof key !== 'string') throw badArgument('a key must be a string', key);
   if (!isObject(value) || typeof value['value'] !== 'string')
     throw badArgument('push takes its value as { value: string, nonce?: number }', value);
   if (value['nonce'] !== undefined && typeof value['nonce'] !== 'number')
-    throw badArgument('a nonce is a whole number from 0 to 2^53 - 1', value['nonce']);
+    throw badArgument('a nonce must be a whole number from 0 to 2^53 - 1', value['nonce']);
   if (!isObject(options))
     throw badArgument(
       'the options of push are { session?, deadline?, since?, ifLast?, ifKeyLast? }',
@@ -24,23 +24,22 @@ export function checkPush(key: unknown, value: unknown, options: unknown): void 
   checkCondition(options);
   const { session, deadline, since } = options;
   if (session !== undefined && !(typeof session === 'string' && SESSION.test(session)))
-    throw badArgument('a session is a string of 16 hex digits (0-9, a-f)', session);
+    throw badArgument('a session must be a string of 16 hex digits (0-9, a-f)', session);
   if (deadline !== undefined && (typeof deadline !== 'number' || !(deadline >= 0)))
-    throw badArgument('a deadline is a number of ms from 0, or Infinity', deadline);
+    throw badArgument('a deadline must be a number of ms from 0, or Infinity', deadline);
   if (since !== undefined && typeof since !== 'string')
-    throw badArgument('since is a text that logApi.since gave', since);
-  if (since !== undefined && session === undefined)
-    throw badArgument('since goes with the session that it is of', session);
+    throw badArgument('since must be a string from logApi.since', since);
+  if (since !== undefined && session === undefined) throw badArgument('since needs a session', session);
 }
 
 function checkCondition(options: Record<string, unknown>): void {
   const { ifLast, ifKeyLast } = options;
   if (ifLast !== undefined && !isEntryNumber(ifLast))
-    throw badArgument('ifLast is the index of a log, 0 for none', ifLast);
+    throw badArgument('ifLast must be the index of a log, 0 for none', ifLast);
   if (ifKeyLast !== undefined && !isEntryNumber(ifKeyLast))
-    throw badArgument('ifKeyLast is the index of a log, 0 for none', ifKeyLast);
+    throw badArgument('ifKeyLast must be the index of a log, 0 for none', ifKeyLast);
   if (ifLast !== undefined && ifKeyLast !== undefined)
-    throw new RequestError('BAD_ARGUMENT', 'a push has ifLast or ifKeyLast, not both');
+    throw new RequestError('BAD_ARGUMENT', 'give ifLast or ifKeyLast, not both');
 }
 
 export function isObject(value: unknown): value is Record<string, unknown> {
@@ -80,7 +79,7 @@ export function parseSince(text: string): Since {
   const [, identity, digits] = SINCE.exec(text) ?? [];
   const index = Number(digits);
   if (identity === undefined || !isEntryNumber(index))
-    throw new RequestError('BAD_ARGUMENT', 'since is a text that a node gave, as it gave it');
+    throw new RequestError('BAD_ARGUMENT', 'since is malformed: pass it exactly as a node returned it');
   last = { text, since: { identity, index } };
   return last.since;
 }

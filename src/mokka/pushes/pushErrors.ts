@@ -4,7 +4,7 @@ import { ConditionFailedError, RequestError, TrimmedError } from '../../errors';
 export function tooManyWait(): RequestError {
   return new RequestError(
     'BUSY',
-    'too many pushes wait for their answers on this node; nothing was stored: push again when some have theirs',
+    'too many adds are in flight on this node; nothing was stored: try again when some have finished',
   );
 }
 
@@ -21,7 +21,7 @@ export function neverSent(hasLeader: boolean): RequestError {
   if (hasLeader)
     return new RequestError(
       'BUSY',
-      'the leader did not get round to this push in time; nothing was stored: try again, with fewer at once',
+      'the leader could not process this add in time; nothing was stored: try again, with fewer at once',
     );
   return new RequestError(
     'NO_LEADER',
@@ -33,7 +33,7 @@ export function neverSent(hasLeader: boolean): RequestError {
 export function neverAnswered(): RequestError {
   return new RequestError(
     'UNKNOWN_OUTCOME',
-    'no answer came in time; it may or may not be committed: look with get_log before you try again',
+    'no answer came in time; it may or may not be committed: check with get_log before you try again',
   );
 }
 
@@ -42,9 +42,9 @@ export function stoppedBefore(sent: boolean): RequestError {
   if (sent)
     return new RequestError(
       'UNKNOWN_OUTCOME',
-      'this node stopped before the answer; it may or may not be committed: look with get_log before you try again',
+      'this node stopped before the answer; it may or may not be committed: check with get_log before you try again',
     );
-  return new RequestError('NODE_UNREACHABLE', 'this node has stopped; nothing was stored: push at another');
+  return new RequestError('NODE_UNREACHABLE', 'this node has stopped; nothing was stored: try another node');
 }
 
 /** The leader refused the push. */
@@ -56,7 +56,7 @@ export function refusalError(refusal: 'STALE_NONCE' | 'NONCE_REUSED'): RequestEr
     );
   return new RequestError(
     'STALE_NONCE',
-    'this nonce is older than what is remembered of its session: it may be in the log; give a higher nonce for another log',
+    'this nonce is older than those that the cluster remembers for its session, so the log may already be stored: check for it, and use a higher nonce for a new log',
   );
 }
 
@@ -64,7 +64,7 @@ export function refusalError(refusal: 'STALE_NONCE' | 'NONCE_REUSED'): RequestEr
 export function staleSince(): RequestError {
   return new RequestError(
     'STALE_NONCE',
-    'the log is trimmed past this `since`, and the push may be among the trimmed logs: look for it in a backup or archive before you make it anew, with a later `since`',
+    'the log is trimmed past this `since`, and the append may be among the trimmed logs: look for it in a backup or archive before you send it again, with a later `since`',
   );
 }
 
@@ -72,7 +72,7 @@ export function staleSince(): RequestError {
 export function stillSearched(): RequestError {
   return new RequestError(
     'BUSY',
-    'the log is still searched for an earlier try of this push; this try stored nothing: repeat it, and the search goes on',
+    'the node is still searching the log for an earlier try of this append; this try stored nothing: repeat it to continue the search',
   );
 }
 
@@ -90,7 +90,7 @@ export function earlierFailed(mayBeStored: boolean): RequestError {
 export function foreignSince(): RequestError {
   return new RequestError(
     'STALE_NONCE',
-    'this `since` is of another cluster, or of data that were replaced, and the push is not in this log: whether it was stored there is not known here',
+    'this `since` belongs to another cluster, or to data that were replaced; the append is not in this log, but may have been stored there',
   );
 }
 
@@ -98,7 +98,7 @@ export function foreignSince(): RequestError {
 export function clusterUnknown(): RequestError {
   return new RequestError(
     'NO_LEADER',
-    'this node has not met its cluster yet; nothing was stored: try again, or at another node',
+    'this node has not joined its cluster yet; nothing was stored: try again, here or at another node',
   );
 }
 
@@ -116,7 +116,7 @@ interface Unfulfilled {
 export function conditionFailed({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
   return new ConditionFailedError(
     lastLogNumber,
-    `the last log${ofKey ? ' of this key' : ''} is ${lastLogNumber}, not ${wanted}; nothing was stored: read what came, then try again behind it`,
+    `the last log${ofKey ? ' of this key' : ''} is ${lastLogNumber}, not ${wanted}; nothing was stored: read the newer logs, then try again with the new index`,
   );
 }
 
@@ -124,7 +124,7 @@ export function conditionFailed({ wanted, lastLogNumber, ofKey }: Unfulfilled): 
 export function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
   return new RequestError(
     'UNKNOWN_OUTCOME',
-    `the last log${ofKey ? ' of this key' : ''} was ${lastLogNumber} when a try was refused, but another try may still be stored after log ${wanted}: look with get_log before you try again`,
+    `the last log${ofKey ? ' of this key' : ''} was ${lastLogNumber} when a try was refused, but another try may still be stored after log ${wanted}: check with get_log before you try again`,
   );
 }
 
@@ -132,7 +132,7 @@ export function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled):
 export function otherConditionFailed(): RequestError {
   return new RequestError(
     'BUSY',
-    'an earlier try of this push had another condition, and was refused; this try stored nothing: repeat it',
+    'an earlier try of this append had a different condition, and was refused; this try stored nothing: repeat it',
   );
 }
 
@@ -141,11 +141,11 @@ export function otherConditionFailed(): RequestError {
  * may still be on its way to a former leader.
  */
 export function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
-  const what = `the log was trimmed: from ${floor + 1} on there is no log of this key, and what its last one was is not known`;
+  const what = `the log was trimmed: from ${floor + 1} on there is no log of this key, so its last index is unknown`;
   return mayBeStored
     ? new RequestError(
         'UNKNOWN_OUTCOME',
-        `${what}; an earlier try may still be under way: look before you try again`,
+        `${what}; an earlier try may still be in flight: check the log before you try again`,
       )
     : new TrimmedError(
         floor,
@@ -155,15 +155,15 @@ export function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
 
 /** No quorum of the members has room for more logs. `mayBeStored`: an earlier try of the push may still be stored. */
 export function storeFull(mayBeStored: boolean): RequestError {
-  const what = 'the disks of the cluster have no room for more logs (see info)';
+  const what = 'the disks of the cluster have no space for more logs (see info)';
   return mayBeStored
     ? new RequestError(
         'UNKNOWN_OUTCOME',
-        `${what}; an earlier try may still be under way: look before you try again`,
+        `${what}; an earlier try may still be in flight: check the log before you try again`,
       )
     : new RequestError(
         'STORE_FULL',
-        `${what}; nothing was stored: trim the log, or make room on the disks, and try again`,
+        `${what}; nothing was stored: trim the log, or free disk space, and try again`,
       );
 }
 
@@ -171,6 +171,6 @@ export function storeFull(mayBeStored: boolean): RequestError {
 export function forgottenPush(): RequestError {
   return new RequestError(
     'UNKNOWN_OUTCOME',
-    'too much was appended since this push was first sent to know its outcome',
+    'too many logs were added since this append was first sent, so its outcome is unknown: check the log before you try again',
   );
 }

@@ -210,7 +210,7 @@ export class Follower {
     const { previousIndex: index, previousTerm: term, previousHash: bytes, floorLogNumber } = message;
     if (floorLogNumber === null || index <= this.log.commitIndex || message.entries.length === 0) return null;
     if (index <= this.verifiedIndex)
-      throw new ProtocolError(`would forget its own entry ${this.verifiedIndex}`);
+      throw new ProtocolError(`would drop its own entry ${this.verifiedIndex}`);
     return { index, term, logNumber: floorLogNumber, bytes };
   }
 

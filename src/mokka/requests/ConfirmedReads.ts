@@ -52,7 +52,7 @@ export class ConfirmedReads {
         reject(
           new RequestError(
             'BUSY',
-            `${READS_WAITING_MAX} reads wait for the leader: ask again when some are answered`,
+            `${READS_WAITING_MAX} reads are waiting for the leader: try again when some have finished`,
           ),
         );
         return;
@@ -117,7 +117,7 @@ export class ConfirmedReads {
   close(): void {
     this.reject(
       () => true,
-      () => new RequestError('NODE_UNREACHABLE', 'this node has stopped: ask another node'),
+      () => new RequestError('NODE_UNREACHABLE', 'this node has stopped: use another node'),
     );
   }
 

@@ -102,7 +102,7 @@ export class KeyReads {
     if (this.inFlight >= KEY_READS_MAX)
       throw new RequestError(
         'BUSY',
-        `${KEY_READS_MAX} reads by key are under way: ask again when some are done`,
+        `${KEY_READS_MAX} reads by key are in flight: try again when some have finished`,
       );
     this.inFlight++;
     try {
@@ -158,7 +158,7 @@ export class KeyReads {
     if (before !== undefined) return before <= floor + 1 ? new TrimmedError(floor) : null;
     return new TrimmedError(
       floor,
-      `the log was trimmed: from ${floor + 1} on there is no log of this key; what came before is in backups and archives only`,
+      `the log was trimmed: from ${floor + 1} on there is no log of this key; earlier logs are only in backups and archives`,
     );
   }
 

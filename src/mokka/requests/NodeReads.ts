@@ -34,7 +34,8 @@ export interface NodeReadsParts {
 }
 
 /** The last state of a node that has stopped. */
-const STOPPED = 'This node has stopped, and this is what it last knew: ask another node, or start it anew.';
+const STOPPED =
+  'This node has stopped, and this is its last known state: use another node, or restart this one.';
 
 /** All reads of a node: `getDb()` of the tutorial, its logs in order, and the log as it is stored. */
 export class NodeReads implements SearchedLogs {

@@ -44,7 +44,7 @@ export class RequestGate implements Gate {
     return new RequestError(
       'NODE_UNREACHABLE',
       this.state === 'closed'
-        ? 'this node has stopped; nothing was done: ask another node, or start this one anew'
+        ? 'this node has stopped; nothing was done: use another node, or restart this one'
         : 'this node is not connected yet: call connect() first',
     );
   }
@@ -57,7 +57,7 @@ export class RequestGate implements Gate {
     if (logNumber <= shared) return null;
     return new RequestError(
       'HISTORIES_DIFFER',
-      `the members that are needed share no log after ${shared} with this node: info says what to do`,
+      `this node and the members that it needs disagree about the logs after ${shared}: info says what to do`,
     );
   }
 }
@@ -65,6 +65,6 @@ export class RequestGate implements Gate {
 function removed(): RequestError {
   return new RequestError(
     'NODE_UNREACHABLE',
-    'this node was removed from the cluster; nothing was done: ask another node, and stop this one',
+    'this node was removed from the cluster; nothing was done: use another node, and stop this one',
   );
 }

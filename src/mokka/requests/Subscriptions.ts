@@ -69,7 +69,7 @@ export class Subscriptions {
     if (this.subscribers >= FOLLOWERS_MAX)
       throw new RequestError(
         'BUSY',
-        `${FOLLOWERS_MAX} readers follow the log of this node: end some of them`,
+        `${FOLLOWERS_MAX} readers already follow the log at this node, which is the limit: close some of them`,
       );
     this.subscribers++;
     return () => this.subscribers--;
@@ -183,7 +183,7 @@ function hasEnded({ signal }: FollowOptions, { ended }: Subscriber): boolean {
 
 function checkSignal(signal: unknown): void {
   if (signal !== undefined && !(signal instanceof AbortSignal))
-    throw badArgument('signal is the signal of an AbortController', signal);
+    throw badArgument('signal must be an AbortSignal', signal);
 }
 
 /** The committed logs of a node, as far as reads may return them. */

@@ -37,7 +37,10 @@ export class TrimRequests implements TrimApi {
       const refusal = this.gate.refusal();
       if (refusal !== null) throw refusal;
       if (this.waiting.length >= TRIMS_WAITING_MAX)
-        throw new RequestError('BUSY', `${TRIMS_WAITING_MAX} trims wait for the leader: ask again later`);
+        throw new RequestError(
+          'BUSY',
+          `${TRIMS_WAITING_MAX} trims are waiting for the leader: try again later`,
+        );
       const deadlineAt = clock.now() + limits.READ_DEADLINE_MS;
       this.waiting.add({ logNumber: index, deadlineAt, resolve, reject, sentAt: -Infinity });
       this.tick(clock.now());
@@ -102,12 +105,12 @@ function noSuchLog(logNumber: number): RequestError {
 }
 
 function neverSent(): RequestError {
-  return new RequestError('NO_LEADER', 'no leader was there to trim the log; nothing was trimmed: try again');
+  return new RequestError('NO_LEADER', 'there was no leader to trim the log; nothing was trimmed: try again');
 }
 
 function notSeen(): RequestError {
   return new RequestError(
     'UNKNOWN_OUTCOME',
-    'this node has not seen the log trimmed in time; it may be yet: ask again, which does no harm',
+    'the trim was not confirmed in time, but may still happen: it is safe to try again',
   );
 }

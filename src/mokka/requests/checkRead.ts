@@ -4,22 +4,22 @@ import { badArgument, isObject } from '../pushes/checkPush';
 
 /** @throws RequestError BAD_ARGUMENT */
 export function checkObject(options: unknown): void {
-  if (!isObject(options)) throw badArgument('options are an object', options);
+  if (!isObject(options)) throw badArgument('options must be an object', options);
 }
 
 /** Checks a log number, which users call an index. @throws RequestError BAD_ARGUMENT */
 export function checkIndex(name: 'from' | 'before', logNumber: unknown): void {
   if (typeof logNumber !== 'number' || !Number.isSafeInteger(logNumber) || logNumber < 1)
-    throw badArgument(`${name} is an index, 1 or more`, logNumber);
+    throw badArgument(`${name} must be an index, 1 or more`, logNumber);
 }
 
 /** The user's `index` is not a number. (A number that no log can have is NOT_FOUND instead.) */
 export function noNumber(logNumber: unknown): RequestError {
-  return new RequestError('BAD_ARGUMENT', `an index is a number, not ${typeof logNumber}`);
+  return new RequestError('BAD_ARGUMENT', `an index must be a number, not ${typeof logNumber}`);
 }
 
 /** @throws RequestError BAD_ARGUMENT */
 export function checkLimit(limit: number): void {
   if (!Number.isInteger(limit) || limit < 1 || limit > LIST_ENTRIES_MAX)
-    throw new RequestError('BAD_ARGUMENT', `limit is 1 to ${LIST_ENTRIES_MAX}, not ${String(limit)}`);
+    throw new RequestError('BAD_ARGUMENT', `limit must be 1 to ${LIST_ENTRIES_MAX}, not ${String(limit)}`);
 }

@@ -25,7 +25,7 @@ export function keyFilterOf({ key, keyPrefix }: KeyOptions): KeyFilter | null {
     throw new RequestError('BAD_ARGUMENT', 'give a key or a keyPrefix, not both');
   if (key !== undefined) return { bytes: keyBytes(key), isPrefix: false };
   if (keyPrefix === undefined || keyPrefix === '') return null;
-  if (typeof keyPrefix !== 'string') throw badArgument('keyPrefix is a string', keyPrefix);
+  if (typeof keyPrefix !== 'string') throw badArgument('keyPrefix must be a string', keyPrefix);
   return { bytes: keyBytes(keyPrefix), isPrefix: true };
 }
 

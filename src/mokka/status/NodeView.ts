@@ -391,10 +391,10 @@ export class NodeView {
     const { self, replicatedLog, answered } = this.options;
     const { lacking } = answered;
     if (lacking !== null)
-      return `This node is catching up: it holds the logs up to ${replicatedLog.localLog.committedLogNumber}, and has acknowledged log ${lacking}, which others hold. Nothing is lost: wait, or ask another node.`;
+      return `This node is catching up: it holds the logs up to ${replicatedLog.localLog.committedLogNumber}, and has acknowledged log ${lacking}, which others hold. Nothing is lost: wait, or use another node.`;
     const behind = this.entriesBehind(self) ?? 0;
     if (behind < CATCH_UP_SHOWN_ENTRIES) return null;
-    return `This node is catching up: it lacks ${behind} entries that its leader has. Nothing is lost: wait, or ask another node.`;
+    return `This node is catching up: it lacks ${behind} entries that its leader has. Nothing is lost: wait, or use another node.`;
   }
 
   private diverged(name: (publicKey: string) => string): DivergedHistory | null {

@@ -81,11 +81,11 @@ const WITHOUT_LEADER: readonly Cause[] = [
 
 /** A warning while the cluster works. */
 export const FILE_OLDER =
-  'This node started with an older cluster.json (if you have edited its addresses, see docs/members.md#move-the-whole-cluster): write a current one by npx mokka-cluster members --write FILE, then restart this node.';
+  'This node started with an older cluster.json (if you have edited its addresses, see docs/members.md#move-the-whole-cluster): write a current one with npx mokka-cluster members --write FILE, then restart this node.';
 
 /** A warning while the cluster works. Only a stranger says so. */
 export const SECOND_CLUSTER =
-  'A caller that is no member claims to be of another cluster with the same founders. If this node lost its data and started with an old cluster.json, it has begun a second cluster: send it no more logs, and see docs/members.md#a-second-cluster. Otherwise stop that caller.';
+  'A node that is not a member has connected, and claims to belong to another cluster with the same founders. If this node lost its data and started with an old cluster.json, it has begun a second cluster: send it no more logs, and see docs/members.md#a-second-cluster. Otherwise stop that node.';
 
 const COPY_CURRENT_FILE =
   'Run npx mokka-cluster members --write FILE at a current member, copy FILE over this node’s cluster.json, and restart this node.';
@@ -98,16 +98,14 @@ const RESTORE =
   'npx mokka-cluster backup --all on each node that has data, also on removed members, and restore all members from the backup with the highest last term, then last index';
 
 const DECIDE =
-  'A data directory is an old copy, or from before all data were lost. Decide which history to keep (npx mokka-cluster backup ' +
-  '--all saves a node’s own first), stop the nodes of the other, move their data directories away, and start ' +
-  'them again with a current cluster.json: they get the log from those that stayed.';
+  'A data directory is an old copy, or from before all data were lost. Decide which history to keep (npx mokka-cluster backup --all saves a node’s own first), stop the nodes that have the other one, move their data directories away, and start them again with a current cluster.json: they get the log from the remaining nodes.';
 
 /** One sentence that says why nothing can be committed now and what to do, or null when it can. */
 export function describeProblem(facts: Facts): string | null {
   const { unreachedAt, address } = facts;
   const cause = firstCause(facts);
   if (cause === null || unreachedAt === null) return cause;
-  return `${cause} This node listens on ${unreachedAt}, as ${LISTEN_VARIABLES} says (listenAddress in a program), and no member is connected there. Forward ${address} to it, or set MOKKA_LISTEN_ADDRESS=${address.replace('tcp://', '')}, which wins.`;
+  return `${cause} This node listens on ${unreachedAt}, as ${LISTEN_VARIABLES} says (listenAddress in a program), and no member is connected there. Forward ${address} to it, or set MOKKA_LISTEN_ADDRESS=${address.replace('tcp://', '')}, which takes precedence.`;
 }
 
 function firstCause(facts: Facts): string | null {
@@ -117,7 +115,7 @@ function firstCause(facts: Facts): string | null {
     if (sentence !== null) return sentence;
   }
   if (facts.hasLeader) return null;
-  return 'No leader is elected yet; an election takes below a second. If it lasts, see the logs of all nodes.';
+  return 'No leader is elected yet; an election usually takes less than a second. If this persists, check the logs of all nodes.';
 }
 
 function removed({ isRemoved }: Facts): string | null {
@@ -144,17 +142,19 @@ export interface DiskRoom {
 }
 
 const MAKE_ROOM =
-  'Trim the log (trim INDEX --yes, or settings.retain), make room on the disk, or raise settings.storeBytesMax.';
+  'Trim the log (trim INDEX --yes, or settings.retain), free disk space, or raise settings.storeBytesMax.';
 
 /** One sentence that says which disks are full, or this node's soon, and what to do; null while there is room. */
 export function describeRoom({ place, isFull, fill, fullFollowers, refusesAdds }: DiskRoom): string | null {
   const full = [...(isFull ? [`this node (${place})`] : []), ...fullFollowers];
   if (full.length > 0) {
-    const effect = refusesAdds ? 'nothing can be added' : 'adds go on while a quorum of the nodes has room';
-    return `No room for more logs on ${list(full)}: ${effect}; reads, elections and trims go on. ${MAKE_ROOM}`;
+    const effect = refusesAdds
+      ? 'nothing can be added'
+      : 'adds continue while a quorum of the nodes has space';
+    return `No space for more logs on ${list(full)}: ${effect}; reads, elections and trims still work. ${MAKE_ROOM}`;
   }
   if (fill < FILLS_UP_FROM) return null;
-  return `${place} takes ${Math.floor(100 * fill)} % of what it may. ${MAKE_ROOM}`;
+  return `${place} uses ${Math.floor(100 * fill)} % of its allowed disk space. ${MAKE_ROOM}`;
 }
 
 const UNITS = [
@@ -172,8 +172,8 @@ export function describeClocks(
   const [one = '', other] = apart.members.map(name);
   const by = inUnits(Math.abs(apart.ms));
   if (other !== undefined)
-    return `The clocks of ${one} and ${other} are ${by} apart: set the one that is wrong, best by NTP. Until then settings.retain.days goes by the earlier one.`;
-  return `The clock of ${one} is ${by} ${apart.ms > 0 ? 'ahead of' : 'behind'} the others’: set it, best by NTP. Until then the cluster goes by the others’.`;
+    return `The clocks of ${one} and ${other} are ${by} apart: correct the wrong one, preferably with NTP. Until then settings.retain.days uses the earlier one.`;
+  return `The clock of ${one} is ${by} ${apart.ms > 0 ? 'ahead of' : 'behind'} the others’: correct it, preferably with NTP. Until then the cluster uses the other clocks.`;
 }
 
 function inUnits(ms: number): string {
@@ -188,12 +188,12 @@ function twoClusters({ foreign }: Facts): string | null {
 
 function twoHistories({ diverged }: Facts): string | null {
   if (diverged === null) return null;
-  return `${list(diverged.names)} and this node know different logs to be committed, from log ${diverged.from} on. ${DECIDE}`;
+  return `${list(diverged.names)} and this node have committed different logs, from log ${diverged.from} on. ${DECIDE}`;
 }
 
 function formedBefore({ membership, isCalledByStranger }: Facts): string | null {
   if (membership !== 'none' || !isCalledByStranger) return null;
-  return `This node has no data, and forms no new cluster: a caller that its cluster.json does not list says that the cluster exists. ${COPY_CURRENT_FILE} To begin a new cluster instead, stop the nodes of the old one.`;
+  return `This node has no data, and will not form a new cluster: a node that is not in its cluster.json reports that the cluster already exists. ${COPY_CURRENT_FILE} To begin a new cluster instead, stop the nodes of the old one.`;
 }
 
 /** Either side may have missed a change of members. Nothing in a refusal shows which. */
@@ -204,7 +204,7 @@ function unknownToPeers({ refusing }: Facts): string | null {
 
 function missedChange({ isCalledByStranger, unreachable }: Facts): string | null {
   if (!isCalledByStranger || unreachable.length === 0) return null;
-  return `The members may have changed while this node was away: a caller of this cluster is unknown here. ${COPY_CURRENT_FILE} If that caller is a removed member, stop it. Not reachable: ${list(unreachable.map(describePeer))}.`;
+  return `The members may have changed while this node was away: an unknown node claims to belong to this cluster. ${COPY_CURRENT_FILE} If that node is a removed member, stop it. Not reachable: ${list(unreachable.map(describePeer))}.`;
 }
 
 function notFormed({ membership, isListening, missing, unreachable }: Facts): string | null {
@@ -219,42 +219,36 @@ function notFormed({ membership, isListening, missing, unreachable }: Facts): st
   const mayStart = unreachable.every(({ forMs }) => forMs < MAY_START_MS);
   const withReason = new Map(unreachable.map((peer) => [peer.name, describePeer(peer)]));
   const names = list(missing.map((name) => withReason.get(name) ?? name));
-  return `A new cluster forms when all its members have met; still missing: ${names}. ${
-    mayStart
-      ? 'If this lasts, start them, or mend what keeps them away.'
-      : 'Start them, or mend what keeps them away. If they were removed, this cluster.json is old: copy the current one, and restart this node.'
-  }`;
+  return `A new cluster forms when all its members have met; still missing: ${names}. ${mayStart ? 'If this persists, start them, or fix the connection.' : 'Start them, or fix the connection. If they were removed, this cluster.json is old: copy the current one, and restart this node.'}`;
 }
 
 /** The others have a leader: this node alone is cut off from it, one way or both. */
 function leaderUnheard({ leaderOfOthers, unreachable, address }: Facts): string | null {
   if (leaderOfOthers === null || leaderOfOthers.name === 'this node') return null;
   const { name, heardBy } = leaderOfOthers;
-  const leads = `${capital(name)} leads, as ${heardBy === name ? 'it' : heardBy} says`;
+  const leads = `${capital(name)} is the leader, as ${heardBy === name ? 'it' : heardBy} reports`;
   const cut = unreachable.find((peer) => peer.name === name);
   return cut === undefined
-    ? `${leads}, and is reached from here, but does not reach this node at ${address}: see that this is this node's address in every member's cluster.json, and that no firewall is before it. The other nodes take adds.`
-    : `${leads}, but this node has no link to it: ${describePeer(cut)}. Mend what is between the two; the other nodes take adds.`;
+    ? `${leads}. It can be reached from here, but cannot reach this node at ${address}: check that every member's cluster.json has this address, and that no firewall blocks it. The other nodes accept adds.`
+    : `${leads}, but this node has no link to it: ${describePeer(cut)}. Fix the connection between the two. The other nodes accept adds.`;
 }
 
 function majorityLost({ size, quorum, lost }: Facts): string | null {
   if (size - lost.length >= quorum) return null;
-  return `${lost.length} of ${size} members lost their data (${list(lost)}), too many for a leader: what only they held is gone. Bring the data directory of one of them back, or save what is left with ${RESTORE} (docs/backup.md).`;
+  return `${lost.length} of ${size} members lost their data (${list(lost)}), so no leader can be elected, and logs that only they held are gone. Bring the data directory of one of them back, or save what is left with ${RESTORE} (docs/backup.md).`;
 }
 
 /** With those that lost their data, and cannot vote before a leader has brought them up to date, too few are left. */
 function tooFewVoters({ size, quorum, lost, unreachable }: Facts): string | null {
   const voters = size - new Set([...lost, ...unreachable.map(({ name }) => name)]).size;
   if (voters >= quorum || lost.length === 0) return null;
-  return `${voters} of ${size} members can vote and ${quorum} are needed: ${list(lost)} lost the data and cannot vote before a leader has brought it back; not reachable: ${list(
-    unreachable.map(describePeer),
-  )}. Start them, or mend what keeps them away.`;
+  return `${voters} of ${size} members can vote and ${quorum} are needed: ${list(lost)} lost the data and cannot vote until a leader has sent the log again; not reachable: ${list(unreachable.map(describePeer))}. Start them, or fix the connection.`;
 }
 
 /** Links go two ways: a node that nobody can connect to hears no answer to what others begin. */
 function unreached({ size, quorum, unreachable, notReaching, address }: Facts): string | null {
   if (size - unreachable.length - notReaching.length >= quorum) return null;
-  return `${capital(list(notReaching))} can be reached from here, but cannot reach this node at ${address}: see that this is this node's address in every member's cluster.json, and that no firewall is before it.`;
+  return `${capital(list(notReaching))} can be reached from here, but cannot reach this node at ${address}: check that every member's cluster.json has this address, and that no firewall blocks it.`;
 }
 
 /** A node does not answer a member that its register has removed, even if that member has a later register. */
@@ -262,26 +256,24 @@ function ignored({ size, quorum, silent, lost, unreachable }: Facts): string | n
   const away = unreachable.map(({ name }) => name);
   if (silent.length === 0 || size - new Set([...silent, ...lost, ...away]).size >= quorum) return null;
   const start = away.length === 0 ? '' : ` Start ${list(away)}, which cannot be reached.`;
-  return `No leader can be elected: ${list(silent)} can be reached, but no answer comes.${start} A silent node may hang, or may have saved a removal of this node: see info there. Keep this node’s data directory, which may have the only copy of the last logs. If info there says that too many members lost their data, follow ${UNHEARD_REMOVAL}. As a last resort, run ${RESTORE}.`;
+  return `No leader can be elected: ${list(silent)} can be reached, but no answer comes.${start} A silent node may be frozen, or may have saved a removal of this node: see info there. Keep this node’s data directory, which may have the only copy of the last logs. If info there says that too many members lost their data, follow ${UNHEARD_REMOVAL}. As a last resort, run ${RESTORE}.`;
 }
 
 function slowDisk({ slowDisk: slow }: Facts): string | null {
   if (slow === null) return null;
   const { whose, writeMs, heartbeat, electionTimeout } = slow;
-  return `No leader is elected yet; elections take long, since ${whose} takes ${writeMs} ms for a write, with electionTimeout ${electionTimeout} ms and heartbeat ${heartbeat} ms. If it lasts, use a faster disk, or raise both settings.`;
+  return `No leader is elected yet; elections are slow, because ${whose} takes ${writeMs} ms for a write, with electionTimeout ${electionTimeout} ms and heartbeat ${heartbeat} ms. If this persists, use a faster disk, or raise both settings.`;
 }
 
 function tooFewReachable({ size, quorum, unreachable }: Facts): string | null {
   const reachable = size - unreachable.length;
   if (reachable >= quorum) return null;
-  return `${reachable} of ${size} members are reachable and ${quorum} are needed; not reachable: ${list(
-    unreachable.map(describePeer),
-  )}. Start them, or mend what keeps them away.`;
+  return `${reachable} of ${size} members are reachable and ${quorum} are needed; not reachable: ${list(unreachable.map(describePeer))}. Start them, or fix the connection.`;
 }
 
 function rejoining({ membership }: Facts): string | null {
   if (membership !== 'rejoining') return null;
-  return 'This node lost its data and waits for a leader to catch up from; a majority of the others must be up.';
+  return 'This node lost its data and is waiting for a leader to send it the log; a majority of the others must be up.';
 }
 
 function describePeer({ name, reason, forMs }: Facts['unreachable'][number]): string {

@@ -54,7 +54,7 @@ export class ArchivedSegment implements ArchiveSource {
       const fault = knownFault(entry, index, previous);
       if (fault === null) return (this.lastRead = entry);
       throw new MalformedEntryError(
-        index === this.first ? `${fault}, so that it does not go on from what stands before it` : fault,
+        index === this.first ? `${fault}, so it does not continue the entries before it` : fault,
       );
     } catch (error) {
       if (!(error instanceof MalformedEntryError)) throw error;
@@ -70,7 +70,7 @@ export class ArchivedSegment implements ArchiveSource {
     const { segment, lastRead } = this;
     const { file } = this.open();
     if (lastRead?.index !== segment.last || entryHashHex(lastRead) !== segment.hash)
-      throw damagedArchive(this.path, 'is damaged: its footer is not that of its entries');
+      throw damagedArchive(this.path, 'is damaged: its footer does not match its entries');
     new SegmentKeys(damagedArchive).check(segment, file, (index) => this.bytesAt(index));
     this.close();
   }

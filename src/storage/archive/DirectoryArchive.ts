@@ -58,7 +58,7 @@ export class DirectoryArchive implements SegmentArchive {
   static open(directory: string, index: number, options: ArchiveOptions = {}): DirectoryArchive {
     try {
       makeDirectory(directory);
-      if (!statSync(directory).isDirectory()) throw new Error('it is no directory');
+      if (!statSync(directory).isDirectory()) throw new Error('it is not a directory');
       accessSync(directory, constants.R_OK | constants.W_OK | constants.X_OK);
       readdirSync(directory);
     } catch (error) {
@@ -140,13 +140,10 @@ export function unusable(directory: string, thrown: unknown): StartError {
 }
 
 function describeMarkError(directory: string, { message }: Error): string {
-  return `Files of the log that are trimmed cannot be archived in ${directory}: ${message}. Until then they stay with the log, and nothing is lost.`;
+  return `Trimmed log files cannot be archived in ${directory}: ${message}. Meanwhile they stay with the log, and nothing is lost.`;
 }
 
 function problemWith(directory: string, place: string, error: Error): string {
   if (error instanceof MissingMarkError) return describeMarkError(directory, error);
-  return (
-    `Files of the log that was trimmed cannot be archived in ${directory}: ${error.message}. They wait in ${place}, and nothing is ` +
-    `lost; see that this user may write there and that there is space. It is tried again every ${ARCHIVE_RETRY_MS / 1000} s.`
-  );
+  return `Trimmed log files cannot be archived in ${directory}: ${error.message}. They wait in ${place}, and nothing is lost; check that this user may write there and that there is space. The node retries every ${ARCHIVE_RETRY_MS / 1000} s.`;
 }

@@ -76,7 +76,9 @@ export function filesOfCluster(
     store?.identity !== null && store?.identity !== undefined ? chosen.length > 0 : clusters.length <= 1;
   if (isClear) return chosen;
   const whose =
-    store === null || store.identity === null ? '' : `, and ${store.place} is of cluster ${store.identity}`;
+    store === null || store.identity === null
+      ? ''
+      : `, and ${store.place} belongs to cluster ${store.identity}`;
   throw new StartError(
     'DATA_FOREIGN',
     `${archive} holds logs of ${clusters.map((identity) => `cluster ${identity}`).join(' and of ')}${whose}: name the archive of this cluster, or one of the folders cluster-… in it`,

@@ -64,8 +64,7 @@ export function* joinedLog(sources: readonly ArchiveSource[], previous: LogPoint
 export function differing(one: string, other: string, index: number): StartError {
   return new StartError(
     'DATA_DAMAGED',
-    `${one} and ${other} hold other entries at position ${index}: one of them is of another cluster, or altered; ` +
-      'check each without the other, or with the archive of another node',
+    `${one} and ${other} hold different entries at position ${index}: one of them belongs to another cluster, or was altered; check each without the other, or with the archive of another node`,
   );
 }
 
@@ -73,7 +72,6 @@ function gap(before: ArchiveSource | null, next: ArchiveSource | undefined, inde
   const missing = `positions ${index} to ${(next?.first ?? index) - 1}`;
   return new StartError(
     'DATA_DAMAGED',
-    `${missing} are missing: they stand neither in ${before?.path ?? 'what comes before'} nor in ${next?.path ?? 'what follows'}, ` +
-      'and in no other file here; put the file back that held them, or name the archive of another node too, which may have them',
+    `${missing} are missing: they are neither in ${before?.path ?? 'what comes before'} nor in ${next?.path ?? 'what follows'}, and in no other file here; put the file back that held them, or name the archive of another node too, which may have them`,
   );
 }

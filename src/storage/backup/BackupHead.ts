@@ -155,7 +155,7 @@ export function decodeHead(file: HeadSource): BackupHead {
   const entries = bytes.readUIntBE(at(ENTRIES_AT), NUMBER_BYTES);
   const logs = bytes.readUIntBE(at(LOGS_AT), NUMBER_BYTES);
   if (entries === 0 || logs > entries)
-    throw damagedBackup(path, `is damaged: it says that of ${entries} entries ${logs} are logs`);
+    throw damagedBackup(path, `is damaged: it claims ${logs} logs among ${entries} entries`);
   const head = {
     entries,
     logs,
@@ -176,9 +176,9 @@ function readFormat(file: HeadSource): number {
   if (!magic.equals(MAGIC.subarray(0, magic.length)))
     throw new FileError(
       'BACKUP_FOREIGN',
-      `${path} is no backup: name a file that mokka-cluster backup wrote`,
+      `${path} is not a backup: name a file that mokka-cluster backup wrote`,
     );
-  if (bytes.length < ENTRIES_AT) throw damagedBackup(path, `is cut: it has ${bytes.length} bytes`);
+  if (bytes.length < ENTRIES_AT) throw damagedBackup(path, `is truncated: it has ${bytes.length} bytes`);
   const format = bytes.readUInt16BE(FORMAT_AT);
   if (format >= FORMAT_OF_WHOLE_LOGS && format <= BACKUP_FORMAT) return format;
   const release = releaseIn(file.takeUpTo(RELEASE_BYTES));
@@ -190,13 +190,13 @@ function readFormat(file: HeadSource): number {
 function takeWhole(file: HeadSource, length: number): Buffer {
   const bytes = file.takeUpTo(length);
   if (bytes.length === length) return bytes;
-  throw damagedBackup(file.path, 'is cut: it ends within its head');
+  throw damagedBackup(file.path, 'is truncated: it ends within its header');
 }
 
 function decodeReceipts(file: HeadSource, floor: LogPoint): Receipts {
   const length = takeWhole(file, LENGTH_BYTES).readUInt32BE();
   if (length > RECEIPTS_BYTES_MAX)
-    throw damagedBackup(file.path, `is damaged: it says to have receipts of ${length} bytes`);
+    throw damagedBackup(file.path, `is damaged: it claims to have receipts of ${length} bytes`);
   const bytes = takeWhole(file, length);
   try {
     const receipts = Receipts.decode(bytes);
@@ -216,7 +216,7 @@ function decodeBeginning(file: HeadSource): Pick<BackupHead, 'floor' | 'identity
     return { floor: decodePoint(bytes), identity: identity === NO_IDENTITY ? null : identity };
   } catch (error) {
     if (!(error instanceof MalformedEntryError)) throw error;
-    throw damagedBackup(path, `is damaged: it says to begin behind ${error.message}`, error);
+    throw damagedBackup(path, `is damaged: it claims to begin after ${error.message}`, error);
   }
 }
 
@@ -224,7 +224,7 @@ function decodeBeginning(file: HeadSource): Pick<BackupHead, 'floor' | 'identity
 export function damagedBackup(path: string, reason: string, cause?: unknown): FileError {
   return new FileError(
     'BACKUP_DAMAGED',
-    `${path} ${reason}; nothing was restored: take another copy or an older backup`,
+    `${path} ${reason}; nothing was restored: use another copy or an older backup`,
     { cause },
   );
 }

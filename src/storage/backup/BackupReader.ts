@@ -79,7 +79,7 @@ export class BackupReader {
   private checkEnd(last: LogPoint): void {
     const { file, head } = this;
     if (entryHash(last).toString('hex') !== head.headHash || last.logNumber !== lastLogOf(head))
-      throw damagedBackup(file.path, 'is damaged: its last entry is not the one that its beginning names');
+      throw damagedBackup(file.path, 'is damaged: its last entry does not match its header');
     const checksum = file.digest();
     if (!file.take(CHECKSUM_BYTES).equals(checksum))
       throw damagedBackup(file.path, 'is damaged: its checksum is wrong');
@@ -131,7 +131,7 @@ class HashedFile {
   take(length: number): Buffer {
     const bytes = this.takeUpTo(length);
     if (bytes.length === length) return bytes;
-    throw damagedBackup(this.path, `is cut: it ends after ${this.taken} bytes`);
+    throw damagedBackup(this.path, `is truncated: it ends after ${this.taken} bytes`);
   }
 
   /** Reads the rest of the file. Returns whether the checksum at its end is correct. */

@@ -101,8 +101,11 @@ function refuseExisting(path: string): void {
   const stats = lstatSync(path, { throwIfNoEntry: false });
   if (stats === undefined) return;
   if (!stats.isFile() && !stats.isDirectory() && !stats.isSymbolicLink())
-    throw new FileError('TARGET_EXISTS', `${path} is a pipe or a device: name a file that is not there yet`);
-  throw new FileError('TARGET_EXISTS', `${path} is there already: name another file, or remove it first`);
+    throw new FileError(
+      'TARGET_EXISTS',
+      `${path} is a pipe or a device: name a file that does not exist yet`,
+    );
+  throw new FileError('TARGET_EXISTS', `${path} already exists: name another file, or remove it first`);
 }
 
 function attempt<T>(path: string, work: () => T): T {
@@ -113,11 +116,11 @@ function attempt<T>(path: string, work: () => T): T {
     if (code === 'EEXIST')
       throw new FileError(
         'TARGET_EXISTS',
-        `${path} is there already: another backup writes it now, or one was killed; then remove it`,
+        `${path} already exists: another backup is writing it, or was killed; if none is running, remove it`,
         { cause },
       );
     const advice = existsSync(dirname(path))
-      ? 'see that this user may write there and that the disk has space'
+      ? 'check that this user may write there and that the disk has space'
       : 'make its directory first';
     throw new FileError('FILE_FAILED', `cannot write ${path}: ${message}; ${advice}`, { cause });
   }

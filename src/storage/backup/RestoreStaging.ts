@@ -187,7 +187,7 @@ async function acquire(directory: string): Promise<DirectoryLock> {
     if (error instanceof StartError || !isGone) throw error;
     throw new StartError(
       'DATA_LOCKED',
-      `another restore works in ${directory}: look at what it makes before you try again`,
+      `another restore is running in ${directory}: check its result before you try again`,
       { cause: error },
     );
   }
@@ -219,7 +219,7 @@ function refuseForeign(building: string): void {
   }
   throw new FileError(
     'TARGET_EXISTS',
-    `${building}, where a restore builds, holds what no restore has made: move it elsewhere, then restore again`,
+    `${building}, the working folder of a restore, contains other files: move them elsewhere, then restore again`,
   );
 }
 

@@ -117,8 +117,6 @@ function registerOf({ version, members }: RestoredMembers, term: number): Member
 function sameCluster(file: string): FileError {
   return new FileError(
     'SAME_CLUSTER',
-    `${file} was taken of this very cluster. A single member that lost its data needs no restore: start it, and it gets ` +
-      'the log from the others. Only where all members lose what they hold, stop all, remove the data of all, and ' +
-      'restore all with --same-cluster',
+    `${file} was taken from this same cluster. A single member that lost its data needs no restore: start it, and it gets the log from the others. To replace the data of all members, stop them all, remove their data, and restore each with --same-cluster`,
   );
 }

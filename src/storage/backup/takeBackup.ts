@@ -115,7 +115,8 @@ async function readPage(source: BackupSource, from: number): Promise<readonly En
     return await source.read(from);
   } catch (thrown) {
     if (!(thrown instanceof RequestError) || thrown.code !== 'TRIMMED') throw thrown;
-    const message = `the log was trimmed while it was copied, and nothing is kept of the copy: take the backup again`;
+    const message =
+      'the log was trimmed while it was copied, and the copy was discarded: take the backup again';
     throw new RequestError('TRIMMED', message, { cause: thrown });
   }
 }

@@ -117,7 +117,6 @@ async function isListening(directory: string, name: string): Promise<boolean> {
 function locked(directory: string, pid: string): StartError {
   return new StartError(
     'DATA_LOCKED',
-    `the directory ${directory} is in use by another process (pid ${pid}): stop that one first, ` +
-      'or choose another directory by DATA_DIR',
+    `the directory ${directory} is in use by another process (pid ${pid}): stop that one first, or choose another directory with DATA_DIR`,
   );
 }

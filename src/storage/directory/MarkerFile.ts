@@ -171,7 +171,7 @@ function readMarker(disk: StoreDisk): z.infer<typeof marker> | undefined {
   // The order of the fields is that of the text, as the checksum requires.
   const { checksum, ...rest } = content as z.infer<typeof checked>;
   if (checksum !== checksumOf(rest) || text !== asText({ ...rest, checksum }))
-    throw damaged(path, 'is not what was written: its checksum is wrong');
+    throw damaged(path, 'is damaged: its checksum is wrong');
   if (rest.format < STORE_FORMAT) throw earlierFormat(path, rest.format);
   return readProven(path, marker, text);
 }
@@ -215,16 +215,12 @@ export function checkOwner(path: string, found: StoreOwner, own: StoreOwner): vo
   if (found.clusterId !== own.clusterId)
     throw new StartError(
       'DATA_FOREIGN',
-      `${path} is of ${clusterName(found)}, and this node is of ${clusterName(own)}: check that CLUSTER_CONFIG names the ` +
-        'cluster.json of these data, with the members and keys that it had (where it is unset, the demo cluster runs), and that ' +
-        'DATA_DIR is that of this cluster. Each cluster needs a DATA_DIR of its own',
+      `${path} belongs to ${clusterName(found)}, and this node belongs to ${clusterName(own)}: check that CLUSTER_CONFIG names the cluster.json of these data, with the members and keys that it had (if it is unset, the demo cluster runs), and that DATA_DIR is that of this cluster. Each cluster needs a DATA_DIR of its own`,
     );
   if (found.publicKey !== own.publicKey)
     throw new StartError(
       'DATA_FOREIGN',
-      `${path} is of ${memberName(found, own)}, and this node is ${memberName(own, own)}: check INDEX, that the members in ` +
-        'cluster.json are in the order that they had, and that DATA_DIR/node-INDEX is not the directory of another node, renamed, ' +
-        'copied or mounted there',
+      `${path} belongs to ${memberName(found, own)}, and this node is ${memberName(own, own)}: check INDEX, that the members in cluster.json are in the order that they had, and that DATA_DIR/node-INDEX is not the directory of another node, renamed, copied or mounted there`,
     );
 }
 

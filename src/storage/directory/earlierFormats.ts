@@ -17,7 +17,7 @@ export function earlierFormat(path: string, format: number): StartError {
         '3. With this version run npx mokka-cluster restore --same-cluster FILE for each member, then start them all';
   return new StartError(
     'DATA_FOREIGN',
-    `${path} is of format ${format}, which ${writerOf(format)} wrote: ${advice}`,
+    `${path} has format ${format}, which ${writerOf(format)} wrote: ${advice}`,
   );
 }
 

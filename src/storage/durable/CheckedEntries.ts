@@ -71,7 +71,7 @@ export class CheckedEntries {
       if (error instanceof MalformedEntryError) throw this.damagedAt(index, error.message, error);
       throw error;
     }
-    if (entry.index !== index) throw this.damagedAt(index, `position ${entry.index} stands there`);
+    if (entry.index !== index) throw this.damagedAt(index, `position ${entry.index} is there instead`);
     return entry;
   }
 

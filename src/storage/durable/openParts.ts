@@ -163,7 +163,7 @@ function replayedEntries(content: JournalContent, storedIndex: number, lastStore
   for (const entry of tail) {
     const fault = knownFault(entry, storedIndex + 1, previous);
     if (fault !== null)
-      throw damaged(path, `does not fit what stands before it, at position ${entry.index}: ${fault}`);
+      throw damaged(path, `does not fit the entries before it, at position ${entry.index}: ${fault}`);
     previous = entry;
   }
   checkEnds(content, storedIndex, tail);
@@ -183,7 +183,7 @@ function checkEnds(
     );
   const atFloor = tail[floor.index - storedIndex - 1];
   if (atFloor !== undefined && !entryHash(atFloor).equals(floor.bytes))
-    throw damaged(path, `begins behind another entry ${floor.index} than the log has`);
+    throw damaged(path, `begins after an entry ${floor.index} that differs from the log’s`);
   if (floor.index > 0 && last <= floor.index)
-    throw damaged(path, `ends at position ${last}, and the log begins behind ${floor.index}`);
+    throw damaged(path, `ends at position ${last}, and the log begins after ${floor.index}`);
 }

@@ -203,8 +203,7 @@ class StoreSource implements ArchiveSource {
   private notJoined(index: number): StartError {
     return new StartError(
       'DATA_DAMAGED',
-      `${this.path} does not go on from the archive at position ${index}: one of them is of another cluster, or altered; ` +
-        'check each without the other, or with the archive of another node',
+      `${this.path} does not continue the archive at position ${index}: one of them belongs to another cluster, or was altered; check each without the other, or with the archive of another node`,
     );
   }
 }

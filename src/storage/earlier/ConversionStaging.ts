@@ -156,9 +156,7 @@ export class ConversionStaging {
     const names = new Set(this.builtNames().map((name) => name.split('/')[0]));
     return new StartError(
       'DATA_FOREIGN',
-      `${place} holds the log of an earlier version, and other files where this version keeps its log: ${[...names].join(', ')}. ` +
-        'To convert the earlier log, move these elsewhere, and start again. Where they are the log that you want, move ' +
-        `${[...EARLIER_NAMES, MARKER_NAME].join(', ')} elsewhere, and put the ${MARKER_NAME} of that log back`,
+      `${place} holds the log of an earlier version, and other files where this version keeps its log: ${[...names].join(', ')}. To convert the earlier log, move these elsewhere, and start again. If they are the log that you want, move ${[...EARLIER_NAMES, MARKER_NAME].join(', ')} elsewhere, and put the ${MARKER_NAME} of that log back`,
     );
   }
 }

@@ -59,7 +59,7 @@ export function readEarlierJournal(disk: StoreDisk, state: EarlierState): Earlie
   const content = readContent(disk, EARLIER_JOURNAL_NAME);
   if (content === null) throw damagedEarlier(path, 'is missing');
   if (content.length !== JOURNAL_BYTES)
-    throw damagedEarlier(path, `is cut: it has ${content.length} of ${JOURNAL_BYTES} bytes`);
+    throw damagedEarlier(path, `is truncated: it has ${content.length} of ${JOURNAL_BYTES} bytes`);
   const generation = content.subarray(0, GENERATION_BYTES);
   const { appends, end } = appendsIn(content, path);
   const current = Buffer.from(state.generation, 'hex');
@@ -69,7 +69,7 @@ export function readEarlierJournal(disk: StoreDisk, state: EarlierState): Earlie
       throw damagedEarlier(path, `is damaged at byte ${isTakenIn ? 0 : end}`);
   const { previousGeneration: previous } = state;
   if (isTakenIn && appends.length > 0 && previous !== undefined && generation.toString('hex') !== previous)
-    throw damagedEarlier(path, `is of another time than the state in data.mdb`);
+    throw damagedEarlier(path, 'is older or newer than the state in data.mdb');
   return { path, appends, isTakenIn };
 }
 

@@ -96,7 +96,8 @@ export class LmdbFile {
       throw this.damaged('its first pages disagree');
     this.meta = first.transaction > second.transaction ? first : second;
     const needed = (this.meta.lastPage + 1) * this.meta.pageSize;
-    if (file.size < needed) throw damagedEarlier(file.path, `is cut: it has ${file.size} of ${needed} bytes`);
+    if (file.size < needed)
+      throw damagedEarlier(file.path, `is truncated: it has ${file.size} of ${needed} bytes`);
   }
 
   get path(): string {
@@ -227,7 +228,7 @@ export class LmdbFile {
   private read(at: number, length: number): Buffer {
     const bytes = Buffer.allocUnsafeSlow(length);
     const found = this.file.read(bytes, at);
-    if (found < length) throw damagedEarlier(this.path, `is cut: it ends at byte ${at + found}`);
+    if (found < length) throw damagedEarlier(this.path, `is truncated: it ends at byte ${at + found}`);
     return bytes;
   }
 

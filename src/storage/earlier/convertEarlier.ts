@@ -189,7 +189,7 @@ function readBack(store: LogStore, after: number): Entry {
 function unreadable({ place }: LogStore, cause?: unknown): StartError {
   return new StartError(
     'STORE_FAILED',
-    `the log that was written to ${place} cannot be read back: see that the disk works, then start again`,
+    `the log that was written to ${place} cannot be read back: check that the disk works, then start again`,
     { cause },
   );
 }
@@ -205,8 +205,7 @@ function checkRoom({ bytes }: EarlierLog, freeBytes: number): void {
   if (freeBytes >= needed) return;
   throw new StartError(
     'STORE_FAILED',
-    `a conversion needs ${Math.ceil(needed / MB)} MB of the disk, and ${Math.floor(freeBytes / MB)} MB are free: ` +
-      'make room, then start again',
+    `a conversion needs ${Math.ceil(needed / MB)} MB of the disk, and ${Math.floor(freeBytes / MB)} MB are free: free disk space, then start again`,
   );
 }
 
@@ -217,8 +216,7 @@ function notConverted(thrown: unknown, place: string, { format }: EarlierMarker)
     return error;
   return new StartError(
     'STORE_FAILED',
-    `${place} is of format ${format} and was not converted: ${error.message}. Its log is as it was, and the version that ` +
-      'wrote it can go on with it',
+    `${place} has format ${format} and was not converted: ${error.message}. Its log is unchanged, and the version that wrote it can still use it`,
     { cause: thrown },
   );
 }

@@ -213,7 +213,7 @@ export class Journal {
     const { opening, records, next, damagedAt } = newest.read();
     if (damagedAt !== null) throw damaged(newest.path, `is damaged at byte ${damagedAt}`);
     if (next !== null)
-      throw damaged(newest.path, `says that generation ${next} goes on, and no journal beside it holds that`);
+      throw damaged(newest.path, `refers to generation ${next}, which is in no other journal`);
     newest.rewriteLast();
     const { commitIndex, stored } = records.at(-1) ?? records[0];
     const hardState = records.reduce<HardState>(
@@ -352,7 +352,7 @@ function openListed(disk: StoreDisk, name: string): StoreFile {
   if (file !== null) return file;
   throw new StartError(
     'STORE_FAILED',
-    `${join(disk.place, name)} is a link that leads nowhere: remove it, then start again`,
+    `${join(disk.place, name)} is a broken link: remove it, then start again`,
   );
 }
 

@@ -64,7 +64,7 @@ export class Segment {
     if (jsonBytes === null || jsonAt < 0)
       throw damagedAs(
         file.path,
-        `is damaged at byte ${Math.max(0, size - TRAILER_BYTES)}: its footer is cut or altered`,
+        `is damaged at byte ${Math.max(0, size - TRAILER_BYTES)}: its footer is truncated or altered`,
       );
     const json = Buffer.alloc(jsonBytes);
     file.read(json, jsonAt);
@@ -94,7 +94,8 @@ export class Segment {
     blockBytes: number,
   ): Segment {
     const segment = Segment.begin(first, blockBytes);
-    if (file.size < bytes) throw damagedSegment(file.path, `is cut: it has ${file.size} of ${bytes} bytes`);
+    if (file.size < bytes)
+      throw damagedSegment(file.path, `is truncated: it has ${file.size} of ${bytes} bytes`);
     const content = Buffer.alloc(bytes);
     file.read(content, 0);
     let last = previous;
@@ -260,7 +261,7 @@ export class EntryBlock {
     this.bounds = [];
     if (this.memory.length < length) this.memory = Buffer.allocUnsafeSlow(length);
     this.bytes = this.memory.subarray(0, length);
-    if (read(this.bytes) < length) throw new MalformedEntryError('the file ends before');
+    if (read(this.bytes) < length) throw new MalformedEntryError('the file ends too early');
     this.bounds = entryBounds(this.bytes);
     this.first = first;
   }

@@ -57,10 +57,10 @@ export class SegmentKeys {
     for (const page of keys.keyFirsts.keys()) {
       const { start, length } = keyPageRange(keys, page);
       if (!this.read(segment, file, page).equals(made.subarray(start, start + length)))
-        throw this.damagedAs(file.path, 'is damaged: its index by key is not that of its entries');
+        throw this.damagedAs(file.path, 'is damaged: its index by key does not match its entries');
     }
     if (made.length !== keyPagesBytes(keys.keyCount))
-      throw this.damagedAs(file.path, 'is damaged: its index by key is not that of its entries');
+      throw this.damagedAs(file.path, 'is damaged: its index by key does not match its entries');
   }
 
   /** The results of {@link lastBelow} and {@link firstFrom}. Both come from the same page. */

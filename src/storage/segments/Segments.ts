@@ -339,7 +339,7 @@ export class Segments {
       const positions = `positions ${next} to ${Number.parseInt(there, 10) - 1}`;
       throw damagedSegment(
         this.path(there),
-        `follows on ${positions}, which are missing: no file before it holds them`,
+        `follows ${positions}, which are missing: no file before it holds them`,
       );
     }
     this.readTrimmed(trimmed);
@@ -403,7 +403,10 @@ export class Segments {
     const previous = first === floor.index + 1 ? floor : this.lastClosed(first - 1);
     const segment = Segment.readOpen(this.extent, previous, file, this.recentKeys, this.limits.BLOCK_BYTES);
     if (segment.last !== this.extent.index)
-      throw damagedSegment(file.path, `ends at position ${segment.last}, and ${this.extent.index} counts`);
+      throw damagedSegment(
+        file.path,
+        `ends at position ${segment.last}, but should end at ${this.extent.index}`,
+      );
     file.truncate(bytes);
     this.list.push(segment);
     this.unsynced.add(segment);

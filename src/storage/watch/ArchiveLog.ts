@@ -21,7 +21,6 @@ export class ArchiveLog {
     if ((problem !== null) === this.isFailing) return;
     this.isFailing = problem !== null;
     if (problem !== null) this.records.warn({ event: 'archive_fails' }, problem);
-    else
-      this.records.info({ event: 'archive_works' }, 'files of the log that was trimmed are archived again');
+    else this.records.info({ event: 'archive_works' }, 'trimmed log files are being archived again');
   }
 }

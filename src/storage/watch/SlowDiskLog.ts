@@ -22,8 +22,7 @@ export class SlowDiskLog {
     this.loggedAt = now;
     this.warn(
       { event: 'slow_disk', directory: place, writeMs, heartbeat, electionTimeout },
-      `a write to ${place} took ${writeMs} ms, with electionTimeout ${electionTimeout} ms and heartbeat ${heartbeat} ms: ` +
-        'each add waits for such writes; give the node a faster disk, or, where that cannot be, raise both settings',
+      `a write to ${place} took ${writeMs} ms, with electionTimeout ${electionTimeout} ms and heartbeat ${heartbeat} ms: each add waits for such writes; give the node a faster disk, or else raise both settings`,
     );
   }
 }

@@ -62,12 +62,12 @@ function watchCalls(load: Load, open: typeof openStderr, reporterOf: typeof repo
       report(
         50,
         'disk_hangs',
-        `a write to ${directory} has not ended since ${since}: this node waits for its disk and answers nothing; it ends when that lasts ${until}`,
+        `a write to ${directory} has not ended since ${since}: this node is waiting for its disk and cannot answer; it exits if the write takes ${until}`,
       );
     }
     if (waitedMs < hungMs) return;
     write(
-      `STORE_FAILED: cannot write to ${directory}: a write has not ended for ${waited}; see that the disk works and has space, then start again`,
+      `STORE_FAILED: cannot write to ${directory}: a write has not ended for ${waited}; check that the disk works and has space, then start again`,
     );
     process.kill(pid, 'SIGKILL');
   }, pollMs);
