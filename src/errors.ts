@@ -6,6 +6,7 @@
  * - {@link InvariantError}: a bug. The process must stop rather than go on with wrong data.
  */
 import { isNativeError } from 'node:util/types';
+import * as client from './client/clientErrors';
 
 /** The codes of a failed request. Their meaning never changes; the documentation lists them. */
 export type RequestErrorCode =
@@ -76,6 +77,38 @@ export class TrimmedError extends RequestError {
   ) {
     super('TRIMMED', message);
   }
+}
+
+// `mokka-cluster` and `mokka-cluster/client` both export these names, and an editor imports either.
+// For earlier releases they stay separate classes, because their errors differ in `name`.
+matchEachOther(RequestError, client.RequestError);
+matchEachOther(ConditionFailedError, client.ConditionFailedError);
+matchEachOther(TrimmedError, client.TrimmedError);
+
+type ErrorClass<Fields = object> = new (...given: never[]) => Fields;
+
+/** Makes `instanceof` of either class true for the errors of both. The types require the same fields in both. */
+function matchEachOther<Own extends Omit<Other, 'name'>, Other>(
+  own: ErrorClass<Own>,
+  other: ErrorClass<Other> & ErrorClass<Omit<NoInfer<Own>, 'name'>>,
+): void {
+  function hasInstance(this: ErrorClass, value: unknown): boolean {
+    // A subclass inherits this function, and must match only its own errors.
+    if (this !== own && this !== other) return inherits(value, this);
+    return inherits(value, own) || inherits(value, other);
+  }
+  for (const each of [own, other])
+    Object.defineProperty(each, Symbol.hasInstance, { value: hasInstance, configurable: true });
+}
+
+/** The ordinary `instanceof`. */
+function inherits(value: unknown, type: ErrorClass): boolean {
+  return Function.prototype[Symbol.hasInstance].call(type, value);
+}
+
+/** Whether the client made this error. `instanceof` does not show that. */
+export function isFromClient(thrown: unknown): boolean {
+  return inherits(thrown, client.RequestError);
 }
 
 /** The number that programs get with an error's code and message: `lastIndex` or `floor`, if the error has one. */

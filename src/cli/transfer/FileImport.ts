@@ -1,12 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import {
-  AppendManyError,
-  RequestError as ClientError,
-  type Appended,
-  type AppendManyOptions,
-  type LogClient,
-} from '../../client';
-import { FileError, RequestError } from '../../errors';
+import { AppendManyError, type Appended, type AppendManyOptions, type LogClient } from '../../client';
+import { FileError, isFromClient, RequestError } from '../../errors';
 import {
   IMPORT_PART_LENGTH_MAX,
   IMPORT_PART_LOGS_MAX,
@@ -213,14 +207,14 @@ export class FileImport {
         'STALE_NONCE',
         `the log was trimmed or restored since the next lines were first sent, and cannot show whether they are stored; ${state}, and ${this.progressFile.name} has the last line that was sent as sentTo: import the lines that are missing from another file`,
       );
-    const canContinue = cause instanceof ClientError || this.parts.signal.aborted;
+    const canContinue = isFromClient(cause) || this.parts.signal.aborted;
     return withEnding(cause, canContinue ? `${state}, and the same command continues the import` : state);
   }
 }
 
 /** After a try without an answer, the client reports a refusal as UNKNOWN_OUTCOME. */
 function isStale(error: unknown): boolean {
-  return error instanceof ClientError && (error.code === 'STALE_NONCE' || isStale(error.cause));
+  return error instanceof RequestError && (error.code === 'STALE_NONCE' || isStale(error.cause));
 }
 
 /** Whether a quorum confirms that the cluster never had a log. A token that may only append cannot find out. */
@@ -228,7 +222,7 @@ async function isEmpty(client: ImportClient, signal: AbortSignal): Promise<boole
   try {
     return (await client.get(1, { signal })) === null;
   } catch (thrown) {
-    if (thrown instanceof ClientError && ['TRIMMED', 'FORBIDDEN'].includes(thrown.code)) return false;
+    if (thrown instanceof RequestError && ['TRIMMED', 'FORBIDDEN'].includes(thrown.code)) return false;
     throw thrown;
   }
 }

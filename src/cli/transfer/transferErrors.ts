@@ -1,4 +1,3 @@
-import { RequestError as ClientError } from '../../client';
 import { FileError, RequestError, toError } from '../../errors';
 
 /** Returns an error of the client as the project's own, and adds a clause to the message of both. Bugs stay as they are. */
@@ -6,6 +5,5 @@ export function withEnding(thrown: unknown, ending: string): Error {
   const error = toError(thrown);
   const message = `${error.message}; ${ending}`;
   if (error instanceof FileError) return new FileError(error.code, message, { cause: error });
-  const isKnown = error instanceof RequestError || error instanceof ClientError;
-  return isKnown ? new RequestError(error.code, message, { cause: error }) : error;
+  return error instanceof RequestError ? new RequestError(error.code, message, { cause: error }) : error;
 }
