@@ -2,7 +2,7 @@ import { RequestError } from '../../errors';
 import { IMPORT_HEAD_BYTES, IMPORT_LINE_BYTES_MAX } from '../../limits';
 import { LineReader, RefusedLine } from '../../text/LineReader';
 import { logOfLine, type InputLog } from './logOfLine';
-import { otherFormat } from './otherFormats';
+import { alteredLine, otherFormat } from './otherFormats';
 
 /**
  * Reads NDJSON in bounded memory, and yields the logs of each chunk together. The logs before a bad line are yielded too.
@@ -46,13 +46,14 @@ class LogLines {
   private readInto(logs: InputLog[]): RequestError | null {
     const { reader } = this;
     for (let line = reader.next(); line !== null; line = reader.next()) {
-      if (line instanceof RefusedLine) return line.error.code === 'TOO_LARGE' ? tooLong() : notUtf8();
+      if (line instanceof RefusedLine)
+        return line.error.code === 'TOO_LARGE' ? tooLong() : explained(notUtf8(), line.head);
       // This removes a byte-order mark too. Files that were joined have one in the middle.
       const text = line.trim();
       try {
         if (text !== '') logs.push(logOfLine(text, this.line));
       } catch (thrown) {
-        if (thrown instanceof RequestError) return thrown;
+        if (thrown instanceof RequestError) return explained(thrown, text);
         throw thrown;
       }
       this.line++;
@@ -68,6 +69,11 @@ class LogLines {
       ? new RequestError(code, `${place}: ${message}`)
       : new RequestError('BAD_ARGUMENT', `${place}: the input ${format}`);
   }
+}
+
+/** Replaces the fault of a line with its cause, if that is known. */
+function explained(fault: RequestError, line: string): RequestError {
+  return new RequestError(fault.code, alteredLine(line) ?? fault.message);
 }
 
 function tooLong(): RequestError {

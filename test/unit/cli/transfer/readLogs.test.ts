@@ -171,3 +171,43 @@ describe('an input in another format', () => {
     },
   );
 });
+
+describe('the output of another tool', () => {
+  const copied = String.raw`{"key":"b","value":"say \\"hi\\""}`;
+  const quoted = '"{""key"":""a"",""value"":""plain""}"\n';
+  const csv = '"key","value"\r\n"a","plain"\r\n';
+  const coloured = '\x1b[1;39m{\x1b[0m\x1b[34;1m"key"\x1b[0m';
+  const appended = (text: string): Buffer =>
+    Buffer.concat([Buffer.from(`${GOOD}\n`), Buffer.from(text, 'utf16le')]);
+
+  test.each<[string, string | Buffer, RegExp]>([
+    ['\\copy with a quote', copied, /^line 1 .*backslashes are doubled.*psql -At/],
+    ['\\copy with a later quote', `${GOOD}\n${copied}`, /^line 2 .*backslashes are doubled.*psql -At/],
+    ['\\copy csv', quoted, /quoted as CSV.*psql -At/],
+    ['\\copy csv header', `row_to_json\n${quoted}`, /quoted as CSV.*psql -At/],
+    ['\\copy csv of columns', 'a,plain\n', /CSV.*psql -At/],
+    ['psql without -At', ` row_to_json \n-------------\n ${GOOD}\n`, /a table.*psql -At/],
+    ['Export-Csv', csv, /is CSV.*ConvertTo-Json/],
+    [
+      'Export-Csv with its type',
+      `#TYPE System.Management.Automation.PSCustomObject\r\n${csv}`,
+      /is CSV.*ConvertTo-Json/,
+    ],
+    ['jq -C', coloured, /^line 1 .*colour codes.*jq -c -M/],
+    ['jq -C, appended', `${GOOD}\n${coloured}`, /^line 2 .*colour codes.*jq -c -M/],
+    ['UTF-16, appended', appended(`${GOOD}\r\n`), /^line 2 .*is UTF-16.*in UTF-8/],
+    ['UTF-16 with its mark, appended', appended(`\uFEFF${GOOD}\r\n`), /^line 2 .*is UTF-16.*in UTF-8/],
+  ])('is refused with the cause and the way out: %s', async (_, input, message) => {
+    await expect(logsOf(input)).rejects.toMatchObject({
+      code: 'BAD_ARGUMENT',
+      message: expect.stringMatching(message) as unknown,
+    });
+  });
+
+  test.each([
+    [String.raw`{"key":"a\\n"}`, 'it has no "value"'],
+    ['{"key":"a","value":"\x1b[1m\0"}', 'it is not JSON'],
+  ])('is not blamed for the line %j', async (line, words) => {
+    await expect(logsOf(line)).rejects.toThrow(words);
+  });
+});
