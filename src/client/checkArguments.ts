@@ -40,7 +40,22 @@ export function isDate(given: unknown): given is Date {
 export function textOf(name: 'key' | 'value', given: unknown): string {
   const text = jsonText(given);
   if (text !== null) return text;
-  throw wrongType(`the ${name} of a log must be a string`, given);
+  const rule = `the ${name} of a log must be a string`;
+  const advice = conversionAdvice(name, given);
+  throw advice === null ? wrongType(rule, given) : badArgument(`${rule}, ${advice}`);
+}
+
+/** Continues "… must be a string, " for an object or binary data; null for anything else. Nodes use it too. */
+export function conversionAdvice(name: string, given: unknown): string | null {
+  if (typeof given !== 'object' || given === null) return null;
+  const isBinary =
+    ArrayBuffer.isView(given) ||
+    Object.prototype.toString.call(given) === '[object ArrayBuffer]' ||
+    // JSON.stringify writes a Buffer like this.
+    ('type' in given && given.type === 'Buffer');
+  if (isBinary)
+    return `not binary data: encode it first, for instance with Buffer.from(${name}).toString('base64')`;
+  return `not ${Array.isArray(given) ? 'an array' : 'an object'}: encode it first, for instance with JSON.stringify(${name})`;
 }
 
 /** Returns a key that is read. A number, a Buffer and an object with its own `toString` count too. @throws RequestError */

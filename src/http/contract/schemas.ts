@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { conversionAdvice } from '../../client/checkArguments';
 import { KEY_BYTES_MAX, LIST_ENTRIES_MAX, VALUE_BYTES_MAX, MEMBER_NUMBER_MAX } from '../../limits';
 import { HTTP_PAGE_DEFAULT, HTTP_WAIT_S_MAX } from '../../limits/http';
 import { memberAddressSchema } from '../../config/members/memberAddress';
@@ -68,10 +69,20 @@ export const trimmedSchema = z
   .object({ floor: z.int().min(1).describe('index of the last trimmed log') })
   .describe('The result of a trim. The log now begins at floor + 1.');
 
+function logText(name: 'key' | 'value'): z.ZodString {
+  return z.string({
+    error: ({ input }) => {
+      if (input === undefined) return 'is missing: send {"key":"…","value":"…"}';
+      const advice = conversionAdvice(name, input);
+      return advice === null ? 'must be a string: put it in double quotes' : `must be a string, ${advice}`;
+    },
+  });
+}
+
 export const appendSchema = z
   .strictObject({
-    key: z.string().describe(`1 to ${KEY_BYTES_MAX} bytes of UTF-8`),
-    value: z.string().describe(`at most ${VALUE_BYTES_MAX} bytes of UTF-8`),
+    key: logText('key').describe(`1 to ${KEY_BYTES_MAX} bytes of UTF-8`),
+    value: logText('value').describe(`at most ${VALUE_BYTES_MAX} bytes of UTF-8`),
   })
   .describe('A log to append.');
 

@@ -94,7 +94,7 @@ export function parseBody<Schema extends z.ZodType>(text: string, schema: Schema
   if (hasTooManyParts(text))
     throw notJson(
       text,
-      `this has more than ${JSON_PARTS_MAX} fields, items or brackets: send one flat object, with a value as a string`,
+      `this has more than ${JSON_PARTS_MAX} fields, items or brackets: send one flat object, whose value is a string (encode an object as JSON text, and binary data as base64)`,
     );
   let content: unknown;
   try {

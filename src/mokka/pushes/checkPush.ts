@@ -1,4 +1,5 @@
 /** Checks and parses the arguments of `push`. */
+import { conversionAdvice } from '../../client/checkArguments';
 import { SESSION } from '../../entry/Entry';
 import { RequestError } from '../../errors';
 import { IDENTITY_BYTES } from '../../entry/LogPoint';
@@ -12,8 +13,7 @@ import { isEntryNumber } from '../messages/LogMessage';
  */
 export function checkPush(key: unknown, value: unknown, options: unknown): void {
   if (typeof key !== 'string') throw badArgument('a key must be a string', key);
-  if (!isObject(value) || typeof value['value'] !== 'string')
-    throw badArgument('push takes its value as { value: string, nonce?: number }', value);
+  if (!isObject(value) || typeof value['value'] !== 'string') throw badValue(value);
   if (value['nonce'] !== undefined && typeof value['nonce'] !== 'number')
     throw badArgument('a nonce must be a whole number from 0 to 2^53 - 1', value['nonce']);
   if (!isObject(options))
@@ -30,6 +30,17 @@ export function checkPush(key: unknown, value: unknown, options: unknown): void 
   if (since !== undefined && typeof since !== 'string')
     throw badArgument('since must be a string from logApi.since', since);
   if (since !== undefined && session === undefined) throw badArgument('since needs a session', session);
+}
+
+function badValue(given: unknown): RequestError {
+  const rule = 'push takes its value as { value: string, nonce?: number }';
+  if (!isObject(given)) return badArgument(rule, given);
+  const value = 'value' in given ? given['value'] : given;
+  const advice = conversionAdvice('value', value);
+  const inner = `${rule}; value must be a string`;
+  return advice === null
+    ? badArgument(inner, value)
+    : new RequestError('BAD_ARGUMENT', `${inner}, ${advice}`);
 }
 
 function checkCondition(options: Record<string, unknown>): void {
