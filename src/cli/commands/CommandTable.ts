@@ -72,7 +72,7 @@ const getLog: Command<number, LogEntry> = {
   summary: 'show the log with this index',
   details: 'Indexes are 1, 2, 3, … without gaps. Only committed logs are shown.',
   effect: 'read',
-  parse: parseIndex,
+  parse: (text) => parseIndex(text, 'get_log needs the index of a log', getLog.usage),
   run: async ({ node }, index) => {
     const entry = await node.getDb().getEntry().get(index);
     if (entry === null)
@@ -314,20 +314,20 @@ function isQuoted(value: string): boolean {
   return value.length > 1 && ['"', "'"].some((quote) => value.startsWith(quote) && value.endsWith(quote));
 }
 
-function parseIndex(text: string): number {
+/** Parses the index that a command needs. The error says whether it is missing or malformed. */
+function parseIndex(text: string, need: string, usage: string): number {
   const index = wholeNumber(text);
   if (index !== null) return index;
-  throw new RequestError('BAD_ARGUMENT', 'get_log needs one index, a plain whole number from 1 to 2^53 - 1');
+  const limit = /^ *\d{16,} *$/.test(text) ? ' to 2^53 - 1' : '';
+  const form = isBlankText(text) ? '' : `, as one whole number from 1${limit}`;
+  throw new RequestError('BAD_ARGUMENT', `${need}${form}: ${usage}`);
 }
 
 function parseFromAndCount(text: string): { from: number; count: number } {
-  const [, first = '', second] = /^ *([^ ]+)(?: +([^ ]+))? *$/.exec(text) ?? [];
-  const from = wholeNumber(first);
-  if (from === null)
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      'list needs an index, a plain whole number from 1 to 2^53 - 1, and may have a count after it: list FROM [COUNT]',
-    );
+  const [first = '', second, ...others] = text.split(' ').filter((word) => word !== '');
+  const from = parseIndex(first, 'list needs the index of the first log to show', list.usage);
+  if (others.length > 0)
+    throw new RequestError('BAD_ARGUMENT', `list takes at most two arguments: ${list.usage}`);
   return { from, count: second === undefined ? LIST_ENTRIES_DEFAULT : parseCount(second, 'list') };
 }
 

@@ -37,16 +37,17 @@ const QUOTE = '"';
  *
  * @throws RequestError BAD_ARGUMENT, with advice.
  */
-export function parseAddLine(text: string): AddWords {
+export function parseAddLine(text: string, name: 'add_log' | ConditionalAdd = 'add_log'): AddWords {
+  const start = name === 'add_log' ? name : `${name} INDEX`;
   if (keyStart(text) === text.length)
-    throw new RequestError('BAD_ARGUMENT', 'add_log needs a key and a value: add_log KEY VALUE…');
-  const { key, end } = readKey(text, 'add_log "KEY" VALUE…');
+    throw new RequestError('BAD_ARGUMENT', `${name} needs a key and a value: ${start} KEY VALUE…`);
+  const { key, end } = readKey(text, `${start} "KEY" VALUE…`);
   if (end < text.length && text[end] !== ' ')
     throw new RequestError('BAD_ARGUMENT', 'put a space between the key’s closing " and the value');
   if (end >= text.length - 1)
     throw new RequestError(
       'BAD_ARGUMENT',
-      'add_log needs a value after the key: add_log KEY VALUE…; an empty one is given at a shell: npx mokka-cluster add_log KEY ""',
+      `${name} needs a value after the key: ${start} KEY VALUE…; to store an empty value, run at a shell: npx mokka-cluster ${start} KEY ""`,
     );
   return { key, value: text.slice(end + 1), condition: {} };
 }
@@ -57,7 +58,8 @@ export function parseAddLine(text: string): AddWords {
  */
 export function parseConditionalAdd(name: ConditionalAdd, text: string): AddWords {
   const [, word = '', rest = ''] = /^ *([^ ]*) ?(.*)$/s.exec(text) ?? [];
-  return { ...parseAddLine(rest), condition: parseCondition(name, word) };
+  const condition = parseCondition(name, word);
+  return { ...parseAddLine(rest, name), condition };
 }
 
 /** Parses the index before the key, which is the condition. @throws RequestError BAD_ARGUMENT */
