@@ -41,12 +41,12 @@ export function textOf(name: 'key' | 'value', given: unknown): string {
   const text = jsonText(given);
   if (text !== null) return text;
   const rule = `the ${name} of a log must be a string`;
-  const advice = conversionAdvice(name, given);
+  const advice = name === 'value' ? conversionAdvice(given) : null;
   throw advice === null ? wrongType(rule, given) : badArgument(`${rule}, ${advice}`);
 }
 
-/** Continues "… must be a string, " for an object or binary data; null for anything else. Nodes use it too. */
-export function conversionAdvice(name: string, given: unknown): string | null {
+/** Continues "value must be a string, " for an object or binary data; null for anything else. Nodes use it too. */
+export function conversionAdvice(given: unknown): string | null {
   if (typeof given !== 'object' || given === null) return null;
   const isBinary =
     ArrayBuffer.isView(given) ||
@@ -54,8 +54,8 @@ export function conversionAdvice(name: string, given: unknown): string | null {
     // JSON.stringify writes a Buffer like this.
     ('type' in given && given.type === 'Buffer');
   if (isBinary)
-    return `not binary data: encode it first, for instance with Buffer.from(${name}).toString('base64')`;
-  return `not ${Array.isArray(given) ? 'an array' : 'an object'}: encode it first, for instance with JSON.stringify(${name})`;
+    return "not binary data: encode it first, for instance with Buffer.from(value).toString('base64')";
+  return `not ${Array.isArray(given) ? 'an array' : 'an object'}: encode it first, for instance with JSON.stringify(value)`;
 }
 
 /** Returns a key that is read. A number, a Buffer and an object with its own `toString` count too. @throws RequestError */

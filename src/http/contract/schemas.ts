@@ -73,7 +73,7 @@ function logText(name: 'key' | 'value'): z.ZodString {
   return z.string({
     error: ({ input }) => {
       if (input === undefined) return 'is missing: send {"key":"…","value":"…"}';
-      const advice = conversionAdvice(name, input);
+      const advice = name === 'value' ? conversionAdvice(input) : null;
       return advice === null ? 'must be a string: put it in double quotes' : `must be a string, ${advice}`;
     },
   });

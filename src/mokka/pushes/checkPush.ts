@@ -36,7 +36,7 @@ function badValue(given: unknown): RequestError {
   const rule = 'push takes its value as { value: string, nonce?: number }';
   if (!isObject(given)) return badArgument(rule, given);
   const value = 'value' in given ? given['value'] : given;
-  const advice = conversionAdvice('value', value);
+  const advice = conversionAdvice(value);
   const inner = `${rule}; value must be a string`;
   return advice === null
     ? badArgument(inner, value)
