@@ -205,7 +205,7 @@ function checkRoom({ bytes }: EarlierLog, freeBytes: number): void {
   if (freeBytes >= needed) return;
   throw new StartError(
     'STORE_FAILED',
-    `a conversion needs ${Math.ceil(needed / MB)} MB of the disk, and ${Math.floor(freeBytes / MB)} MB are free: free disk space, then start again`,
+    `a conversion needs ${Math.ceil(needed / MB)} MB of the disk, and ${Math.floor(freeBytes / MB)} MB are free: free up more, then start again`,
   );
 }
 

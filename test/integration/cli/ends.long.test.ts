@@ -129,7 +129,7 @@ describe('a node', () => {
     node.child.stdin?.end('help\n');
     await node.answered(1);
     node.child.kill('SIGHUP');
-    await node.logged('SIGHUP changes nothing');
+    await node.logged('ignoring SIGHUP');
     expect(node.child.exitCode).toBeNull();
     expect(await isHeld(port)).toBe(true);
   });

@@ -298,7 +298,7 @@ test('an add without a leader exits with status 4, and a command to a killed nod
   expect(await cli('add_log', 'k', 'v')).toMatchObject({
     ...{ status: 4, stdout: '' },
     stderr: expect.stringMatching(
-      /^the add waits; info says: 1 of 3 members are reachable and 2 are needed; not reachable: node 1[^\n]+Ctrl-C ends the wait.\nNO_LEADER: /,
+      /^the add is waiting; info says: 1 of 3 members are reachable and 2 are needed; not reachable: node 1[^\n]+Ctrl-C ends the wait.\nNO_LEADER: /,
     ) as string,
   });
   const waiting = start('--json', 'add_log', 'k', 'v');

@@ -114,7 +114,7 @@ mounting.each(['leader', 'follower'] as const)(
     await started('small');
     const victim = await (role === 'leader' ? cluster.leader() : cluster.follower());
     const filler = fillDiskOf(victim);
-    await says(victim, /^No room for more logs on this node /);
+    await says(victim, /^No space for more logs on this node /);
     const [writer] = othersOf(victim);
     const added = [];
     for (let count = 0; count < ADDS; count++) added.push(await writer?.addLog('while', 'it is full'));

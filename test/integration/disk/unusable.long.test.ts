@@ -109,12 +109,12 @@ describe('a node exits with STORE_FAILED', () => {
 
   test('when its directory is a dangling link', async () => {
     symlinkSync(join(home, 'nowhere'), data);
-    await expectNodeRefuses(new RegExp(`${data}.*leads nowhere`));
+    await expectNodeRefuses(new RegExp(`${data}.*broken link`));
   });
 
   test.each([
     ['a directory', 'journal-0', /EISDIR.*start again$/],
-    ['a link that leads nowhere', 'journal-0', /journal-0.*start again$|journal-0.*leads nowhere/],
+    ['a link that leads nowhere', 'journal-0', /journal-0.*start again$|journal-0.*broken link/],
     ['a file', 'log', /ENOTDIR.*another directory$/],
     ['a directory', 'marker.json', /EISDIR.*start again$/],
   ])('when it finds %s in place of %s', async (what, name, words) => {
@@ -135,7 +135,7 @@ describe('a node exits with STORE_FAILED', () => {
     'when its first start fills a disk of %s, where a store opens once the disk has grown',
     async (size) => {
       mountTmpfs(data, `size=${size}`);
-      await expectNodeRefuses(/ENOSPC.*make room/);
+      await expectNodeRefuses(/ENOSPC.*free disk space/);
       expect(spawnSync('mount', ['-o', 'remount,size=32m', data]).status).toBe(0);
       await stored(3);
       const { stdout } = await run(['verify', directory]);
@@ -227,7 +227,7 @@ describe('backup', () => {
     if (what === 'a pipe') spawnSync('mkfifo', [out]);
     await expect(takeBackup(unasked, out)).rejects.toMatchObject({
       code: 'TARGET_EXISTS',
-      message: `${out} is a pipe or a device: name a file that is not there yet`,
+      message: `${out} is a pipe or a device: name a file that does not exist yet`,
     });
     expect(readdirSync(dirname(out))).not.toContain(`${out}.partial`);
   });
@@ -239,7 +239,7 @@ describe('backup', () => {
     fillUp(join(full, 'filler'));
     await expect(takeBackup(unasked, join(full, 'out'))).rejects.toMatchObject({
       code: 'FILE_FAILED',
-      message: expect.stringMatching(/ENOSPC.*see that this user may write there/) as string,
+      message: expect.stringMatching(/ENOSPC.*check that this user may write there/) as string,
     });
     expect(readdirSync(full)).toEqual(['filler']);
   });

@@ -30,6 +30,6 @@ test('a logger without children gets the text of those records as its only argum
   await runNode({ info, error: other, warn: other, debug: other, trace: other });
   expect(info.mock.calls).toEqual([
     [expect.stringMatching(/^initializing/)],
-    [expect.stringMatching(/^listens on/)],
+    [expect.stringMatching(/^listening on/)],
   ]);
 });

@@ -28,7 +28,7 @@ test('a wiped founder with its first cluster.json forms no cluster while members
   expect(await person.see(/NO_LEADER|NOT_FOUND/, 0, 'get_log', '1')).toContain('NO_LEADER');
   expect(await cluster.node(0).info()).toMatchObject({
     membership: 'none',
-    problem: expect.stringMatching(/forms no new cluster.*members --write/) as string,
+    problem: expect.stringMatching(/will not form a new cluster.*members --write/) as string,
   });
 
   await person.kill(1, 2);

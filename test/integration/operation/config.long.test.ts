@@ -116,7 +116,7 @@ describe('a node with a wrong configuration exits with a one-line error', () => 
     const other = write('other', [...members, ...makeMembers(2).slice(1)]);
     const { status, line } = await refusal(0, { CLUSTER_CONFIG: other });
     expect(status).toBe(1);
-    expect(line).toMatch(/is of cluster [0-9a-f]{64}, and this node is of cluster [0-9a-f]{64}/);
+    expect(line).toMatch(/belongs to cluster [0-9a-f]{64}, and this node belongs to cluster [0-9a-f]{64}/);
     const again = start(0, { CLUSTER_CONFIG: path.join(directory, 'first', CLUSTER_FILE_NAME) });
     expect(await again.getLog(entry.index)).toEqual(entry);
   });

@@ -50,13 +50,15 @@ test('a follower cut off from only its leader names that leader in its problem, 
   cluster.links.link(leader, blind).cut();
   await expectProblem(
     cluster.node(blind),
-    new RegExp(`^Node ${leader} leads, as .* is reached from here, but does not reach this node at tcp://`),
+    new RegExp(
+      `^Node ${leader} is the leader, as .* can be reached from here, but cannot reach this node at tcp://`,
+    ),
   );
   cluster.links.link(blind, leader).cut();
   await expectProblem(
     cluster.node(blind),
     new RegExp(
-      `^Node ${leader} leads, as node ${other} says, but this node has no link to it: node ${leader} \\(for`,
+      `^Node ${leader} is the leader, as node ${other} reports, but this node has no link to it: node ${leader} \\(for`,
     ),
   );
   expect((await cluster.node(other).info()).problem).toBeNull();

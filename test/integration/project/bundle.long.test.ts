@@ -66,7 +66,7 @@ test.each(['cjs', 'esm'] as const)(
     expect(JSON.parse(ended.stdout)).toEqual({
       '/metrics': { status: 200, text: containing('mokka_build_info{version="unknown"') },
       '/openapi.json': { status: 200, text: containing('"version":"unknown"') },
-      '/': { status: 404, text: containing('lacks the files of the page') },
+      '/': { status: 404, text: containing('the files of the page are missing') },
     });
   },
 );

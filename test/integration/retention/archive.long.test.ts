@@ -66,7 +66,7 @@ test('trimmed files are archived across kill -9, by a node that was down, and af
     await until(SERVES_WITHIN_MS, 'each node knows the new archive, which a person begins', async () => {
       const problems = (await cluster.infos()).flatMap((info) => info.problem ?? []);
       for (const problem of problems) {
-        const command = /run (mkdir .* && touch .*?)\. Until then/.exec(problem)?.[1];
+        const command = /run (mkdir .* && touch .*?)\. Meanwhile/.exec(problem)?.[1];
         if (command !== undefined) execFileSync('sh', ['-c', command]);
       }
       return problems.length === 0 ? true : undefined;

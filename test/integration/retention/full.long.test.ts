@@ -41,7 +41,7 @@ test('a full store refuses adds, loses nothing, still serves reads, survives a f
     expect(index).toBe(first);
     // The files of one may take a little less than those of the others, and less a moment later.
     expect(problem).toMatch(
-      /^No room for more logs on .* Trim the log |takes 9\d % of what it may\. Trim the log /,
+      /^No space for more logs on .* Trim the log |uses 9\d % of its allowed disk space\. Trim the log /,
     );
   }
   expect((await http.fetch(0, '/v1/log/1')).status).toBe(200);

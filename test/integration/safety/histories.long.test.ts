@@ -70,7 +70,7 @@ test('a node reports HISTORIES_DIFFER when a majority with an old copy of a dire
   const conflicted = cluster.start(0);
   expect(await problemOf(cluster, 0, /different logs/)).toContain(`from log ${SHARED + 1} on`);
   expect(await problemOf(cluster, leader.options.index, /different logs/)).toMatch(
-    /^node 0 and this node know/,
+    /^node 0 and this node have committed/,
   );
   expect(await conflicted.command('add_log not here')).toMatchObject({
     ok: false,

@@ -173,7 +173,7 @@ test('another node at the address is refused by its key', async () => {
   expect(node.linkState((b ?? fail()).keys.publicKey)).toEqual({
     connected: false,
     reachesThis: false,
-    reason: 'its key is not that of the member with this address',
+    reason: 'its key does not match the member with this address',
   });
   expect(node.linkState(wrong.publicKey).connected).toBe(false);
 });

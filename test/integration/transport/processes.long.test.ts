@@ -115,7 +115,7 @@ test('a frozen peer costs a bounded amount of memory, and is linked again when i
     expect(written).toBeLessThanOrEqual(LINK_BYTES_UNANSWERED_MAX + MiB);
     await new Promise((resolve) => setImmediate(resolve));
   }
-  expect(node.linkState(peerKey).reason).toContain('too much unanswered');
+  expect(node.linkState(peerKey).reason).toContain('too many requests unanswered');
   expect(peak).toBeLessThan(64 * MiB);
   for (let i = 0; i < 100; i++) node.write(peerAddress, Buffer.alloc(MiB));
   child.signal('SIGCONT');

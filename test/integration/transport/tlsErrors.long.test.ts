@@ -37,7 +37,7 @@ const attacks: [name: string, said: RegExp | null, attack: (attacker: TlsAttacke
   ],
   [
     'empty records without end',
-    /record|empty|without end/,
+    /record|empty|too many bytes/,
     (attacker) => repeat(attacker, () => attacker.records.record(ContentType.data, Buffer.alloc(0))),
   ],
   [

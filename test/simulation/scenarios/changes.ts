@@ -117,7 +117,7 @@ export function wipedFounders(it: Scenario): boolean {
   it.start(...founders);
   it.wait(5000);
   expect(founders.map((node) => it.membership(node))).toEqual(['none', 'none', 'none']);
-  expect(it.info(2).problem).toContain('forms no new cluster');
+  expect(it.info(2).problem).toContain('will not form a new cluster');
   it.crash(2);
   startWithPresentFile(it, 2);
   return it.push(2) === 2;

@@ -5,12 +5,12 @@
 
 /** By the words that people read. */
 const NOTICES = [
-  'a write to .* has not ended since .*: this node waits for its disk and answers nothing; it ends when that lasts .*s',
+  'a write to .* has not ended since .*: this node is waiting for its disk and cannot answer; it exits if the write takes .*s',
   'a write to .* has ended, after .*s',
-  'a write to .* took .* ms, with electionTimeout .* ms and heartbeat .* ms: each add waits for such writes; give the node a faster disk, or, where that cannot be, raise both settings',
-  'stepping down: no quorum was heard',
+  'a write to .* took .* ms, with electionTimeout .* ms and heartbeat .* ms: each add waits for such writes; give the node a faster disk, or else raise both settings',
+  'stepping down: lost contact with the quorum',
   'won an election of a term that is over',
-  'the add waits; info says: .* Ctrl-C ends the wait.',
+  'the add is waiting; info says: .* Ctrl-C ends the wait.',
 ];
 
 /** Before a notice: the time and level of a record in a node's terminal, or the node's name in `npm start`'s. */

@@ -296,7 +296,7 @@ describe('reads', () => {
     const other = await fake((_, answer) => void answer.writeHead(404).end('<h1>Not here</h1>'));
     expect(await errorOf(clientOf([other]).info())).toMatchObject({
       code: 'BAD_ARGUMENT',
-      message: expect.stringContaining('is no node') as string,
+      message: expect.stringContaining('is not a mokka-cluster node') as string,
     });
   });
 

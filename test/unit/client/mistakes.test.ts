@@ -15,38 +15,38 @@ async function untyped() {
 }
 
 test.each<[keyof LogClient, unknown[], string]>([
-  ['append', ['k', 'v', { ifKeylast: 0 }], 'ifKeylast is no option of append: write ifKeyLast'],
+  ['append', ['k', 'v', { ifKeylast: 0 }], 'ifKeylast is not an option of append: write ifKeyLast'],
   ['append', ['k', 'v', { if_last: 0 }], 'write ifLast'],
   ['append', ['k', 'v', { idempotenceKey: 'a' }], 'write idempotencyKey'],
-  ['append', ['k', 'v', { session: 'billing', nonce: 1 }], 'session is no option of append'],
+  ['append', ['k', 'v', { session: 'billing', nonce: 1 }], 'session is not an option of append'],
   ['append', ['k', 'v', 3], 'not the number 3'],
-  ['append', ['k', { a: 1 }], 'the value of a log is a string, not an object'],
-  ['append', [undefined, 'v'], 'the key of a log is a string, not undefined'],
-  ['append', ['k', 'v', { ifLast: -1 }], 'ifLast is a whole number'],
+  ['append', ['k', { a: 1 }], 'the value of a log must be a string, not an object'],
+  ['append', [undefined, 'v'], 'the key of a log must be a string, not undefined'],
+  ['append', ['k', 'v', { ifLast: -1 }], 'ifLast must be a whole number'],
   ['append', ['k', 'v', { ifLast: null }], 'not null'],
   ['append', ['k', 'v', { idempotencyKey: 17 }], 'not the number 17'],
   ['append', ['k', 'v', { idempotencyKey: 'a\nb' }], 'no control character'],
   ['append', ['k', 'v', { idempotencyKey: 'é'.repeat(128) }], '1 to 255 bytes'],
   ['append', ['k', 'v', { idempotencyKey: 'a', nonce: 1 }], 'not both'],
-  ['append', ['k', 'v', { signal: new AbortController() }], 'the signal of an AbortController'],
-  ['append', ['k', 'v', { deadline: '5s' }], 'deadline is a number'],
+  ['append', ['k', 'v', { signal: new AbortController() }], 'must be an AbortSignal'],
+  ['append', ['k', 'v', { deadline: '5s' }], 'deadline must be a number'],
   ['appendMany', [{ key: 'k', value: 'v' }], 'an array or another iterable'],
-  ['appendMany', [[], { ifLast: 0 }], 'ifLast is no option of appendMany'],
+  ['appendMany', [[], { ifLast: 0 }], 'ifLast is not an option of appendMany'],
   ['follow', [3], 'follow takes an object'],
   ['follow', [{ from: '3' }], "not the string '3'"],
   ['follow', [{ form: 3 }], 'write from'],
-  ['history', ['k', { from: 3 }], 'from is no option of history'],
+  ['history', ['k', { from: 3 }], 'from is not an option of history'],
   ['history', ['k', { limits: 3 }], 'write limit'],
-  ['entries', [{ before: 3 }], 'before is no option of entries'],
+  ['entries', [{ before: 3 }], 'before is not an option of entries'],
   ['entries', [{ limt: 3 }], 'write limit'],
-  ['entries', [{ from: '3&limit=1' }], 'from is a whole number'],
-  ['latest', ['k', { before: 3 }], 'before is no option of latest'],
+  ['entries', [{ from: '3&limit=1' }], 'from must be a whole number'],
+  ['latest', ['k', { before: 3 }], 'before is not an option of latest'],
   ['latest', [undefined], 'not undefined'],
   ['latest', [new Uint8Array(1)], 'not an object'],
   ['latest', [{ id: 7 }], 'not an object'],
   ['latest', [Promise.resolve('k')], 'not an object'],
   ['entries', [{ key: ['a', 'b'] }], 'not an object'],
-  ['get', ['../info'], 'index is a whole number'],
+  ['get', ['../info'], 'index must be a whole number'],
   ['trim', ['3'], "not the string '3'"],
 ])('%s with %j is refused, and nothing is sent', async (call, args, words) => {
   const { node, log } = await untyped();
@@ -79,11 +79,11 @@ test.each<[keyof LogClient, unknown[]]>([
 });
 
 test.each<[keyof LogClient, unknown[], string]>([
-  ['follow', [{ prefix: 'a' }], 'prefix is no option of follow: write keyPrefix'],
+  ['follow', [{ prefix: 'a' }], 'prefix is not an option of follow: write keyPrefix'],
   ['entries', [{ prefix: 'a' }], 'write keyPrefix'],
   ['follow', [{ keys: ['a'] }], 'write key'],
-  ['follow', [{ limit: 3 }], 'limit is no option of follow'],
-  ['get', [1, { identity: 'ab' }], 'identity is no option of get'],
+  ['follow', [{ limit: 3 }], 'limit is not an option of follow'],
+  ['get', [1, { identity: 'ab' }], 'identity is not an option of get'],
   ['append', ['k', 'v', { session: 'of a user' }], 'give it to connect'],
 ])('%s with %j works, and warns once', async (call, args, words) => {
   const warn = jest.spyOn(console, 'warn').mockImplementation();
@@ -134,7 +134,7 @@ test('connect takes one text as endpoints, and a token with a line end', async (
 test.each([
   [{ endpoint: 'http://a.test' }, 'write endpoints'],
   [{ endpoints: 'http://a.test', Token: 'a' }, 'write token'],
-  [{ endpoints: 'http://a.test', token: 'a\nb' }, 'token has a line end'],
+  [{ endpoints: 'http://a.test', token: 'a\nb' }, 'token contains a line break'],
   [{ endpoints: 2100 }, 'not the number 2100'],
   ['http://a.test', 'connect takes an object'],
 ])('connect with %j is refused', (options, words) => {

@@ -38,7 +38,7 @@ describe('trim', () => {
     const lost = await fake(inOrder((answer) => answer.destroy(), missing));
     const error = await errorOf(clientOf([lost]).trim(17));
     expect(error.code).toBe('UNKNOWN_OUTCOME');
-    expect(error.message).toContain('ask again, which does no harm');
+    expect(error.message).toContain('it is safe to try again');
   });
 
   test('fails at its deadline with the last error, or with UNKNOWN_OUTCOME after a lost try', async () => {

@@ -191,7 +191,7 @@ describe('a cluster file', () => {
     [
       'with eight members',
       () => ({ members: Array.from({ length: MEMBERS_MAX + 1 }, (_, index) => member(index)) }),
-      "members must have at most 7 members: above, Mokka's key combinations take seconds",
+      "members must have at most 7 members: with more, Mokka's key combinations take seconds",
     ],
     [
       'with a member that is a text',
@@ -454,8 +454,12 @@ describe('the key file', () => {
   });
 
   test.each([
-    ['empty', () => '', /is not usable: a secretKey is 128 hex digits/],
-    ['a digit short', () => keysAt(1).secretKey.slice(1), /is not usable: a secretKey is 128 hex digits/],
+    ['empty', () => '', /is not usable: a secretKey must be 128 hex digits/],
+    [
+      'a digit short',
+      () => keysAt(1).secretKey.slice(1),
+      /is not usable: a secretKey must be 128 hex digits/,
+    ],
     [
       'two halves that do not match',
       () => keysAt(1).secretKey.slice(0, 64) + keysAt(2).secretKey.slice(64),

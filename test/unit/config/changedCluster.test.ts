@@ -116,7 +116,7 @@ test.each<[string, object, string]>([
   [
     'numbers that fall',
     { cluster, members: [member(2), member(1)] },
-    'members[1].number must be more than members[0].number: numbers rise, and none stands twice',
+    'members[1].number must be more than members[0].number: list the members by rising number, each once',
   ],
   [
     'cluster null',

@@ -50,7 +50,7 @@ test.each([
     { storeBytesMax: RETAIN_BYTES_MIN, retain: { bytes: RETAIN_BYTES_MIN } },
     'settings.retain.bytes must be less than settings.storeBytesMax',
   ],
-  [{ retain: {} }, 'settings.retain must have logs, bytes or days'],
+  [{ retain: {} }, 'settings.retain must have at least one of logs, bytes and days'],
   [{ retain: { bytes: RETAIN_BYTES_MIN - 1 } }, 'settings.retain.bytes must be a whole number of at least'],
   [{ retain: { logs: 0 } }, 'settings.retain.logs must be a whole number of at least 1'],
   [{ retain: { days: 0 } }, 'settings.retain.days must be more than 0 days'],

@@ -93,7 +93,7 @@ describe.each(['http', 'https'])('over %s a client that closes its half', (proto
       opened.node.leaveSlots(1);
       const client = new Client(get(`/v1/log?from=2&${query}`));
       await opened.followed(1);
-      expect(() => opened.node.storedLogs.takePlace()).toThrow('readers follow');
+      expect(() => opened.node.storedLogs.takePlace()).toThrow('readers already follow');
       client.socket.destroy();
       await until(WITHIN_MS, 'its slot is free', () => {
         try {

@@ -129,7 +129,7 @@ test('while histories differ, a node refuses pushes, and returns no log after th
   jest.spyOn(node['reads'], 'get').mockResolvedValue(null);
   const entries = node.getDb().getEntry();
   expect(await entries.get(2)).toBeNull();
-  const refusal = { code: 'HISTORIES_DIFFER', message: expect.stringContaining('after 2 ') as string };
+  const refusal = { code: 'HISTORIES_DIFFER', message: expect.stringContaining('after 2:') as string };
   await expect(entries.get(3)).rejects.toMatchObject(refusal);
   await expect(node.logApi.push('key', { value: 'value' })).rejects.toMatchObject(refusal);
 });

@@ -84,13 +84,13 @@ test('commands fail when the node has not started in time', async () => {
   const since = performance.now();
   await expectAllFail(
     sendAll(),
-    `the node of this prompt has not started within ${START_MS_MAX} ms: wait, or use another`,
+    `the node of this prompt has not started within ${START_MS_MAX} ms: wait, or switch nodes with use N`,
   );
   expect(performance.now() - since).toBeGreaterThan(START_MS_MAX);
 });
 
 test('commands fail at once when the node ends during its start, or does not run', async () => {
-  const message = 'the node of this prompt does not answer: start it, or use another';
+  const message = 'the node of this prompt does not answer: start it, or switch nodes with use N';
   const requests = sendAll();
   await pause(STARTS_MS);
   running = false;

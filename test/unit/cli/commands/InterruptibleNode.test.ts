@@ -33,7 +33,7 @@ test('an add that waits for a second reports the node’s problem once', async (
   await after(ADD_WAIT_NOTICE_MS - 1);
   expect(notices).toEqual([]);
   await after(10 * ADD_WAIT_NOTICE_MS);
-  expect(notices).toEqual([`the add waits; info says: ${PROBLEM} Ctrl-C ends the wait.`]);
+  expect(notices).toEqual([`the add is waiting; info says: ${PROBLEM} Ctrl-C ends the wait.`]);
   node.release();
   expect(await added).toMatchObject({ index: 1 });
 });

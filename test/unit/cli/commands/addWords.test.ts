@@ -33,10 +33,10 @@ describe('a line of add_log', () => {
   });
 
   test.each([
-    ['"my key my value', 'nothing closes it'],
-    [String.raw`"my key\" v`, 'nothing closes it'],
-    ['"my key"value', 'a space must follow'],
-    [String.raw`"my\tkey" v`, 'a backslash may stand before'],
+    ['"my key my value', 'has no closing'],
+    [String.raw`"my key\" v`, 'has no closing'],
+    ['"my key"value', 'put a space between'],
+    [String.raw`"my\tkey" v`, 'a backslash may only come before'],
     ['"my key"', 'npx mokka-cluster add_log KEY ""'],
     ['k ', 'npx mokka-cluster add_log KEY ""'],
     ['', 'needs a key and a value'],

@@ -94,17 +94,17 @@ describe('help with a word', () => {
 
   test('refuses an unknown word, and suggests the nearest code or command', () => {
     expect(() => helpOf('NO_LEDER')).toThrow('did you mean NO_LEADER?');
-    expect(() => helpOf('me')).toThrow('help takes nothing, the name of a command or the code of an error');
+    expect(() => helpOf('me')).toThrow('help takes the name of a command or an error code');
     expect(() => helpOf('ad_log')).toThrow('did you mean add_log?');
     expect(() => helpOf('x'.repeat(5000))).toThrow('help errors lists the codes');
   });
 
   test('shows the usage, summary and details of a command', () => {
     expect(renderHelp(helpOf('list'), style)).toBe(
-      'list FROM [COUNT]\n  show the logs from this index on. COUNT is 10 where it is left out, at most\n  1000.',
+      'list FROM [COUNT]\n  show the logs from this index on. COUNT is 10 by default, and at most 1000.',
     );
     expect(renderHelp(helpOf('quit'), style)).toBe(
-      'exit\n  stop the node, when all lines before are answered.',
+      'exit\n  stop the node, after all earlier commands have finished.',
     );
     for (const { name } of COMMANDS) expect(helpOf(name).commands).toMatchObject([{ name }]);
   });

@@ -76,7 +76,7 @@ describe('at a node', () => {
     const rest = (await run(node, 'history "my key" 10 --before 7')) as LogHistory;
     expect(rest.logs.map(({ index }: LogEntry) => index)).toEqual([6, 5, 3, 2, 1]);
     expect(command.note?.(rest)).toBeNull();
-    expect(command.render(await run(node, 'history none'), style)).toBe('no log of this key there');
+    expect(command.render(await run(node, 'history none'), style)).toBe('no logs found for this key');
     for (const result of [first, rest]) {
       const json = command.json?.(result) ?? '';
       expect(JSON.parse(typeof json === 'string' ? json : [...json].join(''))).toEqual(result);

@@ -59,7 +59,7 @@ test('tail of a key has its last logs, the oldest first, and continues at the en
 test('tail of a key in a log that is all trimmed shows the floor, and does not fail', async () => {
   const node = await nodeWithHistory(() => Promise.reject(new TrimmedError(1)));
   const result = await tail.run({ node }, { count: 2, key: 'a' });
-  expect(tail.render(result, style)).toBe('no log of this key there');
+  expect(tail.render(result, style)).toBe('no logs found for this key');
   expect(tail.caveats?.(result)).toEqual([expect.stringContaining('up to 1 are trimmed')]);
 });
 

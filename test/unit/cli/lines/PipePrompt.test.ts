@@ -372,7 +372,7 @@ describe('a line with a CR, a semicolon or the name of a program', () => {
     expect(answers.map(({ error }) => error)).toEqual([
       {
         code: 'BAD_ARGUMENT',
-        message: expect.stringMatching(/^CR alone ends no line.*nothing was done$/) as string,
+        message: expect.stringMatching(/^CR alone does not end a line.*nothing was done$/) as string,
       },
     ]);
     expect(node.entries).toEqual([]);
@@ -383,9 +383,9 @@ describe('a line with a CR, a semicolon or the name of a program', () => {
     ['a\rinformation', '', undefined],
     ['color: red; listed: 1', '\n', undefined],
     ['1;', '\n', 'the semicolon is part of the value'],
-    ['1\radd_log b 2', '\n', 'CR alone ends no line'],
-    ['1; add_log b 2', '\n', 'a semicolon separates nothing'],
-    ['1;info', '', 'a semicolon separates nothing'],
+    ['1\radd_log b 2', '\n', 'CR alone does not end a line'],
+    ['1; add_log b 2', '\n', 'a semicolon does not separate commands'],
+    ['1;info', '', 'a semicolon does not separate commands'],
   ])('the value %j before %j is stored unchanged, with the warning %j', async (value, end, warning) => {
     const [answer] = (await answered(`add_log key ${value}${end}`)).answers;
     expect(answer?.result?.log?.value.value).toBe(value);
@@ -407,12 +407,12 @@ describe('a line with a CR, a semicolon or the name of a program', () => {
   });
 
   test.each([
-    ['info; status', 'BAD_COMMAND', 'a semicolon separates nothing'],
-    ['add_log;key;value', 'BAD_COMMAND', 'a semicolon separates nothing'],
-    ['get_log 1; get_log 2', 'BAD_ARGUMENT', 'a semicolon separates nothing'],
-    ['add_log key;value', 'BAD_ARGUMENT', 'a semicolon separates nothing'],
-    ['info\rstatus', 'BAD_COMMAND', 'CR alone ends no line'],
-    ['get_log 1\rget_log 2', 'BAD_ARGUMENT', 'CR alone ends no line'],
+    ['info; status', 'BAD_COMMAND', 'a semicolon does not separate commands'],
+    ['add_log;key;value', 'BAD_COMMAND', 'a semicolon does not separate commands'],
+    ['get_log 1; get_log 2', 'BAD_ARGUMENT', 'a semicolon does not separate commands'],
+    ['add_log key;value', 'BAD_ARGUMENT', 'a semicolon does not separate commands'],
+    ['info\rstatus', 'BAD_COMMAND', 'CR alone does not end a line'],
+    ['get_log 1\rget_log 2', 'BAD_ARGUMENT', 'CR alone does not end a line'],
     ...PROGRAMS.map(({ name, usage }) => [usage, 'BAD_COMMAND', `run npx mokka-cluster ${name} at a shell`]),
     ['add-member', 'BAD_COMMAND', 'run npx mokka-cluster add_member at a shell'],
     ['help members', 'BAD_ARGUMENT', 'run npx mokka-cluster members --help at a shell'],

@@ -17,7 +17,7 @@ test('a long conversion is logged now and then, and its end once', () => {
     }
   expect(records.map(([, message]) => message)).toEqual([
     expect.stringMatching(
-      /^converts \/data\/node-0 from format 3: 400 of 1,000 entries written, 40 %, \d+ s left$/,
+      /^converting \/data\/node-0 from format 3: 400 of 1,000 entries written, 40 %, \d+ s left$/,
     ),
     expect.stringContaining('800 of 1,000 entries written'),
     expect.stringContaining('200 of 1,000 entries checked'),

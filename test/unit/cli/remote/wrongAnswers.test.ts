@@ -100,7 +100,7 @@ describe('a page whose next does not move', () => {
   test('ends an export, which has each log once', async () => {
     const { client } = await serverWith((url) => (url === '/v1/info' ? INFO : page));
     const written: unknown[] = [];
-    await expect(exportOf(client, written)).rejects.toThrow(/do not move on from log 2.* the logs up to 1$/);
+    await expect(exportOf(client, written)).rejects.toThrow(/do not advance past log 2.* the logs up to 1$/);
     expect(written).toEqual([entry(1)]);
   });
 
@@ -111,7 +111,7 @@ describe('a page whose next does not move', () => {
     ['the scan of a program', () => mockedBy(page).scan({ from: 2 }).next()],
   ])('ends %s', async (_, call) => {
     const { code, message } = await errorOf(call((await serverWith(() => page)).client));
-    expect([code, message]).toEqual(['NODE_UNREACHABLE', expect.stringContaining('do not move on')]);
+    expect([code, message]).toEqual(['NODE_UNREACHABLE', expect.stringContaining('do not advance')]);
   });
 
   test('does not end a scan if a later page moves, even without logs', async () => {

@@ -122,6 +122,6 @@ describe('when the socket’s path is occupied', () => {
 test('a missing directory fails with a one-line STORE_FAILED', async () => {
   await expect(open(join(directory, 'gone'))).rejects.toMatchObject({
     code: 'STORE_FAILED',
-    message: expect.stringMatching(/^cannot make .*gone\/commands\.sock, .*: see that [^\n]*$/) as string,
+    message: expect.stringMatching(/^cannot make .*gone\/commands\.sock, .*: check that [^\n]*$/) as string,
   });
 });

@@ -92,9 +92,9 @@ test('files that cannot be used are refused with what to do', async () => {
   );
   expect(await refusal({ cert: key, key: cert })).toMatch(/first file has no certificate in PEM/);
   expect(await refusal({ key: cert })).toMatch(/second file has no key in PEM/);
-  expect(await refusal({ key: locked })).toMatch(/the key has a passphrase: write it without one/);
+  expect(await refusal({ key: locked })).toMatch(/the key has a passphrase: remove it with/);
   for (const other of [newKey(), generateKeyPairSync('ed25519').privateKey])
-    expect(await refusal({ key: pemOf(other) })).toMatch(/the key is not that of this/);
+    expect(await refusal({ key: pemOf(other) })).toMatch(/the key does not match the certificate/);
   expect(await refusal({})).toBe('it was opened');
 });
 
@@ -105,7 +105,7 @@ test('a certificate that expires soon, or has expired, is reported as a problem'
   const clock = jest.spyOn(Date, 'now').mockReturnValue(now + 360 * 86_400_000);
   try {
     expect(server.certificate?.problem).toMatch(
-      /^The certificate of HTTP, .*http\.pem, expires in 4 days: renew it/,
+      /^The HTTPS certificate, .*http\.pem, expires in 4 days: renew it/,
     );
     await until(WITHIN_MS, 'it is reported', () => Promise.resolve(problems[0]));
     clock.mockReturnValue(now + 370 * 86_400_000);

@@ -45,9 +45,9 @@ test.each([
   ['POST', '/v1/members', { address: ADDRESS, vote: false }, 400, /vote/],
   ['POST', '/v1/members', {}, 400, /^address must be tcp:/],
   ['POST', '/v1/members?now=1', { address: ADDRESS }, 400, /now/],
-  ['PUT', '/v1/members/one', { address: ADDRESS }, 400, /^node is a whole number/],
-  ['DELETE', '/v1/members/-1', undefined, 400, /^node is a whole number/],
-  ['DELETE', '/v1/members/100000', undefined, 400, /^node is a whole number/],
+  ['PUT', '/v1/members/one', { address: ADDRESS }, 400, /^node must be a whole number/],
+  ['DELETE', '/v1/members/-1', undefined, 400, /^node must be a whole number/],
+  ['DELETE', '/v1/members/100000', undefined, 400, /^node must be a whole number/],
   ['DELETE', '/v1/members', undefined, 405, /GET, HEAD, POST/],
 ])('%s %s %j is refused, and changes nothing', async (method, path, body, status, detail) => {
   const answer = await send(method, path, body);

@@ -25,7 +25,7 @@ test.each([
 ])('a change is refused, and names %s, when their stores cannot save members', (names, unfit) => {
   expect(begin(unfit)).toEqual({
     code: 'CHANGE_REFUSED',
-    message: expect.stringMatching(`^${names} cannot save other members`) as string,
+    message: expect.stringMatching(`^${names} cannot save a change of members`) as string,
   });
 });
 

@@ -223,7 +223,7 @@ describe('a requested change', () => {
 
   test('a replacement by an existing member is refused, and not reported as done', () => {
     const change = { type: 'replace', node: 1, address: addressOf(2) } as const;
-    expect(messageOf(ask(change))).toContain('remove node 1 if it is to leave');
+    expect(messageOf(ask(change))).toContain('remove node 1 if it should leave');
     expect(ask(change, member(0), member(1, 'leaving'), member(2))).toBeNull();
     expect(ask(change, member(0), member(2))).toBeNull();
   });
@@ -254,8 +254,8 @@ describe('a requested change', () => {
       ask({ type: 'add', address: addressOf(9, 2001) }),
     ].map(messageOf);
     expect(messages).toEqual([
-      expect.stringMatching(/: to end that, remove node 3$/),
-      expect.stringMatching(/: remove node 1 if it is to leave$/),
+      expect.stringMatching(/: to cancel that, remove node 3$/),
+      expect.stringMatching(/: remove node 1 if it should leave$/),
       expect.stringMatching(/: remove node 1 first, or choose another address$/),
     ]);
   });
@@ -272,7 +272,7 @@ describe('a requested change', () => {
 
   test('the last voter that stays cannot be removed', () => {
     const removed = ask({ type: 'remove', node: 0 }, member(0), member(1, 'leaving'));
-    expect(messageOf(removed)).toContain('node 0 is the only voter that stays');
+    expect(messageOf(removed)).toContain('node 0 is the only remaining voter');
   });
 
   test('refusals name the reason', () => {
@@ -281,7 +281,7 @@ describe('a requested change', () => {
     expect(messageOf(ask({ type: 'replace', node: 7, address: addressOf(9) }))).toContain(
       'there is no node 7',
     );
-    expect(messageOf(ask({ type: 'remove', node: 0 }, member(0)))).toContain('the only voter');
+    expect(messageOf(ask({ type: 'remove', node: 0 }, member(0)))).toContain('the only remaining voter');
     expect(messageOf(ask({ type: 'add', address: addressOf(9) }, ...seven))).toContain(
       'replace or remove one',
     );

@@ -41,5 +41,5 @@ test.each([
 ])('a linked learner that is %s behind is not said to receive the log', (behind, state) => {
   const statuses = [...LED, { ...status(3, 'follower'), behind }];
   const { waitsFor } = clusterMembers({ version: 4, members: [member(0), learner] }, statuses, FOUNDERS);
-  expect(waitsFor).toBe(`node 3 ${state}: if that lasts, run info on node 3`);
+  expect(waitsFor).toBe(`node 3 ${state}: if that persists, run info on node 3`);
 });

@@ -43,7 +43,7 @@ test('members are numbered as they are listed, in whatever order they join', asy
 test('a peer that the settings do not list cannot join', () => {
   const node = secondNode([first, second]);
   node.nodeApi.join(first);
-  expect(() => node.nodeApi.join(third)).toThrow(/none of the members in this node's settings/);
+  expect(() => node.nodeApi.join(third)).toThrow(/not one of the members in this node's settings/);
   expect([...node.nodes.keys()]).toEqual([A?.keys.publicKey]);
 });
 
@@ -51,7 +51,7 @@ test.each(['', 'garbage', 'tcp://127.0.0.1:1/garbage', `x${A?.keys.publicKey ?? 
   'a malformed address cannot join, and leaves no peer behind: %j',
   (address) => {
     const node = secondNode([first, second]);
-    expect(() => node.nodeApi.join(address)).toThrow(/none of the members in this node's settings/);
+    expect(() => node.nodeApi.join(address)).toThrow(/not one of the members in this node's settings/);
     expect(node.nodes.size).toBe(0);
     node.nodeApi.join(first);
     expect([...node.nodes.keys()]).toEqual([A?.keys.publicKey]);
@@ -59,8 +59,8 @@ test.each(['', 'garbage', 'tcp://127.0.0.1:1/garbage', `x${A?.keys.publicKey ?? 
 );
 
 test('a list without the node itself, or with a member twice, is refused', () => {
-  expect(() => memberKeys([first, third], second)).toThrow(/this node, tcp:.* among them/);
-  expect(() => memberKeys([first, second, first], second)).toThrow(/stands twice/);
+  expect(() => memberKeys([first, third], second)).toThrow(/including this node, tcp:/);
+  expect(() => memberKeys([first, second, first], second)).toThrow(/appears twice/);
   expect(memberKeys(members, second)).toEqual([A, B, C].map((member) => member?.keys.publicKey));
 });
 

@@ -389,7 +389,7 @@ describe('a push that its caller named', () => {
     refuse(api, 'STALE_NONCE', null);
     await expect(pushed).rejects.toMatchObject({
       code: 'STALE_NONCE',
-      message: expect.stringMatching(/older than what is remembered of its session/) as string,
+      message: expect.stringMatching(/older than those that the cluster remembers for its session/) as string,
     });
   });
 

@@ -45,7 +45,10 @@ test('while histories differ, a gate allows reads up to the last shared log, and
   gate.open();
   sharedIndex = 4;
   expect([1, 2].map((logNumber) => gate.historiesDiffer(logNumber))).toEqual([null, null]);
-  const refusal = { code: 'HISTORIES_DIFFER', message: expect.stringContaining('no log after 2 ') as string };
+  const refusal = {
+    code: 'HISTORIES_DIFFER',
+    message: expect.stringContaining('the logs after 2:') as string,
+  };
   expect(gate.historiesDiffer(3)).toMatchObject(refusal);
   expect(gate.refusal()).toMatchObject(refusal);
 });
@@ -53,7 +56,7 @@ test('while histories differ, a gate allows reads up to the last shared log, and
 test('a gate refuses even the first log if the histories share none', () => {
   sharedIndex = 0;
   expect(gate.historiesDiffer(1)).toMatchObject({
-    message: expect.stringContaining('no log after 0 ') as string,
+    message: expect.stringContaining('the logs after 0:') as string,
   });
 });
 

@@ -20,7 +20,7 @@ test('a leader that a member spoke of is no cause any more once that member is n
   const linked = jest.spyOn(node, 'linkState');
   linked.mockImplementation((peer?: string) => ({ connected: peer === speaker }));
   expect(node['view'].info().problem).toMatch(
-    /^Node 2 leads, as node 1 says, but this node has no link to it/,
+    /^Node 2 is the leader, as node 1 reports, but this node has no link to it/,
   );
   linked.mockReturnValue({ connected: false });
   expect(node['view'].info().problem).toMatch(/^1 of 3 members are reachable and 2 are needed/);

@@ -22,13 +22,15 @@ test('two histories are reported even with a leader, with advice', () => {
     /^node 2 and this node hold the data of two clusters .* they get the log/,
   );
   const diverged = { ...calm, hasLeader: true, diverged: { names: ['node 0'], from: 51 } };
-  expect(describeProblem(diverged)).toMatch(/^node 0 and this node know different logs .* from log 51 on\. /);
+  expect(describeProblem(diverged)).toMatch(
+    /^node 0 and this node have committed different logs, from log 51 on\. /,
+  );
 });
 
 test('without a quorum the problem names the unreachable members, since when and why', () => {
   expect(describeProblem({ ...calm, unreachable })).toBe(
     `1 of 3 members are reachable and 2 are needed; not reachable: node 1 (for 2 s: ${REFUSED}), ` +
-      'node 2 (for 0 s). Start them, or mend what keeps them away.',
+      'node 2 (for 0 s). Start them, or fix the connection.',
   );
 });
 
@@ -36,11 +38,11 @@ test('a forming cluster says who is missing, and why where that is known', () =>
   const missing = ['node 1', 'node 2', 'node 3'];
   expect(describeProblem({ ...calm, membership: 'none', missing, unreachable })).toBe(
     'A new cluster forms when all its members have met; still missing: ' +
-      `node 1 (for 2 s: ${REFUSED}), node 2 (for 0 s), node 3. If this lasts, start them, or mend what keeps them away.`,
+      `node 1 (for 2 s: ${REFUSED}), node 2 (for 0 s), node 3. If this persists, start them, or fix the connection.`,
   );
   const longer = unreachable.map((peer) => ({ ...peer, forMs: 12_000 }));
   expect(describeProblem({ ...calm, membership: 'none', missing, unreachable: longer })).toMatch(
-    /, node 3\. Start them, or mend what keeps them away\. If they were removed, this cluster\.json is old: copy the current one/,
+    /, node 3\. Start them, or fix the connection\. If they were removed, this cluster\.json is old: copy the current one/,
   );
 });
 
@@ -54,19 +56,19 @@ const leaderOfOthers = { name: 'node 2', heardBy: 'node 1' };
 
 test('a node that is cut off from the leader alone says so, whichever way it is cut', () => {
   expect(describeProblem({ ...calm, leaderOfOthers, unreachable: [cut] })).toBe(
-    'Node 2 leads, as node 1 says, but this node has no link to it: node 2 (for 12 s: it does not answer). ' +
-      'Mend what is between the two; the other nodes take adds.',
+    'Node 2 is the leader, as node 1 reports, but this node has no link to it: node 2 (for 12 s: it does not answer). ' +
+      'Fix the connection between the two. The other nodes accept adds.',
   );
   const unheard = describeProblem({ ...calm, leaderOfOthers: { name: 'node 2', heardBy: 'node 2' } });
   expect(unheard).toMatch(
-    /^Node 2 leads, as it says, .* does not reach this node at tcp:\/\/10\.0\.0\.1:2000/,
+    /^Node 2 is the leader, as it reports\. .* cannot reach this node at tcp:\/\/10\.0\.0\.1:2000/,
   );
 });
 
 test('a minority of five reports the leader that others hear, and not the members that are away', () => {
   const away = [cut, { ...cut, name: 'node 3' }, { ...cut, name: 'node 4' }];
   const standing = { ...calm, size: 5, quorum: 3, unreachable: away, leaderOfOthers };
-  expect(describeProblem(standing)).toMatch(/^Node 2 leads/);
+  expect(describeProblem(standing)).toMatch(/^Node 2 is the leader/);
 });
 
 test('a node that nobody reaches at its address says so', () => {
@@ -97,8 +99,8 @@ test('one member without data and one that is away are reported as too few voter
 test('a disk that holds up the election is named with its time and the settings', () => {
   const slowDisk = { whose: 'the disk of node 1', writeMs: 412, heartbeat: 50, electionTimeout: 200 };
   expect(describeProblem({ ...calm, slowDisk })).toBe(
-    'No leader is elected yet; elections take long, since the disk of node 1 takes 412 ms for a write, ' +
-      'with electionTimeout 200 ms and heartbeat 50 ms. If it lasts, use a faster disk, or raise both settings.',
+    'No leader is elected yet; elections are slow, because the disk of node 1 takes 412 ms for a write, ' +
+      'with electionTimeout 200 ms and heartbeat 50 ms. If this persists, use a faster disk, or raise both settings.',
   );
 });
 
@@ -114,24 +116,24 @@ describe('the room on disks', () => {
   test('is no problem up to 80 %, and is reported from there on', () => {
     expect(describeRoom(roomy)).toBeNull();
     expect(describeRoom({ ...roomy, fill: 0.8 })).toMatch(
-      /^\/data\/node-0 takes 80 % of what it may\. Trim the log/,
+      /^\/data\/node-0 uses 80 % of its allowed disk space\. Trim the log/,
     );
   });
 
   test('names the disks that are full, and whether adds are refused', () => {
     expect(describeRoom({ ...roomy, isFull: true, fill: 1 })).toMatch(
-      /^No room for more logs on this node \(\/data\/node-0\): adds go on while a quorum of the nodes has room; reads, elections and trims go on\./,
+      /^No space for more logs on this node \(\/data\/node-0\): adds continue while a quorum of the nodes has space; reads, elections and trims still work\./,
     );
     expect(describeRoom({ ...roomy, fullFollowers: ['node 1', 'node 2'], refusesAdds: true })).toMatch(
-      /^No room for more logs on node 1, node 2: nothing can be added;/,
+      /^No space for more logs on node 1, node 2: nothing can be added;/,
     );
   });
 });
 
 test.each([
-  [['a'], 60 * 86_400_000, /^The clock of node a is 60 days ahead of the others’: set it/],
+  [['a'], 60 * 86_400_000, /^The clock of node a is 60 days ahead of the others’: correct it/],
   [['a'], -5_400_000, /^The clock of node a is 90 minutes behind the others’/],
-  [['a', 'b'], 7_200_000, /^The clocks of node a and node b are 2 hours apart: set the one that is wrong/],
+  [['a', 'b'], 7_200_000, /^The clocks of node a and node b are 2 hours apart: correct the wrong one/],
 ])('a clock that is wrong is named: %j by %d ms', (members, ms, text) => {
   expect(describeClocks({ members, ms }, (member) => `node ${member}`)).toMatch(text);
 });

@@ -229,7 +229,7 @@ describe('an archive that a node knows', () => {
       Promise.resolve(existsSync(archive) && markOf() !== '' ? true : undefined),
     );
     rmSync(archive, { recursive: true });
-    const [, command = ''] = /run (mkdir .*? && touch .*?)\. Until then/.exec(await problemOf(by)) ?? [];
+    const [, command = ''] = /run (mkdir .*? && touch .*?)\. Meanwhile/.exec(await problemOf(by)) ?? [];
     execFileSync('sh', ['-c', command]);
     await taken(by);
     expect(existsSync(file)).toBe(false);
@@ -270,7 +270,7 @@ test('a closed archive reports neither the end nor the failure of a pending move
 });
 
 test('a directory that cannot hold files is refused at the start, by name', () => {
-  expect(refusalOf(file).message).toContain('it is no directory');
+  expect(refusalOf(file).message).toContain('it is not a directory');
   expect(refusalOf(join(file, 'below')).message).toContain('ENOTDIR');
   const readOnly = join(home, 'read-only');
   mkdirSync(readOnly, { mode: 0o500 });

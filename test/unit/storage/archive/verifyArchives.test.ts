@@ -186,7 +186,7 @@ test('a flipped bit anywhere in an archived file is reported with the file', asy
     writeFileSync(file, flipped);
     const error = await refusal(verify(data, folderOf(0)));
     expect([at, error.code, error.message.startsWith(`${file} `)]).toEqual([at, 'DATA_DAMAGED', true]);
-    expect(error.message).toMatch(/take it away, and check again/);
+    expect(error.message).toMatch(/move it away, and check again/);
   }
 });
 
@@ -194,7 +194,7 @@ test('an archived file that is truncated, or has the name of another, is refused
   const file = fileOf(0, 1);
   const content = readFileSync(file);
   writeFileSync(file, content.subarray(0, content.length >> 1));
-  expect((await refusal(verify(data, folderOf(0)))).message).toMatch(/its footer is cut or altered/);
+  expect((await refusal(verify(data, folderOf(0)))).message).toMatch(/its footer is truncated or altered/);
   writeFileSync(file, readFileSync(fileOf(0, 2)));
   expect((await refusal(verify(data, folderOf(0)))).message).toContain('its footer is of');
 });
@@ -203,17 +203,17 @@ test('an archive of another cluster is recognised by its folder, or else by its 
   rmSync(join(archive, `cluster-${IDENTITY}`), { recursive: true });
   const byName = await refusal(verify(data, archive));
   expect(byName.code).toBe('DATA_FOREIGN');
-  expect(byName.message).toContain(`cluster ${OTHER_IDENTITY}, and ${data} is of cluster ${IDENTITY}`);
+  expect(byName.message).toContain(`cluster ${OTHER_IDENTITY}, and ${data} belongs to cluster ${IDENTITY}`);
   const error = await refusal(verify(data, folderOf(5, OTHER_IDENTITY)));
   expect(error.code).toBe('DATA_DAMAGED');
-  expect(error.message).toContain('of another cluster, or altered');
+  expect(error.message).toContain('to another cluster, or was altered');
   expect(error.message).toContain(data);
 });
 
 test('two files with different entries at the same position are both named', async () => {
   const error = await refusal(verify(data, folderOf(0), folderOf(5, OTHER_IDENTITY)));
   expect(error.message).toMatch(
-    /hold other entries at position 2: one of them is of another cluster, or altered/,
+    /hold different entries at position 2: one of them belongs to another cluster, or was altered/,
   );
   for (const file of [fileOf(0, 0), folderOf(5, OTHER_IDENTITY)]) expect(error.message).toContain(file);
 });

@@ -200,7 +200,7 @@ describe('a damaged file', () => {
       const changed = Buffer.from(whole);
       changed[at] = (changed[at] ?? 0) ^ 0x40;
       expect(refusal(changed)?.code).toBe('BACKUP_DAMAGED');
-      expect(refusal(whole.subarray(0, at))?.message).toMatch(/ is cut: /);
+      expect(refusal(whole.subarray(0, at))?.message).toMatch(/ is truncated: /);
     }
   });
 
@@ -210,7 +210,7 @@ describe('a damaged file', () => {
     for (let length = 0; length < whole.length; length++)
       expect(refusal(whole.subarray(0, length))).toMatchObject({
         code: 'BACKUP_DAMAGED',
-        message: expect.stringMatching(/ is cut: /) as string,
+        message: expect.stringMatching(/ is truncated: /) as string,
       });
   });
 
@@ -266,9 +266,13 @@ describe('a damaged file', () => {
   });
 
   test.each([
-    ['an entry that is missing', [entries[0], ...entries.slice(2)], /position 2: position 3 follows on 1/],
+    ['an entry that is missing', [entries[0], ...entries.slice(2)], /position 2: position 3 follows 1/],
     ['entries of another log', [...entries.slice(0, 3), ...buildLog(logs(9)).slice(3)], /position 4: /],
-    ['an entry too few', entries.slice(0, -1), /position 9: an entry of|position 9: .*out of range|is cut/],
+    [
+      'an entry too few',
+      entries.slice(0, -1),
+      /position 9: an entry of|position 9: .*out of range|is truncated/,
+    ],
     ['an entry too many', [...entries, ...buildLog(logs(1, 3), entries.at(-1))], /checksum is wrong/],
   ])('with %s is refused even if its checksum is right', (_name, given, message) => {
     const log = given as Entry[];

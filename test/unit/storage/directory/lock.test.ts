@@ -20,7 +20,7 @@ describe('the lock', () => {
     const { lines } = await runStore('open', [directory, directory]);
     const message =
       `the directory ${directory} is in use by another process (pid ${process.pid}): stop that one first, ` +
-      'or choose another directory by DATA_DIR';
+      'or choose another directory with DATA_DIR';
     const refused = { code: 'DATA_LOCKED', message, cause: null };
     expect(lines).toEqual([refused, refused]);
     first.append(buildLog(logs(1)), 1);

@@ -18,11 +18,11 @@ import {
 
 /** The messages for earlier formats. */
 const WAYS: Readonly<Record<number, string>> = {
-  1: 'is of format 1, which only builds before release 0.1.0 wrote: this version does not read it, but restores its backup. 1. Check out commit 139eb7f',
-  2: 'is of format 2, which only builds before release 0.1.0 wrote: this version does not read it, but restores its backup. 1. Check out commit 83a2991',
-  3: 'is of format 3, which mokka-cluster 0.1.0 wrote: start its node once with this version, which converts it',
-  4: 'is of format 4, which only builds between the releases 0.1.0 and 0.2.0 wrote: start its node once with this version',
-  5: 'is of format 5, which only builds between the releases 0.1.0 and 0.2.0 wrote: this version does not read it, but restores its backup. 1. Check out commit a0aa368',
+  1: 'has format 1, which only builds before release 0.1.0 wrote: this version does not read it, but restores its backup. 1. Check out commit 139eb7f',
+  2: 'has format 2, which only builds before release 0.1.0 wrote: this version does not read it, but restores its backup. 1. Check out commit 83a2991',
+  3: 'has format 3, which mokka-cluster 0.1.0 wrote: start its node once with this version, which converts it',
+  4: 'has format 4, which only builds between the releases 0.1.0 and 0.2.0 wrote: start its node once with this version',
+  5: 'has format 5, which only builds between the releases 0.1.0 and 0.2.0 wrote: this version does not read it, but restores its backup. 1. Check out commit a0aa368',
 };
 
 describe('the marker', () => {
@@ -32,12 +32,12 @@ describe('the marker', () => {
     const cluster = await refusal(open(directory, { ...OWNER, clusterId: 'other' }));
     expect(cluster).toMatchObject({ code: 'DATA_FOREIGN', exitStatus: 1 });
     expect(cluster.message).toContain(
-      `${marker} is of cluster ${OWNER.clusterId}, and this node is of cluster other: check that CLUSTER_CONFIG`,
+      `${marker} belongs to cluster ${OWNER.clusterId}, and this node belongs to cluster other: check that CLUSTER_CONFIG`,
     );
     const node = await refusal(open(directory, { ...OWNER, publicKey: 'other' }));
     expect(node.code).toBe('DATA_FOREIGN');
     expect(node.message).toContain(
-      `${marker} is of node ${OWNER.publicKey}, and this node is node other: check INDEX`,
+      `${marker} belongs to node ${OWNER.publicKey}, and this node is node other: check INDEX`,
     );
     for (const { message } of [cluster, node]) expect(message).not.toContain('remove');
     (await open(directory)).close();
@@ -47,7 +47,7 @@ describe('the marker', () => {
     const directory = await filledDirectory();
     const members = ['first', 'second', OWNER.publicKey];
     const { message } = await refusal(open(directory, { ...OWNER, publicKey: 'first', members }));
-    expect(message).toContain('marker.json is of node 2, and this node is node 0: check INDEX');
+    expect(message).toContain('marker.json belongs to node 2, and this node is node 0: check INDEX');
     (await open(directory, { ...OWNER, members })).close();
   });
 
@@ -57,7 +57,7 @@ describe('the marker', () => {
     const clusterId = clusterFingerprint(members.map(({ publicKey }) => publicKey));
     const { message } = await refusal(open(directory, { clusterId, publicKey: keys.publicKey }));
     expect(message).toContain(
-      `is of cluster ${OWNER.clusterId}, and this node is of the demo cluster: check`,
+      `belongs to cluster ${OWNER.clusterId}, and this node belongs to the demo cluster: check`,
     );
   });
 

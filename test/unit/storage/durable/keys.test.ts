@@ -138,7 +138,7 @@ test('checkKeys finds an intact key index that belongs to other entries', () => 
   const hash = jest.spyOn(KeyHash.prototype, 'of').mockReturnValue(8);
   try {
     expect(thrownBy(() => store.checkKeys(1)).message).toContain(
-      'is damaged: its index by key is not that of its entries',
+      'is damaged: its index by key does not match its entries',
     );
   } finally {
     hash.mockRestore();

@@ -36,5 +36,5 @@ test('data still belong to their cluster and member number after other members h
   (await openStore(config)).close();
   const error = await refusal(openStore({ ...config, keys: readConfig({ INDEX: '1' }).keys }));
   expect(error).toMatchObject({ code: 'DATA_FOREIGN' });
-  expect(error.message).toContain('is of node 2, and this node is node 1: check INDEX');
+  expect(error.message).toContain('belongs to node 2, and this node is node 1: check INDEX');
 });

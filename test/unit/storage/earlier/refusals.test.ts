@@ -54,7 +54,7 @@ test('verify refuses an earlier store, and does not change it', async () => {
     directory,
     check,
     'DATA_FOREIGN',
-    `${directory}/marker.json is of format 3, which mokka-cluster 0.1.0 wrote: start its node once`,
+    `${directory}/marker.json has format 3, which mokka-cluster 0.1.0 wrote: start its node once`,
   );
 });
 
@@ -115,7 +115,7 @@ describe('a conversion on a disk without room for both logs fails, and succeeds 
   }
 
   test.each([
-    ['it is known before', 1_000_000, () => false, '1 MB are free: make room'],
+    ['it is known before', 1_000_000, () => false, '1 MB are free: free up more'],
     ['it fills up at once', Infinity, () => true, 'ENOSPC'],
     ['it fills up later', Infinity, (created: number) => created > 3, 'ENOSPC'],
   ])('%s', async (_, freeBytes, isFull, words) => {
@@ -129,7 +129,7 @@ describe('a conversion on a disk without room for both logs fails, and succeeds 
     const error = await refusal(start(disk, freeBytes));
     expect(error.code).toBe('STORE_FAILED');
     expect(error.message).toContain(words);
-    expect(error.message).toContain('is of format 3 and was not converted');
+    expect(error.message).toContain('has format 3 and was not converted');
     expect(disk.allNames()).toEqual(names);
 
     disk.isFull = () => false;

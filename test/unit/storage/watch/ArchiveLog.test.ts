@@ -13,7 +13,7 @@ test('a failing archive is logged once, and again when it recovers', () => {
   }
   expect(lines).toEqual([
     'warn {"event":"archive_fails"} full',
-    'info {"event":"archive_works"} files of the log that was trimmed are archived again',
+    'info {"event":"archive_works"} trimmed log files are being archived again',
     'warn {"event":"archive_fails"} full',
   ]);
 });

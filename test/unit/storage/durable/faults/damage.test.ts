@@ -33,15 +33,20 @@ describe('a data file', () => {
     ['removed', FIRST, (file) => rmSync(file), /is missing/],
     ['removed', SECOND, (file) => rmSync(file), /is missing/],
     ['removed', OPEN, (file) => rmSync(file), /is missing/],
-    ['cut to half', FIRST, half, /is damaged at byte \d+: its footer is cut or altered/],
-    ['cut to half', OPEN, half, /is cut: it has 3159 of \d+ bytes/],
-    ['emptied', FIRST, (file) => truncateSync(file), /is damaged at byte 0: its footer is cut or altered/],
-    ['emptied', OPEN, (file) => truncateSync(file), /is cut: it has 0 of \d+ bytes/],
+    ['cut to half', FIRST, half, /is damaged at byte \d+: its footer is truncated or altered/],
+    ['cut to half', OPEN, half, /is truncated: it has 3159 of \d+ bytes/],
+    [
+      'emptied',
+      FIRST,
+      (file) => truncateSync(file),
+      /is damaged at byte 0: its footer is truncated or altered/,
+    ],
+    ['emptied', OPEN, (file) => truncateSync(file), /is truncated: it has 0 of \d+ bytes/],
     [
       'longer',
       FIRST,
       (file) => writeFileSync(file, 'x', { flag: 'a' }),
-      /is damaged at byte \d+: its footer is cut or altered/,
+      /is damaged at byte \d+: its footer is truncated or altered/,
     ],
     [
       "another one's copy",
@@ -53,7 +58,7 @@ describe('a data file', () => {
       "another one's copy",
       OPEN,
       (file) => copyFileSync(file.replace(OPEN, SECOND), file),
-      /is damaged at position 85: position 43 follows on 84/,
+      /is damaged at position 85: position 43 follows 84/,
     ],
     [
       'all noise',
@@ -77,7 +82,7 @@ describe('a data file', () => {
   });
 
   const follows = (positions: string): string =>
-    `follows on positions ${positions}, which are missing: no file before it holds them`;
+    `follows positions ${positions}, which are missing: no file before it holds them`;
 
   test.each([
     [10, [FIRST], SECOND, follows('11 to 42')],
@@ -202,7 +207,7 @@ describe('a journal', () => {
       message: expect.stringMatching(
         new RegExp(
           `^(${current} is damaged at byte \\d+|` +
-            `${previous} says that generation [0-9a-f]{32} goes on, and no journal beside it holds that)` +
+            `${previous} refers to generation [0-9a-f]{32}, which is in no other journal)` +
             `; to rejoin.*remove the directory ${directory} `,
         ),
       ) as string,
