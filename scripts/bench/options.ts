@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { whyNpmTookOptions } from '../../src/cli/shell/parseOptions';
+import { whyNpmTookOptions } from '../../src/cli/shell/npmOptions';
 import { quote } from '../../src/config/input/faults';
 import { escapeControls } from '../../src/text/escapeControls';
 import { StartError } from '../../src/errors';

@@ -1,54 +1,45 @@
 /** `mokka-cluster export [--from N] [--to N] [--key K]`: writes logs to stdout as NDJSON. See docs/import.md. */
+import { REMOTE_OPTIONS } from '../cli/remote/remoteCluster';
+import { badArgument } from '../cli/shell/parseOptions';
+import { defineProgram } from '../cli/shell/Program';
+import { requireUtf8 } from '../cli/shell/requireUtf8';
+import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
+import { limitHeap } from '../cli/transfer/limitHeap';
 import type { LogEntry } from '../client';
 import { stdoutJson } from '../cli/process/stdoutJson';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { indexOrTime, TIME_FORMS } from '../cli/shell/indexOrTime';
-import { parseOptions } from '../cli/shell/parseOptions';
 import { exportPages } from '../cli/transfer/exportPages';
-import { findCluster } from '../cli/transfer/findCluster';
-import { optionsHelp, requireIntact, runTransfer, TRANSFER_OPTIONS } from '../cli/transfer/transferProgram';
 import { keyBytes } from '../entry/Entry';
-import { RequestError } from '../errors';
 import { TRANSFER_DEADLINE_MS } from '../limits';
 
 const USAGE = `npx mokka-cluster export [--from N] [--to N] [--key K] > FILE
 
-Writes the logs that are committed when it begins to stdout, oldest first: one line of JSON for each. import reads them.
-A time is like ${TIME_FORMS}.
-${optionsHelp([
-  { usage: '--from N', summary: 'the first index or time (default: the first log that is not trimmed)' },
-  { usage: '--to N', summary: 'the last index or time (default: the last log)' },
-  { usage: '--key K', summary: 'only the logs of this key' },
-  { usage: '--json', summary: 'an error is a line of JSON on stdout too' },
-])}`;
+Writes the logs committed so far to stdout, oldest first, as one line of JSON each. import reads this format.
+${DEFAULT_CLUSTER_HELP}
+N is an index, or a time such as ${TIME_FORMS}.`;
 
-const OPTIONS = {
-  ...TRANSFER_OPTIONS,
-  from: { type: 'string' },
-  to: { type: 'string' },
-  key: { type: 'string' },
-} as const;
-
-export function run(args: readonly string[]): Promise<void> {
-  return runTransfer('export', args, async (line) => {
-    requireIntact(args, OPTIONS);
-    const { values, positionals } = parseOptions({ args, options: OPTIONS, allowPositionals: true });
-    if (values.help === true) return USAGE;
-    if (positionals.length > 0)
-      throw new RequestError(
-        'BAD_ARGUMENT',
-        'export takes only options, and writes to stdout: npx mokka-cluster export > FILE',
-      );
+export const program = defineProgram(USAGE, {
+  options: {
+    from: { type: 'string', value: 'N', help: 'start here (default: the first log that is not trimmed)' },
+    to: { type: 'string', value: 'N', help: 'end here (default: the last log)' },
+    key: { type: 'string', value: 'K', help: 'export only the logs of this key' },
+    json: { type: 'boolean', help: 'print an error as a line of JSON on stdout' },
+    ...REMOTE_OPTIONS,
+  },
+  takesWords: true,
+  check: requireUtf8,
+  run: async (values, words, { env, progress }) => {
+    if (words.length > 0)
+      throw badArgument('export takes only options, and writes to stdout: npx mokka-cluster export > FILE');
     const { key } = values;
     const from = values.from === undefined ? undefined : indexOrTime('--from', values.from);
     const to = values.to === undefined ? undefined : indexOrTime('--to', values.to);
     if (typeof from === typeof to && Number(from) > Number(to))
-      throw new RequestError(
-        'BAD_ARGUMENT',
-        '--from is after --to: give the lower index, or the earlier time, first',
-      );
+      throw badArgument('--from is after --to: give the lower index, or the earlier time, first');
     if (key !== undefined) keyBytes(key);
-    const client = connectTo(await findCluster(values, process.env), { deadline: TRANSFER_DEADLINE_MS });
+    const client = connectTo(await findCluster(values, env), { deadline: TRANSFER_DEADLINE_MS });
+    limitHeap();
     await exportPages(
       client,
       { from, to, key },
@@ -56,14 +47,15 @@ export function run(args: readonly string[]): Promise<void> {
         write,
         onProgress: (done, total) => {
           // On one terminal, the logs show the progress themselves.
-          if (!process.stdout.isTTY) line.count(done, total, key === undefined ? 'logs' : 'logs searched');
+          if (!process.stdout.isTTY)
+            progress.count(done, total, key === undefined ? 'logs' : 'logs searched');
         },
-        note: (text) => line.note(text),
+        note: (text) => progress.note(text),
       },
     );
-    return null;
-  });
-}
+    return {};
+  },
+});
 
 /** Resolves when stdout has taken the logs. If it fails, watchOutput ends the process. */
 function write(logs: readonly LogEntry[]): Promise<void> {

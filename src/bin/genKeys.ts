@@ -1,10 +1,8 @@
-/**
- * `mokka-cluster gen-keys`: prints key pairs, as the tutorial does. With --out it writes a cluster.json, and a key
- * file for each node. With --join it makes the key of a new member for a running cluster. If it fails, it prints one line on stderr and ends with status 2.
- */
+/** `mokka-cluster gen-keys`: prints key pairs, as the tutorial does, or writes the files of a cluster or a new member. */
 import { dirname, join, resolve } from 'node:path';
 import { isIPv6 } from 'node:net';
-import { whyNpmTookOptions, parseOptions } from '../cli/shell/parseOptions';
+import type { Values } from '../cli/shell/parseOptions';
+import { defineProgram } from '../cli/shell/Program';
 import { DEFAULT_START_PORT } from '../config/ClusterConfig';
 import { quote } from '../config/input/faults';
 import { shellQuote, withVariables } from '../system/shell';
@@ -16,80 +14,67 @@ import { CLUSTER_FILE_NAME, type MemberWithKeys, writeCluster } from '../config/
 import { StartError } from '../errors';
 import { escapeControls } from '../text/escapeControls';
 import { MEMBERS_MAX } from '../limits';
-import { endWithError } from '../cli/shell/programFailure';
 
 const START_NODE = 'npx mokka-cluster node';
 
 const USAGE = `npx mokka-cluster gen-keys [--nodes N] [--out DIR [--hosts A,B,C] [--start-port P]]
-       npx mokka-cluster gen-keys --join FILE --address tcp://HOST:PORT
+npx mokka-cluster gen-keys --join FILE --address tcp://HOST:PORT
 
-Prints N key pairs (default 3, at most ${MEMBERS_MAX}).
-  --out DIR       writes DIR/${CLUSTER_FILE_NAME} and DIR/node-0.key, node-1.key, … instead, and overwrites nothing
-  --hosts A,B,C   one host a node: names, IPv4 or IPv6 addresses (default 127.0.0.1 for all)
-  --start-port P  node i listens on P + i (default ${DEFAULT_START_PORT})
-  --join FILE     makes the key of a new member for the running cluster whose ${CLUSTER_FILE_NAME} is FILE, writes it beside
-                  FILE, and prints the commands that add the member
-  --address A     where the new member will listen: tcp://HOST:PORT`;
+Prints new key pairs. With --out it writes the files of a new cluster instead, and never overwrites a file.
+With --join it writes the key of a new member next to FILE, and prints the commands that add the member.`;
 
 const DEFAULT_NODES = 3;
 const DEFAULT_HOST = '127.0.0.1';
 
 const OPTIONS = {
-  nodes: { type: 'string' },
-  out: { type: 'string' },
-  hosts: { type: 'string' },
-  'start-port': { type: 'string' },
-  join: { type: 'string' },
-  address: { type: 'string' },
-  help: { type: 'boolean' },
+  nodes: {
+    type: 'string',
+    value: 'N',
+    help: `the number of nodes, up to ${MEMBERS_MAX} (default: ${DEFAULT_NODES})`,
+  },
+  out: { type: 'string', value: 'DIR', help: `write ${CLUSTER_FILE_NAME} and a key file per node to DIR` },
+  hosts: {
+    type: 'string',
+    value: 'A,B,C',
+    help: `one host name or IP address per node (default: ${DEFAULT_HOST})`,
+  },
+  'start-port': {
+    type: 'string',
+    value: 'P',
+    help: `node i listens on port P + i (default: ${DEFAULT_START_PORT})`,
+  },
+  join: { type: 'string', value: 'FILE', help: `the ${CLUSTER_FILE_NAME} of the running cluster` },
+  address: { type: 'string', value: 'A', help: 'where the new member will listen: tcp://HOST:PORT' },
 } as const;
 
-export function run(args: readonly string[]): void {
-  try {
-    genKeys(args);
-  } catch (thrown) {
-    endWithError(thrown);
-  }
-}
+export const program = defineProgram(USAGE, {
+  options: OPTIONS,
+  npmError: badArgument,
+  run: (values) => ({ lines: genKeys(values) }),
+});
 
-function genKeys(args: readonly string[]): void {
-  const ownOptions = Object.keys(OPTIONS).filter((name) => name !== 'help');
-  const taken = whyNpmTookOptions('gen-keys', ownOptions, process.env);
-  if (taken !== null) throw badArgument(taken);
-  const { values } = parseOptions({ args, options: OPTIONS });
-  if (values.help === true) {
-    console.log(USAGE);
-    return;
-  }
+function genKeys(values: Values<typeof OPTIONS>): string[] {
   if (values.join !== undefined || values.address !== undefined) {
     const { join: clusterFile, address, ...others } = values;
     if (clusterFile === undefined || address === undefined || Object.keys(others).length > 0)
       throw badArgument('--join FILE and --address tcp://HOST:PORT stand together, without other options');
-    joinCluster(clusterFile, address);
-    return;
+    return joinCluster(clusterFile, address);
   }
   const hosts = values.hosts?.split(',').map(readHost);
   const nodes = readNodes(values.nodes, hosts);
   if (values.out !== undefined) {
     const startPort = readStartPort(values['start-port'], nodes);
-    writeFiles(values.out, hosts ?? new Array<string>(nodes).fill(DEFAULT_HOST), startPort);
-  } else if (hosts !== undefined || values['start-port'] !== undefined) {
-    throw badArgument(
-      '--hosts and --start-port need --out DIR: they stand in the cluster.json that it writes',
-    );
-  } else {
-    printPairs(nodes);
+    return writeFiles(values.out, hosts ?? new Array<string>(nodes).fill(DEFAULT_HOST), startPort);
   }
-}
-
-function printPairs(nodes: number): void {
-  for (let i = 1; i <= nodes; i++) {
+  if (hosts !== undefined || values['start-port'] !== undefined)
+    throw badArgument('--hosts and --start-port need --out DIR, because they are written to cluster.json');
+  return Array.from({ length: nodes }, (_, at) => {
     const { publicKey, secretKey } = generateKeyPair();
-    console.log(`pair[${i}] {publicKey: ${publicKey}, secretKey: ${secretKey}}`);
-  }
+    return `pair[${at + 1}] {publicKey: ${publicKey}, secretKey: ${secretKey}}`;
+  });
 }
 
-function writeFiles(out: string, hosts: readonly string[], startPort: number): void {
+function writeFiles(out: string, hosts: readonly string[], startPort: number): string[] {
   if (out === '') throw badArgument('--out needs the name of a directory');
   requireWorkingDirectory(out);
   const directory = resolve(out);
@@ -98,15 +83,14 @@ function writeFiles(out: string, hosts: readonly string[], startPort: number): v
     port: startPort + index,
     keys: generateKeyPair(),
   }));
-  for (const path of writeCluster(directory, members)) console.log(`wrote ${escapeControls(path)}`);
-  console.log(
-    `\nEach machine needs ${CLUSTER_FILE_NAME} and, beside it, its own node's .key file (mode 0600, to be ` +
-      'seen by nobody else). Start:',
-  );
   // The default DATA_DIR may contain the data of the demo cluster.
   const paths = { CLUSTER_CONFIG: join(directory, CLUSTER_FILE_NAME), DATA_DIR: join(directory, 'data') };
-  for (const index of members.keys())
-    console.log(`  ${withVariables(START_NODE, { ...paths, INDEX: index }, inQuotes)}`);
+  return [
+    ...writeCluster(directory, members).map((path) => `wrote ${escapeControls(path)}`),
+    '',
+    `Copy ${CLUSTER_FILE_NAME} to each machine, with that node's .key file next to it. Keep the key secret (mode 0600). Start:`,
+    ...members.map((_, index) => `  ${withVariables(START_NODE, { ...paths, INDEX: index }, inQuotes)}`),
+  ];
 }
 
 /** In double quotes, unless a shell would change the path there. */
@@ -115,7 +99,7 @@ function inQuotes(path: string): string {
 }
 
 /** Makes the key of a new member, and prints what to do with it, in order. */
-function joinCluster(file: string, address: string): void {
+function joinCluster(file: string, address: string): string[] {
   if (file === '') throw badArgument(`--join needs the name of the cluster's ${CLUSTER_FILE_NAME}`);
   requireWorkingDirectory(file);
   const clusterFile = resolve(file);
@@ -140,7 +124,7 @@ function joinCluster(file: string, address: string): void {
       'its number, which the first command shows:',
     `  ${withVariables(START_NODE, variables)}`,
   ];
-  for (const line of lines) console.log(escapeControls(line));
+  return lines.map(escapeControls);
 }
 
 /** The number of nodes: the given number, else one for each host, else three. */
@@ -176,6 +160,7 @@ function readWholeNumber(text: string): number | null {
   return /^(0|[1-9]\d*)$/.test(text) ? Number(text) : null;
 }
 
+/** For earlier releases: this program's code for a wrong value is BAD_CONFIG. */
 function badArgument(message: string): StartError {
   return new StartError('BAD_CONFIG', message);
 }

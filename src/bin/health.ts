@@ -1,14 +1,9 @@
-/**
- * `mokka-cluster health [--live] [--node N] [--json]`: checks whether a running node of this machine can serve. It
- * uses the node's own HTTP. If the node has none, it uses the socket in the data directory. Status 0: the node
- * can serve; 1: it cannot, or does not answer; 2: wrong usage or configuration.
- */
+/** `mokka-cluster health`: checks whether a running node of this machine can serve. */
 import type { MemberStatus, NodeInfo } from '../api';
 import { NodeClient } from '../cli/local/NodeClient';
 import { stdoutJson } from '../cli/process/stdoutJson';
-import { parseOptions } from '../cli/shell/parseOptions';
-import { endWithError } from '../cli/shell/programFailure';
-import { nodeNumber } from '../cli/shell/chosenNode';
+import { NODE_OPTION, nodeNumber } from '../cli/shell/chosenNode';
+import { defineProgram } from '../cli/shell/Program';
 import { readConfig } from '../config/ClusterConfig';
 import type { HttpSettings } from '../config/HttpSettings';
 import { readyChecks } from '../http/routes/probeRoutes';
@@ -16,39 +11,29 @@ import { httpHealth, healthText, type Health } from '../cli/local/httpHealth';
 
 const USAGE = `npx mokka-cluster health [--live] [--node N] [--json]
 
-Whether a running node of this machine can serve: status 0, else 1. It asks the node's own HTTP (/readyz), or, where it
-serves none, the socket in its data directory. The environment is the node's own (CLUSTER_CONFIG, DATA_DIR, HTTP_PORT …).
-  --live     only whether the process and its store work (/livez): a lost quorum is no reason to start it again
-  --node N   the node's number (default INDEX, else 0)
-  --json     one line of JSON`;
+Checks whether a running node on this machine can serve requests. Exits with status 0 if it can, and 1 if not.
+It requests /readyz, or uses the socket in the data directory if the node has no HTTP.
+Use the same environment as for the node: CLUSTER_CONFIG, DATA_DIR, HTTP_PORT and so on.`;
 
-const OPTIONS = {
-  live: { type: 'boolean' },
-  node: { type: 'string' },
-  json: { type: 'boolean' },
-  help: { type: 'boolean', short: 'h' },
-} as const;
-
-export async function run(args: readonly string[]): Promise<void> {
-  try {
-    const { values } = parseOptions({ args, options: OPTIONS });
-    if (values.help === true) {
-      console.log(USAGE);
-      return;
-    }
-    const { env } = process;
-    const node = nodeNumber(values.node ?? env['INDEX'] ?? '0');
-    const { http, dataDirectory } = readConfig({ ...env, INDEX: String(node) });
-    const live = values.live === true;
+export const program = defineProgram(USAGE, {
+  options: {
+    live: {
+      type: 'boolean',
+      help: 'check only that the process and its store work (/livez), even without a quorum',
+    },
+    ...NODE_OPTION,
+    json: { type: 'boolean', help: 'print the result as one line of JSON' },
+  },
+  hasTextErrors: true,
+  run: async ({ live = false, node, json = false }, _words, { env }) => {
+    const index = nodeNumber(node ?? env['INDEX'] ?? '0');
+    const { http, dataDirectory } = readConfig({ ...env, INDEX: String(index) });
     const health = await (http === null
       ? checkOverSocket(dataDirectory, live)
       : checkOverHttp(http, dataDirectory, live));
-    console.log(values.json === true ? stdoutJson(health) : healthText(health));
-    process.exitCode = health.ok ? 0 : 1;
-  } catch (thrown) {
-    endWithError(thrown);
-  }
-}
+    return { lines: [json ? stdoutJson(health) : healthText(health)], status: health.ok ? 0 : 1 };
+  },
+});
 
 /** Checks over HTTP. A node with a default port may run without HTTP; then this uses the socket. */
 async function checkOverHttp(http: HttpSettings, dataDirectory: string, live: boolean): Promise<Health> {

@@ -1,37 +1,30 @@
 /** `mokka-cluster import FILE`: appends the logs in a file of NDJSON, or in stdin. See docs/import.md. */
 import { fstatSync } from 'node:fs';
-import { grouped, type ProgressLine } from '../cli/process/ProgressLine';
-import { stdoutJson } from '../cli/process/stdoutJson';
-import type { RemoteValues } from '../cli/remote/remoteCluster';
+import { grouped } from '../cli/process/ProgressLine';
+import { REMOTE_OPTIONS, type RemoteValues } from '../cli/remote/remoteCluster';
 import { connectTo } from '../cli/remote/ShellRequests';
-import { parseOptions } from '../cli/shell/parseOptions';
+import { badArgument, oneFile } from '../cli/shell/parseOptions';
+import { defineProgram, JSON_OPTION, type Shell } from '../cli/shell/Program';
+import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { CheckedFile } from '../cli/transfer/CheckedFile';
 import { FileImport } from '../cli/transfer/FileImport';
-import { findCluster } from '../cli/transfer/findCluster';
+import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { importStream } from '../cli/transfer/importStream';
+import { limitHeap } from '../cli/transfer/limitHeap';
 import { PROGRESS_ENDING, ProgressFile } from '../cli/transfer/ProgressFile';
 import { withEnding } from '../cli/transfer/transferErrors';
-import { optionsHelp, requireIntact, runTransfer, TRANSFER_OPTIONS } from '../cli/transfer/transferProgram';
-import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { RequestError } from '../errors';
 import { TRANSFER_DEADLINE_MS } from '../limits';
 import { escapeControls } from '../text/escapeControls';
 
 const USAGE = `npx mokka-cluster import FILE
 
-Appends a log for each line of FILE, in their order. A line is {"key":…,"value":…}, or a line of an export. A value that
-is not a string is stored as its JSON text. All lines are checked first: if one is bad, nothing is stored.
-After an interruption the same command continues, and stores each line once. To import a file again, remove its progress.
-With - as FILE it reads stdin, and neither checks first nor continues.
-${optionsHelp([
-  {
-    usage: '--progress FILE',
-    summary: `where the progress is saved (default: the file's name with ${PROGRESS_ENDING})`,
-  },
-  { usage: '--json', summary: 'one line of JSON' },
-])}`;
-
-const OPTIONS = { ...TRANSFER_OPTIONS, progress: { type: 'string' } } as const;
+Appends one log for each line of FILE, in order. A line is {"key":…,"value":…}, or a line that export wrote.
+A value that is not a string is stored as its JSON text. All lines are checked first: if one is bad, nothing is stored.
+After an interruption, run the same command to resume: no line is stored twice.
+To import a file a second time, delete its progress file.
+Use - as FILE to read stdin. Such an import is not checked first, and cannot be resumed.
+${DEFAULT_CLUSTER_HELP}`;
 
 const STDIN = '-';
 
@@ -44,32 +37,34 @@ interface Imported {
   readonly skipped: number;
 }
 
-export function run(args: readonly string[]): Promise<void> {
-  return runTransfer('import', args, async (line) => {
-    requireIntact(args, OPTIONS);
-    const { values, positionals } = parseOptions({ args, options: OPTIONS, allowPositionals: true });
-    if (values.help === true) return USAGE;
-    const [file, ...others] = positionals;
-    if (file === undefined || file === '' || others.length > 0)
-      throw new RequestError('BAD_ARGUMENT', 'name one file, or - for stdin: npx mokka-cluster import FILE');
-    if (values.progress === '' || (file === STDIN && values.progress !== undefined))
-      throw new RequestError(
-        'BAD_ARGUMENT',
-        '--progress takes the name of a file, and an import of stdin has none',
-      );
+export const program = defineProgram(USAGE, {
+  options: {
+    progress: { type: 'string', value: 'PATH', help: `the progress file (default: FILE${PROGRESS_ENDING})` },
+    ...JSON_OPTION,
+    ...REMOTE_OPTIONS,
+  },
+  takesWords: true,
+  // npm leaves its value behind, which is refused as a second file.
+  npmMayTake: ['progress'],
+  check: requireUtf8,
+  run: async (values, words, shell) => {
+    const file = oneFile(words, 'import FILE, or - for stdin');
+    if (values.progress === '') throw badArgument('--progress needs the name of a file');
+    if (file === STDIN && values.progress !== undefined)
+      throw badArgument('--progress does not work with stdin: save the input to a file, and import that');
+    limitHeap();
     const { text, ...result } = await (file === STDIN
-      ? fromStdin(values, line)
-      : fromFile(file, values, line));
-    return values.json === true ? stdoutJson({ command: 'import', ok: true, result }) : escapeControls(text);
-  });
-}
+      ? fromStdin(values, shell)
+      : fromFile(file, values, shell));
+    return { lines: [escapeControls(text)], result };
+  },
+});
 
-async function fromStdin(values: RemoteValues, line: ProgressLine): Promise<Imported> {
+async function fromStdin(values: RemoteValues, { env, progress: line }: Shell): Promise<Imported> {
   const { stdin } = process;
   // Node.js would read it as an empty input.
-  if (fstatSync(0).isDirectory())
-    throw new RequestError('BAD_ARGUMENT', 'stdin is a directory: give it a file of NDJSON');
-  const client = connectTo(await findCluster(values, process.env), { deadline: TRANSFER_DEADLINE_MS });
+  if (fstatSync(0).isDirectory()) throw badArgument('stdin is a directory: give it a file of NDJSON');
+  const client = connectTo(await findCluster(values, env), { deadline: TRANSFER_DEADLINE_MS });
   try {
     const logs = await importStream(stdin, client, stopSignal(), (read) => {
       // The line would overwrite what the user types.
@@ -84,16 +79,15 @@ async function fromStdin(values: RemoteValues, line: ProgressLine): Promise<Impo
 async function fromFile(
   given: string,
   values: RemoteValues & { readonly progress?: string },
-  line: ProgressLine,
+  { env, progress: line }: Shell,
 ): Promise<Imported> {
-  requireWorkingDirectory(given);
   const file = await CheckedFile.check(given, (done, total) =>
     line.count(done, total, 'bytes checked'),
   ).catch((thrown: unknown) => {
     throw withEnding(thrown, 'nothing was stored');
   });
   try {
-    const cluster = await findCluster(values, process.env);
+    const cluster = await findCluster(values, env);
     const progressFile = new ProgressFile(values.progress ?? file.path + PROGRESS_ENDING);
     const logs = file.logCount;
     line.restart();

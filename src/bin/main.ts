@@ -1,32 +1,35 @@
-/** Runs the program, or the command for a running node, that follows `mokka-cluster`. */
-import { ignoredUrlNote, whyNoUrl } from './localPrograms';
-import { PROGRAMS, type Program } from './programs';
-import { RequestError } from '../errors';
-import { packageVersion } from '../system/packageVersion';
+/** Connects {@link runProgram} with this process. */
+import { once } from 'node:events';
+import { ProgressLine } from '../cli/process/ProgressLine';
 import { watchOutput } from '../cli/process/watchOutput';
+import { shellStyle } from '../cli/render/render';
+import type { Shell } from '../cli/shell/Program';
+import { packageVersion } from '../system/packageVersion';
+import { findProgram } from './programs';
+import { runProgram } from './runProgram';
 
-const [name, ...args] = process.argv.slice(2);
-const program = PROGRAMS.find((each) => each.name === name);
+const { env, stdout, stderr } = process;
+const args = process.argv.slice(2);
 
-const runProgram = async (chosen: Program): Promise<void> => {
-  const refusal = whyNoUrl(chosen.name, args, process.env);
-  if (refusal !== null) {
-    const { failedScript, printResult } = await import('../cli/shell/fileScript');
-    printResult(
-      failedScript(chosen.name, args.includes('--json'), new RequestError('BAD_ARGUMENT', refusal)),
-    );
-    return;
-  }
-  const note = ignoredUrlNote(chosen.name, args, process.env);
-  if (note !== null) console.error(note);
-  await chosen.run(args);
+const shell: Shell = {
+  env,
+  style: shellStyle(stdout, env),
+  out: (line) => void stdout.write(`${line}\n`),
+  err: (line) => void stderr.write(`${line}\n`),
+  progress: new ProgressLine(),
+  drained: async (signal) => {
+    if (stdout.writableNeedDrain) await once(stdout, 'drain', { signal });
+  },
+  catchSignals: () => {
+    const caught = new AbortController();
+    for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => caught.abort());
+    return caught.signal;
+  },
 };
 
-const main = async (): Promise<void> => {
-  if (program?.serves !== true) watchOutput();
-  if (name === '--version') console.log(packageVersion());
-  else if (program !== undefined) await runProgram(program);
-  else await (await import('./oneCommand')).run(process.argv.slice(2));
-};
+if (findProgram(args[0])?.serves !== true) watchOutput();
+// A closed stdout ends the process at once.
+process.once('exit', () => shell.progress.clear());
 
-void main();
+if (args[0] === '--version') shell.out(packageVersion());
+else void runProgram(args, shell).then((status) => (process.exitCode ??= status));

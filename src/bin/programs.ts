@@ -1,107 +1,128 @@
 import type { ProgramName } from '../cli/commands/suggestions';
+import type { Program } from '../cli/shell/Program';
 
 /** A separate program: `mokka-cluster NAME …`. All other words are commands for a running node. */
-export interface Program {
+export interface ListedProgram {
   readonly name: ProgramName;
   readonly usage: string;
   readonly summary: string;
   /** Whether the program runs nodes. Nodes go on even if nobody reads their output. */
   readonly serves?: true;
-  /**
-   * Runs the program with the words after its name, and sets the process's exit status. Its code is only loaded here.
-   */
-  run(args: readonly string[]): Promise<void>;
+  /** The npm script that passes options to it, other than `cli`. */
+  readonly script?: string;
+  /** For a program that cannot work over HTTP: its answer to --url and MOKKA_URL. */
+  readonly local?: {
+    /** Continues the program's name. */
+    readonly does: string;
+    /** Another way, from any machine. */
+    readonly instead?: string;
+    /** Whether users may expect it to follow MOKKA_URL, and so need a note. */
+    readonly warns?: true;
+  };
+  /** Loads its code, so that no program pays for the others. */
+  load(): Promise<Program>;
 }
 
-export const PROGRAMS: readonly Program[] = [
+export const PROGRAMS: readonly ListedProgram[] = [
   {
     name: 'start',
     usage: 'start',
-    summary: 'three nodes with the demo keys on this machine, and one prompt for them',
+    summary: 'run a demo cluster of three nodes on this machine, with one prompt',
     serves: true,
-    run: async (args) => (await import('./startCluster')).run(args),
+    local: { does: 'runs nodes on this machine' },
+    load: async () => (await import('./startCluster')).program,
   },
   {
     name: 'node',
     usage: 'node',
-    summary: 'one node, which INDEX and CLUSTER_CONFIG choose',
+    summary: 'run one node, chosen by INDEX and CLUSTER_CONFIG',
     serves: true,
-    run: async () => {
-      // The node's own code reads the rest of the command line.
-      process.argv.splice(2, 1);
-      await import('../cluster_node');
-    },
+    local: { does: 'runs a node on this machine' },
+    load: async () => (await import('./startNode')).program,
   },
   {
     name: 'gen-keys',
     usage: 'gen-keys',
-    summary: 'key pairs, or with --out all files of a cluster',
-    run: async (args) => (await import('./genKeys')).run(args),
+    summary: 'print new key pairs, or with --out write the files of a new cluster',
+    script: 'gen-keys',
+    local: { does: 'generates keys on this machine' },
+    load: async () => (await import('./genKeys')).program,
   },
   {
     name: 'token',
     usage: 'token create',
-    summary: 'makes, lists and removes the tokens of programs that come over HTTP',
-    run: async (args) => (await import('./token')).run(args),
+    summary: 'create, list or remove access tokens for HTTP',
+    local: { does: 'works on the token file on this machine', warns: true },
+    load: async () => (await import('./token')).program,
   },
   {
     name: 'health',
     usage: 'health',
-    summary: 'whether a running node can serve: status 0, else 1',
-    run: async (args) => (await import('./health')).run(args),
+    summary: 'check whether a running node can serve requests',
+    local: { does: 'checks a node of this machine', instead: 'use status, or GET /readyz', warns: true },
+    load: async () => (await import('./health')).program,
   },
   {
     name: 'members',
     usage: 'members',
-    summary: 'the members of the cluster, and what a change of them waits for',
-    run: async (args) => (await import('./members/showMembers')).run(args),
+    summary: 'show the members, and any change in progress',
+    load: async () => (await import('./members/showMembers')).program,
   },
   {
     name: 'add_member',
     usage: 'add_member ADDRESS',
-    summary: 'adds a member to the running cluster',
-    run: async (args) => (await import('./members/changeMembers')).run('add_member', args),
+    summary: 'add a member to the running cluster',
+    load: async () => (await import('./members/changeMembers')).changeProgram('add_member'),
   },
   {
     name: 'remove_member',
     usage: 'remove_member N',
-    summary: 'removes a member from the running cluster',
-    run: async (args) => (await import('./members/changeMembers')).run('remove_member', args),
+    summary: 'remove a member from the running cluster',
+    load: async () => (await import('./members/changeMembers')).changeProgram('remove_member'),
   },
   {
     name: 'replace_member',
     usage: 'replace_member N ADDRESS',
-    summary: 'replaces a member by a new machine, or gives it a new key',
-    run: async (args) => (await import('./members/changeMembers')).run('replace_member', args),
+    summary: 'replace a member with a new machine, or give it a new key',
+    load: async () => (await import('./members/changeMembers')).changeProgram('replace_member'),
   },
   {
     name: 'import',
     usage: 'import FILE',
-    summary: 'appends the logs in a file of NDJSON, each once and in order',
-    run: async (args) => (await import('./importLogs')).run(args),
+    summary: 'append the logs in an NDJSON file, each once and in order',
+    load: async () => (await import('./importLogs')).program,
   },
   {
     name: 'export',
     usage: 'export',
-    summary: 'writes the logs to stdout as NDJSON',
-    run: async (args) => (await import('./exportLogs')).run(args),
+    summary: 'write the logs to stdout as NDJSON',
+    load: async () => (await import('./exportLogs')).program,
   },
   {
     name: 'backup',
     usage: 'backup OUT',
-    summary: 'copies the committed log of a running node to a file',
-    run: async (args) => (await import('./backup')).run(args),
+    summary: 'copy the committed log of a running node to a file',
+    script: 'backup',
+    local: { does: 'copies the log of a node of this machine', instead: 'use export', warns: true },
+    load: async () => (await import('./backup')).program,
   },
   {
     name: 'restore',
     usage: 'restore FILE',
-    summary: 'makes the data directory of a node that does not run from a backup',
-    run: async (args) => (await import('./restore')).run(args),
+    summary: 'create the data directory of a stopped node from a backup',
+    script: 'restore',
+    local: { does: 'creates a data directory on this machine', warns: true },
+    load: async () => (await import('./restore')).program,
   },
   {
     name: 'verify',
     usage: 'verify DIRECTORY',
-    summary: 'checks the whole log of a stopped node, or a backup',
-    run: async (args) => (await import('./verify')).run(args),
+    summary: 'check the log of a stopped node, or a backup, for damage',
+    local: { does: 'checks files on this machine' },
+    load: async () => (await import('./verify')).program,
   },
 ];
+
+export function findProgram(name: string | undefined): ListedProgram | undefined {
+  return PROGRAMS.find((program) => program.name === name);
+}

@@ -1,59 +1,52 @@
-/**
- * `mokka-cluster restore [--same-cluster] [--json] FILE`: makes the data directory of a stopped node from a backup.
- * It reads the same environment as that node (INDEX, DATA_DIR, CLUSTER_CONFIG, …). It ends with status 0, or with the
- * status of the error.
- */
+/** `mokka-cluster restore FILE`: creates the data directory of a stopped node from a backup. */
+import { oneFile } from '../cli/shell/parseOptions';
+import { defineProgram, JSON_OPTION } from '../cli/shell/Program';
 import { restoreBackup, type RestoredMembers } from '../storage/backup/restoreBackup';
-import type { OnProgress } from '../storage/backup/takeBackup';
-import {
-  logsInWords,
-  runFileScript,
-  printResult,
-  type FileResult,
-  type OptionValues,
-} from '../cli/shell/fileScript';
 import { readConfig, type NodeConfig } from '../config/ClusterConfig';
 import { StartError } from '../errors';
 import { MEMBERS_MAX } from '../limits';
 import { foundersOf } from '../config/members/clusterFingerprint';
 import { memberNumbers } from '../config/members/Member';
+import { backupOutput } from './backupOutput';
 
 const USAGE = `npx mokka-cluster restore [--same-cluster] [--json] FILE
 
-Makes the data directory of the node that the environment names (INDEX, DATA_DIR, CLUSTER_CONFIG, …) from FILE, which
-mokka-cluster backup wrote. Do it for every member, from the same FILE, before any is started.
-  --same-cluster  FILE is of this very cluster, and no member's old data will be used any more
-  --json          one line of JSON`;
+Creates the data directory of a stopped node from the backup FILE. Use the same environment as for the node:
+INDEX, DATA_DIR, CLUSTER_CONFIG and so on. Restore every member from the same FILE before you start any of them.`;
 
-const { env } = process;
-
-const restore = async (file: string, values: OptionValues, onProgress: OnProgress): Promise<FileResult> => {
-  const config = readConfig(env);
-  const { index, keys, dataDirectory } = config;
-  const owner = { clusterId: foundersOf(config).fingerprint, publicKey: keys.publicKey };
-  const sameCluster = values['same-cluster'] === true;
-  const members = changedMembers(config);
-  const head = await restoreBackup({
-    file,
-    directory: dataDirectory,
-    owner,
-    sameCluster,
-    members,
-    onProgress,
-  });
-  const others = memberNumbers(config)
-    .filter((number) => number !== index)
-    .join(', ');
-  const next =
-    others === ''
-      ? ''
-      : `; restore the other members (INDEX ${others}) from this same file too, before any is started`;
-  return {
-    head,
-    made: dataDirectory,
-    advice: `${logsInWords(head)}, restored to ${dataDirectory} for node ${index}${next}`,
-  };
-};
+export const program = defineProgram(USAGE, {
+  options: {
+    'same-cluster': {
+      type: 'boolean',
+      help: 'allow a backup of this same cluster; no member may use its old data again',
+    },
+    ...JSON_OPTION,
+  },
+  takesWords: true,
+  run: async ({ 'same-cluster': sameCluster = false }, words, { env, progress }) => {
+    const file = oneFile(words, 'restore FILE');
+    const config = readConfig(env);
+    const { index, keys, dataDirectory } = config;
+    const owner = { clusterId: foundersOf(config).fingerprint, publicKey: keys.publicKey };
+    const members = changedMembers(config);
+    const head = await restoreBackup({
+      file,
+      directory: dataDirectory,
+      owner,
+      sameCluster,
+      members,
+      onProgress: (done, total) => progress.count(done, total, 'entries'),
+    });
+    const others = memberNumbers(config)
+      .filter((number) => number !== index)
+      .join(', ');
+    const next =
+      others === ''
+        ? ''
+        : `; restore the other members (INDEX ${others}) from this same file too, before any is started`;
+    return backupOutput(head, dataDirectory, `restored to ${dataDirectory} for node ${index}${next}`);
+  },
+});
 
 /** The members of a cluster.json that was written after a change; null for founders. */
 function changedMembers({ members, changed = null }: NodeConfig): RestoredMembers | null {
@@ -65,10 +58,4 @@ function changedMembers({ members, changed = null }: NodeConfig): RestoredMember
     );
   const listed = members.map(({ address }, slot) => ({ number: changed.numbers[slot] ?? slot, address }));
   return { version: changed.version, members: listed };
-}
-
-const options = { 'same-cluster': { type: 'boolean' } } as const;
-
-export async function run(args: readonly string[]): Promise<void> {
-  printResult(await runFileScript({ name: 'restore', usage: USAGE, options, run: restore }, args, env));
 }

@@ -13,8 +13,9 @@ import { majorityOf } from '../cli/cluster/clusterCommands';
 import { ProcessLife } from '../cli/process/ProcessLife';
 import type { Stderr } from '../cli/process/Stderr';
 import { parseNodeMessage } from '../cli/cluster/supervision';
-import { takeNoArguments } from '../cli/shell/scriptUsage';
+import { defineProgram, type Output } from '../cli/shell/Program';
 import { readConfig } from '../config/ClusterConfig';
+import { dataDirectoryOf } from '../config/input/dataDirectory';
 import { DEMO_KEYS_NOTICE } from '../config/members/demoCluster';
 import { readListenVariable } from '../config/members/listenAddress';
 import { memberNumbers } from '../config/members/Member';
@@ -28,17 +29,19 @@ import { type LogRecord, StartedNode } from '../cli/cluster/StartedNode';
 
 const USAGE = `npx mokka-cluster start, or in a clone npm start
 
-Three nodes with the demo keys on this machine and one prompt for them, where help lists the commands. It takes no
-arguments, the environment chooses:
-  DATA_DIR     where the nodes' data are (default data)
-  START_PORT   the first of three ports (default 2000); HTTP is on the three from it + 100, where they are free
-  HTTP_PORT    the first of three other ports for HTTP; off: none
-  LOG_LEVEL    which records are written (default info; warn in a terminal)`;
+Runs three nodes with the demo keys on this machine, with one prompt: type help there to list the commands.
+It takes no arguments, and reads these environment variables:
+
+  DATA_DIR    where the nodes store their data (default: data)
+  START_PORT  the first of the nodes' three ports (default: 2000)
+  HTTP_PORT   the first of three ports for HTTP, or off (default: START_PORT + 100, if free)
+  LOG_LEVEL   how much to report on stderr (default: info, or warn at a terminal)`;
 
 const NODES = 3;
 
-export async function run(args: readonly string[]): Promise<void> {
-  takeNoArguments(USAGE, args);
+export const program = defineProgram(USAGE, { options: {}, run });
+
+async function run(): Promise<Output> {
   const life = new ProcessLife();
   const cluster = new StartedCluster(life.stderr, life);
   life.beforeExit(() => cluster.stop());
@@ -49,6 +52,7 @@ export async function run(args: readonly string[]): Promise<void> {
   } catch (thrown) {
     life.fail(thrown);
   }
+  return {};
 }
 
 /**
@@ -56,7 +60,7 @@ export async function run(args: readonly string[]): Promise<void> {
  * one.
  */
 async function refuseUsedData(): Promise<void> {
-  const given = process.env['DATA_DIR'] ?? 'data';
+  const given = dataDirectoryOf(process.env);
   requireWorkingDirectory(given);
   const dataDirectory = resolve(given);
   for (let index = 0; index < NODES; index++) {

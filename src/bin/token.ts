@@ -1,17 +1,15 @@
-/**
- * `mokka-cluster token create|list|remove`: manages the tokens for a cluster's HTTP, in the cluster's file of tokens.
- * For wrong usage it prints one line on stderr and ends with status 2.
- */
+/** `mokka-cluster token create|list|remove`: manages the tokens for a cluster's HTTP. */
 import { statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fingerprintOf, nodesIn, resultOf } from '../cli/local/localNodes';
 import { changeText } from '../cli/files/changeText';
 import { writing } from '../cli/files/Replacement';
-import { parseOptions } from '../cli/shell/parseOptions';
-import { endWithError } from '../cli/shell/programFailure';
+import { badArgument } from '../cli/shell/parseOptions';
+import { defineProgram } from '../cli/shell/Program';
 import { HTTP_ADDRESS, httpAddressSchema } from '../cli/socket/httpAddressCommand';
 import { readConfig } from '../config/ClusterConfig';
 import { readClusterFile } from '../config/clusterFile';
+import { dataDirectoryOf } from '../config/input/dataDirectory';
 import { quote } from '../config/input/faults';
 import { TOKENS_FILE_NAME } from '../config/httpConfig';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
@@ -19,7 +17,7 @@ import { foundersOf } from '../config/members/clusterFingerprint';
 import { isDemoCluster } from '../config/members/demoCluster';
 import { KEY_FILE_MODE } from '../config/members/keyFile';
 import { CLUSTER_FILE_NAME } from '../config/writeCluster';
-import { RequestError, StartError } from '../errors';
+import { StartError } from '../errors';
 import { escapeControls } from '../text/escapeControls';
 import {
   SCOPES,
@@ -34,41 +32,38 @@ import { TOKENS_MAX } from '../limits/http';
 import { makeDirectory } from '../storage/directory/durableFile';
 
 const USAGE = `npx mokka-cluster token create --scope SCOPE[,SCOPE…] [--name NAME]
-       npx mokka-cluster token list
-       npx mokka-cluster token remove NAME
+npx mokka-cluster token list
+npx mokka-cluster token remove NAME
 
-What programs show to be let in over HTTP. create prints a token, once: the file has its sha256 only.
-  --scope   some of ${SCOPES.join(', ')}; admin allows all
-  --name    what it is for, by which it is listed and removed
-  --file    the file; else that of the cluster which CLUSTER_CONFIG names, or that of the nodes in DATA_DIR (default data)
-Nodes that run see a change within a second or two; on other machines copy the file.`;
+Manages the access tokens for HTTP. create prints the new token only once: the token file stores just its SHA-256.
+Running nodes pick up a change within a second or two. Copy the file to the nodes on other machines.`;
 
-const OPTIONS = {
-  scope: { type: 'string' },
-  name: { type: 'string' },
-  file: { type: 'string' },
-  help: { type: 'boolean', short: 'h' },
-} as const;
-
-export async function run(args: readonly string[]): Promise<void> {
-  try {
-    const { values, positionals } = parseOptions({ args, options: OPTIONS, allowPositionals: true });
-    const [action, ...words] = positionals;
-    if (values.help === true) {
-      console.log(USAGE);
-      return;
-    }
-    const path = values.file === undefined ? await fileOfCluster(process.env) : resolve(values.file);
+export const program = defineProgram(USAGE, {
+  options: {
+    scope: {
+      type: 'string',
+      value: 'A,B',
+      help: `one or more of ${SCOPES.join(', ')}; admin allows everything`,
+    },
+    name: { type: 'string', value: 'NAME', help: 'a name by which to list and remove the token' },
+    file: {
+      type: 'string',
+      value: 'FILE',
+      help: 'the token file (default: found through CLUSTER_CONFIG or DATA_DIR)',
+    },
+  },
+  takesWords: true,
+  run: async ({ scope, name, file }, [action, ...words], { env }) => {
+    const path = file === undefined ? await fileOfCluster(env) : resolve(file);
     if (action === 'create' && words.length === 0)
-      console.log(await createToken(path, scopesOf(values.scope), values.name));
-    else if (action === 'list' && words.length === 0)
-      for (const token of stored(path)) console.log(row(token));
-    else if (action === 'remove' && words.length === 1) await removeToken(path, words[0] ?? '');
-    else throw badArgument(`token takes create, list or remove NAME: token --help tells the rest`);
-  } catch (thrown) {
-    endWithError(thrown);
-  }
-}
+      return { lines: [await createToken(path, scopesOf(scope), name)] };
+    if (action === 'list' && words.length === 0) return { lines: stored(path).map(row) };
+    if (action !== 'remove' || words.length !== 1)
+      throw badArgument('token takes create, list or remove NAME: see token --help');
+    await removeToken(path, words[0] ?? '');
+    return {};
+  },
+});
 
 async function createToken(
   path: string,
@@ -144,7 +139,7 @@ function scopesOf(text: string | undefined): readonly Scope[] {
 async function fileOfCluster(env: NodeJS.ProcessEnv): Promise<string> {
   const clusterFile = env['CLUSTER_CONFIG'];
   if (clusterFile !== undefined) return fileNamedBy(clusterFile);
-  const directory = env['DATA_DIR'] ?? 'data';
+  const directory = dataDirectoryOf(env);
   requireWorkingDirectory(directory);
   const nodes = await nodesIn(directory);
   const clusters = (await Promise.all(nodes.map(fingerprintOf))).filter((found) => found !== null);
@@ -184,8 +179,4 @@ function fileWithin(directory: string, clusters: readonly string[]): string {
   // For earlier releases: they always used this file, and a node may be set to read it.
   console.error(escapeControls(`warning: the nodes may not read ${path}. ${advice}`));
   return path;
-}
-
-function badArgument(message: string): RequestError {
-  return new RequestError('BAD_ARGUMENT', message);
 }

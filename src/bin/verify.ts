@@ -4,46 +4,44 @@
  * `mokka-cluster verify BACKUP` checks a backup, with the exit statuses of `restore`.
  */
 import { statSync } from 'node:fs';
+import { badArgument } from '../cli/shell/parseOptions';
+import { defineProgram } from '../cli/shell/Program';
 import { verifyBackup } from '../storage/backup/verifyBackup';
-import { grouped, ProgressLine } from '../cli/process/ProgressLine';
-import { watchOutput } from '../cli/process/watchOutput';
-import { logsInWords } from '../cli/shell/fileScript';
-import { parseOptions } from '../cli/shell/parseOptions';
-import { endWithError } from '../cli/shell/programFailure';
+import { grouped, type ProgressLine } from '../cli/process/ProgressLine';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
-import { RequestError } from '../errors';
 import { verifyStore, type VerifiedStore } from '../storage/durable/verifyStore';
+import { logsInWords } from './backupOutput';
 
-const USAGE =
-  'npx mokka-cluster verify DIRECTORY [ARCHIVE…], the data directory of one stopped node, like data/node-0, and archives of ' +
-  'its cluster (settings.archive), to check the log from their first entry on; or verify BACKUP, a file that backup wrote';
+const USAGE = `npx mokka-cluster verify DIRECTORY [ARCHIVE…]
+npx mokka-cluster verify BACKUP
+
+Checks a log for damage. DIRECTORY is the data directory of one stopped node, such as data/node-0.
+Add the cluster's archives (settings.archive) to check the trimmed logs too. BACKUP is a file that backup wrote.`;
 
 const MEGABYTE = 1_000_000;
 
-export function run(args: readonly string[]): void {
-  runOptions(args).catch(endWithError);
-}
-
-async function runOptions(args: readonly string[]): Promise<void> {
-  const { values, positionals } = parseOptions({
-    args,
-    options: { help: { type: 'boolean', short: 'h' } },
-    allowPositionals: true,
-  });
-  if (values.help === true) console.log(USAGE);
-  else if (positionals.length === 0 || positionals.some((given) => given === ''))
-    throw new RequestError('BAD_ARGUMENT', `name a directory: ${USAGE}`);
-  else {
-    positionals.forEach(requireWorkingDirectory);
-    watchOutput();
-    const [first = '', ...others] = positionals;
-    const isBackup = isFile(first);
-    if (isBackup && others.length > 0)
-      throw new RequestError('BAD_ARGUMENT', `a backup is checked alone: ${USAGE}`);
-    if (isBackup) await verifyFile(first);
-    else await verify(positionals);
-  }
-}
+export const program = defineProgram(USAGE, {
+  options: {},
+  takesWords: true,
+  run: async (_values, paths, { progress }) => {
+    const [first, ...others] = paths;
+    if (first === undefined || paths.includes(''))
+      throw badArgument(
+        'expected a directory such as data/node-0, or a backup: npx mokka-cluster verify DIRECTORY',
+      );
+    paths.forEach(requireWorkingDirectory);
+    if (!isFile(first)) return { lines: await verifyDirectories(paths, progress) };
+    if (others.length > 0)
+      throw badArgument('a backup must be the only argument: npx mokka-cluster verify BACKUP');
+    const head = await verifyBackup(first, (done, total) => progress.count(done, total, 'entries'));
+    return {
+      lines: [
+        `whole: a backup of ${head.entries} entries, ${logsInWords(head)}`,
+        `head hash ${head.headHash}`,
+      ],
+    };
+  },
+});
 
 /** Whether this is a file. Returns false if its stat fails: then the check of a directory reports why. */
 function isFile(path: string): boolean {
@@ -54,35 +52,17 @@ function isFile(path: string): boolean {
   }
 }
 
-async function verifyFile(file: string): Promise<void> {
-  const progress = new ProgressLine();
-  try {
-    const head = await verifyBackup(file, (done, total) => progress.count(done, total, 'entries'));
-    progress.clear();
-    console.log(`whole: a backup of ${head.entries} entries, ${logsInWords(head)}`);
-    console.log(`head hash ${head.headHash}`);
-  } finally {
-    progress.clear();
-  }
-}
-
-async function verify(directories: readonly string[]): Promise<void> {
+async function verifyDirectories(directories: readonly string[], progress: ProgressLine): Promise<string[]> {
   const begun = performance.now();
   const seconds = (): number => (performance.now() - begun) / 1000;
-  const progress = new ProgressLine();
-  try {
-    const found = await verifyStore(directories, (so) =>
-      progress.count(so.read, so.entries, 'entries', `, ${describeRead(so.bytes, seconds())}`),
-    );
-    progress.clear();
-    if (found.archived !== null) console.log(archivedInWords(found.floor.logNumber + 1, found.archived));
-    console.log(
-      `whole: ${found.entries} entries, ${logsInWords(found)}, ${describeRead(found.bytes, seconds())}`,
-    );
-    console.log(`head hash ${found.headHash}`);
-  } finally {
-    progress.clear();
-  }
+  const found = await verifyStore(directories, (so) =>
+    progress.count(so.read, so.entries, 'entries', `, ${describeRead(so.bytes, seconds())}`),
+  );
+  return [
+    ...(found.archived === null ? [] : [archivedInWords(found.floor.logNumber + 1, found.archived)]),
+    `whole: ${found.entries} entries, ${logsInWords(found)}, ${describeRead(found.bytes, seconds())}`,
+    `head hash ${found.headHash}`,
+  ];
 }
 
 /** Describes the logs in archived files. `first` is the number of the first one. */

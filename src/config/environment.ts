@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { dataDirectoryOf } from './input/dataDirectory';
 import { badConfig, quote, toFaults } from './input/faults';
 import { PORT_MAX } from './members/Member';
 
@@ -47,7 +48,7 @@ const environmentSchema = z
         error: (issue) => `must be the port of node 0, a whole number (it is ${quote(String(issue.input))})`,
       })
       .optional(),
-    DATA_DIR: directoryOrFile('directory').default('data'),
+    DATA_DIR: directoryOrFile('directory').optional(),
     LOG_LEVEL: z
       .string()
       .trim()
@@ -92,7 +93,7 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
   return {
     index: Number(data.INDEX),
     startPort: data.START_PORT === undefined ? undefined : Number(data.START_PORT),
-    dataDirectory: data.DATA_DIR,
+    dataDirectory: dataDirectoryOf(env),
     logLevel: data.LOG_LEVEL,
     clusterFile: data.CLUSTER_CONFIG,
     keyFile: data.NODE_KEY_FILE,

@@ -1,15 +1,12 @@
-/**
- * `mokka-cluster add_member|remove_member|replace_member`: has a running node change the members of its
- * cluster. It uses the socket in the node's data directory, or HTTP. The answer comes as soon as the cluster has saved the change.
- */
+/** `mokka-cluster add_member|remove_member|replace_member`: changes the members of a running cluster. */
 import { checkChange } from '../../cli/commands/memberCommands';
-import { printResult } from '../../cli/shell/fileScript';
-import { shellStyle } from '../../cli/render/render';
-import { RequestError } from '../../errors';
-import { OPTIONS_HELP, runMemberProgram, type MemberProgram } from './memberProgram';
+import { renderMembers } from '../../cli/render/renderTables';
+import { badArgument } from '../../cli/shell/parseOptions';
+import { defineProgram, type Program } from '../../cli/shell/Program';
+import { MEMBER_OPTIONS, requestMembers } from './requestMembers';
 
-const REPEATED = `It ends as soon as the cluster has saved the change, and shows the members and what the change waits for. The cluster
-then goes on by itself. The same command again shows how far it is, and does no harm.`;
+const REPEATED = `The command returns as soon as the cluster has saved the change, which then continues in the background.
+It is safe to run the same command again, and that shows the progress.`;
 
 interface Change {
   readonly takes: readonly string[];
@@ -21,45 +18,39 @@ interface Change {
 const CHANGES = {
   add_member: {
     takes: ['ADDRESS'],
-    does: `Adds a member with a new key to the cluster. ADDRESS is tcp://HOST:PORT/KEY. gen-keys --join makes the key and prints this
-command. The new node receives the log as a learner, and becomes a voter by itself.`,
+    does: `Adds a member to the cluster. ADDRESS is tcp://HOST:PORT/KEY: gen-keys --join creates the key and prints this command.
+The new node catches up as a learner, and then becomes a voter automatically.`,
     changeOf: ([address]) => ({ type: 'add', address }),
   },
   remove_member: {
     takes: ['N'],
-    does: `Removes the member with this number from the cluster, for ever. If it leads, it hands over first. Stop its node when
-members no longer shows it.`,
+    does: `Removes member N from the cluster permanently. If it is the leader, it hands over first.
+Stop its node when the members command no longer lists it.`,
     changeOf: ([node]) => ({ type: 'remove', node: numberOf(node) }),
   },
   replace_member: {
     takes: ['N', 'ADDRESS'],
-    does: `Replaces the member with this number by a new machine, or gives it a new key. ADDRESS is tcp://HOST:PORT/KEY of the new
-node, which gets a number of its own. The old member is removed when the new one votes. It is removed at once if it is
-silent, or if there are seven voters. If KEY is that of the member itself, the member keeps its number and moves to this
-address.`,
+    does: `Replaces member N with a new machine, or gives it a new key. ADDRESS is tcp://HOST:PORT/KEY of the new node.
+The new node gets its own number, and the old member is removed when the new one becomes a voter.
+The old member is removed at once if it does not respond, or if there are seven voters.
+If KEY is the current key of member N, the member keeps its number and only moves to the new address.`,
     changeOf: ([node, address]) => ({ type: 'replace', node: numberOf(node), address }),
   },
 } as const satisfies Readonly<Record<string, Change>>;
 
-/** The name of a program that changes the members. */
-export type ChangeName = keyof typeof CHANGES;
-
-export async function run(name: ChangeName, args: readonly string[]): Promise<void> {
-  const { env, stdout } = process;
-  printResult(await runMemberProgram(changeProgram(name), args, { env, style: shellStyle(stdout, env) }));
-}
-
-export function changeProgram(name: ChangeName): MemberProgram {
+export function changeProgram(name: keyof typeof CHANGES): Program {
   const { takes, does, changeOf }: Change = CHANGES[name];
   const usage = `${name} ${takes.join(' ')}`;
-  return {
-    name,
-    usage: `npx mokka-cluster ${usage} [--node N | --url A,B,C] [--json]\n\n${does}\n\n${REPEATED}\n${OPTIONS_HELP}`,
-    changeOf: (words) => {
-      if (words.length === takes.length) return checkChange(changeOf(words));
-      throw new RequestError('BAD_ARGUMENT', `write ${usage}; ${name} --help explains it`);
+  const help = `npx mokka-cluster ${usage} [--node N | --url A,B,C] [--json]\n\n${does}\n\n${REPEATED}`;
+  return defineProgram(help, {
+    options: MEMBER_OPTIONS,
+    takesWords: true,
+    run: async (choice, words, { env, style }) => {
+      if (words.length !== takes.length) throw badArgument(`expected ${usage}: see ${name} --help`);
+      const members = await requestMembers(checkChange(changeOf(words)), choice, env);
+      return { lines: [renderMembers(members, style)], result: members };
     },
-  };
+  });
 }
 
 /** NaN for a word that is no plain whole number. */

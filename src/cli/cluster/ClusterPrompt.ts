@@ -1,4 +1,5 @@
 import { join, resolve } from 'node:path';
+import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { escapeControls } from '../../text/escapeControls';
 import type { NodeInfo } from '../../api';
 import { makeDirectory } from '../../storage/directory/durableFile';
@@ -32,7 +33,7 @@ export class ClusterPrompt {
 
   constructor(stderr: Stderr, control: StartedNodes) {
     const { stdin, stdout, env } = process;
-    const dataDirectory = env['DATA_DIR'] ?? 'data';
+    const dataDirectory = dataDirectoryOf(env);
     this.nodes = Array.from(
       { length: control.size },
       (_, index) =>

@@ -6,19 +6,12 @@ import type { RemoteCluster } from './ShellRequests';
 
 export type { RemoteCluster };
 
-/** For parseArgs. A token is no option, since every user of a machine can read the arguments of its processes. */
+/** There is no option for the token itself, since every user of a machine can read the arguments of its processes. */
 export const REMOTE_OPTIONS = {
-  url: { type: 'string' },
-  'token-file': { type: 'string' },
-  ca: { type: 'string' },
+  url: { type: 'string', value: 'A,B,C', help: 'connect to these HTTP addresses (default: MOKKA_URL)' },
+  'token-file': { type: 'string', value: 'FILE', help: 'read the token from FILE instead of MOKKA_TOKEN' },
+  ca: { type: 'string', value: 'FILE', help: 'verify https with the CA certificates in FILE (PEM)' },
 } as const;
-
-/** One row for each of them, for --help. */
-export const REMOTE_OPTIONS_HELP = [
-  { usage: '--url A,B,C', summary: 'the HTTP addresses of the nodes, on any machine (default: MOKKA_URL)' },
-  { usage: '--token-file FILE', summary: 'a file with the token (default: the token in MOKKA_TOKEN)' },
-  { usage: '--ca FILE', summary: 'the certificate that https trusts, if it is one of your own, as PEM' },
-] as const;
 
 /** The values that parseArgs returns for {@link REMOTE_OPTIONS}. */
 export type RemoteValues = { readonly [Name in keyof typeof REMOTE_OPTIONS]?: string | undefined };

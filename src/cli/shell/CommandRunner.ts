@@ -1,6 +1,5 @@
 import type { NodeInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import type { ClientAnswer } from '../local/NodeClient';
 import type { Command } from '../commands/Command';
 
 /** A command, with its line for a node's socket, and its parsed arguments. */
@@ -9,9 +8,6 @@ export interface ParsedCommand {
   readonly line: string;
   readonly given: unknown;
 }
-
-export type Failure = Pick<ClientAnswer & { ok: false }, 'ok' | 'error'>;
-export type Success = Pick<ClientAnswer & { ok: true }, 'ok' | 'result'>;
 
 /** A `tail` that follows. */
 export interface Following {
@@ -29,8 +25,8 @@ export interface Following {
 
 /** The way from the shell to a node: its socket, or HTTP. */
 export interface CommandRunner {
-  /** Runs a command. It need not settle after `signal` is aborted, but keeps no connection. */
-  run(parsed: ParsedCommand, signal: AbortSignal): Promise<Success | Failure>;
+  /** Resolves with a command's result. It need not settle after `signal` is aborted, but keeps no connection. */
+  run(parsed: ParsedCommand, signal: AbortSignal): Promise<unknown>;
   /** The node's `info`, while a command waits. */
   info(signal: AbortSignal): Promise<NodeInfo>;
   /** Shows logs until `signal` is aborted, and may reject then. Waits while no node answers. */

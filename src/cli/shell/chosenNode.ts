@@ -1,9 +1,14 @@
 /** Decides from options and environment where a command goes: to a node of this machine, or over HTTP. */
 import { join } from 'node:path';
+import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
 import { RequestError } from '../../errors';
 import { MEMBER_NUMBER_MAX } from '../../limits';
 import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';
+
+export const NODE_OPTION = {
+  node: { type: 'string', value: 'N', help: 'use node N of this machine (default: INDEX, or 0)' },
+} as const;
 
 /** The options that choose. */
 export type NodeChoice = RemoteValues & { readonly node?: string | undefined };
@@ -35,7 +40,7 @@ export function chosenNode(choice: NodeChoice, env: NodeJS.ProcessEnv): ChosenNo
 
 /** The data directory of the node that --node or INDEX names. @throws RequestError BAD_ARGUMENT */
 export function localDirectory(choice: NodeChoice, env: NodeJS.ProcessEnv): string {
-  const directory = join(env['DATA_DIR'] ?? 'data', `node-${nodeNumber(choice.node ?? env['INDEX'] ?? '0')}`);
+  const directory = join(dataDirectoryOf(env), `node-${nodeNumber(choice.node ?? env['INDEX'] ?? '0')}`);
   requireWorkingDirectory(directory);
   return directory;
 }

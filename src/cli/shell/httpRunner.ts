@@ -1,22 +1,15 @@
-import { ConditionFailedError, RequestError, TrimmedError } from '../../client';
 import { escapeControls } from '../../text/escapeControls';
 import { trimmedNote } from '../commands/keyCommands';
 import type { TailedList } from '../commands/tailCommands';
 import { ClusterOverHttp } from '../remote/ClusterOverHttp';
 import type { RemoteCluster } from '../remote/remoteCluster';
-import type { CommandRunner, Failure } from './CommandRunner';
+import type { CommandRunner } from './CommandRunner';
 
 /** Runs commands in this process, on a cluster over HTTP. */
 export function httpRunner(cluster: RemoteCluster): CommandRunner {
   return {
-    run: async ({ command, given }, signal) => {
-      try {
-        return { ok: true, result: await command.run(new ClusterOverHttp(cluster, signal).context, given) };
-      } catch (thrown) {
-        if (thrown instanceof RequestError) return failureOf(thrown);
-        throw thrown;
-      }
-    },
+    run: async ({ command, given }, signal) =>
+      await command.run(new ClusterOverHttp(cluster, signal).context, given),
     info: (signal) => new ClusterOverHttp(cluster, signal).getDb().getState().getInfo(),
     follow: async ({ command, given }, { from, identity, key, show, notify }, signal) => {
       const { client, context } = new ClusterOverHttp(cluster, signal, (why) =>
@@ -31,12 +24,4 @@ export function httpRunner(cluster: RemoteCluster): CommandRunner {
       for await (const entry of client.follow({ from, identity, key, signal })) await show([entry]);
     },
   };
-}
-
-/** An error of the client, with the fields that it has in the answer of a node's socket. */
-function failureOf(error: RequestError): Failure {
-  const { code, message } = error;
-  const lastIndex = error instanceof ConditionFailedError ? error.lastIndex : undefined;
-  const floor = error instanceof TrimmedError ? error.floor : undefined;
-  return { ok: false, error: { code, message, lastIndex, floor } };
 }

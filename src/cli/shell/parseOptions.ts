@@ -1,56 +1,57 @@
-/** Parses a program's options, and finds those that npm has taken for itself. */
-import { parseArgs, type ParseArgsConfig } from 'node:util';
-import { RequestError, toError } from '../../errors';
+/** Parses and checks the arguments of a program. */
+import { parseArgs } from 'node:util';
+import { requireWorkingDirectory } from '../../config/input/workingDirectory';
+import { RequestError } from '../../errors';
 import { nearestName } from '../commands/suggestions';
 
-/** The available options of a program. */
-type Options = NonNullable<ParseArgsConfig['options']>;
-
-interface Settings<O extends Options> {
-  readonly args: readonly string[];
-  readonly options: O;
-  /** Whether words that are not options are allowed (default false). */
-  readonly allowPositionals?: boolean;
-}
-
-type Parsed<O extends Options> = ReturnType<
-  typeof parseArgs<{ args: string[]; options: O; allowPositionals: boolean; strict: true }>
+/** Options by their names. --help shows each as `--name VALUE  help`. */
+export type Options = Readonly<
+  Record<string, { readonly type: 'string' | 'boolean'; readonly value?: string; readonly help?: string }>
 >;
 
+/** The options that were given. */
+export type Values<O extends Options> = {
+  readonly [Name in keyof O]?: { string: string; boolean: boolean }[O[Name]['type']];
+};
+
 /**
- * node:util's parseArgs in strict mode, with errors of one line, and a guess for a mistyped option. An option with a
- * value may only be given once, since nobody knows which of two values is meant.
+ * Splits arguments into options and other words. Knows -h and --help by itself. An option with a value may only be
+ * given once, since nobody knows which of two values is meant.
  *
  * @throws RequestError BAD_ARGUMENT
  */
-export function parseOptions<const O extends Options>({
-  args,
-  options,
-  allowPositionals = false,
-}: Settings<O>): Parsed<O> {
-  checkOptions(args, options);
-  try {
-    return parseArgs({ args: [...args], options, allowPositionals, strict: true });
-  } catch (cause) {
-    throw new RequestError('BAD_ARGUMENT', toError(cause).message.replaceAll('\n', ' '), { cause });
-  }
-}
-
-function checkOptions(args: readonly string[], options: Options): void {
-  const { tokens } = parseArgs({ args: [...args], options, strict: false, tokens: true });
-  const withValue = new Set<string>();
+export function parseOptions<O extends Options>(
+  args: readonly string[],
+  own: O,
+): { values: Values<O>; words: string[]; wantsHelp: boolean } {
+  const help = { type: 'boolean', short: 'h' } as const;
+  const options: Options = { ...own, help };
+  const { values, positionals, tokens } = parseArgs({
+    args: [...args],
+    options,
+    strict: false,
+    tokens: true,
+  });
+  const seen = new Set<string>();
   for (const token of tokens) {
     if (token.kind !== 'option') continue;
-    if (Object.hasOwn(options, token.name)) {
-      if (withValue.has(token.name))
-        throw new RequestError('BAD_ARGUMENT', `--${token.name} is given twice: give it once`);
-      if (options[token.name]?.type === 'string') withValue.add(token.name);
+    const { name, rawName, value, inlineValue } = token;
+    if (!Object.hasOwn(options, name)) {
+      const nearest = nearestOption(name, Object.keys(options));
+      const advice = nearest === null ? 'see --help' : `did you mean --${nearest}?`;
+      throw badArgument(`unknown option '${rawName}': ${advice}`);
+    }
+    if (options[name]?.type === 'boolean') {
+      if (value !== undefined) throw badArgument(`--${name} does not take a value`);
       continue;
     }
-    const nearest = nearestOption(token.name, Object.keys(options));
-    const advice = nearest === null ? '--help lists what there is' : `did you mean --${nearest}?`;
-    throw new RequestError('BAD_ARGUMENT', `there is no option '${token.rawName}' here: ${advice}`);
+    if (value === undefined) throw badArgument(`--${name} needs a value`);
+    if (!inlineValue && /^-./s.test(value))
+      throw badArgument(`--${name} needs a value: if it begins with a dash, write --${name}=VALUE`);
+    if (seen.has(name)) throw badArgument(`--${name} is given twice: give it once`);
+    seen.add(name);
   }
+  return { values: values as Values<O>, words: positionals, wantsHelp: 'help' in values };
 }
 
 /** Finds a similar option. nearestName expects underscores in names. */
@@ -62,24 +63,24 @@ function nearestOption(name: string, names: readonly string[]): string | null {
   return nearest?.replaceAll('_', '-') ?? null;
 }
 
-/**
- * The error message when npm has taken one of a script's options for itself, which happens without `--` before them;
- * null when it has not. The script must not run: without the option it would do something that the user did not ask
- * for.
- */
-export function whyNpmTookOptions(
-  script: string,
-  options: readonly string[],
-  env: NodeJS.ProcessEnv,
-): string | null {
-  if (env['npm_lifecycle_event'] !== script) return null;
-  const taken = options.find((name) => isTaken(name, env[`npm_config_${name.replaceAll('-', '_')}`]));
-  return taken === undefined
-    ? null
-    : `npm took --${taken} for itself: write  npm run ${script} -- --${taken} …`;
+/** The arguments that may be options: those before `--`. */
+export function optionWords(args: readonly string[]): readonly string[] {
+  return args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
 }
 
-/** `ca` and `key` are also settings of npm, which users may have in their .npmrc. Those hold PEM. */
-function isTaken(name: string, value: string | undefined): boolean {
-  return value !== undefined && !(['ca', 'key'].includes(name) && /^(null)?$|-----BEGIN /.test(value));
+/** Whether unparsed arguments have an option, with or without a value. */
+export function hasOption(args: readonly string[], name: string): boolean {
+  return optionWords(args).some((word) => word === `--${name}` || word.startsWith(`--${name}=`));
+}
+
+/** The only word of a program that takes a file. @throws RequestError BAD_ARGUMENT; StartError BAD_CONFIG */
+export function oneFile([file = '', ...others]: readonly string[], usage: string): string {
+  if (file === '' || others.length > 0)
+    throw badArgument(`expected one file name: npx mokka-cluster ${usage}`);
+  if (file !== '-') requireWorkingDirectory(file);
+  return file;
+}
+
+export function badArgument(message: string): RequestError {
+  return new RequestError('BAD_ARGUMENT', message);
 }

@@ -1,5 +1,4 @@
 import { RequestError as ClientError } from '../../client/clientErrors';
-import { escapeControls } from '../../text/escapeControls';
 import { FileError, InvariantError, RequestError, StartError, toError } from '../../errors';
 import { NodeUnreachableError } from '../local/NodeClient';
 import { statusOfCode } from '../commands/errorHelp';
@@ -8,7 +7,11 @@ import { statusOfCode } from '../commands/errorHelp';
 export interface ProgramFailure {
   readonly code: string;
   readonly message: string;
-  /** The exit status. */
+  /** Comes with CONDITION_FAILED. */
+  readonly lastIndex?: number | undefined;
+  /** Comes with TRIMMED. */
+  readonly floor?: number | undefined;
+  /** The exit status. The other fields are the error's JSON. */
   readonly status: number;
 }
 
@@ -23,12 +26,6 @@ export function programFailure(thrown: unknown): ProgramFailure {
     error instanceof NodeUnreachableError ||
     error instanceof InvariantError;
   const code = known ? error.code : 'INTERNAL';
-  return { code, message, status: statusOfCode(code) };
-}
-
-/** Writes an error to stderr in one line, and sets the exit status for the end of the process. */
-export function endWithError(thrown: unknown): void {
-  const { code, message, status } = programFailure(thrown);
-  process.stderr.write(`${escapeControls(`${code}: ${message}`)}\n`);
-  process.exitCode = status;
+  const { lastIndex, floor }: Partial<ProgramFailure> = error;
+  return { code, message, lastIndex, floor, status: statusOfCode(code) };
 }

@@ -6,8 +6,8 @@ import { ownCommandLine } from '../../system/processes';
  * Refuses arguments that are not UTF-8. Node.js replaces their bytes by U+FFFD. Only the process's own command line
  * shows whether the user gave that character. If the system does not show the command line, the argument is accepted.
  */
-export function requireUtf8(words: readonly string[]): void {
-  if (!words.some((word) => word.includes('\uFFFD'))) return;
+export function requireUtf8(): void {
+  if (!process.argv.some((word) => word.includes('\uFFFD'))) return;
   const given = ownCommandLine();
   if (given !== null && !isUtf8(given))
     throw new RequestError(

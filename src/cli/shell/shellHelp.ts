@@ -1,7 +1,8 @@
 import { findCommand, shownCommands, COMMANDS } from '../commands/CommandTable';
-import { REMOTE_OPTIONS_HELP } from '../remote/remoteCluster';
 import { renderHelp, type Style } from '../render/render';
 import { TIME_FORMS } from './indexOrTime';
+import { optionRows } from './Program';
+import { COMMAND_OPTIONS } from './shellWords';
 
 /** One line of the help. */
 export interface HelpRow {
@@ -11,29 +12,26 @@ export interface HelpRow {
 }
 
 const OPTIONS = [
-  { usage: '--node N', summary: 'the node of this machine that is asked (default: INDEX, or 0)' },
-  ...REMOTE_OPTIONS_HELP,
-  { usage: '--json', summary: 'the answer as one line of JSON, errors too' },
-  { usage: '--help', summary: 'this, or what is to know of one COMMAND' },
-  { usage: '--version', summary: 'the version of this program' },
+  ...optionRows(COMMAND_OPTIONS),
+  { usage: '-h, --help', summary: 'show this help, or the help for COMMAND' },
+  { usage: '--version', summary: 'print the version' },
 ];
 
 /** Details of a command that only matter at a shell. */
 const NOTES: Readonly<Record<string, string>> = {
-  add_log: `KEY is one word of the shell, VALUE the others with a space between two: "my key" "my value".
--   as the only word of VALUE takes it from stdin, to its end and as it is
-""  is an empty VALUE
-Options stand before add_log: what follows it is stored.`,
-  get: 'KEY is one word of the shell: "my key"',
-  history: 'KEY is one word of the shell: "my key"',
-  trim: 'Without --yes nothing is done but to say what would be.',
-  tail: `--key KEY       shows only the logs of this key, the oldest first
---follow        goes on with those that come, a line each, until Ctrl-C, also over a restart of the node
---from INDEX    with --follow: begins with this log instead of the last ones, to go on after an interruption
---from TIME     with --follow: begins with the first log of this time or later, which is like
+  add_log: `The first argument is KEY. The others are joined with spaces to make VALUE: "my key" my value.
+Use - as VALUE to read it from stdin unchanged, and "" for an empty value.
+Put options before add_log, because everything after it is stored.`,
+  get: 'Quote a KEY that contains spaces: "my key"',
+  history: 'Quote a KEY that contains spaces: "my key"',
+  trim: 'Without --yes, nothing is removed.',
+  tail: `--key KEY       show only the logs of this key, oldest first
+--follow        keep printing new logs until Ctrl-C, even if the node restarts
+--from INDEX    with --follow: start at this log, for example to resume after an interruption
+--from TIME     with --follow: start at the first log at or after a time such as
                 ${TIME_FORMS}
---identity ID   with --from: the cluster that the logs before were read of, as info shows it; where it is another now, as
-                after a restore, this ends with POSITION_FOREIGN`,
+--identity ID   with --from: fail with POSITION_FOREIGN unless the cluster has this identity.
+                info shows the identity, and a restore changes it`,
 };
 
 /**
@@ -52,10 +50,10 @@ export function shellHelp(
   const commands = shownCommands(COMMANDS).filter(({ effect }) => effect !== 'exit');
   const rows = [...commands, ...OPTIONS].map(({ usage, summary }) => ({ name: usage, usage, summary }));
   return [
-    'npx mokka-cluster [--node N | --url A,B,C] [--json] COMMAND…   has a running node do one command:',
+    'npx mokka-cluster [--node N | --url A,B,C] [--json] COMMAND…   sends one command to a running node:',
     renderHelp({ commands: rows }, style),
     '',
-    'npx mokka-cluster PROGRAM…   runs one of these, each with a --help of its own:',
+    'npx mokka-cluster PROGRAM…   runs a program; PROGRAM --help shows its options:',
     renderHelp({ commands: programs }, style),
   ].join('\n');
 }

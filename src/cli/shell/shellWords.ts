@@ -1,12 +1,12 @@
 import { parseArgs } from 'node:util';
-import { RequestError } from '../../errors';
 import { storesItsWords } from '../commands/addWords';
 import { REMOTE_OPTIONS } from '../remote/remoteCluster';
-import type { NodeChoice } from './chosenNode';
+import { NODE_OPTION, type NodeChoice } from './chosenNode';
 import { indexOrTime } from './indexOrTime';
-import { parseOptions } from './parseOptions';
+import { badArgument, type Values } from './parseOptions';
+import { JSON_OPTION } from './Program';
 
-/** The parsed arguments of `mokka-cluster`. */
+/** A command with its checked options. */
 export interface OneShot {
   /** The options that choose the node. */
   readonly choice: NodeChoice;
@@ -18,130 +18,68 @@ export interface OneShot {
   readonly identity: string | null;
   /** For a `tail` of one key. */
   readonly key: string | undefined;
-  readonly help: boolean;
   /** The command's name and its arguments, each word as the shell passed it. */
   readonly words: readonly string[];
 }
 
-const OPTIONS = {
-  node: { type: 'string' },
+/** The options without `help` belong to one command, whose own help explains them. */
+export const COMMAND_OPTIONS = {
+  ...NODE_OPTION,
   ...REMOTE_OPTIONS,
-  json: { type: 'boolean' },
+  ...JSON_OPTION,
   follow: { type: 'boolean' },
   from: { type: 'string' },
   identity: { type: 'string' },
   key: { type: 'string' },
   before: { type: 'string' },
   yes: { type: 'boolean' },
-  help: { type: 'boolean', short: 'h' },
 } as const;
 
-/**
- * The options that npm may have taken for itself. `yes` is also an option of npm, which users may have in their npm
- * settings.
- */
-export function optionNames(given: readonly string[]): readonly string[] {
-  const lacksYes = given[commandIndex(given)] === 'trim' && !given.includes('--yes');
-  return Object.keys(OPTIONS).filter((name) => name !== 'yes' || lacksYes);
+/** The arguments of `mokka-cluster`, split at the name of the program or command. Nothing is checked yet. */
+export interface Call {
+  readonly name: string | undefined;
+  /** The arguments before the name. */
+  readonly leading: readonly string[];
+  /** All arguments but the name. The words that a command stores follow `--`, since they are no options. */
+  readonly args: readonly string[];
 }
 
-/**
- * Parses the arguments. Options come before the command. They may also come after it, unless the command stores its
- * words.
- *
- * @throws RequestError BAD_ARGUMENT
- */
-export function parseOneShot(given: readonly string[]): OneShot {
-  const commandAt = commandIndex(given);
-  const stores = storesItsWords(given[commandAt]);
-  const { values, positionals } = parseOptions({
-    args: stores ? given.slice(0, commandAt) : given,
-    options: OPTIONS,
-    allowPositionals: true,
-  });
-  const before = values.before === undefined ? [] : ['--before', values.before];
-  const yes = values.yes === true ? ['--yes'] : [];
-  const words = stores ? given.slice(commandAt) : [...positionals, ...before, ...yes];
-  const { json = false, follow = false } = values;
+export function splitCall(given: readonly string[]): Call {
+  const { tokens } = parseArgs({ args: [...given], options: COMMAND_OPTIONS, strict: false, tokens: true });
+  const at = tokens.find(({ kind }) => kind === 'positional')?.index ?? given.length;
+  const [leading, name, rest] = [given.slice(0, at), given[at], given.slice(at + 1)];
   // A key without a value cannot be stored, so `add_log --help` asks for help.
-  const help = values.help === true || (stores && words.length === 2 && words[1] === '--help');
-  checkOptionsFitCommand({ ...values, follow }, words);
-  const from = values.from === undefined ? null : indexOrTime('--from', values.from);
-  const identity = values.identity === undefined ? null : identityOf(values.identity);
-  const choice = { node: values.node, url: values.url, 'token-file': values['token-file'], ca: values.ca };
-  return { choice, json, follow, from, identity, key: values.key, help, words };
+  const stores = storesItsWords(name) && !['--help', '-h'].includes(rest.join(' '));
+  return { name, leading, args: [...leading, ...(stores && !leading.includes('--') ? ['--'] : []), ...rest] };
 }
 
-/**
- * Refuses unknown options before the command. The word after such an option may be its value, and not a command.
- *
- * @throws RequestError BAD_ARGUMENT
- */
-export function checkLeadingOptions(given: readonly string[]): void {
-  parseOptions({ args: given.slice(0, commandIndex(given)), options: OPTIONS });
-}
-
-/** Checks that these options are used with their own commands. @throws RequestError BAD_ARGUMENT */
-function checkOptionsFitCommand(
-  {
-    follow,
-    from,
-    identity,
-    key,
-    before,
-    yes,
-  }: {
-    readonly follow: boolean;
-    readonly from?: string;
-    readonly identity?: string;
-    readonly key?: string;
-    readonly before?: string;
-    readonly yes?: boolean;
-  },
-  words: readonly string[],
-): void {
-  if (follow && words[0] !== 'tail')
-    throw new RequestError('BAD_ARGUMENT', 'only tail follows: tail [N] --follow');
-  if (from !== undefined && (!follow || words.length > 1))
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      '--from stands with tail --follow alone; else: list FROM [COUNT], or export --from TIME',
+/** Checks that the options fit the command, which is the first word. @throws RequestError BAD_ARGUMENT */
+export function oneShotOf(values: Values<typeof COMMAND_OPTIONS>, words: readonly string[]): OneShot {
+  const { json = false, follow = false, yes = false, from, identity, key, before, ...choice } = values;
+  const [name] = words;
+  if (follow && name !== 'tail') throw badArgument('--follow only works with tail: tail [N] --follow');
+  if (from !== undefined && !follow)
+    throw badArgument(
+      '--from only works with tail --follow and export: to read from an index, use list FROM [COUNT]',
     );
+  if (from !== undefined && words.length > 1)
+    throw badArgument('tail takes either a count or --from: leave one of them out');
   if (identity !== undefined && from === undefined)
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      '--identity stands with --from alone: tail --follow --from INDEX --identity ID',
-    );
-  if (key !== undefined && words[0] !== 'tail')
-    throw new RequestError(
-      'BAD_ARGUMENT',
-      '--key is for tail and export: history KEY also shows the logs of a key',
-    );
-  if (before !== undefined && words[0] !== 'history')
-    throw new RequestError('BAD_ARGUMENT', '--before stands with history alone: history KEY --before INDEX');
-  if (yes === true && words[0] !== 'trim')
-    throw new RequestError('BAD_ARGUMENT', '--yes stands with trim alone: trim INDEX --yes');
-}
-
-/** Finds the command's name and --json in arguments that may be wrong, to report the error. */
-export function shapeOf(given: readonly string[]): { words: readonly string[]; json: boolean } {
-  const commandAt = commandIndex(given);
-  const options = storesItsWords(given[commandAt]) ? given.slice(0, commandAt) : given;
-  return { words: given.slice(commandAt), json: options.includes('--json') };
-}
-
-function commandIndex(given: readonly string[]): number {
-  const { tokens } = parseArgs({
-    args: [...given],
-    options: OPTIONS,
-    strict: false,
-    allowPositionals: true,
-    tokens: true,
-  });
-  return tokens.find(({ kind }) => kind === 'positional')?.index ?? given.length;
-}
-
-function identityOf(text: string): string {
-  if (/^[0-9a-f]{32}$/.test(text)) return text;
-  throw new RequestError('BAD_ARGUMENT', '--identity is that of a cluster, 32 hex digits: info shows it');
+    throw badArgument('--identity needs --from: tail --follow --from INDEX --identity ID');
+  if (identity !== undefined && !/^[0-9a-f]{32}$/.test(identity))
+    throw badArgument('--identity must be 32 hex digits: copy it from the output of info');
+  if (key !== undefined && name !== 'tail')
+    throw badArgument('--key only works with tail and export: history KEY also shows the logs of a key');
+  if (before !== undefined && name !== 'history')
+    throw badArgument('--before only works with history: history KEY --before INDEX');
+  if (yes && name !== 'trim') throw badArgument('--yes only works with trim: leave it out');
+  return {
+    choice,
+    json,
+    follow,
+    from: from === undefined ? null : indexOrTime('--from', from),
+    identity: identity ?? null,
+    key,
+    words: [...words, ...(before === undefined ? [] : ['--before', before]), ...(yes ? ['--yes'] : [])],
+  };
 }

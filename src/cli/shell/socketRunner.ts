@@ -16,10 +16,9 @@ export function socketRunner(directory: string): CommandRunner {
       signal.addEventListener('abort', () => client.close());
       try {
         signal.throwIfAborted();
-        const answer = await client.send(line);
-        if (!answer.ok && command === exactTail) checkKnowsKeys(answer.error);
-        return answer;
+        return await client.request(line);
       } catch (thrown) {
+        if (command === exactTail && thrown instanceof RequestError) checkKnowsKeys(thrown);
         if (command.effect === 'write' && thrown instanceof NodeUnreachableError && thrown.sent)
           throw new RequestError('UNKNOWN_OUTCOME', `${thrown.message}; it may or may not be committed`);
         throw thrown;

@@ -2,6 +2,7 @@
  * For earlier releases: up to 0.3.0 commands did not read MOKKA_URL. So a user may have set it for a program, and still mean the
  * node of DATA_DIR and INDEX. MOKKA_URL wins, with the two exceptions in this file.
  */
+import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { RequestError } from '../../errors';
 import { identityOf, membersOf, resultOf } from '../local/localNodes';
 import { numberOfNode, runningNodesIn } from '../local/runningNodes';
@@ -37,7 +38,7 @@ export async function meansLocalCluster(
   env: NodeJS.ProcessEnv,
 ): Promise<boolean> {
   if (token !== undefined) return false;
-  const nodes = await runningNodesIn(env['DATA_DIR'] ?? 'data');
+  const nodes = await runningNodesIn(dataDirectoryOf(env));
   const identities = await Promise.all(nodes.map(identityOf));
   if (new Set(identities.filter((identity) => identity !== null)).size > 1) return false;
   for (const directory of nodes)
@@ -60,7 +61,7 @@ async function httpAddressesOf(directory: string): Promise<string[]> {
 async function namedNodes(env: NodeJS.ProcessEnv): Promise<string[]> {
   const index = nonEmpty(env['INDEX']);
   if (index === undefined && nonEmpty(env['DATA_DIR']) === undefined) return [];
-  const nodes = await runningNodesIn(env['DATA_DIR'] ?? 'data');
+  const nodes = await runningNodesIn(dataDirectoryOf(env));
   return nodes.filter((directory) => index === undefined || Number(index) === numberOfNode(directory));
 }
 

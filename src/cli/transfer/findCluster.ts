@@ -3,6 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { SHARED_TOKEN_NAME } from '../../config/httpConfig';
+import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { readTextFile } from '../../config/input/textFile';
 import { RequestError, StartError, toError } from '../../errors';
 import { NodeClient } from '../local/NodeClient';
@@ -10,6 +11,10 @@ import { NODE_DIRECTORY } from '../local/localNodes';
 import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remote/remoteCluster';
 import { meansLocalCluster } from '../shell/urlVariable';
 import { HTTP_ADDRESS, httpAddressSchema } from '../socket/httpAddressCommand';
+
+/** What {@link findCluster} does, for --help. */
+export const DEFAULT_CLUSTER_HELP =
+  'By default it uses the nodes that run in DATA_DIR, and the token that npm start created.';
 
 const infoSchema = z.object({ identity: z.string().nullish() });
 
@@ -28,7 +33,7 @@ interface LocalNode {
  */
 export async function findCluster(values: RemoteValues, env: NodeJS.ProcessEnv): Promise<RemoteCluster> {
   const remote = remoteClusterOf(values, env);
-  const directory = env['DATA_DIR'] ?? 'data';
+  const directory = dataDirectoryOf(env);
   const mayBeLocal = values.url === undefined && existsSync(join(directory, SHARED_TOKEN_NAME));
   if (remote !== null && !(mayBeLocal && (await meansLocalCluster(remote, env)))) return remote;
   const addresses = await addressesIn(directory);

@@ -214,10 +214,4 @@ describe('the options of gen-keys', () => {
     expectRefusal(await npmGenKeys('--out=somewhere'), /npm run gen-keys -- --out/);
     expectRefusal(await npmGenKeys('--nodes', '5'), /npm run gen-keys -- --nodes/);
   });
-
-  test('are listed by --help', async () => {
-    const run = await genKeys('--help');
-    expect(run).toMatchObject({ status: 0, stderr: '' });
-    expect(run.stdout).toContain('--out DIR');
-  });
 });

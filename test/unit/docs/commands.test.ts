@@ -19,10 +19,10 @@ const scripts = (JSON.parse(textOf('package.json')) as { scripts: Record<string,
 
 /** Where each script's options are read. */
 const optionSources: Readonly<Record<string, readonly string[]>> = {
-  cli: ['src/cli/shell/shellWords.ts'],
+  cli: ['src/cli/shell/shellWords.ts', 'src/cli/shell/Program.ts', 'src/cli/shell/chosenNode.ts'],
   bench: ['scripts/bench/options.ts'],
-  backup: ['src/bin/backup.ts', 'src/cli/shell/fileScript.ts'],
-  restore: ['src/bin/restore.ts', 'src/cli/shell/fileScript.ts'],
+  backup: ['src/bin/backup.ts', 'src/cli/shell/chosenNode.ts', 'src/cli/shell/Program.ts'],
+  restore: ['src/bin/restore.ts', 'src/cli/shell/Program.ts'],
   'gen-keys': ['src/bin/genKeys.ts'],
   simulate: ['scripts/simulate.ts'],
   fuzz: ['scripts/fuzz.ts', 'scripts/trial.ts'],

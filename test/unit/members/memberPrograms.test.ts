@@ -12,12 +12,8 @@ import {
 } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { changeProgram, type ChangeName } from '../../../src/bin/members/changeMembers';
-import { runMemberProgram } from '../../../src/bin/members/memberProgram';
-import { showMembers } from '../../../src/bin/members/showMembers';
 import { COMMANDS, findCommand } from '../../../src/cli/commands/CommandTable';
 import { memberCommands } from '../../../src/cli/commands/memberCommands';
-import type { ScriptResult } from '../../../src/cli/shell/fileScript';
 import { CommandSocket, SOCKET_NAME } from '../../../src/cli/socket/CommandSocket';
 import { readClusterFile } from '../../../src/config/clusterFile';
 import { demoKeys } from '../../../src/config/members/demoCluster';
@@ -26,6 +22,7 @@ import { updatedClusterFile } from '../../../src/config/updatedClusterFile';
 import { RequestError } from '../../../src/errors';
 import { FakeNode } from '../cli/FakeNode';
 import { temporaryFolder } from '../../support/temporaryFolder';
+import { runInProcess, type Printed } from '../cli/shell/runInProcess';
 import { FakeMemberApi, NEW_KEY } from './FakeMemberApi';
 
 const ADDRESS = `tcp://10.0.0.4:2000/${NEW_KEY}`;
@@ -56,10 +53,8 @@ function openNode(node: number, knowsMembers: boolean): Promise<CommandSocket> {
   });
 }
 
-function run(name: ChangeName | 'members', ...args: string[]): Promise<ScriptResult> {
-  const program = name === 'members' ? showMembers : changeProgram(name);
-  const programEnvironment = { env: environment, style: { columns: 200, color: false } };
-  return runMemberProgram(program, args, programEnvironment);
+function run(...args: string[]): Promise<Printed> {
+  return runInProcess(args, { env: environment });
 }
 
 test('members shows a line for each member, and that no change is in progress', async () => {
@@ -106,7 +101,7 @@ const KEY_OF_DEMO = demoKeys()[0]?.publicKey ?? '';
 test.each([
   ['members', ['all'], /members --help/],
   ['members', ['--jason'], /did you mean --json/],
-  ['add_member', [], /^BAD_ARGUMENT: write add_member ADDRESS/],
+  ['add_member', [], /^BAD_ARGUMENT: expected add_member ADDRESS/],
   ['add_member', [''], /tcp:\/\/HOST:PORT\/KEY/],
   ['add_member', ['tcp://10.0.0.4:2000'], /address has no key: .*tcp:\/\/HOST:PORT\/KEY/],
   ['add_member', [`10.0.0.4:2000/${NEW_KEY}`], /tcp:\/\/HOST:PORT\/KEY/],
@@ -124,7 +119,7 @@ test.each([
   ['remove_member', ['1.5'], /number of a member/],
   ['remove_member', ['9'.repeat(17)], /number of a member/],
   ['replace_member', [ADDRESS, '1'], /number of a member.*; .*tcp:\/\/HOST:PORT\/KEY/],
-  ['replace_member', ['1'], /write replace_member N ADDRESS/],
+  ['replace_member', ['1'], /expected replace_member N ADDRESS/],
 ] as const)('%s %j is refused with status 2, and changes nothing', async (name, words, message) => {
   const { status, stderr } = await run(name, ...words);
   expect(status).toBe(2);

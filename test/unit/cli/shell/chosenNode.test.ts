@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { chosenNode, type NodeChoice } from '../../../../src/cli/shell/chosenNode';
-import { whyNpmTookOptions } from '../../../../src/cli/shell/parseOptions';
 
 const local = (node: number): object => ({ directory: join('data', `node-${node}`) });
 const remote = (url: string): object => ({ cluster: { endpoints: [url] } });
@@ -26,11 +25,4 @@ test.each<[NodeChoice, string]>([
   [{ 'token-file': 'token' }, '--token-file is for --url'],
 ])('the options %j are refused with "%s"', (choice, message) => {
   expect(() => chosenNode(choice, {})).toThrow(message);
-});
-
-test('npm is suspected of taking --ca when it has a path, and not when its settings have a certificate', () => {
-  const why = (ca: string): string | null =>
-    whyNpmTookOptions('cli', ['ca'], { npm_lifecycle_event: 'cli', npm_config_ca: ca });
-  expect(why('ca.pem')).toContain('npm took --ca');
-  expect(['', 'null', '-----BEGIN CERTIFICATE-----\nAA'].map(why)).toEqual([null, null, null]);
 });

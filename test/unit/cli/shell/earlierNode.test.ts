@@ -2,14 +2,11 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
 import { eachLine } from '../../../../src/cli/lines/eachLine';
-import { shellStyle } from '../../../../src/cli/render/render';
-import { runOneShot } from '../../../../src/cli/shell/oneShot';
-import { parseOneShot } from '../../../../src/cli/shell/shellWords';
 import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
 import { findCluster } from '../../../../src/cli/transfer/findCluster';
 import { temporaryFolder } from '../../../support/temporaryFolder';
+import { runInProcess } from './runInProcess';
 
 /** As a node of 0.3.0, it knows `info`, and none of the later commands. */
 const node = createServer((socket) =>
@@ -35,18 +32,8 @@ afterAll(async () => {
 test.each(['tail --key a', 'tail --follow --key a', 'tail --follow --from 1 --key a'])(
   '%s at a node of an earlier release names that cause',
   async (words) => {
-    const lines: string[] = [];
-    const status = await runOneShot(parseOneShot(words.split(' ')), {
-      env: { DATA_DIR: directory },
-      style: shellStyle(process.stdout, {}),
-      input: Readable.from([]),
-      out: (text) => lines.push(text),
-      err: (text) => lines.push(text),
-      drained: () => Promise.resolve(),
-      signal: new AbortController().signal,
-      programs: [],
-    });
-    expect([status, lines]).toEqual([2, [expect.stringMatching(/an earlier release.*--url/)]]);
+    const { status, stderr } = await runInProcess(words.split(' '), { env: { DATA_DIR: directory } });
+    expect([status, stderr]).toEqual([2, expect.stringMatching(/an earlier release.*--url/)]);
   },
 );
 

@@ -1,11 +1,13 @@
-import {
-  checkLeadingOptions,
-  optionNames,
-  parseOneShot,
-  shapeOf,
-} from '../../../../src/cli/shell/shellWords';
+import { parseOptions } from '../../../../src/cli/shell/parseOptions';
+import { COMMAND_OPTIONS, oneShotOf, splitCall } from '../../../../src/cli/shell/shellWords';
+import { runInProcess } from './runInProcess';
 
-const parse = (...words: string[]): unknown => parseOneShot(words);
+function parse(...given: string[]): unknown {
+  const { name, args } = splitCall(given);
+  const { values, words, wantsHelp } = parseOptions(args, COMMAND_OPTIONS);
+  return { ...oneShotOf(values, [name ?? [], words].flat()), help: wantsHelp };
+}
+
 const NOTHING_ELSE = { choice: {}, json: false, follow: false, from: null, identity: null, help: false };
 
 test('options may precede the command, or follow one that stores nothing', () => {
@@ -51,22 +53,15 @@ test('--yes is accepted at any position for trim, and refused for list', () => {
   ])
     expect(parse(...words)).toMatchObject({ words: ['trim', '7', '--yes'] });
   expect(parse('trim', '7')).toMatchObject({ words: ['trim', '7'] });
-  expect(() => parse('list', '7', '--yes')).toThrow(/^--yes stands with trim alone/);
+  expect(() => parse('list', '7', '--yes')).toThrow(/^--yes only works with trim/);
   expect(parse('add_log', 'key', '--yes')).toMatchObject({ words: ['add_log', 'key', '--yes'] });
 });
 
-test('npm is suspected of taking --yes only for a trim without it', () => {
-  expect(optionNames(['trim', '7'])).toContain('yes');
-  expect(optionNames(['trim', '7', '--yes'])).not.toContain('yes');
-  expect(optionNames(['info'])).not.toContain('yes');
-  expect(optionNames(['info'])).toContain('json');
-});
-
-test('--help asks for help wherever it cannot be stored', () => {
-  expect(parse('--help')).toMatchObject({ help: true, words: [] });
-  expect(parse('tail', '--help')).toMatchObject({ help: true, words: ['tail'] });
-  expect(parse('add_log', '--help')).toMatchObject({ help: true });
-  expect(parse('add_log', 'key', '--help')).toMatchObject({ help: false });
+test.each(['-h', '--help'])('%s asks for help wherever it cannot be stored', (flag) => {
+  expect(parse(flag)).toMatchObject({ help: true, words: [] });
+  expect(parse('tail', flag)).toMatchObject({ help: true, words: ['tail'] });
+  expect(parse('add_log', flag)).toMatchObject({ help: true });
+  expect(parse('add_log', 'key', flag)).toMatchObject({ help: false });
 });
 
 test.each([
@@ -89,9 +84,9 @@ test.each([
   );
 });
 
-test('shapeOf finds the command and --json even among refused arguments', () => {
-  expect(shapeOf(['--jsn', '--json', 'info'])).toEqual({ words: ['info'], json: true });
-  expect(shapeOf(['add_log', '--json'])).toEqual({ words: ['add_log', '--json'], json: false });
+test('refused arguments are reported as JSON, unless --json is a word to store', async () => {
+  expect((await runInProcess(['--jsn', '--json', 'info'])).stdout).toMatch(/^{"command":"info","ok":false/);
+  expect((await runInProcess(['add_log', '--json'])).stderr).toMatch(/^BAD_ARGUMENT/);
 });
 
 test.each([
@@ -107,10 +102,7 @@ test('a flag may be repeated, and an option after add_log is no repetition', () 
   expect(parse('--node', '1', 'add_log', '--node', '2')).toMatchObject({ choice: { node: '1' } });
 });
 
-test('an unknown option before the command is refused by its name; after a key it is part of the value', () => {
-  expect(() => checkLeadingOptions(['--nod', '1', 'info'])).toThrow(
-    "there is no option '--nod' here: did you mean --node?",
-  );
-  for (const given of [['--node', '1', 'info'], ['add_log', '--nod', '1'], []])
-    expect(() => checkLeadingOptions(given)).not.toThrow();
+test('of an unknown option and an unknown command, the first is reported', async () => {
+  expect((await runInProcess(['--nod', '1', 'info'])).stderr).toContain('did you mean --node?');
+  expect((await runInProcess(['bakup', '--all'])).stderr).toContain('did you mean backup?');
 });

@@ -3,13 +3,10 @@ import { mkdirSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
 import { eachLine } from '../../../../src/cli/lines/eachLine';
-import { shellStyle } from '../../../../src/cli/render/render';
-import { runOneShot } from '../../../../src/cli/shell/oneShot';
-import { parseOneShot } from '../../../../src/cli/shell/shellWords';
 import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
 import { temporaryFolder } from '../../../support/temporaryFolder';
+import { runInProcess } from './runInProcess';
 
 const IDENTITY = 'a'.repeat(32);
 const LOGS = [1, 2].map((index) => ({
@@ -32,10 +29,8 @@ afterEach(() => {
 async function follow(env: NodeJS.ProcessEnv, read: () => Promise<unknown>): Promise<string[]> {
   const events: string[] = [];
   const end = new AbortController();
-  await runOneShot(parseOneShot(['--json', 'tail', '--follow', '--from', '1']), {
+  await runInProcess(['--json', 'tail', '--follow', '--from', '1'], {
     env,
-    style: shellStyle(process.stdout, {}),
-    input: Readable.from([]),
     out: (text) => {
       events.push('log');
       if (text.includes('"index":2')) end.abort();
@@ -46,8 +41,7 @@ async function follow(env: NodeJS.ProcessEnv, read: () => Promise<unknown>): Pro
       if (!end.signal.aborted) await read();
       events.push('goes on');
     },
-    signal: end.signal,
-    programs: [],
+    catchSignals: () => end.signal,
   });
   return events.slice(events.indexOf('log'));
 }

@@ -1,0 +1,29 @@
+/** How `backup`, `restore` and `verify` describe a log. */
+import type { LogPoint } from '../entry/LogPoint';
+import type { BackupHead } from '../storage/backup/BackupHead';
+import { escapeControls } from '../text/escapeControls';
+
+/** `made` is the new file or directory. `outcome` continues the line that counts the logs. */
+export function backupOutput(
+  head: BackupHead,
+  made: string,
+  outcome: string,
+): { lines: string[]; result: object } {
+  const { entries, logs, floor, clusterId, headHash } = head;
+  return {
+    lines: [`${entries} entries, head ${headHash}`, escapeControls(`${logsInWords(head)}, ${outcome}`)],
+    result: { entries, logs, floor: floor.logNumber, clusterId, headHash, made },
+  };
+}
+
+interface SomeLogs {
+  readonly floor: Pick<LogPoint, 'logNumber'>;
+  readonly logs: number;
+}
+
+/** Describes the logs among some entries. `floor` is the point before the first entry, `logs` the number of logs. */
+export function logsInWords({ floor, logs }: SomeLogs): string {
+  if (floor.logNumber === 0) return `${logs} of them logs`;
+  const range = logs === 0 ? '' : `${floor.logNumber + 1} to ${floor.logNumber + logs}, `;
+  return `${logs} of them logs (${range}trimmed up to ${floor.logNumber})`;
+}

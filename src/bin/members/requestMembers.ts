@@ -1,0 +1,63 @@
+import type { ClusterMembers, MemberChange } from '../../api';
+import { NodeUnreachableError } from '../../cli/local/NodeClient';
+import { connectToChosen } from '../../cli/local/runningNodes';
+import { CHANGE, SHOW } from '../../cli/commands/memberCommands';
+import { ClusterOverHttp } from '../../cli/remote/ClusterOverHttp';
+import { REMOTE_OPTIONS, type RemoteCluster } from '../../cli/remote/remoteCluster';
+import { NODE_OPTION, type NodeChoice } from '../../cli/shell/chosenNode';
+import { JSON_OPTION } from '../../cli/shell/Program';
+import { checkedNode } from '../../cli/shell/urlVariable';
+import { programFailure } from '../../cli/shell/programFailure';
+import { RequestError } from '../../errors';
+
+/** The options of all programs that show or change the members. */
+export const MEMBER_OPTIONS = { ...NODE_OPTION, ...REMOTE_OPTIONS, ...JSON_OPTION };
+
+/** Sends the change to the chosen node, if there is one, and resolves with the members. */
+export async function requestMembers(
+  change: MemberChange | null,
+  choice: NodeChoice,
+  env: NodeJS.ProcessEnv,
+): Promise<ClusterMembers> {
+  const chosen = await checkedNode(choice, env, change !== null);
+  return 'cluster' in chosen ? overHttp(chosen.cluster, change) : overSocket(chosen.directory, change);
+}
+
+async function overHttp(cluster: RemoteCluster, change: MemberChange | null): Promise<ClusterMembers> {
+  const node = new ClusterOverHttp(cluster);
+  try {
+    return await (change === null ? node.getMembers() : node.changeMembers(change));
+  } catch (thrown) {
+    const { code, message } = programFailure(thrown);
+    // For earlier releases: their nodes do not have these paths.
+    if (code === 'BAD_COMMAND' && message.includes('no such path')) throw earlierRelease('the node');
+    throw thrown;
+  }
+}
+
+function earlierRelease(node: string): RequestError {
+  return new RequestError(
+    'BAD_COMMAND',
+    `${node} runs an earlier release, which cannot show or change the members: upgrade it first`,
+  );
+}
+
+async function overSocket(directory: string, change: MemberChange | null): Promise<ClusterMembers> {
+  const client = await connectToChosen(directory);
+  try {
+    const line = change === null ? SHOW : `${CHANGE} ${JSON.stringify(change)}`;
+    return (await client.request(line)) as ClusterMembers;
+  } catch (thrown) {
+    // For earlier releases: their nodes do not know these commands.
+    if (thrown instanceof RequestError && thrown.code === 'BAD_COMMAND')
+      throw earlierRelease(`the node on ${directory}`);
+    if (change !== null && thrown instanceof NodeUnreachableError && thrown.sent)
+      throw new RequestError(
+        'UNKNOWN_OUTCOME',
+        `${thrown.message}; the members may be changed: give the command again, which does no harm`,
+      );
+    throw thrown;
+  } finally {
+    client.close();
+  }
+}

@@ -1,0 +1,84 @@
+/** The frame of all programs and commands of `mokka-cluster`. */
+import { stdoutJson } from '../cli/process/stdoutJson';
+import { paint, renderError } from '../cli/render/render';
+import { whyNpmTookOptions } from '../cli/shell/npmOptions';
+import { badArgument, hasOption, optionWords, parseOptions } from '../cli/shell/parseOptions';
+import type { Output, Program, Shell } from '../cli/shell/Program';
+import { splitCall, type Call } from '../cli/shell/shellWords';
+import { escapeControls } from '../text/escapeControls';
+import { findProgram, type ListedProgram } from './programs';
+
+/** Runs the program or command that these arguments name, and prints its help, result or error. Returns the exit status. */
+export async function runProgram(given: readonly string[], shell: Shell): Promise<number> {
+  const call = splitCall(given);
+  const { name = '', args } = call;
+  const listed = findProgram(name);
+  let json = optionWords(args).includes('--json');
+  try {
+    if (listed !== undefined) checkUrl(listed, call, shell);
+    const program = await (listed?.load() ?? (await import('./oneCommand')).commandProgram(call, shell));
+    json &&= 'json' in program.options && program.hasTextErrors !== true;
+    checkNpm(program, listed, args, shell.env);
+    program.check?.();
+    const { values, words, wantsHelp } = parseOptions(args, program.options);
+    if (wantsHelp) return print({ lines: [program.help] }, shell);
+    if (words[0] !== undefined && program.takesWords !== true)
+      throw badArgument(`unexpected argument '${words[0]}': see ${name} --help`);
+    const output = await program.run(values, words, shell);
+    if (!json || !('result' in output)) return print(output, shell);
+    return print(
+      { ...output, lines: [stdoutJson({ command: name, ok: true, result: output.result })] },
+      shell,
+    );
+  } catch (thrown) {
+    const { status, ...error } = (await import('../cli/shell/programFailure')).programFailure(thrown);
+    if (json) return print({ status, lines: [stdoutJson({ command: name, ok: false, error })] }, shell);
+    const line = escapeControls(`${error.code}: ${error.message}`);
+    if (listed !== undefined) return print({ status, warnings: [line] }, shell);
+    // A command's error looks as it does at a prompt. Paths and addresses stay on one line.
+    const { style } = shell;
+    const text = error.code === 'NODE_UNREACHABLE' ? paint(line, 'red', style) : renderError(error, style);
+    return print({ status, warnings: [text] }, shell);
+  }
+}
+
+function print({ lines = [], warnings = [], status = 0 }: Output, { progress, out, err }: Shell): number {
+  progress.clear();
+  if (lines.length > 0) out(lines.join('\n'));
+  if (warnings.length > 0) err(warnings.join('\n'));
+  return status;
+}
+
+/** Checks --url and MOKKA_URL for a program that cannot use them, and the options before a program's name. */
+function checkUrl({ name, local }: ListedProgram, { leading, args }: Call, { env, err }: Shell): void {
+  const npmTookUrl = (script: string): boolean => whyNpmTookOptions(script, ['url'], env) !== null;
+  if (local !== undefined && (hasOption(args, 'url') || [name, 'cli'].some(npmTookUrl))) {
+    const instead = local.instead === undefined ? '' : `; from another machine ${local.instead}`;
+    throw badArgument(`${name} ${local.does}, and takes no --url: run it on the node’s machine${instead}`);
+  }
+  // --url may come before a program as before a command, so that one alias serves both.
+  if (leading.length > 0 && !hasOption(leading, 'url'))
+    throw badArgument(`the options of ${name} must come after its name: see ${name} --help`);
+  const needsNoNote = hasOption(args, 'node') || hasOption(args, 'help') || args.includes('-h');
+  if (local?.warns === true && (env['MOKKA_URL'] ?? '').trim() !== '' && !needsNoNote)
+    err(`note: MOKKA_URL is ignored: ${name} ${local.does}`);
+}
+
+/** Refuses to run without an option that npm took. */
+function checkNpm(
+  { options, npmMayTake = [], npmError = badArgument }: Program,
+  listed: ListedProgram | undefined,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+): void {
+  const script = env['npm_lifecycle_event'] ?? '';
+  const isOurs = env['npm_package_name'] === 'mokka-cluster';
+  // A user's own script may have a use for npm's options. For earlier releases, those that they checked are still checked.
+  const checked = isOurs || listed?.local === undefined ? ['cli', listed?.script] : [listed.script];
+  if (!checked.includes(script)) return;
+  const missing = Object.keys(options).filter(
+    (option) => !hasOption(args, option) && !npmMayTake.includes(option) && (isOurs || option !== 'json'),
+  );
+  const why = whyNpmTookOptions(script, missing, env, script === 'cli' && listed ? [listed.name] : []);
+  if (why !== null) throw npmError(why);
+}

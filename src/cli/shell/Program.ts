@@ -1,0 +1,69 @@
+/** What a program of `mokka-cluster` gives to `bin/runProgram`, and what it gets. */
+import type { ProgressLine } from '../process/ProgressLine';
+import type { Style } from '../render/render';
+import type { Options, Values } from './parseOptions';
+
+/** The surroundings of a program. */
+export interface Shell {
+  readonly env: NodeJS.ProcessEnv;
+  readonly style: Style;
+  readonly out: (line: string) => void;
+  readonly err: (line: string) => void;
+  readonly progress: ProgressLine;
+  /** Resolves when `out` can take more. Rejects if `signal` is aborted first. */
+  readonly drained: (signal: AbortSignal) => Promise<void>;
+  /** After this call, Ctrl-C and SIGTERM abort the returned signal instead of ending the process. */
+  readonly catchSignals: () => AbortSignal;
+}
+
+/** What is left to print when a program has finished. */
+export interface Output {
+  /** Lines for stdout. */
+  readonly lines?: readonly string[];
+  /** With --json, this is printed instead of the lines. */
+  readonly result?: unknown;
+  /** Lines for stderr. */
+  readonly warnings?: readonly string[];
+  /** The exit status (default 0). */
+  readonly status?: number;
+}
+
+export interface Program<O extends Options = Options> {
+  /** The output of --help. */
+  readonly help: string;
+  /** All options but --help. */
+  readonly options: O;
+  /** Whether it accepts arguments other than options. */
+  readonly takesWords?: true;
+  /** Options that npm has too, and that it may take without harm. */
+  readonly npmMayTake?: readonly string[];
+  /** For earlier releases: the error for an option that npm took, if that is not BAD_ARGUMENT. */
+  readonly npmError?: (message: string) => Error;
+  /** For earlier releases: errors are text on stderr even with --json. */
+  readonly hasTextErrors?: true;
+  /** Can refuse the call before its options are parsed. */
+  readonly check?: () => void;
+  run(values: Values<O>, words: readonly string[], shell: Shell): Output | Promise<Output>;
+}
+
+export const JSON_OPTION = {
+  json: { type: 'boolean', help: 'print the result or the error as one line of JSON' },
+} as const;
+
+/** Makes a program whose help is `usage`, followed by a row for each option. */
+export function defineProgram<const O extends Options>(
+  usage: string,
+  program: Omit<Program<O>, 'help'>,
+): Program<O> {
+  const rows = optionRows(program.options);
+  const width = Math.max(...rows.map((row) => row.usage.length));
+  const lines = rows.map((row) => `  ${row.usage.padEnd(width)}  ${row.summary}`);
+  return { ...program, help: [usage, '', ...lines].join('\n').trimEnd() };
+}
+
+/** The rows of help for the options that have one. */
+export function optionRows(options: Options): { usage: string; summary: string }[] {
+  return Object.entries(options).flatMap(([name, { value = '', help }]) =>
+    help === undefined ? [] : { usage: `--${name} ${value}`.trim(), summary: help },
+  );
+}
