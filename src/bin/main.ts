@@ -32,4 +32,4 @@ if (findProgram(args[0])?.serves !== true) watchOutput();
 process.once('exit', () => shell.progress.clear());
 
 if (args[0] === '--version') shell.out(packageVersion());
-else void runProgram(args, shell).then((status) => (process.exitCode ??= status));
+else void runProgram(args, shell).then((status) => (process.exitCode = status));

@@ -10,10 +10,9 @@ import { PROGRAMS } from './programs';
 
 export function commandProgram({ name, leading }: Call, shell: Shell): Program<typeof COMMAND_OPTIONS> {
   const named = name === undefined ? [] : [name];
-  const environment = { ...shell, signal: shell.catchSignals(), programs: PROGRAMS };
   return {
     get help() {
-      return shellHelp(named, environment);
+      return shellHelp(named, { style: shell.style, programs: PROGRAMS });
     },
     options: COMMAND_OPTIONS,
     takesWords: true,
@@ -25,6 +24,6 @@ export function commandProgram({ name, leading }: Call, shell: Shell): Program<t
       const names = [...shownCommands(COMMANDS), ...PROGRAMS].map((each) => each.name);
       if (name !== undefined && !isCommand(name)) throw unknownCommand(name, names);
     },
-    run: (values, words) => runOneShot(oneShotOf(values, [...named, ...words]), environment),
+    run: (values, words) => runOneShot(oneShotOf(values, [...named, ...words]), shell, PROGRAMS),
   };
 }

@@ -15,7 +15,7 @@ export async function runProgram(given: readonly string[], shell: Shell): Promis
   const listed = findProgram(name);
   let json = optionWords(args).includes('--json');
   try {
-    if (listed !== undefined) checkUrl(listed, call, shell);
+    if (listed !== undefined) checkCall(listed, call, shell);
     const program = await (listed?.load() ?? (await import('./oneCommand')).commandProgram(call, shell));
     json &&= 'json' in program.options && program.hasTextErrors !== true;
     checkNpm(program, listed, args, shell.env);
@@ -50,7 +50,7 @@ function print({ lines = [], warnings = [], status = 0 }: Output, { progress, ou
 }
 
 /** Checks --url and MOKKA_URL for a program that cannot use them, and the options before a program's name. */
-function checkUrl({ name, local }: ListedProgram, { leading, args }: Call, { env, err }: Shell): void {
+function checkCall({ name, local }: ListedProgram, { leading, args }: Call, { env, err }: Shell): void {
   const npmTookUrl = (script: string): boolean => whyNpmTookOptions(script, ['url'], env) !== null;
   if (local !== undefined && (hasOption(args, 'url') || [name, 'cli'].some(npmTookUrl))) {
     const instead = local.instead === undefined ? '' : `; from another machine ${local.instead}`;

@@ -20,6 +20,12 @@ export const MEMBER_NUMBER_MAX = 99_999;
  */
 export const CONFIG_FILE_BYTES_MAX = 64 * KiB;
 
+/** The wait for a pipe given as --token-file or --ca, ms. Its writer may ask a person for a passphrase first. */
+export const PIPE_WAIT_MS_MAX = 60_000;
+
+/** The pause between two reads of such a pipe, ms. Nobody notices it. */
+export const PIPE_POLL_MS = 10;
+
 /** Faults in one start message. The message is one line, and nobody corrects more at once. */
 export const CONFIG_FAULTS_SHOWN_MAX = 20;
 

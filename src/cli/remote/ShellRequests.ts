@@ -159,7 +159,8 @@ export function connectTo(
 
 function transportTrusting(ca: string | undefined): Transport {
   const plain = new http.Agent({ keepAlive: true });
-  const secure = new https.Agent({ keepAlive: true, ca });
+  // As in curl, a certificate of --ca need not be a root. Node.js ignores this option before 20.18 and 22.9.
+  const secure = new https.Agent({ keepAlive: true, ca, allowPartialTrustChain: ca !== undefined });
   return (url, request) =>
     url.startsWith('https:')
       ? new NodeTransfer(https, secure, url, request)

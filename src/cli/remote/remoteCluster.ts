@@ -1,6 +1,6 @@
 /** The options with which a program at the shell names a cluster on other machines. */
 import { X509Certificate } from 'node:crypto';
-import { readTextFile } from '../../config/input/textFile';
+import { readTextFileOrPipe } from '../../config/input/textFile';
 import { RequestError, StartError, toError } from '../../errors';
 import type { RemoteCluster } from './ShellRequests';
 
@@ -83,7 +83,7 @@ function certificatesIn(path: string): string {
 
 function textIn(path: string, source: string): string {
   try {
-    return readTextFile(path, (reason) => new StartError('BAD_CONFIG', `${source} ${reason}`));
+    return readTextFileOrPipe(path, (reason) => new StartError('BAD_CONFIG', `${source} ${reason}`));
   } catch (thrown) {
     throw badArgument(toError(thrown).message);
   }

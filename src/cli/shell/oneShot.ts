@@ -14,6 +14,7 @@ import {
   toBase64,
 } from '../commands/addWords';
 import { exactTailLine } from '../commands/tailCommands';
+import { chosenNode, type ChosenNode } from './chosenNode';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import type { Output, Shell } from './Program';
 import { shellHelp, type HelpRow } from './shellHelp';
@@ -31,16 +32,17 @@ const NO_PUSH = { session: '0'.repeat(16), nonce: 0 };
 interface OneShotEnvironment extends Shell {
   /** Ends a `tail` that follows, and every wait. */
   readonly signal: AbortSignal;
-  /** Other programs that can be run at a shell, for help. */
-  readonly programs: readonly HelpRow[];
 }
 
-/** Runs one command on a running node. */
-export async function runOneShot(shot: OneShot, environment: OneShotEnvironment): Promise<Output> {
+/** Runs one command on a running node. `programs` are listed by its help. */
+export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly HelpRow[]): Promise<Output> {
   const plain = storesItsWords(shot.words[0]) ? null : parseCommand(shot);
-  if (plain?.command.name === 'help') return helpHere(plain, environment);
+  if (plain?.command.name === 'help') return helpHere(plain, shell, programs);
+  // This may block on a pipe. So signals are caught only afterwards, or Ctrl-C would do nothing.
+  const chosen = chosenNode(shot.choice, shell.env);
+  const environment = { ...shell, signal: shell.catchSignals() };
   // Wrong options are reported before an add waits for its value on stdin.
-  const runner = await runnerFor(shot, plain?.command.name === 'trim', environment);
+  const runner = await runnerFor(chosen, shot, plain?.command.name === 'trim', environment);
   const parsed = plain ?? (await parseAdd(shot.words, environment));
   if (shot.follow) return follow(runner, parsed, shot, environment);
   const result = await send(runner, parsed, environment);
@@ -50,11 +52,12 @@ export async function runOneShot(shot: OneShot, environment: OneShotEnvironment)
 }
 
 async function runnerFor(
+  unchecked: ChosenNode,
   { choice, follow }: OneShot,
   isIrreversible: boolean,
   { env, signal }: OneShotEnvironment,
 ): Promise<CommandRunner> {
-  const chosen = await checkedNode(choice, env, isIrreversible, signal).finally(() => {
+  const chosen = await checkedNode(choice, env, isIrreversible, signal, unchecked).finally(() => {
     if (signal.aborted && !follow)
       throw new NodeUnreachableError(`${ENDED_READ}; nothing was changed`, false);
   });
@@ -65,12 +68,12 @@ async function runnerFor(
 }
 
 /** `help` works without a node. The user may need it to find out why no node runs. */
-function helpHere({ command, line }: ParsedCommand, environment: OneShotEnvironment): Output {
+function helpHere({ command, line }: ParsedCommand, { style }: Shell, programs: readonly HelpRow[]): Output {
   const word = splitLine(line)?.text.trim() ?? '';
-  const program = environment.programs.find(({ name }) => name === word);
+  const program = programs.find(({ name }) => name === word);
   const result: HelpResult = program === undefined ? helpOf(word) : { commands: [rowOf(program)] };
   // At a shell, a command has more options than at a prompt, so its help is longer.
-  const text = isCommand(word) ? shellHelp([word], environment) : command.render(result, environment.style);
+  const text = isCommand(word) ? shellHelp([word], { style, programs }) : command.render(result, style);
   return { lines: [text], result };
 }
 

@@ -15,6 +15,7 @@ import { programFailure } from './programFailure';
  * As {@link chosenNode}, after a comparison of MOKKA_URL with the nodes that run on this machine.
  *
  * @param isIrreversible whether the command is a trim or a change of members
+ * @param chosen for a caller that has read the options already
  * @throws RequestError BAD_ARGUMENT; the client's error if MOKKA_URL must be checked and does not answer
  */
 export async function checkedNode(
@@ -22,8 +23,8 @@ export async function checkedNode(
   env: NodeJS.ProcessEnv,
   isIrreversible: boolean,
   signal?: AbortSignal,
+  chosen = chosenNode(choice, env),
 ): Promise<ChosenNode> {
-  const chosen = chosenNode(choice, env);
   if (!('cluster' in chosen) || choice.url !== undefined) return chosen;
   if (await meansLocalCluster(chosen.cluster, env)) return { directory: localDirectory(choice, env) };
   if (isIrreversible)

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
-import { type Stats, readFileSync, statSync } from 'node:fs';
+import { type Stats, closeSync, constants, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { type StartError, toError } from '../../errors';
-import { CONFIG_FILE_BYTES_MAX } from '../../limits';
+import { CONFIG_FILE_BYTES_MAX, PIPE_POLL_MS, PIPE_WAIT_MS_MAX } from '../../limits';
 
 /** Reads the text and JSON files that people write, with errors that name the line. */
 
@@ -19,7 +19,46 @@ export function readTextFile(path: string, refuse: Refuse, check?: (stats: Stats
   if (stats.size > CONFIG_FILE_BYTES_MAX)
     throw refuse(`has ${stats.size} bytes: at most ${CONFIG_FILE_BYTES_MAX} are allowed`);
   check?.(stats);
-  const bytes = attempt(() => readFileSync(path), refuse);
+  return decode(
+    attempt(() => readFileSync(path), refuse),
+    refuse,
+  );
+}
+
+/** As {@link readTextFile}, but also reads a pipe, such as the shell's `<(…)`. It blocks the process, so no node may use it. */
+export function readTextFileOrPipe(path: string, refuse: Refuse): string {
+  if (!attempt(() => statSync(path), refuse).isFIFO()) return readTextFile(path, refuse);
+  const pipe = attempt(() => openSync(path, constants.O_RDONLY | constants.O_NONBLOCK), refuse);
+  try {
+    const bytes = Buffer.alloc(CONFIG_FILE_BYTES_MAX + 1);
+    const deadline = performance.now() + PIPE_WAIT_MS_MAX;
+    for (let length = 0; length < bytes.length;) {
+      const count = attempt(() => readOrPause(pipe, bytes.subarray(length)), refuse);
+      if (count === 0) return decode(bytes.subarray(0, length), refuse);
+      if (performance.now() > deadline)
+        throw refuse(
+          `is a pipe that did not end within ${PIPE_WAIT_MS_MAX / 1000} s: check its writer, or use a file`,
+        );
+      length += count ?? 0;
+    }
+    throw refuse(`is too long: at most ${CONFIG_FILE_BYTES_MAX} bytes are allowed`);
+  } finally {
+    closeSync(pipe);
+  }
+}
+
+/** The number of bytes read, which is 0 at the end. If the pipe is only empty, it pauses and returns null. */
+function readOrPause(pipe: number, into: Buffer): number | null {
+  try {
+    return readSync(pipe, into);
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code !== 'EAGAIN') throw thrown;
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PIPE_POLL_MS);
+    return null;
+  }
+}
+
+function decode(bytes: Buffer, refuse: Refuse): string {
   if (isUtf16(bytes)) throw refuse('is text in UTF-16: save it as UTF-8');
   if (!isUtf8(bytes)) throw refuse(`is not UTF-8: see line ${lineOfFirstFault(bytes)}, and save it as UTF-8`);
   return bytes.toString().replace(/^\uFEFF/, '');

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { HTTP_PORT_OFFSET, TOKENS_FILE_NAME } from '../../../src/config/httpConfig';
@@ -9,6 +10,8 @@ import { CLUSTER_FILE_NAME } from '../../../src/config/writeCluster';
 import { formatTokenFile, hashToken, randomToken } from '../../../src/http/access/tokenFile';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { Cluster } from '../../support/cluster/Cluster';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
+import { runToEnd } from '../../support/processes/StartedProgram';
 import { startShell } from './RemoteShell';
 
 /** Certificates and tokens of commands with --url, against one real node with TLS. */
@@ -55,6 +58,46 @@ test('with --ca and --token-file, a token that may only append adds a log over T
   writeFileSync(file, `${TOKEN}\r\n`);
   const added = await startShell({}, ...trusted(), '--token-file', file, 'add_log', 'k', 'v').ended;
   expect(added).toMatchObject({ status: 0, stdout: expect.stringMatching(/^index +1\n/) as string });
+});
+
+test.each([
+  ['echo "$TOKEN"', 0, /^$/],
+  ['true', 2, /is empty/],
+  ['while echo "$TOKEN"; do :; done', 2, /is too long/],
+])('an add with --token-file <(%s) ends with status %i', async (writer, expected, message) => {
+  const script = `"$@" --token-file <(${writer}) add_log k v`;
+  const { status, stderr } = await runToEnd(
+    ['bash', '-c', script, 'bash', process.execPath, ...MOKKA_CLUSTER, ...trusted()],
+    { env: { ...process.env, TOKEN } },
+  );
+  expect([status, stderr]).toEqual([expected, expect.stringMatching(message)]);
+});
+
+test('--ca with an intermediate certificate trusts only the hosts that it has signed', async () => {
+  const path = (name: string): string => join(cluster.configDirectory, name);
+  const openssl = (line: string): unknown =>
+    execFileSync('openssl', line.split(' '), { cwd: path(''), stdio: 'ignore' });
+  const issue = (name: string, issuer: string, extension: string): void => {
+    writeFileSync(path('extension'), extension);
+    openssl(`req -new -newkey rsa:2048 -nodes -subj /CN=${name} -keyout ${name}.key -out request`);
+    openssl(
+      `x509 -req -sha256 -in request -CA ${issuer}.pem -CAkey ${issuer}.key -set_serial 1 -extfile extension -out ${name}.pem`,
+    );
+  };
+  for (const name of ['signer', 'sibling']) issue(name, 'http', 'basicConstraints=CA:TRUE');
+  issue('server', 'signer', 'subjectAltName=DNS:localhost');
+  issue('stranger', 'signer', 'subjectAltName=DNS:other.invalid');
+  const errorOf = async (name: string, authority: string): Promise<string> => {
+    const files = { key: readFileSync(path(`${name}.key`)), cert: readFileSync(path(`${name}.pem`)) };
+    const server = createSecureServer(files, (_request, answer) => answer.writeHead(401).end());
+    await once(server.listen(0, 'localhost'), 'listening');
+    const url = `https://localhost:${(server.address() as AddressInfo).port}`;
+    const shell = startShell({}, '--url', url, '--ca', path(`${authority}.pem`), 'info');
+    return (await shell.ended.finally(() => server.close())).stderr;
+  };
+  expect(await errorOf('server', 'signer')).toContain('needs a token');
+  expect(await errorOf('server', 'sibling')).toContain('not trusted');
+  expect(await errorOf('stranger', 'signer')).toContain('for another host');
 });
 
 test.each<[string, () => string[], string, RegExp]>([

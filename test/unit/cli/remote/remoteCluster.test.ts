@@ -1,8 +1,10 @@
-import { writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { closeSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { givenToken, remoteClusterOf } from '../../../../src/cli/remote/remoteCluster';
 import { toError } from '../../../../src/errors';
+import { PIPE_WAIT_MS_MAX } from '../../../../src/limits';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 
 const SECRET = 'the-secret_1';
@@ -81,4 +83,18 @@ describe('the file of --ca', () => {
   ])('is refused with "%s"', (cause, content) => {
     expect(refusalOf(() => caOf(content))).toContain(cause);
   });
+});
+
+test('a pipe of --token-file that its writer never closes is refused after the time limit', () => {
+  const path = join(directory, 'pipe');
+  execFileSync('mkfifo', [path]);
+  const writer = openSync(path, 'r+');
+  let now = 0;
+  const clock = jest.spyOn(performance, 'now').mockImplementation(() => (now += PIPE_WAIT_MS_MAX / 2));
+  try {
+    expect(refusalOf(() => givenToken({ 'token-file': path }, {}))).toContain('did not end within');
+  } finally {
+    clock.mockRestore();
+    closeSync(writer);
+  }
 });
