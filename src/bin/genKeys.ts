@@ -57,7 +57,9 @@ function genKeys(values: Values<typeof OPTIONS>): string[] {
   if (values.join !== undefined || values.address !== undefined) {
     const { join: clusterFile, address, ...others } = values;
     if (clusterFile === undefined || address === undefined || Object.keys(others).length > 0)
-      throw badArgument('--join FILE and --address tcp://HOST:PORT stand together, without other options');
+      throw badArgument(
+        '--join FILE and --address tcp://HOST:PORT must be used together, and without other options',
+      );
     return joinCluster(clusterFile, address);
   }
   const hosts = values.hosts?.split(',').map(readHost);
@@ -120,7 +122,7 @@ function joinCluster(file: string, address: string): string[] {
     `  npx mokka-cluster ${replaces === null ? 'add_member' : `replace_member ${replaces}`} ${member.address}`,
     `  npx mokka-cluster members --write ${shellQuote(clusterFile)}`,
     '',
-    'Copy both files to the new machine (the key with mode 0600, to be seen by nobody else). Start the node there. N is ' +
+    'Copy both files to the new machine and keep the key secret (mode 0600). Start the node there. N is ' +
       'its number, which the first command shows:',
     `  ${withVariables(START_NODE, variables)}`,
   ];
@@ -131,11 +133,9 @@ function joinCluster(file: string, address: string): string[] {
 function readNodes(text: string | undefined, hosts: readonly string[] | undefined): number {
   const nodes = text === undefined ? (hosts?.length ?? DEFAULT_NODES) : readWholeNumber(text);
   if (nodes === null || nodes < 1 || nodes > MEMBERS_MAX)
-    throw badArgument(
-      `a cluster has 1 to ${MEMBERS_MAX} nodes: --nodes ${quote(text ?? String(nodes))} is not one`,
-    );
+    throw badArgument(`a cluster has 1 to ${MEMBERS_MAX} nodes: got ${quote(text ?? String(nodes))}`);
   if (hosts !== undefined && hosts.length !== nodes)
-    throw badArgument(`--hosts names ${hosts.length} hosts for ${nodes} nodes: name one a node`);
+    throw badArgument(`--hosts names ${hosts.length} hosts for ${nodes} nodes: give one host per node`);
   return nodes;
 }
 
@@ -143,7 +143,9 @@ function readStartPort(text: string | undefined, nodes: number): number {
   const port = text === undefined ? DEFAULT_START_PORT : readWholeNumber(text);
   const portMax = PORT_MAX - nodes + 1;
   if (port === null || port < 1 || port > portMax)
-    throw badArgument(`--start-port must be a port from 1 to ${portMax}, since node i listens on it + i`);
+    throw badArgument(
+      `--start-port must be a port from 1 to ${portMax}, because node i listens on that port + i`,
+    );
   return port;
 }
 
@@ -151,7 +153,7 @@ function readHost(text: string): string {
   const host = parseHost(isIPv6(text) ? `[${text}]` : text);
   if (host === null)
     throw badArgument(
-      `--hosts: ${quote(text)} is no host: name it, or give its IPv4 or IPv6 address (not 0.0.0.0 or ::)`,
+      `--hosts: ${quote(text)} is not a valid host: give a name, or an IPv4 or IPv6 address (not 0.0.0.0 or ::)`,
     );
   return host;
 }

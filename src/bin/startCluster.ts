@@ -182,7 +182,7 @@ class StartedCluster {
     // All nodes are stopped if the node had the prompt, or if the cluster had not formed yet and cannot without it.
     if (hasPrompt || !this.formed) void this.giveUp(`node ${node.index} ${how}${words}`, exitCode ?? 1);
     else {
-      const others = this.hasMajority() ? 'the others go on' : 'the others are no majority';
+      const others = this.hasMajority() ? 'the others go on' : 'too few are left for a majority';
       this.show(`node ${node.index} ${how}, ${others}${words}`);
     }
   }

@@ -74,7 +74,7 @@ async function createToken(
   const sha256 = hashToken(token).toString('hex');
   await changeTokens(path, (tokens) => {
     if (name !== undefined && tokens.some((other) => other.name === name))
-      throw badArgument(`there is a token ${quote(name)} already: choose another --name, or remove it`);
+      throw badArgument(`a token named ${quote(name)} already exists: choose another --name, or remove it`);
     if (tokens.length >= TOKENS_MAX)
       throw badArgument(`there are ${TOKENS_MAX} tokens already: remove some that nobody uses`);
     return [...tokens, { sha256, scopes, ...(name === undefined ? {} : { name }) }];
@@ -87,7 +87,7 @@ function removeToken(path: string, name: string): Promise<void> {
   return changeTokens(path, (tokens) => {
     const left = tokens.filter((token) => nameOf(token) !== name);
     if (left.length === tokens.length)
-      throw badArgument(`there is no token ${quote(name)}: token list has all`);
+      throw badArgument(`there is no token ${quote(name)}: token list shows their names`);
     return left;
   });
 }
@@ -128,7 +128,7 @@ function scopesOf(text: string | undefined): readonly Scope[] {
   const names = text?.split(',') ?? [];
   const scopes = SCOPES.filter((scope) => names.includes(scope));
   if (names.length === 0 || scopes.length !== new Set(names).size)
-    throw badArgument(`--scope takes some of ${SCOPES.join(', ')}: --scope read,append`);
+    throw badArgument(`--scope takes one or more of ${SCOPES.join(', ')}: for example --scope read,append`);
   return scopes;
 }
 
@@ -172,8 +172,8 @@ function fileWithin(directory: string, clusters: readonly string[]): string {
   if (!isAbsent(clusterFile) && clusters.includes(foundersOf(readClusterFile(clusterFile)).fingerprint))
     return fileNamedBy(clusterFile);
   const advice =
-    `${JSON.stringify(directory)} has the data of a cluster of your own, whose cluster.json decides where its tokens are: ` +
-    'set CLUSTER_CONFIG as for the node, or name the file of tokens by --file';
+    `${JSON.stringify(directory)} does not belong to the demo cluster, so its cluster.json is needed to find the token file: ` +
+    'set CLUSTER_CONFIG as for the node, or give the token file with --file';
   const path = resolve(directory, TOKENS_FILE_NAME);
   if (isAbsent(path)) throw new StartError('BAD_CONFIG', advice);
   // For earlier releases: they always used this file, and a node may be set to read it.

@@ -76,7 +76,7 @@ const environmentSchema = z
     if (value.CLUSTER_CONFIG === undefined && value.NODE_KEY_FILE !== undefined)
       issues.push(conflict('NODE_KEY_FILE', 'needs CLUSTER_CONFIG: without it the demo keys are used'));
     if (value.CLUSTER_CONFIG !== undefined && value.START_PORT !== undefined)
-      issues.push(conflict('START_PORT', 'must be unset: the ports stand in the file of CLUSTER_CONFIG'));
+      issues.push(conflict('START_PORT', 'must be unset: the ports come from the CLUSTER_CONFIG file'));
     if (Number(value.HTTP_PORT) > PORT_MAX)
       issues.push(conflict('HTTP_PORT', `must be a port from 1 to ${PORT_MAX}, or off`));
   });

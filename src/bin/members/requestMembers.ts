@@ -54,7 +54,7 @@ async function overSocket(directory: string, change: MemberChange | null): Promi
     if (change !== null && thrown instanceof NodeUnreachableError && thrown.sent)
       throw new RequestError(
         'UNKNOWN_OUTCOME',
-        `${thrown.message}; the members may be changed: give the command again, which does no harm`,
+        `${thrown.message}; the members may have changed: it is safe to run the command again`,
       );
     throw thrown;
   } finally {

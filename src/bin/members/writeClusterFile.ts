@@ -26,7 +26,7 @@ export function writeClusterFile(path: string, members: ClusterMembers, inUse: s
   requireWorkingDirectory(path);
   const present = writing(path, () => statSync(path, { throwIfNoEntry: false }) ?? null);
   if (present === null && writing(path, () => lstatSync(path, { throwIfNoEntry: false })) !== undefined)
-    throw refused(path, 'is a link to a file that is missing: bring that back, or remove the link');
+    throw refused(path, 'is a link to a file that is missing: restore that file, or remove the link');
   const written = present === null ? '' : textOf(path);
   const text = updatedClusterFile(
     written.trim() === '' ? textInUse(path, members, inUse) : valid(path, written, members),
@@ -61,10 +61,13 @@ function valid(path: string, text: string, { founders, version }: ClusterMembers
   if (foundersOf(file).fingerprint !== founders.fingerprint)
     throw refused(
       path,
-      'is of another cluster than the asked node: name another file, or another node by --node or --url',
+      'belongs to a different cluster than the node: choose another file, or another node with --node or --url',
     );
   if ((file.changed?.version ?? 0) > version)
-    throw refused(path, 'has later members than the asked node knows: ask another node by --node or --url');
+    throw refused(
+      path,
+      'has a newer list of members than the node: choose another node with --node or --url',
+    );
   return text;
 }
 

@@ -127,7 +127,7 @@ export class FollowedNode implements TailedLog {
     const { identity = null } = (await client.request('info')) as NodeInfo;
     const { identity: before, isNamed } = this;
     if (identity === null && before !== null)
-      throw new RequestError('NO_LEADER', 'the node has not met its cluster yet');
+      throw new RequestError('NO_LEADER', 'the node has not joined its cluster yet');
     const isOther = before !== null && identity !== before;
     const { index, hash } = this.last;
     // If the last log was not read here, its hash is unknown. Then only the cluster's identity shows whether it is
@@ -154,17 +154,15 @@ export class FollowedNode implements TailedLog {
     const { index } = this.last;
     return new RequestError(
       'POSITION_FOREIGN',
-      `log ${index}, the last that was read, was of other data than this node has now (identity ${identity ?? 'unknown'}): they were restored from a backup, or removed; look where the logs differ, and follow from there`,
+      `cannot continue after log ${index}: this node now has different data (identity ${identity ?? 'unknown'}), after a restore or a wipe; find where the logs differ, and follow from there`,
     );
   }
 
   /** Before the first answer, the message names the directory, which may be the wrong one. */
   private async whyWaiting(error: Error): Promise<string> {
-    if (this.hasAnswered) return 'the node does not answer; when it does, the logs go on here';
+    if (this.hasAnswered) return 'the node does not answer; waiting for it to come back';
     const others = error instanceof NodeUnreachableError ? await otherNodesAdvice(this.directory) : '';
-    return escapeControls(
-      `${error.message}; when it answers, its logs are shown here${others} (Ctrl-C ends this)`,
-    );
+    return escapeControls(`${error.message}; waiting for the node${others} (Ctrl-C to stop)`);
   }
 }
 

@@ -181,13 +181,13 @@ export function whyUnreachable(directory: string, error: NodeJS.ErrnoException):
   if (error instanceof StartError) return message;
   if (code === 'ETIMEDOUT') return whySilent(directory);
   return code === 'EACCES' || code === 'EPERM'
-    ? `${directory} is another user's: give the command as the user whose node runs there`
-    : `no node runs on ${directory} (${message}): start it, or name its directory by DATA_DIR and --node`;
+    ? `${directory} belongs to another user: run the command as the user who runs the node`
+    : `no node runs on ${directory} (${message}): start it, or choose another with DATA_DIR and --node`;
 }
 
 function whySilent(directory: string): string {
   const pid = lockHolder(directory);
-  return `the process${pid === null ? '' : ` ${pid}`} of the node on ${directory} runs and does not answer; its disk may hang, or it is held (Ctrl-Z): see its log`;
+  return `the process${pid === null ? '' : ` ${pid}`} of the node on ${directory} is running but does not answer; it may be suspended (Ctrl-Z), or its disk may be stuck: see its log`;
 }
 
 /**

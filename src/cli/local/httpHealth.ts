@@ -36,7 +36,7 @@ export async function httpHealth(
     body = await answerOf(request, options);
   } catch (thrown) {
     throw new NodeUnreachableError(
-      `no node answers ${tls === null ? 'HTTP' : 'HTTPS'} on ${own}:${port} (${toError(thrown).message}): see that it runs, with the same configuration`,
+      `no node answers ${tls === null ? 'HTTP' : 'HTTPS'} on ${own}:${port} (${toError(thrown).message}): check that it is running with the same configuration`,
       false,
       { cause: thrown },
     );
@@ -44,7 +44,7 @@ export async function httpHealth(
   const answer = answerSchema.safeParse(jsonOf(body)).data;
   if (answer === undefined)
     throw new NodeUnreachableError(
-      `what answers on ${own}:${port} is no node: see that HTTP_PORT, or the port in cluster.json, is the node's, and no other program's`,
+      `the server on ${own}:${port} is not a node: check HTTP_PORT, or the HTTP port in cluster.json`,
       false,
     );
   if ('code' in answer)
@@ -63,7 +63,7 @@ function answerOf(request: typeof httpRequest, options: RequestOptions): Promise
       let body = '';
       answer.setEncoding('utf8').on('data', (text: string) => {
         body += text;
-        if (body.length > HEALTH_LENGTH_MAX) outgoing.destroy(new Error('it answers without end'));
+        if (body.length > HEALTH_LENGTH_MAX) outgoing.destroy(new Error('the response is too long'));
       });
       answer.once('end', () => resolve(body)).once('error', reject);
     });

@@ -10,7 +10,7 @@ import { isMembers, isStatus } from './memberShapes';
 import { PagedLogs } from './PagedLogs';
 import { ShellRequests, type RemoteCluster } from './ShellRequests';
 
-const CHANGE_IN_DOUBT = 'the members may be changed: give the command again, which does no harm';
+const CHANGE_IN_DOUBT = 'the members may have changed: it is safe to run the command again';
 
 /**
  * A cluster over HTTP, as the node of one command. Its calls fail over to any address, and reject with the errors of the

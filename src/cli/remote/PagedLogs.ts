@@ -76,6 +76,6 @@ export class PagedLogs implements LogSource {
 function lostLog(index: number): RequestError {
   return new RequestError(
     'POSITION_FOREIGN',
-    `log ${index} was there a moment ago, and is missing now: the data were restored, or the addresses are of different clusters; check --url, and try again`,
+    `log ${index} was there a moment ago, and is missing now: the data were restored, or the addresses belong to different clusters; check --url, and try again`,
   );
 }

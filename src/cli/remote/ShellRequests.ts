@@ -121,12 +121,12 @@ export class ShellRequests extends NodeRequests {
 
   /** The error for an answer that other options would avoid; null for all other answers. */
   private refusalIn(head: AnswerHead, node: string): RequestError | null {
-    const option = 'in MOKKA_TOKEN or by --token-file FILE';
+    const option = 'in MOKKA_TOKEN or with --token-file FILE';
     if (head.status === 401)
       return new RequestError(
         'UNAUTHENTICATED',
-        `${node} ${this.hasToken ? 'does not know the token' : 'needs a token'}: give one of its cluster ${option}; ` +
-          'mokka-cluster token create makes one on a node’s machine, and that of npm start is in data/token',
+        `${node} ${this.hasToken ? 'does not know the token' : 'needs a token'}: give a token for this cluster ${option}; ` +
+          'mokka-cluster token create makes one on a node’s machine, and npm start writes one to data/token',
       );
     const scope = /scope="(\w+)"/.exec(head.header('www-authenticate') ?? '')?.[1];
     if (head.status === 403 && scope !== undefined)

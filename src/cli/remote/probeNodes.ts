@@ -97,10 +97,10 @@ function explain(url: string, thrown: unknown): Pick<Probe, 'state' | 'cause'> {
   const down = (cause: string): Pick<Probe, 'state' | 'cause'> => ({ state: 'down', cause });
   if (NOT_TRUSTED.test(code))
     return wrong(
-      `the certificate is not trusted (${code}): give that of its authority by --ca FILE, or the certificate itself if it is self-signed`,
+      `the certificate is not trusted (${code}): give its root CA certificate with --ca FILE, or the certificate itself if it is self-signed`,
     );
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
-    return wrong(`the certificate is for another host: use a name in --url that it has (${reason})`);
+    return wrong(`the certificate is for another host: use one of its host names in --url (${reason})`);
   if (code.includes('CERT_'))
     return wrong(`the certificate cannot be used (${reason}): give the node a new one`);
   if (/wrong version number|packet length too long/.test(reason))
@@ -109,7 +109,7 @@ function explain(url: string, thrown: unknown): Pick<Probe, 'state' | 'cause'> {
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return down(`the host name is not known (${code})`);
   if (code === 'ECONNRESET' || code.startsWith('HPE_')) {
     const tls = url.startsWith('http:') ? ', and write https:// if it serves TLS' : '';
-    return down(`the connection ended without an answer: give the node’s port for HTTP in --url${tls}`);
+    return down(`the connection ended without an answer: give the node’s HTTP port in --url${tls}`);
   }
   return down(reason);
 }

@@ -41,7 +41,7 @@ export function givenToken(values: RemoteValues, env: NodeJS.ProcessEnv): string
   if (token === undefined || TOKEN.test(token)) return token;
   throw badArgument(
     `${source} ${token === '' ? 'is empty' : 'holds something other than a token'}: ` +
-      'it takes the one word that mokka-cluster token create printed',
+      'it must contain only the token that mokka-cluster token create printed',
   );
 }
 
@@ -72,7 +72,7 @@ function certificatesIn(path: string): string {
   const found = textIn(path, source).match(CERTIFICATE);
   if (found === null)
     throw badArgument(
-      `${source} has no certificate: it takes PEM, with the line -----BEGIN CERTIFICATE-----`,
+      `${source} has no certificate: it must be in PEM format, with the line -----BEGIN CERTIFICATE-----`,
     );
   try {
     return found.map((text) => new X509Certificate(Buffer.from(text, 'base64')).toString()).join('');

@@ -25,7 +25,7 @@ export function chosenNode(choice: NodeChoice, env: NodeJS.ProcessEnv): ChosenNo
   if (choice.node !== undefined && choice.url !== undefined)
     throw new RequestError(
       'BAD_ARGUMENT',
-      '--node chooses a node of this machine, and --url nodes by their addresses: give one of the two',
+      '--node chooses a node of this machine, so it cannot be combined with --url: give one of the two',
     );
   const cluster = choice.node === undefined ? remoteClusterOf(choice, env) : null;
   if (cluster !== null) return { cluster };
@@ -33,7 +33,7 @@ export function chosenNode(choice: NodeChoice, env: NodeJS.ProcessEnv): ChosenNo
   if (unused !== undefined)
     throw new RequestError(
       'BAD_ARGUMENT',
-      `--${unused} is for --url or MOKKA_URL: a node of this machine is reached without it`,
+      `--${unused} only works with --url or MOKKA_URL: leave it out for a node on this machine`,
     );
   return { directory: localDirectory(choice, env) };
 }
@@ -48,5 +48,5 @@ export function localDirectory(choice: NodeChoice, env: NodeJS.ProcessEnv): stri
 /** Parses the number of a node of this machine, with any spaces around it. @throws RequestError BAD_ARGUMENT */
 export function nodeNumber(text: string): number {
   if (/^(0|[1-9]\d*)$/.test(text.trim()) && Number(text) <= MEMBER_NUMBER_MAX) return Number(text);
-  throw new RequestError('BAD_ARGUMENT', '--node (or INDEX) is a number of a node: 0, 1, …');
+  throw new RequestError('BAD_ARGUMENT', '--node (or INDEX) must be a node number: 0, 1, …');
 }

@@ -13,7 +13,7 @@ export function httpRunner(cluster: RemoteCluster): CommandRunner {
     info: (signal) => new ClusterOverHttp(cluster, signal).getDb().getState().getInfo(),
     follow: async ({ command, given }, { from, identity, key, show, notify }, signal) => {
       const { client, context } = new ClusterOverHttp(cluster, signal, (why) =>
-        notify(escapeControls(`${why}; when one does, its logs are shown here (Ctrl-C ends this)`)),
+        notify(escapeControls(`${why}; waiting for a node (Ctrl-C to stop)`)),
       );
       if (from === null) {
         const first = (await command.run(context, given)) as TailedList;

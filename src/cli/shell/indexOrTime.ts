@@ -12,10 +12,10 @@ export const TIME_FORMS = '2026-11-27, "2026-11-27 16:34", 2026-11-27T16:34:29Z,
 export function indexOrTime(option: string, text: string): number | Date {
   const value = wholeNumber(text) ?? new Date(timeOf(text));
   if (!Number.isNaN(Number(value))) return value;
-  throw new RequestError(
-    'BAD_ARGUMENT',
-    `${option} is an index, a plain whole number from 1 to 2^53 - 1, or a time like ${TIME_FORMS}`,
-  );
+  const fault = TIME.test(text)
+    ? `${text}: there is no such date or time; the order is year-month-day hour:minute`
+    : `must be an index (1, 2, …) or a time such as ${TIME_FORMS}`;
+  throw new RequestError('BAD_ARGUMENT', `${option} ${fault}`);
 }
 
 /** Ms since 1970, or NaN. A time without a zone is local, as are those that commands print. */

@@ -23,7 +23,7 @@ import { socketRunner } from './socketRunner';
 import { checkedNode } from './urlVariable';
 import { valueFromInput } from './valueFromInput';
 
-const ENDED_READ = 'you ended the wait for the node’s answer';
+const ENDED_READ = 'interrupted before the node answered';
 
 /** A dummy id, for checks that only concern key and value. */
 const NO_PUSH = { session: '0'.repeat(16), nonce: 0 };
@@ -78,7 +78,7 @@ function helpHere({ command, line }: ParsedCommand, { style }: Shell, programs: 
 }
 
 function rowOf({ name, usage, summary }: HelpRow): CommandHelp {
-  return { name, usage, summary, details: `${name} --help tells the rest.` };
+  return { name, usage, summary, details: `See ${name} --help for details.` };
 }
 
 /** Also checks the command on this side. So a wrong command has its own exit status, even if no node runs. */
@@ -90,10 +90,13 @@ function parseCommand({ words, key }: Pick<OneShot, 'words' | 'key'>): ParsedCom
   if (command.effect === 'exit')
     throw new RequestError(
       'BAD_COMMAND',
-      'exit works at the node’s own prompt: to stop it here, send it SIGTERM',
+      'exit only works at a node’s prompt: to stop a node from a shell, send it SIGTERM',
     );
   if (line.includes('\n'))
-    throw new RequestError('BAD_ARGUMENT', 'only add_log takes words of several lines');
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      'an argument contains a line break: only keys and values may have one',
+    );
   return { command, line, given: parseArguments(command, split.text) };
 }
 
@@ -120,7 +123,7 @@ async function parseAdd(
     );
   // It was harmless to store such a word, so it is not refused. But the add may go to another cluster than was meant.
   if (words.some((word) => /^--url(=|$)/.test(word)))
-    err(`note: --url is stored as a part of this log; as an option it stands before ${name}`);
+    err(`note: --url is stored as a part of this log; to use it as an option, put it before ${name}`);
   const value =
     rest.length === 1 && rest[0] === '-' ? await valueFromInput(process.stdin, signal) : rest.join(' ');
   // Throws when key or value are too large, as the node would, but before they are sent.

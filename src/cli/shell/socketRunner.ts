@@ -59,6 +59,6 @@ function checkKnowsKeys({ code }: { readonly code: string }): void {
   if (code === 'BAD_COMMAND')
     throw new RequestError(
       'BAD_COMMAND',
-      'the node runs an earlier release, which has no tail --key: upgrade it, or give its address for HTTP by --url',
+      'the node runs an earlier release, which has no tail --key: upgrade it, or give its HTTP address with --url',
     );
 }

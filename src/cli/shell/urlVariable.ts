@@ -90,7 +90,7 @@ async function requireSameCluster(
   throw new RequestError(
     'BAD_ARGUMENT',
     `MOKKA_URL names ${nameOf(remote)} at ${urls}, but DATA_DIR or INDEX names ${nameOf(local)} in ${directory}. ` +
-      `Nothing was changed: choose the first by --url ${urls}, or the second by --node ${numberOfNode(directory)}`,
+      `Nothing was changed: choose the first with --url ${urls}, or the second with --node ${numberOfNode(directory)}`,
   );
 }
 

@@ -17,7 +17,7 @@ export async function valueFromInput(
   if (input.fd !== undefined && !isStream(input.fd))
     throw new RequestError(
       'BAD_ARGUMENT',
-      'stdin, where the value is to come from, is a directory or a device: give it a file or a pipe',
+      'cannot read the value: stdin is a directory or a device; use a file or a pipe',
     );
   const chunks: Buffer[] = [];
   let length = 0;
@@ -30,7 +30,7 @@ export async function valueFromInput(
       if (length > VALUE_BYTES_MAX)
         throw new RequestError(
           'TOO_LARGE',
-          `the value from stdin has more than ${VALUE_BYTES_MAX} bytes; nothing of it was stored`,
+          `the value from stdin has more than ${VALUE_BYTES_MAX} bytes; nothing was stored`,
         );
     }
   } catch (thrown) {
@@ -39,7 +39,7 @@ export async function valueFromInput(
     signal.removeEventListener('abort', stop);
   }
   if (signal.aborted)
-    throw new RequestError('BAD_ARGUMENT', 'you ended it before the value was read; nothing was stored');
+    throw new RequestError('BAD_ARGUMENT', 'interrupted before the value was read; nothing was stored');
   const bytes = Buffer.concat(chunks);
   if (isUtf8(bytes)) return bytes.toString();
   throw new RequestError(

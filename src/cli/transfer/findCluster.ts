@@ -50,13 +50,13 @@ async function addressesIn(directory: string): Promise<string[]> {
     throw new RequestError(
       'NODE_UNREACHABLE',
       failure?.message ??
-        `no node runs in ${JSON.stringify(directory)}: start the cluster, give its DATA_DIR, or give its addresses by --url`,
+        `no node runs in ${JSON.stringify(directory)}: start the cluster, set DATA_DIR, or give its addresses with --url`,
     );
   }
   if (new Set(nodes.flatMap(({ identity }) => identity ?? [])).size > 1)
     throw new StartError(
       'BAD_CONFIG',
-      `nodes of several clusters run in ${JSON.stringify(directory)}: choose one by --url`,
+      `nodes of several clusters run in ${JSON.stringify(directory)}: choose one with --url`,
     );
   const addresses = nodes.flatMap(({ address }) => address ?? []);
   if (addresses.length > 0) return addresses;
@@ -65,7 +65,7 @@ async function addressesIn(directory: string): Promise<string[]> {
     : 'restart them with a free HTTP_PORT or with settings.http';
   throw new StartError(
     'BAD_CONFIG',
-    `no node in ${JSON.stringify(directory)} reports an address for HTTP, which this command uses: ${advice}, or give the addresses by --url`,
+    `no node in ${JSON.stringify(directory)} reports an HTTP address, which this command needs: ${advice}, or give the addresses with --url`,
   );
 }
 
@@ -77,7 +77,7 @@ function nodeDirectories(directory: string): string[] {
   } catch (cause) {
     throw new RequestError(
       'NODE_UNREACHABLE',
-      `no node can be found in ${JSON.stringify(directory)} (${toError(cause).message}): give the cluster's DATA_DIR, or its addresses by --url`,
+      `no node can be found in ${JSON.stringify(directory)} (${toError(cause).message}): set DATA_DIR, or give the cluster's addresses with --url`,
       { cause },
     );
   }
@@ -109,7 +109,7 @@ function sharedTokenIn(directory: string): string {
   if (!existsSync(path))
     throw new StartError(
       'BAD_CONFIG',
-      'this command uses HTTP, and needs a token: give it by MOKKA_TOKEN or --token-file; npx mokka-cluster token create makes one',
+      'this command uses HTTP, and needs a token: set MOKKA_TOKEN or use --token-file; npx mokka-cluster token create makes one',
     );
   return readTextFile(
     path,

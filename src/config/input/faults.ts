@@ -34,7 +34,7 @@ export function strictFields<Shape extends z.ZodRawShape>(shape: Shape): z.ZodOb
   return z.strictObject(shape, {
     error: (issue) =>
       issue.code === 'unrecognized_keys'
-        ? `is no known field: allowed are ${allowed}`
+        ? `is not a known field: expected one of ${allowed}`
         : `must be an object with ${allowed}`,
   });
 }

@@ -115,7 +115,7 @@ function attempt<T>(read: () => T, refuse: Refuse): T {
   } catch (thrown) {
     const { code, message } = thrown as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ENOTDIR') throw refuse('does not exist');
-    if (code === 'EACCES' || code === 'EPERM') throw refuse('may not be read by this user');
+    if (code === 'EACCES' || code === 'EPERM') throw refuse('is not readable by this user');
     throw refuse(`cannot be read (${code ?? message})`);
   }
 }
@@ -154,11 +154,11 @@ export function describeSyntaxFault(text: string): string {
   const rest = text.slice(at);
   if (rest === '') return `see line ${lineAt(text, before.length)}, where the text ends too early`;
   if (/^[}\]]/.test(rest) && before.endsWith(','))
-    return `see line ${lineAt(text, before.length)}, where a comma stands before the closing bracket`;
+    return `see line ${lineAt(text, before.length)}, which has a comma before the closing bracket`;
   const line = `see line ${lineAt(text, at)}`;
   // After a missing quote, the // of an address is outside the text, and no comment.
   if (/^(?:\/[/*]|#)/.test(rest) && !/\w:$/.test(before)) return `${line}, JSON has no comments`;
-  return /^['“”„]/.test(rest) ? `${line}, only " can stand around names and texts` : line;
+  return /^['“”„]/.test(rest) ? `${line}, names and strings need straight double quotes` : line;
 }
 
 /** The line of a position, from 1. As in an editor, LF, CRLF and CR each end one. */

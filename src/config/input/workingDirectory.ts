@@ -13,7 +13,7 @@ export function requireWorkingDirectory(path: string): void {
   } catch (cause) {
     throw new StartError(
       'BAD_CONFIG',
-      `the working directory, from which "${path}" is to be found, is there no more: cd to another first`,
+      `cannot find "${path}", because the working directory no longer exists: cd to another first`,
       { cause },
     );
   }

@@ -179,7 +179,7 @@ test('tail --follow prints one line per log, across a restart of the node, until
   const { status, stderr, stdout } = await follower.ended;
   expect({ status, stderr }).toEqual({
     status: 0,
-    stderr: 'the node does not answer; when it does, the logs go on here\n',
+    stderr: 'the node does not answer; waiting for it to come back\n',
   });
   const logs = stdout
     .trimEnd()
@@ -274,6 +274,8 @@ test('trim needs --yes, and a trimmed key then fails with TRIMMED and status 15'
     15,
     { ok: false, error: { code: 'TRIMMED', floor: last - 1 } },
   ]);
+  const followed = await cli('--node', '1', '--json', 'tail', '--follow', '--from', '1');
+  expect(JSON.parse(followed.stdout)).toMatchObject({ error: { code: 'TRIMMED', floor: last - 1 } });
   // Of a key that is gone, the floor stands for the index of its last log.
   const unknown = await cli('add_log_if_key', '0', 'trimmed', '3');
   expect(unknown).toMatchObject({

@@ -116,7 +116,7 @@ test.each<[string, () => string[], string, RegExp]>([
     /redirects to https:\/\/localhost:\d+: /,
   ],
   ['a path', () => ['--url', `https://localhost:${port}/v1`, '--ca', ca], TOKEN, /leave the path out/],
-  ['no token', trusted, '', /^UNAUTHENTICATED: .* needs a token: .*MOKKA_TOKEN or by --token-file/],
+  ['no token', trusted, '', /^UNAUTHENTICATED: .* needs a token: .*MOKKA_TOKEN or with --token-file/],
   ['an unknown token', trusted, `${TOKEN}x`, /^UNAUTHENTICATED: .* does not know the token/],
   ['a token without the scope', trusted, TOKEN, /^FORBIDDEN: .* token create --scope read /],
 ])(

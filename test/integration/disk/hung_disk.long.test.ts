@@ -73,7 +73,7 @@ tracing(
     expect(info.status).toBe(1);
     expect(info.stderr).toMatch(
       new RegExp(
-        `^NODE_UNREACHABLE: the process ${victim.pid} of the node on .* runs and does not answer; its disk may hang`,
+        `^NODE_UNREACHABLE: the process ${victim.pid} of the node on .* is running but does not answer; .*its disk may be stuck`,
       ),
     );
     expect(info.tookMs).toBeLessThan(CLI_SAYS_WITHIN_MS + STARTS_WITHIN_MS);

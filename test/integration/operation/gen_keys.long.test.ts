@@ -176,7 +176,8 @@ describe('gen-keys --join', () => {
   });
 
   test('refuses conflicting options and a missing cluster.json', async () => {
-    const together = /--join FILE and --address tcp:\/\/HOST:PORT stand together, without other options/;
+    const together =
+      /--join FILE and --address tcp:\/\/HOST:PORT must be used together, and without other options/;
     const address = ['--address', 'tcp://127.0.0.1:2001'];
     for (const options of [address, ['--join', 'x'], ['--join', 'x', ...address, '--nodes', '1']])
       expectRefusal(await genKeys(...options), together);
@@ -200,8 +201,12 @@ describe('the options of gen-keys', () => {
     ['a port without --out', ['--start-port', '7000'], /need --out/],
     ['an empty --out', ['--out='], /--out needs/],
     ['fewer hosts than nodes', ['--out', '{out}', '--hosts', 'a,b', '--nodes', '3'], /2 hosts for 3 nodes/],
-    ['an empty host', ['--out', '{out}', '--hosts', 'a,,b'], /"" is no host/],
-    ['an address nobody can connect to', ['--out', '{out}', '--hosts', '0.0.0.0'], /"0\.0\.0\.0" is no host/],
+    ['an empty host', ['--out', '{out}', '--hosts', 'a,,b'], /"" is not a valid host/],
+    [
+      'an address nobody can connect to',
+      ['--out', '{out}', '--hosts', '0.0.0.0'],
+      /"0\.0\.0\.0" is not a valid host/,
+    ],
     ['a port that leaves none for the last', ['--out', '{out}', '--start-port', '65534'], /1 to 65533/],
     ['a port that is none', ['--out', '{out}', '--start-port', '0'], /1 to 65533/],
   ])('are refused in one line with status 2, and nothing is written: %s', async (_name, options, message) => {

@@ -132,6 +132,6 @@ test('with keys of their own the nodes are found, a token is asked for, and stdi
   await http.cluster.start(0, { HTTP_PORT: 'off' }).info();
   expect(await run(['export', ...token]).ended).toMatchObject({
     status: 2,
-    stderr: expect.stringContaining('reports an address for HTTP') as unknown,
+    stderr: expect.stringContaining('reports an HTTP address') as unknown,
   });
 });

@@ -221,17 +221,17 @@ describe('a cluster file', () => {
     [
       'with an unknown field',
       () => ({ members: threeMembers(), setings: {} }),
-      'setings is no known field: allowed are members, settings',
+      'setings is not a known field: expected one of members, settings',
     ],
     [
       'with an unknown field of a member',
       () => ({ members: [{ ...member(0), secretKey: keysAt(0).secretKey }] }),
-      'members[0].secretKey is no known field: allowed are address, publicKey',
+      'members[0].secretKey is not a known field: expected one of address, publicKey',
     ],
     [
       'with an unknown setting',
       () => ({ members: threeMembers(), settings: { heartBeat: 1 } }),
-      'settings.heartBeat is no known field: allowed are heartbeat, electionTimeout',
+      'settings.heartBeat is not a known field: expected one of heartbeat, electionTimeout',
     ],
     ['with settings null', () => ({ members: threeMembers(), settings: null }), 'settings must be an object'],
     [
@@ -325,12 +325,12 @@ describe('a cluster file', () => {
     );
     for (const fault of [
       'members[1].address must be tcp://',
-      'members[1].name is no known field',
+      'members[1].name is not a known field',
       'members[2].publicKey must be',
       'members[2].address must differ from members[0].address',
       'members[3].publicKey must differ from members[0].publicKey',
       'settings.electionTimeout must be at least',
-      'size is no known field',
+      'size is not a known field',
     ])
       expect(message).toContain(fault);
   });
@@ -349,13 +349,13 @@ describe('a cluster file', () => {
 
   test('__proto__ is an unknown field like any other', () => {
     const text = JSON.stringify({ members: threeMembers() }).replace('{', '{"__proto__":{"settings":{}},');
-    expect(refusalOf(environmentOf(text))).toContain('__proto__ is no known field');
+    expect(refusalOf(environmentOf(text))).toContain('__proto__ is not a known field');
   });
 
   test('text that is no JSON is refused with its line, not its content', () => {
     const message = refusalOf(environmentOf('{\n  "members": [\n  ],\n}'));
     expect(message).toMatch(
-      /cluster\.json": is not valid JSON: see line 3, where a comma stands before the closing bracket$/,
+      /cluster\.json": is not valid JSON: see line 3, which has a comma before the closing bracket$/,
     );
     expect(refusalOf(environmentOf(`"${keysAt(0).secretKey}" x`))).toContain('is not valid JSON');
     expect(refusalOf(environmentOf(''))).toContain('is empty');

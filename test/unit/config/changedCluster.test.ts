@@ -141,7 +141,7 @@ test.each<[string, object, string]>([
   [
     'an unknown field',
     { cluster: { ...cluster, size: 3 }, members: [member(0)] },
-    'cluster.size is no known field: allowed are founders, fingerprint, version',
+    'cluster.size is not a known field: expected one of founders, fingerprint, version',
   ],
 ])('%s is refused', (_what, content, message) => {
   expect(refusalOf(content)).toContain(message);
@@ -154,7 +154,7 @@ test('all faults are reported in one message', () => {
     'cluster.founders must',
     'members[0].address must',
     'members[1].number must be more',
-    'other is no known field: allowed are members, settings, cluster',
+    'other is not a known field: expected one of members, settings, cluster',
   ])
     expect(refusal).toContain(fault);
 });

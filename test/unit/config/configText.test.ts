@@ -54,9 +54,13 @@ test.each([
   [
     'a last comma',
     '{"a": [1,\n2,\n]}',
-    'is not valid JSON: see line 2, where a comma stands before the closing bracket',
+    'is not valid JSON: see line 2, which has a comma before the closing bracket',
   ],
-  ['other quotes', '{“a”: 1}', 'is not valid JSON: see line 1, only " can stand around names and texts'],
+  [
+    'other quotes',
+    '{“a”: 1}',
+    'is not valid JSON: see line 1, names and strings need straight double quotes',
+  ],
   ['a missing bracket', '{\n"a": 1\n\n', 'is not valid JSON: see line 2, where the text ends too early'],
   ['a missing value', '{\n"a":', 'is not valid JSON: see line 2, where the text ends too early'],
   ['a word without quotes', '{\n"a": 1,\n"b": True\n}', 'is not valid JSON: see line 3'],

@@ -81,5 +81,5 @@ test('a cluster with a demo key gets no member on another machine', () => {
 
 test('a file with faults is refused', () => {
   writeFileSync(clusterFile, JSON.stringify({ members, other: 1 }));
-  expect(refusalOf('tcp://host-c:2000')).toContain('other is no known field');
+  expect(refusalOf('tcp://host-c:2000')).toContain('other is not a known field');
 });

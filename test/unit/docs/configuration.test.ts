@@ -96,7 +96,7 @@ describe('cluster.json', () => {
     try {
       fault();
     } catch (thrown) {
-      return /allowed are ([\w, ]+)/.exec(toError(thrown).message)?.[1]?.split(', ') ?? [];
+      return /expected one of ([\w, ]+)/.exec(toError(thrown).message)?.[1]?.split(', ') ?? [];
     }
     return [];
   }

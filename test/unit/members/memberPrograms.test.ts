@@ -160,7 +160,7 @@ test('a change whose node ends before it answers has an unknown outcome', async 
   await once(dying.listen(join(directory, SOCKET_NAME)), 'listening');
   expect(await run('remove_member', '2', '--node', '0')).toMatchObject({
     status: 5,
-    stderr: expect.stringMatching(/^UNKNOWN_OUTCOME: .*give the command again/) as string,
+    stderr: expect.stringMatching(/^UNKNOWN_OUTCOME: .*run the command again/) as string,
   });
   expect((await run('members', '--node', '0')).stderr).toMatch(/^NODE_UNREACHABLE: /);
   dying.close();
@@ -229,11 +229,11 @@ describe('members --write', () => {
 
   test.each([
     ['no cluster.json', 'notes', /cluster\.json.*is not valid JSON/],
-    ['of another cluster', textOf(keys.slice(1)), /cluster\.json.*is of another cluster/],
+    ['of another cluster', textOf(keys.slice(1)), /cluster\.json.*belongs to a different cluster/],
     [
       'newer than what the node knows',
       updatedClusterFile(null, { ...new FakeMemberApi().found(keys), version: 7 }),
-      /cluster\.json.*has later members/,
+      /cluster\.json.*has a newer list of members/,
     ],
   ])('a file that is %s stays as it is', async (_what, text, message) => {
     writeFileSync(file, text);

@@ -21,9 +21,7 @@ test('waits for a node that does not run yet, and reports that once, with its di
   const node = new FollowedNode(directory, listen, new AbortController().signal);
   expect(await node.committedIndex()).toBe(7);
   expect(notices).toEqual([
-    expect.stringMatching(
-      /^no node runs on .*; when it answers, its logs are shown here \(Ctrl-C ends this\)$/,
-    ),
+    expect.stringMatching(/^no node runs on .*; waiting for the node \(Ctrl-C to stop\)$/),
   ]);
   expect(notices[0]).toContain(directory);
   node.close();

@@ -74,7 +74,7 @@ test('TRIMMED is thrown with the floor', async () => {
 
 test('a node of another user is not said to be stopped', () => {
   const refused = Object.assign(new Error('connect EACCES'), { code: 'EACCES' });
-  expect(whyUnreachable('data/node-0', refused)).toMatch(/^data\/node-0 is another user's: /);
+  expect(whyUnreachable('data/node-0', refused)).toMatch(/^data\/node-0 belongs to another user: /);
   expect(whyUnreachable('data/node-0', new Error('connect ENOENT'))).toMatch(
     /^no node runs on data\/node-0 /,
   );
@@ -93,7 +93,7 @@ describe('a node that admits no client in time, as a held one on Windows,', () =
 
   test('is reported as running but not answering', async () => {
     holdNode();
-    await expect(NodeClient.connect(directory)).rejects.toThrow('runs and does not answer');
+    await expect(NodeClient.connect(directory)).rejects.toThrow('is running but does not answer');
   });
 
   test('fails a waiting command at the first probe', async () => {
@@ -104,6 +104,6 @@ describe('a node that admits no client in time, as a held one on Windows,', () =
     client.request('info').catch(failed);
     await jest.advanceTimersByTimeAsync(CLIENT_SILENT_MS);
     client.close();
-    expect(String(failed.mock.calls)).toContain('runs and does not answer');
+    expect(String(failed.mock.calls)).toContain('is running but does not answer');
   });
 });

@@ -28,7 +28,7 @@ const answering =
 
 const NO_NODE = {
   code: 'NODE_UNREACHABLE',
-  message: expect.stringMatching(/is no node: see that HTTP_PORT/) as string,
+  message: expect.stringMatching(/is not a node: check HTTP_PORT/) as string,
 };
 
 test.each([
@@ -52,7 +52,7 @@ test.each<[string, Server, RegExp]>([
   [
     'never ends',
     createHttpServer((_request, answer) => answer.write('x'.repeat(2 * HEALTH_LENGTH_MAX))),
-    /it answers without end/,
+    /the response is too long/,
   ],
   [
     'is cut off',

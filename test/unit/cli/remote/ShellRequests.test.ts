@@ -49,7 +49,7 @@ test('a redirect is reported, and the token does not follow it', async () => {
 });
 
 test.each([
-  [401, 'UNAUTHENTICATED', 'does not know the token: give one of its cluster in MOKKA_TOKEN'],
+  [401, 'UNAUTHENTICATED', 'does not know the token: give a token for this cluster in MOKKA_TOKEN'],
   [403, 'FORBIDDEN', 'mokka-cluster token create --scope read'],
 ])('an answer with the status %i is %s, and names the remedy at the shell', async (status, code, words) => {
   const node = await nodeThatIs('ready', (answer) =>

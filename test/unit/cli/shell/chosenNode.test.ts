@@ -17,12 +17,12 @@ test.each<[NodeChoice, NodeJS.ProcessEnv, object]>([
 });
 
 test.each<[NodeChoice, string]>([
-  [{ node: 'x' }, 'is a number of a node'],
-  [{ node: '100000' }, 'is a number of a node'],
-  [{ node: '../etc' }, 'is a number of a node'],
+  [{ node: 'x' }, 'must be a node number'],
+  [{ node: '100000' }, 'must be a node number'],
+  [{ node: '../etc' }, 'must be a node number'],
   [{ node: '1', url: 'http://a' }, 'give one of the two'],
-  [{ ca: 'ca.pem' }, '--ca is for --url'],
-  [{ 'token-file': 'token' }, '--token-file is for --url'],
+  [{ ca: 'ca.pem' }, '--ca only works with --url'],
+  [{ 'token-file': 'token' }, '--token-file only works with --url'],
 ])('the options %j are refused with "%s"', (choice, message) => {
   expect(() => chosenNode(choice, {})).toThrow(message);
 });

@@ -16,7 +16,10 @@ test.each([
   expect(indexOrTime('--from', text)).toEqual(value);
 });
 
-test.each(['', '0', '2026-02-30', '2026-11-27 25:00', '11/27/2026', '2w', '999999999999d'])(
-  '--from %p is refused',
-  (text) => expect(() => indexOrTime('--from', text)).toThrow('--from is an index'),
+test.each(['', '0', '11/27/2026', '2w', '999999999999d'])('--from %p is refused', (text) =>
+  expect(() => indexOrTime('--from', text)).toThrow('--from must be an index'),
+);
+
+test.each(['2026-02-30', '2026-27-11', '2026-11-27 25:00'])('--from %s is refused as impossible', (text) =>
+  expect(() => indexOrTime('--from', text)).toThrow('no such date or time'),
 );
