@@ -73,7 +73,8 @@ function checkNpm(
 ): void {
   const script = env['npm_lifecycle_event'] ?? '';
   const isOurs = env['npm_package_name'] === 'mokka-cluster';
-  // A user's own script may have a use for npm's options. For earlier releases, those that they checked are still checked.
+  // A user's own script may have a use for npm's options.
+  // For earlier releases: the scripts that they checked by name stay protected, except from --json, which does no harm.
   const checked = isOurs || listed?.local === undefined ? ['cli', listed?.script] : [listed.script];
   if (!checked.includes(script)) return;
   const missing = Object.keys(options).filter(

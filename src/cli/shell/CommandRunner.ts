@@ -23,7 +23,7 @@ export interface Following {
   readonly notify: (text: string) => void;
 }
 
-/** The way from the shell to a node: its socket, or HTTP. */
+/** How the shell reaches a node: its socket, or HTTP. */
 export interface CommandRunner {
   /** Resolves with a command's result. It need not settle after `signal` is aborted, but keeps no connection. */
   run(parsed: ParsedCommand, signal: AbortSignal): Promise<unknown>;

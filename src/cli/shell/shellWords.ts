@@ -53,9 +53,23 @@ export function splitCall(given: readonly string[]): Call {
   return { name, leading, args: [...leading, ...(stores && !leading.includes('--') ? ['--'] : []), ...rest] };
 }
 
-/** Checks that the options fit the command, which is the first word. @throws RequestError BAD_ARGUMENT */
+/** The first word is the command. @throws RequestError BAD_ARGUMENT */
 export function oneShotOf(values: Values<typeof COMMAND_OPTIONS>, words: readonly string[]): OneShot {
   const { json = false, follow = false, yes = false, from, identity, key, before, ...choice } = values;
+  checkOptionsFit(values, words);
+  return {
+    choice,
+    json,
+    follow,
+    from: from === undefined ? null : indexOrTime('--from', from),
+    identity: identity ?? null,
+    key,
+    words: [...words, ...(before === undefined ? [] : ['--before', before]), ...(yes ? ['--yes'] : [])],
+  };
+}
+
+function checkOptionsFit(values: Values<typeof COMMAND_OPTIONS>, words: readonly string[]): void {
+  const { follow = false, yes = false, from, identity, key, before } = values;
   const [name] = words;
   if (follow && name !== 'tail') throw badArgument('--follow only works with tail: tail [N] --follow');
   if (from !== undefined && !follow)
@@ -73,13 +87,4 @@ export function oneShotOf(values: Values<typeof COMMAND_OPTIONS>, words: readonl
   if (before !== undefined && name !== 'history')
     throw badArgument('--before only works with history: history KEY --before INDEX');
   if (yes && name !== 'trim') throw badArgument('--yes only works with trim: leave it out');
-  return {
-    choice,
-    json,
-    follow,
-    from: from === undefined ? null : indexOrTime('--from', from),
-    identity: identity ?? null,
-    key,
-    words: [...words, ...(before === undefined ? [] : ['--before', before]), ...(yes ? ['--yes'] : [])],
-  };
 }

@@ -51,8 +51,10 @@ describe.each(PROGRAMS)('$name', (listed) => {
 
   test('with --json prints results and errors as a command does, if it has that format', async () => {
     const failed = await run([name, '--json', '--hlp']);
-    if (!options.includes('json') || name === 'health')
-      return expect(failed).toEqual(refusal('BAD_ARGUMENT'));
+    if (!options.includes('json') || name === 'health') {
+      expect(failed).toEqual(refusal('BAD_ARGUMENT'));
+      return;
+    }
     expect(JSON.parse(failed.stdout ?? '')).toMatchObject({
       command: name,
       ok: false,
