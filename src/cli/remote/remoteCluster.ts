@@ -85,7 +85,9 @@ function textIn(path: string, source: string): string {
   try {
     return readTextFileOrPipe(path, (reason) => new StartError('BAD_CONFIG', `${source} ${reason}`));
   } catch (thrown) {
-    throw badArgument(toError(thrown).message);
+    // zsh gives `<(…)` a low file descriptor, which npm does not pass on.
+    const advice = /\/fd\/1\d$/.test(path) ? '; with npx or npm in zsh, write =(…) instead of <(…)' : '';
+    throw badArgument(toError(thrown).message + advice);
   }
 }
 

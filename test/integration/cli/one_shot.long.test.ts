@@ -194,7 +194,7 @@ test('tail --follow waits for a node that does not run, until it is interrupted'
   follower.child.kill('SIGINT');
   expect(await follower.ended).toMatchObject({
     ...{ status: 0, stdout: '' },
-    stderr: expect.stringMatching(/^no node runs on .*node-6 .*\(Ctrl-C ends this\)\n$/) as string,
+    stderr: expect.stringMatching(/^no node runs on .*node-6 .*\(Ctrl-C to stop\)\n$/) as string,
   });
 });
 

@@ -59,6 +59,6 @@ test('add_log with the value - fails with BAD_ARGUMENT when stdin is a directory
   const fd = openSync(directory, 'r');
   const { status, stderr } = run(['add_log', 'key', '-'], [fd, 'pipe', 'pipe']);
   closeSync(fd);
-  expect(stderr).toMatch(/^BAD_ARGUMENT: stdin, [^\n]*\n$/);
+  expect(stderr).toMatch(/^BAD_ARGUMENT: cannot read the value: [^\n]*\n$/);
   expect(status).toBe(2);
 });
