@@ -284,9 +284,11 @@ describe('during an import', () => {
     expect(isWholeFile(cluster, 2 * LINES)).toBe(true);
   });
 
-  test('a restore of the cluster ends it with POSITION_FOREIGN', async () => {
+  test('a restore of the cluster ends it with POSITION_FOREIGN, and no advice to continue', async () => {
     cluster.beforeAppend = () => (cluster.identity = 'b'.repeat(32));
-    await expect(run()).rejects.toMatchObject(refusal('POSITION_FOREIGN', 'during the import'));
+    const ended = run();
+    await expect(ended).rejects.toMatchObject(refusal('POSITION_FOREIGN', 'during the import'));
+    await expect(ended).rejects.not.toThrow('the same command continues');
   });
 
   test('a progress file that is removed ends it with FILE_FAILED', async () => {
