@@ -105,9 +105,12 @@ test('all three nodes report a lost majority when two have lost their data', asy
   for (const node of cluster.running) await node.kill();
   for (const index of [0, 1]) rmSync(cluster.directoryOf(index), { recursive: true });
   cluster.startAll();
-  await expectProblem(cluster.node(2), /^2 of 3 members lost their data \(node [01], node [01]\), too many/);
-  await expectProblem(cluster.node(0), /^2 of 3 members lost their data \(this node, node 1\), too many/);
-  await expectProblem(cluster.node(1), /^2 of 3 members lost their data \(this node, node 0\), too many/);
+  await expectProblem(
+    cluster.node(2),
+    /^2 of 3 members lost their data \(node [01], node [01]\), so no leader/,
+  );
+  await expectProblem(cluster.node(0), /^2 of 3 members lost their data \(this node, node 1\), so no leader/);
+  await expectProblem(cluster.node(1), /^2 of 3 members lost their data \(this node, node 0\), so no leader/);
 });
 
 test('both running nodes report too few voters when one has lost its data and the third is down', async () => {
