@@ -10,6 +10,7 @@ import { HUNG_WRITE_MS_MAX, STOP_MS_MAX } from '../../../src/limits';
 import { unless } from '../../support/processes/disturbances';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
+import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { CONTAINER, POD, POD_HOSTS, resources, STATEFUL_SET } from './manifest';
 
 /** Checks that the files for systemd, Docker and Kubernetes agree with the code. */
@@ -181,13 +182,12 @@ describe('the Dockerfile', () => {
     expect(all('ENTRYPOINT')).toEqual(['["tini", "--", "mokka-cluster"]']);
   });
 
-  test('links the command from the path that package.json declares', () => {
+  test('links the compiled command, and its page names this version', () => {
     const manifest = JSON.parse(readFileSync(join(REPOSITORY, 'package.json'), 'utf8')) as {
-      bin: Record<string, string>;
       version: string;
     };
     expect(DOCKERFILE).toContain(
-      `/opt/mokka-cluster/${manifest.bin['mokka-cluster']} /usr/local/bin/mokka-cluster`,
+      `/opt/mokka-cluster/${posix.relative(REPOSITORY, MOKKA_CLUSTER[0])} /usr/local/bin/mokka-cluster`,
     );
     expect(PAGE).toContain(`mokka-cluster-${manifest.version}.tgz`);
   });
