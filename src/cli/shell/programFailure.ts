@@ -1,16 +1,11 @@
-import { RequestError as ClientError } from '../../client/clientErrors';
-import { FileError, InvariantError, RequestError, StartError, toError } from '../../errors';
+import { errorNumbers, FileError, InvariantError, RequestError, StartError, toError } from '../../errors';
 import { NodeUnreachableError } from '../local/NodeClient';
 import { statusOfCode } from '../commands/errorHelp';
 
 /** An error that ends a program. `code` is INTERNAL for errors that are not this project's. */
-export interface ProgramFailure {
+export interface ProgramFailure extends ReturnType<typeof errorNumbers> {
   readonly code: string;
   readonly message: string;
-  /** Comes with CONDITION_FAILED. */
-  readonly lastIndex?: number | undefined;
-  /** Comes with TRIMMED. */
-  readonly floor?: number | undefined;
   /** The exit status. The other fields are the error's JSON. */
   readonly status: number;
 }
@@ -21,11 +16,7 @@ export function programFailure(thrown: unknown): ProgramFailure {
   if (error instanceof FileError || error instanceof StartError)
     return { code: error.code, message, status: error.exitStatus };
   const known =
-    error instanceof RequestError ||
-    error instanceof ClientError ||
-    error instanceof NodeUnreachableError ||
-    error instanceof InvariantError;
+    error instanceof RequestError || error instanceof NodeUnreachableError || error instanceof InvariantError;
   const code = known ? error.code : 'INTERNAL';
-  const { lastIndex, floor }: Partial<ProgramFailure> = error;
-  return { code, message, lastIndex, floor, status: statusOfCode(code) };
+  return { code, message, ...errorNumbers(error), status: statusOfCode(code) };
 }

@@ -94,7 +94,7 @@ test('with keys of their own the nodes are found, a token is asked for, and stdi
   http = await HttpCluster.calm();
   expect(await run(['export']).ended).toMatchObject({
     status: 2,
-    stderr: expect.stringContaining('MOKKA_TOKEN or --token-file') as unknown,
+    stderr: expect.stringContaining('MOKKA_TOKEN or use --token-file') as unknown,
   });
   const token = ['--token-file', fileOf(http, 'my-token', http.token)];
 
