@@ -6,7 +6,6 @@ const {
   cpSync,
   existsSync,
   lstatSync,
-  readFileSync,
   renameSync,
   rmSync,
   writeFileSync,
@@ -26,14 +25,18 @@ const IS_BEFORE_NPX = process.env.npm_lifecycle_event === 'prepare' && process.e
 /** npm writes this file last. So an installation without it was interrupted. */
 const NPM_RECORD = 'node_modules/.package-lock.json';
 
-/** The same from pnpm, yarn and bun. */
+/** Its name while packages are added to a finished installation. Nodes can run meanwhile, and after an interruption. */
+const EARLIER_RECORD = 'node_modules/.package-lock.earlier.json';
+
+/** The records of pnpm, yarn and bun. */
 const OTHER_RECORDS = [
   ...['.modules.yaml', '.yarn-integrity', '.yarn-state.yml'].map((name) => `node_modules/${name}`),
   ...['bun.lock', 'bun.lockb'],
 ];
 
-/** These override the options of the npm that runs this script, and NODE_ENV. */
-const OPTIONS = '--include=dev --include=optional --global=false --dry-run=false --loglevel=error';
+/** These override the options of the npm that runs this script, NODE_ENV, and a workspace around the clone. */
+const OPTIONS =
+  '--include=dev --include=optional --global=false --workspaces=false --dry-run=false --loglevel=error';
 
 /** npm's statuses are below this. From here on, a shell reports a signal. */
 const SIGNAL_STATUS = 128;
@@ -53,7 +56,8 @@ function requirePackages(others, { only = false } = {}) {
     fail(
       'npm cannot install this from git with --global: run  npm pack  in a clone, then  npm install --global  with the file that it makes',
     );
-  const isComplete = () => needed.every(isThere) && (has(NPM_RECORD) || !has('node_modules'));
+  const records = others.length === 0 ? [NPM_RECORD, EARLIER_RECORD] : [NPM_RECORD];
+  const isComplete = () => needed.every(isThere) && (records.some(has) || !has('node_modules'));
   if (IS_INSTALLED || isPreparing || !mayInstall()) refuseMissing(needed);
   else if (!isComplete()) install(isComplete, only ? (env) => installOnly(others, env) : installAll);
 }
@@ -101,13 +105,15 @@ function install(isComplete, work) {
  * development packages, is only added to: nodes may run from it, and the registry may be out of reach.
  */
 function installAll(env) {
-  const path = join(ROOT, NPM_RECORD);
-  const record = has(NPM_RECORD) ? readFileSync(path) : null;
-  rmSync(path, { force: true });
-  const { status, errors } = runNpm(record === null ? 'ci' : 'install --no-save', ROOT, env);
+  const [record, earlier] = [NPM_RECORD, EARLIER_RECORD].map((name) => join(ROOT, name));
+  const isAdding = has(NPM_RECORD);
+  rmSync(earlier, { force: true });
+  if (isAdding) renameSync(record, earlier);
+  const { status, errors } = runNpm(isAdding ? 'install --no-save' : 'ci', ROOT, env);
   // An npm that fails by itself has undone its changes.
   const wasKilled = status === null || status >= SIGNAL_STATUS;
-  if (record !== null && !wasKilled && !has(NPM_RECORD)) writeFileSync(path, record);
+  if (has(NPM_RECORD)) rmSync(earlier, { force: true });
+  else if (isAdding && !wasKilled) renameSync(earlier, record);
   return errors;
 }
 

@@ -61,7 +61,7 @@ describe('the installation of a missing package', () => {
     cpSync(join(REPOSITORY, 'scripts/build'), join(clone, 'scripts/build'), { recursive: true });
     write(
       'package.json',
-      JSON.stringify({ dependencies: { needed: '1' }, devDependencies: {}, engines: { node: '>=20' } }),
+      JSON.stringify({ dependencies: {}, devDependencies: { needed: '1' }, engines: { node: '>=20' } }),
     );
     write('package-lock.json', '{}');
   });
@@ -76,6 +76,16 @@ describe('the installation of a missing package', () => {
     write(RECORD, '');
     write('bin/npm', `#!/bin/sh\n${UNPACK}; kill -9 $$`);
     expect([sh(INSTALL).status, existsSync(join(clone, PACKAGE))]).toEqual([2, true]);
+  });
+
+  test('that is interrupted does not keep a node from starting', () => {
+    write(RECORD, '');
+    write('bin/npm', '#!/bin/sh\nkill -9 $$');
+    expect(sh(INSTALL).status).toBe(2);
+    expect(sh(`node -e "require('./scripts/build/packages').requirePackages([])"`)).toMatchObject({
+      status: 0,
+      stderr: '',
+    });
   });
 
   test('removes nothing from a finished node_modules, even after a failed attempt', () => {
@@ -97,7 +107,7 @@ describe('the installation of a missing package', () => {
   });
 
   describe('for a first start', () => {
-    const START = `node -e "require('./scripts/build/packages').requirePackages([], { only: true })"`;
+    const START = `node -e "require('./scripts/build/packages').requirePackages(['needed'], { only: true })"`;
 
     test('leaves no node_modules when npm is killed', () => {
       write('bin/npm', `#!/bin/sh\n${UNPACK}; kill -9 $$`);
