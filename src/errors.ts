@@ -142,11 +142,11 @@ export class StartError extends Error {
   }
 }
 
-/** The codes of `npm run backup` and `npm run restore` for problems with their files. */
+/** The codes of programs for problems with their files. */
 export type FileErrorCode =
   'TARGET_EXISTS' | 'BACKUP_DAMAGED' | 'BACKUP_FOREIGN' | 'SAME_CLUSTER' | 'FILE_FAILED';
 
-const BACKUP_EXIT_STATUS = {
+const FILE_EXIT_STATUS = {
   TARGET_EXISTS: 7,
   BACKUP_DAMAGED: 8,
   BACKUP_FOREIGN: 9,
@@ -165,7 +165,7 @@ export class FileError extends Error {
     options?: ErrorOptions,
   ) {
     super(message, options);
-    this.exitStatus = BACKUP_EXIT_STATUS[code];
+    this.exitStatus = FILE_EXIT_STATUS[code];
   }
 }
 

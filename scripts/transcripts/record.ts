@@ -98,7 +98,8 @@ async function failover(workspace: Workspace, startPort: number): Promise<Transc
   await terminal.enter(`kill ${leader}`, /killed node \d\n(?:.*\n)*node \d leads.*/, /.*stopped.*/);
   await terminal.enter('add_log still here', ENTRY, /.*1 log/);
   await terminal.enter(`start ${leader}`, /starting node \d/, ALL_THREE);
-  const shown = terminal.transcript();
+  // The reader's cluster has the default ports, which another session is using.
+  const shown = terminal.transcript().replace(/:\d+\/#token/, ':2100/#token');
   await terminal.run('exit');
   return new Map([['failover', shown]]);
 }

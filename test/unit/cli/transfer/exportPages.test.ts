@@ -107,6 +107,7 @@ test('an export of a trimmed log begins after the floor, and says so', async () 
 test.each([{ from: 30 }, { to: 30 }])('an export of %j in trimmed logs is TRIMMED', async (selection) => {
   await expect(exported(Object.assign(new ChangingLog(35), { floor: 30 }), selection)).rejects.toMatchObject({
     code: 'TRIMMED',
+    floor: 30,
   });
 });
 
