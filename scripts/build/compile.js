@@ -69,7 +69,7 @@ function timeOf(path) {
   return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }
 
-/** Writes the same JavaScript as a full build, but no declarations. Returns false for an error of syntax or settings. */
+/** Writes the same JavaScript as a full build, without declarations and maps. Returns false for bad syntax or settings. */
 function compileWithoutTypes() {
   showStep('compiling');
   const ts = require('typescript');
@@ -78,13 +78,16 @@ function compileWithoutTypes() {
     noResolve: true,
     noLib: true,
     declaration: false,
+    sourceMap: false,
     incremental: false,
     types: [],
   };
   const system = { ...ts.sys, onUnRecoverableConfigFileDiagnostic: () => undefined };
   const project = ts.getParsedCommandLineOfConfigFile(PROJECT, quick, system);
   if (project?.errors.length !== 0) return false;
-  const program = ts.createProgram(project.fileNames, project.options);
+  const host = ts.createCompilerHost(project.options);
+  host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone;
+  const program = ts.createProgram(project.fileNames, project.options, host);
   if (program.getSyntacticDiagnostics().length > 0) return false;
   const files = [];
   program.emit(undefined, (path, text) => files.push({ path, text }));

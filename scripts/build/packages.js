@@ -1,18 +1,9 @@
 /** Installs the packages of a clone, so that `npm start` or `npm test` can be the first command in it. */
-const { spawnSync } = require('node:child_process');
-const {
-  accessSync,
-  constants,
-  cpSync,
-  existsSync,
-  lstatSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} = require('node:fs');
+const { accessSync, constants, existsSync, lstatSync, renameSync, rmSync } = require('node:fs');
 const { basename, dirname, join, resolve } = require('node:path');
-const manifest = require('../../package.json');
+const { dependencies } = require('../../package.json');
 const { withInstallLock } = require('./installLock');
+const { installSubset, runNpm } = require('./npm');
 
 const ROOT = resolve(__dirname, '..', '..');
 
@@ -34,10 +25,6 @@ const OTHER_RECORDS = [
   ...['bun.lock', 'bun.lockb'],
 ];
 
-/** These override the options of the npm that runs this script, NODE_ENV, and a workspace around the clone. */
-const OPTIONS =
-  '--include=dev --include=optional --global=false --workspaces=false --dry-run=false --loglevel=error';
-
 /** npm's statuses are below this. From here on, a shell reports a signal. */
 const SIGNAL_STATUS = 128;
 
@@ -49,7 +36,7 @@ const OUTPUT_LINES_MAX = 12;
  * With `only`, a clone without packages gets no more than these, which is a tenth of all.
  */
 function requirePackages(others, { only = false } = {}) {
-  const needed = [...Object.keys(manifest.dependencies), ...others];
+  const needed = [...Object.keys(dependencies), ...others];
   const isPreparing = process.env.npm_lifecycle_event === 'prepare' && !IS_BEFORE_NPX;
   // npm installs nothing that would compile the package there, and has no other place for it.
   if (isPreparing && process.env.npm_config_global === 'true')
@@ -117,20 +104,12 @@ function installAll(env) {
   return errors;
 }
 
-/**
- * Returns npm's errors. npm has no option to install only some development packages. So it runs in a folder with the same
- * lock file and a shorter package.json, and its node_modules is then moved into the clone.
- */
+/** Returns npm's errors. The packages are installed in another folder, and then moved into the clone. */
 function installOnly(names, env) {
   if (has('node_modules')) return installAll(env);
   const folder = join(ROOT, 'dist', '.packages');
-  const devDependencies = Object.fromEntries(names.map((name) => [name, manifest.devDependencies[name]]));
   try {
-    for (const name of ['package-lock.json', '.npmrc'].filter(has))
-      cpSync(join(ROOT, name), join(folder, name));
-    writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...manifest, devDependencies }));
-    // The packages with native parts bring them compiled.
-    const { status, errors } = runNpm('ci --ignore-scripts', folder, env);
+    const { status, errors } = installSubset(ROOT, names, folder, env);
     if (status === 0) renameSync(join(folder, 'node_modules'), join(ROOT, 'node_modules'));
     return errors;
   } catch {
@@ -139,14 +118,6 @@ function installOnly(names, env) {
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
-}
-
-function runNpm(command, cwd, env) {
-  // No stdin: it may hold commands for the node.
-  const stdio = ['ignore', 'ignore', 'pipe'];
-  const options = { cwd, env, stdio, shell: true, encoding: 'utf8' };
-  const { status, stderr, error } = spawnSync(`npm ${command} ${OPTIONS}`, options);
-  return { status, errors: error?.message ?? stderr };
 }
 
 function has(name) {

@@ -72,11 +72,16 @@ function installForProduction(folder: string, record: string): void {
   cpSync(join(REPOSITORY, 'dist'), join(folder, 'dist'), { recursive: true });
 }
 
-/** The text of each JavaScript file in a clone's dist. */
+/** The text of each JavaScript file in a clone's dist, without the name of its map. */
 function compiledIn(folder: string): Map<string, string> {
   const names = readdirSync(join(folder, 'dist'), { recursive: true, encoding: 'utf8' });
   const scripts = names.filter((name) => name.endsWith('.js'));
-  return new Map(scripts.map((name) => [name, readFileSync(join(folder, 'dist', name), 'utf8')]));
+  return new Map(
+    scripts.map((name) => [
+      name,
+      readFileSync(join(folder, 'dist', name), 'utf8').replace(/\/\/# sourceMappingURL=.*$/, ''),
+    ]),
+  );
 }
 
 const GEN_KEYS = ['run', '--silent', 'gen-keys', '--', '--nodes', '1'];
@@ -136,7 +141,7 @@ test('three terminals at once, after an install that was killed, install once an
   });
   expect(later()).toEqual([true, true]);
   expect(compiledIn(clone)).toEqual(unchecked);
-  expect(calls()).toEqual(['ci', 'ci', 'install']);
+  expect(calls()).toEqual(['config', 'ci', 'config', 'ci', 'install']);
   expect(readdirSync(join(clone, 'dist')).filter((name) => /^\.(installing|packages)/.test(name))).toEqual(
     [],
   );

@@ -115,6 +115,17 @@ describe('the installation of a missing package', () => {
       expect(readdirSync(join(clone, 'dist'))).toEqual([]);
     });
 
+    test('tries the usual address of a package, and then lets npm look it up', () => {
+      write('package-lock.json', JSON.stringify({ packages: { 'node_modules/@a/b': { version: '1.0.0' } } }));
+      const config = '[ $1 = config ] && exec echo https://example.com/npm/';
+      const refuseAddress = `grep resolved package-lock.json >>'${clone}/tried' && exit 1`;
+      write('bin/npm', `#!/bin/sh\n${config}\n${refuseAddress}\n${UNPACK} ${RECORD}`);
+      expect(sh(START).status).toBe(0);
+      expect(readFileSync(join(clone, 'tried'), 'utf8')).toContain(
+        '"https://example.com/npm/@a/b/-/b-1.0.0.tgz"',
+      );
+    });
+
     test('uses the clone’s .npmrc', () => {
       write('.npmrc', 'fund=false');
       write('bin/npm', `#!/bin/sh\n${UNPACK}; cp .npmrc ${RECORD}`);
