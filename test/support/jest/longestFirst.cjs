@@ -9,7 +9,7 @@ const SLOW = `
   disk/damage.long embedded/imports.long safety/restores.long simulation/command.long safety/histories.long
   released/conversion.long released/running.long cli/one_shot.long recipes/outbox.long cli/remote.long transfer/transfer.long
   simulation/plants scenarios/slowDisks faults/bitFlips simulation/schedules
-  operation/tokens simulation/knownSeeds lines/NdjsonAppends operation/listenAddress
+  operation/tokens client/profiles simulation/knownSeeds lines/NdjsonAppends operation/listenAddress
   cli/cluster_prompt cli/tutorial safety/crash`
   .trim()
   .split(/\s+/);

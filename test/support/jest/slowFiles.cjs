@@ -1,23 +1,27 @@
 /**
  * The files that `npm test` leaves to `npm run test:slow`. Unlike `*.long.test.ts`, CI also runs them on other versions of
- * Node.js and as on macOS. A file belongs here if it takes over two seconds, and a quicker one tests the same promise.
+ * Node.js and as on macOS. A file belongs here if it takes about two seconds or more, and another one
+ * tests the same promise.
  */
 module.exports = `
   integration/cli/cluster_prompt
   integration/operation/{listenAddress,tokens}
-  integration/transport/strangers
-  released/packets
-  simulation/knownSeeds
-  simulation/scenarios/{distance,election,log,membership,slowDisks,stories/stories}
-  unit/cli/{cluster/SocketNode,local/FollowedNode,local/NodeClient,remote/wrongAnswers,transfer/FileImport}
-  unit/client/{client,declarations,transportChoice,trim}
-  unit/http/{HttpServer,halfClosed,routes/position}
+  integration/transport/{lifecycle,links,strangers}
+  released/{bytes,conversion,packets}
+  simulation/{client/profiles,knownSeeds}
+  simulation/scenarios/{distance,election,log,membership,slowDisks,stories/stories,trimmedPushes}
+  unit/cli/{cluster/SocketNode,commands/entryJson,lines/PipePrompt,remote/wrongAnswers,transfer/FileImport}
+  unit/cli/local/{FollowedNode,NodeClient}
+  unit/client/{client,declarations,keys,outcomes,transportChoice,trim}
+  unit/http/{HttpServer,JsonText,halfClosed,hostileJson,routes/keepAlives,routes/position}
   unit/http/access/{Certificate,revoked}
   unit/http/lines/{NdjsonAppends,heldAnswers}
-  unit/mokka/pushes/conditions
-  unit/storage/{archive/verifyArchives,backup/backupFile,directory/lock,keys/keys,room/DiskSpaceMonitor}
-  unit/storage/durable/{faults/bitFlips,faults/crashes,keys}
-  unit/storage/earlier/{crashes,damage}`
+  unit/mokka/{beforeConnect,log/RememberedPushes,log/WatchedKeys,pushes/conditions,requests/Subscriptions}
+  unit/storage/{EmptyEntries,archive/verifyArchives,backup/backupFile,backup/restoreBackup}
+  unit/storage/{directory/lock,directory/marker,keys/keys,room/DiskSpaceMonitor}
+  unit/storage/durable/{DurableLogStore,keys}
+  unit/storage/durable/faults/{bitFlips,crashes,diskCrashes,replacedFiles}
+  unit/storage/earlier/{crashes,damage,samples}`
   .trim()
   .split(/\s+/)
   .map((name) => `**/test/${name}.test.ts`);

@@ -1,6 +1,5 @@
 import { runs } from '../../support/runs';
 import { table } from '../../support/pages';
-import { ownSeed } from '../ownSeed';
 import { runClientSchedule } from './ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from './plants';
 import { PROFILES } from './profiles';
@@ -20,11 +19,6 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
 async function failureOf(seed: number, plant: ClientPlant | null = null): Promise<string | null> {
   return (await runClientSchedule({ seed, plant, words: false })).failure;
 }
-
-test(`the client keeps its rules, from seed ${ownSeed()} on`, async () => {
-  for (let seed = ownSeed(); seed < ownSeed() + runs(2 * PROFILES.length, 2); seed++)
-    expect({ seed, failure: await failureOf(seed) }).toEqual({ seed, failure: null });
-});
 
 /** The short run tries one bug. The long one tries all. */
 const TRIED = CLIENT_PLANTS.slice(0, runs(Infinity, 1));
