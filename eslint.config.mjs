@@ -206,6 +206,7 @@ export default tseslint.config(
           '__dirname',
           '__filename',
           'setInterval',
+          'structuredClone',
           'URL',
         ].map((name) => [name, 'readonly']),
       ),
