@@ -126,6 +126,21 @@ describe('the installation of a missing package', () => {
       );
     });
 
+    test('installs only once when the usual address of a nested package works', () => {
+      const packages = { 'node_modules/a/node_modules/b': { version: '1.0.0' } };
+      write('package-lock.json', JSON.stringify({ packages }));
+      const config = '[ $1 = config ] && exec echo https://example.com';
+      write('bin/npm', `#!/bin/sh\n${config}\n${UNPACK}; cp package-lock.json ${RECORD}`);
+      expect(sh(START).status).toBe(0);
+      expect(readFileSync(join(clone, RECORD), 'utf8')).toContain('"https://example.com/b/-/b-1.0.0.tgz"');
+    });
+
+    test('only adds to a finished node_modules', () => {
+      write(RECORD, '');
+      write('bin/npm', `#!/bin/sh\necho $1 >>'${clone}/calls'; ${UNPACK} ${RECORD}`);
+      expect([sh(START).status, readFileSync(join(clone, 'calls'), 'utf8')]).toEqual([0, 'install\n']);
+    });
+
     test('uses the clone’s .npmrc', () => {
       write('.npmrc', 'fund=false');
       write('bin/npm', `#!/bin/sh\n${UNPACK}; cp .npmrc ${RECORD}`);
