@@ -28,6 +28,7 @@ const shell: Shell = {
 };
 
 if (findProgram(args[0])?.serves !== true) watchOutput();
+else for (const stream of [stdout, stderr]) stream.on('error', () => undefined);
 // A closed stdout ends the process at once.
 process.once('exit', () => shell.progress.clear());
 

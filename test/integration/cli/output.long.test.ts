@@ -62,3 +62,10 @@ test('add_log with the value - fails with BAD_ARGUMENT when stdin is a directory
   expect(stderr).toMatch(/^BAD_ARGUMENT: cannot read the value: [^\n]*\n$/);
   expect(status).toBe(2);
 });
+
+test.each([
+  ['node --help', 0],
+  ['start nonsense', 2],
+])('%s exits with status %i when its output cannot be written', (line, status) => {
+  expect(run(line.split(' '), ['ignore', full, full]).status).toBe(status);
+});
