@@ -74,11 +74,13 @@ function checkNpm(
   const script = env['npm_lifecycle_event'] ?? '';
   const isOurs = env['npm_package_name'] === 'mokka-cluster';
   // A user's own script may have a use for npm's options.
-  // For earlier releases: the scripts that they checked by name stay protected, except from --json, which does no harm.
+  // For earlier releases: the scripts that they checked by name stay protected.
   const checked = isOurs || listed?.local === undefined ? ['cli', listed?.script] : [listed.script];
   if (!checked.includes(script)) return;
+  // For earlier releases: local programs ran without a --json that npm took, and a nightly backup must go on.
+  const harmless = listed?.local === undefined ? npmMayTake : [...npmMayTake, 'json'];
   const missing = Object.keys(options).filter(
-    (option) => !hasOption(args, option) && !npmMayTake.includes(option) && (isOurs || option !== 'json'),
+    (option) => !hasOption(args, option) && !harmless.includes(option),
   );
   const why = whyNpmTookOptions(script, missing, env, script === 'cli' && listed ? [listed.name] : []);
   if (why !== null) throw npmError(why);

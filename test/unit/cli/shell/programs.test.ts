@@ -63,12 +63,15 @@ describe.each(PROGRAMS)('$name', (listed) => {
     expect((await run([name, '--json'])).stdout).toBe(`{"command":"${name}","ok":true,"result":1}`);
   });
 
-  test('refuses to run without an option that npm took', async () => {
+  test('refuses to run without an option that npm took, except --json of a local program', async () => {
     const code = name === 'gen-keys' ? 'BAD_CONFIG' : 'BAD_ARGUMENT';
     for (const script of ['cli', listed.script ?? 'cli'])
       for (const option of options.filter((each) => each !== 'progress')) {
         const env = { ...BY_NPM, npm_lifecycle_event: script, [variableOf(option)]: 'typed' };
-        expect(await run([name], { env })).toEqual(refusal(`${code}: npm took --${option} for itself`));
+        const isHarmless = option === 'json' && listed.local !== undefined;
+        expect(await run([name], { env })).toEqual(
+          isHarmless ? RAN : refusal(`${code}: npm took --${option} for itself`),
+        );
       }
   });
 
@@ -100,6 +103,11 @@ test.each([
 ])('%s with npm’s %s=%j reports "%s"', async (line, option, value, message) => {
   const env = { ...BY_NPM, DATA_DIR: temporaryFolder(), [variableOf(option)]: value };
   expect((await run(line.split(' '), { env })).stderr).toContain(message);
+});
+
+test('a command in a user’s own script named cli refuses to print text if npm took --json', async () => {
+  const env = { npm_lifecycle_event: 'cli', npm_config_json: 'true', DATA_DIR: temporaryFolder() };
+  expect(await run(['info'], { env })).toEqual(refusal('npm took --json'));
 });
 
 test.each(['backup', 'restore', 'import'])('%s refuses anything but one file name', async (name) => {
