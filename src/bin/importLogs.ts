@@ -1,7 +1,7 @@
 /** `mokka-cluster import FILE`: appends the logs in a file of NDJSON, or in stdin. See docs/import.md. */
 import { fstatSync } from 'node:fs';
 import { grouped } from '../cli/process/ProgressLine';
-import { REMOTE_OPTIONS, type RemoteValues } from '../cli/remote/remoteCluster';
+import { REMOTE_OPTIONS, requireOwnStdin, type RemoteValues } from '../cli/remote/remoteCluster';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { badArgument, oneFile } from '../cli/shell/parseOptions';
 import { defineProgram, JSON_OPTION, type Shell } from '../cli/shell/Program';
@@ -62,6 +62,7 @@ export const program = defineProgram(USAGE, {
 
 async function fromStdin(values: RemoteValues, { env, progress: line }: Shell): Promise<Imported> {
   const { stdin } = process;
+  requireOwnStdin(values);
   // Node.js would read it as an empty input.
   if (fstatSync(0).isDirectory()) throw badArgument('stdin is a directory: give it a file of NDJSON');
   const client = connectTo(await findCluster(values, env), { deadline: TRANSFER_DEADLINE_MS });

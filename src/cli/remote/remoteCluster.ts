@@ -1,5 +1,6 @@
 /** The options with which a program at the shell names a cluster on other machines. */
 import { X509Certificate } from 'node:crypto';
+import { fstatSync, statSync } from 'node:fs';
 import { readTextFileOrPipe } from '../../config/input/textFile';
 import { RequestError, StartError, toError } from '../../errors';
 import type { RemoteCluster } from './ShellRequests';
@@ -43,6 +44,29 @@ export function givenToken(values: RemoteValues, env: NodeJS.ProcessEnv): string
     `${source} ${token === '' ? 'is empty' : 'holds something other than a token'}: ` +
       'it must contain only the token that mokka-cluster token create printed',
   );
+}
+
+/**
+ * For a program that reads its data from stdin. An option that reads the same pipe would leave nothing of them.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function requireOwnStdin(values: RemoteValues): void {
+  const option = (['token-file', 'ca'] as const).find((name) => isPipeOfStdin(values[name]));
+  if (option !== undefined)
+    throw badArgument(
+      `--${option} and - cannot both read stdin; nothing was stored: give --${option} a file`,
+    );
+}
+
+function isPipeOfStdin(path = ''): boolean {
+  try {
+    const [file, stdin] = [statSync(path, { bigint: true }), fstatSync(0, { bigint: true })];
+    return file.isFIFO() && file.dev === stdin.dev && file.ino === stdin.ino;
+  } catch {
+    // Whoever reads the file reports why it cannot.
+    return false;
+  }
 }
 
 /** The value of a variable without white space at its ends; undefined if nothing is left. */

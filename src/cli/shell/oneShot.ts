@@ -3,6 +3,7 @@ import { RequestError } from '../../errors';
 import { findCommand, helpOf, isCommand, parseArguments, splitLine } from '../commands/CommandTable';
 import { NodeUnreachableError } from '../local/NodeClient';
 import { stdoutJson } from '../process/stdoutJson';
+import { requireOwnStdin } from '../remote/remoteCluster';
 import type { CommandHelp, HelpResult } from '../render/render';
 import { renderLogs } from '../render/renderTables';
 import { endedWait, reportWhyWaiting } from '../commands/InterruptibleNode';
@@ -43,7 +44,7 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   const environment = { ...shell, signal: shell.catchSignals() };
   // Wrong options are reported before an add waits for its value on stdin.
   const runner = await runnerFor(chosen, shot, plain?.command.name === 'trim', environment);
-  const parsed = plain ?? (await parseAdd(shot.words, environment));
+  const parsed = plain ?? (await parseAdd(shot, environment));
   if (shot.follow) return follow(runner, parsed, shot, environment);
   const result = await send(runner, parsed, environment);
   if (shot.json) return { result };
@@ -110,7 +111,7 @@ function lineOf([name = '', key, ...rest]: readonly string[]): string {
 
 /** Makes an add of the words from the shell. The first word is the key. The others, or stdin, are the value. */
 async function parseAdd(
-  [name = '', ...words]: readonly string[],
+  { words: [name = '', ...words], choice }: OneShot,
   { err, signal }: OneShotEnvironment,
 ): Promise<ParsedCommand> {
   const command = findCommand(name);
@@ -124,8 +125,9 @@ async function parseAdd(
   // It was harmless to store such a word, so it is not refused. But the add may go to another cluster than was meant.
   if (words.some((word) => /^--url(=|$)/.test(word)))
     err(`note: --url is stored as a part of this log; to use it as an option, put it before ${name}`);
-  const value =
-    rest.length === 1 && rest[0] === '-' ? await valueFromInput(process.stdin, signal) : rest.join(' ');
+  const readsStdin = rest.length === 1 && rest[0] === '-';
+  if (readsStdin) requireOwnStdin(choice);
+  const value = readsStdin ? await valueFromInput(process.stdin, signal) : rest.join(' ');
   // Throws when key or value are too large, as the node would, but before they are sent.
   encodePayload(NO_PUSH, key, value);
   const given = { key, value, condition };

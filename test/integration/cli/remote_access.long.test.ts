@@ -73,6 +73,19 @@ test.each([
   expect([status, stderr]).toEqual([expected, expect.stringMatching(message)]);
 });
 
+test.each([
+  ['add_log k v', 0, /^$/],
+  ['add_log k -', 2, /cannot both read stdin/],
+  ['import -', 2, /cannot both read stdin/],
+])('%s with the token piped to stdin ends with status %i', async (line, expected, message) => {
+  const script = `echo "$TOKEN" | "$@" --token-file /dev/stdin ${line}`;
+  const { status, stderr } = await runToEnd(
+    ['bash', '-c', script, 'bash', process.execPath, ...MOKKA_CLUSTER, ...trusted()],
+    { env: { ...process.env, TOKEN } },
+  );
+  expect([status, stderr]).toEqual([expected, expect.stringMatching(message)]);
+});
+
 test('--ca with an intermediate certificate trusts only the hosts that it has signed', async () => {
   const path = (name: string): string => join(cluster.configDirectory, name);
   const openssl = (line: string): unknown =>
