@@ -73,7 +73,7 @@ export class TrimmedError extends RequestError {
   /** @param floor index of the last trimmed log */
   constructor(
     readonly floor: number,
-    message = `the log was trimmed: it begins with ${floor + 1} on every node; earlier logs are only in backups and archives`,
+    message = `the log was trimmed: it begins with ${floor + 1} on every node, so read from ${floor + 1} on; earlier logs are only in backups and archives`,
   ) {
     super('TRIMMED', message);
   }

@@ -243,7 +243,9 @@ export class ClientCalls {
     throw badArgument(
       isNamed
         ? 'an append in a named session needs both nonce and since'
-        : 'nonce needs the session option of connect; since needs that option or an idempotencyKey',
+        : hasNonce
+          ? 'nonce needs the session option of connect'
+          : 'since needs an idempotencyKey: pass both with every try of the append',
     );
   }
 }

@@ -2,7 +2,7 @@ import { contentOf, sinceIn } from './answers';
 import { isInfo, isTrimmed } from './answerShapes';
 import { NO_APPENDS } from './appendRequests';
 import { AppendSender } from './AppendSender';
-import { askedKeyOf, headerText, msOf, wholeNumber, wrongType } from './checkArguments';
+import { askedIndexOf, askedKeyOf, headerText, msOf, wholeNumber, wrongType } from './checkArguments';
 import { checkOptions } from './checkOptions';
 import { ClientCalls } from './ClientCalls';
 import { badArgument } from './clientErrors';
@@ -145,7 +145,7 @@ export class LogClient {
    */
   async get(index: number, options: RequestOptions = {}): Promise<LogEntry | null> {
     this[CALLS].check('get', options);
-    return this[CALLS].readLog(`/v1/log/${wholeNumber('index', index)}`, options);
+    return this[CALLS].readLog(`/v1/log/${askedIndexOf(index)}`, options);
   }
 
   /**

@@ -120,8 +120,7 @@ export class ManyAppends {
     this.wake();
     // A later log can only be stored after the failed one.
     const uncertain = code === 'UNKNOWN_OUTCOME' ? inDoubt : code === 'INTERNAL' ? Math.max(1, inDoubt) : 0;
-    const rest = uncertain === 0 ? 'no later one is' : `the next ${uncertain} may be`;
-    const message = `the first ${this.count} logs are stored, and ${rest}: ${describe(cause)}`;
+    const message = `${storedInWords(this.count, uncertain)}: ${describe(cause)}`;
     this.reject(
       new AppendManyError(code, message, { stored: this.count, uncertain, last: this.last }, cause, taken),
     );
@@ -150,4 +149,11 @@ function nextTurn(): { readonly dueAt: number; readonly passed: Promise<void>; r
 function describe(cause: unknown): string {
   const text = fieldsOf(cause).message ?? cause;
   return typeof text === 'string' ? text : 'see the cause of this error';
+}
+
+function storedInWords(stored: number, uncertain: number): string {
+  const first = (count: number): string => (count === 1 ? 'the first log' : `the first ${count} logs`);
+  if (stored === 0) return uncertain === 0 ? 'no log is stored' : `${first(uncertain)} may be stored`;
+  const rest = uncertain === 0 ? 'no later one is' : `the next ${uncertain} may be`;
+  return `${first(stored)} ${stored === 1 ? 'is' : 'are'} stored, and ${rest}`;
 }

@@ -31,6 +31,13 @@ export function wholeNumberIn(given: unknown): number | null {
   return typeof number === 'number' && Number.isSafeInteger(number) && number >= 0 ? number : null;
 }
 
+/** Returns the index for `get`. A text that is no number is probably a key. @throws RequestError BAD_ARGUMENT */
+export function askedIndexOf(given: unknown): number {
+  if (typeof given === 'string' && Number.isNaN(Number(given)))
+    throw badArgument('index must be a whole number, not a string: to read by key, use latest(key)');
+  return wholeNumber('index', given);
+}
+
 /** `instanceof` would miss a Date of another realm, as in a test runner. */
 export function isDate(given: unknown): given is Date {
   return Object.prototype.toString.call(given) === '[object Date]';

@@ -31,7 +31,7 @@ const WHOLE_NUMBER = /^(0|[1-9]\d*)$/;
 
 const PORT_OR_OFF = /^([1-9]\d{0,4}|off)$/;
 
-const INDEX_ALLOWED = "must be this node's number, 0 for the first member: INDEX=0, or npm run node:0";
+const INDEX_ALLOWED = "must be this node's number, such as INDEX=0 for the first member";
 
 const environmentSchema = z
   .object({

@@ -78,7 +78,7 @@ const ROWS: Rows = {
   NONCE_REUSED: [
     null,
     'another log has this idempotency key, or this session and nonce',
-    'give each log its own idempotency key or nonce',
+    'a retry must send the same key and value as the first try; only a new log needs a new idempotency key or nonce',
   ],
   UNAUTHENTICATED: [
     null,
@@ -123,7 +123,11 @@ const ROWS: Rows = {
     'the disk is full, read-only or broken, the directory has no node’s data, or another file is in the way of the command socket',
     'fix the cause, then start again',
   ],
-  TARGET_EXISTS: [7, 'a backup or restore would overwrite something', 'name another file or directory'],
+  TARGET_EXISTS: [
+    7,
+    'a backup or restore would overwrite something',
+    'name another file or directory, or move the old one aside; stop a node before you move its directory',
+  ],
   BACKUP_DAMAGED: [8, 'the backup is damaged', 'use another copy, or an older backup'],
   BACKUP_FOREIGN: [
     9,
@@ -133,7 +137,7 @@ const ROWS: Rows = {
   SAME_CLUSTER: [
     10,
     'the backup was taken from this same cluster',
-    'a single member rejoins by itself; if all lost their data, restore each with --same-cluster',
+    'a single member rejoins by itself; to restore all, stop them, move their data directories aside, and restore each with --same-cluster',
   ],
   FILE_FAILED: [
     11,

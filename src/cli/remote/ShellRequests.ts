@@ -126,7 +126,7 @@ export class ShellRequests extends NodeRequests {
       return new RequestError(
         'UNAUTHENTICATED',
         `${node} ${this.hasToken ? 'does not know the token' : 'needs a token'}: give a token for this cluster ${option}; ` +
-          'mokka-cluster token create makes one on a node’s machine, and npm start writes one to data/token',
+          'mokka-cluster token create makes one on a node’s machine, and the demo cluster’s token is in data/token',
       );
     const scope = /scope="(\w+)"/.exec(head.header('www-authenticate') ?? '')?.[1];
     if (head.status === 403 && scope !== undefined)

@@ -13,6 +13,8 @@ It takes no arguments, and reads these environment variables:
   LISTEN_ADDRESS        the same, if MOKKA_LISTEN_ADDRESS is not set
   DATA_DIR              the node stores its data in DATA_DIR/node-INDEX (default: data)
   START_PORT            the first port of the demo cluster (default: 2000)
+  HTTP_PORT             the port for HTTP, or off (default: as in cluster.json);
+                        a demo node adds its INDEX to it (default: START_PORT + 100)
   LOG_LEVEL             how much to report on stderr (default: info, or warn at a terminal)`;
 
 /**

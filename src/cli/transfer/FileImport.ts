@@ -94,7 +94,7 @@ export class FileImport {
     if (isChanged && !earlier.isComplete)
       throw new RequestError(
         'BAD_ARGUMENT',
-        `${file.name} has changed since its import began, which stored its lines up to ${earlier.storedTo}, and perhaps up to ${earlier.sentTo}: put back the ${earlier.bytes} bytes that it had, or ${anew} to import all its lines`,
+        `${file.name} has changed since its import began, which stored its lines up to ${earlier.storedTo}, and perhaps up to ${earlier.sentTo}: put back the ${earlier.bytes} bytes that it had, or ${anew} to import all its lines, which stores the old lines a second time`,
       );
     if (earlier.firstLog !== file.firstLog) {
       this.parts.note(
@@ -105,7 +105,7 @@ export class FileImport {
     if (identityIn(earlier.since) === identity)
       throw new RequestError(
         'BAD_ARGUMENT',
-        `${file.name} has changed since its lines up to ${earlier.storedTo} were imported, and begins with the same log: import the new lines from another file, or ${anew} to import all its lines`,
+        `${file.name} has changed since its lines up to ${earlier.storedTo} were imported, and begins with the same log: import the new lines from another file, or ${anew} to import all its lines, which stores the old lines a second time`,
       );
     if (earlier.isComplete && (await isEmpty(client, this.parts.signal))) return;
     throw new RequestError(

@@ -14,7 +14,7 @@ import { HTTP_ADDRESS, httpAddressSchema } from '../socket/httpAddressCommand';
 
 /** What {@link findCluster} does, for --help. */
 export const DEFAULT_CLUSTER_HELP =
-  'By default it uses the nodes that run in DATA_DIR, and the token that npm start created.';
+  'By default it uses the nodes that run in DATA_DIR, and the demo cluster’s token.';
 
 const infoSchema = z.object({ identity: z.string().nullish() });
 

@@ -41,7 +41,7 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   NONCE_REUSED: [
     422,
     'This Idempotency-Key, or this session and nonce, was already used for another log; nothing was stored',
-    'give each log its own Idempotency-Key or nonce',
+    'a retry must send the same key and value as the first try; only a new log needs a new Idempotency-Key or nonce',
   ],
   INTERNAL: [500, 'Internal error', 'report it, with the log of the node'],
   NO_LEADER: [503, 'There is no leader; nothing was stored', 'try again, here or at another node'],

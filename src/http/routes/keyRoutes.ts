@@ -42,7 +42,7 @@ export const keyHistoryRoute: Route = {
   operationId: 'getHistory',
   scope: 'read',
   summary:
-    'The logs of a key, the latest first. The list is empty for an unknown key. A quorum confirms that no log is missing.',
+    'The logs of a key, the latest first. A key with no log gets an empty list, or TRIMMED once the log has been trimmed. A quorum confirms that no log is missing.',
   pathSchema: keyPathSchema,
   querySchema: historyQuerySchema,
   answers: { 200: { description: 'A page of the key’s logs', content: { [JSON_TYPE]: historySchema } } },

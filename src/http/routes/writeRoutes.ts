@@ -55,11 +55,12 @@ export const appendRoute: Route = {
     'Mokka-Since':
       'the Mokka-Since of an earlier response; send the same value with each try of an append, so that even a late retry is never stored twice',
     'Idempotency-Key':
-      'a unique text for each append, so that a retry is stored only once; replaces session and nonce',
+      'a unique text for each append, so that a retry is stored only once; replaces session and nonce. Send Mokka-Since too, or a late retry may be stored twice',
     'Mokka-If-Last': 'store only if the last log has this index (0: only if the log is empty)',
-    'Mokka-If-Key-Last': 'store only if the key’s last log has this index (0: only if the key has no log)',
+    'Mokka-If-Key-Last':
+      'store only if the key’s last log has this index (0: only if the key has no log). After a trim, 0 fails with TRIMMED for a key with no remaining log: give the floor instead',
     Prefer:
-      'return=minimal: the answer has no `log`. ordered, with NDJSON: a line is stored only after all earlier ones. conflicts=skip, with ordered: later lines continue after a CONDITION_FAILED whose lastIndex is above the index in the condition. answers=early or answers=last, with NDJSON: lines are answered while the body arrives, or only after it. answers=late: after it, unless it is very slow',
+      'return=minimal: the answer has no `log`. ordered, with NDJSON: a line is stored only after all earlier ones. conflicts=skip, with ordered: later lines continue after a CONDITION_FAILED whose lastIndex is above the index in the condition. answers=early, with NDJSON: lines are answered while the body arrives. answers=last: lines are answered after the whole body has arrived. answers=late: like answers=last, but a very slow body gets early answers',
   },
   body: { [JSON_TYPE]: appendSchema, [NDJSON_TYPE]: appendLineSchema },
   answers: {

@@ -90,7 +90,10 @@ export function parseSince(text: string): Since {
   const [, identity, digits] = SINCE.exec(text) ?? [];
   const index = Number(digits);
   if (identity === undefined || !isEntryNumber(index))
-    throw new RequestError('BAD_ARGUMENT', 'since is malformed: pass it exactly as a node returned it');
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      'since is malformed: pass the exact text from await log.since(), the header Mokka-Since, or logApi.since',
+    );
   last = { text, since: { identity, index } };
   return last.since;
 }

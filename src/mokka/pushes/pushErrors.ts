@@ -52,7 +52,7 @@ export function refusalError(refusal: 'STALE_NONCE' | 'NONCE_REUSED'): RequestEr
   if (refusal === 'NONCE_REUSED')
     return new RequestError(
       'NONCE_REUSED',
-      'another log has this idempotency key, or this session and nonce: give each log its own',
+      'another log has this idempotency key, or this session and nonce: a retry must send the same key and value as the first try; only a new log needs a new idempotency key or nonce',
     );
   return new RequestError(
     'STALE_NONCE',
@@ -114,17 +114,25 @@ interface Unfulfilled {
 
 /** The last log, of all or of the push's key, is not the required one. */
 export function conditionFailed({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
+  if (lastLogNumber === 0)
+    return new ConditionFailedError(
+      0,
+      `${ofKey ? 'this key has no log' : 'the log is empty'}, but the condition expects log ${wanted}; nothing was stored: to store the first log, give 0 as the index`,
+    );
+  const expected = wanted === 0 ? 'but the condition expects none' : `not ${wanted}`;
   return new ConditionFailedError(
     lastLogNumber,
-    `the last log${ofKey ? ' of this key' : ''} is ${lastLogNumber}, not ${wanted}; nothing was stored: read the newer logs, then try again with the new index`,
+    `the last log${ofKey ? ' of this key' : ''} is ${lastLogNumber}, ${expected}; nothing was stored: read the newer logs, then try again with the new index`,
   );
 }
 
 /** Like {@link conditionFailed}, but an earlier try of the push may still be on its way to a former leader. */
 export function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
+  const log = ofKey ? 'log of this key' : 'log';
+  const found = lastLogNumber === 0 ? `there was no ${log}` : `the last ${log} was ${lastLogNumber}`;
   return new RequestError(
     'UNKNOWN_OUTCOME',
-    `the last log${ofKey ? ' of this key' : ''} was ${lastLogNumber} when a try was refused, but another try may still be stored after log ${wanted}: check with get_log before you try again`,
+    `${found} when a try was refused, but another try may still be stored after log ${wanted}: check with get_log before you try again`,
   );
 }
 
@@ -141,7 +149,7 @@ export function otherConditionFailed(): RequestError {
  * may still be on its way to a former leader.
  */
 export function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
-  const what = `the log was trimmed: from ${floor + 1} on there is no log of this key, so its last index is unknown`;
+  const what = `the condition cannot be checked: the log was trimmed up to ${floor}, and this key has no later log`;
   return mayBeStored
     ? new RequestError(
         'UNKNOWN_OUTCOME',
@@ -149,7 +157,7 @@ export function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
       )
     : new TrimmedError(
         floor,
-        `${what}; nothing was stored: to store it anyway, give ${floor} as the index of the key’s last log`,
+        `${what}; nothing was stored: to store it anyway, give ${floor} as the index in the condition`,
       );
 }
 

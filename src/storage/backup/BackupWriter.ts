@@ -105,7 +105,7 @@ function refuseExisting(path: string): void {
       'TARGET_EXISTS',
       `${path} is a pipe or a device: name a file that does not exist yet`,
     );
-  throw new FileError('TARGET_EXISTS', `${path} already exists: name another file, or remove it first`);
+  throw new FileError('TARGET_EXISTS', `${path} already exists: name another file, or move it aside first`);
 }
 
 function attempt<T>(path: string, work: () => T): T {

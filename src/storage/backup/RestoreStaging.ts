@@ -254,8 +254,8 @@ function isWritable(path: string): boolean {
 function targetExists(directory: string): FileError {
   return new FileError(
     'TARGET_EXISTS',
-    `${directory} is not empty, and a restore overwrites nothing: name another DATA_DIR or, if nothing needs ` +
-      'what it holds, stop its node, remove the directory, and restore again',
+    `${directory} is not empty, and a restore overwrites nothing: name another DATA_DIR, or stop its node, ` +
+      'move the directory aside, and restore again. Keep the old directory until the restored cluster works',
   );
 }
 

@@ -117,6 +117,6 @@ function registerOf({ version, members }: RestoredMembers, term: number): Member
 function sameCluster(file: string): FileError {
   return new FileError(
     'SAME_CLUSTER',
-    `${file} was taken from this same cluster. A single member that lost its data needs no restore: start it, and it gets the log from the others. To replace the data of all members, stop them all, remove their data, and restore each with --same-cluster`,
+    `${file} was taken from this same cluster. A single member that lost its data needs no restore: start it, and it gets the log from the others. To replace the data of all members, stop them all, move their data directories aside, and restore each with --same-cluster. Keep the old directories until the restored cluster works`,
   );
 }

@@ -46,6 +46,7 @@ test.each<[keyof LogClient, unknown[], string]>([
   ['latest', [{ id: 7 }], 'not an object'],
   ['latest', [Promise.resolve('k')], 'not an object'],
   ['entries', [{ key: ['a', 'b'] }], 'not an object'],
+  ['get', ['u1'], 'use latest(key)'],
   ['get', ['../info'], 'index must be a whole number'],
   ['trim', ['3'], "not the string '3'"],
 ])('%s with %j is refused, and nothing is sent', async (call, args, words) => {

@@ -107,7 +107,7 @@ describe('the environment', () => {
   test('INDEX out of range is refused with the range, and a missing one with advice', () => {
     expect(refusalOf({ INDEX: '3' })).toContain('INDEX must be 0 to 2: the cluster has 3 members (it is 3)');
     expect(refusalOf({})).toContain('INDEX is not set');
-    expect(refusalOf({})).toContain('npm run node:0');
+    expect(refusalOf({})).toContain('INDEX=0 for the first member');
   });
 
   test.each(['', '0', '65534', '65535', '65536', 'abc', '20 00', '-1', '02000', '2e3', '1.5'])(
