@@ -1,3 +1,4 @@
+import { LIST_ENTRIES_DEFAULT } from '../../limits';
 import { findCommand, shownCommands, COMMANDS } from '../commands/CommandTable';
 import { renderHelp, type Style } from '../render/render';
 import { TIME_FORMS } from './indexOrTime';
@@ -17,15 +18,20 @@ const OPTIONS = [
   { usage: '--version', summary: 'print the version' },
 ];
 
-/** Details of a command that only matter at a shell. */
+/** Details of a command, worded for a shell. */
 const NOTES: Readonly<Record<string, string>> = {
   add_log: `The first argument is KEY. The others are joined with spaces to make VALUE: "my key" my value.
 Use - as VALUE to read it from stdin unchanged, and "" for an empty value.
 Put options before add_log, because everything after it is stored.`,
+  add_log_if: 'INDEX 0 means none: the log must be empty.',
+  add_log_if_key:
+    'INDEX 0 means none: KEY must have no log. If that fails with TRIMMED, give the floor as INDEX.',
+  list: `COUNT is ${LIST_ENTRIES_DEFAULT} by default.`,
   get: 'Quote a KEY that contains spaces: "my key"',
-  history: 'Quote a KEY that contains spaces: "my key"',
+  history: `COUNT is ${LIST_ENTRIES_DEFAULT} by default. Quote a KEY that contains spaces: "my key"`,
   trim: 'Without --yes, nothing is removed.',
-  tail: `--key KEY       show only the logs of this key, oldest first
+  tail: `N is ${LIST_ENTRIES_DEFAULT} by default.
+--key KEY       show only the logs of this key, oldest first
 --follow        keep printing new logs until Ctrl-C, even if the node restarts
 --from INDEX    with --follow: start at this log, for example to resume after an interruption
 --from TIME     with --follow: start at the first log at or after a time such as
