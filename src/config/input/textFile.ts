@@ -32,9 +32,12 @@ export function readTextFileOrPipe(path: string, refuse: Refuse): string {
   try {
     const bytes = Buffer.alloc(CONFIG_FILE_BYTES_MAX + 1);
     const deadline = performance.now() + PIPE_WAIT_MS_MAX;
+    // A pipe of mkfifo looks ended until its writer opens it. The shell's own pipes have their writer from the start.
+    const isNamed = !/^\/(dev|proc)\//.test(path);
     for (let length = 0; length < bytes.length;) {
-      const count = attempt(() => readOrPause(pipe, bytes.subarray(length)), refuse);
-      if (count === 0) return decode(bytes.subarray(0, length), refuse);
+      const count = attempt(() => readAvailable(pipe, bytes.subarray(length)), refuse);
+      if (count === 0 && (length > 0 || !isNamed)) return decode(bytes.subarray(0, length), refuse);
+      if ((count ?? 0) === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PIPE_POLL_MS);
       if (performance.now() > deadline)
         throw refuse(
           `is a pipe that did not end within ${PIPE_WAIT_MS_MAX / 1000} s: check its writer, or use a file`,
@@ -47,13 +50,12 @@ export function readTextFileOrPipe(path: string, refuse: Refuse): string {
   }
 }
 
-/** The number of bytes read, which is 0 at the end. If the pipe is only empty, it pauses and returns null. */
-function readOrPause(pipe: number, into: Buffer): number | null {
+/** The number of bytes read, which is 0 without a writer; null if the writer has sent nothing more yet. */
+function readAvailable(pipe: number, into: Buffer): number | null {
   try {
     return readSync(pipe, into);
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code !== 'EAGAIN') throw thrown;
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PIPE_POLL_MS);
     return null;
   }
 }

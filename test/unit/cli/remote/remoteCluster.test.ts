@@ -98,3 +98,17 @@ test('a pipe of --token-file that its writer never closes is refused after the t
     closeSync(writer);
   }
 });
+
+test('a named pipe of --token-file is read when its writer comes late', () => {
+  const path = join(directory, 'late');
+  execFileSync('mkfifo', [path]);
+  const pause = jest.spyOn(Atomics, 'wait').mockImplementationOnce(() => {
+    writeFileSync(path, SECRET);
+    return 'timed-out';
+  });
+  try {
+    expect(givenToken({ 'token-file': path }, {})).toBe(SECRET);
+  } finally {
+    pause.mockRestore();
+  }
+});
