@@ -16,14 +16,15 @@ import { Pods, whyNoPods } from './Pods';
 const WITHIN_MS = 120_000;
 
 const PAGE = readFileSync(join(REPOSITORY, 'docs/services.md'), 'utf8');
+const UPGRADING = readFileSync(join(REPOSITORY, 'docs/upgrading.md'), 'utf8');
 const SECTION = PAGE.split(/^## /m).find((section) => section.startsWith('Kubernetes\n')) ?? '';
 
 let directory: string;
 beforeEach(() => (directory = temporaryFolder()));
 
 /** The words of the page's first line that begins with this text. */
-function lineOfPage(beginning: string): string[] {
-  const line = SECTION.split('\n').find((each) => each.startsWith(beginning));
+function lineOfPage(beginning: string, page = SECTION): string[] {
+  const line = page.split('\n').find((each) => each.startsWith(beginning));
   if (line === undefined) throw new Error(`the page has no line ${beginning}`);
   return line.split(' ');
 }
@@ -136,7 +137,7 @@ describe('with kube-apiserver and its controllers', () => {
       expect((await apply(manifest.replace('subPathExpr', 'subpathExpr'))).stderr).toContain('unknown field');
 
       await plane.run(`kubectl apply --server-side -f '${earlierManifest}'`);
-      await plane.run(lineOfPage('kubectl patch').join(' '));
+      await plane.run(lineOfPage('kubectl patch', UPGRADING).join(' '));
       await plane.run(`kubectl apply --server-side -f '${MANIFEST_PATH}'`);
     },
   );
