@@ -1,26 +1,30 @@
 /**
  * The files that `npm test` leaves to `npm run test:slow`. Unlike `*.long.test.ts`, CI also runs them on other versions of
- * Node.js and as on macOS. A file belongs here if it takes about two seconds or more, and another one
+ * Node.js and as on macOS. A file belongs here if it takes more than a second, and another one
  * tests the same promise.
  */
 module.exports = `
-  integration/cli/cluster_prompt
+  integration/{cli/cluster_prompt,project/scripts}
   integration/operation/{listenAddress,tokens}
   integration/transport/{lifecycle,links,strangers}
-  released/{bytes,conversion,packets}
-  simulation/{client/profiles,knownSeeds}
+  released/{bytes,conversion,messages,packets}
+  simulation/{client/plants,client/profiles,knownSeeds}
   simulation/scenarios/{distance,election,log,membership,slowDisks,stories/stories,trimmedPushes}
-  unit/cli/{cluster/SocketNode,commands/entryJson,lines/PipePrompt,remote/wrongAnswers,transfer/FileImport}
+  unit/cli/{cluster/SocketNode,commands/entryJson,lines/PipePrompt,remote/wrongAnswers}
+  unit/cli/transfer/{FileImport,readLogs}
   unit/cli/local/{FollowedNode,NodeClient}
   unit/client/{client,declarations,keys,outcomes,transportChoice,trim}
-  unit/http/{HttpServer,JsonText,halfClosed,hostileJson,routes/keepAlives,routes/position}
+  unit/http/{HttpServer,JsonText,bodies,halfClosed,hostileJson,routes/keepAlives,routes/position}
   unit/http/access/{Certificate,revoked}
   unit/http/lines/{NdjsonAppends,heldAnswers}
-  unit/mokka/{beforeConnect,log/RememberedPushes,log/WatchedKeys,pushes/conditions,requests/Subscriptions}
+  unit/mokka/{ReplicatedMokka,beforeConnect,log/RememberedPushes,log/WatchedKeys,messages/ElectionPacket}
+  unit/mokka/{pushes/LogApi,pushes/conditions,replication/ReplicatedLog}
+  unit/mokka/requests/{KeyReads,NodeReads,Subscriptions}
+  unit/{node/tuneForLoad,system/offeredPorts}
   unit/storage/{EmptyEntries,archive/verifyArchives,backup/backupFile,backup/restoreBackup}
   unit/storage/{directory/lock,directory/marker,keys/keys,room/DiskSpaceMonitor}
-  unit/storage/durable/{DurableLogStore,keys}
-  unit/storage/durable/faults/{bitFlips,crashes,diskCrashes,replacedFiles}
+  unit/storage/durable/{DurableLogStore,keys,receipts}
+  unit/storage/durable/faults/{bitFlips,crashes,diskCrashes,killedThenLost,replacedFiles}
   unit/storage/earlier/{crashes,damage,samples}`
   .trim()
   .split(/\s+/)
