@@ -20,8 +20,8 @@ async function failureOf(seed: number, plant: ClientPlant | null = null): Promis
   return (await runClientSchedule({ seed, plant, words: false })).failure;
 }
 
-/** The short run tries one bug. The long one tries all. */
-const TRIED = CLIENT_PLANTS.slice(0, runs(Infinity, 1));
+/** The short run tries each third bug. The long one tries all. */
+const TRIED = CLIENT_PLANTS.filter((_, number) => number % runs(1, 3) === 0);
 
 test.each(TRIED)('$name is caught by the rule $rule: $story', async (plant) => {
   let seed = FIRST_SEEDS[plant.name] ?? 0;
