@@ -57,7 +57,7 @@ function tableFormat(text: string, first: string): string | null {
   if (/^(#TYPE |"[^"]*"([,;\t]"[^"]*")+\r?$)/.test(first))
     return `is CSV: ${ROW_TO_LINE}; ${FROM_POWERSHELL}`;
   if (/^[^{]*[,;\t]/.test(first) && !first.startsWith('['))
-    return `seems to be CSV: ${ROW_TO_LINE}; in PostgreSQL, use  psql -At -c "SELECT json_build_object('key', …, 'value', …) FROM …"`;
+    return `seems to be CSV: ${ROW_TO_LINE}; in PostgreSQL, use  psql -At -c "SELECT jsonb_build_object('key', …, 'value', …) FROM …"`;
   return null;
 }
 
