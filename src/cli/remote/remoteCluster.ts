@@ -64,7 +64,7 @@ function isPipeOfStdin(path = ''): boolean {
     const [file, stdin] = [statSync(path, { bigint: true }), fstatSync(0, { bigint: true })];
     return file.isFIFO() && file.dev === stdin.dev && file.ino === stdin.ino;
   } catch {
-    // Whoever reads the file reports why it cannot.
+    // A missing or unreadable file is reported when it is read.
     return false;
   }
 }

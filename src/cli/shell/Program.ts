@@ -1,4 +1,4 @@
-/** What a program of `mokka-cluster` gives to `bin/runProgram`, and what it gets. */
+/** The interface between `bin/runProgram` and each program of `mokka-cluster`. */
 import type { ProgressLine } from '../process/ProgressLine';
 import type { Style } from '../render/render';
 import type { Options, Values } from './parseOptions';
@@ -16,7 +16,7 @@ export interface Shell {
   readonly catchSignals: () => AbortSignal;
 }
 
-/** What is left to print when a program has finished. */
+/** A program's final output and exit status. */
 export interface Output {
   /** Lines for stdout. */
   readonly lines?: readonly string[];

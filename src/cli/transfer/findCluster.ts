@@ -12,7 +12,7 @@ import { remoteClusterOf, type RemoteCluster, type RemoteValues } from '../remot
 import { meansLocalCluster } from '../shell/urlVariable';
 import { HTTP_ADDRESS, httpAddressSchema } from '../socket/httpAddressCommand';
 
-/** What {@link findCluster} does, for --help. */
+/** Describes the default of {@link findCluster} in --help. */
 export const DEFAULT_CLUSTER_HELP =
   'By default it uses the nodes that run in DATA_DIR, and the demo cluster’s token.';
 

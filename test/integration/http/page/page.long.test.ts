@@ -13,7 +13,7 @@ import { focusByTab, openPage as openPageIn, WIDE } from './openPage';
 /** As at any other text: WCAG 2.2, 1.4.3. */
 const CONTRAST_MIN = 4.5;
 const NARROW = { width: 400, height: 900 };
-/** What the bars of a browser and of the system leave of a screen of 1366 by 768. */
+/** A browser's viewport on a screen of 1366 by 768. */
 const LAPTOP = { width: 1366, height: 620 };
 const NASTY = '<img src=x onerror="document.title=1">\u0007\u001b[31m\u202e<script>document.title=1</script>';
 
