@@ -38,7 +38,7 @@ export const PROGRAMS: readonly ListedProgram[] = [
     summary: 'run one node, chosen by INDEX and CLUSTER_CONFIG',
     serves: true,
     local: { does: 'runs a node on this machine' },
-    load: async () => (await import('./startNode')).program,
+    load: async () => (await import('./runNode')).program,
   },
   {
     name: 'gen-keys',
