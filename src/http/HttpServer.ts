@@ -206,7 +206,7 @@ export class HttpServer {
     return route.serve(exchange, this.context);
   }
 
-  private kindOf({ scope }: RouteMatch['route'], { method }: IncomingMessage): ActiveRequests {
+  private kindOf({ scope }: RouteMatch['route'], { method }: HttpExchange['incoming']): ActiveRequests {
     const { changes, reads, withoutToken } = this.active;
     return scope === null ? withoutToken : method === 'GET' || method === 'HEAD' ? reads : changes;
   }

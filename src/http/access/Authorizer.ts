@@ -1,8 +1,7 @@
 import { timingSafeEqual } from 'node:crypto';
-import type { IncomingMessage } from 'node:http';
-import type { Socket } from 'node:net';
 import { AUTHORIZATION_KEPT_LENGTH_MAX } from '../../limits/http';
 import type { HttpExchange } from '../answers/HttpExchange';
+import type { Connection, Incoming } from '../answers/messages';
 import { StatusError } from '../answers/problemAnswer';
 import { allows, type Scope } from './tokenFile';
 import type { Tokens } from './Tokens';
@@ -10,7 +9,7 @@ import type { Tokens } from './Tokens';
 const BEARER = /^bearer +([\w.~+/-]+=*) *$/i;
 const CHALLENGE = 'Bearer realm="mokka-cluster"';
 
-type RequestHead = Pick<IncomingMessage, 'headers' | 'socket'>;
+type RequestHead = Pick<Incoming, 'headers' | 'socket'>;
 
 /** A request in progress, and the scope that it needs. */
 export interface AdmittedRequest {
@@ -31,7 +30,7 @@ interface Grant {
  * valid one is remembered, and recognised without hashing its token, until the tokens change.
  */
 export class Authorizer {
-  private readonly lastGrants = new WeakMap<Socket, Grant>();
+  private readonly lastGrants = new WeakMap<Connection, Grant>();
 
   constructor(private readonly tokens: Tokens) {}
 
@@ -76,7 +75,7 @@ export class Authorizer {
     }
   }
 
-  private scopesOf(authorization: string | undefined, socket: Socket): readonly Scope[] {
+  private scopesOf(authorization: string | undefined, socket: Connection): readonly Scope[] {
     const { edition } = this.tokens;
     const last = this.lastGrants.get(socket);
     const bytes = Buffer.from(authorization ?? '', 'latin1');

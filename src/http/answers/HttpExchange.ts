@@ -1,9 +1,10 @@
-import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingHttpHeaders } from 'node:http';
 import type { PushMarks } from '../../api';
 import type { RequestError } from '../../errors';
 import { HTTP_BYTES_OWN, HTTP_LINGER_MS } from '../../limits/http';
 import type { HttpAnswer } from './problemAnswer';
 import type { Release, MemoryBudget } from './MemoryBudget';
+import type { Incoming, Outgoing } from './messages';
 
 /** Statuses of answers that have neither a body nor its length. */
 const NO_CONTENT = 204;
@@ -28,8 +29,8 @@ export class HttpExchange {
   private ending: AbortController | null = null;
 
   constructor(
-    readonly incoming: IncomingMessage,
-    readonly outgoing: ServerResponse,
+    readonly incoming: Incoming,
+    readonly outgoing: Outgoing,
     /** The values for the names in the route's path. */
     readonly path: Readonly<Record<string, string>>,
     readonly query: Readonly<Record<string, string>>,
@@ -146,13 +147,13 @@ export function expectsContinue({ expect = '' }: IncomingHttpHeaders): boolean {
   return /\b100-continue\b/i.test(expect);
 }
 
-let due: { readonly outgoing: ServerResponse; readonly body: string | Buffer }[] = [];
+let due: { readonly outgoing: Outgoing; readonly body: string | Buffer }[] = [];
 
 /**
  * Ends an answer whose head is written, together with all others of this turn of the event loop. So a client that waits
  * for several answers wakes up once. To wake it takes longer than to write an answer.
  */
-function endTogether(outgoing: ServerResponse, body: string | Buffer): void {
+function endTogether(outgoing: Outgoing, body: string | Buffer): void {
   if (due.length === 0) setImmediate(endDue);
   due.push({ outgoing, body });
 }

@@ -1,6 +1,6 @@
-import type { ServerResponse } from 'node:http';
 import { HTTP_UNREAD_STEP_BYTES } from '../../limits/http';
 import type { MemoryBudget, Release } from '../answers/MemoryBudget';
+import type { Outgoing } from '../answers/messages';
 
 /**
  * The answers of one request that its client has not read yet. Some clients send everything before they read. So there
@@ -15,7 +15,7 @@ export class UnreadAnswers {
 
   /** `onDrain`: called when more answers may be sent. */
   constructor(
-    private readonly outgoing: ServerResponse,
+    private readonly outgoing: Outgoing,
     private readonly bytes: MemoryBudget,
     private readonly onDrain: () => void,
   ) {

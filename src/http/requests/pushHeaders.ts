@@ -1,11 +1,12 @@
 /** Reads the headers of an append: the name that makes a retry safe, the conditions, and the preferences. */
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { IncomingHttpHeaders } from 'node:http';
 import { SESSION } from '../../entry/Entry';
 import { sha256OfText } from '../../entry/sha256';
 import { RequestError } from '../../errors';
 import type { PushOptions } from '../../api';
 import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../limits/http';
 import { isWholeNumber } from '../contract/schemas';
+import type { Incoming } from '../answers/messages';
 
 /** Identifies the push of a request, and holds its conditions. */
 export interface PushName {
@@ -41,7 +42,7 @@ export interface PushFields {
  *
  * @throws RequestError BAD_ARGUMENT when the values differ
  */
-export function withoutRepeats(incoming: IncomingMessage): IncomingHttpHeaders {
+export function withoutRepeats(incoming: Incoming): IncomingHttpHeaders {
   let { headers } = incoming;
   for (const name of PUSH_HEADERS) {
     if (headers[name]?.includes(',') !== true) continue;
@@ -67,7 +68,7 @@ function isOfAPush(name: string): boolean {
  *
  * @throws RequestError BAD_ARGUMENT
  */
-export function refuseIgnored({ headers }: IncomingMessage, query: Readonly<Record<string, string>>): void {
+export function refuseIgnored({ headers }: Incoming, query: Readonly<Record<string, string>>): void {
   const known: readonly string[] = PUSH_HEADERS;
   const header = Object.keys(headers).find(
     (name) => name.startsWith('mokka') && !known.includes(name) && isOfAPush(name),

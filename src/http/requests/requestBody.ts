@@ -1,13 +1,13 @@
 /** Checks, reads and parses the body of a request. */
 import { isUtf8 } from 'node:buffer';
 import type { z } from 'zod';
-import type { IncomingMessage } from 'node:http';
 import { RequestError, toError } from '../../errors';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, JSON_PARTS_MAX } from '../../limits/http';
 import type { MemoryBudget, Release } from '../answers/MemoryBudget';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { JSON_TYPE, tagsOf } from '../answers/jsonAnswer';
 import { StatusError } from '../answers/problemAnswer';
+import type { Incoming } from '../answers/messages';
 
 /** The media type in a header, without its parameters; '' if there is none. */
 export function mediaType(header: string | undefined): string {
@@ -158,7 +158,7 @@ const COMPRESSED = /\b(gzip|deflate|br|zstd|compress)\b/i;
  *
  * @throws StatusError 412, 415
  */
-export function refuseUnsupported({ method, headers }: IncomingMessage): void {
+export function refuseUnsupported({ method, headers }: Incoming): void {
   if (method === 'GET' || method === 'HEAD') return;
   const coding = headers['content-encoding'] ?? '';
   if (COMPRESSED.test(coding))

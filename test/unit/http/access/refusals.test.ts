@@ -42,5 +42,5 @@ test('a refused request whose body is whole keeps its connection', () => {
   exchange.incoming.complete = true;
   exchange.refuse(REFUSAL);
   exchange.outgoing.emit('finish');
-  expect(exchange.incoming.socket.writableEnded).toBe(false);
+  expect(exchange.incoming.socket).toHaveProperty('writableEnded', false);
 });
