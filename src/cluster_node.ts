@@ -1,6 +1,7 @@
 import { ProcessLife } from './cli/process/ProcessLife';
 import { NODE_USAGE, takeNoArguments } from './cli/shell/scriptUsage';
 import { readConfig } from './config/ClusterConfig';
+import { mokkaSettings } from './node/mokkaSettings';
 
 takeNoArguments(NODE_USAGE);
 // Created first, so that a signal during the start leads to a clean stop too.
@@ -14,23 +15,9 @@ const initMokka = async (): Promise<void> => {
   const { NodeProcess } = await import('./node/NodeProcess');
   const node = new NodeProcess(config, life);
 
-  const { address, keys, heartbeat, electionTimeout, retain, changed } = config;
-  const members = config.members.map((member) => member.address);
   const { logger } = node;
-  const mokka = new TCPMokka({
-    address,
-    listenAddress: config.listenAddress,
-    members,
-    changed,
-    heartbeat,
-    electionTimeout,
-    retain,
-    logger,
-    store: await node.openStore(),
-    privateKey: keys.votingKey,
-    secretKey: keys.secretKey,
-  });
-  for (const member of members) mokka.nodeApi.join(member);
+  const mokka = new TCPMokka({ ...mokkaSettings(config), logger, store: await node.openStore() });
+  for (const { address } of config.members) mokka.nodeApi.join(address);
   mokka.connect();
   mokka.on('state', () =>
     logger.info({ event: 'state' }, `changed state ${mokka.state} with term ${mokka.term}`),

@@ -3,18 +3,17 @@ import NodeStates from 'mokka/dist/consensus/constants/NodeStates';
 import { CommandLoad } from '../cli/answers/CommandLoad';
 import { askCommand } from '../cli/askCommand';
 import { notifySupervisor } from '../cli/cluster/supervision';
-import type { Prompt } from '../cli/lines/Prompt';
 import { ConversionLog } from '../cli/process/ConversionLog';
 import type { ProcessLife } from '../cli/process/ProcessLife';
 import { createNodeLogger } from '../cli/process/logging';
 import type { NodeConfig } from '../config/ClusterConfig';
 import { DEMO_KEYS_NOTICE } from '../config/members/demoCluster';
-import { STOP_ANSWERS_MS_MAX } from '../limits';
 import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
 import { openStore } from '../storage/durable/openStore';
 import type { LogStore } from '../storage/LogStore';
 import { limitNameLookups } from '../transport/nameLookup';
 import { watchedStore } from '../storage/watch/watchedStore';
+import { leave } from './leave';
 import { openServers } from './openServers';
 import { tuneForLoad } from './tuneForLoad';
 
@@ -65,13 +64,4 @@ export class NodeProcess {
     if ((await prompt.ended) === 'exit') await life.stop();
     else notifySupervisor({ event: 'input-ended' });
   }
-}
-
-/** Answers the running commands, leaves the cluster, and then answers the commands that waited for the cluster. */
-async function leave(mokka: ReplicatedMokka, inputs: readonly Pick<Prompt, 'stop'>[]): Promise<void> {
-  const stopInputs = (): Promise<unknown> =>
-    Promise.all(inputs.map((input) => input.stop(STOP_ANSWERS_MS_MAX)));
-  await stopInputs();
-  await mokka.disconnect();
-  await stopInputs();
 }

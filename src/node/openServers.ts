@@ -1,18 +1,18 @@
-import type Logger from 'bunyan';
-import type { Prompt } from '../cli/lines/Prompt';
 import { openCommandSocket, type CommandSocketOptions } from '../cli/socket/openCommandSocket';
 import type { NodeConfig } from '../config/ClusterConfig';
 import type { HttpSettings } from '../config/HttpSettings';
 import { StartError } from '../errors';
 import { openHttp, type OpenHttp, pageLine } from '../http/openHttp';
 import { NodeMetrics } from '../metrics/NodeMetrics';
+import type { ElectionLogger } from '../mokka/election/ElectionNode';
 import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
+import type { Input } from './leave';
 import { localHttpAddress } from './localHttpAddress';
 
 const ADVICE = 'HTTP_PORT chooses other ports';
 
 /** The servers of a node: its command socket and HTTP. */
-export interface OpenServers extends Pick<Prompt, 'stop'> {
+export interface OpenServers extends Input {
   /** A line for a terminal with the address for a browser; null if the node serves no HTTP. */
   readonly page: string | null;
 }
@@ -31,7 +31,7 @@ interface OpenHttpServer extends OpenServers {
 export async function openServers(
   mokka: ReplicatedMokka,
   { index, dataDirectory, http, whyNoHttp }: NodeConfig,
-  logger: Logger,
+  logger: ElectionLogger,
   options: Omit<CommandSocketOptions, 'dataDirectory'>,
 ): Promise<OpenServers> {
   if (whyNoHttp !== undefined) warnNoHttp(logger, `${whyNoHttp}; ${ADVICE}`);
@@ -39,7 +39,13 @@ export async function openServers(
   const httpAddress = (): string | null => server?.address() ?? null;
   const tokensFile = http?.tokensFile ?? null;
   // Opened last, so that `npm start` shows the address of the page before the node answers commands.
-  const socket = await openCommandSocket(mokka, { ...options, dataDirectory, httpAddress, tokensFile });
+  const socket = await openCommandSocket(mokka, { ...options, dataDirectory, httpAddress, tokensFile }).catch(
+    async (thrown: unknown) => {
+      // The second call ends requests that have come meanwhile.
+      await server?.stop(0).then(() => server.stop(0));
+      throw thrown;
+    },
+  );
   return {
     page: server?.page ?? null,
     stop: async (deadline) => {
@@ -53,7 +59,7 @@ async function openHttpServer(
   mokka: ReplicatedMokka,
   http: HttpSettings,
   { index, dataDirectory }: Pick<NodeConfig, 'index' | 'dataDirectory'>,
-  logger: Logger,
+  logger: ElectionLogger,
 ): Promise<OpenHttpServer | null> {
   let address: string | null = localHttpAddress(http, index);
   const unexpected = (err: Error): void => logger.error({ event: 'http_failed', err }, err.message);
@@ -86,6 +92,6 @@ async function openHttpServer(
   }
 }
 
-function warnNoHttp(logger: Logger, why: string): void {
+function warnNoHttp(logger: ElectionLogger, why: string): void {
   logger.warn({ event: 'no_http' }, `no HTTP: ${why}`);
 }
