@@ -71,6 +71,12 @@ export class AppendQueue {
     return mayBeStored;
   }
 
+  /** Ends all appends, because no answer can come any more. */
+  failAll(error: RequestError): void {
+    const inDoubt = finalError(error, DOUBT);
+    for (const append of this.waiting.list()) this.fail(append, this.mayBeStored(append) ? inDoubt : error);
+  }
+
   private async run(): Promise<void> {
     this.isRunning = true;
     for (;;) {

@@ -25,6 +25,14 @@ interface CallSettings {
   readonly isStrict: boolean;
 }
 
+/** Why the node of a `node.log` closes that client. */
+interface NodeEnd {
+  /** The error of new calls and of cancelled reads. */
+  readonly error: RequestError;
+  /** Whether `follow` throws it too. */
+  readonly failsFollow: boolean;
+}
+
 /** Queues and limits the calls of one client. It has all that is private to a LogClient. */
 export class ClientCalls {
   readonly appends: AppendQueue;
@@ -41,6 +49,8 @@ export class ClientCalls {
   /** The result of `close`; null before its call. */
   private closed: Promise<void> | null = null;
   private onLastAppend = NOTHING;
+  private nodeEnd: NodeEnd | null = null;
+  private readonly givingUp = new AbortController();
 
   constructor(
     readonly requests: NodeRequests,
@@ -55,15 +65,32 @@ export class ClientCalls {
 
   /** Checks that a call may begin. @throws RequestError BAD_COMMAND after `close`; BAD_ARGUMENT */
   check(call: Parameters<typeof checkOptions>[0], options: unknown): void {
-    if (this.closed !== null) throw closedError('nothing was sent');
+    if (this.closed !== null) throw this.nodeEnd?.error ?? closedError('nothing was sent');
     checkOptions(call, options);
   }
 
-  close(): Promise<void> {
+  close(nodeEnd: NodeEnd | null = null): Promise<void> {
+    if (this.closed === null) this.nodeEnd = nodeEnd;
     this.closed ??= new Promise((resolve) => (this.onLastAppend = resolve));
-    this.closing.abort(closedError('the read was cancelled'));
+    this.closing.abort(nodeEnd?.error ?? closedError('the read was cancelled'));
     if (this.waitingAppends === 0) this.onLastAppend();
     return this.closed;
+  }
+
+  /** Ends the calls that are left after {@link close}. One that may have taken effect gets UNKNOWN_OUTCOME. */
+  giveUp(error: RequestError): void {
+    this.appends.failAll(error);
+    this.givingUp.abort(error);
+  }
+
+  /** Aborted by {@link giveUp}, when the client's only node has ended for good. The reason is the error for calls. */
+  get gone(): AbortSignal {
+    return this.givingUp.signal;
+  }
+
+  /** @throws the error of a failed node, if that has aborted this signal of a `follow` */
+  throwIfFailed({ reason }: AbortSignal): void {
+    if (this.nodeEnd?.failsFollow === true && reason === this.nodeEnd.error) throw this.nodeEnd.error;
   }
 
   /** Aborts `stop` when the caller's signal is aborted, or the client is closed. */
@@ -138,7 +165,10 @@ export class ClientCalls {
 
   private addLater(append: Append): Promise<void> {
     // Sequences rise in the queue, and a running `appendMany` may have added logs meanwhile.
-    const add = (): void => this.appends.add({ ...append, sequence: ++this.lastSequence });
+    const add = (): void => {
+      this.gone.throwIfAborted();
+      this.appends.add({ ...append, sequence: ++this.lastSequence });
+    };
     return this.inTurn(append.deadline, append.signal, add);
   }
 
@@ -188,7 +218,7 @@ export class ClientCalls {
     read: (answer: NodeAnswer) => T,
   ): Promise<T> {
     const { waitMs = 0 } = content;
-    const retries = new Retries(msOf(deadline) + waitMs, signal);
+    const retries = new Retries(msOf(deadline) + waitMs, signal, this.gone);
     // A long poll has a slot only for its start, or idle readers would hold up other calls. Nodes limit their number, as that of streams.
     let slots: RequestSlots | null = waitMs > 0 ? this.pollStarts : this.slots;
     await slots.take(msOf(deadline) + waitMs, signal);

@@ -37,8 +37,10 @@ import { transportOf } from './TransportChoice';
 /**
  * The key of a client's only private member. A subclass may have members of any name, so this one has none. A field with `#`
  * would fail in a client that is wrapped in a Proxy.
+ *
+ * @internal
  */
-const CALLS = Symbol('calls');
+export const CALLS = Symbol('calls');
 
 declare global {
   /** The library of ES2022 lacks this symbol. The declaration merges with those of later libraries, and of Node.js. */
@@ -48,7 +50,7 @@ declare global {
 }
 
 /** Where a runtime lacks the symbol, bundlers use the registered one for `await using`. */
-const DISPOSE: typeof Symbol.asyncDispose =
+export const DISPOSE: typeof Symbol.asyncDispose =
   (Symbol as Partial<SymbolConstructor>).asyncDispose ?? (Symbol.for('Symbol.asyncDispose') as never);
 
 const TRIM = {
@@ -69,7 +71,7 @@ export class LogClient {
 
   /** @throws RequestError BAD_ARGUMENT */
   constructor(options: ConnectArguments);
-  /** @internal The shell brings its own requests, which are sent by `node:http`. */
+  /** @internal The shell and `startNode` bring their own requests. */
   // eslint-disable-next-line @typescript-eslint/unified-signatures -- the build leaves this one out of the declarations
   constructor(options: ConnectArguments, requests: NodeRequests);
   constructor(options: ConnectArguments, requests?: NodeRequests) {
@@ -135,7 +137,7 @@ export class LogClient {
         reject,
       );
     });
-    return this[CALLS].appendMany(options, () => many.run(logs, signal));
+    return this[CALLS].appendMany(options, () => many.run(logs, signal, this[CALLS].gone));
   }
 
   /**

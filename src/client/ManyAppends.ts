@@ -34,22 +34,29 @@ export class ManyAppends {
     private readonly appendOf: AppendOf,
   ) {}
 
-  /** A failure rejects at once, even while the source waits for its next log. */
+  /**
+   * A failure rejects at once, even while the source waits for its next log.
+   *
+   * @param gone see {@link ClientCalls.gone}
+   */
   async run(
     logs: Iterable<NewLog> | AsyncIterable<NewLog>,
     signal: AbortSignal | undefined,
+    gone: AbortSignal,
   ): Promise<Appended> {
     const abort = (): void => this.fail('UNKNOWN_OUTCOME', signal?.reason);
-    const stopListening = onAbort(signal, abort);
+    const giveUp = (): void => this.refused(gone.reason);
+    const cancels = [onAbort(signal, abort), onAbort(gone, giveUp)];
     try {
       await new Promise<void>((resolve, reject) => {
         this.reject = reject;
         if (signal?.aborted === true) abort();
+        if (gone.aborted) giveUp();
         void this.feed(logs).then(resolve);
       });
       return { count: this.count, last: this.last };
     } finally {
-      stopListening();
+      for (const cancel of cancels) cancel();
     }
   }
 

@@ -13,6 +13,8 @@ export class Retries {
   constructor(
     private readonly deadline: number,
     private readonly signal: AbortSignal | undefined,
+    /** See {@link ClientCalls.gone}. */
+    private readonly gone?: AbortSignal,
   ) {
     this.endsAt = performance.now() + msOf(deadline);
   }
@@ -54,8 +56,9 @@ export class Retries {
       throw thrown instanceof RequestError ? finalError(thrown, this.doubtText) : thrown;
     if (thrown.mayBeDone) this.doubt(doubtText);
     const [ms, left] = [msMin + pauseAfter(this.faults++), this.left];
-    await wait(Math.min(ms, left), this.signal);
+    await wait(Math.min(ms, left), this.signal, this.gone);
     this.signal?.throwIfAborted();
+    if (this.gone?.reason instanceof RequestError) throw finalError(this.gone.reason, this.doubtText);
     if (ms >= left) throw finalError(thrown.error, this.doubtText, this.deadline);
   }
 }

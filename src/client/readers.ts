@@ -68,13 +68,13 @@ export function followLogs(calls: ClientCalls, options: StreamOptions): Logs {
   made.catch(NOTHING);
   async function* logs(): Logs {
     const stream = await made;
-    if (stream === null) return;
     const unlink = calls.link(stop, options.signal);
     try {
-      for (let entry = await stream.take(); entry !== null; entry = await stream.take()) yield entry;
+      for (let entry = await stream?.take(); entry != null; entry = await stream?.take()) yield entry;
+      calls.throwIfFailed(stop.signal);
     } finally {
       unlink();
-      stream.close();
+      stream?.close();
     }
   }
   return interruptible(logs(), stop);

@@ -44,13 +44,13 @@ export function timeToWake(dueAt: number): number {
   return Math.max(0, Math.min(CLIENT_WAKE_MS_MAX, Math.floor(performance.now() - dueAt)));
 }
 
-/** Resolves after this time, or when the signal is aborted. */
-export async function wait(ms: number, signal: AbortSignal | undefined): Promise<void> {
-  if (signal?.aborted === true) return;
+/** Resolves after this time, or when a signal is aborted. */
+export async function wait(ms: number, ...signals: (AbortSignal | undefined)[]): Promise<void> {
+  if (signals.some((signal) => signal?.aborted === true)) return;
   let end = NOTHING;
   const ended = new Promise<void>((resolve) => (end = resolve));
-  const [timer, unlisten] = [setTimeout(end, ms), onAbort(signal, end)];
+  const [timer, cancels] = [setTimeout(end, ms), signals.map((signal) => onAbort(signal, end))];
   await ended;
   clearTimeout(timer);
-  unlisten();
+  for (const cancel of cancels) cancel();
 }
