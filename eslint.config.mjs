@@ -35,7 +35,7 @@ const layers = [
   'metrics',
   ...within('cli', ['files', 'answers', 'render', 'process', 'commands', 'lines', 'terminal']),
   ...within('cli', ['socket', 'local', 'remote', 'shell', 'transfer', 'cluster', '']),
-  ...['TCPMokka.ts', 'node', 'cluster_node.ts', 'index.ts'],
+  ...['TCPMokka.ts', 'node', 'cluster_node.ts', 'embedded', 'index.ts'],
   ...within('bin', ['members', '']),
 ];
 

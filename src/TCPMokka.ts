@@ -50,8 +50,8 @@ function listenAddressOf(
  * The tutorial's TCPMokka. It sends and receives Mokka's packets over axon's req and rep sockets. Each connection is
  * TLS 1.3 between members that have proven their keys.
  *
- * Emits 'data' (packet, publicKey of the member that sent it), 'link' (publicKey, connected) and, when it cannot
- * listen, 'fatal' (StartError PORT_TAKEN or CANNOT_LISTEN).
+ * Emits 'data' (packet, publicKey of the member that sent it), 'link' (publicKey, connected), and 'listening' or, when it
+ * cannot listen, 'fatal' (StartError PORT_TAKEN or CANNOT_LISTEN).
  */
 export class TCPMokka extends ReplicatedMokka {
   /** The req socket to each peer, by address. */
@@ -107,7 +107,10 @@ export class TCPMokka extends ReplicatedMokka {
     this.listener.on('refused', (peer: string, reason: string) => this.logRefusal(peer, reason));
     this.listener.on('stranger', (isForeign: boolean) => this.election.strangers.called(isForeign));
     this.listener.on('unbound', (error: StartError) => this.emitFatal(error));
-    this.listener.on('bound', (absent: string[]) => this.logAbsent(absent));
+    this.listener.on('bound', (absent: string[]) => {
+      this.logAbsent(absent);
+      this.emit('listening');
+    });
     if (this.listenAt === null) this.listener.bind(this.address);
     else {
       const instead = this.listener.bindInstead(this.address, this.listenAt);

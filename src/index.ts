@@ -1,6 +1,9 @@
 /** The library: everything that a program needs to run a node in its own process. */
 import type { Db, MemberStatus } from './api';
 
+export { startNode, type EmbeddedNode } from './embedded/startNode';
+export type { StartOptions } from './embedded/startOptions';
+export { AppendManyError, type LogClient } from './client';
 export { openCommandSocket, type CommandSocketOptions } from './cli/socket/openCommandSocket';
 export type { CommandSocket } from './cli/socket/CommandSocket';
 export { type NodeConfig, readConfig } from './config/ClusterConfig';

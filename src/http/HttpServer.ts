@@ -9,7 +9,7 @@ import {
 import type { AddressInfo, Socket } from 'node:net';
 import { createServer as createHttpsServer } from 'node:https';
 import type { Duplex } from 'node:stream';
-import { RequestError, toError } from '../errors';
+import { RequestError } from '../errors';
 import { notBound } from '../system/systemErrors';
 import {
   HTTP_BACKLOG,
@@ -189,7 +189,7 @@ export class HttpServer {
       if (origins.admit(incoming, outgoing, this.allowed)) outgoing.writeHead(204).end();
       else await this.serveAdmitted(exchange, match);
     } catch (thrown) {
-      this.sendError(exchange, thrown);
+      exchange.fail(thrown, this.options.unexpected);
     }
   }
 
@@ -231,13 +231,6 @@ export class HttpServer {
       incoming.socket.destroySoon();
       if (this.isIdle) this.onIdle();
     });
-  }
-
-  private sendError(exchange: HttpExchange, thrown: unknown): void {
-    const answer = problemAnswer(thrown);
-    if (answer.status === 500) this.options.unexpected(toError(thrown));
-    if (exchange.outgoing.headersSent) exchange.outgoing.destroy();
-    else exchange.answer(answer);
   }
 }
 

@@ -10,6 +10,8 @@ export interface NodeEvents {
   error: [error: Error];
   /** The node has stopped for good; with no listener the process ends with the error. */
   fatal: [error: Error];
+  /** This node listens for the other members. */
+  listening: [];
   /** A peer is linked, or no more. */
   link: [publicKey: string, connected: boolean];
   /** A packet, and the member whose link it came on. */

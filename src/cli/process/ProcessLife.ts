@@ -27,6 +27,8 @@ export class ProcessLife {
   private report: (error: Error) => void = () => undefined;
 
   constructor(readonly stderr = new Stderr(process.stderr)) {
+    // Nothing that writes to a closed stderr may end this process.
+    stderr.stream.on('error', () => undefined);
     onStopSignal(() => this.onSignal());
     // A service must survive the end of the terminal that started it. A prompt notices the end of its terminal by
     // itself.

@@ -4,7 +4,7 @@ import type Logger from 'bunyan';
 import { escapeControls } from '../../text/escapeControls';
 import { LOG_BYTES_WAITING_MAX } from '../../limits';
 import { localTime, wrap } from '../render/render';
-import type { Stderr } from './Stderr';
+import { writeOrDrop, type Stderr } from './Stderr';
 
 /** The node's data in each log record. */
 export interface LoggerOptions {
@@ -33,9 +33,9 @@ export function boundedStream(stderr: Writable): Writable {
       dropped++;
       return;
     }
-    if (dropped > 0) stderr.write(`${JSON.stringify(droppedRecord(dropped, line))}\n`);
+    if (dropped > 0) writeOrDrop(stderr, `${JSON.stringify(droppedRecord(dropped, line))}\n`);
     dropped = 0;
-    stderr.write(line);
+    writeOrDrop(stderr, line);
   };
   return new Writable({
     decodeStrings: false,

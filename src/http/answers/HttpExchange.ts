@@ -1,8 +1,8 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { PushMarks } from '../../api';
-import type { RequestError } from '../../errors';
+import { toError, type RequestError } from '../../errors';
 import { HTTP_BYTES_OWN, HTTP_LINGER_MS } from '../../limits/http';
-import type { HttpAnswer } from './problemAnswer';
+import { problemAnswer, type HttpAnswer } from './problemAnswer';
 import type { Release, MemoryBudget } from './MemoryBudget';
 import type { Incoming, Outgoing } from './messages';
 
@@ -139,6 +139,14 @@ export class HttpExchange {
     all['content-length'] = typeof body === 'string' ? Buffer.byteLength(sent) : body.length;
     if (!outgoing.headersSent) outgoing.writeHead(status, all);
     endTogether(outgoing, sent);
+  }
+
+  /** Answers with the problem of an error, or breaks off an answer that has begun. `unexpected` gets an INTERNAL one. */
+  fail(thrown: unknown, unexpected: (error: Error) => void): void {
+    const answer = problemAnswer(thrown);
+    if (answer.status === 500) unexpected(toError(thrown));
+    if (this.outgoing.headersSent) this.outgoing.destroy();
+    else this.answer(answer);
   }
 }
 

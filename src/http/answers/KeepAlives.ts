@@ -56,10 +56,15 @@ export class KeepAlives {
     };
   }
 
+  /** Ends the timer, which would otherwise end one tick after the last reader. */
+  close(): void {
+    clearInterval(this.timer);
+    this.timer = undefined;
+  }
+
   private tick(): void {
     if (this.readers.size === 0) {
-      clearInterval(this.timer);
-      this.timer = undefined;
+      this.close();
       return;
     }
     const ticksMax = this.knowsCause ? UNCONFIRMED_TICKS_MIN : UNCONFIRMED_TICKS_MAX;

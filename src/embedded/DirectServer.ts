@@ -1,0 +1,83 @@
+import type { ServedNode } from '../api';
+import { NotSent, type OutgoingRequest, type Transfer } from '../client/Transport';
+import { NOTHING } from '../client/waits';
+import { HttpExchange } from '../http/answers/HttpExchange';
+import { KeepAlives } from '../http/answers/KeepAlives';
+import { MemoryBudget } from '../http/answers/MemoryBudget';
+import type { RouteContext } from '../http/contract/Route';
+import { allRoutes } from '../http/routes/allRoutes';
+import { RouteTable } from '../http/RouteTable';
+import { DirectTransfer } from './DirectTransfer';
+
+/**
+ * Serves the routes of HTTP to the node's own program, with all scopes. So its calls have the results and errors of any client's.
+ * It uses neither a socket nor `node:http`, which the tests of a program often replace.
+ */
+export class DirectServer {
+  private readonly table = new RouteTable(allRoutes(false));
+  private readonly context: RouteContext;
+  private readonly open = new Set<DirectTransfer>();
+  private isClosed = false;
+  private onIdle = NOTHING;
+
+  constructor(
+    node: ServedNode,
+    private readonly unexpected: (error: Error) => void,
+  ) {
+    // The one client limits its requests, and a slow reader holds only a few pages. With a budget it could block the others.
+    const bytes = new MemoryBudget(Infinity);
+    const keepAlives = new KeepAlives(node);
+    this.context = {
+      node,
+      keepAlives,
+      bytes,
+      readBytes: bytes,
+      unread: bytes,
+      metrics: null,
+      memberUrls: [],
+    };
+  }
+
+  /** @throws NotSent after {@link close} */
+  send(path: string, request: OutgoingRequest): Transfer {
+    if (this.isClosed) throw new NotSent('it has stopped');
+    const transfer = new DirectTransfer(path, request);
+    this.open.add(transfer);
+    transfer.outgoing.once('close', () => {
+      this.open.delete(transfer);
+      if (this.open.size === 0) this.onIdle();
+    });
+    void this.serve(transfer);
+    return transfer;
+  }
+
+  /** Resolves when the client has handled all answers, and has sent no further request. Only the latest call resolves. */
+  idle(): Promise<void> {
+    return new Promise((resolve) => {
+      this.onIdle = () =>
+        setImmediate(() => {
+          if (this.open.size === 0) resolve();
+        });
+      this.onIdle();
+    });
+  }
+
+  close(): void {
+    this.isClosed = true;
+    for (const transfer of this.open) transfer.abort();
+    this.context.keepAlives.close();
+  }
+
+  private async serve({ incoming, outgoing }: DirectTransfer): Promise<void> {
+    const { node } = this.context;
+    const { route, path, query } = this.table.find(incoming.method, incoming.url);
+    const exchange = new HttpExchange(incoming, outgoing, path, query, node);
+    exchange.isAuthorized = true;
+    try {
+      if (route.isLive?.(query) === true) exchange.holdUntilClosed(node.storedLogs.takePlace());
+      await route.serve(exchange, this.context);
+    } catch (thrown) {
+      exchange.fail(thrown, this.unexpected);
+    }
+  }
+}

@@ -1,0 +1,27 @@
+import { DEFAULT_SETTINGS } from '../config/clusterFile';
+import { generateKeyPair } from '../config/members/keyPair';
+import { buildMember } from '../config/members/Member';
+import type { ElectionLogger } from '../mokka/election/ElectionNode';
+import type { LogStore } from '../storage/LogStore';
+import { TCPMokka } from '../TCPMokka';
+
+/** The only member of a new cluster, with new keys and without a port. */
+export class LoneMokka extends TCPMokka {
+  /** @param store an empty one */
+  constructor(store: LogStore, logger: ElectionLogger) {
+    const { publicKey, votingKey: privateKey, secretKey } = generateKeyPair();
+    const { address } = buildMember('127.0.0.1', 0, publicKey);
+    store.setMembership('voter');
+    super({ ...DEFAULT_SETTINGS, address, members: [address], privateKey, secretKey, logger, store });
+  }
+
+  override initialize(): void {
+    // No member ever connects to it.
+  }
+
+  /** No other member can lead, so it does not wait for an election timeout. */
+  override connect(): void {
+    super.connect();
+    this.election.leaderGone();
+  }
+}

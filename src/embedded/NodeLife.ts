@@ -1,0 +1,50 @@
+import { RequestError, StartError, toError } from '../errors';
+import type { ElectionLogger } from '../mokka/election/ElectionNode';
+
+/** Ends a node without ending its process, as ProcessLife does for a process. A failure leads to a whole stop too. */
+export class NodeLife {
+  /** Settles when all steps have run. It rejects with the first failure. */
+  readonly closed: Promise<void>;
+  private readonly steps: (() => Promise<void> | void)[] = [];
+  private stopping: Promise<void> | null = null;
+  private failure: Error | null = null;
+  private settle: () => void = () => undefined;
+
+  constructor(private readonly logger: ElectionLogger) {
+    this.closed = new Promise((resolve, reject) => {
+      this.settle = () => (this.failure === null ? resolve() : reject(this.failure));
+    });
+    // An unhandled rejection would end a program that does not look at it.
+    this.closed.catch(() => undefined);
+  }
+
+  /** Adds a step of the stop. It runs before the steps that were added earlier. */
+  onStop(step: () => Promise<void> | void): void {
+    this.steps.unshift(step);
+  }
+
+  /** Runs the steps once, however often it is called. Never rejects. */
+  stop(): Promise<void> {
+    return (this.stopping ??= this.runSteps());
+  }
+
+  /** Logs why the node cannot go on, and stops it. */
+  fail(thrown: unknown): void {
+    if (this.failure !== null) return;
+    const err = withCode(thrown);
+    this.failure = err;
+    void this.stop();
+    this.logger.error({ event: 'failed', err }, `${err.code}: ${err.message}`);
+  }
+
+  private async runSteps(): Promise<void> {
+    for (const step of this.steps) await (async () => step())().catch((thrown: unknown) => this.fail(thrown));
+    this.settle();
+  }
+}
+
+/** The error, with the code that `cluster_node` prints for it. */
+export function withCode(thrown: unknown): StartError | RequestError {
+  const cause = toError(thrown);
+  return cause instanceof StartError ? cause : new RequestError('INTERNAL', cause.message, { cause });
+}

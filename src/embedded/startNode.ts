@@ -1,0 +1,109 @@
+import { ConversionLog } from '../cli/process/ConversionLog';
+import { createNodeLogger } from '../cli/process/logging';
+import { Stderr } from '../cli/process/Stderr';
+import { DISPOSE, type LogClient } from '../client/LogClient';
+import type { NodeConfig } from '../config/ClusterConfig';
+import { DEMO_KEYS_NOTICE } from '../config/members/demoCluster';
+import type { ElectionLogger } from '../mokka/election/ElectionNode';
+import { leave, type Input } from '../node/leave';
+import { mokkaSettings } from '../node/mokkaSettings';
+import { openServers } from '../node/openServers';
+import { openStore } from '../storage/durable/openStore';
+import { MemoryLogStore } from '../storage/MemoryLogStore';
+import { TCPMokka } from '../TCPMokka';
+import { LoneMokka } from './LoneMokka';
+import { NodeLife, withCode } from './NodeLife';
+import {
+  checkStartOptions,
+  configOf,
+  namingOptions,
+  type ClientOptions,
+  type StartOptions,
+} from './startOptions';
+
+/** A node that runs inside a program. */
+export interface EmbeddedNode {
+  /** The cluster's log, with all calls of `mokka-cluster/client`. They go through this node. */
+  readonly log: LogClient;
+  readonly mokka: TCPMokka;
+  /** Resolves after {@link stop}, or rejects with the error that ended the node. In both cases its ports and files are free. */
+  readonly closed: Promise<void>;
+  /** Ends each call with its outcome, leaves the cluster, and frees all. It may be called at any time, and never rejects. */
+  readonly stop: () => Promise<void>;
+  /** Stops the node at the end of an `await using`. */
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+/**
+ * Starts a node in this process, with its store, its command socket, and HTTP if that is configured. It does not wait for other
+ * members. The node changes no setting of the process, and never ends it: see docs/library.md.
+ *
+ * @throws StartError with the code that `cluster_node` would print. Nothing stays open then.
+ */
+export async function startNode(options: StartOptions = {}): Promise<EmbeddedNode> {
+  checkStartOptions(options);
+  let life: NodeLife | undefined;
+  try {
+    const config = options.memory === true ? null : configOf(options);
+    const level = (config ?? options).logLevel ?? 'warn';
+    const logger =
+      options.logger ?? createNodeLogger({ level, node: config?.index ?? 0 }, new Stderr(process.stderr));
+    life = new NodeLife(logger);
+    const mokka = config === null ? inMemory(logger, life) : await onDisk(config, logger, life);
+    return await serve(mokka, config, options.client ?? {}, logger, life);
+  } catch (thrown) {
+    await life?.stop();
+    throw namingOptions(withCode(thrown), options);
+  }
+}
+
+function inMemory(logger: ElectionLogger, life: NodeLife): TCPMokka {
+  const store = new MemoryLogStore();
+  life.onStop(() => store.close());
+  return new LoneMokka(store, logger);
+}
+
+async function onDisk(config: NodeConfig, logger: ElectionLogger, life: NodeLife): Promise<TCPMokka> {
+  if (config.demo) logger.warn({ event: 'demo_keys' }, DEMO_KEYS_NOTICE);
+  const store = await openStore(config, new ConversionLog(logger));
+  life.onStop(() => store.close());
+  const mokka = new TCPMokka({ ...mokkaSettings(config), logger, store });
+  for (const { address } of config.members) mokka.nodeApi.join(address);
+  return mokka;
+}
+
+/** Connects the node, and opens its inputs. @param config null: the node is in memory */
+async function serve(
+  mokka: TCPMokka,
+  config: NodeConfig | null,
+  clientOptions: ClientOptions,
+  logger: ElectionLogger,
+  life: NodeLife,
+): Promise<EmbeddedNode> {
+  const unexpected = (err: Error): void => logger.error({ event: 'command_failed', err }, err.message);
+  // It loads the routes of HTTP, which a program that only uses TCPMokka may not need.
+  const { DirectClient } = await import('./DirectClient');
+  const client = new DirectClient(mokka.served, clientOptions, unexpected);
+  const inputs: Input[] = [client];
+  life.onStop(() => leave(mokka, inputs));
+  mokka.on('state', () =>
+    logger.info({ event: 'state' }, `changed state ${mokka.state} with term ${mokka.term}`),
+  );
+  mokka.on('error', (err) => logger.error({ event: 'error', err }, err.message));
+  const failed = new Promise<never>((_, reject) => mokka.on('fatal', reject));
+  // A new cluster takes appends as soon as it has its identity.
+  const ready = new Promise<void>((resolve) =>
+    mokka.once(config === null ? 'identity' : 'listening', resolve),
+  );
+  mokka.connect();
+  await Promise.race([failed, ready]);
+  if (config !== null) inputs.push(await openServers(mokka, config, logger, { unexpected }));
+  // The node may have failed while the servers were opened.
+  await Promise.race([failed, ready]);
+  failed.catch((thrown: unknown) => {
+    client.fail(withCode(thrown));
+    life.fail(thrown);
+  });
+  const stop = (): Promise<void> => life.stop();
+  return { log: client.log, mokka, closed: life.closed, stop, [DISPOSE]: stop };
+}
