@@ -59,7 +59,7 @@ test('before connect, push and get fail with NODE_UNREACHABLE; an unhandled fata
 /** The output of the program in docs/library.md about its map. */
 const MAP_AFTER_3 = 'after log 3: {"super":"test","color":"dark blue"}\n';
 
-describe('the program of docs/library.md', () => {
+describe('the TCPMokka program of docs/library.md', () => {
   let directory: string;
   let env: NodeJS.ProcessEnv;
   const running: StartedProgram[] = [];
@@ -68,7 +68,7 @@ describe('the program of docs/library.md', () => {
   beforeAll(async () => {
     directory = temporaryFolder();
     const page = readFileSync(join(REPOSITORY, 'docs', 'library.md'), 'utf8');
-    const code = /## Run a node[^]*?```ts\n([^]*?)```/.exec(page)?.[1] ?? '';
+    const code = /## TCPMokka[^]*?```ts\n([^]*?)```/.exec(page)?.[1] ?? '';
     writeFileSync(join(directory, 'program.ts'), code);
     symlinkSync(join(REPOSITORY, 'node_modules'), join(directory, 'node_modules'));
     const member = { host: '127.0.0.1', port: await freeStartPort(), keys: generateKeyPair() };
