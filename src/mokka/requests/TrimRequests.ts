@@ -67,7 +67,8 @@ export class TrimRequests implements TrimApi {
 
   /** Ends all: the node stops. */
   close(): void {
-    for (const { reject } of this.waiting.takeAll()) reject(notSeen());
+    for (const { sentAt, reject } of this.waiting.takeAll())
+      reject(sentAt === -Infinity ? stopped() : notSeen());
   }
 
   /**
@@ -106,6 +107,10 @@ function noSuchLog(logNumber: number): RequestError {
 
 function neverSent(): RequestError {
   return new RequestError('NO_LEADER', 'there was no leader to trim the log; nothing was trimmed: try again');
+}
+
+function stopped(): RequestError {
+  return new RequestError('NODE_UNREACHABLE', 'this node has stopped; nothing was trimmed: try another node');
 }
 
 function notSeen(): RequestError {
