@@ -47,6 +47,7 @@ export class DirectClient implements Input {
       await within(deadline, server.idle());
       calls.giveUp(this.ending);
       server.close();
+      await server.idle();
     }
   }
 }

@@ -178,10 +178,11 @@ export class FollowStream {
    * their own status then.
    */
   private async begin<Page>(first: Promise<Page>): Promise<Page> {
-    const { outgoing } = this.exchange;
+    const { outgoing, signal } = this.exchange;
     if (outgoing.headersSent) return first;
     const isSeen = this.seen === 0 ? nextTurns() : this.verifySeen();
-    await Promise.race([first, isSeen, pause(FOLLOW_POSITION_MS, undefined, { ref: false })]);
+    const late = pause(FOLLOW_POSITION_MS, undefined, { ref: false, signal }).catch(() => undefined);
+    await Promise.race([first, isSeen, late]);
     this.exchange.throwIfRefused();
     const since = this.exchange.sinceHeader();
     outgoing.writeHead(200, {

@@ -1,0 +1,137 @@
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import type { AppendManyError, LogClient } from '../../../src';
+import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { loneMember, nodesOfEachTest, outcomeOf } from '../../support/embedded/startedNodes';
+import { freePort, freeStartPort, isFree } from '../../support/ports';
+import { temporaryFolder } from '../../support/temporaryFolder';
+import { until } from '../../support/until';
+
+const start = nodesOfEachTest();
+
+describe('a failed start', () => {
+  test('by a wrong option names that option', async () => {
+    await expect(start({ index: 7 })).rejects.toMatchObject({
+      code: 'BAD_CONFIG',
+      message: expect.stringMatching(/INDEX must be 0 to 2.*the option index overrides INDEX/) as string,
+    });
+  });
+
+  test.each(['members', 'HTTP'])(
+    'by a taken port for %s frees all, and the next start works',
+    async (use) => {
+      const { port, options } = await loneMember();
+      const httpPort = await freePort();
+      const other = createServer().listen(use === 'HTTP' ? httpPort : port, '127.0.0.1');
+      await once(other, 'listening');
+      expect(await outcomeOf(start({ ...options, httpPort }))).toBe('PORT_TAKEN');
+      await once(other.close(), 'close');
+      const { log } = await start({ ...options, httpPort });
+      expect(await log.append('a', '1')).toMatchObject({ index: 1 });
+      expect((await fetch(`http://127.0.0.1:${httpPort}/readyz`)).status).toBe(200);
+    },
+  );
+
+  test('at the command socket frees both ports and the directory', async () => {
+    const { port, options } = await loneMember();
+    const httpPort = await freePort();
+    const inTheWay = join(options.dataDir, 'node-0', 'commands.sock');
+    mkdirSync(inTheWay, { recursive: true, mode: 0o700 });
+    expect(await outcomeOf(start({ ...options, httpPort }))).toBe('STORE_FAILED');
+    expect([await isFree(port), await isFree(httpPort)]).toEqual([true, true]);
+    rmSync(inTheWay, { recursive: true });
+    expect(await outcomeOf(start(options))).toBe('ok');
+  });
+
+  test('in the directory of a running node leaves that node whole', async () => {
+    const { options } = await loneMember();
+    const { log } = await start(options);
+    expect(await outcomeOf(start(options))).toBe('DATA_LOCKED');
+    expect(await log.append('a', '1')).toMatchObject({ index: 1 });
+    expect(readdirSync(join(options.dataDir, 'node-0'))).toContain('commands.sock');
+  });
+});
+
+describe('stop', () => {
+  let startMember: (index: number) => ReturnType<typeof start>;
+  beforeEach(async () => {
+    const shared = { startPort: await freeStartPort(), dataDir: temporaryFolder() };
+    startMember = (index) => start({ ...shared, index, client: { deadline: Infinity } });
+  });
+
+  test('before the cluster has formed ends each call, and none is in doubt', async () => {
+    const { log, stop } = await startMember(0);
+    const many = () => log.appendMany([{ key: 'a', value: '' }]);
+    // The search for the end holds later appends back.
+    const calls = [
+      log.append('a', ''),
+      many(),
+      log.get(1),
+      log.since(),
+      log.trim(1),
+      log.entries({ from: 'end' }),
+      log.append('a', ''),
+      many(),
+    ];
+    const outcomes: string[] = [];
+    for (const call of calls) void outcomeOf(call).then((outcome) => outcomes.push(outcome));
+    await stop();
+    expect(outcomes).toEqual(calls.map(() => 'NODE_UNREACHABLE'));
+  });
+
+  test('of a follower without a quorum reports that its appends are not stored', async () => {
+    const [node, ...others] = await Promise.all([startMember(0), startMember(1), startMember(2)]);
+    const since = await node.log.since();
+    await Promise.all(others.map(({ stop }) => stop()));
+    await until(
+      SERVES_WITHIN_MS,
+      'no leader',
+      async () => (await node.log.info()).leader === null || undefined,
+    );
+    const calls = ['a', 'b'].map((key) =>
+      outcomeOf(node.log.append(key, '', { since, idempotencyKey: key })),
+    );
+    await node.stop();
+    expect(await Promise.all(calls)).toEqual(['NODE_UNREACHABLE', 'NODE_UNREACHABLE']);
+    const [again] = await Promise.all([startMember(0), startMember(1)]);
+    expect(await keysOf(again.log)).toEqual([]);
+  });
+
+  test('of each member in turn, during an endless appendMany, reports what the log then has', async () => {
+    const nodes = await Promise.all([0, 1, 2].map(startMember));
+    for (const [index, { log, stop }] of nodes.entries()) {
+      const keyPrefix = `${index}-`;
+      const endless = function* () {
+        for (let count = 0; ; count++) yield { key: `${keyPrefix}${count}`, value: '' };
+      };
+      const ended = log.appendMany(endless()).catch((error: unknown) => error);
+      await log.follow({ keyPrefix }).next();
+      await stop();
+      const { code, stored, uncertain } = (await ended) as AppendManyError;
+      expect(code).toBe(uncertain === 0 ? 'NODE_UNREACHABLE' : 'UNKNOWN_OUTCOME');
+      const keys = await keysOf((await startMember(index)).log, keyPrefix);
+      expect(keys).toEqual(keys.map((_, count) => `${keyPrefix}${count}`));
+      expect(keys.length).toBeGreaterThanOrEqual(stored);
+      expect(keys.length).toBeLessThanOrEqual(stored + uncertain);
+    }
+  });
+
+  test('and a wipe lets a member rejoin a trimmed log in the same process', async () => {
+    const [node, wiped] = await Promise.all([startMember(0), startMember(1), startMember(2)]);
+    await node.log.appendMany(['a', 'b'].map((key) => ({ key, value: '' })));
+    await node.log.trim(1);
+    await wiped.stop();
+    rmSync(wiped.mokka['store'].place, { recursive: true });
+    const { log } = await startMember(1);
+    expect(await log.append('c', '')).toMatchObject({ index: 3 });
+    expect(await log.latest('b')).toMatchObject({ index: 2 });
+  });
+});
+
+async function keysOf(log: LogClient, keyPrefix?: string): Promise<string[]> {
+  const keys: string[] = [];
+  for await (const entry of log.scan(keyPrefix === undefined ? {} : { keyPrefix })) keys.push(entry.log.key);
+  return keys;
+}
