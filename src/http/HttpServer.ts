@@ -23,6 +23,7 @@ import {
 } from '../limits/http';
 import type { StoredLogs } from '../api';
 import { endsOf } from '../system/endsOf';
+import { unshared } from '../system/unshared';
 import { Authorizer, type AdmittedRequest } from './access/Authorizer';
 import type { Allowed, Origins } from './access/Origins';
 import type { Tokens } from './access/Tokens';
@@ -51,6 +52,7 @@ export class HttpServer {
   private readonly allowed: Allowed;
   private readonly server: Server;
   private readonly connections: Connections;
+  private readonly handshakes = new TlsHandshakes(HTTPS_HANDSHAKES_MAX);
   private readonly active = {
     changes: new ActiveRequests(HTTP_REQUESTS_MAX),
     reads: new ActiveRequests(HTTP_REQUESTS_MAX),
@@ -77,7 +79,7 @@ export class HttpServer {
     this.connections = new Connections(this.server, () => HTTP_CONNECTIONS_MAX + this.active.live.size);
     this.connections.watch(options.tls === null ? 'connection' : 'secureConnection');
     refuseMalformed(this.server, this.connections);
-    if (options.tls !== null) new TlsHandshakes(HTTPS_HANDSHAKES_MAX).watch(this.server);
+    if (options.tls !== null) this.handshakes.watch(this.server);
   }
 
   /** The port that it listens on. */
@@ -103,7 +105,7 @@ export class HttpServer {
           ),
         );
       server.once('error', onError);
-      server.listen({ host, port, backlog: HTTP_BACKLOG }, () => {
+      server.listen(unshared({ host, port, backlog: HTTP_BACKLOG }), () => {
         server.off('error', onError);
         // From now on an error means that a connection could not be accepted, because too many files are open. The
         // other connections continue.
@@ -124,6 +126,7 @@ export class HttpServer {
     this.server.close();
     this.options.tokens.close();
     this.options.tls?.close();
+    this.handshakes.closeAll();
     this.connections.closeIdle();
     for (const { exchange } of this.requests) exchange.end();
     if (!this.isIdle) await this.idle(deadline);
@@ -333,6 +336,10 @@ export class TlsHandshakes {
   watch(server: Server): void {
     server.on('connection', (socket) => this.begin(socket));
     server.on('secureConnection', (socket: Socket) => this.open.delete(endsOf(socket)));
+  }
+
+  closeAll(): void {
+    for (const socket of this.open.values()) socket.destroy();
   }
 
   private begin(socket: Socket): void {

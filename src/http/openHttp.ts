@@ -80,7 +80,6 @@ export async function openHttp(
   const { tokensFile = null, sharedTokenFile = null } = settings;
   const token = sharedTokenFile === null ? null : sharedToken(sharedTokenFile);
   const tokens = new Tokens(tokensFile, token, unexpected);
-  await tokens.open();
   const served = node.served ?? node;
   const context = {
     node: served,
@@ -94,7 +93,14 @@ export async function openHttp(
   const certificate = tls === null ? null : await Certificate.open(tls, { unusable: unexpected, expires });
   const options = { host, port, tls: certificate, tokens, origins: new Origins(host, origins), unexpected };
   const server = new HttpServer(allRoutes(metrics !== undefined), context, options);
-  const endOffer = await takePort(server, settings, portLeft);
+  let endOffer: () => void;
+  try {
+    await tokens.open();
+    endOffer = await takePort(server, settings, portLeft);
+  } catch (thrown) {
+    await server.stop(0);
+    throw thrown;
+  }
   const endWarnings = warnOf(node, [() => tokens.problem, () => certificate?.filesProblem ?? null]);
   return {
     address: addressOf({ ...settings, port: server.port }),
@@ -157,7 +163,6 @@ async function takeOffered(server: HttpServer, port: number, portLeft: () => voi
     await listening;
   } catch (thrown) {
     endOffer();
-    await server.stop(0);
     throw thrown;
   }
   return endOffer;

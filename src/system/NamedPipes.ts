@@ -5,6 +5,7 @@ import { connect, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { PIPE_SECRET_MS_MAX } from '../limits';
 import type { SocketKind } from './SocketKind';
+import { unshared } from './unshared';
 
 /** The file of a pipe has three random parts of this length: the pipe's name, the client's secret, the server's. */
 const PART_BYTES = 16;
@@ -42,7 +43,7 @@ export class NamedPipes implements SocketKind {
         () => client.destroy(),
       );
     });
-    await once(server.listen(path), 'listening');
+    await once(server.listen(unshared({ path })), 'listening');
     writeFileSync(join(directory, name), content, { flag: 'wx', mode: 0o600 });
   }
 

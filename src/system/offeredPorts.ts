@@ -13,6 +13,8 @@ import { join } from 'node:path';
 import { toError } from '../errors';
 import { PORT_LEFT_MS_MAX } from '../limits';
 import { isPrivate } from './files';
+import { errorOf } from './systemErrors';
+import { unshared } from './unshared';
 
 /** A process that can enter the folder can claim ports. So only the owner may enter. */
 const FOLDER_MODE = 0o700;
@@ -24,7 +26,6 @@ const FOLDER_MODE = 0o700;
 export async function offerPort(port: number, leave: () => Promise<void>): Promise<() => void> {
   const folder = sharedFolder();
   if (folder === null) return () => undefined;
-  removeOffersOfTheDead(folder);
   const path = join(folder, `${port}-${process.pid}-${randomBytes(4).toString('hex')}.sock`);
   let leaving: Promise<void> | null = null;
   const server = createServer((socket) => {
@@ -36,11 +37,12 @@ export async function offerPort(port: number, leave: () => Promise<void>): Promi
     void leaving.then(() => socket.end());
   });
   const end = (): void => {
-    rmSync(path, { force: true });
+    errorOf(() => rmSync(path, { force: true }));
     server.close();
   };
   try {
-    server.listen(path).unref();
+    removeOffersOfTheDead(folder);
+    server.listen(unshared({ path })).unref();
     await once(server, 'listening');
     // An accept that fails (no file descriptors left) must not end this process.
     server.on('error', () => undefined);
@@ -54,9 +56,14 @@ export async function offerPort(port: number, leave: () => Promise<void>): Promi
 export async function claimPort(port: number): Promise<boolean> {
   const folder = sharedFolder();
   if (folder === null) return false;
-  const offers = readdirSync(folder).filter((name) => name.startsWith(`${port}-`));
-  const ended = await Promise.all(offers.map((name) => endOffer(join(folder, name))));
-  return ended.includes(true);
+  try {
+    const offers = readdirSync(folder).filter((name) => name.startsWith(`${port}-`));
+    const ended = await Promise.all(offers.map((name) => endOffer(join(folder, name))));
+    return ended.includes(true);
+  } catch {
+    // The port stays taken, and the caller reports that.
+    return false;
+  }
 }
 
 /** Claims one offer. Returns true when its process has left the port or is dead, false when it does not answer in time. */

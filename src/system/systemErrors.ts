@@ -9,6 +9,16 @@ export function lacksDescriptors(thrown: unknown): boolean {
   return code === 'EMFILE' || code === 'ENFILE';
 }
 
+/** Runs work in a place where nobody would catch its error. Returns that error, or null. */
+export function errorOf(work: () => void): Error | null {
+  try {
+    work();
+    return null;
+  } catch (thrown) {
+    return toError(thrown);
+  }
+}
+
 /** For `info`: a warning if this process cannot open a file now; else null. */
 export function descriptorWarning(): string | null {
   try {

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { StartError, toError } from '../errors';
 import type { SocketKind } from './SocketKind';
+import { unshared } from './unshared';
 
 /** The longest path of a Unix socket that all systems accept, bytes (Linux 107, macOS 103). */
 const SOCKET_PATH_BYTES_MAX = 100;
@@ -13,7 +14,7 @@ const SOCKET_PATH_BYTES_MAX = 100;
 export const unixSockets: SocketKind = {
   listen: (server, directory, name, serve) =>
     withShortPath(directory, name, async (path) => {
-      server.on('connection', serve).listen(path);
+      server.on('connection', serve).listen(unshared({ path }));
       await once(server, 'listening');
     }),
 

@@ -7,6 +7,7 @@ import { type StartError, toError } from '../errors';
 import { ANSWER_PACKETS_MAX, HANDSHAKES_MAX, PACKET_BYTES_MAX } from '../limits';
 import { cannotListen, notBound, type ListenAdvice } from '../system/systemErrors';
 import { claimPort } from '../system/offeredPorts';
+import { unshared } from '../system/unshared';
 import { RepSocket } from './axonSockets';
 import { decodeRequest, encodeAnswer } from './frames';
 import { identityMismatch, type Hello } from './hello';
@@ -72,11 +73,9 @@ export class Listener extends RepSocket implements ConnectionOwner {
    * Listens at tcp://host:port: on those addresses of the host that this machine has, and on no others
    * (docs/consensus.md, axon 8).
    */
-  override bind(address: string): this;
-  override bind(port: number, host: string): this;
-  override bind(address: string | number): this {
-    const { host, port } = hostAndPort(String(address));
-    this.listen(host, port, adviceFor(String(address), false));
+  override bind(address: string): this {
+    const { host, port } = hostAndPort(address);
+    this.listen(host, port, adviceFor(address, false));
     return this;
   }
 
@@ -201,8 +200,12 @@ export class Listener extends RepSocket implements ConnectionOwner {
   private listen(host: string, port: number, advice: ListenAdvice): void {
     this.lookUp(host).then(
       (hosts) => this.bindAll(advice, port, hosts),
-      (thrown: unknown) => this.emit('unbound', doesNotResolve(advice, host, toError(thrown))),
+      (thrown: unknown) => this.unbound(doesNotResolve(advice, host, toError(thrown))),
     );
+  }
+
+  private unbound(error: StartError): void {
+    if (this.closing !== true) this.emit('unbound', error);
   }
 
   private bindAll(advice: ListenAdvice, port: number, hosts: readonly string[]): void {
@@ -213,14 +216,15 @@ export class Listener extends RepSocket implements ConnectionOwner {
       if (--undecided === 0 && absent.length < hosts.length) this.emit('bound', absent);
     };
     for (const host of hosts) {
-      super.bind(port, host);
+      super.bind(unshared({ port, host }));
       const { server } = this;
       if (server === null) continue;
       this.servers.push(server);
-      server.once('listening', decided);
+      // Early releases of Node.js 20 go on to listen after a `close`.
+      server.once('listening', () => (this.closing === true ? server.close() : decided()));
       const notListening = (error: NodeJS.ErrnoException): void => {
-        if (!isNotOfThisMachine(error)) this.emit('unbound', notBound(advice, error));
-        else if (absent.push(host) === hosts.length) this.emit('unbound', isElsewhere(advice, hosts, error));
+        if (!isNotOfThisMachine(error)) this.unbound(notBound(advice, error));
+        else if (absent.push(host) === hosts.length) this.unbound(isElsewhere(advice, hosts, error));
         decided();
       };
       server.on('error', (error: NodeJS.ErrnoException) => {
@@ -229,7 +233,7 @@ export class Listener extends RepSocket implements ConnectionOwner {
         else
           void claimPort(port).then((isLeft) => {
             if (this.closing === true) return;
-            if (isLeft) server.listen(port, host);
+            if (isLeft) server.listen(unshared({ port, host }));
             else notListening(error);
           });
       });
@@ -288,7 +292,7 @@ function isNotOfThisMachine({ code }: NodeJS.ErrnoException): boolean {
 export async function requireFreePort(host: string, port: number, isListenAddress = false): Promise<void> {
   const server = createServer();
   try {
-    await once(server.listen(port, host), 'listening');
+    await once(server.listen(unshared({ port, host })), 'listening');
   } catch (thrown) {
     const error = thrown as NodeJS.ErrnoException;
     if (error.code === 'EADDRINUSE' && (await claimPort(port)))

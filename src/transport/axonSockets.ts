@@ -1,5 +1,5 @@
 import type { EventEmitter } from 'node:events';
-import type { Server, Socket as NetSocket } from 'node:net';
+import type { ListenOptions, Server, Socket as NetSocket } from 'node:net';
 import * as axon from 'axon';
 
 /** The used parts of axon 2.0.3's sockets, with the methods that subclasses override here. */
@@ -18,8 +18,8 @@ interface Socket extends EventEmitter {
   handleErrors(raw: NetSocket): void;
   connect(address: string): this;
   connect(port: number, host: string): this;
-  bind(address: string): this;
-  bind(port: number, host: string): this;
+  /** axon passes anything but a text on to `listen`. */
+  bind(address: string | ListenOptions): this;
   close(): unknown;
 }
 

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { StartError } from '../../errors';
 import { SOCKET_CLIENTS_MAX, SOCKET_IDLE_MS_MAX, STOP_ANSWERS_MS_MAX } from '../../limits';
+import { errorOf } from '../../system/systemErrors';
 import { CommandLoad } from '../answers/CommandLoad';
 import type { CommandContext } from '../commands/Command';
 import { PipePrompt } from '../lines/PipePrompt';
@@ -22,6 +23,7 @@ export class CommandSocket {
    */
   private static readonly paths = new Set<string>();
   private readonly prompts = new Set<PipePrompt>();
+  private readonly clients = new Set<Socket>();
   private listens = true;
 
   private constructor(
@@ -66,15 +68,21 @@ export class CommandSocket {
     return socket;
   }
 
-  /** Takes no more lines. Resolves when all taken lines are answered, or after `deadline` ms. */
+  /**
+   * Takes no more lines. Resolves when all taken lines are answered, or after `deadline` ms. A second call waits for the
+   * rest, and then closes all connections.
+   */
   async stop(deadline = STOP_ANSWERS_MS_MAX): Promise<void> {
+    const again = !this.listens;
     if (this.listens) {
       this.listens = false;
-      removeSocket(this.path);
+      // If the file must stay, the next start replaces it.
+      errorOf(() => removeSocket(this.path));
       CommandSocket.paths.delete(this.path);
       this.server.close();
     }
     await Promise.all([...this.prompts].map((prompt) => prompt.stop(deadline)));
+    if (again) for (const client of this.clients) client.destroy();
   }
 
   private async serve(socket: Socket): Promise<void> {
@@ -89,7 +97,11 @@ export class CommandSocket {
     const { context, unexpected } = this;
     socket.on('error', () => undefined);
     socket.setTimeout(SOCKET_IDLE_MS_MAX, () => socket.destroy());
-    socket.once('close', () => input.destroy());
+    this.clients.add(socket);
+    socket.once('close', () => {
+      this.clients.delete(socket);
+      input.destroy();
+    });
     socket.pipe(input);
     const prompt = new PipePrompt(context, { input, output: socket, unexpected });
     this.prompts.add(prompt);

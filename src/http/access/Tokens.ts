@@ -20,7 +20,7 @@ export class Tokens {
   private readonly given: readonly KnownToken[];
   private readonly file: WatchedFiles;
   private editions = 0;
-  private readonly timer: NodeJS.Timeout | null;
+  private timer: NodeJS.Timeout | null = null;
 
   /**
    * @param path the token file, which need not exist yet; null for none
@@ -35,12 +35,12 @@ export class Tokens {
     this.given = token === null ? [] : [{ hash: hashToken(token), scopes: SCOPES }];
     this.known = this.given;
     this.file = new WatchedFiles(path === null ? [] : [path]);
-    this.timer = path === null ? null : setInterval(() => void this.poll(), TOKENS_POLL_MS).unref();
   }
 
-  /** Reads the file, if there is one. @throws StartError BAD_KEY */
-  open(): Promise<void> {
-    return this.file.open((exists) => this.read(exists));
+  /** Reads the file, if there is one, and watches it until {@link close}. @throws StartError BAD_KEY */
+  async open(): Promise<void> {
+    await this.file.open((exists) => this.read(exists));
+    if (this.path !== null) this.timer ??= setInterval(() => void this.poll(), TOKENS_POLL_MS).unref();
   }
 
   close(): void {

@@ -42,7 +42,7 @@ test('nobody else can reach the socket, not even when it was only just bound', a
   const listen = Reflect.get(Server.prototype, 'listen') as (this: Server, path: string) => Server;
   let bound = 0;
   jest.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server, ...given: unknown[]) {
-    const path = String(given[0]);
+    const { path } = given[0] as { path: string };
     listen.call(this, path);
     bound++;
     const closed = [path, dirname(path)].filter((each) => (statSync(each).mode & OTHERS) === 0);
