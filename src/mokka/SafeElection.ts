@@ -295,6 +295,8 @@ export abstract class SafeElection extends Mokka {
 
   /** Every few ms; the election's own work is done here. */
   protected onTick(now: number): void {
+    // An idle node makes no call that would report it.
+    if (this.store.failedWrite) throw this.store.failedWrite;
     this.election.tick(now);
   }
 
@@ -372,6 +374,10 @@ export abstract class SafeElection extends Mokka {
     this.stopped = true;
     if (this.timer !== null) clearInterval(this.timer);
     this.election.end();
+    if (this.state !== NodeStates.CANDIDATE) return;
+    // Mokka's timer for the votes ends with the next state. A timer that it has yet to set ends at once.
+    this.electionTimeout = 0;
+    super.setState(NodeStates.FOLLOWER, this.term, '');
   }
 
   private async receivePacket(bytes: Buffer, from: string): Promise<void> {

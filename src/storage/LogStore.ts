@@ -160,6 +160,9 @@ export interface LogStore {
   /** Why trimmed files could not be archived, in a sentence that says what to do; null when none waits for that. */
   readonly archiveProblem: string | null;
 
+  /** @internal The error that all calls throw since a write has failed, perhaps in the background; else null. */
+  readonly failedWrite?: Error | null;
+
   /**
    * The entry at an index; null when there is none, or it is trimmed. Its hash has been checked.
    *

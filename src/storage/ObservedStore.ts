@@ -79,6 +79,11 @@ export class ObservedStore implements LogStore {
     return this.store.archiveProblem;
   }
 
+  /** @internal */
+  get failedWrite(): Error | null {
+    return this.store.failedWrite ?? null;
+  }
+
   get room(): Room {
     return this.store.room;
   }

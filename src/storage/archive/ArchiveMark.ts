@@ -28,6 +28,8 @@ export class ArchiveMark {
     private readonly archive: string,
     /** The node's data directory, which must exist before the first check. */
     private readonly home: string,
+    /** Ends a check before it makes its next file. */
+    private readonly signal: AbortSignal,
   ) {}
 
   /**
@@ -65,14 +67,18 @@ export class ArchiveMark {
 
   private async begin(): Promise<void> {
     const { archive: directory, home } = this;
+    this.signal.throwIfAborted();
     await mkdir(directory, { recursive: true, mode: DIRECTORY_MODE });
     const found = (await readdir(directory)).find((name) => MARK_NAME.test(name));
     const mark = found ?? `mokka-archive-${randomBytes(4).toString('hex')}`;
+    this.signal.throwIfAborted();
     await writeFile(join(directory, mark), '', { flag: 'a', mode: FILE_MODE });
     await syncDirectoryLater(directory);
     const path = join(home, KNOWN_ARCHIVE_NAME);
+    this.signal.throwIfAborted();
     await writeFile(`${path}.new`, `${JSON.stringify({ directory, mark })}\n`, { mode: FILE_MODE });
     await syncFileLater(`${path}.new`);
+    this.signal.throwIfAborted();
     await rename(`${path}.new`, path);
     await syncDirectoryLater(home);
   }

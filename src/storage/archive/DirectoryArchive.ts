@@ -31,7 +31,8 @@ export interface ArchiveOptions {
 export class DirectoryArchive implements SegmentArchive {
   private failure: string | null = null;
   private timer: NodeJS.Timeout | undefined;
-  private closed = false;
+  /** After `close`, work in progress must change no more files: they may be those of the next store. */
+  private readonly closing = new AbortController();
   private readonly mark: ArchiveMark | null;
   /** Why the archive is not the one that this node knows; null while it is. */
   private markProblem: string | null = null;
@@ -47,7 +48,7 @@ export class DirectoryArchive implements SegmentArchive {
     private readonly options: ArchiveOptions,
   ) {
     const { home } = options;
-    this.mark = home === undefined ? null : new ArchiveMark(directory, home);
+    this.mark = home === undefined ? null : new ArchiveMark(directory, home, this.closing.signal);
   }
 
   /**
@@ -81,7 +82,7 @@ export class DirectoryArchive implements SegmentArchive {
         (error: unknown) => (this.markProblem = describeMarkError(this.directory, toError(error))),
       )
       .then(() => {
-        if (this.closed) return;
+        if (this.closing.signal.aborted) return;
         this.pollTimer = setTimeout(() => this.watch(), retryMs);
         this.pollTimer.unref();
       });
@@ -97,10 +98,10 @@ export class DirectoryArchive implements SegmentArchive {
       () => {
         clearTimeout(this.timer);
         this.failure = null;
-        if (!this.closed) done();
+        if (!this.closing.signal.aborted) done();
       },
       (error: unknown) => {
-        if (this.closed) return;
+        if (this.closing.signal.aborted) return;
         clearTimeout(this.timer);
         this.failure = problemWith(this.directory, dirname(path), toError(error));
         this.timer = setTimeout(() => this.take(path, identity, done), retryMs);
@@ -110,17 +111,19 @@ export class DirectoryArchive implements SegmentArchive {
   }
 
   close(): void {
-    this.closed = true;
+    this.closing.abort();
     clearTimeout(this.timer);
     clearTimeout(this.pollTimer);
   }
 
   private async move(path: string, folder: string): Promise<void> {
+    const { signal } = this.closing;
     await this.mark?.check();
+    signal.throwIfAborted();
     if (this.made !== folder) await this.makeFolder(folder);
     // null until the file is moved: if somebody has removed the folder, the next try makes it again.
     this.made = null;
-    await moveFile(path, folder, this.options.rename);
+    await moveFile(path, folder, signal, this.options.rename);
     this.made = folder;
   }
 

@@ -16,11 +16,17 @@ export type Rename = (from: string, to: string) => Promise<void>;
  * is complete. The move may be repeated after a crash at any moment. If the file no longer exists, it was moved
  * before.
  *
- * @throws the system's error; the file is then still at its old path
+ * @throws the system's error, or the reason of `signal`; the file is then still at its old path
  */
-export async function moveFile(from: string, folder: string, byName: Rename = rename): Promise<void> {
+export async function moveFile(
+  from: string,
+  folder: string,
+  signal: AbortSignal,
+  byName: Rename = rename,
+): Promise<void> {
   const isGone = (await sizeOf(from)) === null;
   const { to, isThere } = isGone ? { to: '', isThere: false } : await destinationFor(from, folder);
+  signal.throwIfAborted();
   if (isGone || (!isThere && (await isRenamed(from, to, byName)))) {
     await syncDirectoryLater(folder);
     return;
@@ -28,6 +34,7 @@ export async function moveFile(from: string, folder: string, byName: Rename = re
   if (isThere) await syncFileLater(to);
   else await copy(from, to);
   await syncDirectoryLater(folder);
+  signal.throwIfAborted();
   await unlink(from);
 }
 

@@ -131,6 +131,8 @@ class DirectoryFile implements StoreFile {
   }
 
   close(): void {
+    // By now the descriptor's number may be that of another file.
+    if (this.closed) return;
     this.closed = true;
     this.closeUnused();
   }

@@ -1,14 +1,18 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { StartError, toError } from '../../errors';
 import { LOCK_RETRY_MS_MAX, LOCK_TRIES_MAX } from '../../limits';
 import { localSockets, mayBeOverloaded } from '../../system/localSockets';
 import { isRunning } from '../../system/processes';
+import { errorOf } from '../../system/systemErrors';
 
 const LOCK_NAME = /^lock-(\d+)-[0-9a-f]{16}\.sock$/;
+
+/** The names of this process's locks. Their pid is no proof: a process in another container may have the same one. */
+const ownNames = new Set<string>();
 
 /**
  * Prevents a second process from using a directory while this one lives. The kernel holds the lock, so kill -9 leaves
@@ -54,7 +58,9 @@ export class DirectoryLock {
 
   /** Releases the lock. Further calls do nothing. */
   release(): void {
-    rmSync(this.path, { force: true });
+    // If the file must stay, it locks nothing without its server.
+    errorOf(() => rmSync(this.path, { force: true }));
+    ownNames.delete(basename(this.path));
     this.server.close();
   }
 
@@ -66,11 +72,17 @@ export class DirectoryLock {
     const name = `lock-${process.pid}-${randomBytes(8).toString('hex')}.sock`;
     const path = join(directory, name);
     const server = createServer().unref();
-    await localSockets.listen(server, directory, `${name}.new`, (client) => client.destroy());
     // When an accept fails, as without free file descriptors, the process that checks this lock gets no answer.
     // Without this listener, this process would end.
     server.on('error', () => undefined);
-    renameSync(`${path}.new`, path);
+    try {
+      await localSockets.listen(server, directory, `${name}.new`, (client) => client.destroy());
+      renameSync(`${path}.new`, path);
+    } catch (error) {
+      server.close();
+      throw error;
+    }
+    ownNames.add(name);
     return new DirectoryLock(server, path);
   }
 }
@@ -84,16 +96,19 @@ export function lockHolder(directory: string): string | null {
   return null;
 }
 
-/**
- * The pid of another living process that listens in the directory; null: there is none. Sockets of dead processes are
- * removed.
- */
-async function findHolder(directory: string, own: string): Promise<string | null> {
+interface Holder {
+  readonly pid: string;
+  readonly isThisProcess: boolean;
+}
+
+/** The living process that has another lock in the directory; null: none has. Sockets of dead processes are removed. */
+async function findHolder(directory: string, own: string): Promise<Holder | null> {
   for (const name of readdirSync(directory)) {
     const pid = LOCK_NAME.exec(name)?.[1];
     const path = join(directory, name);
     if (pid === undefined || path === own) continue;
-    if ((await isListening(directory, name)) || mayBeOverloaded(path, Number(pid))) return pid;
+    if ((await isListening(directory, name)) || mayBeOverloaded(path, Number(pid)))
+      return { pid, isThisProcess: ownNames.has(name) };
     rmSync(path, { force: true });
   }
   return null;
@@ -114,9 +129,10 @@ async function isListening(directory: string, name: string): Promise<boolean> {
   }
 }
 
-function locked(directory: string, pid: string): StartError {
+function locked(directory: string, { pid, isThisProcess }: Holder): StartError {
+  const user = isThisProcess ? 'another node of this process' : `another process (pid ${pid})`;
   return new StartError(
     'DATA_LOCKED',
-    `the directory ${directory} is in use by another process (pid ${pid}): stop that one first, or choose another directory with DATA_DIR`,
+    `the directory ${directory} is in use by ${user}: stop that one first, or choose another directory with DATA_DIR`,
   );
 }

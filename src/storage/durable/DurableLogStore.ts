@@ -8,6 +8,7 @@ import { splitEntries } from '../../entry/entryFrames';
 import type { Receipts } from '../../entry/Receipts';
 import type { RestoredEnd } from '../../entry/RestoredEnd';
 import type { Membership } from '../../api';
+import { errorOf } from '../../system/systemErrors';
 import { DirectoryDisk } from '../directory/DirectoryDisk';
 import { DirectoryLock } from '../directory/DirectoryLock';
 import { SpareDescriptors } from '../directory/SpareDescriptors';
@@ -151,14 +152,15 @@ export class DurableLogStore implements LogStore {
     room = new StoreRoom(null),
   ): DurableLogStore {
     const { parts, loaded } = openParts(disk, owner, limits, archive);
-    const store = new DurableLogStore(disk, parts, loaded, limits, lock, room);
     try {
+      const store = new DurableLogStore(disk, parts, loaded, limits, lock, room);
       store.finishTrim(loaded.floor);
+      return store;
     } catch (error) {
-      store.closeParts();
+      parts.journal.close();
+      parts.segments.close();
       throw error;
     }
-    return store;
   }
 
   get place(): string {
@@ -199,6 +201,11 @@ export class DurableLogStore implements LogStore {
 
   get last(): Entry | null {
     return this.loaded.tail.last ?? this.loaded.lastWritten;
+  }
+
+  /** @internal */
+  get failedWrite(): Error | null {
+    return this.failure;
   }
 
   get room(): Room {
@@ -440,13 +447,7 @@ export class DurableLogStore implements LogStore {
     this.willWriteCommitted = true;
     this.disk.afterTurn(() => {
       this.willWriteCommitted = false;
-      if (this.closed || this.failure !== null) return;
-      try {
-        this.writeCommitted();
-      } catch (thrown) {
-        // The next call reports it.
-        this.fail(thrown);
-      }
+      this.inBackground(null, () => this.writeCommitted());
     });
     // A disk may do this at once, and fail.
     this.checkUsable();
@@ -479,9 +480,7 @@ export class DurableLogStore implements LogStore {
   }
 
   private receiptsSaved(error: Error | null): void {
-    if (this.closed || this.failure !== null) return;
-    if (error === null) this.removeTrimmed();
-    else this.fail(error);
+    this.inBackground(error, () => this.removeTrimmed());
   }
 
   /**
@@ -490,11 +489,9 @@ export class DurableLogStore implements LogStore {
    */
   private removeTrimmed(): void {
     if (this.closed || this.failure !== null || this.receipts.isWriting) return;
-    this.parts.segments.removeTrimmed(this.identity, (error) => {
-      if (this.closed || this.failure !== null) return;
-      if (error === null) this.removeTrimmed();
-      else this.fail(error);
-    });
+    this.parts.segments.removeTrimmed(this.identity, (error) =>
+      this.inBackground(error, () => this.removeTrimmed()),
+    );
   }
 
   /** Syncs the segments on another thread, if enough was written, or if a journal file waits for it. */
@@ -506,13 +503,18 @@ export class DurableLogStore implements LogStore {
     this.awaitsSync = false;
     segments.syncLater((error) => {
       this.syncing = false;
-      if (this.closed || this.failure !== null) return;
-      if (error !== null) this.fail(error);
-      else {
+      this.inBackground(error, () => {
         journal.retire(segments.stored.index);
         this.syncSegments();
-      }
+      });
     });
+  }
+
+  /** Continues background work, unless its last step ended with an `error`. Never throws: the next call reports a failure. */
+  private inBackground(error: Error | null, next: () => void): void {
+    if (this.closed || this.failure !== null) return;
+    const failure = error ?? errorOf(next);
+    if (failure !== null) this.fail(failure);
   }
 
   private remember(entries: readonly Entry[], commitIndex: number): void {
@@ -543,7 +545,8 @@ export class DurableLogStore implements LogStore {
 
   private fail(thrown: unknown): StartError {
     this.failure = writeFailed(thrown, this.place);
-    this.closeParts();
+    // The first error is the one to report.
+    errorOf(() => this.closeParts());
     return this.failure;
   }
 

@@ -178,7 +178,7 @@ export class Journal {
     const { current } = this;
     this.retire(state.stored.index);
     if (current !== null) this.recordSpares(current, state);
-    const next = this.takeSpare();
+    const next = this.firstSpare();
     // The current generation is always listed as needed. The reader decides by `stored` whether it still is.
     if (current !== null) this.older.push({ file: current, highest: this.highest });
     next.begin(
@@ -194,7 +194,8 @@ export class Journal {
     this.current = next;
     this.highest = 0;
     this.unclosed = current;
-    this.spare = this.spare.map(({ file }) => ({ file, knownAt: 0 }));
+    // Only now, so that `close` finds the file after a failed write.
+    this.spare = this.spare.slice(1).map(({ file }) => ({ file, knownAt: 0 }));
   }
 
   /** Segments have all entries up to this index on disk. Generations without later entries are no longer needed. */
@@ -303,11 +304,11 @@ export class Journal {
     }
   }
 
-  private takeSpare(): JournalFile {
+  private firstSpare(): JournalFile {
     if (this.spare.length === 0) this.makeFile();
-    const taken = this.spare.shift();
-    invariant(taken !== undefined, () => 'a file was made and is not there');
-    return taken.file;
+    const [first] = this.spare;
+    invariant(first !== undefined, () => 'a file was made and is not there');
+    return first.file;
   }
 
   private makeFile(): void {

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { MalformedEntryError, toError } from '../../errors';
 import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
+import { errorOf } from '../../system/systemErrors';
 import { damaged } from '../storeErrors';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
 
@@ -80,8 +81,7 @@ export class ReceiptFiles {
       this.addRange(receipts);
       this.disk.syncNamesLater(RECEIPTS_FOLDER, (failure) => {
         if (this.closed) return;
-        if (failure === null) this.removeBelow(oldest);
-        done(failure);
+        done(failure ?? errorOf(() => this.removeBelow(oldest)));
       });
     });
   }

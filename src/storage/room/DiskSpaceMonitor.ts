@@ -24,7 +24,7 @@ export class DiskSpaceMonitor {
   private readonly reserve: ReserveFile;
   private readonly startedAt = performance.now();
   private timer: NodeJS.Timeout | null = null;
-  private stopped = false;
+  private readonly stopping = new AbortController();
 
   private constructor(
     private readonly directory: string,
@@ -40,7 +40,7 @@ export class DiskSpaceMonitor {
   }
 
   stop(): void {
-    this.stopped = true;
+    this.stopping.abort();
     if (this.timer !== null) clearTimeout(this.timer);
   }
 
@@ -49,18 +49,18 @@ export class DiskSpaceMonitor {
     try {
       const [disk, held] = [await diskSpace(this.directory), await this.reserve.size()];
       const space = { freeBytes: disk.freeBytes + held, sizeBytes: disk.sizeBytes };
-      if (this.stopped) return;
+      if (this.stopping.signal.aborted) return;
       const wanted = this.store.lookedAt(space);
       if (this.store.room !== 'some') await this.reserve.remove();
       // The reserve takes at most half of the free space, so making it never fills the disk.
       else if (held < wanted && space.freeBytes > 2 * wanted && this.isSettled) {
-        await this.reserve.grow(wanted);
+        await this.reserve.grow(wanted, this.stopping.signal);
         next = RESERVE_STEP_MS;
       }
     } catch {
       // Ignored: the next check may succeed.
     }
-    if (this.stopped) return;
+    if (this.stopping.signal.aborted) return;
     this.timer = setTimeout(() => void this.poll(), next);
     this.timer.unref();
   }
@@ -106,8 +106,9 @@ export class ReserveFile {
   }
 
   /** Adds one step, up to `sizeMax` bytes in all. The file is on disk when this resolves. */
-  async grow(sizeMax: number): Promise<void> {
+  async grow(sizeMax: number, signal?: AbortSignal): Promise<void> {
     const size = await this.size();
+    signal?.throwIfAborted();
     this.step ??= Buffer.allocUnsafe(STEP_BYTES);
     const bytes = randomFillSync(this.step.subarray(0, Math.max(0, sizeMax - size)));
     let file: FileHandle | undefined;

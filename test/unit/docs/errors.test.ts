@@ -89,9 +89,9 @@ describe('the section "When it does not work"', () => {
   });
 
   test('shows the real message of DATA_LOCKED', async () => {
-    const lock = await DirectoryLock.acquire(directory);
+    const lock = createServer().listen(join(directory, `lock-1-${'0'.repeat(16)}.sock`));
     expectShown(await failure(() => DirectoryLock.acquire(directory)));
-    lock.release();
+    lock.close();
   });
 
   test('shows the real message of BAD_KEY', async () => {

@@ -28,6 +28,13 @@ describe('the lock', () => {
     expect(await runStore('read', [directory])).toMatchObject({ lines: [{ opened: true }] });
   });
 
+  test('refuses a second store of this process, and names this process', async () => {
+    const directory = newDirectory();
+    const first = await open(directory);
+    expect((await refusal(open(directory))).message).toContain('in use by another node of this process:');
+    first.close();
+  });
+
   test('is free once its holder was killed, and not while it is stopped', async () => {
     const directory = newDirectory();
     const holder = await holdStore(directory);
