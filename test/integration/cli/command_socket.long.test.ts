@@ -33,7 +33,7 @@ const SLOW_AFTER_BIND = `
   const { listen } = Server.prototype;
   Server.prototype.listen = function (...given) {
     const server = listen.apply(this, given);
-    if (typeof given[0] === 'string') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
+    if (given[0].path !== undefined) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
     return server;
   };
 `;
