@@ -61,6 +61,8 @@ export class TCPMokka extends ReplicatedMokka {
    */
   private readonly cameBy = new Map<string, Link | null>();
   private listener: Listener | null = null;
+  /** @internal A node that fails disconnects by itself. A later `disconnect` waits for that one too. */
+  private socketsClosed: Promise<unknown> | null = null;
   private readonly listenAt: ListenAddress | null;
   private endWarmUp: () => void = () => undefined;
   private readonly identity: LinkIdentity & Pick<NodeCertificate, 'tlsOptions'>;
@@ -142,7 +144,8 @@ export class TCPMokka extends ReplicatedMokka {
       const { listener } = this;
       this.listener = null;
       this.sockets.clear();
-      await Promise.all([...closing, listener?.close()]);
+      this.socketsClosed = Promise.all([this.socketsClosed, ...closing, listener?.close()]);
+      await this.socketsClosed;
     }
   }
 

@@ -6,8 +6,8 @@ import type { HttpRequest } from '../client/HttpRequest';
 import { CALLS, LogClient } from '../client/LogClient';
 import { NodeRequests } from '../client/NodeRequests';
 import type { Work } from '../client/Tries';
-import { NOTHING, onTimeout } from '../client/waits';
 import type { Input } from '../node/leave';
+import { waitAtMost } from '../system/waitAtMost';
 import { DirectServer } from './DirectServer';
 import type { ClientOptions } from './startOptions';
 
@@ -42,9 +42,9 @@ export class DirectClient implements Input {
     if (this.ending === null) {
       this.ending = new RequestError('NODE_UNREACHABLE', 'this node was stopped: startNode starts a new one');
       const appended = calls.close({ error: this.ending, failsFollow: false });
-      await within(deadline, Promise.all([appended, server.idle()]));
+      await waitAtMost(deadline, Promise.all([appended, server.idle()]));
     } else {
-      await within(deadline, server.idle());
+      await waitAtMost(deadline, server.idle());
       calls.giveUp(this.ending);
       server.close();
       await server.idle();
@@ -68,10 +68,4 @@ class DirectRequests extends NodeRequests {
       throw thrown;
     }
   }
-}
-
-async function within(ms: number, work: Promise<unknown>): Promise<void> {
-  let cancel = NOTHING;
-  await Promise.race([work, new Promise<void>((resolve) => (cancel = onTimeout(ms, resolve)))]);
-  cancel();
 }

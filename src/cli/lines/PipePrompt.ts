@@ -1,5 +1,6 @@
 import type { Readable, Writable } from 'node:stream';
 import { RequestError, errorNumbers } from '../../errors';
+import { waitAtMost } from '../../system/waitAtMost';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
 import { ANSWER_PIECE_LENGTH } from '../../limits/prompt';
 import { AnswerWriter, piecesOf, type TextPieces } from '../answers/AnswerWriter';
@@ -76,10 +77,7 @@ export class PipePrompt implements Prompt {
 
   async stop(deadline: number): Promise<void> {
     this.takeNoMore('stopped');
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise((resolve) => (timer = setTimeout(resolve, deadline)));
-    await Promise.race([this.ended, late]);
-    clearTimeout(timer);
+    await waitAtMost(deadline, this.ended);
   }
 
   notify(): void {

@@ -2,6 +2,7 @@ import { clearScreenDown, createInterface, moveCursor, type Interface } from 'no
 import type { Readable, Writable } from 'node:stream';
 import type { ClusterNode, NodeInfo } from '../../api';
 import { LINE_BYTES_MAX } from '../../limits';
+import { waitAtMost } from '../../system/waitAtMost';
 import { RequestError, toError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
 import type { LogEntry } from '../../entry/Entry';
@@ -116,11 +117,8 @@ export class TerminalPrompt implements Prompt {
   }
 
   async stop(deadline: number): Promise<void> {
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise((resolve) => (timer = setTimeout(resolve, deadline)));
     this.takeNoMore();
-    await Promise.race([this.ended, late]);
-    clearTimeout(timer);
+    await waitAtMost(deadline, this.ended);
   }
 
   notify(text: string): void {

@@ -1,4 +1,3 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import type { KeyOptions } from '../../api';
 import { RecentValues } from '../../collections/RecentValues';
 import type { Entry } from '../../entry/Entry';
@@ -9,6 +8,7 @@ import {
   FOLLOW_POSITION_MS,
   FOLLOW_SKIPPED_MAX,
 } from '../../limits/http';
+import { waitAtMost } from '../../system/waitAtMost';
 import { FOLLOW_SHARED_BYTES_MAX, FOLLOW_SHARED_PAGES_MAX } from '../../limits';
 import type { Release } from '../answers/MemoryBudget';
 import { STREAMED, NDJSON_TYPE, SSE_TYPE } from '../answers/jsonAnswer';
@@ -178,11 +178,10 @@ export class FollowStream {
    * their own status then.
    */
   private async begin<Page>(first: Promise<Page>): Promise<Page> {
-    const { outgoing, signal } = this.exchange;
+    const { outgoing } = this.exchange;
     if (outgoing.headersSent) return first;
     const isSeen = this.seen === 0 ? nextTurns() : this.verifySeen();
-    const late = pause(FOLLOW_POSITION_MS, undefined, { ref: false, signal }).catch(() => undefined);
-    await Promise.race([first, isSeen, late]);
+    await waitAtMost(FOLLOW_POSITION_MS, first, isSeen);
     this.exchange.throwIfRefused();
     const since = this.exchange.sinceHeader();
     outgoing.writeHead(200, {
