@@ -33,7 +33,7 @@ interface Try {
  */
 export class AppendQueue {
   private readonly waiting = new WaitingAppends({
-    late: (append) => this.fail(append, this.lateError(append)),
+    late: (append) => this.fail(append, this.endpoints.explain(this.lateError(append))),
     aborted: (append) => this.fail(append, append.signal?.reason),
   });
   private isRunning = false;

@@ -1,5 +1,5 @@
 import { wrongType } from './checkArguments';
-import { badArgument, type Fault } from './clientErrors';
+import { badArgument, type Fault, type RequestError } from './clientErrors';
 import { CLIENT_SINCE_MS } from './clientLimits';
 
 /** The state of one address, as the client last saw it. */
@@ -86,6 +86,11 @@ export class Endpoints {
   /** The remaining time of an address's Retry-After, ms. */
   retryAfter(url = this.current): number {
     return Math.max(0, this.stateOf(url).retryAt - performance.now());
+  }
+
+  /** The error for a call that has reached its deadline. A node in the same process can add why. */
+  explain(error: RequestError): RequestError {
+    return error;
   }
 
   /** This node is used from now on. */

@@ -1,18 +1,11 @@
-import type { ServedNode } from '../api';
 import { RequestError } from '../client/clientErrors';
-import { CLIENT_IDLE_MS } from '../client/clientLimits';
-import { Endpoints } from '../client/Endpoints';
-import type { HttpRequest } from '../client/HttpRequest';
 import { CALLS, LogClient } from '../client/LogClient';
-import { NodeRequests } from '../client/NodeRequests';
-import type { Work } from '../client/Tries';
+import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
 import type { Input } from '../node/leave';
 import { waitAtMost } from '../system/waitAtMost';
+import { DirectRequests } from './DirectRequests';
 import { DirectServer } from './DirectServer';
 import type { ClientOptions } from './startOptions';
-
-/** Messages name the node by it. It is never dialled. */
-const ADDRESS = 'http://this-node';
 
 /** `node.log`: the client of a node in the same process. It ends with its node. */
 export class DirectClient implements Input {
@@ -21,9 +14,10 @@ export class DirectClient implements Input {
   /** The error of the calls that the node no longer answers; null while it runs. */
   private ending: RequestError | null = null;
 
-  constructor(node: ServedNode, options: ClientOptions, unexpected: (error: Error) => void) {
-    this.server = new DirectServer(node, unexpected);
-    this.log = new LogClient({ endpoints: ADDRESS, ...options }, new DirectRequests(this.server));
+  constructor(mokka: ReplicatedMokka, options: ClientOptions, unexpected: (error: Error) => void) {
+    this.server = new DirectServer(mokka.served, unexpected);
+    const requests = new DirectRequests(this.server, mokka);
+    this.log = new LogClient({ endpoints: requests.endpoints.urls, ...options }, requests);
   }
 
   /** The node has failed. Refuses new calls, and fails the readers. Call {@link stop} afterwards. */
@@ -48,24 +42,6 @@ export class DirectClient implements Input {
       calls.giveUp(this.ending);
       server.close();
       await server.idle();
-    }
-  }
-}
-
-class DirectRequests extends NodeRequests {
-  constructor(server: DirectServer) {
-    super(new Endpoints(ADDRESS), undefined, CLIENT_IDLE_MS, (url, request) =>
-      server.send(url.slice(ADDRESS.length), request),
-    );
-  }
-
-  /** No request gets lost, and there is no other node. So a late answer is awaited. */
-  override async failOver<T>(request: HttpRequest, work: Work<T>): Promise<T> {
-    try {
-      return await work.attempt(request);
-    } catch (thrown) {
-      request.close();
-      throw thrown;
     }
   }
 }

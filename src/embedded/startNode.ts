@@ -83,7 +83,7 @@ async function serve(
   const unexpected = (err: Error): void => logger.error({ event: 'command_failed', err }, err.message);
   // It loads the routes of HTTP, which a program that only uses TCPMokka may not need.
   const { DirectClient } = await import('./DirectClient');
-  const client = new DirectClient(mokka.served, clientOptions, unexpected);
+  const client = new DirectClient(mokka, clientOptions, unexpected);
   const inputs: Input[] = [client];
   life.onStop(() => leave(mokka, inputs));
   mokka.on('state', () =>

@@ -54,6 +54,21 @@ describe('a failed start', () => {
   });
 });
 
+test('calls that reach their deadline without a quorum end with the problem of info', async () => {
+  const { log } = await start({ index: 0, startPort: await freeStartPort(), dataDir: temporaryFolder() });
+  const problem = await until(
+    SERVES_WITHIN_MS,
+    'a problem',
+    async () => (await log.info()).problem ?? undefined,
+  );
+  const options = { deadline: 300 };
+  const calls = [log.append('a', '', options), log.latest('a', options)];
+  for (const text of await Promise.all(calls.map((call) => call.catch(String)))) {
+    expect(text).toContain(`(tried for 300 ms). ${problem.slice(0, 20)}`);
+    expect(text).not.toContain('http:');
+  }
+});
+
 describe('stop', () => {
   let startMember: (index: number) => ReturnType<typeof start>;
   beforeEach(async () => {

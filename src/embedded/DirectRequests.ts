@@ -1,0 +1,73 @@
+import type { NodeAnswer } from '../client/answers';
+import { RequestError } from '../client/clientErrors';
+import { CLIENT_IDLE_MS } from '../client/clientLimits';
+import { Endpoints } from '../client/Endpoints';
+import type { HttpRequest } from '../client/HttpRequest';
+import { NodeRequests, type RequestContent } from '../client/NodeRequests';
+import type { Retries } from '../client/Retries';
+import type { Work } from '../client/Tries';
+import type { MeasuredNode } from '../metrics/NodeMetrics';
+import type { DirectServer } from './DirectServer';
+
+/** The client needs an address. This one is never dialled. */
+const ADDRESS = 'http://this-node';
+
+/** The codes of a call that has waited for the cluster in vain. */
+const OF_WAITING = ['NODE_UNREACHABLE', 'NO_LEADER', 'UNKNOWN_OUTCOME'];
+
+/** The requests of `node.log`. They all go to the node in this process. */
+export class DirectRequests extends NodeRequests {
+  constructor(server: DirectServer, node: MeasuredNode) {
+    super(new OwnEndpoint(node), undefined, CLIENT_IDLE_MS, (url, request) =>
+      server.send(url.slice(ADDRESS.length), request),
+    );
+  }
+
+  override async request<T>(
+    content: RequestContent,
+    retries: Retries,
+    signal: AbortSignal | undefined,
+    read: (answer: NodeAnswer) => T,
+  ): Promise<T> {
+    try {
+      return await super.request(content, retries, signal, read);
+    } catch (thrown) {
+      throw thrown instanceof RequestError && signal?.aborted !== true
+        ? this.endpoints.explain(thrown)
+        : thrown;
+    }
+  }
+
+  /** No request gets lost, and there is no other node. So a late answer is awaited. */
+  override async failOver<T>(request: HttpRequest, work: Work<T>): Promise<T> {
+    try {
+      return await work.attempt(request);
+    } catch (thrown) {
+      request.close();
+      throw thrown;
+    }
+  }
+}
+
+class OwnEndpoint extends Endpoints {
+  constructor(private readonly node: MeasuredNode) {
+    super(ADDRESS);
+  }
+
+  override explain(error: RequestError): RequestError {
+    const { code, cause } = error;
+    if (!OF_WAITING.includes(code)) return error;
+    const message = error.message.replace(`${ADDRESS}: `, '').replace(ADDRESS, 'this node');
+    const { problem } = this;
+    return new RequestError(code, problem === null ? message : `${message}. ${problem}`, { cause });
+  }
+
+  private get problem(): string | null {
+    try {
+      return this.node.vitals().info.problem;
+    } catch {
+      // The node has stopped, and the error says so.
+      return null;
+    }
+  }
+}
