@@ -10,6 +10,7 @@ import { compareFailover, comparePeers } from './bench/measures/peers';
 import { measureCatchUp } from './bench/measures/catchUp';
 import { compareClients } from './bench/measures/clients';
 import { measureClientPauses } from './bench/measures/clientPauses';
+import { measureEmbedded } from './bench/measures/embedded';
 import { measureFailover } from './bench/measures/failover';
 import { measureGrow } from './bench/measures/grow';
 import { measureHttp } from './bench/measures/http';
@@ -65,7 +66,8 @@ async function measure(options: BenchOptions, life: RunLife, progress: ProgressL
 
 async function runMeasures(run: Run): Promise<void> {
   const { get, failover, catchUp, restart, readers, grow, http, peers, mode } = run.options;
-  const { keys, import: lines, outbox } = run.options;
+  const { keys, import: lines, outbox, embedded } = run.options;
+  if (embedded) await measureEmbedded(run);
   if (keys > 0) await measureKeys(run);
   if (lines > 0) await measureTransfer(run);
   if (outbox > 0) await measureOutbox(run);
@@ -79,7 +81,9 @@ async function runMeasures(run: Run): Promise<void> {
   if (catchUp > 0) await measureCatchUp(run);
   if (restart > 0) await measureRestart(run);
   if (failover > 0) await measureClientPauses(run);
-  const others = http || grow || failover + catchUp + restart + readers + keys + lines + outbox > 0;
+  const others = [embedded, http, grow, failover, catchUp, restart, readers, keys, lines, outbox].some(
+    Boolean,
+  );
   if (peers && !others) await comparePeers(run);
   else if (mode === 'client' && !others) await compareClients(run);
   else if (get || !others) await measureLoads(run);

@@ -38,6 +38,7 @@ export interface BenchOptions {
   readonly outbox: number;
   readonly grow: boolean;
   readonly growTo: number;
+  readonly embedded: boolean;
   readonly http: boolean;
   readonly peers: boolean;
   /** The script that runs the peers; undefined where none was named. */
@@ -74,7 +75,7 @@ const PEERS_DIRECTORY = 'data/peers';
 const WITHOUT_CLIENT = ['get', 'failover', 'catch-up', 'restart', 'grow', 'http', 'peers'] as const;
 
 /** The measures that need the client. */
-const WITH_CLIENT = ['readers', 'keys', 'import', 'outbox'] as const;
+const WITH_CLIENT = ['readers', 'keys', 'import', 'outbox', 'embedded'] as const;
 
 export const USAGE = `npm run bench -- [options]
 
@@ -89,6 +90,8 @@ Other measures:
                     and N/10 logs; scan of a keyPrefix, and single appends without and with it
   --import N        the commands import and export with N lines, beside appendMany, in --rounds N: rates and peak memory
   --outbox N        rows a second through the relay of docs/recipes.md, when N rows wait. It needs PostgreSQL
+  --embedded        node.log of startNode at the leader and at a follower, beside the client of such members and of
+                    ordinary nodes, alternating in --rounds N. By default with --inflight 1,256
   --get             get_log of random committed entries, after a fill of --entries N (default 100000)
   --failover N      kill -9 of the leader, N times: ms to the next committed add. Then a client's
                     pause in appends, reads and follow, for N killed and N frozen leaders
@@ -115,7 +118,7 @@ How:
   --plot FILE.svg             also draws what was measured`;
 
 const OPTIONS = {
-  inflight: { type: 'string', default: '1,64,256' },
+  inflight: { type: 'string' },
   seconds: { type: 'string', default: '5' },
   warmup: { type: 'string', default: '1' },
   key: { type: 'string', default: '16' },
@@ -134,6 +137,7 @@ const OPTIONS = {
   outbox: { type: 'string' },
   grow: { type: 'boolean', default: false },
   'grow-to': { type: 'string', default: '1000000' },
+  embedded: { type: 'boolean', default: false },
   http: { type: 'boolean', default: false },
   peers: { type: 'boolean', default: false },
   'peers-dir': { type: 'string' },
@@ -155,8 +159,9 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
   if (taken !== null) throw badOption(taken);
   const { values, script } = parse(args);
   if (values.help) return 'help';
+  const inflight = values.inflight ?? (values.embedded ? '1,256' : '1,64,256');
   const options: BenchOptions = {
-    inflight: values.inflight.split(',').map((text) => wholeNumber('inflight', text, 1, INFLIGHT_MAX)),
+    inflight: inflight.split(',').map((text) => wholeNumber('inflight', text, 1, INFLIGHT_MAX)),
     seconds: secondsOf('seconds', values.seconds, 0.1),
     warmup: secondsOf('warmup', values.warmup, 0),
     keyBytes: wholeNumber('key', values.key, KEY_BYTES_MIN, KEY_BYTES_MAX),
@@ -175,6 +180,7 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     outbox: countOf('outbox', values.outbox, COUNT_MAX),
     grow: values.grow,
     growTo: wholeNumber('grow-to', values['grow-to'], 1000, COUNT_MAX),
+    embedded: values.embedded,
     http: values.http,
     peers: values.peers,
     peersScript: script,
@@ -226,14 +232,15 @@ function modeOf(values: Parsed['values']): Mode {
 }
 
 function checkTogether(options: BenchOptions): void {
-  const { size, node, failover, catchUp, restart, readers, mode, get, http, peers } = options;
+  const { size, node, failover, catchUp, restart, readers, mode, get, http, peers, embedded } = options;
   if (node === 'follower' && size === 1)
     throw badOption('--node follower needs --size 2 or more: one node alone leads');
   if (size < SIZE_THAT_LOSES_ONE && failover + catchUp > 0)
     throw badOption(`--failover and --catch-up need --size 3 or more: ${size} cannot lose one`);
   if (size < 2 && restart > 0) throw badOption('--restart needs --size 2 or more');
   if (size < 2 && readers > 0) throw badOption('--readers needs --size 2 or more: one reads at a follower');
-  const measure = WITH_CLIENT.find((name) => options[name] > 0);
+  if (size < 2 && embedded) throw badOption('--embedded needs --size 2 or more: a follower appends too');
+  const measure = WITH_CLIENT.find((name) => Number(options[name]) > 0);
   if (measure !== undefined && mode !== 'client')
     throw badOption(`--${measure} uses the client: leave out --mode and the other measures`);
   if (mode === 'library' && peers)

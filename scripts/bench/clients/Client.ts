@@ -15,7 +15,7 @@ export const HOST = '127.0.0.1';
 
 /** Which client talks to which server. */
 const targetSchema = z.union([
-  z.object({ client: z.literal('mokka'), port: z.number(), token: z.string() }),
+  z.object({ client: z.literal('mokka'), ports: z.array(z.number()), token: z.string() }),
   z.object({ client: z.enum(['etcd', 'nats', 'postgres']), port: z.number(), peersDirectory: z.string() }),
 ]);
 export type Target = z.infer<typeof targetSchema>;

@@ -8,8 +8,7 @@ export function connectShipped(ports: number | readonly number[], token: string)
   return connect({ endpoints: [ports].flat().map((port) => `http://${HOST}:${port}`), token });
 }
 
-export function mokkaClient(port: number, token: string): Client {
-  const log = connectShipped(port, token);
+export function mokkaClient(log: Shipped.LogClient): Client {
   return {
     append: (key, value) => log.append(key, value),
     count: async () => (await log.info()).committedIndex,

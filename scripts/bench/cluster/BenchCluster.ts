@@ -5,9 +5,9 @@ import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { writeCluster } from '../../../src/config/writeCluster';
 import { randomToken, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import type { NodeInfo } from '../../../src/api';
-import { BenchNode } from './BenchNode';
+import { BenchNode, type NodeMode } from './BenchNode';
 import { freePorts } from './freePorts';
-import type { Mode, Role } from '../options';
+import type { Role } from '../options';
 import type { RunLife } from '../RunLife';
 
 const LOCALHOST = '127.0.0.1';
@@ -20,7 +20,7 @@ const POLL_MS = 25;
 /** The settings of a cluster. */
 export interface ClusterShape {
   readonly size: number;
-  readonly mode: Mode;
+  readonly mode: NodeMode;
   /** Below it the cluster makes a directory of its own. */
   readonly directory: string;
   /** Whether its nodes serve HTTP; not where it is left out. */

@@ -8,13 +8,17 @@ import type { LogEntry } from '../../../src/entry/Entry';
 import type { Mode } from '../options';
 import type { RunLife } from '../RunLife';
 
+/** Chooses a node's program. An embedded one calls `startNode`. */
+export type NodeMode = Mode | 'embedded';
+
 /** The directory of this package. */
 export const ROOT = resolve(__dirname, '..', '..', '..');
 const NODE_PROGRAM = [join(ROOT, 'dist', 'cluster_node.js')];
-const PROGRAM_OF_MODE: Record<Mode, readonly string[]> = {
+const PROGRAM_OF_MODE: Record<NodeMode, readonly string[]> = {
   client: NODE_PROGRAM,
   pipe: NODE_PROGRAM,
   library: ['-r', 'ts-node/register', join(ROOT, 'scripts', 'bench', 'cluster', 'libraryNode.ts')],
+  embedded: ['-r', 'ts-node/register', join(ROOT, 'scripts', 'bench', 'cluster', 'embeddedNode.ts')],
 };
 
 /** Lines of a node's stderr that are shown when it ends unasked. */
@@ -25,7 +29,7 @@ export interface BenchNodeOptions {
   readonly index: number;
   readonly clusterFile: string;
   readonly dataDirectory: string;
-  readonly mode: Mode;
+  readonly mode: NodeMode;
   /** Where it serves HTTP; null: nowhere. */
   readonly httpPort: number | null;
 }

@@ -29,9 +29,9 @@ export function medianRows(levels: readonly RoundLevel[]): Row[] {
  * Our figures divided by each peer's. The noise of a shared machine affects neighbouring figures alike, so each
  * ratio is of one round. A rate above 1 and a latency below 1 are in our favour.
  */
-export function ratioRows(levels: readonly RoundLevel[]): Row[] {
-  const ours = levels.filter(({ system }) => system === OURS);
-  const peers = levels.filter(({ system }) => system !== OURS);
+export function ratioRows(levels: readonly RoundLevel[], ourSystem = OURS): Row[] {
+  const ours = levels.filter(({ system }) => system === ourSystem);
+  const peers = levels.filter(({ system }) => system !== ourSystem);
   return groupsOf(peers).map(({ system, inflight, rounds }) => {
     const of = (figure: Figure): number[] =>
       rounds.flatMap((peer) => {

@@ -22,7 +22,7 @@ async function start({ options, directory, life }: Run): Promise<Servers> {
   const idle = await idleMemories(cluster);
   const node = await cluster.nodeOfRole(options.node);
   return {
-    target: { client: 'mokka', port: cluster.httpPortOf(node.index), token: cluster.token },
+    target: { client: 'mokka', ports: [cluster.httpPortOf(node.index)], token: cluster.token },
     role: options.node,
     term: async () => (await node.info()).currentTerm,
     rows: () => nodeRows(cluster, idle),

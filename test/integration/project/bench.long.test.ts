@@ -269,3 +269,19 @@ test('bench --http reports the HTTP measurements beside their baselines', async 
     if (measure === 'http' && operations !== undefined) expect(operations).toBeGreaterThan(0);
     else if (measure === 'followers') expect(logs).toBeGreaterThan(0);
 });
+
+test('bench --embedded reports node.log beside the client, with medians and ratios', async () => {
+  const { status, stdout, stderr } = await bench('--embedded', '--rounds', '1', ...TINY);
+  expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });
+  const embedded = ['node.log, leader', 'node.log, follower'];
+  const clients = ['connect, startNode', 'connect, cluster_node'];
+  const rows = rowsOf(stdout);
+  expect(rows).toMatchObject([
+    ...['add', 'median'].flatMap((measure) =>
+      [...embedded, ...clients].map((system) => ({ measure, system })),
+    ),
+    ...embedded.flatMap((of) => clients.map((to) => ({ measure: 'ratio', of, to }))),
+  ]);
+  for (const { rate, median_rate } of rows) expect(rate ?? median_rate).toBeGreaterThan(0);
+  expect(readdirSync(directory)).toEqual([]);
+});

@@ -32,6 +32,11 @@ describe('readOptions', () => {
     });
   });
 
+  test('chooses 1 and 256 in flight for --embedded, unless others are named', () => {
+    expect(readOptions(['--embedded'], {})).toMatchObject({ embedded: true, inflight: [1, 256] });
+    expect(readOptions(['--embedded', '--inflight', '8'], {})).toMatchObject({ inflight: [8] });
+  });
+
   test('reads the given options', () => {
     const line =
       '--inflight 8,16 --seconds 0.5 --warmup 0 --size 5 --node follower --mode library --catch-up 9';
@@ -91,6 +96,8 @@ describe('readOptions', () => {
     ['--readers 1 --failover 1', /--readers uses the client/],
     ['--keys 399', /--keys must be a whole number from 400 to/],
     ['--import 1 --mode pipe', /--import uses the client/],
+    ['--embedded --mode pipe', /--embedded uses the client/],
+    ['--embedded --size 1', /--embedded needs --size 2/],
     ['--outbox 1 --get', /--outbox uses the client/],
     ['--peers-dir=', /--peers-dir needs a path/],
     ['--mode library --peers', /--peers needs --mode pipe/],
