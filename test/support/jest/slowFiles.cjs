@@ -4,7 +4,7 @@
  * tests the same promise.
  */
 module.exports = `
-  integration/{cli/cluster_prompt,project/scripts}
+  integration/{cli/cluster_prompt,embedded/sameCalls,project/scripts}
   integration/operation/{listenAddress,tokens}
   integration/transport/{lifecycle,links,strangers}
   released/{bytes,conversion,messages,packets}
