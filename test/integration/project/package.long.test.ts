@@ -1,15 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import {
-  chmodSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { example, install, manifest, pack, PACKAGE } from './packedPackage';
 import { freeStartPort } from '../../support/ports';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { until } from '../../support/until';
@@ -18,12 +10,11 @@ import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
 /**
- * What a user of the package does: install it, compile the program of docs/library.md with strict types, run it as three members,
+ * What a user of the package does: install it, compile the programs of docs/library.md with strict types, run one as three members,
  * and use the command. Without the network: the packages that it depends on are copied from here, and no others are.
  */
 jest.setTimeout(900_000);
 
-const PACKAGE = 'mokka-cluster';
 const TSC = join(REPOSITORY, 'node_modules', 'typescript', 'bin', 'tsc');
 const MEMBERS = [0, 1, 2];
 
@@ -33,53 +24,21 @@ const DOCS = readdirSync(join(REPOSITORY, 'docs'), { recursive: true, encoding: 
   .filter((name) => /\.\w+$/.test(name))
   .sort();
 
-interface Manifest {
-  readonly version: string;
-  readonly bin: Readonly<Record<string, string>>;
-}
-const manifest = JSON.parse(readFileSync(join(REPOSITORY, 'package.json'), 'utf8')) as Manifest;
-
 let home: string;
 let packed: string;
 const running: StartedProgram[] = [];
 beforeAll(() => {
   home = temporaryFolder();
-  // Its prepare would recompile what other tests' nodes run from.
-  execFileSync('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', home], {
-    cwd: REPOSITORY,
-  });
-  packed = join(home, `${PACKAGE}-${manifest.version}.tgz`);
+  packed = pack(home);
 });
 afterAll(() => {
   for (const program of running) program.child.kill('SIGKILL');
 });
 
-/** The folders below node_modules of what the package depends on, as the lock file has them. */
-function runtimeDependencies(): string[] {
-  const lock = JSON.parse(readFileSync(join(REPOSITORY, 'package-lock.json'), 'utf8')) as {
-    packages: Record<string, { dev?: boolean; devOptional?: boolean }>;
-  };
-  return Object.entries(lock.packages)
-    .filter(([path, { dev, devOptional }]) => path !== '' && dev !== true && devOptional !== true)
-    .map(([path]) => path)
-    .filter((path) => existsSync(join(REPOSITORY, path)));
-}
-
-/** A project of a user's with the package installed, and the program of docs/library.md in it. */
+/** A project of a user's with the package installed, and the programs of the library and client pages in it. */
 function project(type: 'module' | 'commonjs'): string {
   const directory = join(home, type);
-  const installed = join(directory, 'node_modules', PACKAGE);
-  mkdirSync(installed, { recursive: true });
-  execFileSync('tar', ['-xzf', packed, '-C', installed, '--strip-components=1']);
-  for (const path of runtimeDependencies())
-    cpSync(join(REPOSITORY, path), join(directory, path), { recursive: true });
-  // As npm does.
-  mkdirSync(join(directory, 'node_modules', '.bin'));
-  for (const [name, file] of Object.entries(manifest.bin)) {
-    chmodSync(join(installed, file), 0o755);
-    symlinkSync(join('..', PACKAGE, file), join(directory, 'node_modules', '.bin', name));
-  }
-  writeFileSync(join(directory, 'package.json'), JSON.stringify({ type, dependencies: { [PACKAGE]: '*' } }));
+  install(packed, directory, type);
   const compilerOptions = {
     target: 'ES2022',
     module: 'NodeNext',
@@ -89,12 +48,11 @@ function project(type: 'module' | 'commonjs'): string {
     noUncheckedIndexedAccess: true,
   };
   writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
-  const library = readFileSync(join(REPOSITORY, 'docs', 'library.md'), 'utf8');
-  const program = /## Run a node[^]*?```ts\n([^]*?)```/.exec(library)?.[1] ?? '';
-  writeFileSync(join(directory, 'program.ts'), program);
-  const page = readFileSync(join(REPOSITORY, 'docs', 'client.md'), 'utf8');
-  const client = /## Example[^]*?```ts\n([^]*?)```/.exec(page)?.[1] ?? '';
-  writeFileSync(join(directory, 'client.ts'), client);
+  writeFileSync(join(directory, 'program.ts'), example('docs/library.md', 'TCPMokka', 'ts'));
+  writeFileSync(join(directory, 'client.ts'), example('docs/client.md', 'Example', 'ts'));
+  // Only a module can await at its top level.
+  if (type === 'module')
+    writeFileSync(join(directory, 'startNode.ts'), example('docs/library.md', 'Run a node', 'ts'));
   return directory;
 }
 
@@ -218,7 +176,7 @@ describe.each(['module', 'commonjs'] as const)('in a project of type %s', (type)
       expect(run).toMatchObject({ status: 0, stdout: 'function BUSY\n', stderr: '' });
   });
 
-  test('the library example runs as three members, keeps its log across kill -9, and stops on SIGTERM', async () => {
+  test('the TCPMokka example runs as three members, keeps its log across kill -9, and stops on SIGTERM', async () => {
     const startPort = await freeStartPort();
     const first = MEMBERS.map((index) => start(directory, index, startPort));
     for (const member of first) await serves(member);
