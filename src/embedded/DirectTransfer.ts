@@ -115,6 +115,11 @@ class DirectAnswer extends Writable implements Outgoing {
     else this.resume = done;
     this.wake();
   }
+
+  /** An answer takes a turn of the event loop, as over a socket. A loop of calls would otherwise hold up the node's timers. */
+  override _final(done: () => void): void {
+    setImmediate(done);
+  }
 }
 
 function cutShort(): Error {

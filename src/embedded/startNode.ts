@@ -13,6 +13,7 @@ import { MemoryLogStore } from '../storage/MemoryLogStore';
 import { TCPMokka } from '../TCPMokka';
 import { LoneMokka } from './LoneMokka';
 import { NodeLife, withCode } from './NodeLife';
+import { requireTimers } from './requireTimers';
 import {
   checkStartOptions,
   configOf,
@@ -45,6 +46,7 @@ export async function startNode(options: StartOptions = {}): Promise<EmbeddedNod
   let life: NodeLife | undefined;
   try {
     const config = options.memory === true ? null : configOf(options);
+    await requireTimers();
     const level = (config ?? options).logLevel ?? 'warn';
     const logger =
       options.logger ?? createNodeLogger({ level, node: config?.index ?? 0 }, new Stderr(process.stderr));

@@ -34,3 +34,10 @@ export const CATCH_UP_SHOWN_ENTRIES = 10_000;
  * very busy machine.
  */
 export const NODE_START_MS_MAX = 60_000;
+
+/**
+ * `startNode` waits for a timer for this time, ms, and for this many turns of the event loop. Fake timers that advance fire within
+ * 20 ms. The turns are for a process that was blocked meanwhile.
+ */
+export const TIMERS_CHECK_MS = 250;
+export const TIMERS_CHECK_TURNS = 100;

@@ -58,7 +58,7 @@ describe('environment', () => {
     for (const inside of [low, high]) expect(portOf({ START_PORT: String(inside) })).toBe(inside);
     for (const outside of [low - 1, high + 1])
       expect(() => portOf({ START_PORT: String(outside) })).toThrow(StartError);
-    expect(documented.get('INDEX')).toEqual(['number', 'required', '0 to members − 1', expect.anything()]);
+    expect(documented.get('INDEX')).toEqual(['number', 'required', "a member's number", expect.anything()]);
     expect(() => readConfig({})).toThrow(/INDEX is not set/);
     expect(() => readConfig({ INDEX: '3' })).toThrow(/0 to 2/);
   });

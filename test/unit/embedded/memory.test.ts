@@ -2,7 +2,7 @@ import { MemoryLogStore, StartError, TCPMokka } from '../../../src';
 import { nodesOfEachTest, outcomeOf } from '../../support/embedded/startedNodes';
 
 const start = nodesOfEachTest();
-afterEach(() => jest.restoreAllMocks());
+afterEach(() => jest.restoreAllMocks().useRealTimers());
 
 test('nodes in memory lead when they are started, ignore the variables, and have separate logs', async () => {
   const [one, other] = await Promise.all([
@@ -63,4 +63,21 @@ test('a store that fails during the stop rejects closed, but not stop', async ()
     throw new StartError('STORE_FAILED', 'the disk is gone');
   });
   expect(await Promise.all([stop(), closed].map(outcomeOf))).toEqual(['ok', 'STORE_FAILED']);
+});
+
+test('a start under fake timers fails with BAD_CONFIG, unless they advance', async () => {
+  jest.useFakeTimers();
+  expect(await outcomeOf(start({ memory: true }))).toBe('BAD_CONFIG');
+  expect(jest.getTimerCount()).toBe(0);
+  jest.useFakeTimers({ advanceTimers: 1 });
+  const { log, stop } = await start({ memory: true });
+  expect(await outcomeOf(log.append('a', '').finally(stop))).toBe('ok');
+});
+
+test('a call that the node answers at once lets other work of the process run', async () => {
+  const { log } = await start({ memory: true });
+  const other = jest.fn();
+  setImmediate(other);
+  await log.since();
+  expect(other).toHaveBeenCalled();
 });
