@@ -1,8 +1,12 @@
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import type { AppendManyError, LogClient } from '../../../src';
+import { setImmediate } from 'node:timers/promises';
+import { StartError, TCPMokka, type AppendManyError, type LogClient } from '../../../src';
+import { connect } from '../../../src/client';
+import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
+import { Listener } from '../../../src/transport/Listener';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { loneMember, nodesOfEachTest, outcomeOf } from '../../support/embedded/startedNodes';
 import { freePort, freeStartPort, isFree } from '../../support/ports';
@@ -10,6 +14,7 @@ import { temporaryFolder } from '../../support/temporaryFolder';
 import { until } from '../../support/until';
 
 const start = nodesOfEachTest();
+afterEach(() => jest.restoreAllMocks());
 
 describe('a failed start', () => {
   test('by a wrong option names that option', async () => {
@@ -45,6 +50,19 @@ describe('a failed start', () => {
     expect(await outcomeOf(start(options))).toBe('ok');
   });
 
+  test('by a failure while the servers are opened rejects, and frees both ports', async () => {
+    const { port, options } = await loneMember();
+    const httpPort = await freePort();
+    const spy = jest.spyOn(TCPMokka.prototype, 'connect').mockImplementation(function (this: TCPMokka) {
+      spy.mockRestore();
+      const fail = () => this.emit('fatal', new StartError('STORE_FAILED', 'the disk is gone'));
+      this.once('listening', () => queueMicrotask(fail));
+      this.connect();
+    });
+    expect(await outcomeOf(start({ ...options, httpPort }))).toBe('STORE_FAILED');
+    expect([await isFree(port), await isFree(httpPort)]).toEqual([true, true]);
+  });
+
   test('in the directory of a running node leaves that node whole', async () => {
     const { options } = await loneMember();
     const { log } = await start(options);
@@ -67,6 +85,46 @@ test('calls that reach their deadline without a quorum end with the problem of i
     expect(text).toContain(`(tried for 300 ms). ${problem.slice(0, 20)}`);
     expect(text).not.toContain('http:');
   }
+});
+
+test.each(['connect', 'node.log'])(
+  'calls of %s fail at their deadline without a quorum, and store nothing',
+  async (way) => {
+    const shared = { startPort: await freeStartPort(), dataDir: temporaryFolder() };
+    const node = await start({ ...shared, index: 0 });
+    const endpoints = `http://127.0.0.1:${shared.startPort + HTTP_PORT_OFFSET}`;
+    const token = readFileSync(join(shared.dataDir, 'token'), 'utf8');
+    const log = way === 'connect' ? connect({ endpoints, token }) : node.log;
+    const options = { deadline: 300 };
+    const calls = [
+      log.append('a', '', options),
+      log.get(1, options),
+      log.latest('a', options),
+      log.since(options),
+    ];
+    // The code depends on whether the node's refusal came before the deadline.
+    for (const code of await Promise.all(calls.map(outcomeOf)))
+      expect(['NO_LEADER', 'NODE_UNREACHABLE']).toContain(code);
+    await Promise.all([1, 2].map((index) => start({ ...shared, index })));
+    expect(await log.append('b', '', { deadline: Infinity })).toMatchObject({ index: 1 });
+    await log.close();
+  },
+);
+
+test('a second disconnect waits until the first has freed the port', async () => {
+  const { mokka } = await start((await loneMember()).options);
+  const closing = new Promise<() => void>((called) => {
+    jest.spyOn(Listener.prototype, 'close').mockImplementationOnce(async function (this: Listener) {
+      await new Promise<void>(called);
+      await this.close();
+    });
+  });
+  const first = mokka.disconnect();
+  const goOn = await closing;
+  const second = await Promise.race([mokka.disconnect(), setImmediate('waits')]);
+  goOn();
+  await first;
+  expect(second).toBe('waits');
 });
 
 describe('stop', () => {

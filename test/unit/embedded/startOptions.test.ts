@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { checkStartOptions, configOf, type StartOptions } from '../../../src/embedded/startOptions';
+import { mokkaSettings } from '../../../src/node/mokkaSettings';
 
 test.each([
   [null, 'must be an object with memory, index'],
@@ -17,7 +18,10 @@ test.each([
   [{ memory: true, dataDir: 'data' }, 'dataDir must be left out with memory: true'],
 ])('the options %j are refused with BAD_CONFIG', (options, text) => {
   expect(() => checkStartOptions(options as StartOptions)).toThrow(
-    expect.objectContaining({ code: 'BAD_CONFIG', message: expect.stringContaining(text) as string }),
+    expect.objectContaining({
+      code: 'BAD_CONFIG',
+      message: expect.stringContaining(text) as string,
+    }) as Error,
   );
 });
 
@@ -37,4 +41,9 @@ test('an option overrides its variable, and an undefined one leaves it', () => {
 
 test('with a program’s own logger, LOG_LEVEL may have any value', () => {
   expect(configOf({ env: { INDEX: '1', LOG_LEVEL: 'silent' }, logger: console }).index).toBe(1);
+});
+
+test('a node gets the retention, timing and listen address of its configuration', () => {
+  const given = { retain: { logs: 5 }, heartbeat: 70, electionTimeout: 900, listenAddress: 'localhost' };
+  expect(mokkaSettings({ ...configOf({ env: {}, index: 0 }), ...given })).toMatchObject(given);
 });
