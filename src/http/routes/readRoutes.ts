@@ -165,6 +165,8 @@ async function readPage(
 ): Promise<void> {
   const { limit, wait, seen, keys } = request;
   const from = wait > 0 && !exchange.isHead ? await committed(exchange, node, request) : request.from;
+  // One page is read in each turn of the event loop. Pages that nobody waits for would pile up.
+  if (exchange.gone) return;
   exchange.throwIfRefused();
   await respondWithinBudget(exchange, readBytes, async (): Promise<HttpAnswer> => {
     const { entries, next, upToDate } = await node.storedLogs.page({ from, limit, ...keys });
