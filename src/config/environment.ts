@@ -36,7 +36,9 @@ const INDEX_ALLOWED = "must be this node's number, such as INDEX=0 for the first
 const environmentSchema = z
   .object({
     INDEX: z
-      .string(`is not set: it ${INDEX_ALLOWED}`)
+      .string({
+        error: ({ input }) => (input === undefined ? `is not set: it ${INDEX_ALLOWED}` : 'must be a string'),
+      })
       .trim()
       .regex(WHOLE_NUMBER, {
         error: (issue) => `${INDEX_ALLOWED} (it is ${quote(String(issue.input))})`,

@@ -15,12 +15,12 @@ export class DirectClient implements Input {
   private ending: RequestError | null = null;
 
   constructor(mokka: ReplicatedMokka, options: ClientOptions, unexpected: (error: Error) => void) {
-    this.server = new DirectServer(mokka.served, unexpected);
+    this.server = new DirectServer(mokka, unexpected);
     const requests = new DirectRequests(this.server, mokka);
     this.log = new LogClient({ endpoints: requests.endpoints.urls, ...options }, requests);
   }
 
-  /** The node has failed. Refuses new calls, and fails the readers. Call {@link stop} afterwards. */
+  /** The node has failed, and has left by itself. This replaces the first call of {@link stop}, and fails `follow` too. */
   fail(cause: Error): void {
     this.ending = new RequestError('NODE_UNREACHABLE', `this node has failed: ${cause.message}`, { cause });
     void this.log[CALLS].close({ error: this.ending, failsFollow: true });

@@ -1,4 +1,3 @@
-import type { ServedNode } from '../api';
 import { NotSent, type OutgoingRequest, type Transfer } from '../client/Transport';
 import { NOTHING } from '../client/waits';
 import { HttpExchange } from '../http/answers/HttpExchange';
@@ -7,6 +6,7 @@ import { MemoryBudget } from '../http/answers/MemoryBudget';
 import type { RouteContext } from '../http/contract/Route';
 import { allRoutes } from '../http/routes/allRoutes';
 import { RouteTable } from '../http/RouteTable';
+import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
 import { DirectTransfer } from './DirectTransfer';
 
 /**
@@ -21,11 +21,12 @@ export class DirectServer {
   private onIdle = NOTHING;
 
   constructor(
-    node: ServedNode,
+    private readonly mokka: ReplicatedMokka,
     private readonly unexpected: (error: Error) => void,
   ) {
     // The one client limits its requests, and a slow reader holds only a few pages. With a budget it could block the others.
     const bytes = new MemoryBudget(Infinity);
+    const node = mokka.served;
     const keepAlives = new KeepAlives(node);
     this.context = {
       node,
@@ -74,10 +75,17 @@ export class DirectServer {
     const exchange = new HttpExchange(incoming, outgoing, path, query, node);
     exchange.isAuthorized = true;
     try {
-      if (route.isLive?.(query) === true) exchange.holdUntilClosed(node.storedLogs.takePlace());
+      if (route.isLive?.(query) === true) this.admitReader(exchange);
       await route.serve(exchange, this.context);
     } catch (thrown) {
       exchange.fail(thrown, this.unexpected);
     }
+  }
+
+  private admitReader(exchange: HttpExchange): void {
+    const refusal = this.mokka.pushRefusal;
+    // A removed member gets no more logs. Other clients go on at another node, but this one would wait for ever.
+    if (refusal?.code === 'NODE_UNREACHABLE') throw refusal;
+    exchange.holdUntilClosed(this.context.node.storedLogs.takePlace());
   }
 }

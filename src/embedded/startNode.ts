@@ -14,6 +14,7 @@ import { TCPMokka } from '../TCPMokka';
 import { LoneMokka } from './LoneMokka';
 import { NodeLife, withCode } from './NodeLife';
 import { requireTimers } from './requireTimers';
+import { safeLogger } from './safeLogger';
 import {
   checkStartOptions,
   configOf,
@@ -48,8 +49,9 @@ export async function startNode(options: StartOptions = {}): Promise<EmbeddedNod
     const config = options.memory === true ? null : configOf(options);
     await requireTimers();
     const level = (config ?? options).logLevel ?? 'warn';
-    const logger =
-      options.logger ?? createNodeLogger({ level, node: config?.index ?? 0 }, new Stderr(process.stderr));
+    const logger = safeLogger(
+      options.logger ?? createNodeLogger({ level, node: config?.index ?? 0 }, new Stderr(process.stderr)),
+    );
     life = new NodeLife(logger);
     const mokka = config === null ? inMemory(logger, life) : await onDisk(config, logger, life);
     return await serve(mokka, config, options.client ?? {}, logger, life);

@@ -15,7 +15,7 @@ import type {
 } from '../api';
 import type { LogEntry } from '../entry/Entry';
 import { IDENTITY_BYTES } from '../entry/LogPoint';
-import type { StartError } from '../errors';
+import type { RequestError, StartError } from '../errors';
 import { KEY_STEPS_A_TURN } from '../limits';
 import { ArchiveLog } from '../storage/watch/ArchiveLog';
 import { PROTOCOL_VERSION } from '../transport/hello';
@@ -235,6 +235,11 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   /** For earlier releases: the settings list no members, so the cluster's name changes with each peer that joins. */
   protected get isNamedByPeers(): boolean {
     return this.joined.isNamedByPeers;
+  }
+
+  /** @internal Why this node takes no pushes now; null if it does. */
+  get pushRefusal(): RequestError | null {
+    return this.gate.refusal();
   }
 
   /** Adds a warning for `info`, which shows it while the cluster works. null: there is nothing to warn of. */

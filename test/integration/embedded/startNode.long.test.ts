@@ -127,6 +127,18 @@ test('a second disconnect waits until the first has freed the port', async () =>
   expect(second).toBe('waits');
 });
 
+test('follow at a member that is removed fails at its deadline, and says so', async () => {
+  const shared = { startPort: await freeStartPort(), dataDir: temporaryFolder() };
+  const member = (index: number) => start({ ...shared, index });
+  const [node, , removed] = await Promise.all([member(0), member(1), member(2)]);
+  await removed.log.append('a', '');
+  const followed = removed.log.follow({ from: 2, deadline: 5000 }).next().catch(String);
+  const remove = () =>
+    node.mokka.served.memberApi?.changeMembers({ type: 'remove', node: 2 }).catch(() => undefined);
+  await until(SERVES_WITHIN_MS, 'the removal is accepted', remove);
+  expect(await followed).toContain('this node was removed');
+});
+
 describe('stop', () => {
   let startMember: (index: number) => ReturnType<typeof start>;
   beforeEach(async () => {

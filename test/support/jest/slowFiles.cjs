@@ -14,6 +14,7 @@ module.exports = `
   unit/cli/transfer/{FileImport,readLogs}
   unit/cli/local/{FollowedNode,NodeClient}
   unit/client/{client,declarations,keys,outcomes,transportChoice,trim}
+  unit/embedded/{DirectClient,stopSteps}
   unit/http/{HttpServer,JsonText,bodies,halfClosed,hostileJson,routes/keepAlives,routes/position}
   unit/http/access/{Certificate,revoked}
   unit/http/lines/{NdjsonAppends,heldAnswers}

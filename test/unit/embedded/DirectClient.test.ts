@@ -1,5 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
+import { CLIENT_LOST_MS } from '../../../src/client/clientLimits';
 import { CALLS } from '../../../src/client/LogClient';
 import { DirectClient } from '../../../src/embedded/DirectClient';
 import { RequestError } from '../../../src/errors';
@@ -107,4 +108,12 @@ test('a follow that has ended gives its place at the node back', async () => {
   await reader.return();
   await setImmediate();
   expect(release).toHaveBeenCalledTimes(1);
+});
+
+test('a late answer is awaited, and its request is not sent again', async () => {
+  const { log, trim } = await open();
+  const trimmed = outcomeOf(log.trim(1, { deadline: 2 * CLIENT_LOST_MS }));
+  await hold(trim);
+  expect(await trimmed).toBe('UNKNOWN_OUTCOME');
+  expect(trim).toHaveBeenCalledTimes(1);
 });

@@ -81,3 +81,30 @@ test('a call that the node answers at once lets other work of the process run', 
   await log.since();
   expect(other).toHaveBeenCalled();
 });
+
+test('a logger that throws disturbs neither the calls nor the report of a failure', async () => {
+  const fail = () => {
+    throw new StartError('STORE_FAILED', 'it is gone');
+  };
+  const logger = { trace: fail, debug: fail, info: fail, warn: fail, error: fail };
+  const { log, stop, closed } = await start({ memory: true, logger });
+  jest.spyOn(MemoryLogStore.prototype, 'close').mockImplementation(fail);
+  expect(await Promise.all([log.append('a', ''), stop(), closed].map(outcomeOf))).toEqual([
+    'ok',
+    'ok',
+    'STORE_FAILED',
+  ]);
+});
+
+test('an aborted long poll reads no page', async () => {
+  const { log, mokka } = await start({ memory: true });
+  const page = jest.spyOn(mokka.storedLogs, 'page');
+  const abort = new AbortController();
+  const polled = outcomeOf(log.entries({ from: 9, wait: 60_000, signal: abort.signal }));
+  await log.info();
+  expect(mokka.vitals().followers).toBe(1);
+  abort.abort();
+  await polled;
+  await log.entries({ from: 1 });
+  expect(page.mock.calls).toMatchObject([[{ from: 1 }]]);
+});

@@ -51,7 +51,7 @@ test('an error event is logged, and does not stop the node', async () => {
 });
 
 test('a server that closes cuts its open requests short at once', async () => {
-  const server = new DirectServer((await start({ memory: true })).mokka.served, jest.fn());
+  const server = new DirectServer((await start({ memory: true })).mokka, jest.fn());
   const headers = { 'content-type': 'application/json' };
   const { head } = server.send('/v1/trim', { method: 'POST', headers, body: '{', staysOpen: true });
   server.close();
