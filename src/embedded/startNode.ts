@@ -1,6 +1,4 @@
 import { ConversionLog } from '../cli/process/ConversionLog';
-import { createNodeLogger } from '../cli/process/logging';
-import { Stderr } from '../cli/process/Stderr';
 import { DISPOSE, type LogClient } from '../client/LogClient';
 import type { NodeConfig } from '../config/ClusterConfig';
 import { DEMO_KEYS_NOTICE } from '../config/members/demoCluster';
@@ -11,6 +9,7 @@ import { openServers } from '../node/openServers';
 import { openStore } from '../storage/durable/openStore';
 import { MemoryLogStore } from '../storage/MemoryLogStore';
 import { TCPMokka } from '../TCPMokka';
+import { defaultLogger } from './defaultLogger';
 import { LoneMokka } from './LoneMokka';
 import { NodeLife, withCode } from './NodeLife';
 import { requireTimers } from './requireTimers';
@@ -49,9 +48,7 @@ export async function startNode(options: StartOptions = {}): Promise<EmbeddedNod
     const config = options.memory === true ? null : configOf(options);
     await requireTimers();
     const level = (config ?? options).logLevel ?? 'warn';
-    const logger = safeLogger(
-      options.logger ?? createNodeLogger({ level, node: config?.index ?? 0 }, new Stderr(process.stderr)),
-    );
+    const logger = safeLogger(options.logger ?? defaultLogger({ level, node: config?.index ?? 0 }));
     life = new NodeLife(logger);
     const mokka = config === null ? inMemory(logger, life) : await onDisk(config, logger, life);
     return await serve(mokka, config, options.client ?? {}, logger, life);

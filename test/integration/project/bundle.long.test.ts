@@ -71,6 +71,18 @@ test.each(['cjs', 'esm'] as const)(
   },
 );
 
+test('startNode in a bundle asks for a logger, and works with one', async () => {
+  const program = `
+    const { startNode } = require(${JSON.stringify(LIBRARY)});
+    startNode({ memory: true }).catch(async ({ code }) => {
+      const logger = { trace() {}, debug() {}, info() {}, warn() {}, error() {} };
+      const { log, stop } = await startNode({ memory: true, logger });
+      console.log(code, (await log.append('a', '').finally(stop)).index);
+    });`;
+  const ended = await runToEnd([process.execPath, await bundle(program, 'esm')]);
+  expect(ended).toMatchObject({ status: 0, stdout: 'BAD_CONFIG 1\n' });
+});
+
 test('a process in a minified bundle still ends when its disk hangs', async () => {
   const ended = await runToEnd([process.execPath, await bundle(HANGING_PROGRAM, 'cjs')]);
   expect(ended.stderr).toContain('STORE_FAILED: cannot write to data');
