@@ -38,6 +38,7 @@ export class NodeLife {
   }
 
   private async runSteps(): Promise<void> {
+    // A step that throws at once is caught later too. `fail` calls `stop`, which must have saved this run by then.
     for (const step of this.steps) await (async () => step())().catch((thrown: unknown) => this.fail(thrown));
     this.settle();
   }

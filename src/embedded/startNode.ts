@@ -9,11 +9,10 @@ import { openServers } from '../node/openServers';
 import { openStore } from '../storage/durable/openStore';
 import { MemoryLogStore } from '../storage/MemoryLogStore';
 import { TCPMokka } from '../TCPMokka';
-import { defaultLogger } from './defaultLogger';
+import { guestLogger } from './guestLogger';
 import { LoneMokka } from './LoneMokka';
 import { NodeLife, withCode } from './NodeLife';
 import { requireTimers } from './requireTimers';
-import { safeLogger } from './safeLogger';
 import {
   checkStartOptions,
   configOf,
@@ -48,7 +47,7 @@ export async function startNode(options: StartOptions = {}): Promise<EmbeddedNod
     const config = options.memory === true ? null : configOf(options);
     await requireTimers();
     const level = (config ?? options).logLevel ?? 'warn';
-    const logger = safeLogger(options.logger ?? defaultLogger({ level, node: config?.index ?? 0 }));
+    const logger = guestLogger(options.logger, { level, node: config?.index ?? 0 });
     life = new NodeLife(logger);
     const mokka = config === null ? inMemory(logger, life) : await onDisk(config, logger, life);
     return await serve(mokka, config, options.client ?? {}, logger, life);
