@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { startNode } from '../../../src';
+import { startNode, type EmbeddedNode } from '../../../src';
 import {
   AppendManyError,
   ConditionFailedError,
@@ -9,13 +9,13 @@ import {
   LogClient,
   RequestError,
   TrimmedError,
-  type ConnectOptions,
   type LogEntry,
   type NewLog,
   type RequestErrorCode,
   type RequestOptions,
 } from '../../../src/client';
 import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
+import type { ClientOptions } from '../../../src/embedded/startOptions';
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { freeStartPort } from '../../support/ports';
@@ -24,14 +24,11 @@ import { until } from '../../support/until';
 
 /** The client's whole interface has the same results and errors over HTTP and as `node.log`. */
 
-type Node = Awaited<ReturnType<typeof startNode>>;
-type ClientOptions = Pick<ConnectOptions, 'deadline' | 'session' | 'underWay'>;
-
 /** A wait that no test sits out, ms. */
 const LONG_MS = 30_000;
 const OTHER_IDENTITY = '0123456789abcdef'.repeat(2);
 
-const running: Node[] = [];
+const running: EmbeddedNode[] = [];
 
 async function inMemory(client: ClientOptions): Promise<LogClient> {
   const node = await startNode({ memory: true, client, logLevel: 'error' });

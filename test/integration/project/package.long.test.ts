@@ -10,8 +10,8 @@ import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
 /**
- * What a user of the package does: install it, compile the programs of docs/library.md with strict types, run one as three members,
- * and use the command. Without the network: the packages that it depends on are copied from here, and no others are.
+ * These tests install the package, compile its examples with strict types, and run its nodes and its command. They need no
+ * network, because the package's dependencies are copied from this clone.
  */
 jest.setTimeout(900_000);
 
