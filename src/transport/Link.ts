@@ -12,7 +12,7 @@ import {
   PACKET_BYTES_MAX,
   RETRY_MS_MAX,
   RETRY_MS_MIN,
-} from '../limits';
+} from '../limits/connections';
 import { lacksDescriptors } from '../system/systemErrors';
 import { decodeAnswer, encodeKeepAlive, encodeRequest } from './frames';
 import { connectTls } from './tls/handshake';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { LISTEN_VARIABLES, type ListenAddress } from '../config/members/listenAddress';
 import { formatAddress } from '../config/members/Member';
 import { type StartError, toError } from '../errors';
-import { ANSWER_PACKETS_MAX, HANDSHAKES_MAX, PACKET_BYTES_MAX } from '../limits';
+import { ANSWER_PACKETS_MAX, HANDSHAKES_MAX, PACKET_BYTES_MAX } from '../limits/connections';
 import { cannotListen, notBound, type ListenAdvice } from '../system/systemErrors';
 import { claimPort } from '../system/offeredPorts';
 import { unshared } from '../system/unshared';

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { NAME_LOOKUP_PAUSE_MS, NAME_UNRESOLVED_REPORT_MS } from '../limits';
+import { NAME_LOOKUP_PAUSE_MS, NAME_UNRESOLVED_REPORT_MS } from '../limits/connections';
 import { toError } from '../errors';
 import type { NameLookup } from './nameLookup';
 

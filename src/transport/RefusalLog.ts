@@ -1,4 +1,4 @@
-import { REFUSAL_LOG_MS } from '../limits';
+import { REFUSAL_LOG_MS } from '../limits/connections';
 
 /** All strangers share one key. So the memory is bounded by the number of members. */
 const STRANGER = 'strangers';

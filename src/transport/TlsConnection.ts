@@ -12,7 +12,7 @@ import {
   UNDECRYPTED_POLL_MS,
   UNDECRYPTED_BYTES_MAX,
   UNDECRYPTED_RATIO_MAX,
-} from '../limits';
+} from '../limits/connections';
 import { FrameParser } from './FrameParser';
 import { encodeFrame } from './frames';
 import type { Handshake } from './tls/handshake';

@@ -1,5 +1,5 @@
 import { ProtocolError } from '../errors';
-import { ANSWER_PACKETS_MAX } from '../limits';
+import { ANSWER_PACKETS_MAX } from '../limits/connections';
 
 /**
  * Encodes requests and answers as axon's req and rep sockets do. A request is [packet, id] or only [id]. An answer is

@@ -1,4 +1,4 @@
-import { TERMS_AHEAD_MAX } from '../../limits';
+import { TERMS_AHEAD_MAX } from '../../limits/election';
 import type { LogStore } from '../../storage/LogStore';
 
 /** The term and the position of a log's last entry; 0 and 0 of an empty log. */

@@ -1,5 +1,10 @@
 import { ProtocolError } from '../../errors';
-import { FORM_LISTEN_HEARTBEATS, FORM_LISTEN_MS, TERMS_AHEAD_MAX, STRANGER_CALL_MS } from '../../limits';
+import {
+  FORM_LISTEN_HEARTBEATS,
+  FORM_LISTEN_MS,
+  TERMS_AHEAD_MAX,
+  STRANGER_CALL_MS,
+} from '../../limits/election';
 import type { LogStore } from '../../storage/LogStore';
 import { PacketType, type PacketOf } from '../messages/ElectionPacket';
 import type { Clock } from '../context';

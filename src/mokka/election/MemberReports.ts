@@ -1,5 +1,5 @@
 import type { MemberProgram } from '../../api';
-import { MEMBER_REPORT_MS } from '../../limits';
+import { MEMBER_REPORT_MS } from '../../limits/reads';
 import type { SenderState } from '../messages/ElectionPacket';
 
 /** For earlier releases: those that do not report their version, by their version of the protocol. Each speaks another one. */

@@ -1,4 +1,4 @@
-import { SLOW_WRITE_MS_MAX, WRITE_TIME_REMEMBERED_MS, WRITE_TIMES_REMEMBERED } from '../../limits';
+import { SLOW_WRITE_MS_MAX, WRITE_TIME_REMEMBERED_MS, WRITE_TIMES_REMEMBERED } from '../../limits/disk';
 
 /**
  * A node may wait for its disk this often before its next packet leaves. Replacing the marker takes two syncs, and an append may

@@ -1,4 +1,4 @@
-import { WATCHED_KEYS_MAX } from '../../limits';
+import { WATCHED_KEYS_MAX } from '../../limits/pushes';
 import { EntryKind, KEY_AT, keyEnd, payloadKey, type Entry } from '../../entry/Entry';
 import type { LogStore } from '../../storage/LogStore';
 import { Deque } from '../../collections/Deque';

@@ -11,7 +11,9 @@ import {
 import { HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES } from '../../entry/LogPoint';
 import { decodeEntries, encodeEntries } from '../../entry/entryFrames';
 import { ProtocolError } from '../../errors';
-import { APPEND_ENTRIES_MAX, FORWARD_PUSHES_MAX, MEMBERS_MAX } from '../../limits';
+import { MEMBERS_MAX } from '../../limits/config';
+import { FORWARD_PUSHES_MAX } from '../../limits/pushes';
+import { APPEND_ENTRIES_MAX } from '../../limits/replication';
 import { bytes, bytesOf, entryNumber, number, messageCodec, incarnation, type Codecs } from './fields';
 import {
   type AppendMessage,

@@ -1,7 +1,7 @@
 /** Protocol version 8, which release 0.3.0 speaks. A released version never changes (docs/developing.md). */
 import { z } from 'zod';
 import { Receipts } from '../../entry/Receipts';
-import { MEMBERS_LISTED_MAX } from '../../limits';
+import { MEMBERS_LISTED_MAX } from '../../limits/config';
 import type { MemberChange } from '../../api';
 import { memberAddress } from '../../storage/MemberRegister';
 import { entryNumber, messageCodec, bytes, number, type Codecs } from './fields';

@@ -1,5 +1,5 @@
 import { WaitList } from '../../collections/WaitList';
-import { OWN_LOG_MS_MAX } from '../../limits';
+import { OWN_LOG_MS_MAX } from '../../limits/reads';
 import type { Clock } from '../context';
 import type { ReadableLog } from '../log/LocalLog';
 

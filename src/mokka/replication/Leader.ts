@@ -1,5 +1,6 @@
 import { invariant, ProtocolError } from '../../errors';
-import { APPEND_BYTES_MAX, CATCH_UP_FACTOR, FLUSH_BYTES_MAX, READERS_REPORT_VALID_MS } from '../../limits';
+import { FLUSH_BYTES_MAX } from '../../limits/log';
+import { APPEND_BYTES_MAX, CATCH_UP_FACTOR, READERS_REPORT_VALID_MS } from '../../limits/replication';
 import { entryHash, type Entry, type PushId } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
 import type { AppendedMessage, Refusal } from '../messages/LogMessage';

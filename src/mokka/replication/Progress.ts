@@ -3,7 +3,7 @@ import {
   DIVERGENCE_PROBE_MS,
   NO_ROOM_PAUSE_MS,
   PROCESS_MET_MS_MIN,
-} from '../../limits';
+} from '../../limits/replication';
 import type { Room } from '../../storage/LogStore';
 import type { LogLimits } from '../context';
 

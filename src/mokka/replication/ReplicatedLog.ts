@@ -1,5 +1,5 @@
 import { invariant } from '../../errors';
-import { COMMIT_INDEX_SAVE_MS } from '../../limits';
+import { COMMIT_INDEX_SAVE_MS } from '../../limits/log';
 import type { Entry } from '../../entry/Entry';
 import type { Told } from '../../storage/LogStore';
 import type { ReplicationMessage } from '../messages/LogMessage';
