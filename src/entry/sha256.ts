@@ -29,6 +29,11 @@ export function sha256(first: Buffer, from: number, second: Buffer, to: number):
   return hashInOneCall('sha256', (views[length] ??= oneCallBytes.subarray(0, length)), 'binary');
 }
 
+/** SHA-256 over bytes that are in one piece, in latin1. */
+export function sha256OfBytes(bytes: Uint8Array): string {
+  return hashInOneCall?.('sha256', bytes, 'binary') ?? createHash('sha256').update(bytes).digest('binary');
+}
+
 /** SHA-256 over the UTF-8 of a text, in 64 hex digits. */
 export function sha256OfText(text: string): string {
   return hashInOneCall?.('sha256', text, 'hex') ?? createHash('sha256').update(text).digest('hex');

@@ -109,7 +109,9 @@ export class JournalFile {
 
   /** Gives the file its length and its blocks, which are on disk on return. */
   allocate(): void {
-    this.file.write(Buffer.alloc(this.bytes), 0, this.bytes);
+    const zeros = Buffer.alloc(ALLOCATE_STEP_BYTES);
+    for (let at = 0; at < this.bytes; at += zeros.length)
+      this.file.write(zeros, at, Math.min(zeros.length, this.bytes - at));
     this.file.sync();
   }
 
@@ -262,7 +264,8 @@ export class JournalFile {
   private put(kind: RecordKind, body: Buffer | readonly Entry[], state: RecordedState): string {
     const bytes = recordBytes(body);
     invariant(this.end + bytes <= this.bytes, () => `no room for a record of ${bytes} bytes`);
-    const hash = encodeRecord(this.scratch, this.nextPosition(), { kind, ...state }, body);
+    const { commitIndex, stored } = state;
+    const hash = encodeRecord(this.scratch, this.nextPosition(), { kind, commitIndex, stored }, body);
     this.file.write(this.scratch, this.end, bytes);
     return hash;
   }
@@ -278,6 +281,12 @@ export class JournalFile {
  * closing.
  */
 const KEPT_BYTES = 2 * SECTOR_BYTES;
+
+/**
+ * Linux caches a file in pieces as large as the writes that made it. Each later write and sync walks through its whole piece, which
+ * costs half as much CPU again if that is the whole file.
+ */
+const ALLOCATE_STEP_BYTES = 32 * 1024;
 
 const NO_BODY = Buffer.alloc(0);
 

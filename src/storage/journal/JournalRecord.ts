@@ -1,7 +1,7 @@
 import type { Entry } from '../../entry/Entry';
 import { HASH_BYTES, NUMBER_BYTES } from '../../entry/LogPoint';
 import { framedBytes, writeEntries } from '../../entry/entryFrames';
-import { sha256 } from '../../entry/sha256';
+import { sha256OfBytes } from '../../entry/sha256';
 import { laterVersion } from '../laterVersion';
 import type { StoredExtent } from '../segments/Segment';
 import { SECTOR_BYTES } from '../StoreDisk';
@@ -148,7 +148,7 @@ export function decodeRecord(
 }
 
 function hashOf(record: Buffer, end: number): string {
-  return sha256(record.subarray(0, BODY_AT), 0, record.subarray(BODY_AT, end), end - BODY_AT);
+  return sha256OfBytes(new Uint8Array(record.buffer, record.byteOffset, end));
 }
 
 function sectors(bytes: number): number {
