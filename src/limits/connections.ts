@@ -85,8 +85,11 @@ export const FRAME_MS_MAX = 5000;
 export const UNDECRYPTED_BYTES_MAX = 256 * KiB;
 export const UNDECRYPTED_RATIO_MAX = 4;
 
-/** How often that excess is checked for each connection, ms: often enough to save memory, and next to no work. */
-export const UNDECRYPTED_POLL_MS = 50;
+/**
+ * How often that excess is checked for each connection, ms. Strangers may be many, and leave soon. A member has proven its key, and
+ * each check of its connections wakes an idle node.
+ */
+export const UNDECRYPTED_POLL_MS = { stranger: 50, member: 1000 };
 
 /**
  * Accepted connections that have not yet proven to be a member's. One more closes the oldest, so that strangers

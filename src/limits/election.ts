@@ -11,6 +11,12 @@ export const ELECTION_PACKET_BYTES_MAX = 12 * KiB;
  */
 export const TERMS_AHEAD_MAX = 1_000_000;
 
+/** The longest sleep between two ticks of an idle node, ms. So a deadline, a trim or a failed disk is noticed soon enough for a person. */
+export const SLEEP_MS_MAX = 100;
+
+/** A leader is idle when its log has not grown for this time, ms. Its followers have saved everything by then. */
+export const IDLE_AFTER_MS = 1000;
+
 /** How long a leader may take to hand over during a clean stop, ms. A shorter election timeout counts instead. */
 export const HANDOVER_MS_MAX = 1000;
 

@@ -15,8 +15,13 @@ export const APPENDS_IN_FLIGHT_MAX = 8;
 export const APPEND_BYTES_IN_FLIGHT_MAX = 4 * MiB;
 
 /**
- * Entries, and their bytes, that the leader may hold back until its next tick, a few ms later, before it sends them
- * to a follower that no commit needs. So that follower syncs once for many of them. This is more than a fast cluster makes
+ * While logs keep coming, a follower that no commit and no user needs gets them this often, ms. So it wakes and syncs once for many
+ * of them. A person does not notice this time.
+ */
+export const LATE_SEND_MS = 50;
+
+/**
+ * Entries, and their bytes, that the leader may hold back from such a follower. This is more than a fast cluster makes
  * in a tick, and less than the leader keeps in memory.
  */
 export const LATE_ENTRIES_MAX = 1000;

@@ -1,8 +1,8 @@
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import type { Sample } from './SnapshotMetrics';
 
-/** How often the delay of the event loop is measured, ms: well below a heartbeat, and next to no work. */
-export const EVENT_LOOP_SAMPLE_MS = 10;
+/** How often the delay of the event loop is measured, ms: half an election timeout. Each sample wakes the node. */
+export const EVENT_LOOP_SAMPLE_MS = 100;
 
 /** The shortest time that quantiles cover, ms, even if they are read more often. */
 export const EVENT_LOOP_WINDOW_MS = 5000;

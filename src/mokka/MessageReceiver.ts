@@ -54,6 +54,7 @@ export class MessageReceiver {
         logApi.answered(message);
         break;
       case 'confirm':
+        log.leading?.readsWait(from);
         reads.confirm((commitIndex) => outbox.send(from, { type: 'confirmed', id: message.id, commitIndex }));
         break;
       case 'confirmed':

@@ -12,6 +12,7 @@ import {
 import { getCombinations } from 'mokka/dist/consensus/utils/utils';
 import type { ElectionNode, Role } from './election/ElectionNode';
 import { type Members, quorumOf } from './members/Members';
+import { PacketType, type SenderState } from './messages/ElectionPacket';
 
 /** npm's Mokka as the rules of election see it. */
 export class MokkaNode implements ElectionNode {
@@ -21,6 +22,7 @@ export class MokkaNode implements ElectionNode {
     private readonly begin: (work: () => Promise<void>) => void,
     private readonly members: Members,
     private readonly onMembers: () => void,
+    private readonly senderState: () => SenderState,
   ) {}
 
   get publicKey(): string {
@@ -119,6 +121,12 @@ export class MokkaNode implements ElectionNode {
     // Mokka's own `message` fails if the node has left meanwhile.
     const node = mokka.nodes.get(to);
     if (node === undefined) return;
+    if (type === PacketType.HEARTBEAT || type === PacketType.HEARD) {
+      // Without the middleware's await, HEARD goes in the frame that answers its heartbeat.
+      const complete = mokka.messageApi.packet(type, Object.assign(this.senderState(), data));
+      node.write(node.address, Buffer.from(JSON.stringify(complete)));
+      return;
+    }
     const packet = mokka.messageApi.packet(type, data);
     this.begin(async () => {
       const complete = await mokka.resMiddleware(packet, to);

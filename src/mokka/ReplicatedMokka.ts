@@ -100,7 +100,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly nodeReads: NodeReads;
   private readonly trims: TrimRequests;
   private readonly receiver: MessageReceiver;
-  /** The parts that get a tick every few ms, in this order. */
+  /** The parts that get each tick, in this order. */
   private readonly timed: readonly { tick(now: number): void }[];
   private readonly flushes = new FlushTurn(() => this.step(this.flush));
   private readonly earlyTicks: EarlyTicks;
@@ -315,7 +315,14 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** @internal */
   protected override senderState(): SenderState {
-    return { ...super.senderState(), ...this.clockJumps.report };
+    return Object.assign(super.senderState(), this.clockJumps.report);
+  }
+
+  /** @internal */
+  protected override get needsTicks(): boolean {
+    const { replicatedLog: log, logApi, reads, trims, memberRequests } = this;
+    if (!(logApi.idle && reads.idle && trims.idle && memberRequests.idle)) return true;
+    return log.needsTicks || log.localLog.hasTrim(logApi.searchedTo) || this.knownIdentity === null;
   }
 
   protected override onTick(now: number): void {
@@ -556,6 +563,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     if (replicatedLog.searchesKeys) this.keySearches.schedule();
     if (replicatedLog.needsFlush) replicatedLog.flush(performance.now());
     leaderAnswers.send();
+    this.nodeTicks.wake();
   };
 
   /** Searches in turns of their own. Pushes that need no search continue meanwhile. */

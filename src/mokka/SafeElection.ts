@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { Mokka } from 'mokka';
+import EventTypes from 'mokka/dist/consensus/constants/EventTypes';
 import NodeStates from 'mokka/dist/consensus/constants/NodeStates';
 import { PacketModel } from 'mokka/dist/consensus/models/PacketModel';
 import type { ChangedCluster, MemberProgram } from '../api';
@@ -26,6 +27,7 @@ import {
 import { MokkaNode } from './MokkaNode';
 import type { NodeEvents } from './NodeEvents';
 import type { ElectionView } from './status/NodeView';
+import { Ticks } from './Ticks';
 
 export interface ElectionSettings extends ElectionTiming {
   /** `tcp://host:port/publicKey` of this node. */
@@ -44,7 +46,7 @@ export interface ElectionSettings extends ElectionTiming {
 /** Writes to disk that take less than this share of an election timeout do not change the timeouts. */
 const QUICK_WRITE_SHARE = 0.5;
 
-/** The election's ticks within a heartbeat. */
+/** The ticks within a heartbeat, while the node does not sleep. */
 const TICKS_PER_HEARTBEAT = 5;
 
 /** An expiry, ms, that a proof of Mokka's never reaches. Terms end by elections alone. */
@@ -79,7 +81,8 @@ export abstract class SafeElection extends Mokka {
   /** The program of this node, for the other members and for people. */
   private readonly program: MemberProgram = { version: runningRelease() };
   private readonly slowDiskLog = new SlowDiskLog((fields, message) => this.log.warn(fields, message));
-  private timer: NodeJS.Timeout | null = null;
+  /** @internal */
+  protected readonly nodeTicks: Ticks;
   private stopped = false;
   private isStateEventDue = false;
   /** Whether work of a step is running: work within it is of the same step. */
@@ -102,6 +105,10 @@ export abstract class SafeElection extends Mokka {
     this.log = logger;
     this.writeTimes = writeTimes;
     this.timing = { heartbeat, electionTimeout };
+    this.nodeTicks = new Ticks(heartbeat / TICKS_PER_HEARTBEAT, performance, () => {
+      this.step(() => this.onTick(performance.now()));
+      return this.stopped || this.needsTicks ? 0 : this.election.sleep(performance.now());
+    });
     const { nodes, publicKey: self } = this;
     const { changed = null } = settings;
     const founders = (): ReturnType<SafeElection['founders']> => this.founders();
@@ -113,6 +120,7 @@ export abstract class SafeElection extends Mokka {
       (work) => void this.stepOfMokka(work),
       members,
       () => this.membersChanged(),
+      () => this.senderState(),
     );
     this.election = new Election({
       node: this.node,
@@ -129,6 +137,7 @@ export abstract class SafeElection extends Mokka {
     });
     for (const event of ['join', 'leave'] as const) this.on(event, () => this.node.countByElectors());
     this.on('link', (publicKey, connected) => {
+      this.nodeTicks.wake();
       if (connected && this.nodes.has(publicKey)) this.greet(publicKey);
     });
   }
@@ -175,8 +184,7 @@ export abstract class SafeElection extends Mokka {
     const { term } = this.election.ballot;
     if (term > 0) super.setState(NodeStates.FOLLOWER, term, '');
     this.election.resetElectionTimer();
-    const tickMs = this.heartbeat / TICKS_PER_HEARTBEAT;
-    this.timer = setInterval(() => this.step(() => this.onTick(performance.now())), tickMs);
+    this.nodeTicks.start();
   }
 
   override disconnect(): Promise<void> {
@@ -290,10 +298,14 @@ export abstract class SafeElection extends Mokka {
 
   /** The node has another state, term or leader. */
   protected stateChanged(): void {
+    this.nodeTicks.wake();
     this.election.stateChanged();
   }
 
-  /** Every few ms; the election's own work is done here. */
+  /** @internal Whether anything but the election waits for the next ticks. */
+  protected abstract get needsTicks(): boolean;
+
+  /** Every few ms, and after each sleep: see {@link Ticks}. The election's own work is done here. */
   protected onTick(now: number): void {
     // An idle node makes no call that would report it.
     if (this.store.failedWrite) throw this.store.failedWrite;
@@ -372,7 +384,7 @@ export abstract class SafeElection extends Mokka {
   /** From now on this node does nothing. */
   private halt(): void {
     this.stopped = true;
-    if (this.timer !== null) clearInterval(this.timer);
+    this.nodeTicks.stop();
     this.election.end();
     if (this.state !== NodeStates.CANDIDATE) return;
     // Mokka's timer for the votes ends with the next state. A timer that it has yet to set ends at once.
@@ -394,7 +406,14 @@ export abstract class SafeElection extends Mokka {
     this.memberReports.vote(from, packet.data.votes, now);
     this.memberReports.program(from, packet.data, this.protocolVersionOf(from));
     if ('leader' in packet.data) this.memberReports.follows(from, packet.data.leader, now);
+    if (packet.type !== PacketType.HEARTBEAT && packet.type !== PacketType.HEARD) this.nodeTicks.wake();
     if (this.election.receive(packet)) {
+      if (packet.type === PacketType.HEARTBEAT && packet.proof !== null && packet.proof === this.proof) {
+        // Mokka has checked this proof before, and would only emit its event.
+        this.election.leaderProved(packet);
+        this.emit(EventTypes.ACK);
+        return;
+      }
       await super.emitPacket(bytes);
       if (packet.type === PacketType.HEARTBEAT && !this.stopped) this.election.leaderProved(packet);
     } else if (packet.type === PacketType.HEARD && packet.term === this.term)

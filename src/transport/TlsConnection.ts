@@ -76,7 +76,8 @@ export class TlsConnection {
   private refusal: { readonly ending: ConnectionEnding; readonly reason: string } | null = null;
   private theirs: Hello | null = null;
   private deadline: NodeJS.Timeout | null = null;
-  private readonly watch: NodeJS.Timeout;
+  private readonly plaintext: PlaintextWatch;
+  private watch: NodeJS.Timeout | undefined;
   private framesWaiting = 0;
   private readonly written = (): void => {
     this.framesWaiting--;
@@ -92,10 +93,8 @@ export class TlsConnection {
     raw.setNoDelay(true);
     raw.once('close', () => this.close('lost', this.isOpen ? BROKE : CLOSED_EARLY));
     this.setDeadline(HANDSHAKE_MS_MAX, 'the handshake timed out');
-    const watch = new PlaintextWatch(raw, () => this.tls);
-    this.watch = setInterval(() => {
-      if (!watch.check()) this.close('malformed', 'it sent too many bytes that are not frames');
-    }, UNDECRYPTED_POLL_MS);
+    this.plaintext = new PlaintextWatch(raw, () => this.tls);
+    this.watchEvery(UNDECRYPTED_POLL_MS.stranger);
     handshake(raw, {
       secured: (tls) => this.secured(tls),
       failed: (error) => this.close('lost', describe(error)),
@@ -194,6 +193,7 @@ export class TlsConnection {
     if (this.refusesIdentity(theirs)) return;
     this.state = 'open';
     this.clearDeadline();
+    this.watchEvery(UNDECRYPTED_POLL_MS.member);
     this.parser.bytesMax = FRAME_BYTES_MAX;
     if (this.tls !== null) this.owner.opened(this, this.tls);
   }
@@ -228,6 +228,13 @@ export class TlsConnection {
     if (this.deadline === null)
       this.setDeadline(HANDSHAKE_MS_MAX, 'it kept the connection open after it was refused');
     this.tls?.end();
+  }
+
+  private watchEvery(ms: number): void {
+    clearInterval(this.watch);
+    this.watch = setInterval(() => {
+      if (!this.plaintext.check()) this.close('malformed', 'it sent too many bytes that are not frames');
+    }, ms);
   }
 
   private setDeadline(ms: number, reason: string): void {

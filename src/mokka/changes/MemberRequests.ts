@@ -155,6 +155,11 @@ export class MemberRequests implements MemberApi {
       if (each.savedAs === null && now - each.sentAt >= READ_CONFIRM_RETRY_MS) this.send(each, now);
   }
 
+  /** Whether none waits. */
+  get idle(): boolean {
+    return this.waiting.length === 0;
+  }
+
   /** Ends all: the node stops. */
   close(): void {
     for (const waiting of this.waiting.takeAll()) this.end(waiting, notAnswered());

@@ -1,5 +1,6 @@
 import { ProtocolError } from '../../errors';
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
+import { SLEEP_MS_MAX } from '../../limits/election';
 import { compareRegisters } from '../../storage/MemberRegister';
 import { counts } from '../members/Members';
 import { PacketType, versionOf, type ElectionPacket, type PacketOf } from '../messages/ElectionPacket';
@@ -52,6 +53,14 @@ export class Election {
       this.beginPreVote();
   }
 
+  /** Returns for how long the election needs no tick, ms. Call it after a tick. Any packet but a heartbeat or its answer ends that time. */
+  sleep(now: number): number {
+    const dueAt = this.leadership?.heartbeatDueAt ?? (this.node.leader === null ? now : this.timer.watchFrom);
+    const ms = Math.max(0, Math.min(dueAt - now, SLEEP_MS_MAX));
+    this.timer.sleeps(ms);
+    return ms;
+  }
+
   /**
    * Handles a packet of a member. Returns whether Mokka is to handle it too: it counts votes, and follows a leader whose
    * proof holds ({@link leaderProved} comes after that).
@@ -99,6 +108,7 @@ export class Election {
   /** Mokka has handled a heartbeat: if its proof holds, this node follows its sender. */
   leaderProved(packet: PacketOf<typeof PacketType.HEARTBEAT>): void {
     if (this.node.leader !== packet.publicKey || this.node.term !== packet.term) return;
+    this.timer.leaderPauses(packet.data.pauseMs ?? 0, this.now);
     this.heardLeader();
     this.answerHeartbeat(packet);
   }
@@ -214,7 +224,7 @@ export class Election {
   private answerHeartbeat({ publicKey, data }: PacketOf<typeof PacketType.HEARTBEAT>): void {
     const { incarnation } = this.parts;
     const voter = this.ballot.mayVote;
-    this.node.send(publicKey, PacketType.HEARD, { round: data.round, incarnation, voter });
+    this.node.send(publicKey, PacketType.HEARD, { round: data.round, incarnation, voter, knowsPauses: true });
   }
 
   private answerHello(packet: PacketOf<typeof PacketType.HELLO>): void {

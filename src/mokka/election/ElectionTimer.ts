@@ -5,12 +5,18 @@ import { WRITES_IN_A_ROW, type WriteTimes } from './WriteTimes';
 const SILENT_HEARTBEATS = 1.5;
 
 /**
+ * A leader's pause delays the election by half its length on average. The random part of the timeout is shorter by this many pauses.
+ * The earlier of two followers draws a third of that part, so the election comes as soon as without a pause.
+ */
+const PAUSE_SPREAD_FACTOR = 1.5;
+
+/**
  * When a node that does not lead begins an election. It hears a leader, and resets the timer to one to two election
  * timeouts; when the timer expires, the leader is thought to be gone.
  *
- * Two kinds of time do not count as silence of the leader, and postpone the deadline. One is a write to disk, here or at the
- * leader: a node that waits for its disk neither receives nor sends. The other is time in which this node did not get to
- * run. Only the time of an election depends on this, never its result.
+ * Three kinds of time do not count as silence of the leader, and postpone the deadline. One is a write to disk, here or at the
+ * leader: a node that waits for its disk neither receives nor sends. The others are time in which this node did not get to
+ * run, and a pause that an idle leader has announced. Only the time of an election depends on this, never its result.
  *
  * Times are monotonic, in ms; `leader` is whom the node follows, null: nobody.
  */
@@ -18,9 +24,14 @@ export class ElectionTimer {
   private leaderHeardAt = -Infinity;
   private electionDeadline = Infinity;
   private isLeaderGone = false;
+  /** When the pause that the leader announced ends, and how much of it was left when the leader was last heard. */
+  private pauseEndsAt = -Infinity;
+  private pauseMs = 0;
   private tickedAt = Infinity;
   /** How long the writes since the last tick took. */
   private wroteMs = 0;
+  /** How long the node meant to sleep after the last tick. */
+  private sleepMs = 0;
 
   constructor(
     private readonly timing: ElectionTiming,
@@ -32,12 +43,20 @@ export class ElectionTimer {
   /** A message of the leader came. */
   heardLeader(now: number): void {
     this.leaderHeardAt = now;
-    this.reset(now);
+    this.pauseMs = Math.max(0, this.pauseEndsAt - now);
+    this.reset(now, this.pauseMs);
+  }
+
+  /** A heartbeat says that the next one comes this much later than usual. Call {@link heardLeader} next. */
+  leaderPauses(ms: number, now: number): void {
+    this.pauseEndsAt = now + Math.min(ms, this.timing.electionTimeout / 2);
   }
 
   /** Waits for one to two election timeouts from now on. */
-  reset(now: number): void {
-    this.electionDeadline = now + this.timing.electionTimeout * (1 + this.random());
+  reset(now: number, pauseMs = 0): void {
+    const { electionTimeout } = this.timing;
+    const spread = electionTimeout - PAUSE_SPREAD_FACTOR * pauseMs;
+    this.electionDeadline = now + pauseMs + electionTimeout + spread * this.random();
     this.isLeaderGone = false;
   }
 
@@ -55,6 +74,7 @@ export class ElectionTimer {
   /** The leader's process is gone for sure. Waits only until the others think so too. */
   leaderGone(now: number): void {
     this.isLeaderGone = true;
+    this.pauseMs = 0;
     const silentAt = this.leaderHeardAt + SILENT_HEARTBEATS * this.timing.heartbeat;
     const deadline = Math.max(now, silentAt) + this.random() * this.timing.heartbeat;
     this.electionDeadline = Math.min(this.electionDeadline, deadline);
@@ -72,12 +92,27 @@ export class ElectionTimer {
     this.wroteMs += ms;
   }
 
+  /** A heartbeat before the earliest time at which the timer can expire. From then on the node must not sleep. */
+  get watchFrom(): number {
+    if (this.isLeaderGone) return -Infinity;
+    const { electionTimeout, heartbeat } = this.timing;
+    return Math.min(this.electionDeadline, this.leaderHeardAt + this.pauseMs + electionTimeout) - heartbeat;
+  }
+
+  /** The next tick may come after this time. */
+  sleeps(ms: number): void {
+    this.sleepMs = ms;
+  }
+
   /**
-   * Called several times a heartbeat. Returns for how long, beyond a heartbeat, this node did not get to run, because its own
+   * Called at each tick. Returns for how long, beyond a heartbeat, this node did not get to run, because its own
    * program or other processes used the CPU. Messages that arrived meanwhile wait in the kernel.
    */
   tick(now: number): number {
-    const stalledMs = Math.max(0, now - this.tickedAt - this.wroteMs - this.timing.heartbeat);
+    const lateMs = now - this.tickedAt - this.wroteMs - this.timing.heartbeat;
+    // If the tick after a sleep is late, the node may have been stalled during all of the sleep.
+    const stalledMs = lateMs >= this.sleepMs ? lateMs : 0;
+    this.sleepMs = 0;
     this.tickedAt = now;
     this.wroteMs = 0;
     this.leaderHeardAt = Math.min(now, this.leaderHeardAt + stalledMs);
@@ -99,7 +134,8 @@ export class ElectionTimer {
 
   /** Whether no leader was heard for so long that this node agrees to an election of another. */
   isLeaderSilent(leader: string | null, now: number): boolean {
-    return now - this.leaderHeardAt >= SILENT_HEARTBEATS * this.timing.heartbeat + this.patienceWith(leader);
+    const silentMs = now - this.leaderHeardAt - this.pauseMs;
+    return silentMs >= SILENT_HEARTBEATS * this.timing.heartbeat + this.patienceWith(leader);
   }
 
   private patienceWith(leader: string | null): number {

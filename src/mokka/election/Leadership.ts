@@ -1,3 +1,4 @@
+import { IDLE_AFTER_MS } from '../../limits/election';
 import { PacketType, type PacketOf } from '../messages/ElectionPacket';
 import { quorumValue, type Voters } from '../members/Members';
 import type { ElectionParts } from './ElectionNode';
@@ -6,13 +7,24 @@ import { WRITES_IN_A_ROW } from './WriteTimes';
 /** A leader steps down when it has not heard a quorum for this many election timeouts. */
 const QUORUM_TIMEOUTS = 2;
 
+/** With fewer heartbeats in an election timeout, a pause would leave too little of the timeout's random part. */
+const PAUSE_TIMEOUT_HEARTBEATS_MIN = 4;
+
 /**
  * Keeps a leader in office: heartbeats in numbered rounds, and check-quorum (Raft dissertation, 6.2). Each term has a
  * Leadership of its own. Times are monotonic, in ms.
+ *
+ * Heartbeats are most of an idle cluster's CPU. So an idle leader leaves out every second one while all followers answer. It announces
+ * each such pause, and followers do not count it as silence.
  */
 export class Leadership {
   readonly contact: LeaderContact;
-  private heartbeatSentAt = -Infinity;
+  /** Only this class sets it. */
+  heartbeatDueAt = -Infinity;
+  /** The end of the log, and the round of heartbeats that first found it there. */
+  private logEnd = { index: -1, at: 0 };
+  /** The followers that have answered since the last round, and know pauses. */
+  private readonly mayWait = new Set<string>();
 
   constructor(
     private readonly parts: ElectionParts,
@@ -23,23 +35,28 @@ export class Leadership {
 
   /** Called every few ms. */
   tick(now: number): void {
-    const { node, timing, logger } = this.parts;
+    const { node, logger } = this.parts;
     if (this.hasLostQuorum(now)) {
       logger.warn({ event: 'quorum_lost', term: node.term }, 'stepping down: lost contact with the quorum');
       node.becomeFollower(node.term);
-    } else if (now - this.heartbeatSentAt >= timing.heartbeat) this.sendHeartbeats(now);
+    } else if (now >= this.heartbeatDueAt) this.sendHeartbeats(now);
   }
 
   /** Begins a round of heartbeats. */
   sendHeartbeats(now: number): void {
-    const { node } = this.parts;
-    this.heartbeatSentAt = now;
+    const { node, store, timing } = this.parts;
+    const index = store.last?.index ?? 0;
+    if (index !== this.logEnd.index) this.logEnd = { index, at: now };
+    const pauseMs = this.mayPause(now) ? Math.floor(timing.heartbeat) : undefined;
+    this.mayWait.clear();
+    this.heartbeatDueAt = now + timing.heartbeat + (pauseMs ?? 0);
     const round = this.contact.beginRound();
-    for (const peer of node.peers) node.send(peer, PacketType.HEARTBEAT, { round });
+    for (const peer of node.peers) node.send(peer, PacketType.HEARTBEAT, { round, pauseMs });
   }
 
   /** A follower answered a heartbeat of this term. */
   heard({ publicKey, data }: PacketOf<typeof PacketType.HEARD>, now: number): void {
+    if (data.knowsPauses === true) this.mayWait.add(publicKey);
     this.contact.heard(publicKey, data, now);
     if (this.contact.wantsRound) this.sendHeartbeats(now);
   }
@@ -47,6 +64,12 @@ export class Leadership {
   /** Calls `done(true)` once a quorum has answered a heartbeat sent after this call; `done(false)` if that never comes. */
   confirm(done: (leads: boolean) => void, now: number): void {
     if (this.contact.confirm(done)) this.sendHeartbeats(now);
+  }
+
+  private mayPause(now: number): boolean {
+    const { node, timing } = this.parts;
+    if (timing.electionTimeout < PAUSE_TIMEOUT_HEARTBEATS_MIN * timing.heartbeat) return false;
+    return now - this.logEnd.at >= IDLE_AFTER_MS && node.peers.every((peer) => this.mayWait.has(peer));
   }
 
   private hasLostQuorum(now: number): boolean {

@@ -91,7 +91,8 @@ const packetSchema = z.discriminatedUnion('type', [
   z.object({
     ...header,
     type: z.literal(PacketType.HEARTBEAT),
-    data: z.object({ ...senderState, round }),
+    // `pauseMs`: the next heartbeat comes this much later than usual. See Leadership.
+    data: z.object({ ...senderState, round, pauseMs: wholeNumber.optional() }),
   }),
   z.object({
     ...header,
@@ -119,7 +120,14 @@ const packetSchema = z.discriminatedUnion('type', [
   z.object({
     ...header,
     type: z.literal(PacketType.HEARD),
-    data: z.object({ ...senderState, round, incarnation, voter: z.boolean() }),
+    // For earlier releases: before 0.5.0 a node ignores `pauseMs`, and does not send `knowsPauses`.
+    data: z.object({
+      ...senderState,
+      round,
+      incarnation,
+      voter: z.boolean(),
+      knowsPauses: z.boolean().optional(),
+    }),
   }),
   z.object({
     ...header,

@@ -76,9 +76,10 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
  *
  * The next quorum. A commit needs a quorum, not every follower. So the leader sends a few entries at once only to as
  * many followers as make a quorum with it: first to those whose users wait for an entry, then to those with the highest
- * matchIndex. The others get these entries with the next tick, many in one append. Example: five nodes, and a user at B
- * waits. B and the follower with the highest matchIndex get each entry at once, the other two a few ms later. If a
- * follower does not answer, its matchIndex falls behind, and another follower replaces it.
+ * matchIndex. The others get these entries with the next tick, many in one append, and further ones every LATE_SEND_MS.
+ * Example: five nodes, and a user at B waits. B and the follower with the highest matchIndex get each entry at once, the
+ * other two later. If an entry stays uncommitted for a whole tick, all get it. So a follower that does not answer falls
+ * behind in its matchIndex, and another follower replaces it.
  *
  * Waiting users. A follower finds the entry of its user's push in its own log, once it knows that the entry is committed.
  * So the leader sends commitIndex at once to a follower whose user waits, in a `commit` message. Other followers learn it
@@ -340,6 +341,12 @@ export class Leader {
     if (progress !== undefined) progress.readersAt = now;
   }
 
+  /** Reads at a follower wait for the present commitIndex. */
+  readsWait(peer: string): void {
+    const progress = this.progress.get(peer);
+    if (progress !== undefined) progress.lateSentAt = -Infinity;
+  }
+
   /** Sends a follower receipts of trimmed entries, from an index on. */
   sendReceipts(peer: string, from: number): void {
     this.outbox.send(peer, { type: 'receipts', term: this.term, receipts: this.log.receiptsFrom(from) });
@@ -378,18 +385,28 @@ export class Leader {
     this.sendCommits();
   }
 
+  /** Whether entries are being made, or a follower that answers lacks some, or lacks commitIndex. */
+  get needsTicks(): boolean {
+    for (const progress of this.progress.values())
+      if (progress.state !== 'waiting' && progress.sentCommitIndex < this.log.lastIndex) return true;
+    return this.madeInLastTick > 0;
+  }
+
   /**
    * Called every few ms: sends entries that waited, sends commitIndex if no append has brought it, gives up on lost
    * appends, and repeats readmissions.
    */
   tick(now: number): void {
     const { APPEND_RESEND_MS } = this.log.limits;
+    const isCommitOverdue = this.log.commitIndex < this.lastTickIndex;
     this.madeInLastTick = this.log.lastIndex - this.lastTickIndex;
     this.lastTickIndex = this.log.lastIndex;
     for (const [peer, progress] of this.progress) {
       if (progress.busy && now - progress.answeredAt > APPEND_RESEND_MS) progress.becomeWaiting();
       progress.endPause(now);
       if (now - (progress.readersAt ?? now) > READERS_REPORT_VALID_MS) progress.readersAt = null;
+      if (!isCommitOverdue && this.canSkipTick(progress, now)) continue;
+      if (progress.sentCommitIndex < this.log.commitIndex) progress.lateSentAt = now;
       const caughtUpTo = progress.nextIndex + CATCH_UP_FACTOR * this.madeInLastTick;
       do this.sendEntries(peer, progress, now);
       while (progress.nextIndex < caughtUpTo && this.owesTo(progress));
@@ -468,11 +485,27 @@ export class Leader {
     return this.log.areRecent(nextIndex, this.sendableTo, this.log.limits.LATE_BYTES_MAX);
   }
 
+  /** Whether a tick has served this follower a moment ago, and it lacks only a few logs of users, which nobody waits for there. */
+  private canSkipTick(progress: Progress, now: number): boolean {
+    const { lateSentAt, room, readersAt, sentCommitIndex, waitedForIndex, nextIndex } = progress;
+    if (now - lateSentAt >= this.log.limits.LATE_SEND_MS || room !== 'some' || readersAt !== null)
+      return false;
+    if (!this.isActiveVoter(progress) || sentCommitIndex < Math.max(this.indexWithoutPush, waitedForIndex))
+      return false;
+    return nextIndex > this.sendableTo || (this.log.isRecent(nextIndex) && this.canWait(progress));
+  }
+
+  /** This runs after each step, so it counts the voters that go before this one, and sorts no list. */
   private isInNextQuorum(progress: Progress): boolean {
-    const voters = [...this.progress.values()].filter((each) => this.isActiveVoter(each));
-    const needed = this.members.quorum - 1;
-    if (!voters.includes(progress)) return voters.length < needed;
-    return voters.sort(byNextQuorum).indexOf(progress) < needed;
+    const isVoter = this.isActiveVoter(progress);
+    let before = 0;
+    // Of two equal followers, the one that is listed first goes before.
+    let tie = -1;
+    for (const other of this.progress.values())
+      if (other === progress) tie = 1;
+      else if (this.isActiveVoter(other) && (!isVoter || (byNextQuorum(other, progress) || tie) < 0))
+        before++;
+    return before < this.members.quorum - 1;
   }
 
   /** Whether a follower counts, and takes entries now. */

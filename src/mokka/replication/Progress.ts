@@ -44,6 +44,8 @@ export class Progress {
   noticedCommitIndex = 0;
   /** Index of the last entry that a push of the follower's users waits for. */
   waitedForIndex = 0;
+  /** When a tick last found that the follower lacks committed entries or commitIndex, and served it, monotonic ms. */
+  lateSentAt = -Infinity;
   /** When the follower last reported live readers, monotonic ms; null if that is too long ago. */
   readersAt: number | null = null;
   /**

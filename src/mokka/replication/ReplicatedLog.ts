@@ -227,6 +227,11 @@ export class ReplicatedLog {
     this.following.saved();
   }
 
+  /** Whether the next {@link tick} is needed within a few ms. */
+  get needsTicks(): boolean {
+    return !this.localLog.remembersAll || this.leading?.needsTicks === true;
+  }
+
   /** Called every few ms. */
   tick(now: number): void {
     this.leading?.tick(now);

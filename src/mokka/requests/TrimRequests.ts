@@ -65,6 +65,11 @@ export class TrimRequests implements TrimApi {
     for (const trim of this.waiting) if (now - trim.sentAt >= READ_CONFIRM_RETRY_MS) this.send(trim, now);
   }
 
+  /** Whether none waits. */
+  get idle(): boolean {
+    return this.waiting.length === 0;
+  }
+
   /** Ends all: the node stops. */
   close(): void {
     for (const { sentAt, reject } of this.waiting.takeAll())

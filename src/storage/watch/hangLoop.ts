@@ -38,7 +38,7 @@ function watchCalls(load: Load, open: typeof openStderr, reporterOf: typeof repo
   const report = reporterOf(data, write);
   let call = 0;
   let waitedMs = 0;
-  let since = '';
+  let since = 0;
   let reported = false;
   let polledAt = performance.now();
   setInterval(() => {
@@ -51,7 +51,7 @@ function watchCalls(load: Load, open: typeof openStderr, reporterOf: typeof repo
       if (reported) report(40, 'disk_answers', `a write to ${directory} has ended, after ${waited}`);
       reported = false;
       waitedMs = 0;
-      since = new Date().toISOString();
+      since = Date.now();
       call = current;
       return;
     }
@@ -62,7 +62,7 @@ function watchCalls(load: Load, open: typeof openStderr, reporterOf: typeof repo
       report(
         50,
         'disk_hangs',
-        `a write to ${directory} has not ended since ${since}: this node is waiting for its disk and cannot answer; it exits if the write takes ${until}`,
+        `a write to ${directory} has not ended since ${new Date(since).toISOString()}: this node is waiting for its disk and cannot answer; it exits if the write takes ${until}`,
       );
     }
     if (waitedMs < hungMs) return;

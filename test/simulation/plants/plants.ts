@@ -2,6 +2,7 @@ import type { Plant } from '../simulator/Plant';
 import * as commits from './commits';
 import * as conditions from './conditions';
 import * as election from './election';
+import * as idle from './idle';
 import * as lists from './lists';
 import * as log from './log';
 import * as members from './members';
@@ -29,6 +30,7 @@ export const plants: ReadonlyMap<string, Plant> = new Map(
     retention,
     releases,
     pushes,
+    idle,
   ]
     .flatMap((file) => Object.values(file))
     .map((plant) => [plant.name, plant]),

@@ -173,7 +173,10 @@ test('after a removal that only its leader saved, and a lost disk, info names th
     it.wipe(wiped);
     it.heal();
     it.expectLinked(leader, removed);
+    it.cut([wiped], [removed]);
     it.start(wiped);
+    it.until('it has saved the removal', () => votersOn(it, wiped) === votersOn(it, leader));
+    it.heal();
     it.wait(10_000);
     expect(it.cluster.leaders).toEqual([]);
     expect(it.info(removed).problem).toContain('Keep this node’s data directory');

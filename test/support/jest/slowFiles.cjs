@@ -9,7 +9,7 @@ module.exports = `
   integration/transport/{lifecycle,links,strangers}
   released/{bytes,conversion,messages,packets}
   simulation/{client/plants,client/profiles,knownSeeds}
-  simulation/scenarios/{distance,election,log,membership,slowDisks,stories/stories,trimmedPushes}
+  simulation/scenarios/{distance,election,idle,log,membership,slowDisks,stories/stories,trimmedPushes}
   unit/cli/{cluster/SocketNode,commands/entryJson,lines/PipePrompt,remote/wrongAnswers}
   unit/cli/transfer/{FileImport,readLogs}
   unit/cli/local/{FollowedNode,NodeClient}

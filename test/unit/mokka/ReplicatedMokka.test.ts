@@ -170,7 +170,7 @@ describe('a peer’s answer counts only if it is the leader’s', () => {
 
 test('a second connect does nothing, and a connect after disconnect is refused', async () => {
   const node = new LoneNode();
-  const begun = jest.spyOn(global, 'setInterval');
+  const begun = jest.spyOn(global, 'setTimeout');
   node.connect();
   node.connect();
   expect(begun).toHaveBeenCalledTimes(1);

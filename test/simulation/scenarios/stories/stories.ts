@@ -15,6 +15,7 @@ import {
 } from './conditions';
 import { fullAfterNeeded, lateSaveOfReplaced } from './disks';
 import { formedOnAnswersOfDifferentMoments } from './forming';
+import { neededFollowerFreezes, pausesAreNoSilence, readAtLateFollower, VERY_LATE } from './idle';
 import { lateWords, standingFence, wipedVoter } from './readmissions';
 import { lateAnswers, roundInFlight, staleMiss } from './reads';
 import { conflictsInSequence, lostForward, refusedInSequence, repeatedLoad } from './sequences';
@@ -62,6 +63,9 @@ const stories = {
   'restarts-after-jump': { size: 5, ...RETAINING, play: restartsAfterJump },
   'clock-corrected': { size: 3, ...RETAINING_SECONDS, play: clockCorrected },
   'full-after-needed': { size: 3, play: fullAfterNeeded },
+  'pauses-are-no-silence': { size: 3, play: pausesAreNoSilence },
+  'read-at-late-follower': { size: 3, ...VERY_LATE, play: readAtLateFollower },
+  'needed-follower-freezes': { size: 3, ...VERY_LATE, play: neededFollowerFreezes },
   forming: { size: 5, play: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;
 

@@ -34,11 +34,15 @@ export class LogBus {
   knowReceipts = false;
   private proposed: { leader: string; entry: PushedEntry; committed: PushedEntry[] }[] = [];
   private readonly queue: { from: string; to: string; bytes: Buffer }[] = [];
+  private readonly limits: LogLimits;
 
   constructor(
     readonly names: readonly string[],
-    private readonly limits: LogLimits = LOG_LIMITS,
+    limits: LogLimits = LOG_LIMITS,
+    /** Time stands still in most tests, so each tick serves all followers by default. */
+    lateSendMs = 0,
   ) {
+    this.limits = { ...limits, LATE_SEND_MS: lateSendMs };
     for (const name of names) this.start(name, votingStore());
   }
 
