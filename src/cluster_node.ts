@@ -1,3 +1,4 @@
+import './node/startSmall';
 import { ProcessLife } from './cli/process/ProcessLife';
 import { NODE_USAGE, takeNoArguments } from './cli/shell/scriptUsage';
 import { readConfig } from './config/ClusterConfig';

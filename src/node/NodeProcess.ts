@@ -15,7 +15,7 @@ import { limitNameLookups } from '../transport/nameLookup';
 import { watchedStore } from '../storage/watch/watchedStore';
 import { leave } from './leave';
 import { openServers } from './openServers';
-import { tuneForLoad } from './tuneForLoad';
+import { tuneByLoad } from './tuneForLoad';
 
 /** The parts around a node that runs in its own process: its logger, its store, and its inputs for commands. */
 export class NodeProcess {
@@ -41,7 +41,6 @@ export class NodeProcess {
       logger.warn({ event: 'unwatched', err }, `cannot monitor the disk for stalled writes: ${err.message}`);
     const store = watchedStore(opened, { node: config.index, unwatched });
     this.life.beforeExit(() => store.close());
-    tuneForLoad();
     limitNameLookups();
     return store;
   }
@@ -50,6 +49,7 @@ export class NodeProcess {
   async askCommand(mokka: ReplicatedMokka): Promise<void> {
     const { config, logger, life } = this;
     const { index, members, dataDirectory } = config;
+    tuneByLoad(mokka);
     mokka.on('state', () => {
       if (mokka.state === NodeStates.LEADER) notifySupervisor({ event: 'leads' });
     });

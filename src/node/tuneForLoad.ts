@@ -1,13 +1,31 @@
 import { setFlagsFromString } from 'node:v8';
 
+/** A flag of V8 that is set for a while, and V8's default. */
+interface Switch {
+  readonly on: string;
+  readonly off: string;
+}
+
 /**
- * How much a function must run before V8 considers optimising it. These values are a small part of V8's defaults. Most
- * of a node's code runs once for a batch of adds, hundreds of times a second. With the defaults it is interpreted for
- * minutes, and a single add takes a third longer. The V8 of Node.js 20 counts bytes of executed bytecode (default: 66
- * KiB). Later versions count calls (default: 3000).
+ * How much a function must run before V8 considers optimising it. Most of a node's code runs once for a batch of adds,
+ * hundreds of times a second. With the defaults it is not optimised for minutes, and a single add takes a third longer. The V8 of
+ * Node.js 20 counts bytes of executed bytecode. Later versions count calls.
  */
-const OPTIMISE_AFTER_BYTES = '--interrupt-budget=5000';
-const OPTIMISE_AFTER_CALLS = '--invocation-count-for-turbofan=300';
+const OPTIMISE_AFTER_BYTES: Switch = { on: '--interrupt-budget=1500', off: '--interrupt-budget=67584' };
+const OPTIMISE_AFTER_CALLS: Switch = {
+  on: '--invocation-count-for-turbofan=300',
+  off: '--invocation-count-for-turbofan=3000',
+};
+
+/**
+ * A node is under load while it commits this many logs in this time, ms. Below that, early optimising makes no add faster, and
+ * the compiler takes as much CPU as the node.
+ */
+export const LOAD_LOGS_MIN = 50;
+export const LOAD_WINDOW_MS = 500;
+
+/** Nearly all objects of a start survive. V8 would conclude that the young generation is too small, and an idle node would keep 20 MB more. */
+const NO_YOUNG_GROWTH: Switch = { on: '--semi-space-growth-factor=1', off: '--semi-space-growth-factor=2' };
 
 /**
  * How much the heap grows before V8 collects all of it, percent of the data that survived the last time. V8's default
@@ -33,24 +51,59 @@ const BUFFER_POOL_BYTES = 65_536;
 /** The last major version of Node.js with which these flags were tried. */
 const NODE_KNOWN_MAX = 26;
 
-/**
- * Adapts V8 in this process to the load of a node. Code is optimised within seconds of the start, and the whole heap is
- * collected less often. Sets no flags on an unknown version of Node.js.
- *
- * Call it in a process that runs little else than a node, after its modules are loaded. The code that modules run once,
- * when they load, is not worth optimising.
- */
+/** A node, as far as its load shows. */
+interface Commits {
+  on(event: 'commit', listener: (logNumber: number) => void): unknown;
+}
+
+/** Keeps this process small and quiet. Call it before a node's modules are loaded, in a process that runs little else. */
+export function tuneForIdle(): void {
+  setFlags(flagsOf(process.versions.node).idle);
+}
+
+/** Adapts V8 to the load of a node. Code is optimised within seconds, and the heap is collected less often. */
 export function tuneForLoad(): void {
   Buffer.poolSize = Math.max(Buffer.poolSize, BUFFER_POOL_BYTES);
-  for (const flag of flagsOf(process.versions.node)) setFlagsFromString(flag);
+  setFlags(flagsOf(process.versions.node).load);
+}
+
+/** Changes between the two, as the load of a node comes and goes. */
+export function tuneByLoad(node: Commits): void {
+  let [latest, windowFrom] = [0, 0];
+  let [isCounting, isLoaded] = [false, false];
+  const beginWindow = (): void => {
+    windowFrom = latest;
+    isCounting = true;
+    setTimeout(endWindow, LOAD_WINDOW_MS).unref();
+  };
+  const endWindow = (): void => {
+    if (latest - windowFrom >= LOAD_LOGS_MIN) return beginWindow();
+    if (isLoaded) tuneForIdle();
+    isCounting = isLoaded = false;
+  };
+  node.on('commit', (logNumber) => {
+    latest = logNumber;
+    if (!isCounting) beginWindow();
+    if (isLoaded || latest - windowFrom < LOAD_LOGS_MIN) return;
+    isLoaded = true;
+    tuneForLoad();
+  });
 }
 
 /**
  * The flags for a version of Node.js. Only tried versions have any: Node.js may change these flags in any version, V8
  * reports unknown ones on this process's stderr, and no program can ask for them beforehand.
  */
-export function flagsOf(version: string): readonly string[] {
+export function flagsOf(version: string): Record<'idle' | 'load', readonly string[]> {
   const major = Number.parseInt(version, 10);
-  if (major === 20) return [OPTIMISE_AFTER_BYTES, HEAP_GROWING, NO_PRETENURING];
-  return major >= 22 && major <= NODE_KNOWN_MAX ? [OPTIMISE_AFTER_CALLS, HEAP_GROWING, NO_PRETENURING] : [];
+  if (!(major === 20 || (major >= 22 && major <= NODE_KNOWN_MAX))) return { idle: [], load: [] };
+  const early = major === 20 ? OPTIMISE_AFTER_BYTES : OPTIMISE_AFTER_CALLS;
+  return {
+    idle: [early.off, NO_YOUNG_GROWTH.on, HEAP_GROWING, NO_PRETENURING],
+    load: [early.on, NO_YOUNG_GROWTH.off, HEAP_GROWING, NO_PRETENURING],
+  };
+}
+
+function setFlags(flags: readonly string[]): void {
+  for (const flag of flags) setFlagsFromString(flag);
 }

@@ -78,7 +78,42 @@ test('objects begin in the young generation, however long earlier ones have live
   expect(output(flags, KEEP_OBJECTS, 'tuned')).toBe('young\n');
 });
 
+/** Commits each number of logs in a window of its own. Prints the last flag for the young generation after each. */
+const WINDOWS = `
+  let flag = 'none', endWindow;
+  require('v8').setFlagsFromString = (each) => (flag = /growth-factor=(.)/.exec(each)?.[1] ?? flag);
+  globalThis.setTimeout = (end) => ((endWindow = end), { unref() {} });
+  const node = new (require('events'))();
+  require('./dist/node/tuneForLoad.js').tuneByLoad(node);
+  let last = 1e6;
+  for (const logs of [25, 25, 25, 500, 500, 25, 500]) {
+    for (let at = 0; at < logs; at++) node.emit('commit', ++last);
+    endWindow();
+    console.log({ 1: 'idle', 2: 'load' }[flag] ?? flag);
+  }
+`;
+
+test('a node is tuned for load only while it commits many logs', () => {
+  expect(output([], WINDOWS, 'tuned').trim().split('\n').join(' ')).toBe(
+    'none none none load load idle load',
+  );
+});
+
+test('the young generation does not grow while a node loads its modules', () => {
+  const code = `
+    if (process.argv[1] === 'tuned') require('./dist/node/startSmall.js');
+    require('./dist/TCPMokka.js');
+    globalThis.kept = Array.from({ length: 1e6 }, () => ({}));
+    console.log(String(v8.getHeapSpaceStatistics().find((each) => each.space_name === 'new_space').space_size));
+  `;
+  expect(2 * Number(output([], code, 'tuned'))).toBeLessThan(Number(output([], code, 'as usual')));
+});
+
 test('no flags are set for an unknown version of Node.js', () => {
-  expect([flagsOf('20.11.0'), flagsOf('24.0.0')].map((flags) => flags.length)).toEqual([3, 3]);
-  expect(['18.20.0', '21.7.3', '27.0.0', '100.1.0', 'x'].flatMap((version) => flagsOf(version))).toEqual([]);
+  expect([flagsOf('20.11.0'), flagsOf('24.0.0')].map(({ load }) => load.length)).toEqual([4, 4]);
+  expect(
+    ['18.20.0', '21.7.3', '27.0.0', '100.1.0', 'x'].flatMap((version) =>
+      Object.values(flagsOf(version)).flat(),
+    ),
+  ).toEqual([]);
 });
