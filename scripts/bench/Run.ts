@@ -12,6 +12,8 @@ export type Cell = string | number | boolean | null | readonly number[];
 export interface Row {
   readonly measure:
     | 'add'
+    | 'application'
+    | 'idle'
     | 'get'
     | 'nodes'
     | 'failover'

@@ -51,6 +51,11 @@ export class RunLife {
     this.#directories.delete(directory);
   }
 
+  /** The processes that run now. */
+  get pids(): number[] {
+    return [...this.#children.keys()].flatMap(({ pid }) => pid ?? []);
+  }
+
   /** Takes care of a process. */
   track(child: ChildProcess, care: ChildCare): void {
     this.#children.set(child, care);

@@ -16,7 +16,9 @@ export type Role = (typeof ROLES)[number];
 
 /** The options of one run of the bench. */
 export interface BenchOptions {
+  /** The levels of requests in flight, and those of clients with one append each. One of the lists may be empty. */
   readonly inflight: readonly number[];
+  readonly clients: readonly number[];
   /** Length of a measurement, and of what runs before it, s. */
   readonly seconds: number;
   readonly warmup: number;
@@ -62,7 +64,10 @@ const INFLIGHT_MAX = 65_536;
 const SECONDS_MAX = 3600;
 const ROUNDS_MAX = 100;
 
-/** Each reader takes a port of this machine, and Linux has 28,000 for outgoing connections. */
+/** With longer values, a thousand clients would only wait for a node's memory. */
+const FLEET_VALUE_BYTES_MAX = 4096;
+
+/** Each reader or client takes a port of this machine, and Linux has 28,000 for outgoing connections. */
 const READERS_MAX = 20_000;
 
 /** A failover or a catch-up needs a majority without the node that is away. */
@@ -105,6 +110,8 @@ Other measures:
                     store, without a cluster. SCRIPT has other peers: it prints one line of JSON a level
 How:
   --inflight 1,64,256         requests that are unanswered at any time, one level each
+  --clients 1,8,64,1000       clients with one append at a time each, one level each; before them one append about
+                              every 20 ms, and idle servers. With only one of these two options, the other is left out
   --seconds 5  --warmup 1     of each level
   --key 16  --value 100       bytes
   --size 3                    nodes, 1 to ${MEMBERS_MAX}
@@ -119,6 +126,7 @@ How:
 
 const OPTIONS = {
   inflight: { type: 'string' },
+  clients: { type: 'string' },
   seconds: { type: 'string', default: '5' },
   warmup: { type: 'string', default: '1' },
   key: { type: 'string', default: '16' },
@@ -159,9 +167,8 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
   if (taken !== null) throw badOption(taken);
   const { values, script } = parse(args);
   if (values.help) return 'help';
-  const inflight = values.inflight ?? (values.embedded ? '1,256' : '1,64,256');
   const options: BenchOptions = {
-    inflight: inflight.split(',').map((text) => wholeNumber('inflight', text, 1, INFLIGHT_MAX)),
+    ...levelsOf(values),
     seconds: secondsOf('seconds', values.seconds, 0.1),
     warmup: secondsOf('warmup', values.warmup, 0),
     keyBytes: wholeNumber('key', values.key, KEY_BYTES_MIN, KEY_BYTES_MAX),
@@ -220,6 +227,21 @@ function parseStrictly(args: readonly string[]) {
   } catch (thrown) {
     throw badOption(thrown instanceof Error ? thrown.message : String(thrown));
   }
+}
+
+/** If only one of the two options is given, the other has no levels. */
+function levelsOf(values: Parsed['values']): Pick<BenchOptions, 'inflight' | 'clients'> {
+  const other = [...WITHOUT_CLIENT, ...WITH_CLIENT].find((name) => Boolean(values[name]));
+  if (values.clients !== undefined && (other !== undefined || modeOf(values) !== 'client'))
+    throw badOption(`--clients is only for the default measure: leave out --${other ?? 'mode'}`);
+  const defaults = {
+    inflight: values.embedded ? '1,256' : '1,64,256',
+    clients: Number(values.value) > FLEET_VALUE_BYTES_MAX ? '1,8,64' : '1,8,64,1000',
+  };
+  const given = (values.inflight ?? values.clients) === undefined ? defaults : values;
+  const listOf = (name: keyof typeof defaults, max: number): number[] =>
+    given[name]?.split(',').map((text) => wholeNumber(name, text, 1, max)) ?? [];
+  return { inflight: listOf('inflight', INFLIGHT_MAX), clients: listOf('clients', READERS_MAX) };
 }
 
 function modeOf(values: Parsed['values']): Mode {

@@ -10,24 +10,31 @@ const COUNT_MS_MAX = 10_000;
 
 const MICROSECONDS_PER_MS = 1000;
 
-/** Loads of appends through one client of a system that was empty. It is the same code for every system. */
+/** Loads of appends through the clients of a system that was empty. It is the same code for every system. */
 export class ClientLoad {
   #acknowledged = 0;
+  readonly #clients: Client[] = [];
 
   constructor(
-    private readonly client: Client,
+    private readonly open: () => Promise<Client>,
     private readonly countMsMax = COUNT_MS_MAX,
   ) {}
 
   /** @throws Error when an append fails, or the system then holds more or fewer logs than it has acknowledged. */
   async run(load: Load, onProgress: OnProgress): Promise<LoadResult> {
+    const { clients = 1, pauseMs } = load;
+    while (this.#clients.length < clients) this.#clients.push(await this.open());
     const payloads = new Payloads(load.keyBytes, load.valueBytes);
     const first = this.#acknowledged;
     const [startedAt, cpuAtStart] = [performance.now(), process.cpuUsage()];
     const window = new Window(load.length, startedAt);
     const timer = setInterval(() => onProgress(window.progress), PROGRESS_MS);
-    const acknowledged = await closedLoop(window, load.inflight, (number) =>
-      this.client.append(payloads.key(first + number), payloads.value(first + number)),
+    const acknowledged = await closedLoop(
+      window,
+      load.inflight,
+      (number, place) =>
+        this.#client(place % clients).append(payloads.key(first + number), payloads.value(first + number)),
+      pauseMs,
     ).finally(() => clearInterval(timer));
     const { user, system } = process.cpuUsage(cpuAtStart);
     const cores = (user + system) / MICROSECONDS_PER_MS / (performance.now() - startedAt);
@@ -36,12 +43,18 @@ export class ClientLoad {
     return { ...window.result(), client_cores: rounded(cores, 2), sample: [] };
   }
 
+  #client(at: number): Client {
+    const client = this.#clients[at];
+    if (client === undefined) throw new Error(`client ${at} is not open`);
+    return client;
+  }
+
   #checkCount(): Promise<number> {
     return until(
       `it holds the ${this.#acknowledged} logs that it acknowledged`,
       this.countMsMax,
       async () => {
-        const count = await this.client.count();
+        const count = await this.#client(0).count();
         if (count !== this.#acknowledged) throw new Error(`it holds ${count}`);
         return count;
       },

@@ -6,14 +6,14 @@ import { ClientLoad } from './ClientLoad';
 /**
  * Runs the loads that the bench requests over IPC, and ends this process with the bench.
  *
- * @param open is called with the first message. Its client runs all loads.
+ * @param open is called with the first message, once for each client. Later loads use the same clients.
  */
 export function answerLoads(open: (message: unknown) => Promise<Client>): void {
   let loads: ClientLoad | undefined;
   const answer = async (message: unknown): Promise<void> => {
     try {
       const { load } = toLibraryNode.parse(message);
-      loads ??= new ClientLoad(await open(message));
+      loads ??= new ClientLoad(() => open(message));
       send({ result: await loads.run(load, (progress) => send({ progress })) });
     } catch (thrown) {
       send({ failed: toError(thrown).message });

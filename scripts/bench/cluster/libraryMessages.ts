@@ -12,6 +12,8 @@ export const loadSchema: z.ZodType<Load> = z.object({
   keyBytes: count,
   valueBytes: count,
   entries: count,
+  clients: count.optional(),
+  pauseMs: count.optional(),
 });
 
 const resultSchema: z.ZodType<LoadResult> = z.object({

@@ -8,10 +8,14 @@ import { rounded } from '../report/percentiles';
 import type { Row } from '../Run';
 import type { BenchCluster } from './BenchCluster';
 
-/** Measures the memory and disk use of nodes. */
+/** Measures the CPU, memory and disk use of nodes. */
 
 const KIB_PER_MB = 1000_000 / 1024;
 const BLOCK_BYTES = 512;
+
+/** In Linux's `stat` of a process, counted from the field after its name. */
+const USER_TIME_FIELD = 11;
+const MS_PER_CPU_TICK = 10;
 
 /** Memory of a process, MB (10^6 bytes). */
 export interface Memory {
@@ -28,6 +32,17 @@ export function memoryOf(pid: number | undefined): Memory {
   const { stdout } = spawnSync('ps', ['-o', 'rss=', '-p', String(pid)], { encoding: 'latin1' });
   const kib = Number.parseInt(stdout, 10);
   return { rss_mb: Number.isNaN(kib) ? null : rounded(kib / KIB_PER_MB, 1), file_pages_mb: null };
+}
+
+/** The CPU time that running processes have used together, ms; null where the system does not report it. */
+export function cpuMsOf(pids: readonly number[]): number | null {
+  let ticks = 0;
+  for (const pid of pids) {
+    const [user, system] =
+      processFile(pid, 'stat')?.split(') ').at(-1)?.split(' ').slice(USER_TIME_FIELD) ?? [];
+    ticks += Number(user) + Number(system);
+  }
+  return Number.isNaN(ticks) ? null : ticks * MS_PER_CPU_TICK;
 }
 
 /** The most that a running process has had resident, MB; null where the system does not report it. */

@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { Latencies, rounded, type LatencySummary } from '../report/percentiles';
 
 /** How long a load runs: for a time after a warm-up, or for a number of requests. */
@@ -67,19 +68,22 @@ export class Window {
 /**
  * Keeps `inflight` requests unanswered until the window takes no more, and counts their answers in it.
  *
- * @param request is given the number of the request, from 0.
+ * @param request is given the number of the request, and that of its place among those in flight, both from 0.
+ * @param pauseMs the mean pause after each answer. It is random, so that it matches no timer of a server.
  * @returns how many were answered, with those before and after the window.
  */
 export async function closedLoop(
   window: Window,
   inflight: number,
-  request: (number: number) => Promise<unknown>,
+  request: (number: number, place: number) => Promise<unknown>,
+  pauseMs = 0,
 ): Promise<number> {
   let sent = 0;
-  const oneAfterAnother = async (): Promise<void> => {
+  const oneAfterAnother = async (_: unknown, place: number): Promise<void> => {
     for (let sentAt = performance.now(); window.take(1, sentAt) > 0; sentAt = performance.now()) {
-      await request(sent++);
+      await request(sent++, place);
       window.answered(performance.now(), sentAt);
+      if (pauseMs > 0) await delay(pauseMs * (0.5 + Math.random()));
     }
   };
   await Promise.all(Array.from({ length: inflight }, oneAfterAnother));

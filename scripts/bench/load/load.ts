@@ -12,6 +12,9 @@ export interface Load {
   readonly entries: number;
   /** Whether an add is a line of JSON, as HTTP takes it, and not one of a prompt; not where it is left out. */
   readonly json?: boolean;
+  /** Only for ClientLoad: the clients that share the requests in flight, and the mean pause after each answer, ms. */
+  readonly clients?: number | undefined;
+  readonly pauseMs?: number | undefined;
 }
 
 /** An entry that was acknowledged or read, to be compared with what other nodes hold. */

@@ -5,24 +5,27 @@ import { medianRows, ratioRows, type RoundLevel } from '../report/comparison';
 import type { Row, Run } from '../Run';
 import { installedPeers } from '../systems/installedPeers';
 import { ourSystem } from '../systems/mokka';
-import { PEER_SIZE, type System } from '../systems/System';
+import { inTurns, PEER_SIZE, type System } from '../systems/System';
+import { measureApplications } from './applications';
 
 /**
  * Appends through the shipped client, beside each installed peer through its usual npm client. In each round every
- * system gets new servers and a new client process, and another system is the first. Without peers there is one round.
+ * system gets new servers and a new client process.
  */
 export async function compareClients(run: Run): Promise<void> {
   const systems = [ourSystem(), ...peersOf(run)];
-  const rounds = systems.length === 1 ? 1 : run.options.rounds;
+  if (run.options.inflight.length > 0) await compareInflight(run, systems);
+  else for (const system of systems) run.report(versionsRow(system));
+  if (run.options.clients.length > 0) await measureApplications(run, systems);
+}
+
+async function compareInflight(run: Run, systems: readonly System[]): Promise<void> {
   const levels: RoundLevel[] = [];
   let nodeRows: readonly Row[] = [];
-  for (let round = 1; round <= rounds; round++) {
-    const first = (round - 1) % systems.length;
-    for (const system of [...systems.slice(first), ...systems.slice(0, first)]) {
-      const measured = await measureSystem(run, system, round);
-      levels.push(...measured.levels);
-      nodeRows = measured.rows ?? nodeRows;
-    }
+  for (const { system, round } of inTurns(systems, run.options.rounds)) {
+    const measured = await measureSystem(run, system, round);
+    levels.push(...measured.levels);
+    nodeRows = measured.rows ?? nodeRows;
   }
   const compared = systems.length === 1 ? [] : [...medianRows(levels), ...ratioRows(levels)];
   for (const row of [...nodeRows, ...systems.map(versionsRow), ...compared]) run.report(row);

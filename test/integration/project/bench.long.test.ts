@@ -103,6 +103,18 @@ describe('npm run bench', () => {
     expect(readdirSync(directory)).toEqual(['plot.svg']);
   });
 
+  test('measures a rare append, an idle node and three clients with --clients 3', async () => {
+    const { status, stdout } = await bench(...TINY.slice(2), ...ONE_NODE_ONCE, '--clients', '3');
+    expect(status).toBe(0);
+    const number = expect.any(Number) as number;
+    expect(rowsOf(stdout)).toMatchObject([
+      { measure: 'versions' },
+      { measure: 'application', load: 'one every 20 ms', p50_ms: number },
+      { measure: 'idle', cpu_ms_per_s: existsSync('/proc/self/stat') ? number : null, rss_mb: number },
+      { measure: 'application', load: '3 clients', rate: number },
+    ]);
+  });
+
   test('measures a reader at the leader, one at a follower, and the last of three with --readers 3', async () => {
     const { status, stdout } = await bench(...TINY, '--size', '2', '--rounds', '1', '--readers', '3');
     expect(status).toBe(0);

@@ -31,22 +31,30 @@ class FakeClient implements Client {
 const run = (loads: ClientLoad): Promise<unknown> => loads.run(LOAD, () => undefined);
 
 describe('ClientLoad', () => {
+  test('gives each of several clients one append at a time', async () => {
+    const clients = [new FakeClient(5), new FakeClient()];
+    const unopened = [...clients];
+    const loads = new ClientLoad(() => Promise.resolve(unopened.shift() ?? new FakeClient()), 0);
+    await loads.run({ ...LOAD, inflight: 2, clients: 2 }, () => undefined);
+    expect(clients.map(({ inflightMax }) => inflightMax)).toEqual([1, 1]);
+  });
+
   test('keeps the requested number in flight, and repeats no key in a second load', async () => {
     const client = new FakeClient();
-    const loads = new ClientLoad(client, 0);
+    const loads = new ClientLoad(() => Promise.resolve(client), 0);
     await run(loads);
     expect(await run(loads)).toMatchObject({ operations: 10 });
     expect([client.keys.size, client.inflightMax]).toEqual([20, 4]);
   });
 
   test.each([9, 11])('fails when the system holds %i logs of 10 that it acknowledged', async (held) => {
-    await expect(run(new ClientLoad(new FakeClient(held - 10), 0))).rejects.toThrow(
+    await expect(run(new ClientLoad(() => Promise.resolve(new FakeClient(held - 10)), 0))).rejects.toThrow(
       `the 10 logs that it acknowledged (it holds ${held})`,
     );
   });
 
   test('fails with the error of an append that is refused', async () => {
     const client = { append: () => Promise.reject(new Error('no room')), count: () => Promise.resolve(0) };
-    await expect(run(new ClientLoad(client, 0))).rejects.toThrow('no room');
+    await expect(run(new ClientLoad(() => Promise.resolve(client), 0))).rejects.toThrow('no room');
   });
 });

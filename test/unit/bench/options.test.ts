@@ -37,6 +37,13 @@ describe('readOptions', () => {
     expect(readOptions(['--embedded', '--inflight', '8'], {})).toMatchObject({ inflight: [8] });
   });
 
+  test('has levels of clients by default, and leaves out the kind of levels that is not named', () => {
+    expect(readOptions([], {})).toMatchObject({ clients: [1, 8, 64, 1000] });
+    expect(readOptions(['--clients', '2'], {})).toMatchObject({ inflight: [], clients: [2] });
+    expect(readOptions(['--inflight', '2'], {})).toMatchObject({ inflight: [2], clients: [] });
+    expect(refusal('--clients 2 --get')).toContain('leave out --get');
+  });
+
   test('reads the given options', () => {
     const line =
       '--inflight 8,16 --seconds 0.5 --warmup 0 --size 5 --node follower --mode library --catch-up 9';
