@@ -17,24 +17,31 @@ import { Fault } from './clientErrors';
 import {
   CLIENT_FIND_LEADER_MS,
   CLIENT_FIND_LEADER_MS_MAX,
+  CLIENT_OFFERED_STREAM_AFTER_BATCHES,
   CLIENT_PROBE_MS,
+  CLIENT_SINCE_MS,
   CLIENT_STREAM_AFTER_BATCHES,
   CLIENT_STREAM_PROBE_PAUSE_MS,
 } from './clientLimits';
 import type { HttpRequest } from './HttpRequest';
 import type { NodeRequests } from './NodeRequests';
+import { inBackground, NOTHING } from './waits';
 
 /**
  * Sends one batch of appends at a time, in the cheapest way: a single log as JSON, several as lines, and batches that follow
- * each other without a pause in an AppendStream. Meanwhile it looks for the leader among the endpoints.
+ * each other closely in an AppendStream. Meanwhile it looks for the leader among the endpoints.
  */
 export class AppendSender {
   readonly batchLength: BatchLength;
   private stream: AppendStream | null = null;
-  /** Batches that were stored whole since the last pause or failure. */
+  /** Batches that were stored whole since the last failure, or pause that ends a stream. */
   private batchesInRow = 0;
+  /** When the present pause began, monotonic ms; null: there is none. */
+  private pausedAt: number | null = null;
+  private cancelClose = NOTHING;
+  private isClosed = false;
   /** For each node: whether it can take a stream, and when it may be probed again, monotonic ms. */
-  private readonly probes = new Map<string, { takesStream: boolean; nextAt: number }>();
+  private readonly probes = new Map<string, { takesStream: boolean; nextAt: number; pauseMs: number }>();
   private findLeaderAt = -Infinity;
   private findLeaderMs = CLIENT_FIND_LEADER_MS;
   /** Ends the requests that no append waits for; null: there were none since the last pause. */
@@ -51,6 +58,8 @@ export class AppendSender {
   /** The `since` for first tries at the current node; null if {@link fetchSince} must get one. */
   since(): string | null {
     const { endpoints } = this.requests;
+    if (this.pausedAt !== null && performance.now() - this.pausedAt >= CLIENT_SINCE_MS) this.reset();
+    this.pausedAt = null;
     if (this.stream?.request.node !== endpoints.current || !this.stream.isFresh) this.closeStream();
     return this.stream?.since ?? endpoints.recentSince;
   }
@@ -96,14 +105,36 @@ export class AppendSender {
     } finally {
       this.batchLength.took(length, performance.now() - sentAt, isWhole);
       if (isWhole) this.batchesInRow++;
-      else this.pause();
+      else this.reset();
     }
   }
 
-  /** No batch follows at once. An open stream would occupy a slot at its node, and any request keeps the process alive. */
+  /** No batch follows at once. If the node offers it, a stream stays open for a moment. Nothing keeps the process alive. */
   pause(): void {
+    if (this.isClosed || !this.offersStream(this.requests.endpoints.current)) this.reset();
+    this.endBackground();
+    this.pausedAt = performance.now();
+    if (this.stream === null) return;
+    this.stream.request.unref();
+    this.cancelClose();
+    this.cancelClose = inBackground(CLIENT_SINCE_MS, () => {
+      if (this.pausedAt !== null) this.closeStream();
+    });
+  }
+
+  /** The client is closed. Its stream ends after the last batch. */
+  close(): void {
+    this.isClosed = true;
+    if (this.pausedAt !== null) this.reset();
+  }
+
+  private reset(): void {
     this.batchesInRow = 0;
     this.closeStream();
+    this.endBackground();
+  }
+
+  private endBackground(): void {
     this.background?.abort();
     this.background = null;
   }
@@ -123,7 +154,7 @@ export class AppendSender {
     const { requests, stream } = this;
     const knowsPrefer = this.knowsPrefer(request.node);
     const session = await this.session();
-    if (stream?.request === request) return outcomeOfMany(logs, await stream.send(logs, session, ms));
+    if (stream?.request === request) return await stream.send(logs, session, ms);
     const [first] = logs;
     // Only a second try brings a batch to a node that may keep no order.
     if (first !== undefined && (logs.length === 1 || !knowsPrefer)) {
@@ -141,27 +172,37 @@ export class AppendSender {
     return this.requests.endpoints.stateOf(node).role !== null;
   }
 
+  private offersStream(node: string): boolean {
+    return this.requests.endpoints.stateOf(node).keepOpenMs > 0;
+  }
+
   private backgroundRequest(node: string): HttpRequest {
     return this.requests.newRequest((this.background ??= new AbortController()).signal, node);
   }
 
   private takesStream(node: string): boolean {
-    if (this.batchesInRow < CLIENT_STREAM_AFTER_BATCHES) return false;
+    const batchesMin = this.offersStream(node)
+      ? CLIENT_OFFERED_STREAM_AFTER_BATCHES
+      : CLIENT_STREAM_AFTER_BATCHES;
+    if (this.batchesInRow < batchesMin) return false;
     const known = this.probes.get(node);
     if (known?.takesStream === true) return true;
     if (known !== undefined && performance.now() < known.nextAt) return false;
-    const probe = { takesStream: false, nextAt: performance.now() + CLIENT_STREAM_PROBE_PAUSE_MS };
+    const pauseMs =
+      known === undefined ? CLIENT_PROBE_MS : Math.min(2 * known.pauseMs, CLIENT_STREAM_PROBE_PAUSE_MS);
+    const probe = { takesStream: false, nextAt: performance.now() + CLIENT_STREAM_PROBE_PAUSE_MS, pauseMs };
     this.probes.set(node, probe);
     const request = this.backgroundRequest(node);
     void answersOpenRequests(this.requests, request).then((answers) => {
       probe.takesStream = answers;
-      // A pause has ended it before its result. Behind some proxies there never is one, so it is not repeated at once.
-      if (request.signal?.aborted === true) probe.nextAt = performance.now() + CLIENT_PROBE_MS;
+      // A pause has ended it before its result. Behind some proxies there never is one, so it is repeated less and less often.
+      if (request.signal?.aborted === true) probe.nextAt = performance.now() + pauseMs;
     });
     return false;
   }
 
   private closeStream(): void {
+    this.cancelClose();
     this.stream?.close(this.requests.times.lateMs);
     this.stream = null;
   }

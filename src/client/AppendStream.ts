@@ -1,21 +1,38 @@
-import { answerOf, type NodeAnswer } from './answers';
-import { linesOf, NO_APPENDS, requestForLines, type NamedLog } from './appendRequests';
+import { answerOf } from './answers';
+import {
+  linesOf,
+  NO_APPENDS,
+  outcomeOfMany,
+  requestForLines,
+  type NamedLog,
+  type Outcome,
+} from './appendRequests';
 import {
   CLIENT_ANSWER_LENGTH_MAX,
   CLIENT_PROBE_MS,
+  CLIENT_SINCE_MS,
   CLIENT_STREAM_LENGTH_MAX,
+  CLIENT_STREAM_LOG_GROWTH_MAX,
   CLIENT_STREAM_MS_MAX,
 } from './clientLimits';
+import type { LogEntry } from './contract';
 import type { HttpRequest } from './HttpRequest';
 import type { NodeRequests } from './NodeRequests';
 
 /**
  * An ordered request that stays open, and takes one batch after the other. For a single log, a new request costs a third of the
  * whole time.
+ *
+ * All its logs share one `since`. That is fresh for as long as recent answers show that the log has not grown much.
  */
 export class AppendStream {
   private readonly openedAt = performance.now();
+  private answeredAt = this.openedAt;
   private length = 0;
+  /** The first entry that it has stored. */
+  private first: Pick<LogEntry, 'index' | 'term'> | null = null;
+  /** Whether its `since` or the role of its node may be out of date. */
+  private isOutdated = false;
 
   /** @param since that of its logs that have no other */
   constructor(
@@ -24,14 +41,17 @@ export class AppendStream {
     readonly since: string,
   ) {}
 
-  /** Whether it may take another batch. */
+  /** Whether it may take another batch. Between two batches, a node sends something only to end the stream. */
   get isFresh(): boolean {
-    const isOld = performance.now() - this.openedAt >= CLIENT_STREAM_MS_MAX;
-    return !isOld && this.length < CLIENT_STREAM_LENGTH_MAX && this.request.signal?.aborted !== true;
+    const { request } = this;
+    const now = performance.now();
+    const lifeMs = this.requests.endpoints.stateOf(request.node).keepOpenMs || CLIENT_STREAM_MS_MAX;
+    const isOld = now - this.openedAt >= lifeMs || now - this.answeredAt >= CLIENT_SINCE_MS;
+    return !isOld && !this.isOutdated && this.length < CLIENT_STREAM_LENGTH_MAX && !request.isReadable;
   }
 
-  /** Sends a batch, and returns its answers. @throws Fault */
-  async send(logs: readonly NamedLog[], session: string, ms: number): Promise<NodeAnswer> {
+  /** Sends a batch, and reads its answers. @throws Fault */
+  async send(logs: readonly NamedLog[], session: string, ms: number): Promise<Outcome> {
     const { requests, request, since } = this;
     const body = linesOf(logs, since);
     this.length += body.length;
@@ -39,12 +59,24 @@ export class AppendStream {
     const head =
       request.head ??
       (await requests.begin(request, requestForLines(body, session, since, { staysOpen: true }), ms));
-    return answerOf(request.node, head, await readLines(request, logs.length, ms));
+    const outcome = outcomeOfMany(
+      logs,
+      answerOf(request.node, head, await readLines(request, logs.length, ms)),
+    );
+    const last = outcome.results.at(-1);
+    if (last !== undefined && !(last instanceof Error)) this.stored(last);
+    return outcome;
   }
 
   /** Ends the request. Its connection is kept for the next one, if the node answers within `ms`. */
   close(ms: number): void {
     void finish(this.request, ms);
+  }
+
+  private stored({ index, term }: LogEntry): void {
+    const first = (this.first ??= { index, term });
+    this.isOutdated = term !== first.term || index - first.index >= CLIENT_STREAM_LOG_GROWTH_MAX;
+    this.answeredAt = performance.now();
   }
 }
 
@@ -57,7 +89,7 @@ export async function answersOpenRequests(requests: NodeRequests, request: HttpR
     const probe = { ...NO_APPENDS, body: '{}\n', staysOpen: true };
     const { status } = await requests.begin(request, probe, CLIENT_PROBE_MS);
     const text = await readLines(request, 1, CLIENT_PROBE_MS);
-    await finish(request, CLIENT_PROBE_MS);
+    void finish(request, CLIENT_PROBE_MS);
     return status === 200 && text.includes('"ok":false');
   } catch {
     request.close();

@@ -54,7 +54,7 @@ export class ClientCalls {
 
   constructor(
     readonly requests: NodeRequests,
-    sender: AppendSender,
+    private readonly sender: AppendSender,
     private readonly settings: CallSettings,
   ) {
     this.appends = new AppendQueue(requests.endpoints, sender);
@@ -72,6 +72,7 @@ export class ClientCalls {
   close(nodeEnd: NodeEnd | null = null): Promise<void> {
     if (this.closed === null) this.nodeEnd = nodeEnd;
     this.closed ??= new Promise((resolve) => (this.onLastAppend = resolve));
+    this.sender.close();
     this.closing.abort(nodeEnd?.error ?? closedError('the read was cancelled'));
     if (this.waitingAppends === 0) this.onLastAppend();
     return this.closed;

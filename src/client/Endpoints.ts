@@ -9,6 +9,8 @@ interface NodeState {
   /** That of its last answer to an append, and when it came, monotonic ms. */
   since: string | null;
   sinceAt: number;
+  /** Mokka-Keep-Open of its last answer to an append; 0: it had none, as in releases before 0.5.0. */
+  keepOpenMs: number;
   /** Whether its long polls have keep-alives that arrive in time; null: not known yet. */
   keepsAlive: boolean | null;
   /** See {@link OutgoingRequest.reconnects}. */
@@ -56,6 +58,7 @@ export class Endpoints {
         role: null,
         since: null,
         sinceAt: -Infinity,
+        keepOpenMs: 0,
         keepsAlive: null,
         reconnects: false,
         retryAt: 0,

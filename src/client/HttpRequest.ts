@@ -62,6 +62,16 @@ export class HttpRequest {
     if (!this.isClosed) this.transfer?.write?.(text);
   }
 
+  /** See {@link Transfer.unref}. */
+  unref(): void {
+    this.transfer?.unref?.();
+  }
+
+  /** See {@link Transfer.isReadable}. */
+  get isReadable(): boolean {
+    return this.isClosed || this.transfer?.isReadable?.() === true;
+  }
+
   /** The next piece of the answer; null after the last. */
   async read(ms: number): Promise<string | null> {
     this.onProgress();

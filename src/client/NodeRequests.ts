@@ -19,6 +19,8 @@ export interface RequestContent {
   readonly body?: string;
   /** See {@link OutgoingRequest.staysOpen}. */
   readonly staysOpen?: boolean;
+  /** See {@link OutgoingRequest.isShared}. */
+  readonly isShared?: boolean;
   /** How long the node may wait on purpose before it answers, ms. */
   readonly waitMs?: number;
   /**
@@ -114,7 +116,8 @@ export class NodeRequests {
     const now = performance.now();
     // An answer to GET may come from a cache, and its since is as old as that answer.
     const since = method === 'POST' ? head.header('mokka-since') : null;
-    if (since !== null) Object.assign(state, { since, sinceAt: now });
+    if (since !== null)
+      Object.assign(state, { since, sinceAt: now, keepOpenMs: Number(head.header('mokka-keep-open')) || 0 });
     // A proxy may hold keep-alives back until the answer is whole.
     if (waitMs > 0) state.keepsAlive = request.quietMs > 0 && now - sentAt < waitMs;
     return head;
@@ -127,14 +130,18 @@ export class NodeRequests {
 
   private async send(
     request: HttpRequest,
-    { path, method = 'GET', headers, body, staysOpen = false, waitMs = 0 }: RequestContent,
+    { path, method = 'GET', headers, body, staysOpen = false, isShared = false, waitMs = 0 }: RequestContent,
     ms: number,
   ): Promise<AnswerHead> {
     const state = this.endpoints.stateOf(request.node);
     const { reconnects } = state;
     state.reconnects = false;
     const all = Object.assign({}, headers, waitMs > 0 ? KEEP_ALIVE : null, this.authorization);
-    const head = await request.open(path, { method, headers: all, body, staysOpen, reconnects }, ms);
+    const head = await request.open(
+      path,
+      { method, headers: all, body, staysOpen, reconnects, isShared },
+      ms,
+    );
     state.role = head.header('mokka-role') ?? state.role;
     return head;
   }
@@ -144,7 +151,12 @@ export class NodeRequests {
     if (this.endpoints.retryAfter(node) > 0) return false;
     const request = this.newRequest(signal, node);
     const statusOf = async (path: string): Promise<number> => {
-      const head = await this.send(request, { path }, CLIENT_SEARCH_PROBE_MS);
+      // A single address may be a balancer's, where a probe proves only its own connection.
+      const head = await this.send(
+        request,
+        { path, isShared: this.endpoints.urls.length > 1 },
+        CLIENT_SEARCH_PROBE_MS,
+      );
       const { status } = head;
       // Only releases with keep-alives name their role here. A long poll shows later whether a proxy holds them back.
       if (head.header('mokka-role') !== null) this.endpoints.stateOf(node).keepsAlive ??= true;

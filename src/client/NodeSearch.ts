@@ -1,6 +1,6 @@
 import { CLIENT_SEARCH_PAUSE_GROWTH, CLIENT_SEARCH_PAUSE_MS_MAX } from './clientLimits';
 import type { Endpoints } from './Endpoints';
-import { onAbort, wait } from './waits';
+import { ENDED, onAbort, wait } from './waits';
 
 /** Resolves with whether a node can serve. */
 export type ProbeNode = (node: string, signal: AbortSignal) => Promise<boolean>;
@@ -44,7 +44,7 @@ export class NodeSearch {
         search.waiting.delete(end);
         if (search.waiting.size > 0) return;
         this.searches.delete(first);
-        search.ending.abort();
+        search.ending.abort(ENDED);
       };
       const unlisten = onAbort(signal, end);
       search.waiting.add(end);

@@ -7,6 +7,8 @@ export interface OutgoingRequest {
   readonly staysOpen: boolean;
   /** Closes the idle connections to this address first: a balancer may lead a new one to another node. `fetch` cannot do this. */
   readonly reconnects?: boolean;
+  /** It changes nothing, and other clients of this process may use its answer: see SharedRequests. */
+  readonly isShared?: boolean;
 }
 
 /** The head of an answer. */
@@ -25,6 +27,10 @@ export interface Transfer {
   rest?(): string | null;
   /** Sends more of a body that stays open; null ends it. `fetch` cannot do this. */
   write?(text: string | null): void;
+  /** Until the next write, the connection does not keep the process alive. */
+  unref?(): void;
+  /** Whether {@link read} would not have to wait: a piece of the answer has come, or its end, or an error. */
+  isReadable?(): boolean;
   /** Closes the connection. Promises that wait need not settle. */
   abort(): void;
 }

@@ -7,7 +7,13 @@ import { nodeTransport } from './nodeTransport';
 import type { AnswerHead, OutgoingRequest, Transfer, Transport } from './Transport';
 import { wait } from './waits';
 
-const LIVEZ: OutgoingRequest = { method: 'GET', headers: {}, body: undefined, staysOpen: false };
+const LIVEZ: OutgoingRequest = {
+  method: 'GET',
+  headers: {},
+  body: undefined,
+  staysOpen: false,
+  isShared: true,
+};
 
 /** The transport of one client. @param own the option `fetch` */
 export function transportOf(urls: readonly string[], own: typeof fetch | undefined): Transport {

@@ -5,7 +5,7 @@ import type { Endpoints } from './Endpoints';
 import type { HttpRequest } from './HttpRequest';
 import type { NodeSearch } from './NodeSearch';
 import { pauseAfter } from './Retries';
-import { NOTHING, onTimeout, wait } from './waits';
+import { ENDED, NOTHING, onTimeout, wait } from './waits';
 
 /** A read, a batch of appends, or the wait for the next piece of a stream. */
 export interface Work<T> {
@@ -148,7 +148,7 @@ export class Tries<T> {
 
   private stopWatching(): void {
     this.cancelTimer();
-    this.searching?.abort();
+    this.searching?.abort(ENDED);
     this.searching = null;
   }
 }

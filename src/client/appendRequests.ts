@@ -45,7 +45,7 @@ const POST = { path: '/v1/log', method: 'POST' } as const;
 const NDJSON = { 'content-type': 'application/x-ndjson' };
 
 /** A request without any line. It stores nothing. Its answer has a fresh `since`, and the node's role. */
-export const NO_APPENDS: RequestContent = { ...POST, headers: NDJSON, body: '' };
+export const NO_APPENDS: RequestContent = { ...POST, headers: NDJSON, body: '', isShared: true };
 
 /**
  * The request for one log, which nodes of all releases accept.
@@ -167,5 +167,7 @@ interface Line {
 }
 
 function entryOf({ key, value, nonce }: NamedLog, result: AppendResult): LogEntry {
-  return Object.assign(result, { log: result.log ?? { key, value: { value, nonce } } });
+  const entry: { log?: LogEntry['log'] } = result;
+  entry.log ??= { key, value: { value, nonce } };
+  return entry as LogEntry;
 }

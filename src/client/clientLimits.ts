@@ -107,6 +107,12 @@ export const CLIENT_GATHER_STEPS = 16;
 export const CLIENT_FIND_LEADER_MS = 2_000;
 export const CLIENT_FIND_LEADER_MS_MAX = 32_000;
 
+/** Equal probes of one process share a request if they begin within this time, ms: much less than an answer needs to be late. */
+export const CLIENT_SHARE_MS = 50;
+
+/** Idle connections of a process to one node: as many as the node keeps. With Node's 256, a thousand clients would keep reconnecting. */
+export const CLIENT_IDLE_CONNECTIONS_MAX = 1100;
+
 /** The time limit of a request that no call waits for, ms. */
 export const CLIENT_PROBE_MS = 1_000;
 
@@ -116,12 +122,20 @@ export const CLIENT_CHOICE_PROBE_MS = 3_000;
 /** After this many batches without a pause, the next ones share a request. A short program sends no probe for that. */
 export const CLIENT_STREAM_AFTER_BATCHES = 8;
 
+/** The same at a node that offers to keep requests open. There only a pause of CLIENT_SINCE_MS counts. */
+export const CLIENT_OFFERED_STREAM_AFTER_BATCHES = 2;
+
 /**
- * Such a request takes no more batches after this time, ms, or this many characters. Each new one checks the token, and brings a
- * fresh `since` and role. Proxies limit the length of a request.
+ * Such a request takes no more batches after this time, ms, unless its node offers more. Each new one lets a node of 0.4.0 check the
+ * token, and a busy node give the slot to another client.
  */
 export const CLIENT_STREAM_MS_MAX = 400;
+
+/** Nor after this many characters. Proxies limit the length of a request. */
 export const CLIENT_STREAM_LENGTH_MAX = 256 * 1024;
+
+/** Nor when the log has grown by this many logs: half of those after which a node must search for each push with its `since`. */
+export const CLIENT_STREAM_LOG_GROWTH_MAX = 65_536;
 
 /** If a node does not answer an open request, it is probed again after this time, ms. */
 export const CLIENT_STREAM_PROBE_PAUSE_MS = 60_000;

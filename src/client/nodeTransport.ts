@@ -1,5 +1,6 @@
 import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
-import { CLIENT_READ_AHEAD_LENGTH } from './clientLimits';
+import { CLIENT_IDLE_CONNECTIONS_MAX, CLIENT_READ_AHEAD_LENGTH } from './clientLimits';
+import { SharedRequests } from './SharedRequests';
 import {
   isNotConnected,
   NotSent,
@@ -20,6 +21,7 @@ const REDIRECTS = [301, 302, 303, 307, 308];
 
 /** All clients of a process share their connections. An idle one does not keep the process alive. */
 const agents = new Map<HttpModule, Agent>();
+const shared = new SharedRequests();
 
 /**
  * Sends requests by `node:http`, which takes half the CPU of Node's `fetch`. The module is not imported, so that a bundler does
@@ -30,10 +32,14 @@ const agents = new Map<HttpModule, Agent>();
 export function nodeTransport(redirected: Transport): Transport | null {
   const { getBuiltinModule, versions } = runtime();
   if (getBuiltinModule === undefined || (versions?.['bun'] ?? versions?.['deno']) !== undefined) return null;
-  return (url, request) => {
+  const transport: Transport = (url, request) => {
     const http = getBuiltinModule(url.startsWith('https:') ? 'node:https' : 'node:http') as HttpModule;
     let agent = agents.get(http);
-    if (agent === undefined) agents.set(http, (agent = new http.Agent({ keepAlive: true })));
+    if (agent === undefined)
+      agents.set(
+        http,
+        (agent = new http.Agent({ keepAlive: true, maxFreeSockets: CLIENT_IDLE_CONNECTIONS_MAX })),
+      );
     let transfer: Transfer = new NodeTransfer(http, agent, url, request);
     const head = transfer.head.then((first) => {
       if (request.staysOpen || !REDIRECTS.includes(first.status)) return first;
@@ -46,9 +52,12 @@ export function nodeTransport(redirected: Transport): Transport | null {
       read: () => transfer.read(),
       rest: () => transfer.rest?.() ?? null,
       write: (text) => transfer.write?.(text),
+      unref: () => transfer.unref?.(),
+      isReadable: () => transfer.isReadable?.() === true,
       abort: () => transfer.abort(),
     };
   };
+  return (url, request) => shared.send(transport, url, request);
 }
 
 /**
@@ -63,6 +72,7 @@ export class NodeTransfer implements Transfer {
   /** The part of the body that has come, and was not read yet. */
   private text = '';
   private end: 'whole' | Error | null = null;
+  private isUnreferenced = false;
   private wake: () => void = () => undefined;
 
   constructor(
@@ -98,7 +108,7 @@ export class NodeTransfer implements Transfer {
   }
 
   async read(): Promise<string | null> {
-    while (this.text === '' && this.end === null) await new Promise<void>((resolve) => (this.wake = resolve));
+    while (!this.isReadable()) await new Promise<void>((resolve) => (this.wake = resolve));
     const { text, end } = this;
     this.text = '';
     if (text.length >= CLIENT_READ_AHEAD_LENGTH) this.answer?.resume();
@@ -112,8 +122,23 @@ export class NodeTransfer implements Transfer {
   }
 
   write(text: string | null): void {
-    if (text === null) this.outgoing.end();
-    else this.outgoing.write(text);
+    const { outgoing } = this;
+    const { socket } = outgoing;
+    if (this.isUnreferenced) socket?.ref();
+    this.isUnreferenced = false;
+    if (text === null) outgoing.end();
+    else if (socket?.writable !== true || outgoing.writableLength > 0) outgoing.write(text);
+    // Node.js would make four writes of a chunk, and send them only after all promises.
+    else socket.write(`${Buffer.byteLength(text).toString(16)}\r\n${text}\r\n`);
+  }
+
+  unref(): void {
+    this.isUnreferenced = true;
+    this.outgoing.socket?.unref();
+  }
+
+  isReadable(): boolean {
+    return this.text !== '' || this.end !== null;
   }
 
   abort(): void {

@@ -6,6 +6,9 @@ export type Cancel = () => void;
 
 export const NOTHING: Cancel = () => undefined;
 
+/** The reason for signals that no caller sees. Without one, each abort would make an error with a stack trace. */
+export const ENDED = 'ended';
+
 const listeners = new WeakMap<AbortSignal, { readonly all: Set<() => void>; readonly callAll: () => void }>();
 
 /** Calls `listener` when the signal is aborted. All waits share one listener of a signal: Node.js warns of more than ten. */
@@ -36,7 +39,20 @@ export function onTimeout(ms: number, giveUp: () => void): Cancel {
     if (more === 0) giveUp();
     else timer = setTimeout(giveUp, more);
   }, Math.ceil(ms));
+  // Node.js has a list for each duration. It would remove and rebuild that for each request, unless the timer is unreferenced.
+  return () => clearTimeout(unreferenced(timer));
+}
+
+/** Calls `work` after this time, but does not keep the process alive for it. */
+export function inBackground(ms: number, work: () => void): Cancel {
+  const timer = unreferenced(setTimeout(work, ms));
   return () => clearTimeout(timer);
+}
+
+/** The timers of browsers are numbers. */
+function unreferenced<Timer extends { unref?(): unknown } | undefined>(timer: Timer): Timer {
+  timer?.unref?.();
+  return timer;
 }
 
 /** How long a wait goes on that should have ended at `dueAt`, ms. */

@@ -13,10 +13,12 @@ import { RequestError } from '../errors';
 import { notBound } from '../system/systemErrors';
 import {
   HTTP_BACKLOG,
+  HTTP_CHANGES_MAX,
   HTTP_CONNECTIONS_MAX,
   HTTP_HEAD_BYTES_MAX,
   HTTP_HEAD_MS,
   HTTP_IDLE_MS,
+  HTTP_KEEP_OPEN_CHANGES_MAX,
   HTTP_POLL_MS,
   HTTP_REQUESTS_MAX,
   HTTPS_HANDSHAKES_MAX,
@@ -54,7 +56,7 @@ export class HttpServer {
   private readonly connections: Connections;
   private readonly handshakes = new TlsHandshakes(HTTPS_HANDSHAKES_MAX);
   private readonly active = {
-    changes: new ActiveRequests(HTTP_REQUESTS_MAX),
+    changes: new ActiveRequests(HTTP_CHANGES_MAX),
     reads: new ActiveRequests(HTTP_REQUESTS_MAX),
     /** ReaderSlots limits these. */
     live: new ActiveRequests(Infinity),
@@ -76,7 +78,8 @@ export class HttpServer {
     this.authorizer = new Authorizer(options.tokens);
     options.tokens.onChange = () => this.authorizer.checkAgain(this.requests);
     this.server = this.createServer((incoming, outgoing) => void this.serve(incoming, outgoing));
-    this.connections = new Connections(this.server, () => HTTP_CONNECTIONS_MAX + this.active.live.size);
+    const { live, changes } = this.active;
+    this.connections = new Connections(this.server, () => HTTP_CONNECTIONS_MAX + live.size + changes.size);
     this.connections.watch(options.tls === null ? 'connection' : 'secureConnection');
     refuseMalformed(this.server, this.connections);
     if (options.tls !== null) this.handshakes.watch(this.server);
@@ -205,6 +208,7 @@ export class HttpServer {
     const isLive = route.isLive?.(exchange.query) === true;
     const kind = isLive ? this.active.live : this.kindOf(route, exchange.incoming);
     this.begin({ exchange, scope: route.scope }, kind);
+    exchange.mayStayOpen = this.active.changes.size <= HTTP_KEEP_OPEN_CHANGES_MAX;
     if (isLive) this.readers.take(exchange);
     return route.serve(exchange, this.context);
   }
@@ -224,7 +228,7 @@ export class HttpServer {
     if (active.isFull)
       throw new RequestError(
         'BUSY',
-        `${HTTP_REQUESTS_MAX} requests are in flight at this node; nothing was done: try again when some have finished`,
+        `${active.size} requests are in flight at this node; nothing was done: try again when some have finished`,
       );
     const slot = active.add(request);
     outgoing.once('close', () => {

@@ -6,11 +6,21 @@
 import { KiB, MiB } from './bytes';
 
 /**
- * Requests of one kind in progress at once. One more is refused (BUSY). A prompt may have the same number of commands in flight.
- * The kinds are changes, reads, and requests that need no token. So readers cannot keep appends out, programs cannot keep probes
+ * Reads in progress at once, and as many requests that need no token. One more is refused (BUSY). A prompt may have the same number
+ * of commands in flight. Each kind has its own slots. So readers cannot keep appends out, programs cannot keep probes
  * from an answer, and strangers cannot keep programs out. Streams and long polls count as FOLLOWERS_MAX says.
  */
 export const HTTP_REQUESTS_MAX = 256;
+
+/** The same for appends and other changes. A client has one such request, or two for a moment, and a large fleet has a thousand clients. */
+export const HTTP_CHANGES_MAX = 2048;
+
+/**
+ * How long a client may keep its request of lines open for later appends, ms: less than proxies allow a request. Such a request takes
+ * a slot even between two appends. So the offer ends at the second number of changes in progress.
+ */
+export const HTTP_KEEP_OPEN_MS = 10_000;
+export const HTTP_KEEP_OPEN_CHANGES_MAX = 1536;
 
 /**
  * Unanswered requests of one connection; their answers must be sent in order. One more closes the connection. Otherwise
@@ -53,6 +63,9 @@ export const HTTP_BYTES_MAX = 12 * MiB;
  * Python's urllib, send a whole request before they read: 100,000 lines of 200 bytes have 40 MB of answers.
  */
 export const HTTP_UNREAD_BYTES_MAX = 64 * MiB;
+
+/** Answers to lines up to this length, characters, go straight to the socket. Even in UTF-8 they cannot fill its buffer of 16 KiB. */
+export const HTTP_DIRECT_CHUNK_LENGTH_MAX = 4 * KiB;
 
 /** A request reserves memory for its unread answers in steps of this size, bytes. */
 export const HTTP_UNREAD_STEP_BYTES = MiB;
@@ -138,8 +151,8 @@ export const HTTP_HEAD_BYTES_MAX = 16 * KiB;
 export const LOG_TEXT_LENGTH_MAX = 4096;
 
 /**
- * Connections at once, without those of streams and long polls. One more closes the connection that has been idle for longest. A thousand idle ones take about
- * 20 MB, and over TLS three times as much.
+ * Connections at once, without those of changes, streams and long polls. One more closes the connection that has been idle for
+ * longest. A thousand idle ones take about 20 MB, and over TLS three times as much.
  */
 export const HTTP_CONNECTIONS_MAX = 1100;
 

@@ -19,6 +19,8 @@ const ENDED = new Error('the request has ended');
 export class HttpExchange {
   /** Whether the request had a token that allows it. */
   isAuthorized = false;
+  /** Whether the server has slots for requests that stay open between appends. */
+  mayStayOpen = false;
   /**
    * Called by {@link probeClient}, if set. It is needed when the answer has begun, or when nothing may be sent before the
    * answer.

@@ -11,6 +11,7 @@ export interface Incoming extends Readable, Pick<IncomingMessage, Head | 'comple
 export interface Outgoing extends Writable {
   readonly socket: Connection | null;
   readonly headersSent: boolean;
+  readonly chunkedEncoding?: boolean;
   setHeader(name: string, value: string): void;
   writeHead(status: number, headers?: OutgoingHttpHeaders): this;
   flushHeaders(): void;

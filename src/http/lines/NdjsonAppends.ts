@@ -91,6 +91,8 @@ export class NdjsonAppends {
   private pushed = 0;
   private polls: NodeJS.Timeout | undefined;
   private readonly waiters: (() => void)[] = [];
+  /** Ends the wait for more of the body. Answers do not end it. */
+  private onInput: () => void = () => undefined;
 
   constructor(
     private readonly exchange: HttpExchange,
@@ -113,7 +115,10 @@ export class NdjsonAppends {
     outgoing.writeHead(200, { ...STREAMED, 'content-type': NDJSON_TYPE, ...since, ...this.request.headers });
     if (answersEarly(this.sender, this.body.arrival)) this.sendHead();
     else this.polls = setInterval(() => this.poll(), ARRIVAL_POLL_MS);
-    const { wake } = this;
+    const wake = (): void => {
+      this.onInput();
+      this.wake();
+    };
     this.exchange.signal.addEventListener('abort', wake);
     // Nothing was sent or received for long: once the accepted lines are answered, the request ends.
     outgoing.on('timeout', () => this.idle());
@@ -148,11 +153,14 @@ export class NdjsonAppends {
     const { incoming } = this.exchange;
     while (!this.ended) {
       const chunk = this.body.read();
-      if (chunk !== null) this.reader.push(chunk);
-      else if (incoming.readableEnded) break;
-      else await this.progress();
+      if (chunk === null) {
+        if (incoming.readableEnded) break;
+        await new Promise<void>((resolve) => (this.onInput = resolve));
+        continue;
+      }
+      this.reader.push(chunk);
       await this.takeLines();
-      await this.holdUnfinished();
+      if (this.reader.unfinishedBytes > HTTP_BYTES_OWN) await this.holdUnfinished();
     }
     this.releaseUnfinished();
     // If the request was cut off, its last line may be incomplete.
@@ -180,8 +188,7 @@ export class NdjsonAppends {
    * length, so this is the memory that it gets.
    */
   private async holdUnfinished(): Promise<void> {
-    if (this.unfinished !== null || this.reader.unfinishedBytes <= HTTP_BYTES_OWN) return;
-    this.unfinished = await this.context.bytes.takeWhile(HTTP_BODY_BYTES_MAX, () => !this.ended);
+    this.unfinished ??= await this.context.bytes.takeWhile(HTTP_BODY_BYTES_MAX, () => !this.ended);
   }
 
   private releaseUnfinished(): void {
@@ -250,20 +257,24 @@ export class NdjsonAppends {
 
   private answer(slot: Slot, answer: LineAnswer): void {
     slot.answer = answer;
-    this.scheduleSend();
+    // At the end of this turn the node may wait for its disk. The client can use that time.
+    this.scheduleSend(this.answers === 'live' && answer.index !== null);
   }
 
   /** Sends the next answers soon. Those of logs that are committed together go out in one write. */
-  private scheduleSend(): void {
+  private scheduleSend(isUrgent = false): void {
     if (this.isSendScheduled || (this.slots.at(0)?.answer ?? null) === null) return;
     this.isSendScheduled = true;
-    setImmediate(() => {
-      if (this.exchange.incoming.complete) this.stopHolding();
-      this.isSendScheduled = false;
-      if (this.answers === 'live') this.sendAnswers();
-      else this.holdAnswers();
-    });
+    if (isUrgent) void Promise.resolve().then(this.send);
+    else setImmediate(this.send);
   }
+
+  private readonly send = (): void => {
+    if (this.exchange.incoming.complete) this.stopHolding();
+    this.isSendScheduled = false;
+    if (this.answers === 'live') this.sendAnswers();
+    else this.holdAnswers();
+  };
 
   private poll(): void {
     const { body, sender } = this;
@@ -354,6 +365,7 @@ export class NdjsonAppends {
   }
 
   private readonly wake = (): void => {
+    if (this.waiters.length === 0) return;
     for (const resolve of this.waiters.splice(0)) resolve();
   };
 

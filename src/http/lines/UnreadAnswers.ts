@@ -1,4 +1,5 @@
-import { HTTP_UNREAD_STEP_BYTES } from '../../limits/http';
+import { Socket } from 'node:net';
+import { HTTP_DIRECT_CHUNK_LENGTH_MAX, HTTP_UNREAD_STEP_BYTES } from '../../limits/http';
 import type { MemoryBudget, Release } from '../answers/MemoryBudget';
 import type { Outgoing } from '../answers/messages';
 
@@ -12,6 +13,7 @@ export class UnreadAnswers {
   /** The memory of the answered lines. It is released when the answers have memory of their own. */
   private readonly answered: Release[] = [];
   private waits = false;
+  private hasWritten = false;
 
   /** `onDrain`: called when more answers may be sent. */
   constructor(
@@ -29,8 +31,7 @@ export class UnreadAnswers {
 
   /** Sends answers. `release` is called when they have memory of their own, or are read. */
   send(text: string, release: Release): void {
-    // Until the client reads it, a string would be in memory twice: as text, and as the bytes to send.
-    this.outgoing.write(this.outgoing.writableNeedDrain ? Buffer.from(text) : text);
+    this.write(text);
     this.answered.push(release);
     this.mayGrow();
   }
@@ -44,6 +45,25 @@ export class UnreadAnswers {
     }
     releaseAll(this.answered);
     return true;
+  }
+
+  private write(text: string): void {
+    const { outgoing } = this;
+    const { socket } = outgoing;
+    const isShortChunk =
+      outgoing.chunkedEncoding === true && text !== '' && text.length <= HTTP_DIRECT_CHUNK_LENGTH_MAX;
+    // Node.js would make four writes of a chunk. It gets the first one, which may need the head, and all that must wait for a drain.
+    if (
+      isShortChunk &&
+      this.hasWritten &&
+      outgoing.writableLength === 0 &&
+      socket instanceof Socket &&
+      socket.writable
+    )
+      socket.write(`${Buffer.byteLength(text).toString(16)}\r\n${text}\r\n`);
+    // Until the client reads it, a string would be in memory twice: as text, and as the bytes to send.
+    else outgoing.write(outgoing.writableNeedDrain ? Buffer.from(text) : text);
+    this.hasWritten = true;
   }
 
   private async takeStep(): Promise<void> {

@@ -1,3 +1,4 @@
+import { HTTP_KEEP_OPEN_MS } from '../../limits/http';
 import { etagOf, jsonAnswer, JSON_TYPE, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { StatusError } from '../answers/problemAnswer';
@@ -34,7 +35,11 @@ const NDJSON_TYPES = [NDJSON_TYPE, 'application/ndjson', 'application/jsonl'];
  */
 const SHARED_HEADERS: readonly string[] = ['mokka-session', 'mokka-since'];
 
+const KEEP_OPEN = { 'mokka-keep-open': String(HTTP_KEEP_OPEN_MS) };
+
 const APPEND_HEADERS = {
+  'Mokka-Keep-Open':
+    'for how many ms a request of lines should stay open for later appends; left out when the node has few free slots',
   'Mokka-Role': 'leader or follower; an append at the leader saves one network hop',
   'Preference-Applied': 'the preferences of the request that the node has applied',
 };
@@ -110,7 +115,11 @@ async function append(exchange: HttpExchange, context: RouteContext): Promise<vo
   const { key, value } = parseBody(await readBody(exchange, bytes), appendSchema);
   const entry = await node.logApi.push(key, nonce === undefined ? { value } : { value, nonce }, options);
   const { index, term, hash, createdAt } = entry;
-  const headers = { etag: etagOf(hash), location: `/v1/log/${index}`, ...headersOf(node, preferences) };
+  const headers = {
+    etag: etagOf(hash),
+    location: `/v1/log/${index}`,
+    ...headersOf(exchange, node, preferences),
+  };
   exchange.answer(jsonAnswer(201, preferences.minimal ? { index, term, hash, createdAt } : entry, headers));
 }
 
@@ -130,10 +139,14 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
   const [session, since] = SHARED_HEADERS.map((name) => headerOf(headers, name));
   const api =
     (preferences.ordered ? node.orderedApi?.sequence(preferences.skipsConflicts) : undefined) ?? node.logApi;
-  const request = { ...preferences, api, session, since, headers: headersOf(node, preferences) };
+  const request = { ...preferences, api, session, since, headers: headersOf(exchange, node, preferences) };
   return new NdjsonAppends(exchange, context, request).run();
 }
 
-function headersOf(node: RouteContext['node'], preferences: Preferences): Readonly<Record<string, string>> {
-  return Object.assign(roleHeader(node), appliedHeader(preferences));
+function headersOf(
+  { mayStayOpen }: HttpExchange,
+  node: RouteContext['node'],
+  preferences: Preferences,
+): Readonly<Record<string, string>> {
+  return Object.assign(roleHeader(node), appliedHeader(preferences), mayStayOpen ? KEEP_OPEN : null);
 }

@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { RequestError } from '../../../src/client/clientErrors';
-import { CLIENT_IDLE_MS, CLIENT_WAKE_MS_MAX } from '../../../src/client/clientLimits';
+import { CLIENT_SINCE_MS, CLIENT_IDLE_MS, CLIENT_WAKE_MS_MAX } from '../../../src/client/clientLimits';
 import type { RequestOptions } from '../../../src/client/contract';
 import { Endpoints } from '../../../src/client/Endpoints';
 import { LogClient } from '../../../src/client/LogClient';
@@ -207,9 +207,13 @@ export class Program {
     const { process, network } = this;
     const { roundTrip, sync } = this.world.profile;
     process.note('the last call has ended');
+    await process.sleep(0);
+    // Without `close`, a request may stay open for the next append, unless it keeps the process alive.
+    const staysOpen = !this.closes && network.open.some(({ answer }) => answer?.keepsAlive === false);
+    const lingerMs = LINGER_MS + (staysOpen ? CLIENT_SINCE_MS : 0);
     // In steps, so that a pause of the process does not use up the time.
     const step = 10;
-    for (let ms = 0; ms < LINGER_MS + roundTrip + 2 * sync; ms += step) await process.sleep(step);
+    for (let ms = 0; ms < lingerMs + roundTrip + 2 * sync; ms += step) await process.sleep(step);
     const left = [
       ...process.liveTimers.map((ms) => `a timer of ${ms} ms`),
       ...network.open.flatMap(({ name, answer }) => (answer === null ? [] : `${answer.request} on ${name}`)),

@@ -1,14 +1,18 @@
+import { ServerResponse } from 'node:http';
 import { connect } from '../../../src/client';
 import {
+  CLIENT_SINCE_MS,
   CLIENT_STREAM_AFTER_BATCHES,
   CLIENT_STREAM_LENGTH_MAX,
+  CLIENT_STREAM_LOG_GROWTH_MAX,
   CLIENT_STREAM_MS_MAX,
 } from '../../../src/client/clientLimits';
+import { HTTP_KEEP_OPEN_MS } from '../../../src/limits/http';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
 import { fake, stopFakes } from '../../support/fakes/clientFixture';
 import { entry } from '../../support/fakes/FakeNode';
 
-/** Appends that follow each other without a pause share a request. Before Node.js 20.16 the client cannot do that. */
+/** Appends that follow each other closely share a request. Before Node.js 20.16 the client cannot do that. */
 
 let opened: TestServer;
 /** The number of pushes in each ordered request. */
@@ -17,7 +21,7 @@ let now: number;
 beforeEach(async () => {
   opened = await TestServer.open();
   streams = [];
-  now = performance.now();
+  now = Math.floor(performance.now());
   jest.spyOn(performance, 'now').mockImplementation(() => now);
   const { logApi } = opened.node;
   const sequence = () => {
@@ -44,21 +48,65 @@ async function inStream(more: (log: ReturnType<typeof connect>) => Promise<unkno
   const log = connect({ endpoints: opened.server.address, token: 'token-of-admin' });
   while (streams.length === 0) await log.append('k', 'v');
   await more(log);
+  await log.close();
+}
+
+/** The node sends no Mokka-Keep-Open, like one of 0.4.0. */
+function hideOffer(): void {
+  const writeHead = Reflect.get(ServerResponse.prototype, 'writeHead');
+  jest.spyOn(ServerResponse.prototype, 'writeHead').mockImplementation(function (
+    this: ServerResponse,
+    status,
+    headers = {},
+  ) {
+    Reflect.deleteProperty(headers, 'mokka-keep-open');
+    return writeHead.call(this, status, headers);
+  });
 }
 
 withStreams('a stream of appends', () => {
-  test('takes one batch after the other, and ends when no append follows', async () => {
+  test.each([
+    ['stays open over a short pause', true, CLIENT_SINCE_MS - 1, 5],
+    ['ends in a long pause', true, CLIENT_SINCE_MS, 4],
+    ['ends in any pause if the node does not offer more', false, 0, 4],
+  ])('takes one batch after the other, and %s', async (_, isOffered, pauseMs, count) => {
+    if (!isOffered) hideOffer();
     await inStream(async (log) => {
       await Promise.all([log.append('k', 'a'), log.append('k', 'b')]);
-      expect(await log.append('k', 'c')).toEqual(opened.node.log.at(-1));
+      expect(await log.append('k', 'ü €')).toEqual(opened.node.log.at(-1));
       await new Promise(setImmediate);
-      await log.append('k', 'alone');
+      now += pauseMs;
+      await log.append('k', 'later');
     });
-    expect(streams).toEqual([4]);
-    expect(opened.node.log.length).toBeGreaterThan(CLIENT_STREAM_AFTER_BATCHES + 4);
+    expect(streams).toEqual([count]);
+  });
+
+  test('is used for as long as the node offers, while answers keep coming', async () => {
+    await inStream(async (log) => {
+      for (let at = 0; at < 20; at++) {
+        now += HTTP_KEEP_OPEN_MS / 20;
+        await log.append('k', 'a');
+      }
+    });
+    expect(streams).toEqual([20, 1]);
+  });
+
+  test.each([
+    ['another term', { term: 99 }],
+    ['that the log has grown much', { index: CLIENT_STREAM_LOG_GROWTH_MAX + 1000 }],
+  ])('is replaced when an answer shows %s', async (_, fields) => {
+    await inStream(async (log) => {
+      jest
+        .spyOn(opened.node.logApi, 'push')
+        .mockResolvedValueOnce({ ...entry(1), ...opened.node.log[0], ...fields });
+      await log.append('k', 'a');
+      await log.append('k', 'b');
+    });
+    expect(streams).toEqual([2, 1]);
   });
 
   test('is replaced by a new one when it is too old, or too long', async () => {
+    hideOffer();
     await inStream(async (log) => {
       now += CLIENT_STREAM_MS_MAX;
       await log.append('k', 'a');
@@ -69,6 +117,7 @@ withStreams('a stream of appends', () => {
   });
 
   test('does not pass the since of a caller on to later appends', async () => {
+    hideOffer();
     await inStream(async (log) => {
       now += CLIENT_STREAM_MS_MAX;
       await log.append('k', 'a', { idempotencyKey: 'a', since: 'old' });

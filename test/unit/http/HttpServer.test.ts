@@ -1,7 +1,12 @@
 import { connect, type Socket, type AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import { createServer, request } from 'node:https';
-import { HTTP_PIPELINED_MAX, HTTP_REQUESTS_MAX } from '../../../src/limits/http';
+import {
+  HTTP_CHANGES_MAX,
+  HTTP_KEEP_OPEN_CHANGES_MAX,
+  HTTP_PIPELINED_MAX,
+  HTTP_REQUESTS_MAX,
+} from '../../../src/limits/http';
 import type { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { ReaderSlots, TlsHandshakes } from '../../../src/http/HttpServer';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
@@ -40,23 +45,30 @@ describe('the slots for requests', () => {
     while (opened.node.pushes.length < times) await new Promise(setImmediate);
   }
 
-  /** Gives the answers to come, once the node holds a push in each slot. */
-  function takeAllSlots(): Promise<Promise<Response>[]> {
+  /** Resolves when the node holds this many more pushes. */
+  async function takeSlots(count: number): Promise<Socket[]> {
     const before = opened.node.pushes.length;
-    return inBatches(
-      HTTP_REQUESTS_MAX,
-      () => opened.post(BODY),
-      (count) => pushed(before + count),
+    const sockets = Array.from({ length: count / HTTP_PIPELINED_MAX }, () =>
+      send(push().repeat(HTTP_PIPELINED_MAX)),
     );
+    await pushed(before + count);
+    return sockets;
   }
 
   test('when appends fill all slots, one more is BUSY, while probes and reads are answered', async () => {
-    const pushes = await takeAllSlots();
+    await takeSlots(HTTP_CHANGES_MAX);
     const more = await opened.post(BODY);
     expect([more.status, ((await more.json()) as { code: string }).code]).toEqual([503, 'BUSY']);
     for (const path of ['/livez', '/readyz', '/v1/info']) expect((await opened.fetch(path)).status).toBe(200);
-    release();
-    for (const answer of await Promise.all(pushes)) expect(answer.status).toBe(201);
+  });
+
+  test('a node offers to keep requests open, until few slots are free', async () => {
+    const offer = async () =>
+      (await opened.post('', { 'content-type': 'application/x-ndjson' })).headers.get('mokka-keep-open');
+    await takeSlots(HTTP_KEEP_OPEN_CHANGES_MAX - HTTP_PIPELINED_MAX);
+    expect(await offer()).toBe('10000');
+    await takeSlots(HTTP_PIPELINED_MAX);
+    expect(await offer()).toBeNull();
   });
 
   test('a connection with more than HTTP_PIPELINED_MAX unanswered requests is closed', async () => {
@@ -70,19 +82,18 @@ describe('the slots for requests', () => {
   });
 
   test('a client that disconnects releases the slots of all its pipelined requests', async () => {
-    const connections = HTTP_REQUESTS_MAX / HTTP_PIPELINED_MAX;
-    const sockets = Array.from({ length: connections }, () => send(push().repeat(HTTP_PIPELINED_MAX)));
-    await pushed(HTTP_REQUESTS_MAX);
+    const sockets = await takeSlots(HTTP_CHANGES_MAX);
     expect((await opened.post('no JSON')).status).toBe(503);
     for (const socket of sockets) socket.destroy();
     while ((await opened.post('no JSON')).status === 503);
-    const more = await takeAllSlots();
-    release();
-    for (const answer of await Promise.all(more)) expect(answer.status).toBe(201);
+    await takeSlots(HTTP_CHANGES_MAX);
+    expect(opened.node.pushes).toHaveLength(2 * HTTP_CHANGES_MAX);
   });
 
   test('a body that its client breaks off releases its slot, and is not reported as a fault', async () => {
-    for (let client = 0; client < HTTP_REQUESTS_MAX + 1; client++) {
+    const taken = HTTP_CHANGES_MAX - HTTP_PIPELINED_MAX;
+    await takeSlots(taken);
+    for (let client = 0; client < HTTP_PIPELINED_MAX + 1; client++) {
       const socket = send(push(100));
       await new Promise((resolve) => socket.once('connect', resolve));
       // The node reads what was sent before.
@@ -91,11 +102,11 @@ describe('the slots for requests', () => {
     }
     expect((await opened.post('no JSON')).status).toBe(400);
     expect(faults).toEqual([]);
-    expect(opened.node.pushes).toEqual([]);
+    expect(opened.node.pushes).toHaveLength(taken);
   });
 
   test.each(['wait=50', 'follow=ndjson'])(
-    'readers with %s take no slot of an append, even if they outnumber the slots',
+    'readers with %s take no slot of another request, even if they outnumber the slots',
     async (query) => {
       const readers = HTTP_REQUESTS_MAX + 1;
       opened.node.leaveSlots(readers);

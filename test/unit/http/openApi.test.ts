@@ -80,6 +80,7 @@ test('each operation has an id of its own, and an append has the headers that th
   const { headers } = await opened.post({ key: 'b', value: '2' }, { prefer: 'return=minimal' });
   const listed = Object.keys(document.paths['/v1/log']?.['post']?.responses['201']?.headers ?? {});
   expect(listed.filter((name) => headers.has(name))).toEqual([
+    'Mokka-Keep-Open',
     'Mokka-Role',
     'Preference-Applied',
     'ETag',

@@ -68,6 +68,7 @@ export class Connection {
     const push = (piece: Buffer | null): void => this.atNode(() => incoming.push(piece));
     const write = (text: string | null): void => {
       if (this.answer !== answer || text === '') return;
+      answer.keepsAlive = true;
       this.isBodyOpen = text !== null;
       if (text === null) {
         this.whenConnected(() => this.up.send(() => push(null)));
@@ -86,7 +87,15 @@ export class Connection {
     const abort = (): void => {
       if (this.answer === answer) this.close('aborted');
     };
-    return { head: answer.head, read: () => answer.read(), write, abort };
+    const unref = (): void => void (answer.keepsAlive = false);
+    return {
+      head: answer.head,
+      read: () => answer.read(),
+      isReadable: () => answer.isReadable,
+      write,
+      unref,
+      abort,
+    };
   }
 
   /** Closes the program's end. A node goes on with a request that it has got whole. */
@@ -190,6 +199,8 @@ class Answer {
   readonly head: Promise<AnswerHead>;
   end: 'whole' | Error | null = null;
   closesConnection = false;
+  /** Whether the process would wait for it before it ends. */
+  keepsAlive = true;
   private text = '';
   private readonly decoder = new StringDecoder();
   private resolve: (head: AnswerHead) => void = () => undefined;
@@ -218,8 +229,12 @@ class Answer {
     this.wake();
   }
 
+  get isReadable(): boolean {
+    return this.text !== '' || this.end !== null;
+  }
+
   async read(): Promise<string | null> {
-    while (this.text === '' && this.end === null) await new Promise<void>((resolve) => (this.wake = resolve));
+    while (!this.isReadable) await new Promise<void>((resolve) => (this.wake = resolve));
     const { text, end } = this;
     this.text = '';
     if (text !== '') return text;
