@@ -1,12 +1,16 @@
 import { ServerResponse } from 'node:http';
 import { connect } from '../../../src/client';
 import {
+  CLIENT_PROBE_MS,
   CLIENT_SINCE_MS,
   CLIENT_STREAM_AFTER_BATCHES,
   CLIENT_STREAM_LENGTH_MAX,
   CLIENT_STREAM_LOG_GROWTH_MAX,
   CLIENT_STREAM_MS_MAX,
 } from '../../../src/client/clientLimits';
+import { AppendStream } from '../../../src/client/AppendStream';
+import { NodeRequests } from '../../../src/client/NodeRequests';
+import { NodeTransfer } from '../../../src/client/nodeTransport';
 import { HTTP_KEEP_OPEN_MS } from '../../../src/limits/http';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
 import { fake, stopFakes } from '../../support/fakes/clientFixture';
@@ -156,5 +160,57 @@ withStreams('a stream of appends', () => {
     expect(new Set(node.requests.map(({ headers }) => headers['content-type']))).toEqual(
       new Set(['application/json']),
     );
+  });
+
+  test('is probed for less and less often if pauses end the probes', async () => {
+    const headers = { 'mokka-role': 'leader', 'mokka-since': 'mark', 'mokka-keep-open': HTTP_KEEP_OPEN_MS };
+    const node = await fake((_, answer) => answer.writeHead(201, headers).end(JSON.stringify(entry(1))));
+    const log = connect({ endpoints: node.url });
+    const begin = jest.spyOn(NodeRequests.prototype, 'begin');
+    const probedAt: number[] = [];
+    for (let step = 0; step <= 16; step++, now += CLIENT_PROBE_MS / 2) {
+      await log.append('k', 'v');
+      await new Promise(setImmediate);
+      if (begin.mock.calls.some(([, { staysOpen }]) => staysOpen === true)) probedAt.push(step);
+      begin.mockClear();
+    }
+    expect(probedAt).toEqual([2, 4, 8, 16]);
+  });
+
+  test('is replaced if its node has sent something between two batches', async () => {
+    await inStream(async (log) => {
+      jest.spyOn(NodeTransfer.prototype, 'isReadable').mockReturnValueOnce(true);
+      await log.append('k', 'a');
+    });
+    expect(streams).toEqual([1, 1]);
+  });
+
+  test('keeps no process alive in a pause, and its timer ends it only while the pause lasts', async () => {
+    await inStream(async (log) => {
+      const unref = jest.spyOn(NodeTransfer.prototype, 'unref');
+      const close = jest.spyOn(AppendStream.prototype, 'close');
+      const timers = jest.spyOn(globalThis, 'setTimeout');
+      const pause = async () => {
+        timers.mockClear();
+        await new Promise(setImmediate);
+        return timers.mock.calls.find(([, ms]) => ms === CLIENT_SINCE_MS)?.[0];
+      };
+      const firstTimer = await pause();
+      expect(unref).toHaveBeenCalledTimes(1);
+      await log.append('k', 'a');
+      firstTimer?.();
+      expect(close).not.toHaveBeenCalled();
+      (await pause())?.();
+      expect(close).toHaveBeenCalledTimes(1);
+    });
+  });
+
+  test.each(['before', 'during'])('ends if its client is closed %s a pause', async (when) => {
+    const close = jest.spyOn(AppendStream.prototype, 'close');
+    await inStream(async () => {
+      if (when === 'during') await new Promise(setImmediate);
+    });
+    await new Promise(setImmediate);
+    expect(close).toHaveBeenCalledTimes(1);
   });
 });

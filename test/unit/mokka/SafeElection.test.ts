@@ -1,3 +1,6 @@
+import EventTypes from 'mokka/dist/consensus/constants/EventTypes';
+import NodeStates from 'mokka/dist/consensus/constants/NodeStates';
+import { Mokka } from 'mokka';
 import { packageVersion } from '../../../src/system/packageVersion';
 import { PacketType } from '../../../src/mokka/messages/ElectionPacket';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
@@ -150,4 +153,21 @@ describe('versions', () => {
       { data: { round: 0, termAtLeast: 0, version: packageVersion() } },
     ]);
   });
+});
+
+test('a heartbeat with the known proof is answered without a new check, and one with another proof is checked', async () => {
+  const store = new MemoryLogStore();
+  store.setMembership('voter');
+  const node = new LoneElection(store);
+  node.setState(NodeStates.FOLLOWER, 1, node.peers[0] ?? '', '1:aa:bb');
+  const check = jest.spyOn(Mokka.prototype, 'emitPacket').mockResolvedValue();
+  const emit = jest.spyOn(node, 'emit');
+  await node.receive(PacketType.HEARTBEAT, 1, { round: 1 }, '1:aa:bb');
+  expect(node.blamed).toEqual([]);
+  expect(node.asked(PacketType.HEARD)).toMatchObject([{ data: { round: 1, knowsPauses: true } }]);
+  expect(emit).toHaveBeenCalledWith(EventTypes.ACK);
+  expect(check).not.toHaveBeenCalled();
+  await node.receive(PacketType.HEARTBEAT, 2, { round: 1 }, '2:aa:bb');
+  expect(check).toHaveBeenCalledTimes(1);
+  await node.disconnect();
 });

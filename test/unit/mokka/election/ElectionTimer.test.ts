@@ -164,3 +164,30 @@ test('expiring the timer does not postpone an earlier deadline', () => {
   expect(hasExpired()()).toBe(false);
   expect(msUntil(hasExpired())).toBe(TIMEOUT + 3 * 400);
 });
+
+describe('a pause of the leader', () => {
+  test.each([
+    [HEARTBEAT, HEARTBEAT],
+    [10 * TIMEOUT, TIMEOUT / 2],
+  ])('of %i ms delays the election by %i ms', (pauseMs, delayMs) => {
+    timer.leaderPauses(pauseMs, now);
+    timer.heardLeader(now);
+    expect(msUntil(hasExpired())).toBe(TIMEOUT + delayMs);
+  });
+
+  test('counts as silence once its process is gone, and the node stays awake', () => {
+    timer.leaderPauses(HEARTBEAT, now);
+    timer.heardLeader(now);
+    const state = () => [timer.isLeaderSilent(LEADER, now + 2 * HEARTBEAT), timer.watchFrom <= now];
+    expect(state()).toEqual([false, false]);
+    timer.leaderGone(now);
+    expect(state()).toEqual([true, true]);
+  });
+});
+
+test('a sleep counts as a stall only if the tick after it is late', () => {
+  timer.sleeps(100);
+  expect([step(100), step(100)]).toEqual([0, 100 - HEARTBEAT]);
+  timer.sleeps(100);
+  expect(step(300)).toBe(300 - HEARTBEAT);
+});
