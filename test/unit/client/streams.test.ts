@@ -102,7 +102,7 @@ withStreams('a stream of appends', () => {
     await inStream(async (log) => {
       jest
         .spyOn(opened.node.logApi, 'push')
-        .mockResolvedValueOnce({ ...entry(1), ...opened.node.log[0], ...fields });
+        .mockResolvedValueOnce(Object.assign({}, opened.node.log[0], fields));
       await log.append('k', 'a');
       await log.append('k', 'b');
     });

@@ -36,6 +36,7 @@ export class LoneElection extends SafeElection {
   readonly blamed: Error[] = [];
   /** That of all links. */
   protocolVersion: number | null = null;
+  protected override readonly needsTicks = false;
   private readonly sent: Buffer[] = [];
 
   constructor(store: MemoryLogStore) {
