@@ -110,8 +110,9 @@ Other measures:
                     store, without a cluster. SCRIPT has other peers: it prints one line of JSON a level
 How:
   --inflight 1,64,256         requests that are unanswered at any time, one level each
-  --clients 1,8,64,1000       clients with one append at a time each, one level each; before them one append about
-                              every 20 ms, and idle servers. With only one of these two options, the other is left out
+  --clients 1,8,64,1000       clients with one append at a time each, one level each. It also measures one append about
+                              every 20 ms, and idle servers: the CPU of all, and the memory of one.
+                              --clients alone skips the levels of --inflight, and --inflight alone skips these
   --seconds 5  --warmup 1     of each level
   --key 16  --value 100       bytes
   --size 3                    nodes, 1 to ${MEMBERS_MAX}

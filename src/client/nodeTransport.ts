@@ -127,7 +127,7 @@ export class NodeTransfer implements Transfer {
     if (this.isUnreferenced) socket?.ref();
     this.isUnreferenced = false;
     if (text === null) outgoing.end();
-    else if (socket?.writable !== true || outgoing.writableLength > 0) outgoing.write(text);
+    else if (text === '' || socket?.writable !== true || outgoing.writableLength > 0) outgoing.write(text);
     // Node.js would make four writes of a chunk, and send them only after all promises.
     else socket.write(`${Buffer.byteLength(text).toString(16)}\r\n${text}\r\n`);
   }
