@@ -9,7 +9,7 @@ interface NodeState {
   /** That of its last answer to an append, and when it came, monotonic ms. */
   since: string | null;
   sinceAt: number;
-  /** Mokka-Keep-Open of its last answer to an append; 0: it had none, as in releases before 0.5.0. */
+  /** Mokka-Keep-Open of its last answer to an append; 0: none for this client. Releases before 0.5.0 make no such offer. */
   keepOpenMs: number;
   /** Whether its long polls have keep-alives that arrive in time; null: not known yet. */
   keepsAlive: boolean | null;

@@ -116,8 +116,7 @@ export class NodeRequests {
     const now = performance.now();
     // An answer to GET may come from a cache, and its since is as old as that answer.
     const since = method === 'POST' ? head.header('mokka-since') : null;
-    if (since !== null)
-      Object.assign(state, { since, sinceAt: now, keepOpenMs: Number(head.header('mokka-keep-open')) || 0 });
+    if (since !== null) Object.assign(state, { since, sinceAt: now, keepOpenMs: keepOpenMsOf(head) });
     // A proxy may hold keep-alives back until the answer is whole.
     if (waitMs > 0) state.keepsAlive = request.quietMs > 0 && now - sentAt < waitMs;
     return head;
@@ -175,4 +174,13 @@ export class NodeRequests {
       request.close();
     }
   }
+}
+
+/**
+ * A node's offer is for the connection that it sees. If that comes from another port, it is a proxy's. A proxy may have only a few
+ * connections to the node, and idle requests would block them.
+ */
+function keepOpenMsOf(head: AnswerHead): number {
+  const [, ms = 0, port] = /^(\d+); port=(\d+)/.exec(head.header('mokka-keep-open') ?? '') ?? [];
+  return Number(port) === head.localPort ? Number(ms) : 0;
 }

@@ -14,6 +14,8 @@ export interface OutgoingRequest {
 /** The head of an answer. */
 export interface AnswerHead {
   readonly status: number;
+  /** The port of the client's end of the connection, if the transport knows it. */
+  readonly localPort?: number | undefined;
   /** @param name in lower case */
   header(name: string): string | null;
 }

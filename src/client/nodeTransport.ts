@@ -10,6 +10,7 @@ import {
   type Transfer,
   type Transport,
 } from './Transport';
+import { NOTHING } from './waits';
 
 /** `node:http` or `node:https`. */
 type HttpModule = Pick<typeof import('node:http'), 'Agent' | 'request'>;
@@ -93,6 +94,8 @@ export class NodeTransfer implements Transfer {
     let isConnecting = false;
     if (!outgoing.reusedSocket)
       outgoing.once('socket', (socket) => {
+        // Node.js 20 has no listener while it frees a socket. An error in the last write of an open request would end the process.
+        socket.on('error', NOTHING);
         isConnecting = socket.connecting;
         socket.once(url.startsWith('https:') ? 'secureConnect' : 'connect', () => (isConnecting = false));
       });
@@ -153,7 +156,11 @@ export class NodeTransfer implements Transfer {
       this.wake();
     });
     answer.on('end', () => this.ended('whole')).on('error', (error) => this.ended(error));
-    return { status: answer.statusCode ?? 0, header: (name) => answer.headers[name]?.toString() ?? null };
+    return {
+      status: answer.statusCode ?? 0,
+      localPort: this.outgoing.socket?.localPort,
+      header: (name) => answer.headers[name]?.toString() ?? null,
+    };
   }
 
   private ended(end: 'whole' | Error): void {

@@ -20,6 +20,7 @@ export interface Outgoing extends Writable {
 
 export interface Connection {
   readonly readable: boolean;
+  readonly remotePort?: number | undefined;
   setTimeout(ms: number): void;
   end(): void;
   destroy(): void;

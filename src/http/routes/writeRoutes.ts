@@ -35,11 +35,9 @@ const NDJSON_TYPES = [NDJSON_TYPE, 'application/ndjson', 'application/jsonl'];
  */
 const SHARED_HEADERS: readonly string[] = ['mokka-session', 'mokka-since'];
 
-const KEEP_OPEN = { 'mokka-keep-open': String(HTTP_KEEP_OPEN_MS) };
-
 const APPEND_HEADERS = {
   'Mokka-Keep-Open':
-    'for how many ms a request of lines should stay open for later appends; left out when the node has few free slots',
+    'for how many ms a request of lines should stay open for later appends, and the port that the request came from; left out when the node has few free slots',
   'Mokka-Role': 'leader or follower; an append at the leader saves one network hop',
   'Preference-Applied': 'the preferences of the request that the node has applied',
 };
@@ -144,9 +142,12 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
 }
 
 function headersOf(
-  { mayStayOpen }: HttpExchange,
+  { mayStayOpen, incoming }: HttpExchange,
   node: RouteContext['node'],
   preferences: Preferences,
 ): Readonly<Record<string, string>> {
-  return Object.assign(roleHeader(node), appliedHeader(preferences), mayStayOpen ? KEEP_OPEN : null);
+  const offer = mayStayOpen && {
+    'mokka-keep-open': `${HTTP_KEEP_OPEN_MS}; port=${incoming.socket.remotePort ?? 0}`,
+  };
+  return Object.assign(roleHeader(node), appliedHeader(preferences), offer);
 }

@@ -55,8 +55,8 @@ async function inStream(more: (log: ReturnType<typeof connect>) => Promise<unkno
   await log.close();
 }
 
-/** The node sends no Mokka-Keep-Open, like one of 0.4.0. */
-function hideOffer(): void {
+/** The node sends no Mokka-Keep-Open, like one of 0.4.0, or this other one. */
+function hideOffer(other?: string): void {
   const writeHead = Reflect.get(ServerResponse.prototype, 'writeHead');
   jest.spyOn(ServerResponse.prototype, 'writeHead').mockImplementation(function (
     this: ServerResponse,
@@ -64,6 +64,7 @@ function hideOffer(): void {
     headers = {},
   ) {
     Reflect.deleteProperty(headers, 'mokka-keep-open');
+    if (other !== undefined) this.setHeader('mokka-keep-open', other);
     return writeHead.call(this, status, headers);
   });
 }
@@ -83,6 +84,15 @@ withStreams('a stream of appends', () => {
       await log.append('k', 'later');
     });
     expect(streams).toEqual([count]);
+  });
+
+  test('ends in any pause if the node sees another port, which is a proxy’s', async () => {
+    hideOffer('10000; port=1');
+    await inStream(async (log) => {
+      await new Promise(setImmediate);
+      await log.append('k', 'later');
+    });
+    expect(streams).toEqual([1]);
   });
 
   test('is used for as long as the node offers, while answers keep coming', async () => {
@@ -163,8 +173,12 @@ withStreams('a stream of appends', () => {
   });
 
   test('is probed for less and less often if pauses end the probes', async () => {
-    const headers = { 'mokka-role': 'leader', 'mokka-since': 'mark', 'mokka-keep-open': HTTP_KEEP_OPEN_MS };
-    const node = await fake((_, answer) => answer.writeHead(201, headers).end(JSON.stringify(entry(1))));
+    const headers = { 'mokka-role': 'leader', 'mokka-since': 'mark' };
+    const node = await fake((_, answer) =>
+      answer
+        .writeHead(201, { ...headers, 'mokka-keep-open': `10000; port=${answer.socket?.remotePort}` })
+        .end(JSON.stringify(entry(1))),
+    );
     const log = connect({ endpoints: node.url });
     const begin = jest.spyOn(NodeRequests.prototype, 'begin');
     const probedAt: number[] = [];

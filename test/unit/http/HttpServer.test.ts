@@ -66,7 +66,7 @@ describe('the slots for requests', () => {
     const offer = async () =>
       (await opened.post('', { 'content-type': 'application/x-ndjson' })).headers.get('mokka-keep-open');
     await takeSlots(HTTP_KEEP_OPEN_CHANGES_MAX - HTTP_PIPELINED_MAX);
-    expect(await offer()).toBe('10000');
+    expect(await offer()).toMatch(/^10000; port=[1-9]\d+$/);
     await takeSlots(HTTP_PIPELINED_MAX);
     expect(await offer()).toBeNull();
   });

@@ -217,7 +217,8 @@ class Answer {
   take(reply: Reply): void {
     if (reply.kind === 'head') {
       this.closesConnection = reply.headers['connection'] === 'close';
-      this.resolve({ status: reply.status, header: (name) => reply.headers[name] ?? null });
+      // A simulated node sees no ports, and names 0. So each connection counts as a direct one.
+      this.resolve({ status: reply.status, localPort: 0, header: (name) => reply.headers[name] ?? null });
     } else if (reply.kind === 'bytes') this.text += this.decoder.write(reply.bytes);
     else if (reply.kind === 'end') this.finish('whole');
     this.wake();
