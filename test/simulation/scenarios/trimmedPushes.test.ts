@@ -54,23 +54,6 @@ describe('a push whose log was trimmed is stored once', () => {
       it.leader();
       expectOnce(it, 0);
     }));
-
-  test('by a leader that had lost its disk after the trim', () =>
-    story(3, (it) => {
-      const leader = trimmed(it);
-      const [one = 0, other = 0] = it.followers();
-      for (const node of [one, other]) {
-        it.wipe(node);
-        it.start(node);
-        it.until(
-          `node ${node} is a member again`,
-          () => it.cluster.machine(node).disk.membership === 'voter',
-        );
-      }
-      it.crash(leader);
-      it.leader([one, other]);
-      expectOnce(it, one);
-    }));
 });
 
 test('a new push is never refused as too old in a log that is trimmed as fast as it is read', () =>

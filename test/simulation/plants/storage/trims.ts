@@ -44,6 +44,7 @@ export const trimForgetsPushes: Plant = {
 export const beginsWithoutReceipts: Plant = {
   name: 'begins-without-receipts',
   story: 'A member whose log begins at its leader’s floor does not learn which pushes are forgotten there.',
+  scenario: 'retry-at-wiped-leader',
   onStart(mokka) {
     const log = localLogOf(mokka);
     const beginAt = log.beginAt.bind(log);

@@ -77,6 +77,23 @@ export function resentAfterTrim(it: Scenario): boolean {
   return record.attempts.map(codeOf).join() === 'UNKNOWN_OUTCOME,STALE_NONCE';
 }
 
+/** A push is trimmed, and then repeated at a leader that had lost its disk. Only receipts tell that leader of the first try. */
+export function retryAtWipedLeader(it: Scenario): boolean {
+  const named = { session: '00000000000000aa', nonce: 1 };
+  const [leader, followers] = [it.leader(), it.followers()];
+  it.push(leader, named, 'once');
+  it.pushMany(leader, 3);
+  it.trim(leader, 2);
+  for (const node of followers) {
+    it.wipe(node);
+    it.start(node);
+    it.until(`node ${node} is a member again`, () => it.membership(node) === 'voter');
+  }
+  it.crash(leader);
+  expect(it.push(it.leader(followers), named, 'once')).toBe(1);
+  return true;
+}
+
 /** Returns the outcome of the retry; null if the first try was not committed. */
 function lateRetry(it: Scenario, meanwhile: (leader: number) => void): AttemptOutcome {
   const leader = it.leader();

@@ -11,6 +11,7 @@ import {
   resentAfterTrim,
   retryAfterStart,
   retryAfterTrim,
+  retryAtWipedLeader,
   retryWithSince,
 } from './conditions';
 import { fullAfterNeeded, lateSaveOfReplaced } from './disks';
@@ -50,6 +51,7 @@ const stories = {
   'retry-with-since': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: retryWithSince },
   'retry-after-trim': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: retryAfterTrim },
   'resent-after-trim': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: resentAfterTrim },
+  'retry-at-wiped-leader': { size: 3, play: retryAtWipedLeader },
   'lost-forward': { size: 3, limits: { FORWARD_PUSHES_MAX: 2 }, play: lostForward },
   'refused-in-sequence': { size: 3, play: refusedInSequence },
   'conflicts-in-sequence': { size: 3, play: conflictsInSequence },
