@@ -13,7 +13,7 @@ export interface Row {
   readonly measure:
     | 'add'
     | 'application'
-    | 'idle'
+    | 'idle servers'
     | 'get'
     | 'nodes'
     | 'failover'

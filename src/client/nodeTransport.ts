@@ -131,8 +131,8 @@ export class NodeTransfer implements Transfer {
     this.isUnreferenced = false;
     if (text === null) outgoing.end();
     else if (text === '' || socket?.writable !== true || outgoing.writableLength > 0) outgoing.write(text);
-    // Node.js would make four writes of a chunk, and send them only after all promises.
-    else socket.write(`${Buffer.byteLength(text).toString(16)}\r\n${text}\r\n`);
+    // Node.js would make four writes of a chunk, and send them only after all promises. A plain `Buffer` would make bundlers add one.
+    else socket.write(`${globalThis.Buffer.byteLength(text).toString(16)}\r\n${text}\r\n`);
   }
 
   unref(): void {

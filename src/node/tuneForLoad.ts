@@ -77,7 +77,10 @@ export function tuneByLoad(node: Commits): void {
     setTimeout(endWindow, LOAD_WINDOW_MS).unref();
   };
   const endWindow = (): void => {
-    if (latest - windowFrom >= LOAD_LOGS_MIN) return beginWindow();
+    if (latest - windowFrom >= LOAD_LOGS_MIN) {
+      beginWindow();
+      return;
+    }
     if (isLoaded) tuneForIdle();
     isCounting = isLoaded = false;
   };

@@ -16,7 +16,7 @@ const PEER_CLIENTS_MAX = 90;
 
 /** The result of one system in one round. */
 interface Level {
-  readonly measure: 'application' | 'idle';
+  readonly measure: 'application' | 'idle servers';
   readonly load: string;
   readonly system: string;
   /** The first one is compared between systems. */
@@ -57,7 +57,7 @@ async function measureSystem(run: Run, { name: system, start }: System, round: n
   };
   const levels = [await measure(`one every ${RARE_PAUSE_MS} ms`, 1, { pauseMs: RARE_PAUSE_MS })];
   progress.show(`round ${round}: ${system} is idle`);
-  levels.push({ measure: 'idle', load: 'none', system, figures: await idleFigures(run, pids) });
+  levels.push({ measure: 'idle servers', load: 'none', system, figures: await idleFigures(run, pids) });
   for (const count of options.clients.filter((each) => system === OURS || each <= PEER_CLIENTS_MAX))
     levels.push(await measure(count === 1 ? '1 client' : `${count} clients`, count));
   await client.end();

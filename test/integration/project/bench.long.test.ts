@@ -110,7 +110,11 @@ describe('npm run bench', () => {
     expect(rowsOf(stdout)).toMatchObject([
       { measure: 'versions' },
       { measure: 'application', load: 'one every 20 ms', p50_ms: number },
-      { measure: 'idle', cpu_ms_per_s: existsSync('/proc/self/stat') ? number : null, rss_mb: number },
+      {
+        measure: 'idle servers',
+        cpu_ms_per_s: existsSync('/proc/self/stat') ? number : null,
+        rss_mb: number,
+      },
       { measure: 'application', load: '3 clients', rate: number },
     ]);
   });

@@ -71,7 +71,10 @@ test('while logs keep coming, a follower that no commit needs gets an append eve
     becomeIdle(it);
     const leader = it.leader();
     const pushForASecond = () => {
-      for (const end = it.cluster.now + 1_000_000; it.cluster.now < end; it.wait(5)) it.push(leader);
+      for (const end = it.cluster.now + 1_000_000; it.cluster.now < end;) {
+        it.push(leader);
+        it.wait(5);
+      }
     };
     const counts = it.followers().map((node) => packetsTo(it, node, 'append ', pushForASecond));
     expect(Math.min(...counts)).toBeGreaterThan(15);
