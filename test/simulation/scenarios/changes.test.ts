@@ -1,5 +1,5 @@
 import { add, change, replace, startWithPresentFile, votersOn } from './changes';
-import { story } from './Scenario';
+import { story, type Scenario } from './Scenario';
 
 /** The founders; the spare machines follow. */
 const [A, B, C, D, E] = [0, 1, 2, 3, 4] as const;
@@ -155,24 +155,44 @@ describe('a second cluster', () => {
     ));
 });
 
+/** Only the leader saves a removal. The other two commit a second log, and then one of them loses its disk. */
+function loseDiskAfterRemoval(it: Scenario) {
+  it.push(A);
+  it.expectEqualLogs();
+  const leader = it.leader();
+  const [removed = 0, wiped = 0] = it.followers();
+  const isSaved = (): boolean => votersOn(it, leader).split(' ').length === 2;
+  it.intercept((from, _to, words) =>
+    (from === leader ? isSaved() : from === wiped && words.startsWith('PRE_VOTE ')) ? [] : null,
+  );
+  it.cluster.operators.ask(leader, { type: 'remove', node: removed });
+  it.until('the leader has saved the removal', isSaved);
+  it.cut([leader]);
+  it.intercept((from, _to, words) => (from === wiped && words.startsWith('PRE_VOTE ') ? [] : null));
+  it.push(it.leader([removed, wiped]));
+  it.wipe(wiped);
+  it.heal();
+  it.expectLinked(leader, removed);
+  return { leader, removed, wiped };
+}
+
+test('after a removal that only its leader saved, a wiped member that hears the later members first lets the cluster recover', () =>
+  story(3, (it) => {
+    const { leader, removed, wiped } = loseDiskAfterRemoval(it);
+    it.cut([wiped], [leader]);
+    it.start(wiped);
+    it.until('it has the later members', () => votersOn(it, wiped) === '0 1 2');
+    it.heal();
+    it.wait(10_000);
+    expect(it.get(leader, 2)).toBe('v2');
+    expect(it.push(leader)).toBe(3);
+    it.expectEqualLogs([leader, wiped]);
+    expect(it.cluster.leaders).not.toContain(removed);
+  }));
+
 test('after a removal that only its leader saved, and a lost disk, info names the way out, and the steps keep the last log', () =>
   story(3, (it) => {
-    it.push(A);
-    it.expectEqualLogs();
-    const leader = it.leader();
-    const [removed = 0, wiped = 0] = it.followers();
-    const isSaved = (): boolean => votersOn(it, leader).split(' ').length === 2;
-    it.intercept((from, _to, words) =>
-      (from === leader ? isSaved() : from === wiped && words.startsWith('PRE_VOTE ')) ? [] : null,
-    );
-    it.cluster.operators.ask(leader, { type: 'remove', node: removed });
-    it.until('the leader has saved the removal', isSaved);
-    it.cut([leader]);
-    it.intercept((from, _to, words) => (from === wiped && words.startsWith('PRE_VOTE ') ? [] : null));
-    it.push(it.leader([removed, wiped]));
-    it.wipe(wiped);
-    it.heal();
-    it.expectLinked(leader, removed);
+    const { leader, removed, wiped } = loseDiskAfterRemoval(it);
     it.cut([wiped], [removed]);
     it.start(wiped);
     it.until('it has saved the removal', () => votersOn(it, wiped) === votersOn(it, leader));

@@ -55,20 +55,33 @@ describe('the slots for requests', () => {
     return sockets;
   }
 
+  async function expectAllStored(sockets: readonly Socket[]): Promise<void> {
+    const statuses = sockets.map(async (socket) => {
+      let text = '';
+      for await (const piece of socket.end()) text += String(piece);
+      return text.match(/(?<=HTTP\/1\.1 )[2-5]\d\d/g);
+    });
+    release();
+    for (const each of await Promise.all(statuses))
+      expect(each).toEqual(Array(HTTP_PIPELINED_MAX).fill('201'));
+  }
+
   test('when appends fill all slots, one more is BUSY, while probes and reads are answered', async () => {
-    await takeSlots(HTTP_CHANGES_MAX);
+    const sockets = await takeSlots(HTTP_CHANGES_MAX);
     const more = await opened.post(BODY);
     expect([more.status, ((await more.json()) as { code: string }).code]).toEqual([503, 'BUSY']);
     for (const path of ['/livez', '/readyz', '/v1/info']) expect((await opened.fetch(path)).status).toBe(200);
+    await expectAllStored(sockets);
   });
 
   test('a node offers to keep requests open, until few slots are free', async () => {
     const offer = async () =>
       (await opened.post('', { 'content-type': 'application/x-ndjson' })).headers.get('mokka-keep-open');
-    await takeSlots(HTTP_KEEP_OPEN_CHANGES_MAX - HTTP_PIPELINED_MAX);
+    const most = await takeSlots(HTTP_KEEP_OPEN_CHANGES_MAX - HTTP_PIPELINED_MAX);
     expect(await offer()).toMatch(/^10000; port=[1-9]\d+$/);
-    await takeSlots(HTTP_PIPELINED_MAX);
+    const rest = await takeSlots(HTTP_PIPELINED_MAX);
     expect(await offer()).toBeNull();
+    await expectAllStored([...most, ...rest]);
   });
 
   test('a connection with more than HTTP_PIPELINED_MAX unanswered requests is closed', async () => {
@@ -86,13 +99,13 @@ describe('the slots for requests', () => {
     expect((await opened.post('no JSON')).status).toBe(503);
     for (const socket of sockets) socket.destroy();
     while ((await opened.post('no JSON')).status === 503);
-    await takeSlots(HTTP_CHANGES_MAX);
+    await expectAllStored(await takeSlots(HTTP_CHANGES_MAX));
     expect(opened.node.pushes).toHaveLength(2 * HTTP_CHANGES_MAX);
   });
 
   test('a body that its client breaks off releases its slot, and is not reported as a fault', async () => {
     const taken = HTTP_CHANGES_MAX - HTTP_PIPELINED_MAX;
-    await takeSlots(taken);
+    const sockets = await takeSlots(taken);
     for (let client = 0; client < HTTP_PIPELINED_MAX + 1; client++) {
       const socket = send(push(100));
       await new Promise((resolve) => socket.once('connect', resolve));
@@ -103,6 +116,7 @@ describe('the slots for requests', () => {
     expect((await opened.post('no JSON')).status).toBe(400);
     expect(faults).toEqual([]);
     expect(opened.node.pushes).toHaveLength(taken);
+    await expectAllStored(sockets);
   });
 
   test.each(['wait=50', 'follow=ndjson'])(

@@ -77,7 +77,7 @@ export function resentAfterTrim(it: Scenario): boolean {
   return record.attempts.map(codeOf).join() === 'UNKNOWN_OUTCOME,STALE_NONCE';
 }
 
-/** A push is trimmed, and then repeated at a leader that had lost its disk. Only receipts tell that leader of the first try. */
+/** A trimmed push is repeated at a leader that had lost its disk. That leader can find the first try only in its receipts. */
 export function retryAtWipedLeader(it: Scenario): boolean {
   const named = { session: '00000000000000aa', nonce: 1 };
   const [leader, followers] = [it.leader(), it.followers()];
@@ -91,6 +91,7 @@ export function retryAtWipedLeader(it: Scenario): boolean {
   }
   it.crash(leader);
   expect(it.push(it.leader(followers), named, 'once')).toBe(1);
+  expect(it.logs.filter((value) => value === 'once')).toHaveLength(1);
   return true;
 }
 
