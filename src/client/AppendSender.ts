@@ -112,7 +112,7 @@ export class AppendSender {
   /** No batch follows at once. If the node offers it, a stream stays open for a moment. Nothing keeps the process alive. */
   pause(): void {
     if (this.isClosed || !this.offersStream(this.requests.endpoints.current)) this.reset();
-    this.endBackground();
+    else this.endBackground();
     this.pausedAt = performance.now();
     if (this.stream === null) return;
     this.stream.request.unref();

@@ -21,8 +21,8 @@ const OPTIMISE_AFTER_CALLS: Switch = {
  * A node is under load while it commits this many logs in this time, ms. Below that, early optimising makes no add faster, and
  * the compiler takes as much CPU as the node.
  */
-export const LOAD_LOGS_MIN = 50;
-export const LOAD_WINDOW_MS = 500;
+const LOAD_LOGS_MIN = 50;
+const LOAD_WINDOW_MS = 500;
 
 /** Nearly all objects of a start survive. V8 would conclude that the young generation is too small, and an idle node would keep 20 MB more. */
 const NO_YOUNG_GROWTH: Switch = { on: '--semi-space-growth-factor=1', off: '--semi-space-growth-factor=2' };
@@ -61,7 +61,13 @@ export function tuneForIdle(): void {
   setFlags(flagsOf(process.versions.node).idle);
 }
 
-/** Adapts V8 to the load of a node. Code is optimised within seconds, and the heap is collected less often. */
+/**
+ * Adapts V8 in this process to the load of a node. Code is optimised within seconds, and the whole heap is collected less often.
+ * Sets no flags on an unknown version of Node.js.
+ *
+ * Call it in a process that runs little else than a node, after its modules are loaded. The code that modules run once,
+ * when they load, is not worth optimising.
+ */
 export function tuneForLoad(): void {
   Buffer.poolSize = Math.max(Buffer.poolSize, BUFFER_POOL_BYTES);
   setFlags(flagsOf(process.versions.node).load);

@@ -7,6 +7,7 @@ import { requestLoad } from '../load/runLoad';
 import type { Role } from '../options';
 import { medianRows, ratioRows, type RoundLevel } from '../report/comparison';
 import type { Run } from '../Run';
+import { inTurns } from '../systems/System';
 
 interface Way {
   readonly system: string;
@@ -28,11 +29,8 @@ const WAYS: readonly Way[] = [
  */
 export async function measureEmbedded(run: Run): Promise<void> {
   const levels: RoundLevel[] = [];
-  for (let round = 1; round <= run.options.rounds; round++) {
-    const first = (round - 1) % WAYS.length;
-    for (const way of [...WAYS.slice(first), ...WAYS.slice(0, first)])
-      levels.push(...(await measureWay(run, way, round)));
-  }
+  for (const { system: way, round } of inTurns(WAYS, run.options.rounds))
+    levels.push(...(await measureWay(run, way, round)));
   for (const row of medianRows(levels)) run.report(row);
   const embedded = WAYS.filter(({ inside }) => inside !== null).map(({ system }) => system);
   for (const of of embedded) {

@@ -33,10 +33,7 @@ export interface Servers {
 export const MAJORITY_SYNCED = 'synced by a majority';
 
 /** The order in which systems are measured. In each round another one is the first. A system without peers gets one round. */
-export function* inTurns(
-  systems: readonly System[],
-  rounds: number,
-): Generator<{ system: System; round: number }> {
+export function* inTurns<T>(systems: readonly T[], rounds: number): Generator<{ system: T; round: number }> {
   for (let round = 1; round <= (systems.length === 1 ? 1 : rounds); round++) {
     const first = (round - 1) % systems.length;
     for (const system of [...systems.slice(first), ...systems.slice(0, first)]) yield { system, round };

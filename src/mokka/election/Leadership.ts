@@ -21,7 +21,7 @@ export class Leadership {
   readonly contact: LeaderContact;
   /** Only this class sets it. */
   heartbeatDueAt = -Infinity;
-  /** The end of the log, and the round of heartbeats that first found it there. */
+  /** The end of the log, and when a round of heartbeats first found it there. */
   private logEnd = { index: -1, at: 0 };
   /** The followers that have answered since the last round, and know pauses. */
   private readonly mayWait = new Set<string>();
