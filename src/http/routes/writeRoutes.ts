@@ -137,8 +137,9 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
   const [session, since] = SHARED_HEADERS.map((name) => headerOf(headers, name));
   const api =
     (preferences.ordered ? node.orderedApi?.sequence(preferences.skipsConflicts) : undefined) ?? node.logApi;
-  const request = { ...preferences, api, session, since, headers: headersOf(exchange, node, preferences) };
-  return new NdjsonAppends(exchange, context, request).run();
+  const request = { api, session, since, headers: headersOf(exchange, node, preferences) };
+  // With a spread, Node.js 20 gives each such object another hidden class, and the code that reads it stays slow.
+  return new NdjsonAppends(exchange, context, Object.assign(request, preferences)).run();
 }
 
 function headersOf(
