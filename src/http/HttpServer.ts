@@ -32,6 +32,7 @@ import type { Tokens } from './access/Tokens';
 import { HttpExchange } from './answers/HttpExchange';
 import { problemAnswer, StatusError } from './answers/problemAnswer';
 import { Connections } from './Connections';
+import { RequestTurns } from './RequestTurns';
 import { allowedBy, RouteTable, type RouteMatch } from './RouteTable';
 import { refuseUnsupported } from './requests/requestBody';
 import type { RouteContext, Route } from './contract/Route';
@@ -55,6 +56,7 @@ export class HttpServer {
   private readonly server: Server;
   private readonly connections: Connections;
   private readonly handshakes = new TlsHandshakes(HTTPS_HANDSHAKES_MAX);
+  private readonly turns = new RequestTurns();
   private readonly active = {
     changes: new ActiveRequests(HTTP_CHANGES_MAX),
     reads: new ActiveRequests(HTTP_REQUESTS_MAX),
@@ -77,7 +79,7 @@ export class HttpServer {
     this.readers = new ReaderSlots(context.node.storedLogs);
     this.authorizer = new Authorizer(options.tokens);
     options.tokens.onChange = () => this.authorizer.checkAgain(this.requests);
-    this.server = this.createServer((incoming, outgoing) => void this.serve(incoming, outgoing));
+    this.server = this.createServer((incoming, outgoing) => this.receive(incoming, outgoing));
     const { live, changes } = this.active;
     this.connections = new Connections(this.server, () => HTTP_CONNECTIONS_MAX + live.size + changes.size);
     this.connections.watch(options.tls === null ? 'connection' : 'secureConnection');
@@ -184,11 +186,16 @@ export class HttpServer {
     return server;
   }
 
-  private async serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
-    const { socket } = incoming;
+  private receive(incoming: IncomingMessage, outgoing: ServerResponse): void {
     const match = this.table.find(incoming.method ?? '', incoming.url ?? '');
     const exchange = new HttpExchange(incoming, outgoing, match.path, match.query, this.context.node);
-    if (!this.connections.begin(socket, exchange)) return;
+    if (this.connections.begin(incoming.socket, exchange))
+      this.turns.add(() => void this.serve(exchange, match));
+  }
+
+  private async serve(exchange: HttpExchange, match: RouteMatch): Promise<void> {
+    const { incoming, outgoing } = exchange;
+    if (exchange.gone) return;
     try {
       const { origins } = this.options;
       origins.checkHost(incoming);

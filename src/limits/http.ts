@@ -159,6 +159,12 @@ export const HTTP_CONNECTIONS_MAX = 1100;
 /** Connections that the system keeps until the node accepts them. The readers of a node that has died all come at once. */
 export const HTTP_BACKLOG = 4096;
 
+/** For how long a turn of the event loop begins requests, ms. Their commits and answers take as long again. A heartbeat is due every 50 ms. */
+export const HTTP_TURN_MS = 15;
+
+/** Requests of earlier turns that one turn may begin: more than a fast machine begins in that time. */
+export const HTTP_TURN_WAITING_MAX = 512;
+
 /**
  * Connections in their TLS handshake, which need no token. One more closes the oldest. When a node has died, a thousand of its
  * readers may come at once.

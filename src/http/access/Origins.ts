@@ -1,5 +1,5 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isLoopback, parseHost } from '../../config/members/Member';
+import type { Incoming, Outgoing } from '../answers/messages';
 import { StatusError } from '../answers/problemAnswer';
 import { CORS_MAX_AGE_S } from '../../limits/http';
 
@@ -32,7 +32,7 @@ export class Origins {
   }
 
   /** @throws StatusError FORBIDDEN, or BAD_ARGUMENT when the header is missing or comes twice */
-  checkHost({ headers: { host = '' }, httpVersion }: IncomingMessage): void {
+  checkHost({ headers: { host = '' }, httpVersion }: Incoming): void {
     if (host === this.lastHost) return;
     if ((host === '' && httpVersion !== '1.0') || host.includes(','))
       throw new StatusError(400, 'BAD_ARGUMENT', 'a request must have exactly one Host header');
@@ -54,7 +54,7 @@ export class Origins {
    * Adds the CORS headers if the origin of the request is listed. Returns true for a preflight request, which needs no
    * more than these headers.
    */
-  admit({ method, headers }: IncomingMessage, outgoing: ServerResponse, allowed: Allowed): boolean {
+  admit({ method, headers }: Incoming, outgoing: Outgoing, allowed: Allowed): boolean {
     const { origin } = headers;
     if (this.listed.size > 0) outgoing.setHeader('vary', 'Authorization, Origin');
     if (origin === undefined || !this.listed.has(origin)) return false;

@@ -6,6 +6,7 @@ import {
   HTTP_KEEP_OPEN_CHANGES_MAX,
   HTTP_PIPELINED_MAX,
   HTTP_REQUESTS_MAX,
+  HTTP_TURN_MS,
 } from '../../../src/limits/http';
 import type { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { ReaderSlots, TlsHandshakes } from '../../../src/http/HttpServer';
@@ -72,6 +73,19 @@ describe('the slots for requests', () => {
     expect([more.status, ((await more.json()) as { code: string }).code]).toEqual([503, 'BUSY']);
     for (const path of ['/livez', '/readyz', '/v1/info']) expect((await opened.fetch(path)).status).toBe(200);
     await expectAllStored(sockets);
+  });
+
+  test('a burst of slow requests leaves turns for timers, and keeps its order', async () => {
+    let now = performance.now();
+    const clock = jest.spyOn(performance, 'now').mockImplementation(() => (now += HTTP_TURN_MS));
+    const keys = ['a', 'b', 'c', 'd'];
+    const socket = send(keys.map((key) => push().replace('"a"', `"${key}"`)).join(''));
+    await pushed(1);
+    const atFirst = opened.node.pushes.length;
+    await pushed(keys.length);
+    clock.mockRestore();
+    socket.destroy();
+    expect([atFirst, opened.node.pushes.map(({ key }) => key)]).toEqual([1, keys]);
   });
 
   test('a node offers to keep requests open, until few slots are free', async () => {
