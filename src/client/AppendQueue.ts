@@ -8,7 +8,7 @@ import { isPassed } from './isPassed';
 import type { Endpoints } from './Endpoints';
 import { finalError, pauseAfter } from './Retries';
 import { WaitingAppends, type Append } from './WaitingAppends';
-import { wait } from './waits';
+import { wait, waitAtMost } from './waits';
 
 const DOUBT = 'an earlier try may have been stored, or may still be: look for it in the log';
 
@@ -43,6 +43,7 @@ export class AppendQueue {
   /** The tries that have failed in a row, and the error of the last. */
   private faults = 0;
   private lastError: RequestError | null = null;
+  private lastTryMs = 0;
   private batchLogs = CLIENT_BATCH_LOGS_MAX;
 
   constructor(
@@ -83,12 +84,20 @@ export class AppendQueue {
       await this.gather();
       if (this.waiting.count === 0) break;
       if (this.ending.signal.aborted) this.ending = new AbortController();
-      await this.tryFirst(this.ending.signal);
+      const { signal } = this.ending;
+      const probe = this.sender.prepare();
+      await (probe === null ? this.tryFirst(signal) : waitAtMost(probe, this.probeWaitMs, signal));
     }
     this.sender.pause();
     this.faults = 0;
     this.lastError = null;
     this.isRunning = false;
+  }
+
+  /** A probe that takes much longer than the last request may get no answer at all. Most of a deadline is left for the tries. */
+  private get probeWaitMs(): number {
+    const leftMs = this.waiting.firstEndsAt - performance.now();
+    return Math.max(0, Math.min(2 * this.lastTryMs, leftMs / 4));
   }
 
   /** Lets callers that have just got their results make their next calls. That takes steps of promises, and no timer. */
@@ -111,7 +120,9 @@ export class AppendQueue {
     for (const append of renewed) append.since = recentSince ?? undefined;
     const sendsThem = recentSince !== null || renewed.length === 0;
     const tried = (this.current = { node, appends, waiting: appends.length, sendsThem });
+    const sentAt = performance.now();
     const outcome = await this.send(tried, signal);
+    this.lastTryMs = performance.now() - sentAt;
     this.current = null;
     const fault = this.settle(tried, outcome);
     if (fault === null || outcome.results.length > 0) this.faults = 0;

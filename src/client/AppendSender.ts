@@ -25,7 +25,7 @@ import {
 } from './clientLimits';
 import type { HttpRequest } from './HttpRequest';
 import type { NodeRequests } from './NodeRequests';
-import { inBackground, NOTHING } from './waits';
+import { ENDED, inBackground, NOTHING } from './waits';
 
 /**
  * Sends one batch of appends at a time, in the cheapest way: a single log as JSON, several as lines, and batches that follow
@@ -40,6 +40,8 @@ export class AppendSender {
   private pausedAt: number | null = null;
   private cancelClose = NOTHING;
   private isClosed = false;
+  /** Whether no node has offered it a stream yet. */
+  private isNew = true;
   /** For each node: whether it can take a stream, and when it may be probed again, monotonic ms. */
   private readonly probes = new Map<string, { takesStream: boolean; nextAt: number; pauseMs: number }>();
   private findLeaderAt = -Infinity;
@@ -55,11 +57,28 @@ export class AppendSender {
     this.batchLength = new BatchLength(requests.idle);
   }
 
-  /** The `since` for first tries at the current node; null if {@link fetchSince} must get one. */
-  since(): string | null {
+  /**
+   * Call it before each batch. At a node that offers streams, a new client looks for the leader, and later probes for a stream. A
+   * batch that waits for that saves requests and a connection, which count when many clients start together.
+   *
+   * @returns the end of such a probe; null: there is nothing to wait for
+   */
+  prepare(): Promise<void> | null {
     const { endpoints } = this.requests;
     if (this.pausedAt !== null && performance.now() - this.pausedAt >= CLIENT_SINCE_MS) this.reset();
     this.pausedAt = null;
+    const node = endpoints.current;
+    if (this.stream !== null || !this.offersStream(node)) return null;
+    // Later, a change of the leader may have outdated the role, and the search would wait for a frozen node.
+    const { isNew } = this;
+    this.isNew = false;
+    if (isNew && endpoints.stateOf(node).role === 'follower') return this.findLeader(node);
+    return this.wantsStream(node) && !this.probes.has(node) ? this.probe(node, CLIENT_PROBE_MS) : null;
+  }
+
+  /** The `since` for first tries at the current node; null if {@link fetchSince} must get one. */
+  since(): string | null {
+    const { endpoints } = this.requests;
     if (this.stream?.request.node !== endpoints.current || !this.stream.isFresh) this.closeStream();
     return this.stream?.since ?? endpoints.recentSince;
   }
@@ -83,14 +102,13 @@ export class AppendSender {
   async send(logs: readonly NamedLog[], signal: AbortSignal, onDoubt: () => void): Promise<Outcome> {
     const { requests, times } = this;
     const first = this.firstRequest(signal);
-    if (requests.endpoints.stateOf(first.node).role === 'follower') this.findLeader(first.node);
+    if (requests.endpoints.stateOf(first.node).role === 'follower' && performance.now() >= this.findLeaderAt)
+      void this.findLeader(first.node);
     const length = logs.reduce((sum, log) => sum + lengthOf(log), 0);
     // A single log cannot be fitted to the link, so it gets more time.
     const ms = requests.idle + slowestMs(Math.max(0, length - this.batchLength.max));
-    const attempt = async (request: HttpRequest): Promise<[HttpRequest, Outcome]> => [
-      request,
-      await this.outcomeOf(request, logs, ms),
-    ];
+    const attempt = (request: HttpRequest): Promise<[HttpRequest, Outcome]> =>
+      this.outcomeOf(request, logs, ms).then((outcome) => [request, outcome]);
     let isWhole = false;
     const sentAt = performance.now();
     try {
@@ -135,7 +153,7 @@ export class AppendSender {
   }
 
   private endBackground(): void {
-    this.background?.abort();
+    this.background?.abort(ENDED);
     this.background = null;
   }
 
@@ -180,25 +198,29 @@ export class AppendSender {
     return this.requests.newRequest((this.background ??= new AbortController()).signal, node);
   }
 
+  private wantsStream(node: string): boolean {
+    const isOffered = this.offersStream(node);
+    return (
+      this.batchesInRow >= (isOffered ? CLIENT_OFFERED_STREAM_AFTER_BATCHES : CLIENT_STREAM_AFTER_BATCHES)
+    );
+  }
+
   private takesStream(node: string): boolean {
-    const batchesMin = this.offersStream(node)
-      ? CLIENT_OFFERED_STREAM_AFTER_BATCHES
-      : CLIENT_STREAM_AFTER_BATCHES;
-    if (this.batchesInRow < batchesMin) return false;
+    if (!this.wantsStream(node)) return false;
     const known = this.probes.get(node);
-    if (known?.takesStream === true) return true;
-    if (known !== undefined && performance.now() < known.nextAt) return false;
-    const pauseMs =
-      known === undefined ? CLIENT_PROBE_MS : Math.min(2 * known.pauseMs, CLIENT_STREAM_PROBE_PAUSE_MS);
+    if (known === undefined) void this.probe(node, CLIENT_PROBE_MS);
+    else if (!known.takesStream && performance.now() >= known.nextAt)
+      void this.probe(node, Math.min(2 * known.pauseMs, CLIENT_STREAM_PROBE_PAUSE_MS));
+    return known?.takesStream === true;
+  }
+
+  private async probe(node: string, pauseMs: number): Promise<void> {
     const probe = { takesStream: false, nextAt: performance.now() + CLIENT_STREAM_PROBE_PAUSE_MS, pauseMs };
     this.probes.set(node, probe);
     const request = this.backgroundRequest(node);
-    void answersOpenRequests(this.requests, request).then((answers) => {
-      probe.takesStream = answers;
-      // A pause has ended it before its result. Behind some proxies there never is one, so it is repeated less and less often.
-      if (request.signal?.aborted === true) probe.nextAt = performance.now() + pauseMs;
-    });
-    return false;
+    probe.takesStream = await answersOpenRequests(this.requests, request);
+    // A pause has ended it before its result. Behind some proxies there never is one, so it is repeated less and less often.
+    if (request.signal?.aborted === true) probe.nextAt = performance.now() + pauseMs;
   }
 
   private closeStream(): void {
@@ -207,24 +229,28 @@ export class AppendSender {
     this.stream = null;
   }
 
-  /** Requests the roles of the other endpoints, while appends go on. At the leader they take one step less. */
-  private findLeader(follower: string): void {
+  /** Requests the roles of the other endpoints, until one is the leader. There appends take one step less. */
+  private findLeader(follower: string): Promise<void> {
     const { requests } = this;
     const { endpoints } = requests;
-    if (performance.now() < this.findLeaderAt) return;
     this.findLeaderAt = performance.now() + this.findLeaderMs;
     this.findLeaderMs = Math.min(2 * this.findLeaderMs, CLIENT_FIND_LEADER_MS_MAX);
-    for (const node of endpoints.urls.filter((url) => url !== follower))
-      requests
-        .answerTo(this.backgroundRequest(node), NO_APPENDS, () => CLIENT_PROBE_MS)
-        .then(
-          ({ status }) => {
-            if (status !== 200 || endpoints.stateOf(node).role !== 'leader') return;
-            endpoints.prefer(node);
-            this.findLeaderMs = CLIENT_FIND_LEADER_MS;
-          },
-          // A node that does not answer is not preferred.
-          () => undefined,
+    return new Promise((resolve) => {
+      const ask = async (node: string): Promise<void> => {
+        const { status } = await requests.answerTo(
+          this.backgroundRequest(node),
+          NO_APPENDS,
+          () => CLIENT_PROBE_MS,
         );
+        if (status !== 200 || endpoints.stateOf(node).role !== 'leader') return;
+        endpoints.prefer(node);
+        this.findLeaderMs = CLIENT_FIND_LEADER_MS;
+        resolve();
+      };
+      // A node that does not answer is not preferred.
+      void Promise.allSettled(endpoints.urls.filter((url) => url !== follower).map(ask)).then(() =>
+        resolve(),
+      );
+    });
   }
 }

@@ -45,9 +45,11 @@ export class AppendStream {
   get isFresh(): boolean {
     const { request } = this;
     const now = performance.now();
-    const lifeMs = this.requests.endpoints.stateOf(request.node).keepOpenMs || CLIENT_STREAM_MS_MAX;
+    const { keepOpenMs } = this.requests.endpoints.stateOf(request.node);
+    const lifeMs = keepOpenMs || CLIENT_STREAM_MS_MAX;
+    const isLong = keepOpenMs === 0 && this.length >= CLIENT_STREAM_LENGTH_MAX;
     const isOld = now - this.openedAt >= lifeMs || now - this.answeredAt >= CLIENT_SINCE_MS;
-    return !isOld && !this.isOutdated && this.length < CLIENT_STREAM_LENGTH_MAX && !request.isReadable;
+    return !isOld && !isLong && !this.isOutdated && !request.isReadable;
   }
 
   /** Sends a batch, and reads its answers. @throws Fault */

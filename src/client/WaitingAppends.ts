@@ -41,6 +41,11 @@ export class WaitingAppends {
 
   constructor(private readonly interruptions: Interruptions) {}
 
+  /** No deadline is earlier than this, monotonic ms. */
+  get firstEndsAt(): number {
+    return this.timerAt;
+  }
+
   add(append: Append): void {
     this.appends.push(append);
     this.count++;

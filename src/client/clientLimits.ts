@@ -123,7 +123,7 @@ export const CLIENT_CHOICE_PROBE_MS = 3_000;
 export const CLIENT_STREAM_AFTER_BATCHES = 8;
 
 /** The same at a node that offers to keep requests open. There only a pause of CLIENT_SINCE_MS counts. */
-export const CLIENT_OFFERED_STREAM_AFTER_BATCHES = 2;
+export const CLIENT_OFFERED_STREAM_AFTER_BATCHES = 1;
 
 /**
  * Such a request takes no more batches after this time, ms, unless its node offers more. Each new one lets a node of 0.4.0 check the
@@ -131,7 +131,7 @@ export const CLIENT_OFFERED_STREAM_AFTER_BATCHES = 2;
  */
 export const CLIENT_STREAM_MS_MAX = 400;
 
-/** Nor after this many characters. Proxies limit the length of a request. */
+/** Nor after this many characters, unless the node's offer shows that there is no proxy. Proxies limit the length of a request. */
 export const CLIENT_STREAM_LENGTH_MAX = 256 * 1024;
 
 /** Nor when the log has grown by this many logs: half of those after which a node must search for each push with its `since`. */

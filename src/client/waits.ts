@@ -70,3 +70,15 @@ export async function wait(ms: number, ...signals: (AbortSignal | undefined)[]):
   clearTimeout(timer);
   for (const cancel of cancels) cancel();
 }
+
+/** Resolves when `work` does, after this time, or when the signal is aborted. */
+export function waitAtMost(work: Promise<void>, ms: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      for (const cancel of cancels) cancel();
+      resolve();
+    };
+    const cancels = [onTimeout(ms, end), onAbort(signal, end)];
+    void work.then(end);
+  });
+}

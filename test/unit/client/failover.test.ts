@@ -76,7 +76,7 @@ function clientOf(nodes: Record<string, Node>, options: Partial<ConnectOptions> 
     const after = <T>(time: number, value: T) =>
       new Promise<T>((resolve) => time < Infinity && (timer = setTimeout(resolve, time, value)));
     return {
-      head: after(ms, { status, header: (name: string) => all[name] ?? null }),
+      head: after(ms, { status, localPort: 1, header: (name: string) => all[name] ?? null }),
       read: async () =>
         pieces.shift() ?? (every === undefined ? null : after(every, beat++ < beats ? '\n' : null)),
       abort: () => {
@@ -491,4 +491,49 @@ test('200 long polls all begin, but only 64 at once', async () => {
   expect(calls()).toHaveLength(64);
   await within(300, all);
   expect(calls()).toHaveLength(200);
+});
+
+describe('a new client at a node that offers streams', () => {
+  /** It answers everything after 10 ms. */
+  const offering =
+    (role: string): Node =>
+    (request) => ({
+      ...healthy(request),
+      ...(request.staysOpen && {
+        text: request.body === '{}\n' ? '{"ok":false}\n' : `${JSON.stringify({ result: entry(1) })}\n`,
+      }),
+      ms: 10,
+      headers: { 'mokka-role': role, 'mokka-keep-open': '10000; port=1' },
+    });
+  const appends = () =>
+    sent.filter(({ body }) => body?.includes('value')).map(({ node, staysOpen }) => [node, staysOpen]);
+
+  test('sends its first append to the leader, and its second in a stream', async () => {
+    const log = clientOf({ a: offering('follower'), b: frozen, c: offering('leader') });
+    expect(await within(30, log.append('key', 'value'))).toMatchObject({ index: 1 });
+    expect(await within(20, log.append('key', 'value'))).toMatchObject({ index: 1 });
+    expect(appends()).toEqual([
+      ['c', false],
+      ['c', true],
+    ]);
+  });
+
+  test.each([
+    ['twice the time of its last request', 60_000, 40],
+    ['a quarter of the time that is left', 30, 25],
+  ])('waits for a silent leader no longer than %s', async (_, deadline, ms) => {
+    const log = clientOf({ a: offering('follower'), b: frozen }, { deadline });
+    expect(await within(ms, log.append('key', 'value'))).toMatchObject({ index: 1 });
+    expect(appends()).toEqual([['a', false]]);
+  });
+
+  test('sends nothing and leaves no timer if its append is aborted during that wait', async () => {
+    const stop = new AbortController();
+    const append = clientOf({ a: offering('follower'), b: frozen }).append('key', 'value', {
+      signal: stop.signal,
+    });
+    await within(15, append);
+    stop.abort('enough');
+    expect([await within(0, append), appends(), jest.getTimerCount()]).toEqual(['enough', [], 0]);
+  });
 });

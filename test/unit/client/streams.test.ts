@@ -130,6 +130,14 @@ withStreams('a stream of appends', () => {
     expect(streams).toEqual([1, 2, 1]);
   });
 
+  test('may be of any length if the node offers it', async () => {
+    await inStream(async (log) => {
+      await log.append('k', 'b'.repeat(CLIENT_STREAM_LENGTH_MAX));
+      await log.append('k', 'c');
+    });
+    expect(streams).toEqual([3]);
+  });
+
   test('does not pass the since of a caller on to later appends', async () => {
     hideOffer();
     await inStream(async (log) => {
@@ -188,7 +196,7 @@ withStreams('a stream of appends', () => {
       if (begin.mock.calls.some(([, { staysOpen }]) => staysOpen === true)) probedAt.push(step);
       begin.mockClear();
     }
-    expect(probedAt).toEqual([2, 4, 8, 16]);
+    expect(probedAt).toEqual([1, 3, 7, 15]);
   });
 
   test('is replaced if its node has sent something between two batches', async () => {
