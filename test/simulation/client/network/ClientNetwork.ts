@@ -9,6 +9,7 @@ const BALANCER = 'http://balancer.invalid';
 
 /** The way from one program to the nodes. As the agent of `node:http`, it takes the idle connection that was used last. */
 export class ClientNetwork implements ConnectionSurroundings {
+  readonly hasBalancer: boolean;
   readonly urls: readonly string[];
   /** Nodes that no packet reaches or leaves. */
   readonly blackHoles = new Set<number>();
@@ -29,6 +30,7 @@ export class ClientNetwork implements ConnectionSurroundings {
     { hasBalancer, roundTrip, bytesPerMs }: Profile,
     random: Random,
   ) {
+    this.hasBalancer = hasBalancer;
     this.urls = hasBalancer ? [BALANCER] : program.cluster.nodes.map((node) => `http://node${node}.invalid`);
     const delay = (): number => Math.round(roundTrip * MS * (0.45 + random.fraction() / 20));
     this.up = { bytesPerMs, delay, busyUntil: 0 };

@@ -14,6 +14,7 @@ import { SimulatedRequest, SimulatedSocket, type Reply, type SimulatedResponse }
 /** The part of the network that a connection uses. */
 export interface ConnectionSurroundings {
   readonly program: ClientProcess;
+  readonly hasBalancer: boolean;
   /** Whether a gateway answers each request with 429. */
   readonly limitsRate: boolean;
   /** Called before the head of an answer leaves its node. */
@@ -59,7 +60,7 @@ export class Connection {
   send(url: URL, request: OutgoingRequest, onBody: (text: string) => void): Transfer {
     const { method, body = '', staysOpen } = request;
     const target = url.pathname + url.search;
-    const answer = (this.answer = new Answer(`${method} ${target}`));
+    const answer = (this.answer = new Answer(`${method} ${target}`, this.network.hasBalancer ? 1 : 0));
     const length = staysOpen
       ? { 'transfer-encoding': 'chunked' }
       : { 'content-length': String(Buffer.byteLength(body)) };
@@ -207,7 +208,11 @@ class Answer {
   private reject: (error: Error) => void = () => undefined;
   private wake: () => void = () => undefined;
 
-  constructor(readonly request: string) {
+  /** @param localPort a simulated node sees the port 0, so any other means that a proxy is in between */
+  constructor(
+    readonly request: string,
+    private readonly localPort: number,
+  ) {
     this.head = new Promise((resolve, reject) => {
       this.resolve = resolve;
       this.reject = reject;
@@ -217,8 +222,8 @@ class Answer {
   take(reply: Reply): void {
     if (reply.kind === 'head') {
       this.closesConnection = reply.headers['connection'] === 'close';
-      // A simulated node sees no ports, and names 0. So each connection counts as a direct one.
-      this.resolve({ status: reply.status, localPort: 0, header: (name) => reply.headers[name] ?? null });
+      const { localPort } = this;
+      this.resolve({ status: reply.status, localPort, header: (name) => reply.headers[name] ?? null });
     } else if (reply.kind === 'bytes') this.text += this.decoder.write(reply.bytes);
     else if (reply.kind === 'end') this.finish('whole');
     this.wake();
