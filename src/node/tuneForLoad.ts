@@ -9,9 +9,9 @@ interface Switch {
 /**
  * How much a function must run before V8 considers optimising it. Most of a node's code runs once for a batch of adds,
  * hundreds of times a second. With the defaults it is not optimised for minutes, and a single add takes a third longer. The V8 of
- * Node.js 20 counts bytes of executed bytecode. Later versions count calls.
+ * Node.js 20 counts bytes of executed bytecode. Later versions count calls. With lower values, the compiler takes more than it gains.
  */
-const OPTIMISE_AFTER_BYTES: Switch = { on: '--interrupt-budget=1500', off: '--interrupt-budget=67584' };
+const OPTIMISE_AFTER_BYTES: Switch = { on: '--interrupt-budget=4000', off: '--interrupt-budget=67584' };
 const OPTIMISE_AFTER_CALLS: Switch = {
   on: '--invocation-count-for-turbofan=300',
   off: '--invocation-count-for-turbofan=3000',
