@@ -3,11 +3,8 @@ import type Logger from 'bunyan';
 import type { CommandContext } from './commands/Command';
 import { PipePrompt } from './lines/PipePrompt';
 import type { Prompt } from './lines/Prompt';
-import { watchCatchUp } from './terminal/CatchUp';
-import { PromptHistory } from './terminal/PromptHistory';
 import { fitColumns, paint, wrap } from './render/render';
 import type { Stderr } from './process/Stderr';
-import { TerminalPrompt } from './terminal/TerminalPrompt';
 
 /** Options of a prompt on this process's stdin and stdout. */
 export interface PromptOptions {
@@ -20,13 +17,17 @@ export interface PromptOptions {
 }
 
 /** Opens the prompt for the user's commands: for people at a terminal, else for programs, with JSON lines. */
-export function askCommand(
+export async function askCommand(
   context: CommandContext,
   { dataDirectory, logger, stderr, unexpected }: PromptOptions,
-): Prompt {
+): Promise<Prompt> {
   const { stdin, stdout } = process;
   if (!stdin.isTTY || !stdout.isTTY)
     return new PipePrompt(context, { input: stdin, output: stdout, unexpected });
+  // A service has no terminal, and does not load these.
+  const { watchCatchUp } = await import('./terminal/CatchUp');
+  const { PromptHistory } = await import('./terminal/PromptHistory');
+  const { TerminalPrompt } = await import('./terminal/TerminalPrompt');
   const history = new PromptHistory(join(dataDirectory, 'prompt_history'), (error) =>
     logger.warn(
       { event: 'history_failed', err: error },

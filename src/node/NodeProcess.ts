@@ -56,7 +56,7 @@ export class NodeProcess {
     const context = { node: mokka.served, load: new CommandLoad() };
     const unexpected = (err: Error): void => logger.error({ event: 'command_failed', err }, err.message);
     const servers = await openServers(mokka, config, logger, { load: context.load, unexpected });
-    const prompt = askCommand(context, { dataDirectory, logger, stderr: life.stderr, unexpected });
+    const prompt = await askCommand(context, { dataDirectory, logger, stderr: life.stderr, unexpected });
     life.beforeExit(() => leave(mokka, [prompt, servers]));
     prompt.notify(`node ${index} of a cluster of ${members.length}: help lists the commands`);
     if (servers.page !== null) prompt.notify(servers.page);

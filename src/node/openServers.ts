@@ -3,7 +3,6 @@ import type { NodeConfig } from '../config/ClusterConfig';
 import type { HttpSettings } from '../config/HttpSettings';
 import { StartError } from '../errors';
 import { openHttp, type OpenHttp, pageLine } from '../http/openHttp';
-import { NodeMetrics } from '../metrics/NodeMetrics';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';
 import type { ReplicatedMokka } from '../mokka/ReplicatedMokka';
 import type { Input } from './leave';
@@ -70,6 +69,7 @@ async function openHttpServer(
   const expires = (problem: string): void => logger.warn({ event: 'certificate_expires' }, problem);
   let certificate: OpenHttp['certificate'] = null;
   const certificateExpiresAt = (): number | null => certificate?.expiresAt ?? null;
+  const { NodeMetrics } = await import('../metrics/NodeMetrics');
   const metrics = new NodeMetrics(mokka, { dataDirectory, certificateExpiresAt });
   try {
     const server = await openHttp(mokka, http, { unexpected, metrics, expires, portLeft });
