@@ -73,3 +73,18 @@ export const DIVERGENCE_PROBE_MS = 1_000;
  */
 export const READERS_REPORT_MS = 400;
 export const READERS_REPORT_VALID_MS = 1_000;
+
+/** A flush waits for a group of at most this many pushes. More gain nothing: while one part is synced, the other is sent. */
+export const GROUP_PUSHES_MAX = 16;
+
+/** It waits as long after a commit as this many flushes take. A user that comes later would gain less than the others lose. */
+export const GROUP_WAIT_FLUSHES = 3;
+
+/** The longest such wait, ms. A user in the same data centre is back sooner. */
+export const GROUP_WAIT_MS_MAX = 3;
+
+/** Flushes without a wait, after many waits in vain. So these stay out of the 99th percentile. */
+export const GROUP_REST_FLUSHES_MAX = 512;
+
+/** That number doubles with a wait in vain, and shrinks by this factor with a good one. Waits go on while 7 of 8 are good. */
+export const GROUP_REST_SHRINK = 0.9;

@@ -25,6 +25,7 @@ import { LeaderOfMembers, MemberChanges } from './changes/MemberChanges';
 import { MemberRequests } from './changes/MemberRequests';
 import { limitsFor, type LogLimits, type NodeContext, type Outbox } from './context';
 import { EarlyTicks, FlushTurn } from './FlushTurn';
+import { GroupCommit } from './GroupCommit';
 import { ClusterLevel } from './members/ClusterLevel';
 import { MessageReceiver } from './MessageReceiver';
 import { decodeLogMessage, encodeLogMessage, knowsMessage } from './messages/codec';
@@ -102,7 +103,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly receiver: MessageReceiver;
   /** The parts that get each tick, in this order. */
   private readonly timed: readonly { tick(now: number): void }[];
-  private readonly flushes = new FlushTurn(() => this.step(this.flush));
+  private readonly flushes = new FlushTurn(() => this.flushOrWait());
+  private readonly groupCommit = new GroupCommit(performance, this.flushes);
   private readonly earlyTicks: EarlyTicks;
   private readonly keySearches = new FlushTurn(() => this.step(this.searchKeys));
   /** The protocol version of the link that brought the last packet. It is set before 'data' is emitted. */
@@ -292,6 +294,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const ends = !this.isStopped;
     this.nodeReads.saveLastStatus();
     this.earlyTicks.end();
+    this.groupCommit.endWait();
     this.gate.close();
     await super.disconnect();
     const { logApi, reads, answered, trims, lagRequests } = this;
@@ -511,6 +514,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** This node's commitIndex rose. This is the `onCommit` of Leader and Follower. */
   private committed(): void {
+    this.groupCommit.committed(this.logApi.waitingCount);
     this.leaderAnswers.committed();
     this.logApi.findCommitted();
     this.reads.committed();
@@ -529,11 +533,30 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
    * followed by the next one for ever.
    */
   private get hasWork(): boolean {
-    const { gate, replicatedLog, leaderAnswers, logApi, intake } = this;
     // Before `connect`, EarlyTicks end the requests of the node's program.
-    if (!gate.isOpen) return false;
+    return this.gate.isOpen && (this.hasUrgentWork || this.hasOwnProposals);
+  }
+
+  /** All work of a flush but the proposals of this leader's own users. */
+  private get hasUrgentWork(): boolean {
+    const { replicatedLog, leaderAnswers, logApi, intake } = this;
     if (replicatedLog.needsFlush || leaderAnswers.hasAnswers || logApi.hasWork) return true;
-    return replicatedLog.hasCapacity && (logApi.hasUnsent || intake.holdsForwarded);
+    return replicatedLog.hasCapacity && intake.holdsForwarded;
+  }
+
+  private get hasOwnProposals(): boolean {
+    return this.replicatedLog.hasCapacity && this.logApi.hasUnsent;
+  }
+
+  /** A wait is no step, so it requests no next flush. */
+  private flushOrWait(): void {
+    const flush = (): void => this.step(this.flush);
+    if (!this.isStopped && this.hasOwnProposals && !this.hasUrgentWork) {
+      this.groupCommit.flushOrWait(this.logApi.unsentCount, flush);
+    } else {
+      this.groupCommit.endWait();
+      flush();
+    }
   }
 
   /** Emits 'commit'. Called after a step, so that a listener finds nothing half done. */

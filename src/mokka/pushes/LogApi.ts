@@ -328,6 +328,11 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     return this.unsent.hasProposable;
   }
 
+  /** @internal */
+  get unsentCount(): number {
+    return this.unsent.length;
+  }
+
   private accept(
     key: string,
     { value, nonce }: { value: string; nonce?: number },
