@@ -1,5 +1,5 @@
 import type { Plant } from '../simulator/Plant';
-import { localLogOf, plantInContacts } from './inside';
+import { localLogOf, plantField, plantInContacts } from './inside';
 
 export const confirmRoundInFlight: Plant = {
   name: 'confirm-round-under-way',
@@ -26,5 +26,15 @@ export const remembersAllAtOnce: Plant = {
   onStart(mokka) {
     const name: keyof ReturnType<typeof localLogOf> = 'remembersAll';
     Object.defineProperty(localLogOf(mokka), name, { value: true });
+  },
+};
+
+export const groupWaitsWithoutTimer: Plant = {
+  name: 'group-waits-without-timer',
+  story: 'A flush that waits for more pushes is made only after the next packet or tick.',
+  scenario: 'user-does-not-come-back',
+  onStart(mokka) {
+    const group = mokka['groupCommit'];
+    plantField(group, 'giveUp', group['giveUp'], () => undefined);
   },
 };

@@ -16,6 +16,7 @@ import {
 } from './conditions';
 import { fullAfterNeeded, lateSaveOfReplaced } from './disks';
 import { formedOnAnswersOfDifferentMoments } from './forming';
+import { userDoesNotComeBack } from './groups';
 import { neededFollowerFreezes, pausesAreNoSilence, readAtLateFollower, VERY_LATE } from './idle';
 import { lateWords, standingFence, wipedVoter } from './readmissions';
 import { lateAnswers, roundInFlight, staleMiss } from './reads';
@@ -65,6 +66,7 @@ const stories = {
   'restarts-after-jump': { size: 5, ...RETAINING, play: restartsAfterJump },
   'clock-corrected': { size: 3, ...RETAINING_SECONDS, play: clockCorrected },
   'full-after-needed': { size: 3, play: fullAfterNeeded },
+  'user-does-not-come-back': { size: 3, play: userDoesNotComeBack },
   'pauses-are-no-silence': { size: 3, play: pausesAreNoSilence },
   'read-at-late-follower': { size: 3, ...VERY_LATE, play: readAtLateFollower },
   'needed-follower-freezes': { size: 3, ...VERY_LATE, play: neededFollowerFreezes },
