@@ -527,6 +527,16 @@ describe('a new client at a node that offers streams', () => {
     expect(appends()).toEqual([['a', false]]);
   });
 
+  test('does not wait for a search for the leader if its node becomes a follower later', async () => {
+    let role = 'leader';
+    const log = clientOf({ a: (request) => offering(role)(request), b: frozen });
+    const first = log.append('key', 'value');
+    await within(5, first);
+    role = 'follower';
+    expect(await within(15, first)).toMatchObject({ index: 1 });
+    expect(await within(20, log.append('key', 'value'))).toMatchObject({ index: 1 });
+  });
+
   test('sends nothing and leaves no timer if its append is aborted during that wait', async () => {
     const stop = new AbortController();
     const append = clientOf({ a: offering('follower'), b: frozen }).append('key', 'value', {

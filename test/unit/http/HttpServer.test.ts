@@ -10,6 +10,8 @@ import {
 } from '../../../src/limits/http';
 import type { HttpExchange } from '../../../src/http/answers/HttpExchange';
 import { ReaderSlots, TlsHandshakes } from '../../../src/http/HttpServer';
+import { Connections } from '../../../src/http/Connections';
+import { RequestTurns } from '../../../src/http/RequestTurns';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { makeNodeCertificate } from '../../../src/transport/tls/NodeCertificate';
 import { inBatches } from '../../support/inBatches';
@@ -86,6 +88,22 @@ describe('the slots for requests', () => {
     clock.mockRestore();
     socket.destroy();
     expect([atFirst, opened.node.pushes.map(({ key }) => key)]).toEqual([1, keys]);
+  });
+
+  test('a request is not served if its client has left before its turn', async () => {
+    const arrivals = jest.spyOn(Connections.prototype, 'begin');
+    const turns = jest.spyOn(RequestTurns.prototype, 'add');
+    const reads = jest.spyOn(opened.node.storedLogs, 'get');
+    const socket = send(
+      'GET /v1/log/1 HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer token-of-admin\r\n\r\n',
+    );
+    const begin = await new Promise<() => void>((resolve) => turns.mockImplementationOnce(resolve));
+    socket.resetAndDestroy();
+    await Promise.all(arrivals.mock.calls.map(([, { outgoing }]) => once(outgoing, 'close')));
+    for (const spy of [arrivals, turns]) spy.mockRestore();
+    begin();
+    await (await opened.fetch('/v1/log/2')).text();
+    expect(reads.mock.calls.map(([index]) => index)).toEqual([2]);
   });
 
   test('a node offers to keep requests open, until few slots are free', async () => {
