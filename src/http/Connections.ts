@@ -20,13 +20,21 @@ interface Use {
  * longest, so that idle connections keep no client out.
  */
 export class Connections {
+  /** Called when the last request is answered. */
+  onIdle: () => void = () => undefined;
   private readonly open = new Map<Socket, Use>();
   private begun = 0;
+  private requests = 0;
 
   constructor(
     private readonly server: Server,
     private readonly max: () => number,
   ) {}
+
+  /** Whether no connection has an unanswered request. */
+  get isIdle(): boolean {
+    return this.requests === 0;
+  }
 
   /** Starts counting connections. `event`: the event that the server emits for each one. */
   watch(event: 'connection' | 'secureConnection'): void {
@@ -51,7 +59,11 @@ export class Connections {
     if (use === undefined) return false;
     const { unanswered } = use;
     unanswered.push(exchange);
-    exchange.outgoing.once('close', () => unanswered.splice(unanswered.indexOf(exchange), 1));
+    this.requests++;
+    exchange.outgoing.once('close', () => {
+      unanswered.splice(unanswered.indexOf(exchange), 1);
+      if (--this.requests === 0) this.onIdle();
+    });
     use.last = ++this.begun;
     if (unanswered.length > HTTP_PIPELINED_MAX) socket.destroy();
     return !socket.destroyed;

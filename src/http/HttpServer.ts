@@ -67,7 +67,6 @@ export class HttpServer {
   private readonly readers: ReaderSlots;
   private readonly authorizer: Authorizer;
   private stopping = false;
-  private onIdle: () => void = () => undefined;
 
   constructor(
     routes: readonly Route[],
@@ -134,22 +133,18 @@ export class HttpServer {
     this.handshakes.closeAll();
     this.connections.closeIdle();
     for (const { exchange } of this.requests) exchange.end();
-    if (!this.isIdle) await this.idle(deadline);
-    if (again || this.isIdle) this.connections.closeAll();
+    if (!this.connections.isIdle) await this.idle(deadline);
+    if (again || this.connections.isIdle) this.connections.closeAll();
   }
 
   private get requests(): AdmittedRequest[] {
     return Object.values(this.active).flatMap((kind) => kind.list());
   }
 
-  private get isIdle(): boolean {
-    return Object.values(this.active).every(({ size }) => size === 0);
-  }
-
   private idle(deadline: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, deadline);
-      this.onIdle = () => {
+      this.connections.onIdle = () => {
         clearTimeout(timer);
         resolve();
       };
@@ -240,10 +235,8 @@ export class HttpServer {
     const slot = active.add(request);
     outgoing.once('close', () => {
       active.remove(slot);
-      if (!this.stopping) return;
       // The client would keep the connection for a next request, which nobody would answer.
-      incoming.socket.destroySoon();
-      if (this.isIdle) this.onIdle();
+      if (this.stopping) incoming.socket.destroySoon();
     });
   }
 }

@@ -6,7 +6,7 @@ import { HTTP_TURN_MS, HTTP_TURN_WAITING_MAX } from '../limits/http';
  * timer. So a leader would send no heartbeat while it begins hundreds of requests, and its followers would elect another.
  */
 export class RequestTurns {
-  /** Connections limits these: it counts a request from its arrival. */
+  /** HTTP_PIPELINED_MAX limits these for each connection. */
   private readonly waiting = new Deque<() => void>();
   /** When this turn began its first request, monotonic ms; null: it has begun none. */
   private firstAt: number | null = null;

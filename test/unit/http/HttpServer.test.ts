@@ -106,6 +106,18 @@ describe('the slots for requests', () => {
     expect(reads.mock.calls.map(([index]) => index)).toEqual([2]);
   });
 
+  test('a stop answers a request that still waits for its turn', async () => {
+    const add = jest.spyOn(RequestTurns.prototype, 'add');
+    const waiting = new Promise<() => void>((resolve) => add.mockImplementation(resolve));
+    const answer = opened.post(BODY);
+    const begin = await waiting;
+    add.mockRestore();
+    const stopped = opened.server.stop(60_000);
+    setImmediate(begin);
+    expect(await (await answer).json()).toMatchObject({ code: 'NODE_UNREACHABLE' });
+    await stopped;
+  });
+
   test('a node offers to keep requests open, until few slots are free', async () => {
     const offer = async () =>
       (await opened.post('', { 'content-type': 'application/x-ndjson' })).headers.get('mokka-keep-open');

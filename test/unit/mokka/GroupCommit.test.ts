@@ -15,7 +15,8 @@ function flushes(pushes: number, ms = 0.5) {
 /** Two users are answered, and only one comes back. Returns how many such flushes came before one that waited. */
 function flushesBeforeWait() {
   let count = 0;
-  for (group.committed(2); flushes(1); group.committed(2)) count++;
+  group.committed(2);
+  for (; flushes(1); count++) group.committed(2);
   now += GROUP_WAIT_MS_MAX;
   flushes(1);
   return count;
