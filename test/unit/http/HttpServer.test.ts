@@ -78,7 +78,7 @@ describe('the slots for requests', () => {
   });
 
   test('a burst of slow requests leaves turns for timers, and keeps its order', async () => {
-    let now = performance.now();
+    let now = Math.floor(performance.now());
     const clock = jest.spyOn(performance, 'now').mockImplementation(() => (now += HTTP_TURN_MS));
     const keys = ['a', 'b', 'c', 'd'];
     const socket = send(keys.map((key) => push().replace('"a"', `"${key}"`)).join(''));
