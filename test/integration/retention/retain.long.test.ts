@@ -95,15 +95,17 @@ async function sameFloor(http: HttpCluster): Promise<number> {
 }
 
 /** The number of the last log that is trimmed at a node, as a read of the first one reports it; 0: it is there. */
-async function floorOf(http: HttpCluster, index: number): Promise<number> {
+async function floorOf(http: HttpCluster, index: number, earlier = 0): Promise<number> {
   const answer = await http.fetch(index, '/v1/log/1');
   const body = (await answer.json()) as { code?: string; floor?: number };
   if (answer.status === 200) return 0;
   expect({ status: answer.status, code: body.code }).toEqual({ status: 410, code: 'TRIMMED' });
   const floor = body.floor ?? 0;
+  expect(floor).toBeGreaterThan(earlier);
   expect((await http.fetch(index, `/v1/log/${floor}`)).status).toBe(410);
-  expect((await http.fetch(index, `/v1/log/${floor + 1}`)).status).toBe(200);
-  return floor;
+  if ((await http.fetch(index, `/v1/log/${floor + 1}`)).status === 200) return floor;
+  // Only a further trim since the first read explains that.
+  return floorOf(http, index, floor);
 }
 
 /** The index of the first entry in the first file of a node. */
