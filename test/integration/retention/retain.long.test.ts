@@ -103,7 +103,9 @@ async function floorOf(http: HttpCluster, index: number, earlier = 0): Promise<n
   const floor = body.floor ?? 0;
   expect(floor).toBeGreaterThan(earlier);
   expect((await http.fetch(index, `/v1/log/${floor}`)).status).toBe(410);
-  if ((await http.fetch(index, `/v1/log/${floor + 1}`)).status === 200) return floor;
+  const { status } = await http.fetch(index, `/v1/log/${floor + 1}`);
+  if (status === 200) return floor;
+  expect(status).toBe(410);
   // Only a further trim since the first read explains that.
   return floorOf(http, index, floor);
 }
