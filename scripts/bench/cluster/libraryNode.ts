@@ -35,8 +35,8 @@ const main = async (): Promise<void> => {
   life.beforeExit(() => mokka.disconnect());
   const unexpected = (err: Error): void => logger.error({ event: 'command_failed', err }, err.message);
   const context = { node: mokka };
-  askCommand(context, { dataDirectory: config.dataDirectory, logger, stderr, unexpected });
   process.on('message', (message) => void runLoad(mokka, toLibraryNode.parse(message).load));
+  await askCommand(context, { dataDirectory: config.dataDirectory, logger, stderr, unexpected });
 };
 
 const runLoad = async (mokka: TCPMokka, load: Load): Promise<void> => {
