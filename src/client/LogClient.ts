@@ -2,6 +2,7 @@ import { contentOf, sinceIn } from './answers';
 import { isInfo, isTrimmed } from './answerShapes';
 import { NO_APPENDS } from './appendRequests';
 import { AppendSender } from './AppendSender';
+import { BusyNodes } from './BusyNodes';
 import { askedIndexOf, askedKeyOf, headerText, msOf, wholeNumber, wrongType } from './checkArguments';
 import { checkOptions } from './checkOptions';
 import { ClientCalls } from './ClientCalls';
@@ -60,6 +61,9 @@ const TRIM = {
   doubt: 'an earlier try may have trimmed the log, or may still do so: it is safe to try again',
 } as const;
 
+/** All clients of a process share these. A new client has no answers of its own to judge by. */
+const busyNodes = new BusyNodes();
+
 /**
  * The log of a cluster over HTTP, from any node that answers. Each call is retried until it succeeds, its deadline
  * passes or its signal ends it. An append is stored once, however often it is retried. The appends that succeed are in the log
@@ -87,7 +91,8 @@ export class LogClient {
     const endpoints = new Endpoints(options.endpoints);
     const bearer = token === undefined ? undefined : headerText('token', token);
     const nodes =
-      requests ?? new NodeRequests(endpoints, bearer, msOf(idle), transportOf(endpoints.urls, fetcher));
+      requests ??
+      new NodeRequests(endpoints, bearer, msOf(idle), transportOf(endpoints.urls, fetcher), busyNodes);
     let made: string | Promise<string> | undefined;
     const sessionOf = (): string | Promise<string> =>
       (made ??= session === undefined ? randomSession() : namedSession(session));

@@ -1,5 +1,6 @@
 import { answerOf, type NodeAnswer } from './answers';
 import { AnswerTimes } from './AnswerTimes';
+import { BusyNodes } from './BusyNodes';
 import { CLIENT_SEARCH_PROBE_MS } from './clientLimits';
 import type { Endpoints } from './Endpoints';
 import { HttpRequest } from './HttpRequest';
@@ -43,6 +44,7 @@ export class NodeRequests {
     /** See {@link ConnectOptions.idle}. */
     readonly idle: number,
     protected readonly transport: Transport,
+    private readonly busy = new BusyNodes(),
   ) {
     this.authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
     this.search = new NodeSearch(endpoints, (node, signal) => this.canServe(node, signal));
@@ -81,7 +83,7 @@ export class NodeRequests {
 
   /** Does the work with this request, and at other nodes if it is late. @throws RequestError or Fault */
   failOver<T>(first: HttpRequest, work: Work<T>): Promise<T> {
-    return new Tries(this.endpoints, this.search, work).run(first);
+    return new Tries(this.endpoints, this.search, this.busy, work).run(first);
   }
 
   newRequest(signal: AbortSignal | undefined, node = this.endpoints.current): HttpRequest {

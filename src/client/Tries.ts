@@ -1,6 +1,12 @@
 import { slowestMs, type AnswerTimes } from './AnswerTimes';
+import type { BusyNodes } from './BusyNodes';
 import { Fault } from './clientErrors';
-import { CLIENT_LOST_MS, CLIENT_OPEN_TRIES_MAX, CLIENT_SEARCH_PAUSE_MS_MAX } from './clientLimits';
+import {
+  CLIENT_BUSY_WAIT_MS_MAX,
+  CLIENT_LOST_MS,
+  CLIENT_OPEN_TRIES_MAX,
+  CLIENT_SEARCH_PAUSE_MS_MAX,
+} from './clientLimits';
 import type { Endpoints } from './Endpoints';
 import type { HttpRequest } from './HttpRequest';
 import type { NodeSearch } from './NodeSearch';
@@ -39,6 +45,7 @@ export class Tries<T> {
   constructor(
     private readonly endpoints: Endpoints,
     private readonly search: NodeSearch,
+    private readonly busy: BusyNodes,
     private readonly work: Work<T>,
   ) {}
 
@@ -68,6 +75,7 @@ export class Tries<T> {
         const ms = Math.max(0, performance.now() - begunAt - request.quietMs);
         const wasOnlySlow = number < this.count && this.open.length > 0;
         if (!work.waitMs) work.times.took(ms, wasOnlySlow ? Infinity : lateMs, work.length);
+        if (!work.waitMs && ms > lateMs) this.busy.answeredLate(request.node);
         this.end();
         this.resolve(result);
       },
@@ -95,10 +103,20 @@ export class Tries<T> {
   /** Begins to wait anew for a sign of life, which is due after `ms`. */
   private watch(request: HttpRequest, ms: number): void {
     this.stopWatching();
-    this.cancelTimer = onTimeout(ms + this.work.times.lateMs, () => {
-      this.searching = new AbortController();
-      void this.tryElsewhere(request, this.searching.signal);
-    });
+    this.cancelTimer = onTimeout(ms + this.work.times.lateMs, () =>
+      this.searchUnlessBusy(request, performance.now() + CLIENT_BUSY_WAIT_MS_MAX),
+    );
+  }
+
+  /** @param latestAt when the search begins in any case, monotonic ms */
+  private searchUnlessBusy(late: HttpRequest, latestAt: number): void {
+    const ms = Math.min(this.busy.leftMs(late.node), latestAt - performance.now());
+    if (ms > 0) {
+      this.cancelTimer = onTimeout(ms, () => this.searchUnlessBusy(late, latestAt));
+      return;
+    }
+    this.searching = new AbortController();
+    void this.tryElsewhere(late, this.searching.signal);
   }
 
   private async tryElsewhere(late: HttpRequest, signal: AbortSignal): Promise<void> {

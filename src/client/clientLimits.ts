@@ -28,6 +28,12 @@ export const CLIENT_RETRY_AFTER_MS_MAX = 60_000;
 /** An answer is late after this time, ms, and twice its usual time. Then nodes are probed. An election takes a little longer. */
 export const CLIENT_LATE_MS = 150;
 
+/** After a late answer, a node counts as busy for this time, ms. While a thousand clients start, one turn of their process takes as long. */
+export const CLIENT_BUSY_MS = 500;
+
+/** A late request waits at most this long for a busy node, ms, because its connection may be lost. A thousand clients start in this time. */
+export const CLIENT_BUSY_WAIT_MS_MAX = 3_000;
+
 /** A late answer of a node that can serve counts as lost after this much more time, ms. A node's search for keys takes less. */
 export const CLIENT_LOST_MS = 1_000;
 

@@ -1,4 +1,5 @@
 import { AppendSender } from '../../../src/client/AppendSender';
+import { BusyNodes } from '../../../src/client/BusyNodes';
 import { HttpRequest } from '../../../src/client/HttpRequest';
 import { LogStream } from '../../../src/client/LogStream';
 import { NodeRequests } from '../../../src/client/NodeRequests';
@@ -68,6 +69,13 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
       wrap(NodeSearch.prototype, 'find', (find, search, ...parameters) =>
         find(...parameters).then(() => search['endpoints'].current),
       ),
+  },
+  {
+    name: 'node-stays-busy',
+    story: 'A node that has once answered late counts as busy for ever.',
+    rule: 'In time',
+    plant: () =>
+      wrap(BusyNodes.prototype, 'leftMs', (_, busy, node) => (busy['answeredAt'].has(node) ? Infinity : 0)),
   },
   {
     name: 'cut-node-keeps-streams',
