@@ -82,6 +82,7 @@ export class HttpServer {
     const { live, changes } = this.active;
     this.connections = new Connections(this.server, () => HTTP_CONNECTIONS_MAX + live.size + changes.size);
     this.connections.watch(options.tls === null ? 'connection' : 'secureConnection');
+    this.server.on('connection', () => this.turns.accepted());
     refuseMalformed(this.server, this.connections);
     if (options.tls !== null) this.handshakes.watch(this.server);
   }

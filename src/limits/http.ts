@@ -165,6 +165,9 @@ export const HTTP_TURN_MS = 15;
 /** Requests of earlier turns that one turn may begin: more than a fast machine begins in that time. */
 export const HTTP_TURN_WAITING_MAX = 512;
 
+/** For how long a burst of connections goes before requests, ms. A client finds an answer late after 150 ms. */
+export const HTTP_ACCEPT_MS_MAX = 100;
+
 /**
  * Connections in their TLS handshake, which need no token. One more closes the oldest. When a node has died, a thousand of its
  * readers may come at once.

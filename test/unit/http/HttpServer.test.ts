@@ -90,6 +90,13 @@ describe('the slots for requests', () => {
     expect([atFirst, opened.node.pushes.map(({ key }) => key)]).toEqual([1, keys]);
   });
 
+  test('a new connection counts towards a burst of connections', async () => {
+    const accepted = jest.spyOn(RequestTurns.prototype, 'accepted');
+    await opened.fetch('/livez');
+    expect(accepted).toHaveBeenCalledTimes(1);
+    accepted.mockRestore();
+  });
+
   test('a request is not served if its client has left before its turn', async () => {
     const arrivals = jest.spyOn(Connections.prototype, 'begin');
     const turns = jest.spyOn(RequestTurns.prototype, 'add');

@@ -1,5 +1,5 @@
 import { RequestTurns } from '../../../src/http/RequestTurns';
-import { HTTP_TURN_MS } from '../../../src/limits/http';
+import { HTTP_ACCEPT_MS_MAX, HTTP_TURN_MS, HTTP_TURN_WAITING_MAX } from '../../../src/limits/http';
 
 let turns: RequestTurns;
 let now: number;
@@ -39,4 +39,42 @@ test('further requests begin in later turns, before those that came after them',
   await nextTurn();
   add('g');
   expect(begun).toBe('ab|cd|ef|g');
+});
+
+/** In a turn for each letter, accepts a connection and adds a request. */
+async function connectEach(names: string) {
+  for (const name of names) {
+    turns.accepted();
+    turns.add(() => (begun += name));
+    await nextTurn();
+  }
+}
+
+test('connections with a turn between them delay no request', async () => {
+  for (const name of 'abc') {
+    await connectEach(name);
+    await nextTurn();
+  }
+  expect(begun).toBe('a||b||c||');
+});
+
+test('in a burst of connections, requests wait until a turn accepts none', async () => {
+  await connectEach('abcde');
+  await nextTurn();
+  await nextTurn();
+  add('f');
+  expect(begun).toBe('a|b|||||cde|f');
+});
+
+test.each([
+  ['has taken too long', () => (now += HTTP_ACCEPT_MS_MAX)],
+  ['holds too many', () => Array.from({ length: HTTP_TURN_WAITING_MAX }, () => turns.add(() => undefined))],
+])('requests get two turns when a burst of connections %s', async (_, reachLimit) => {
+  await connectEach('abc');
+  reachLimit();
+  await connectEach('defgh');
+  expect(begun).toMatch(/^a\|b\|\|\|c[de|]+f\|\|\|$/);
+  await nextTurn();
+  await nextTurn();
+  expect(begun).toMatch(/gh\|$/);
 });
