@@ -225,7 +225,7 @@ export class AppendSender {
 
   private closeStream(): void {
     this.cancelClose();
-    this.stream?.close(this.requests.times.lateMs);
+    this.stream?.close(this.times.lingerMs);
     this.stream = null;
   }
 

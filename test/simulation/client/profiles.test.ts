@@ -9,3 +9,7 @@ test(`the client keeps its rules in each profile, from seed ${ownSeed()} on`, as
     expect({ seed, failure }).toEqual({ seed, failure: null });
   }
 });
+
+test('after an outage, the end of a stream on a silent connection does not wait longer', async () => {
+  expect((await runClientSchedule({ seed: 3710070344, plant: null, words: false })).failure).toBeNull();
+});
