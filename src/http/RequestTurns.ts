@@ -1,11 +1,14 @@
 import { Deque } from '../collections/Deque';
-import { HTTP_ACCEPT_MS_MAX, HTTP_TURN_MS, HTTP_TURN_WAITING_MAX } from '../limits/http';
+import { HTTP_ACCEPT_MS_MAX, HTTP_ACCEPT_TURN_MS, HTTP_TURN_MS, HTTP_TURN_WAITING_MAX } from '../limits/http';
+
+/** A single connection is no burst, and its request must not wait. */
+const BURST_TURNS_MIN = 2;
 
 /**
  * Spreads a burst of requests over turns of the event loop, in their order. Node.js reads all ready connections before it runs a
  * timer. So a leader would send no heartbeat while it begins hundreds of requests, and its followers would elect another.
  *
- * A burst of connections goes before requests. Node.js accepts only one connection in a turn. So the first clients would make the
+ * A burst of connections goes before requests. Node.js may accept only one connection in a turn. So the first clients would make the
  * turns long, and the last would wait for seconds.
  */
 export class RequestTurns {
@@ -15,10 +18,10 @@ export class RequestTurns {
   private firstAt: number | null = null;
   private isEndScheduled = false;
   private hasAccepted = false;
-  /** Since when each turn has accepted a connection, monotonic ms; null: the last one has not. */
-  private acceptingSince: number | null = null;
-  /** Whether this turn begins no request. */
-  private onlyAccepts = false;
+  /** Turns in a row that have accepted a connection, without this one. */
+  private acceptingTurns = 0;
+  /** When the present burst of connections began, monotonic ms. */
+  private burstAt = 0;
 
   /** Calls `begin` now, or in a later turn. */
   add(begin: () => void): void {
@@ -31,6 +34,10 @@ export class RequestTurns {
   accepted(): void {
     this.scheduleEnd();
     this.hasAccepted = true;
+  }
+
+  private get onlyAccepts(): boolean {
+    return this.acceptingTurns >= BURST_TURNS_MIN;
   }
 
   private hasTime(): boolean {
@@ -51,19 +58,17 @@ export class RequestTurns {
     // Promises run between two immediates, so their time counts too. The spare ones are for requests that come meanwhile.
     if (waiting.length > 0 && !this.onlyAccepts)
       for (let at = 0; at < HTTP_TURN_WAITING_MAX; at++) setImmediate(this.beginNext);
-    if (waiting.length > 0 || this.acceptingSince !== null) this.scheduleEnd();
+    if (waiting.length > 0 || this.acceptingTurns > 0) this.scheduleEnd();
   };
 
-  /** Two turns in a row with a connection begin a burst. After a limit has ended one, the count begins anew. */
+  /** After a limit has ended a burst, the count begins anew. */
   private planAccepts(): void {
-    const { hasAccepted, acceptingSince } = this;
-    if (acceptingSince === null) {
-      if (hasAccepted) this.acceptingSince = performance.now();
-      return;
-    }
-    const isShort = performance.now() - acceptingSince < HTTP_ACCEPT_MS_MAX;
-    this.onlyAccepts = hasAccepted && isShort && this.waiting.length < HTTP_TURN_WAITING_MAX;
-    if (!this.onlyAccepts) this.acceptingSince = null;
+    this.acceptingTurns = this.hasAccepted ? this.acceptingTurns + 1 : 0;
+    if (!this.onlyAccepts) return;
+    const now = performance.now();
+    if (this.acceptingTurns === BURST_TURNS_MIN) this.burstAt = now;
+    const msMax = Math.min(HTTP_ACCEPT_MS_MAX, this.acceptingTurns * HTTP_ACCEPT_TURN_MS);
+    if (now - this.burstAt >= msMax || this.waiting.length >= HTTP_TURN_WAITING_MAX) this.acceptingTurns = 0;
   }
 
   private readonly beginNext = (): void => {

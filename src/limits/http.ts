@@ -168,6 +168,9 @@ export const HTTP_TURN_WAITING_MAX = 512;
 /** For how long a burst of connections goes before requests, ms. A client finds an answer late after 150 ms. */
 export const HTTP_ACCEPT_MS_MAX = 100;
 
+/** The same for each of its turns, on average. An accept takes less. If other work makes the turns long, requests would wait in vain. */
+export const HTTP_ACCEPT_TURN_MS = 1.5;
+
 /**
  * Connections in their TLS handshake, which need no token. One more closes the oldest. When a node has died, a thousand of its
  * readers may come at once.

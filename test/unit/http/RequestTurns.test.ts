@@ -1,5 +1,10 @@
 import { RequestTurns } from '../../../src/http/RequestTurns';
-import { HTTP_ACCEPT_MS_MAX, HTTP_TURN_MS, HTTP_TURN_WAITING_MAX } from '../../../src/limits/http';
+import {
+  HTTP_ACCEPT_MS_MAX,
+  HTTP_ACCEPT_TURN_MS,
+  HTTP_TURN_MS,
+  HTTP_TURN_WAITING_MAX,
+} from '../../../src/limits/http';
 
 let turns: RequestTurns;
 let now: number;
@@ -67,7 +72,7 @@ test('in a burst of connections, requests wait until a turn accepts none', async
 });
 
 test.each([
-  ['has taken too long', () => (now += HTTP_ACCEPT_MS_MAX)],
+  ['has long turns', () => (now += 4 * HTTP_ACCEPT_TURN_MS)],
   ['holds too many', () => Array.from({ length: HTTP_TURN_WAITING_MAX }, () => turns.add(() => undefined))],
 ])('requests get two turns when a burst of connections %s', async (_, reachLimit) => {
   await connectEach('abc');
@@ -77,4 +82,21 @@ test.each([
   await nextTurn();
   await nextTurn();
   expect(begun).toMatch(/gh\|$/);
+});
+
+test('an endless burst of quick connections holds a request only up to its time limit', async () => {
+  await connectEach('abc');
+  for (; !begun.includes('c') && now < 2 * HTTP_ACCEPT_MS_MAX; now++) await connectEach('.');
+  expect(now).toBe(HTTP_ACCEPT_MS_MAX + 2);
+});
+
+test('connections without requests begin a burst, and nothing runs after its end', () => {
+  const immediates: (() => void)[] = [];
+  jest.spyOn(globalThis, 'setImmediate').mockImplementation((run) => immediates.push(run) as never);
+  const scheduled = [true, true, false].map((accepts) => {
+    if (accepts) turns.accepted();
+    immediates.shift()?.();
+    return immediates.length;
+  });
+  expect(scheduled).toEqual([1, 1, 0]);
 });
