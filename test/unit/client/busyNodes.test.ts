@@ -42,6 +42,12 @@ test('a node that keeps answering others late is probed after the longest wait',
   expect(await timeToProbe(() => answerAfter(LATE_MS))).toBe(CLIENT_LATE_MS + CLIENT_BUSY_WAIT_MS_MAX);
 });
 
+test('a call that ends while it waits for a busy node leaves no timer', async () => {
+  await answerAfter(LATE_MS);
+  await answerAfter(LATE_MS);
+  expect(jest.getTimerCount()).toBe(0);
+});
+
 test('a node stays busy when another one answers late too', async () => {
   await answerAfter(LATE_MS);
   await answerAfter(LATE_MS, 'http://b');
