@@ -21,9 +21,9 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
   });
   afterAll(() => cluster.end());
 
-  function connect(session?: string): Client.LogClient {
+  function connect(session?: string, among = [0, 1, 2]): Client.LogClient {
     return client.connect({
-      endpoints: [0, 1, 2].map((node) => `http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET + node}`),
+      endpoints: among.map((node) => `http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET + node}`),
       token: readFileSync(join(cluster.dataDirectory, SHARED_TOKEN_NAME), 'utf8').trim(),
       deadline: 120_000,
       ...(session === undefined ? {} : { session }),
@@ -114,9 +114,10 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
 
   test('an append of a named session is stored once', async () => {
     const saved = { nonce: 17, since: await connect('billing').since() };
-    const { index } = await connect('billing').append('once', 'value', saved);
-    expect((await connect('billing').append('once', 'value', saved)).index).toBe(index);
-    await expect(connect('billing').append('once', 'another', saved)).rejects.toMatchObject({
+    const { index } = await connect('billing', [0, 1]).append('once', 'value', saved);
+    expect((await connect('billing', [0, 1]).append('once', 'value', saved)).index).toBe(index);
+    // A third node, because one before 0.5.0 can take the leader's late answer to the repeat for the answer to this append.
+    await expect(connect('billing', [2]).append('once', 'another', saved)).rejects.toMatchObject({
       code: 'NONCE_REUSED',
     });
   });
