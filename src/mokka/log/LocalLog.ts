@@ -47,6 +47,7 @@ export type ReadableLog = Readonly<
     | 'committedLog'
     | 'lastOfKey'
     | 'rememberedEntry'
+    | 'hasCommitted'
   >
 >;
 
@@ -275,6 +276,11 @@ export class LocalLog {
     }
     const receipts = this.store.receipts?.read(index, 1);
     return receipts?.hasPayload(index, payload) === true ? receipts.at(index) : null;
+  }
+
+  /** Whether {@link pushes} has a committed entry with this id, whatever its payload. */
+  hasCommitted(id: PushId): boolean {
+    return (this.pushes.find(id) ?? Infinity) <= this.commitIndex;
   }
 
   /** The committed entry or the receipt of a push, if {@link pushes} has it; else null. */

@@ -72,7 +72,7 @@ export type PushLog = Pick<
 > & {
   readonly localLog: Pick<
     ReadableLog,
-    'commitIndex' | 'entryAt' | 'floor' | 'identity' | 'lastOfKey' | 'rememberedEntry'
+    'commitIndex' | 'entryAt' | 'floor' | 'identity' | 'lastOfKey' | 'hasCommitted' | 'rememberedEntry'
   >;
 };
 
@@ -232,7 +232,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     const now = this.parts.clock.now();
     for (const answer of message.committed) {
       const push = this.pending.find(answer);
-      if (push === undefined) continue;
+      if (push === undefined || this.mayBeForOtherPayload(push, 'committed')) continue;
       const { hash, ...committed } = answer.committed;
       this.answer(push, { ...committed, hash: hash.toString('hex') }, now);
     }
@@ -240,6 +240,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
       const push = this.pending.find(answer);
       if (push?.since !== answer.since) continue;
       const { refused, lastLogNumber } = answer;
+      if (refused === 'NONCE_REUSED' && this.mayBeForOtherPayload(push, refused)) continue;
       if (lastLogNumber !== null) this.rejectByCondition(push, lastLogNumber, refused === 'TRIMMED');
       else this.refuse(push, refused, message.commitIndex);
     }
@@ -450,7 +451,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     for (let count = 0; count < PUSH_CHECK_STEP; count++) {
       const push = this.deadlines.next(now);
       if (push === undefined) return true;
-      if (push.attempts > 0) this.unanswered.add(push.id);
+      if (push.attempts > 0) this.unanswered.add(push);
       this.reject(push, push.attempts > 0 ? sent() : push.heldFor === 'search' ? stillSearched() : unsent());
     }
     return false;
@@ -531,12 +532,25 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.reject(push, (mayBeStored ? conditionInDoubt : conditionFailed)(failed));
   }
 
+  /**
+   * An answer names an id and no payload, so it may be for an earlier call with another key or value. That call has found the
+   * id in this node's log, or has ended without an answer. An answer in doubt is dropped. The push then ends by its own answer,
+   * or when this node's log has the entry.
+   */
+  private mayBeForOtherPayload(push: PendingPush, answer: 'committed' | 'NONCE_REUSED'): boolean {
+    const { localLog } = this.parts.log;
+    if (!localLog.hasCommitted(push.id)) return this.unanswered.hasOtherPayload(push);
+    return answer !== (localLog.rememberedEntry(push) === null ? 'NONCE_REUSED' : 'committed');
+  }
+
   /** Whether a try other than the refused one may be in flight, of this call or an earlier one. Links never repeat a packet. */
   private hasOtherTry({ id, attempts }: PendingPush): boolean {
     return attempts > 1 || this.unanswered.has(id);
   }
 
   private reject(push: PendingPush, error: RequestError): void {
+    // If the refusal was for an earlier call, this push's own try has no answer yet.
+    if (push.attempts === 1 && this.unanswered.has(push.id)) this.unanswered.add(push);
     this.end(push);
     for (const { reject } of push.answers) {
       this.parts.counts.refused(error);
@@ -553,7 +567,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     for (const push of pushes) {
       if (push.ended) continue;
       const isUnknown = mayBeStored && push.attempts > 0;
-      if (isUnknown) this.unanswered.add(push.id);
+      if (isUnknown) this.unanswered.add(push);
       this.reject(push, isUnknown ? unknown() : skipped());
     }
   }
@@ -594,7 +608,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   private end(push: PendingPush): void {
-    if (push.attempts > 1) this.unanswered.add(push.id);
+    if (push.attempts > 1) this.unanswered.add(push);
     this.unsent.end(push);
     push.ended = true;
     this.pending.delete(push);

@@ -1,6 +1,7 @@
 /** The pushes of this node's users from their call to their answer: by id, in the order of sending, and by deadline. */
 import { Deque } from '../../collections/Deque';
 import { encodePayload, type LogEntry, type PushId } from '../../entry/Entry';
+import { sha256OfBytes } from '../../entry/sha256';
 import { SortedList } from '../../collections/SortedList';
 import {
   FORWARD_BYTES_MAX,
@@ -11,6 +12,7 @@ import {
 import { UNCOMMITTED_BYTES_MAX } from '../../limits/log';
 import type { PushOrder, ForwardInOrderMessage, ForwardMessage, ForwardedPush } from '../messages/LogMessage';
 import type { Proposal } from '../replication/Leader';
+import type { StagedPush } from '../log/LocalLog';
 import type { LogLimits } from '../context';
 
 /** Settles the promise of one call of `push`. */
@@ -502,23 +504,40 @@ function dueAt(push: PendingPush): number {
 }
 
 /**
- * The ids of this node's pushes that ended while one of their tries had no answer. That try, or its answer, may still arrive. An
+ * This node's pushes that ended while one of their tries had no answer. That try, or its answer, may still arrive. An
  * answer names its push and not the try. So if a caller repeats such a push, a refusal may be that of the other try.
  */
 export class UnansweredPushes {
-  private newer = new Set<string>();
-  private older = new Set<string>();
+  /** For each id, the hash of its payload, or {@link SEVERAL_PAYLOADS}. */
+  private newer = new Map<string, string>();
+  private older = new Map<string, string>();
 
-  add(id: PushId): void {
-    if (this.newer.size >= UNANSWERED_PUSHES_MAX) [this.older, this.newer] = [this.newer, new Set()];
-    this.newer.add(nameOf(id));
+  add({ id, payload }: StagedPush): void {
+    const hash = sha256OfBytes(payload);
+    const earlier = this.hashOf(id) ?? hash;
+    if (this.newer.size >= UNANSWERED_PUSHES_MAX)
+      [this.older, this.newer] = [this.newer, new Map<string, string>()];
+    this.newer.set(nameOf(id), earlier === hash ? hash : SEVERAL_PAYLOADS);
   }
 
   has(id: PushId): boolean {
+    return this.hashOf(id) !== undefined;
+  }
+
+  /** Whether a push with this id had another key or value. */
+  hasOtherPayload({ id, payload }: StagedPush): boolean {
+    const hash = this.hashOf(id);
+    return hash !== undefined && hash !== sha256OfBytes(payload);
+  }
+
+  private hashOf(id: PushId): string | undefined {
     const name = nameOf(id);
-    return this.newer.has(name) || this.older.has(name);
+    return this.newer.get(name) ?? this.older.get(name);
   }
 }
+
+/** Differs from every hash. */
+const SEVERAL_PAYLOADS = '';
 
 /** A push's id as the key of a map. */
 export function nameOf({ session, nonce }: PushId): string {

@@ -101,3 +101,22 @@ export const repeatIsFirstTry: Plant = {
     mokka.logApi['unanswered'].has = () => false;
   },
 };
+
+export const answerOverridesLog: Plant = {
+  name: 'answer-overrides-log',
+  story:
+    'A node acknowledges a push by a late answer, although its own log has another value with that name.',
+  scenario: 'late-answer-after-own-log',
+  onStart(mokka) {
+    mokka['replicatedLog'].localLog.hasCommitted = () => false;
+  },
+};
+
+export const repeatHasSameValue: Plant = {
+  name: 'repeat-has-same-value',
+  story: 'A node acknowledges a push by the late answer to an earlier call with its name and another value.',
+  scenario: 'late-answer-after-deadline',
+  onStart(mokka) {
+    mokka.logApi['unanswered'].hasOtherPayload = () => false;
+  },
+};

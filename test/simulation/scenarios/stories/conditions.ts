@@ -1,6 +1,6 @@
 import { codeOf, type AttemptOutcome, type PushRecord } from '../../../support/history/History';
 import { Overthrow } from './overthrow';
-import type { Scenario } from '../Scenario';
+import type { Pushed, Scenario } from '../Scenario';
 
 /**
  * A leader that is cut off has appended what nobody else will ever hold. By where its log ends now, it must refuse no push:
@@ -155,6 +155,50 @@ export function lateRefusal(it: Scenario): boolean {
   it.wait(2000);
   expect(record.failedConditions).toEqual([]);
   return it.logs.includes(record.value);
+}
+
+/** A follower finds a repeated push in its own log. The leader's answer arrives when another value with that name waits there. */
+export function lateAnswerAfterOwnLog(it: Scenario): boolean {
+  const leader = it.leader();
+  const [pusher = 0] = it.followers();
+  const name = { session: '00000000000000aa', nonce: 1 };
+  it.push(leader);
+  it.expectEqualLogs();
+  it.intercept((from, to, words) =>
+    from === leader && to === pusher ? [words.startsWith('answers') ? 400 : 60] : null,
+  );
+  it.push(leader, name, 'first');
+  const isBehind = it.cluster.processAt(pusher)?.mokka.commitIndex !== it.committed;
+  it.push(pusher, name, 'first');
+  expectRefused(it, it.beginPush(pusher, name, 'another'));
+  return isBehind;
+}
+
+/** The same, but the follower's log is behind, and the first push has ended at its deadline. */
+export function lateAnswerAfterDeadline(it: Scenario): boolean {
+  const leader = it.leader();
+  const [pusher = 0] = it.followers();
+  const name = { session: '00000000000000aa', nonce: 1 };
+  it.push(leader);
+  it.expectEqualLogs();
+  it.intercept((_from, to, words) => {
+    if (to === pusher && words.startsWith('append')) return [];
+    if (words.startsWith('forward')) return [60];
+    return words.startsWith('answers') ? [400] : null;
+  });
+  const first = it.beginRetriedPush([pusher], name, 100);
+  it.push(leader, name, first.value);
+  it.wait(300);
+  const other = it.beginPush(pusher, name, 'another');
+  it.wait(500);
+  it.intercept(() => null);
+  expectRefused(it, other);
+  return codeOf(first.attempts[0] ?? null) === 'UNKNOWN_OUTCOME';
+}
+
+function expectRefused(it: Scenario, pushed: Pushed): void {
+  it.until('it is answered', () => pushed.index !== null || pushed.error !== null);
+  expect(pushed).toMatchObject({ index: null, error: { code: 'NONCE_REUSED' } });
 }
 
 /** A push waits at a follower that has not carried out a trim. The leader refuses its retry as TRIMMED. Then that follower leads. */

@@ -5,6 +5,8 @@ import { clockCorrected, clocksJump, restartsAfterJump, RETAINING, RETAINING_SEC
 import {
   judgedByALostTail,
   judgedByAnOldLeader,
+  lateAnswerAfterDeadline,
+  lateAnswerAfterOwnLog,
   lateRefusal,
   refusedAsTrimmed,
   refusedAsTrimmedAfterStart,
@@ -42,6 +44,8 @@ const stories = {
   'round-under-way': { size: 3, play: roundInFlight },
   'judged-by-a-lost-tail': { size: 3, play: judgedByALostTail },
   'judged-by-an-old-leader': { size: 3, play: judgedByAnOldLeader },
+  'late-answer-after-own-log': { size: 3, play: lateAnswerAfterOwnLog },
+  'late-answer-after-deadline': { size: 3, play: lateAnswerAfterDeadline },
   'late-refusal': { size: 3, play: lateRefusal },
   'refused-as-trimmed': { size: 3, play: refusedAsTrimmed },
   'refused-as-trimmed-after-start': {

@@ -1,5 +1,14 @@
+import { isDeepStrictEqual } from 'node:util';
 import { AddCounts } from '../../../../src/mokka/pushes/AddCounts';
-import { buildEntry, encodePayload, hasKey, type Entry, type PushId } from '../../../../src/entry/Entry';
+import {
+  buildEntry,
+  encodePayload,
+  entryHasPayload,
+  entryPushId,
+  hasKey,
+  type Entry,
+  type PushId,
+} from '../../../../src/entry/Entry';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { FORWARDS_IN_FLIGHT_MAX, PUSH_BYTES_OWN } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
@@ -33,10 +42,13 @@ export function follower(
   hearOfCommit: (index: number) => void;
   /** The node's log is trimmed up to an index. */
   trim: (index: number) => void;
+  /** The committed entries whose ids the node remembers. A test adds them. */
+  remembered: Entry[];
   counts: AddCounts;
 } {
   const sent: LogMessage[] = [];
   const entries: Entry[] = [];
+  const remembered: Entry[] = [];
   let now = 0;
   let forwards = false;
   let floor = GENESIS;
@@ -61,7 +73,8 @@ export function follower(
       },
       entryAt: (index) => entries[index - COMMITTED - 1] ?? null,
       lastOfKey: (key, below) => entries.findLast((entry) => entry.index < below && hasKey(entry, key)) ?? 1,
-      rememberedEntry: () => null,
+      hasCommitted: (id) => remembered.some((entry) => isDeepStrictEqual(entryPushId(entry), id)),
+      rememberedEntry: ({ payload }) => remembered.find((entry) => entryHasPayload(entry, payload)) ?? null,
     },
   };
   const counts = new AddCounts();
@@ -120,7 +133,7 @@ export function follower(
   const trim = (index: number): void => {
     floor = { ...GENESIS, index };
   };
-  return { api, sent, pass, commit, hearOfCommit, trim, counts };
+  return { api, sent, pass, commit, hearOfCommit, trim, remembered, counts };
 }
 
 /** An entry as a leader makes it of a push. */

@@ -47,6 +47,7 @@ class Leader {
       floor: GENESIS,
       entryAt: (index: number): Entry => buildEntry({ index, ...HEADER }, null, null),
       lastOfKey: () => 1,
+      hasCommitted: () => false,
       rememberedEntry: () => null,
     },
   };

@@ -1,9 +1,9 @@
 import type { PushApi } from '../../../../src/api';
 import { PUSH_RETRY_MS, UNANSWERED_PUSHES_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
-import type { Refusal } from '../../../../src/mokka/messages/LogMessage';
+import { committedPush, type Refusal } from '../../../../src/mokka/messages/LogMessage';
 import { UnansweredPushes } from '../../../../src/mokka/pushes/PendingPushes';
-import { COMMITTED, follower, IDENTITY, SESSION } from './follower';
+import { COMMITTED, entryOf, follower, IDENTITY, SESSION } from './follower';
 
 const ID = { session: '00c0ffee00c0ffee', nonce: 1 };
 
@@ -95,6 +95,105 @@ test('the repeat of an unanswered push without a session is not sent again when 
   expect(await repeat).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
 });
 
+describe('with two values under one name', () => {
+  const entry = entryOf(ID, 'stored');
+  const STORED = { index: entry.logNumber };
+  const REUSED = { code: 'NONCE_REUSED' };
+  const CASES = [
+    ['stored', 'other', REUSED],
+    ['other', 'stored', STORED],
+  ] as const;
+
+  function node() {
+    const { api, pass, commit, remembered } = follower();
+    const message = { type: 'answers', term: 1, commitIndex: COMMITTED, committed: [], refused: [] } as const;
+    const refuse = (refused: Refusal) =>
+      api.answered({ ...message, refused: [{ ...ID, refused, since: null, lastLogNumber: null }] });
+    return {
+      refuse,
+      passDeadline: () => pass(200),
+      push: (value: string) =>
+        api
+          .push('key', { value, nonce: ID.nonce }, { session: ID.session, deadline: 100 })
+          .catch((error: unknown) => error),
+      answerTo: (value: string) => {
+        if (value === 'other') refuse('NONCE_REUSED');
+        else api.answered({ ...message, committed: [{ ...ID, committed: committedPush(entry) }] });
+      },
+      catchUp: () => {
+        remembered.push(entry);
+        commit(entry);
+      },
+    };
+  }
+
+  test.each(CASES)(
+    'the late answer to %p, which the own log has ended, does not end %p',
+    async (first, second, result) => {
+      const { push, catchUp, answerTo } = node();
+      void push(first);
+      catchUp();
+      const pushed = push(second);
+      answerTo(first);
+      answerTo(second);
+      expect(await pushed).toMatchObject(result);
+    },
+  );
+
+  test.each(CASES)(
+    'the late answer to %p, whose deadline has passed, does not end %p',
+    async (first, second, result) => {
+      const { push, passDeadline, catchUp, answerTo } = node();
+      void push(first);
+      passDeadline();
+      const pushed = push(second);
+      answerTo(first);
+      catchUp();
+      expect(await pushed).toMatchObject(result);
+    },
+  );
+
+  test.each(CASES)(
+    'the late answer to %p does not end the second call with %p',
+    async (first, second, result) => {
+      const { push, passDeadline, catchUp, answerTo } = node();
+      for (const value of [first, second]) {
+        void push(value);
+        passDeadline();
+      }
+      const pushed = push(second);
+      answerTo(first);
+      catchUp();
+      expect(await pushed).toMatchObject(result);
+    },
+  );
+
+  test('the answer to a call that an earlier call’s refusal has ended does not end a third one', async () => {
+    const { push, passDeadline, refuse, catchUp, answerTo } = node();
+    void push('other');
+    passDeadline();
+    void push('stored');
+    refuse('STORE_FULL');
+    const pushed = push('other');
+    answerTo('stored');
+    catchUp();
+    expect(await pushed).toMatchObject(REUSED);
+  });
+
+  test.each([
+    ['stored', STORED],
+    ['other', REUSED],
+  ])('the repeat of %p takes the late answer without waiting for the own log', async (value, result) => {
+    const { push, passDeadline, answerTo } = node();
+    void push(value);
+    passDeadline();
+    const pushed = push(value);
+    answerTo(value);
+    passDeadline();
+    expect(await pushed).toMatchObject(result);
+  });
+});
+
 describe('in a trimmed log, a push that is refused as too old', () => {
   /** The oldest `since` that a leader accepts. */
   const OLDEST = COMMITTED - 4;
@@ -184,13 +283,14 @@ describe('in a trimmed log, a push that is refused as too old', () => {
 
 test('an unanswered push is not taken for one of another session with the same nonce', () => {
   const unanswered = new UnansweredPushes();
-  unanswered.add(ID);
+  unanswered.add({ id: ID, payload: Buffer.alloc(0) });
   expect([ID, { ...ID, session: SESSION }].map((id) => unanswered.has(id))).toEqual([true, false]);
 });
 
 test('unanswered pushes are forgotten past their limit, the oldest first', () => {
   const unanswered = new UnansweredPushes();
-  for (let nonce = 0; nonce <= 2 * UNANSWERED_PUSHES_MAX; nonce++) unanswered.add({ ...ID, nonce });
+  for (let nonce = 0; nonce <= 2 * UNANSWERED_PUSHES_MAX; nonce++)
+    unanswered.add({ id: { ...ID, nonce }, payload: Buffer.alloc(0) });
   const nonces = [UNANSWERED_PUSHES_MAX - 1, UNANSWERED_PUSHES_MAX, 2 * UNANSWERED_PUSHES_MAX];
   expect(nonces.map((nonce) => unanswered.has({ ...ID, nonce }))).toEqual([false, true, true]);
 });
