@@ -259,7 +259,9 @@ test('the entry of a remembered push is returned only once it is committed', () 
   const id = { session: SESSION, nonce: 3 };
   const push = { id, payload: encodePayload(id, 'key', 'value') };
   expect(log.rememberedEntry(push)).toBeNull();
+  expect(log.hasCommitted(id)).toBe(false);
   log.commitTo(3);
+  expect([id, { ...id, nonce: 4 }].map((each) => log.hasCommitted(each))).toEqual([true, false]);
   expect(log.rememberedEntry(push)).toMatchObject({ index: 3 });
 });
 
