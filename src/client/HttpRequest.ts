@@ -26,6 +26,8 @@ export class HttpRequest {
   private transfer: Transfer | null = null;
   /** Whether the answer was read to its end. */
   private whole = false;
+  /** Whether the request's body has not ended. A proxy may send its whole refusal before that. */
+  private isBodyOpen = false;
   private isClosed = false;
   /** Ends the present wait; null: there is none. */
   private fail: ((reason: unknown) => void) | null = null;
@@ -51,6 +53,7 @@ export class HttpRequest {
   /** Sends the request, and resolves with the head of the answer. After a whole answer it may be called again. */
   async open(path: string, request: OutgoingRequest, ms: number): Promise<AnswerHead> {
     this.whole = false;
+    this.isBodyOpen = request.staysOpen;
     this.head = await this.within(ms, () => (this.transfer = this.transport(this.node + path, request)).head);
     const promised = Number(this.head.header('mokka-keep-alive'));
     this.quietMs = promised > 0 ? Math.min(promised, CLIENT_KEEP_ALIVE_MS_MAX) : 0;
@@ -59,6 +62,7 @@ export class HttpRequest {
 
   /** See {@link Transfer.write}. */
   write(text: string | null): void {
+    if (text === null) this.isBodyOpen = false;
     if (!this.isClosed) this.transfer?.write?.(text);
   }
 
@@ -95,14 +99,14 @@ export class HttpRequest {
     return text;
   }
 
-  /** Releases the connection, or aborts it if the answer was not read to its end. */
+  /** Releases the connection, or aborts it if the request has not ended, or the answer was not read to its end. */
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;
     this.onProgress = NOTHING;
     this.unlisten();
     this.fail?.(GIVEN_UP);
-    if (!this.whole) this.transfer?.abort();
+    if (!this.whole || this.isBodyOpen) this.transfer?.abort();
   }
 
   /** Waits for a step of this request. */

@@ -10,6 +10,9 @@ test(`the client keeps its rules in each profile, from seed ${ownSeed()} on`, as
   }
 });
 
-test('after an outage, the end of a stream on a silent connection does not wait longer', async () => {
-  expect((await runClientSchedule({ seed: 3710070344, plant: null, words: false })).failure).toBeNull();
+test.each([
+  ['after an outage, the end of a stream on a silent connection does not wait longer', 3710070344],
+  ['a stream that a proxy has refused does not stay open', 255189261],
+])('%s', async (_, seed) => {
+  expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();
 });
