@@ -1,5 +1,5 @@
-import { getEventListeners } from 'node:events';
-import { setImmediate } from 'node:timers/promises';
+import { getEventListeners, once } from 'node:events';
+import { setImmediate, setTimeout } from 'node:timers/promises';
 import { CLIENT_LOST_MS } from '../../../src/client/clientLimits';
 import { CALLS } from '../../../src/client/LogClient';
 import { DirectClient } from '../../../src/embedded/DirectClient';
@@ -112,8 +112,20 @@ test('a follow that has ended gives its place at the node back', async () => {
 
 test('a late answer is awaited, and its request is not sent again', async () => {
   const { log, trim } = await open();
-  const trimmed = outcomeOf(log.trim(1, { deadline: 2 * CLIENT_LOST_MS }));
-  await hold(trim);
-  expect(await trimmed).toBe('UNKNOWN_OUTCOME');
+  const trimmed = outcomeOf(log.trim(1));
+  const answer = await hold(trim);
+  await setTimeout(2 * CLIENT_LOST_MS);
+  answer({ floor: 1 });
+  expect(await trimmed).toBe('ok');
   expect(trim).toHaveBeenCalledTimes(1);
+});
+
+test('a trim without an answer ends with UNKNOWN_OUTCOME at its deadline', async () => {
+  const { log, trim } = await open();
+  const ended = new AbortController();
+  // If the client's timer comes late, it tries once more.
+  trim.mockImplementation(() => once(ended.signal, 'abort').then(() => ({ floor: 1 })));
+  const outcome = await outcomeOf(log.trim(1, { deadline: 100 }));
+  ended.abort();
+  expect(outcome).toBe('UNKNOWN_OUTCOME');
 });
