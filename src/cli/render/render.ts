@@ -299,10 +299,12 @@ export function columnsOf(character: string): number {
   return WIDE.test(character) ? 2 : 1;
 }
 
-const segmenter = new Intl.Segmenter();
+/** Made at its first use, because loading its rules would delay each start. */
+let segmenter: Intl.Segmenter | null = null;
 
 /** Splits a text into characters as readers see them. An accent is not separated from its letter. */
 export function splitCharacters(text: string): string[] {
+  segmenter ??= new Intl.Segmenter();
   return Array.from(segmenter.segment(text), ({ segment }) => segment);
 }
 

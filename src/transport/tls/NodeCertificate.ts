@@ -43,8 +43,8 @@ export function makeNodeCertificate(secretKey: string): NodeCertificate {
   const tlsOptions: SecureContextOptions = {
     key: privateKey.export({ format: 'pem', type: 'pkcs8' }),
     cert,
-    // Without `ca`, Node would load all public certificate authorities, which are not needed here.
-    ca: cert,
+    // Unless this list is empty, Node.js 20 loads all public certificate authorities, which are not needed here.
+    ca: [],
     minVersion: 'TLSv1.3',
     maxVersion: 'TLSv1.3',
     ciphers: 'TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256',
