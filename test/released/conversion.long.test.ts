@@ -4,7 +4,7 @@ import type { LogEntry } from '../../src/entry/Entry';
 import { CALM, Cluster } from '../support/cluster/Cluster';
 import type { NodeProcess } from '../support/cluster/NodeProcess';
 import { until } from '../support/until';
-import { BY_TS_NODE, NODE } from '../support/processes/programs';
+import { BY_SWC, NODE } from '../support/processes/programs';
 import { StartedProgram } from '../support/processes/StartedProgram';
 import { earlierKeys, earlierLogs, unpackEarlier } from './earlierSamples';
 
@@ -86,7 +86,7 @@ test('a conversion that is killed at each of its steps completes, and loses no a
       (JSON.parse(readFileSync(join(directory, marker), 'utf8')) as { format: unknown }).format;
     let kills = 0;
     for (; formatOf('marker.json') === 3; kills++) {
-      const program = [process.execPath, ...BY_TS_NODE, '-r', join(__dirname, 'killAt.ts'), ...NODE];
+      const program = [process.execPath, ...BY_SWC, '-r', join(__dirname, 'killAt.ts'), ...NODE];
       const env = {
         ...process.env,
         CLUSTER_CONFIG: join(cluster.configDirectory, 'cluster.json'),

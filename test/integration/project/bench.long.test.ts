@@ -4,7 +4,7 @@ import { serverPath } from '../../../scripts/bench/peers/installed';
 import { runningProcesses } from '../../../scripts/transcripts/processes';
 import { unless } from '../../support/processes/disturbances';
 import { until } from '../../support/until';
-import { BY_TS_NODE } from '../../support/processes/programs';
+import { BY_TS_NODE, QUICK_START } from '../../support/processes/programs';
 import { StartedProgram, type Ending } from '../../support/processes/StartedProgram';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
@@ -24,7 +24,8 @@ afterEach(() => {
 
 function startBench(...args: string[]): StartedProgram {
   const command = [process.execPath, ...BY_TS_NODE, 'scripts/bench.ts', '--dir', directory, ...args];
-  const run = new StartedProgram(command);
+  const env = { ...process.env, NODE_OPTIONS: `--require ${JSON.stringify(QUICK_START)}` };
+  const run = new StartedProgram(command, { env });
   runs.add(run);
   void run.ended.then(() => runs.delete(run));
   return run;

@@ -44,6 +44,7 @@ function project(type: 'module' | 'commonjs'): string {
     module: 'NodeNext',
     strict: true,
     skipLibCheck: false,
+    skipDefaultLibCheck: true,
     exactOptionalPropertyTypes: true,
     noUncheckedIndexedAccess: true,
   };

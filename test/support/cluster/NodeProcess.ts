@@ -1,10 +1,10 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import path from 'node:path';
 import type { NodeInfo } from '../../../src/api';
 import type { LogEntry } from '../../../src/entry/Entry';
 import { eachLine } from '../../../src/cli/lines/eachLine';
 import { childOf } from '../processes/linuxProcesses';
+import { QUICK_START } from '../processes/programs';
 import { REPOSITORY } from '../repository';
 
 /** One line of JSON that a node answers a line with. */
@@ -33,7 +33,7 @@ export interface NodeProcessOptions {
 const KEPT_LINES = 40;
 
 /** Only in the long tests. The nodes of the others, and all that start by npm, warm up as a user's do. */
-const PRELOAD = process.env['TESTS'] === 'long' ? ['-r', path.join(__dirname, 'withoutWarmUp.cjs')] : [];
+const PRELOAD = process.env['TESTS'] === 'long' ? ['-r', QUICK_START] : [];
 
 /**
  * A node, or three by `npm start`, in a process group of its own. It starts as a user starts it: by its npm script, or by

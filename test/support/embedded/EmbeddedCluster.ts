@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { clusterFingerprint, generateKeyPair } from '../../../src';
-import { BY_TS_NODE } from '../processes/programs';
+import { BY_SWC } from '../processes/programs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freePort } from '../ports';
 import { REPOSITORY } from '../repository';
@@ -19,7 +19,7 @@ class EmbeddedNode {
   private readonly news: News[] = [];
   /** By fork, since it takes its orders as IPC messages. */
   private readonly child: ChildProcess = fork(join(__dirname, 'embeddedNode.ts'), {
-    execArgv: [...BY_TS_NODE],
+    execArgv: [...BY_SWC],
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });
   private readonly ended = new Promise((resolve) => this.child.once('exit', resolve));

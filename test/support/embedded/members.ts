@@ -4,7 +4,7 @@ import { generateKeyPair, type NodeKeys } from '../../../src/config/members/keyP
 import type { Command, Report } from './memberProcess';
 import { TCPMokka, type TCPMokkaSettings } from '../../../src/TCPMokka';
 import { freePort } from '../ports';
-import { BY_TS_NODE } from '../processes/programs';
+import { BY_SWC } from '../processes/programs';
 
 /** A member of a test's cluster: its keys and where it listens. */
 export interface TestMember {
@@ -89,7 +89,7 @@ export class MemberProcess {
   constructor() {
     // Not a StartedProgram: it takes its commands as IPC messages.
     this.child = fork(join(__dirname, 'memberProcess.ts'), {
-      execArgv: [...BY_TS_NODE],
+      execArgv: [...BY_SWC],
       stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
     });
     this.child.on('message', (message) => this.reports.push(message as Report));

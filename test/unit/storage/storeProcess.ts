@@ -2,7 +2,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { BY_TS_NODE } from '../../support/processes/programs';
+import { BY_SWC } from '../../support/processes/programs';
 import { StartedProgram } from '../../support/processes/StartedProgram';
 
 const CHILD = join(__dirname, 'storeChild.ts');
@@ -26,7 +26,7 @@ export async function runStore(
   directories: readonly string[],
   { file = '', fileBytesMax = 0 } = {},
 ): Promise<Outcome> {
-  const args = [...BY_TS_NODE, CHILD, task, file, ...directories];
+  const args = [...BY_SWC, CHILD, task, file, ...directories];
   const program = [process.execPath, ...args];
   const started = new StartedProgram(fileBytesMax === 0 ? program : withFileLimit(fileBytesMax, program));
   const { status, signal, stderr } = await started.ended;
@@ -41,12 +41,12 @@ function withFileLimit(bytes: number, program: readonly string[]): string[] {
 
 /** Starts a child that appends until it is killed, and says after each call how far it is. */
 export function startAppending(directory: string): StartedProgram {
-  return new StartedProgram([process.execPath, ...BY_TS_NODE, CHILD, 'append', '', directory]);
+  return new StartedProgram([process.execPath, ...BY_SWC, CHILD, 'append', '', directory]);
 }
 
 /** Starts a child that opens the store and keeps it; resolves when it has it. */
 export async function holdStore(directory: string): Promise<ChildProcess> {
-  const holder = new StartedProgram([process.execPath, ...BY_TS_NODE, CHILD, 'hold', '', directory]);
+  const holder = new StartedProgram([process.execPath, ...BY_SWC, CHILD, 'hold', '', directory]);
   const { stdout } = holder.child;
   if (stdout === null) throw new Error('no pipe');
   const ended = holder.ended.then(({ stderr }) =>

@@ -1,6 +1,6 @@
 /**
- * Preloaded into a node of any release: V8 optimises its code at the usual pace, and not ahead of the load. The long tests
- * start a thousand nodes that live for seconds, and this saves a third of the CPU time of each start.
+ * Preloaded into a node of any release: V8 optimises its code at the usual pace, and zod loads only English. The long tests
+ * start a thousand nodes that live for seconds, and this saves over a third of the CPU time of each start.
  */
 const Module = require('node:module');
 const v8 = require('node:v8');
@@ -11,6 +11,9 @@ const OPTIMISES_EARLY = /^--(?:interrupt-budget|invocation-count-for-turbofan)=/
 /** The module of warmUpVoting. It was named warmUp before 0.4.0. */
 const WARMS_UP = /\/(?:MokkaNode|warmUp)$/;
 
+/** zod's messages in 60 languages. Nodes use the English ones. */
+const ALL_LANGUAGES = '../locales/index.cjs';
+
 const { setFlagsFromString } = v8;
 v8.setFlagsFromString = (flag) => {
   if (!OPTIMISES_EARLY.test(flag)) setFlagsFromString(flag);
@@ -18,6 +21,7 @@ v8.setFlagsFromString = (flag) => {
 
 const load = Module.prototype.require;
 Module.prototype.require = function (name) {
+  if (name === ALL_LANGUAGES) return {};
   const exported = load.call(this, name);
   return WARMS_UP.test(name) ? { ...exported, warmUpVoting: () => () => undefined } : exported;
 };
