@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import type { LogEntry } from '../../src/entry/Entry';
 import { until } from '../support/until';
 import type { HttpCluster } from '../support/cluster/HttpCluster';
@@ -8,6 +9,8 @@ const PER_NODE = 2;
 const KEY = 'appended';
 /** One in so many appends is sent again after its answer. */
 const REPEAT_EVERY = 10;
+/** Between two appends of a program while a node starts, ms. At full speed they would take the CPU time that it needs. */
+const PACED_MS = 100;
 /** How long some hundred appends may take, ms; generous, since test machines are shared. */
 const STORED_WITHIN_MS = 120_000;
 
@@ -33,6 +36,8 @@ export class Appenders {
   readonly stored: LogEntry[] = [];
   /** Between two stored logs. */
   readonly pause = new LongestPause();
+  /** Whether the programs wait between their appends. */
+  isPaced = false;
   private failed: FailedTry[] = [];
   private stopped = false;
   private readonly programs: Promise<unknown>;
@@ -89,6 +94,7 @@ export class Appenders {
           throw new Error(`append ${value} is log ${stored.log.index}, and repeated log ${log.index}`);
       }
       since = stored.since;
+      if (this.isPaced) await delay(PACED_MS);
     }
   }
 

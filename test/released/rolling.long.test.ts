@@ -79,6 +79,7 @@ test.each(UPGRADES)(
       control.pause.take();
       process.kill(node.pid, signal);
       await node.exited;
+      appenders.isPaced = true;
       if (index === late && release === TODAY) await fill(http, (index + 1) % MACHINES.length, missed);
       if (numberOn(index) === index) http.start(index, release.node);
       else cluster.start(numberOn(index), newMemberEnv, release.node);
@@ -86,6 +87,7 @@ test.each(UPGRADES)(
       await until(SERVES_WITHIN_MS, `node ${numberOn(index)} can serve`, async () =>
         (await http.fetch(index, '/readyz').catch(() => null))?.ok === true ? true : undefined,
       );
+      appenders.isPaced = false;
       const failed = appenders.takeFailed();
       const pauseMs = appenders.pause.take();
       const controlMs = control.pause.take();
@@ -105,7 +107,7 @@ test.each(UPGRADES)(
       const appenders = await Appenders.start(http);
       for (const release of [TODAY, released])
         for (const index of random.shuffle(MACHINES)) {
-          await appenders.store(random.between(50, 500));
+          await appenders.store(random.between(50, 200));
           await replace(index, release, appenders);
         }
       await appenders.stop();

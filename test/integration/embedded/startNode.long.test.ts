@@ -191,8 +191,9 @@ describe('stop', () => {
       const endless = function* () {
         for (let count = 0; ; count++) yield { key: `${keyPrefix}${count}`, value: '' };
       };
+      const { index: from } = await log.append('before', '');
       const ended = log.appendMany(endless()).catch((error: unknown) => error);
-      await log.follow({ keyPrefix }).next();
+      await log.follow({ from, keyPrefix }).next();
       await stop();
       const { code, stored, uncertain } = (await ended) as AppendManyError;
       expect(code).toBe(uncertain === 0 ? 'NODE_UNREACHABLE' : 'UNKNOWN_OUTCOME');

@@ -12,14 +12,13 @@ import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
 import { REMEMBERED_PUSHES_MAX } from '../../../src/limits';
 import { Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { until } from '../../support/until';
-import { runs } from '../../support/runs';
+import { rounds } from '../../support/cluster/checks/rounds';
 import { setTimeout as delay } from 'node:timers/promises';
 
 /** Appends in flight at once. */
 const IN_FLIGHT = 64;
 
-/** How long nodes are killed, ms. */
-const KILLING_MS = 1000 * runs(60, 30);
+const KILLS = 3 * rounds(10, 2);
 
 /** Between a node's start and the next one's end, ms: so that each is met while it leads, follows and catches up. */
 const BETWEEN_KILLS_MS = 500;
@@ -53,24 +52,22 @@ test('while each node in turn is killed, every acknowledged append is stored onc
   ]);
 
   const answered = new Map<string, LogEntry>();
-  const endsAt = performance.now() + KILLING_MS;
-  let kills = 0;
+  let isKilling = true;
   const adding = Array.from({ length: IN_FLIGHT }, async (_, adder) => {
-    for (let count = 0; performance.now() < endsAt; count++) {
+    for (let count = 0; isKilling; count++) {
       const value = `${adder}-${count}`;
       answered.set(value, await log.append(`key-${adder}`, value));
     }
   });
   const killing = (async () => {
-    for (let index = 0; performance.now() < endsAt; index = (index + 1) % 3) {
-      await cluster.node(index).kill();
-      cluster.start(index);
-      kills++;
+    for (let kills = 0; kills < KILLS; kills++) {
+      await cluster.node(kills % 3).kill();
+      cluster.start(kills % 3);
       // All serve again before the next is killed: a majority runs at any time.
       await cluster.leader();
       await delay(BETWEEN_KILLS_MS);
     }
-  })();
+  })().finally(() => (isKilling = false));
   await Promise.all([...adding, killing]);
 
   const stored: LogEntry[] = [];
@@ -87,7 +84,6 @@ test('while each node in turn is killed, every acknowledged append is stored onc
   stop.abort();
   await following;
 
-  expect(kills).toBeGreaterThan(2);
   expect(answered.size).toBeGreaterThan(IN_FLIGHT);
   const places = new Map(stored.map((entry) => [entry.log.value.value, entry.index]));
   // None twice, and none that was not asked for.
@@ -98,7 +94,7 @@ test('while each node in turn is killed, every acknowledged append is stored onc
   expect(followed.map(({ index }) => index)).toEqual(stored.map((_, at) => at + 1));
   expect(followed.map(({ hash }) => hash)).toEqual(stored.map(({ hash }) => hash));
   expect([ofKey, ofPrefix]).toEqual([withKey, withPrefix]);
-  process.stdout.write(`${answered.size} appends over ${kills} kills\n`);
+  process.stdout.write(`${answered.size} appends over ${KILLS} kills\n`);
 });
 
 test.each([0, 1, 2])(

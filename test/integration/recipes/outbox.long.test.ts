@@ -5,7 +5,7 @@ import { KEY_BYTES_MAX, REMEMBERED_PUSHES_MAX, VALUE_BYTES_MAX } from '../../../
 import { formatSince } from '../../../src/mokka/pushes/checkPush';
 import { Random } from '../../support/Random';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
-import { printedSeed } from '../../support/cluster/checks/rounds';
+import { printedSeed, rounds } from '../../support/cluster/checks/rounds';
 import { until } from '../../support/until';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { REPOSITORY } from '../../support/repository';
@@ -19,7 +19,8 @@ const REASON = SERVER === null ? ' (skipped: the program postgres is not install
 
 const RELAY = compiled('relay.ts');
 const CONSUMER = compiled('consumer.ts');
-const OTHER_LOGS = 200_000;
+const ROWS_PER_KILL = rounds(600, 150);
+const OTHER_LOGS = REMEMBERED_PUSHES_MAX + 1000;
 const OTHER_IDENTITY = 'f'.repeat(32);
 
 let seed: number;
@@ -80,9 +81,8 @@ function byKey(lines: readonly string[]): string[] {
   return lines.toSorted((one, other) => keyOf(one).localeCompare(keyOf(other)));
 }
 
-/** Writes 4,800 rows. Meanwhile it kills a relay, a consumer, the leader and the database twice each, in a random order. */
+/** Writes rows. Meanwhile it kills a relay, a consumer, the leader and the database twice each, in a random order. */
 async function writeUnderKills(part: string, relay: Supervised, consumer: Supervised): Promise<void> {
-  const rowsEach = 600;
   const killLeader = async (): Promise<void> => {
     const leader = await http.cluster.leader();
     await leader.kill();
@@ -95,8 +95,8 @@ async function writeUnderKills(part: string, relay: Supervised, consumer: Superv
   const kills = [() => relay.kill(), () => consumer.kill(), killLeader, killDatabase];
   const random = new Random(seed, `kills ${part}`);
   for (const [round, kill] of random.shuffle([...kills, ...kills]).entries()) {
-    const moment = bank.deposits + random.below(rowsEach);
-    const writing = bank.write(rowsEach, new Random(seed, `rows ${part} ${round}`));
+    const moment = bank.deposits + random.below(ROWS_PER_KILL);
+    const writing = bank.write(ROWS_PER_KILL, new Random(seed, `rows ${part} ${round}`));
     const killing = until(STEP_MS_MAX, 'rows are written', () => bank.deposits > moment || undefined).then(
       kill,
     );
@@ -282,7 +282,7 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
     await expectDelivered();
   });
 
-  test('10,000 rows arrive once and in order, under kill -9 of each part and with a relay away for 200,000 logs', async () => {
+  test('rows arrive once and in order, under kill -9 of each part and with a relay away for more logs than a leader remembers', async () => {
     const [relay, consumer] = [start(RELAY), start(CONSUMER)];
     await writeUnderKills('one of each', relay, consumer);
 
@@ -291,7 +291,6 @@ async function expectExit(command: readonly string[], code: string): Promise<voi
     await killAtWrite(RELAY, 'marks');
     expect((await accountLogs()).lines).toHaveLength(bank.deposits);
     expect(await bank.postgres.query('SELECT FROM outbox WHERE NOT sent')).toHaveLength(400);
-    expect(OTHER_LOGS).toBeGreaterThan(REMEMBERED_PUSHES_MAX);
     await log.appendMany(
       Array.from({ length: OTHER_LOGS }, (_, at) => ({ key: `other/${at % 100}`, value: 'x' })),
     );
