@@ -1,4 +1,4 @@
-import { ownSeed } from './ownSeed';
+import { ownSeed } from '../support/ownSeed';
 import { planOf } from './simulator/plan';
 import { runSchedule } from './simulator/Schedule';
 import { runs } from '../support/runs';

@@ -11,6 +11,7 @@ const SCHEDULES_MAX = 200;
 const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'first-try-not-in-doubt': 71,
   'stream-skips-log': 30,
+  'node-stays-busy': 320,
   'cut-node-keeps-streams': 40,
   'quiet-stream-ended': 6,
   'long-body-is-late': 9,

@@ -1,5 +1,5 @@
 import { runs } from '../../support/runs';
-import { ownSeed } from '../ownSeed';
+import { ownSeed } from '../../support/ownSeed';
 import { runClientSchedule } from './ClientSchedule';
 import { PROFILES } from './profiles';
 

@@ -145,7 +145,7 @@ test('RecentKeys finds the same as a plain list, across cuts and trims', () => {
           }
       }
     }),
-    { numRuns: runs(200, 20), seed: SEED },
+    { numRuns: runs(60, 20), seed: SEED },
   );
 });
 

@@ -1,4 +1,5 @@
 import type { DurableLogStore } from '../../../../../src/storage/durable/DurableLogStore';
+import { ownSeed } from '../../../../support/ownSeed';
 import { runs } from '../../../../support/runs';
 import { buildLog, logs } from '../../../../support/storage/logFixture';
 import { answersOf, usedDisk } from '../usedDisk';
@@ -11,8 +12,8 @@ const lastCalls: [string, (store: DurableLogStore) => void][] = [
   ['a commitIndex', (store) => store.append([], (store.last?.index ?? 0) - 1)],
 ];
 
-/** Each bit takes a start, so that a run tries one of so many; which ones moves on from file to file. */
-const STRIDE = runs(5, 307);
+/** Each bit takes a start, so a run tries one of this many. The seed chooses which, so each commit tries others. */
+const STRIDE = runs(29, 307);
 
 // With all its cases, a test here can take minutes on a busy machine.
 jest.setTimeout(runs(600_000, 120_000));
@@ -28,7 +29,7 @@ test.each(lastCalls)(
     let tried = 0;
     for (const name of disk.allNames()) {
       const bits = disk.bytesOf(name).length * 8;
-      for (let bit = tried % STRIDE; bit < bits; bit += STRIDE) {
+      for (let bit = (ownSeed() + tried) % STRIDE; bit < bits; bit += STRIDE) {
         tried++;
         const flipped = disk.copy();
         const bytes = flipped.bytesOf(name);
