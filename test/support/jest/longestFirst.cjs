@@ -8,6 +8,7 @@ const SLOW = `
   safety/elections.long project/bench.long cli/ends.long project/package.long
   disk/damage.long embedded/imports.long safety/restores.long simulation/command.long safety/histories.long
   released/conversion.long released/running.long cli/one_shot.long recipes/outbox.long cli/remote.long transfer/transfer.long
+  released/client.long safety/fuzz.long project/build.long released/members.long
   simulation/plants scenarios/slowDisks faults/bitFlips simulation/schedules
   operation/tokens client/profiles simulation/knownSeeds lines/NdjsonAppends operation/listenAddress
   cli/cluster_prompt cli/tutorial safety/crash`

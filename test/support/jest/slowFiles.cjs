@@ -1,7 +1,6 @@
 /**
- * The files that `npm test` leaves to `npm run test:slow`. Unlike `*.long.test.ts`, CI also runs them on other versions of
- * Node.js and as on macOS. A file belongs here if it takes more than a second, and another one
- * tests the same promise.
+ * The files that `npm test` leaves to `npm run test:slow`. Unlike `*.long.test.ts`, CI runs them on the newest
+ * Node.js and as on macOS. A file belongs here if it takes more than a second, and another one tests the same promise.
  */
 module.exports = `
   integration/{cli/cluster_prompt,embedded/sameCalls,project/scripts}
