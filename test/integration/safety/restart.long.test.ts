@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { childOf } from '../../support/processes/linuxProcesses';
 import { Random } from '../../support/Random';
 import { isFree } from '../../support/ports';
 import { Cluster } from '../../support/cluster/Cluster';
@@ -23,8 +24,10 @@ const PORT_FREE_WITHIN_MS = 30_000;
 
 /** Ends a node: npm and all below it, or the node alone, whose npm then ends by itself. */
 function kill(node: NodeProcess, whole: boolean): void {
-  if (whole) node.signalGroup('SIGKILL');
-  else process.kill(node.pid, 'SIGKILL');
+  // npm's child is the node, or the shell that will become it. During a start, `node.pid` may be a build that has just ended.
+  const pid = whole ? null : childOf(Number(node.child.pid));
+  if (pid === null) node.signalGroup('SIGKILL');
+  else process.kill(pid, 'SIGKILL');
 }
 
 test(`a node serves after ${KILLS} kills in a row, each followed by an immediate restart: ${ROUNDS} rounds`, async () => {
