@@ -1,5 +1,5 @@
 import type { Receipts } from './entry/Receipts';
-import type { Entry, LogEntry } from './entry/Entry';
+import type { Entry, LogEntry, PairWrite } from './entry/Entry';
 import type { LogPoint } from './entry/LogPoint';
 
 /**
@@ -58,6 +58,10 @@ export interface NodeInfo extends MemberProgram {
    * not know. It is missing in answers of release 0.2.0, whose level is 0.
    */
   readonly level?: number;
+  /** The number of pairs that this node knows. It is missing until the cluster's first put or delete, as the next field is. */
+  readonly pairs?: number;
+  /** The bytes of their keys and values. */
+  readonly pairBytes?: number;
   readonly peers: readonly PeerInfo[];
   /**
    * One short text: why nothing can be committed now, or what this node lacks, and what to do. null when all is well.
@@ -127,6 +131,16 @@ export interface PushOptions {
    * that error's `floor` here to append nevertheless. Cannot be combined with `ifLast`.
    */
   readonly ifKeyLast?: number;
+  /**
+   * @internal The log puts or deletes the pair of its key. The value of a delete must be empty. It fails with CHANGE_REFUSED while
+   * a member cannot keep pairs. A put fails with STORE_FULL at the limits of pairs.
+   */
+  readonly kv?: PairWrite;
+  /**
+   * @internal The only condition of a put or a delete: the pair has this index; 0: there is none. Otherwise the push fails with
+   * CONDITION_FAILED, and the pair's index or 0.
+   */
+  readonly ifIndex?: number;
 }
 
 /** `logApi` of the tutorial. */
@@ -317,6 +331,45 @@ export interface StoredLogs {
   takePlace(): () => void;
 }
 
+/** A key with the value of its last put. */
+export interface Pair {
+  readonly key: string;
+  readonly value: string;
+  /** The index of that put, which may be trimmed. */
+  readonly index: number;
+  /** When the leader made that put, ms since 1970. */
+  readonly createdAt: number;
+}
+
+/** Selects pairs. */
+export interface PairPageOptions {
+  /** Only the pairs whose keys begin with this text. */
+  readonly keyPrefix?: string | undefined;
+  /** Only the pairs whose keys come after this one. */
+  readonly after?: string | undefined;
+  /** The most pairs to return, 1 to 1000; 1000 by default. */
+  readonly limit?: number | undefined;
+}
+
+/** Some pairs, sorted by the UTF-8 bytes of their keys. */
+export interface PairPage {
+  /** At most `limit` pairs and 1 MiB of keys and values, but at least one pair if there is one. */
+  readonly pairs: readonly Pair[];
+  /** Pass this as `after` to get the next pairs; null: there are no more. */
+  readonly next: string | null;
+  /** The page shows the pairs as they were after the log with this index. No log that was committed before the call is later. */
+  readonly index: number;
+}
+
+/**
+ * Linearizable reads of pairs. They fail with BAD_ARGUMENT, TOO_LARGE, NO_LEADER, BUSY, NODE_UNREACHABLE or HISTORIES_DIFFER, and
+ * never with TRIMMED.
+ */
+export interface PairReader {
+  get(key: string): Promise<Pair | null>;
+  page(options?: PairPageOptions): Promise<PairPage>;
+}
+
 /** The committed part of a node's log. */
 export interface CommittedRange {
   /** The last trimmed entry: the log begins after it. */
@@ -324,6 +377,8 @@ export interface CommittedRange {
   readonly last: Entry;
   /** Identifies the cluster, 32 hex digits; null: the node does not know it yet. */
   readonly identity: string | null;
+  /** Set once the cluster has the level of pairs. */
+  readonly hasPairs?: true;
 }
 
 /** The committed log in its stored form, with the leaders' empty entries. Backups copy it. */
@@ -460,6 +515,8 @@ export interface ServedNode extends ClusterNode {
   readonly storedLogs: StoredLogs;
   /** Missing in a program's own node: its members cannot be shown or changed over HTTP. */
   readonly memberApi?: MemberApi;
+  /** @internal Missing in a program's own node: it has no pairs, and would store a put as a plain append. */
+  readonly pairs?: PairReader;
   /** @internal Missing in a program's own node: it does not apply `Prefer: ordered`. */
   readonly orderedApi?: OrderedPushes & { readonly leads: boolean };
 }

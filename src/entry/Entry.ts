@@ -1,5 +1,6 @@
 import { RequestError, MalformedEntryError } from '../errors';
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../limits/log';
+import { checkCopy, decodeCopy, type StoredPair } from './copy';
 import { GENESIS_HASH, HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES, type LogPoint } from './LogPoint';
 import { sha256 } from './sha256';
 import { decodeTrim, type Trim } from './trim';
@@ -10,12 +11,12 @@ import { decodeTrim, type Trim } from './trim';
  *
  * | offset | bytes | field |
  * | --- | --- | --- |
- * | 0 | 1 | kind: 0 empty (from a new leader, Raft 5.4.2), 1 a log, 2 a trim |
+ * | 0 | 1 | kind: 0 empty (from a new leader, Raft 5.4.2), 1 a log, 2 a trim, 3 a copy |
  * | 1 | 6 | index: Raft's, 1, 2, 3, … over all entries |
  * | 7 | 6 | term |
  * | 13 | 6 | logNumber: the number of logs up to and including this entry. Users see it as a log's index |
  * | 19 | 6 | createdAt, ms since 1970, by the leader's clock |
- * | 25 | n | content. Of a log: its payload, see {@link encodePayload}. Of a trim: see {@link encodeTrim}. Of the first entry: its cluster's identity. Else nothing |
+ * | 25 | n | content. Of a log: its payload, see {@link encodePayload}. Of a trim: see {@link encodeTrim}. Of a copy: see {@link encodeCopy}. Of the first entry: its cluster's identity. Else nothing |
  * | 25 + n | 32 | sha256 over the previous entry's hash and the bytes before this field |
  */
 export interface Entry {
@@ -32,7 +33,12 @@ export const enum EntryKind {
   Log = 1,
   /** Removes the beginning of the log up to some entry. */
   Trim = 2,
+  /** Holds pairs whose earlier entries are about to be trimmed. */
+  Copy = 3,
 }
+
+/** What a log does to the pair of its key. A plain append does neither. */
+export type PairWrite = 'put' | 'delete';
 
 /** A log as users see it, in the tutorial's shape. */
 export interface LogEntry {
@@ -41,6 +47,8 @@ export interface LogEntry {
   readonly hash: string;
   readonly createdAt: number;
   readonly log: { readonly key: string; readonly value: { readonly value: string; readonly nonce: number } };
+  /** Only in a log that puts or deletes a pair. The value of a delete is empty. */
+  readonly kv?: PairWrite;
 }
 
 /** Identifies a push. A retry has the same id (Raft dissertation, 6.3). */
@@ -53,6 +61,9 @@ export interface PushId {
 
 const HEADER_BYTES = 25;
 const PAYLOAD_HEADER_BYTES = 22;
+/** The offset in a payload of the byte that selects one of PAIR_WRITES. */
+const PAIR_WRITE_AT = 18;
+const PAIR_WRITES = [null, 'put', 'delete'] as const;
 const INDEX_AT = 1;
 const TERM_AT = 7;
 const LOG_NUMBER_AT = 13;
@@ -121,8 +132,8 @@ function isBroken(text: string): boolean {
 }
 
 /**
- * Encodes a push, for messages and for its entry: session (8 bytes), nonce (8, a double), length of key (2) and value
- * (4), key, value, both in UTF-8.
+ * Encodes a push, for messages and for its entry: session (8 bytes), nonce (8, a double), length of the key (2), kind (1: 0 for a
+ * plain append, 1 a put, 2 a delete), length of the value (3), key, value, both in UTF-8.
  *
  * @param bytes the result of {@link payloadBytes}, if the push is checked already
  * @throws RequestError as {@link payloadBytes}.
@@ -132,6 +143,7 @@ export function encodePayload(
   key: string,
   value: string,
   bytes = payloadBytes(id, key, value),
+  kv: PairWrite | null = null,
 ): Buffer {
   // Text with one byte a character is ASCII. Written as latin1, it takes half the time.
   const isAscii = bytes === PAYLOAD_HEADER_BYTES + key.length + value.length;
@@ -142,6 +154,7 @@ export function encodePayload(
   payload.writeDoubleBE(id.nonce, 8);
   payload.writeUInt16BE(keyBytes, 16);
   payload.writeUInt32BE(bytes - valueAt, 18);
+  if (kv !== null) payload[PAIR_WRITE_AT] = PAIR_WRITES.indexOf(kv);
   const encoding = isAscii ? 'latin1' : 'utf8';
   payload.write(key, PAYLOAD_HEADER_BYTES, encoding);
   payload.write(value, valueAt, encoding);
@@ -152,7 +165,9 @@ function checkPayload(bytes: Buffer, start: number, end: number): void {
   if (end - start < PAYLOAD_HEADER_BYTES) throw new MalformedEntryError('a payload is cut short');
   const nonce = bytes.readDoubleBE(start + 8);
   const keyBytes = bytes.readUInt16BE(start + 16);
-  const valueBytes = bytes.readUInt32BE(start + 18);
+  const valueBytes = readHalf(bytes, start + PAIR_WRITE_AT + 1);
+  if ((bytes[start + PAIR_WRITE_AT] ?? 0) >= PAIR_WRITES.length)
+    throw new MalformedEntryError('a payload is of no known kind');
   if (!Number.isSafeInteger(nonce) || nonce < 0) throw new MalformedEntryError('a nonce is out of range');
   if (keyBytes === 0 || keyBytes > KEY_BYTES_MAX || valueBytes > VALUE_BYTES_MAX)
     throw new MalformedEntryError(`a key of ${keyBytes} or a value of ${valueBytes} bytes is out of range`);
@@ -173,6 +188,16 @@ export function payloadId(payload: Buffer): PushId {
 /** The key in a push's payload, as a view of the payload. */
 export function payloadKey(payload: Buffer): Buffer {
   return payload.subarray(PAYLOAD_HEADER_BYTES, PAYLOAD_HEADER_BYTES + payload.readUInt16BE(16));
+}
+
+/** Whether a push's payload is a put or a delete; null for a plain append. */
+export function payloadPairWrite(payload: Buffer): PairWrite | null {
+  return PAIR_WRITES[payload[PAIR_WRITE_AT] ?? 0] ?? null;
+}
+
+/** The bytes of the key and the value in a push's payload. */
+export function payloadPairBytes(payload: Buffer): number {
+  return payload.length - PAYLOAD_HEADER_BYTES;
 }
 
 /** Bytes of a session, which has two hex digits a byte. */
@@ -257,7 +282,8 @@ export function parseEntry(bytes: Buffer): Entry {
   const index = readNumber(bytes, INDEX_AT);
   const contentBytes = bytes.length - ENTRY_BYTES_MIN;
   if (kind === EntryKind.Log) checkPayload(bytes, HEADER_BYTES, bytes.length - HASH_BYTES);
-  else if (kind === EntryKind.Trim) decodeTrim(bytes.subarray(HEADER_BYTES, bytes.length - HASH_BYTES));
+  else if (kind === EntryKind.Trim) decodeTrim(contentOf(bytes));
+  else if (kind === EntryKind.Copy) checkCopy(contentOf(bytes));
   else if (
     kind !== EntryKind.Empty ||
     !(contentBytes === 0 || (index === 1 && contentBytes === IDENTITY_BYTES))
@@ -278,7 +304,31 @@ export function parseEntry(bytes: Buffer): Entry {
 
 /** The content of a trim. Only for entries of kind Trim. */
 export function entryTrim({ bytes }: Entry): Trim {
-  return decodeTrim(bytes.subarray(HEADER_BYTES, bytes.length - HASH_BYTES));
+  return decodeTrim(contentOf(bytes));
+}
+
+function contentOf(bytes: Buffer): Buffer {
+  return bytes.subarray(HEADER_BYTES, bytes.length - HASH_BYTES);
+}
+
+/** Whether an entry is a put or a delete; null for any other. */
+export function entryPairWrite({ kind, bytes }: Entry): PairWrite | null {
+  return kind === EntryKind.Log ? (PAIR_WRITES[bytes[HEADER_BYTES + PAIR_WRITE_AT] ?? 0] ?? null) : null;
+}
+
+/** Whether an entry is a put, a delete or a copy. Releases before 0.5.0 cannot read these. */
+export function isPairEntry(entry: Entry): boolean {
+  return entry.kind === EntryKind.Copy || entryPairWrite(entry) !== null;
+}
+
+/** The pairs that a put or a copy holds. `only`: see {@link decodeCopy}. */
+export function entryPairs(entry: Entry, only?: number): StoredPair[] {
+  const { kind, bytes, logNumber, createdAt } = entry;
+  if (kind === EntryKind.Copy) return decodeCopy(contentOf(bytes), only);
+  if (entryPairWrite(entry) !== 'put') return [];
+  const valueAt = keyEnd(bytes);
+  const value = bytes.subarray(valueAt, bytes.length - HASH_BYTES);
+  return [{ key: bytes.subarray(KEY_AT, valueAt), value, logNumber, createdAt }];
 }
 
 /** The hash at the end of an entry. */
@@ -355,7 +405,7 @@ export function logParts({ bytes }: Entry): { key: string; value: Buffer } {
 export function toLogEntry(entry: Entry): LogEntry {
   const { bytes } = entry;
   const valueAt = keyEnd(bytes);
-  return {
+  const log = {
     index: entry.logNumber,
     term: entry.term,
     hash: entryHashHex(entry),
@@ -368,6 +418,12 @@ export function toLogEntry(entry: Entry): LogEntry {
       },
     },
   };
+  return withPairWrite(log, entryPairWrite(entry));
+}
+
+/** Adds the field of a put or a delete to a new log. */
+export function withPairWrite(log: LogEntry, kv: PairWrite | null): LogEntry {
+  return kv === null ? log : Object.assign(log, { kv });
 }
 
 // The numbers of an entry's header. The caller checks that they lie within the buffer.

@@ -5,6 +5,7 @@
  */
 export * from './config';
 export * from './log';
+export * from './pairs';
 export * from './replication';
 export * from './pushes';
 export * from './reads';

@@ -7,6 +7,9 @@ import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { StartError } from '../errors';
 import type { MemberRegister } from './MemberRegister';
 
+/** The level of a cluster that has pairs. A store saves it before its first put, delete or copy. */
+export const PAIRS_LEVEL = 2;
+
 /** The state that a node must never lose (Raft, figure 2: persistent state). */
 export interface HardState {
   /** The highest term that the node has seen. It never decreases. */

@@ -1,0 +1,47 @@
+/** Pairs, their copies before a trim, and the index of them that each node keeps. */
+
+import { KiB, MiB } from './bytes';
+
+/** Pairs in a cluster. Each node keeps all keys in memory, and about 130 bytes more for each. */
+export const PAIRS_MAX = 1_048_576;
+
+/**
+ * Bytes of all their keys and values. A trim may have to copy all of them. The copies then take at most a third of
+ * REMEMBERED_PUSHES_MAX.
+ */
+export const PAIR_BYTES_MAX = 256 * MiB;
+
+/** Bytes of pairs in one copy; at least one pair. A read of one pair reads and hashes its whole copy. */
+export const COPY_BYTES_MAX = 16 * KiB;
+
+/** Copies that a leader makes in one step at most. They take about 10 ms, in which it sends no heartbeat. */
+export const COPIES_A_STEP_MAX = 16;
+
+/** A leader copies this many times the bytes that users append meanwhile, so that a trim keeps up with them. */
+export const COPY_PACE = 2;
+
+/** After this time without a push, ms, a leader copies at full speed. Before, it makes small steps, which delay a push little. */
+export const COPY_QUIET_MS = 250;
+
+/** Retention copies at most this many bytes for each byte that the trim frees. So it cannot copy the same pairs for ever. */
+export const COPIED_PER_FREED_MAX = 8;
+
+/** Entries or pairs that a node indexes or saves in one step, and bytes of such entries: a few ms of work. */
+export const PAIR_STEP_ENTRIES = 2048;
+export const PAIR_STEP_BYTES = 512 * KiB;
+
+/**
+ * A put waits at a new leader, and other pushes with it, if the leader has at most this many entries to index: about a second of
+ * work. With more, the put's node sends it again later.
+ */
+export const PAIR_WAIT_ENTRIES_MAX = 262_144;
+
+/**
+ * A node saves a checkpoint of its index after this many bytes of entries, or after CHECKPOINT_FACTOR times the size of the last
+ * checkpoint if that is more. So a start reads little of the log, and checkpoints are a small part of all writes.
+ */
+export const CHECKPOINT_AFTER_BYTES = 4 * MiB;
+export const CHECKPOINT_FACTOR = 4;
+
+/** Bytes that a page of pairs reads from the log in one turn of the event loop: about a ms of work. */
+export const PAIR_TURN_BYTES_MAX = 64 * KiB;
