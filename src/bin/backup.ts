@@ -86,7 +86,8 @@ function withoutLeader(
   const end = `last term ${lastTerm}, last index ${lastIndex}`;
   // For earlier releases: without --all, programs take the rest of the line on stdout as the path.
   const doubt = all ? `; ${end}; ${uncertain} of the logs may never have been acknowledged` : '';
-  const warnings = all || json ? [] : [end];
+  const { lines, result, warnings } = backupOutput(head, made, `written to ${made}${doubt}`);
+  if (!all && !json) warnings.unshift(end);
   if (leftOut > 0)
     warnings.push(
       `warning: this backup leaves out ${leftOut} of the node's logs, which may have been acknowledged: --all copies them too`,
@@ -95,6 +96,5 @@ function withoutLeader(
     warnings.push(
       `warning: this backup contains an unfinished trim: a cluster restored from it removes the logs up to ${trimsTo}`,
     );
-  const { lines, result } = backupOutput(head, made, `written to ${made}${doubt}`);
   return { lines, result: { ...result, lastTerm, lastIndex, uncertain, leftOut, trimsTo }, warnings };
 }

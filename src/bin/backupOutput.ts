@@ -1,19 +1,30 @@
 /** How `backup`, `restore` and `verify` describe a log. */
 import type { LogPoint } from '../entry/LogPoint';
 import type { BackupHead } from '../storage/backup/BackupHead';
+import type { CheckedPairs } from '../storage/PairCheck';
 import { escapeControls } from '../text/escapeControls';
 
 /** `made` is the new file or directory. `outcome` continues the line that counts the logs. */
 export function backupOutput(
-  head: BackupHead,
+  head: BackupHead & CheckedPairs,
   made: string,
   outcome: string,
-): { lines: string[]; result: object } {
-  const { entries, logs, floor, clusterId, headHash } = head;
+): { lines: string[]; result: object; warnings: string[] } {
+  const { entries, logs, floor, clusterId, headHash, pairsMayBeMissing } = head;
   return {
     lines: [`${entries} entries, head ${headHash}`, escapeControls(`${logsInWords(head)}, ${outcome}`)],
-    result: { entries, logs, floor: floor.logNumber, clusterId, headHash, made },
+    result: { entries, logs, floor: floor.logNumber, clusterId, headHash, made, pairsMayBeMissing },
+    warnings: pairWarnings(head),
   };
+}
+
+/** The warning for a log that may lack pairs. */
+export function pairWarnings({ pairsMayBeMissing }: CheckedPairs): string[] {
+  return pairsMayBeMissing === true
+    ? [
+        'warning: pairs may be missing: this log is trimmed, and may end before the copies of its trimmed pairs; prefer the data of a node that has caught up',
+      ]
+    : [];
 }
 
 interface SomeLogs {

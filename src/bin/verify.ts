@@ -5,12 +5,12 @@
  */
 import { statSync } from 'node:fs';
 import { badArgument } from '../cli/shell/parseOptions';
-import { defineProgram } from '../cli/shell/Program';
+import { defineProgram, type Output } from '../cli/shell/Program';
 import { verifyBackup } from '../storage/backup/verifyBackup';
 import { grouped, type ProgressLine } from '../cli/process/ProgressLine';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { verifyStore, type VerifiedStore } from '../storage/durable/verifyStore';
-import { logsInWords } from './backupOutput';
+import { logsInWords, pairWarnings } from './backupOutput';
 
 const USAGE = `npx mokka-cluster verify DIRECTORY [ARCHIVE…]
 npx mokka-cluster verify BACKUP
@@ -30,7 +30,7 @@ export const program = defineProgram(USAGE, {
         'expected a directory such as data/node-0, or a backup: npx mokka-cluster verify DIRECTORY',
       );
     paths.forEach(requireWorkingDirectory);
-    if (!isFile(first)) return { lines: await verifyDirectories(paths, progress) };
+    if (!isFile(first)) return verifyDirectories(paths, progress);
     if (others.length > 0)
       throw badArgument('a backup must be the only argument: npx mokka-cluster verify BACKUP');
     const head = await verifyBackup(first, (done, total) => progress.count(done, total, 'entries'));
@@ -39,6 +39,7 @@ export const program = defineProgram(USAGE, {
         `whole: a backup of ${head.entries} entries, ${logsInWords(head)}`,
         `head hash ${head.headHash}`,
       ],
+      warnings: pairWarnings(head),
     };
   },
 });
@@ -52,17 +53,18 @@ function isFile(path: string): boolean {
   }
 }
 
-async function verifyDirectories(directories: readonly string[], progress: ProgressLine): Promise<string[]> {
+async function verifyDirectories(directories: readonly string[], progress: ProgressLine): Promise<Output> {
   const begun = performance.now();
   const seconds = (): number => (performance.now() - begun) / 1000;
   const found = await verifyStore(directories, (so) =>
     progress.count(so.read, so.entries, 'entries', `, ${describeRead(so.bytes, seconds())}`),
   );
-  return [
+  const lines = [
     ...(found.archived === null ? [] : [archivedInWords(found.floor.logNumber + 1, found.archived)]),
     `whole: ${found.entries} entries, ${logsInWords(found)}, ${describeRead(found.bytes, seconds())}`,
     `head hash ${found.headHash}`,
   ];
+  return { lines, warnings: pairWarnings(found) };
 }
 
 /** Describes the logs in archived files. `first` is the number of the first one. */

@@ -19,8 +19,8 @@ import type { ReadableFile } from './StoreDisk';
  * 3. New fields in JSON and new kinds of journal records need nothing more: the rule finds them. Never add content
  *    to an existing kind of record.
  * 4. Give a stamp to a journal file and to a closed segment if their layout is new. The stamp is the first 16 bytes
- *    of a journal file, and the last 16 of a segment. A segment with entries of a new kind needs one too, since an
- *    archive has no marker.
+ *    of a journal file, and the last 16 of a segment. A segment with entries of a new kind needs `needs` in its footer,
+ *    since an archive has no marker.
  * 5. Raise BACKUP_FORMAT for a new layout of backups, and for entries of a new kind. BackupHead.ts has the rest.
  *
  * A stamp is {@link STAMP} and the required release, in ASCII, filled up with zeros to {@link RELEASE_BYTES}. A
@@ -33,6 +33,9 @@ export const RELEASE_BYTES = 8;
 
 /** Length of a stamp, bytes. */
 export const STAMP_BYTES = STAMP.length + RELEASE_BYTES;
+
+/** The first release that reads puts, deletes and copies. */
+export const PAIRS_RELEASE = '0.5.0';
 
 const release = z.string().regex(/^\d+\.\d+\.\d+$/);
 const needing = z.looseObject({ needs: release });

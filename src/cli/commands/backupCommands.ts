@@ -4,6 +4,7 @@ import { RequestError } from '../../errors';
 import type { CommittedLog } from '../../api';
 import { entryHash } from '../../entry/Entry';
 import { encodePoint, HASH_BYTES, IDENTITY_BYTES, POINT_BYTES } from '../../entry/LogPoint';
+import { PAIRS_RELEASE } from '../../storage/laterVersion';
 import type { Command } from './Command';
 
 /**
@@ -13,6 +14,8 @@ export const HEAD = 'backup_head';
 export const PAGE = 'backup_page';
 export const RECEIPTS = 'backup_receipts';
 export const UNCONFIRMED = 'unconfirmed';
+/** With this ending of its line, HEAD says that the program can write a backup with pairs. */
+export const WITH_PAIRS = 'pairs';
 /** With this ending of its name, each command works on the node's whole log. */
 export const OF_ALL = '_all';
 
@@ -26,6 +29,7 @@ export const headSchema = z.strictObject({
   /** The result of {@link encodePoint}, in hex. */
   floor: hexOf(POINT_BYTES),
   identity: hexOf(IDENTITY_BYTES).nullable(),
+  hasPairs: z.literal(true).exactOptional(),
 });
 export const pageSchema = z.strictObject({ entries: z.string() });
 /** The bytes of {@link Receipts}, in base64; null: none are kept. */
@@ -47,11 +51,17 @@ export function backupCommands(log: CommittedLog, clusterId: string): readonly C
 function commandsOf(log: CommittedLog, clusterId: string, whyEmpty: string): readonly Command[] {
   const head = {
     name: HEAD,
-    parse: parseConfirmed,
-    run: async (_context, confirmed) => {
+    parse: parseHead,
+    run: async (_context, { confirmed, knowsPairs }) => {
       const range = await log.head(confirmed);
       if (range === null) throw new RequestError('NOT_FOUND', whyEmpty);
-      const { floor, last, identity } = range;
+      const { floor, last, identity, hasPairs } = range;
+      // For earlier releases: their programs would report a put as a bug.
+      if (hasPairs === true && !knowsPairs)
+        throw new RequestError(
+          'BAD_ARGUMENT',
+          `this cluster has pairs: take the backup with mokka-cluster ${PAIRS_RELEASE}, or a newer one`,
+        );
       return {
         entries: last.index - floor.index,
         logs: last.logNumber - floor.logNumber,
@@ -59,10 +69,11 @@ function commandsOf(log: CommittedLog, clusterId: string, whyEmpty: string): rea
         headHash: entryHash(last).toString('hex'),
         floor: encodePoint(floor).toString('hex'),
         identity,
+        ...(hasPairs && { hasPairs }),
       };
     },
-    ...internal(`${HEAD} [${UNCONFIRMED}]`),
-  } satisfies Command<boolean, z.infer<typeof headSchema>>;
+    ...internal(`${HEAD} [${UNCONFIRMED}] [${WITH_PAIRS}]`),
+  } satisfies Command<ReturnType<typeof parseHead>, z.infer<typeof headSchema>>;
   const page = {
     name: PAGE,
     parse: (text) => parsePosition(PAGE, text),
@@ -85,10 +96,11 @@ function internal(usage: string): Pick<Command, 'usage' | 'summary' | 'effect' |
   return { usage, summary: 'for mokka-cluster backup', effect: 'read', internal: true, render };
 }
 
-function parseConfirmed(text: string): boolean {
-  if (text === '') return true;
-  if (text === UNCONFIRMED) return false;
-  throw new RequestError('BAD_ARGUMENT', `${HEAD} takes no argument except ${UNCONFIRMED}`);
+function parseHead(text: string): { confirmed: boolean; knowsPairs: boolean } {
+  const words = text === '' ? [] : text.split(' ');
+  if (words.every((word) => word === UNCONFIRMED || word === WITH_PAIRS))
+    return { confirmed: !words.includes(UNCONFIRMED), knowsPairs: words.includes(WITH_PAIRS) };
+  throw new RequestError('BAD_ARGUMENT', `${HEAD} takes no argument except ${UNCONFIRMED} and ${WITH_PAIRS}`);
 }
 
 function parsePosition(name: string, text: string): number {

@@ -13,6 +13,7 @@ import {
   RECEIPTS,
   receiptsSchema,
   UNCONFIRMED,
+  WITH_PAIRS,
 } from '../commands/backupCommands';
 import type { NodeClient } from './NodeClient';
 
@@ -30,16 +31,16 @@ export function backupSourceOf(client: NodeClient, extent: BackupExtent): Backup
   return {
     mayChange: extent === 'all',
     head: async () => {
-      const answer = await client
-        .request(extent === 'confirmed' ? HEAD : `${HEAD}${ending} ${UNCONFIRMED}`)
-        .catch((error: unknown) => {
-          // For earlier releases: their nodes do not know the commands for the whole log.
-          if (extent !== 'all' || !isUnknownCommand(error)) throw error;
-          throw new RequestError(
-            'BAD_COMMAND',
-            '--all needs a node of release 0.4.0 or later: restart the node with this release',
-          );
-        });
+      const line = extent === 'confirmed' ? HEAD : `${HEAD}${ending} ${UNCONFIRMED}`;
+      const answer = await client.request(`${line} ${WITH_PAIRS}`).catch((error: unknown) => {
+        // For earlier releases: their nodes do not know that word, and some lack the commands for the whole log.
+        if (error instanceof RequestError && error.code === 'BAD_ARGUMENT') return client.request(line);
+        if (extent !== 'all' || !isUnknownCommand(error)) throw error;
+        throw new RequestError(
+          'BAD_COMMAND',
+          '--all needs a node of release 0.4.0 or later: restart the node with this release',
+        );
+      });
       const { floor, ...head } = headSchema.parse(answer);
       return { ...head, floor: decodePoint(Buffer.from(floor, 'hex')) };
     },

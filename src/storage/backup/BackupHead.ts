@@ -1,5 +1,5 @@
 import { FileError, MalformedEntryError } from '../../errors';
-import { RELEASE_BYTES, releaseIn, writtenLater } from '../laterVersion';
+import { PAIRS_RELEASE, RELEASE_BYTES, releaseIn, writtenLater } from '../laterVersion';
 import { RECEIPTS_MAX } from '../StoreLimits';
 import {
   decodePoint,
@@ -21,20 +21,20 @@ import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
  * | --- | --- |
  * | 8 | `MOKKABAK` |
  * | 2 | version of this format |
- * | 8 | in version 3: the release that can read it, as in a stamp of laterVersion.ts |
+ * | 8 | from version 3 on: the release that can read it, as in a stamp of laterVersion.ts |
  * | 6 | number of entries |
  * | 6 | number of logs among them |
  * | 32 | fingerprint of the cluster that was backed up |
  * | 32 | head hash: the hash of the last entry, which covers all entries before it |
  * | 50 | from version 2 on: the floor, after which the entries begin ({@link encodePoint}) |
  * | 16 | from version 2 on: the identity of the cluster that was backed up; zeros: its node did not know it |
- * | 4 | in version 3: length of the next field |
- * | … | in version 3: receipts of trimmed entries, up to the floor ({@link Receipts}) |
+ * | 4 | from version 3 on: length of the next field, which may be 0 in version 4 |
+ * | … | from version 3 on: receipts of trimmed entries, up to the floor ({@link Receipts}) |
  * | … | each entry after the floor: its length (4 bytes), then its bytes as in the store |
  * | 32 | sha256 over all bytes before |
  *
  * A file of version 1 begins with the log's first entry, which contains the identity. Version 3 is only written when
- * there are receipts. So release 0.2.0 can restore all other backups.
+ * there are receipts, and version 4 for a cluster with pairs. So release 0.2.0 can restore all other backups.
  *
  * A file of a later version begins with the same three fields as version 3. It ends with the same checksum, which
  * distinguishes it from a damaged file.
@@ -53,10 +53,16 @@ export interface BackupHead {
   readonly identity: string | null;
   /** Receipts of trimmed entries, up to the floor. Left out when there are none. */
   readonly receipts?: Receipts;
+  /** Set if the cluster has the level of pairs. */
+  readonly hasPairs?: true;
 }
 
 /** The latest version of the format above. Files of later versions are refused. */
-export const BACKUP_FORMAT = 3;
+export const BACKUP_FORMAT = 4;
+
+/** The versions that added pairs and receipts. */
+const FORMAT_OF_PAIRS = 4;
+const FORMAT_OF_RECEIPTS = 3;
 
 /** The version without receipts. */
 const FORMAT_WITHOUT_RECEIPTS = 2;
@@ -110,20 +116,21 @@ export function lastLogOf({ floor, logs }: Pick<BackupHead, 'floor' | 'logs'>): 
 }
 
 export function encodeHead(head: BackupHead): Buffer {
-  const { receipts } = head;
+  const { hasPairs = false } = head;
+  const receipts = head.receipts?.bytes ?? Buffer.alloc(0);
   const plain = encodePlainHead(head);
-  if (receipts === undefined) return plain;
-  plain.writeUInt16BE(BACKUP_FORMAT, FORMAT_AT);
+  if (receipts.length === 0 && !hasPairs) return plain;
+  plain.writeUInt16BE(hasPairs ? FORMAT_OF_PAIRS : FORMAT_OF_RECEIPTS, FORMAT_AT);
   const release = Buffer.alloc(RELEASE_BYTES);
-  release.write(RELEASE_OF_RECEIPTS, 'latin1');
+  release.write(hasPairs ? PAIRS_RELEASE : RELEASE_OF_RECEIPTS, 'latin1');
   const length = Buffer.alloc(LENGTH_BYTES);
-  length.writeUInt32BE(receipts.bytes.length);
+  length.writeUInt32BE(receipts.length);
   return Buffer.concat([
     plain.subarray(0, ENTRIES_AT),
     release,
     plain.subarray(ENTRIES_AT),
     length,
-    receipts.bytes,
+    receipts,
   ]);
 }
 
@@ -149,7 +156,7 @@ function encodePlainHead({ entries, logs, clusterId, headHash, floor, identity }
 export function decodeHead(file: HeadSource): BackupHead {
   const { path } = file;
   const format = readFormat(file);
-  if (format === BACKUP_FORMAT) file.takeUpTo(RELEASE_BYTES);
+  if (format >= FORMAT_OF_RECEIPTS) file.takeUpTo(RELEASE_BYTES);
   const at = (field: number): number => field - ENTRIES_AT;
   const bytes = takeWhole(file, at(FLOOR_AT));
   const entries = bytes.readUIntBE(at(ENTRIES_AT), NUMBER_BYTES);
@@ -164,8 +171,12 @@ export function decodeHead(file: HeadSource): BackupHead {
   };
   if (format === FORMAT_OF_WHOLE_LOGS) return { ...head, floor: GENESIS, identity: null };
   const beginning = decodeBeginning(file);
-  if (format !== BACKUP_FORMAT) return { ...head, ...beginning };
-  return { ...head, ...beginning, receipts: decodeReceipts(file, beginning.floor) };
+  if (format < FORMAT_OF_RECEIPTS) return { ...head, ...beginning };
+  const hasPairs = format === FORMAT_OF_PAIRS;
+  const length = takeWhole(file, LENGTH_BYTES).readUInt32BE();
+  if (hasPairs && length === 0) return { ...head, ...beginning, hasPairs };
+  const receipts = decodeReceipts(file, length, beginning.floor);
+  return { ...head, ...beginning, receipts, ...(hasPairs && { hasPairs }) };
 }
 
 /** Reads the version of a backup, and refuses files that this release cannot read. */
@@ -193,8 +204,7 @@ function takeWhole(file: HeadSource, length: number): Buffer {
   throw damagedBackup(file.path, 'is truncated: it ends within its header');
 }
 
-function decodeReceipts(file: HeadSource, floor: LogPoint): Receipts {
-  const length = takeWhole(file, LENGTH_BYTES).readUInt32BE();
+function decodeReceipts(file: HeadSource, length: number, floor: LogPoint): Receipts {
   if (length > RECEIPTS_BYTES_MAX)
     throw damagedBackup(file.path, `is damaged: it claims to have receipts of ${length} bytes`);
   const bytes = takeWhole(file, length);

@@ -4,6 +4,7 @@ import { entryHash, parseEntry, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { MalformedEntryError, FileError, toError } from '../../errors';
 import { LENGTH_BYTES, readEntryLength } from '../../entry/entryFrames';
+import { PairCheck } from '../PairCheck';
 import { chainFault } from '../storeRules';
 import {
   CHECKSUM_BYTES,
@@ -16,10 +17,15 @@ import {
 
 /** Reads a backup file as a stream. Each returned entry follows the one before it. */
 export class BackupReader {
+  /** Covers the pages that were returned. */
+  readonly pairs: PairCheck;
+
   private constructor(
     readonly head: BackupHead,
     private readonly file: HashedFile,
-  ) {}
+  ) {
+    this.pairs = new PairCheck(head.floor.index, head.hasPairs);
+  }
 
   /** @throws FileError FILE_FAILED, BACKUP_FOREIGN, BACKUP_DAMAGED */
   static open(path: string): BackupReader {
@@ -52,6 +58,7 @@ export class BackupReader {
         bytes = 0;
       }
       page.push(entry);
+      this.pairs.add(entry);
       bytes += entry.bytes.length;
       previous = entry;
     }

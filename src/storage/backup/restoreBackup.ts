@@ -6,7 +6,9 @@ import { RESTORE_STEP_BYTES } from '../../limits';
 import { restoredEnd } from '../../entry/RestoredEnd';
 import { DurableLogStore } from '../durable/DurableLogStore';
 import type { StoreOwner } from '../directory/MarkerFile';
+import { PAIRS_LEVEL } from '../LogStore';
 import { REGISTER_LEVEL, type MemberRegister, type RegisteredMember } from '../MemberRegister';
+import type { CheckedPairs } from '../PairCheck';
 import { asStoreFailed } from '../storeErrors';
 import { lastIndexOf, type BackupHead } from './BackupHead';
 import { BackupReader } from './BackupReader';
@@ -45,7 +47,7 @@ export interface RestoreOptions {
  *
  * @throws FileError; StartError DATA_LOCKED (another restore or a node uses the directory), STORE_FAILED.
  */
-export async function restoreBackup(options: RestoreOptions): Promise<BackupHead> {
+export async function restoreBackup(options: RestoreOptions): Promise<BackupHead & CheckedPairs> {
   const directory = resolve(options.directory);
   const reader = BackupReader.open(options.file);
   try {
@@ -57,7 +59,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<BackupHead
   } finally {
     reader.close();
   }
-  return reader.head;
+  return { ...reader.head, ...reader.pairs.result };
 }
 
 async function build(directory: string, options: RestoreOptions, reader: BackupReader): Promise<void> {
@@ -83,6 +85,8 @@ async function fill(
     store.setRestored(restoredEnd(lastIndexOf(head), head.headHash));
     let restored = 0;
     for (const page of reader.pages(RESTORE_STEP_BYTES)) {
+      // Below this level a node would not index the pairs, and a trim would lose them.
+      if (reader.pairs.hasPairs && store.level < PAIRS_LEVEL) store.setLevel(PAIRS_LEVEL);
       if (restored === 0 && floor.index > 0) store.beginAt(floor, page, receipts ?? null);
       else store.append(page, floor.index + restored + page.length);
       restored += page.length;
@@ -95,7 +99,7 @@ async function fill(
     // later one.
     store.saveHardState({ term: store.last?.term ?? 0, votedFor: null });
     if (members !== null) {
-      store.setLevel(REGISTER_LEVEL);
+      store.setLevel(Math.max(store.level, REGISTER_LEVEL));
       store.setMemberRegister(registerOf(members, store.hardState.term));
     }
   } finally {

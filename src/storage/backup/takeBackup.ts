@@ -2,6 +2,7 @@ import { InvariantError, RequestError } from '../../errors';
 import { entryHash, EntryKind, entryTrim, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { Receipts } from '../../entry/Receipts';
+import { PairCheck, type CheckedPairs } from '../PairCheck';
 import { RECEIPTS_MAX } from '../StoreLimits';
 import { chainFault } from '../storeRules';
 import { lastIndexOf, type BackupHead } from './BackupHead';
@@ -24,7 +25,7 @@ export interface BackupSource {
 }
 
 /** A backup that was written. */
-export interface TakenBackup extends BackupHead {
+export interface TakenBackup extends BackupHead, CheckedPairs {
   /** The term of its last entry. */
   readonly lastTerm: number;
   /** The last log that is trimmed once all its entries are committed. Above the floor if a trim was pending. */
@@ -81,7 +82,7 @@ async function copyEntries(
   head: BackupHead,
   writer: BackupWriter,
   onProgress: OnProgress,
-): Promise<Pick<TakenBackup, 'lastTerm' | 'trimsTo'>> {
+): Promise<Omit<TakenBackup, keyof BackupHead>> {
   const mismatch = (what: string): Error =>
     source.mayChange === true
       ? new RequestError(
@@ -93,6 +94,7 @@ async function copyEntries(
   const lastIndex = lastIndexOf(head);
   let last: LogPoint = floor;
   let trimsTo = floor.logNumber;
+  const pairs = new PairCheck(floor.index, head.hasPairs);
   while (last.index < lastIndex) {
     const page = (await readPage(source, last.index + 1)).slice(0, lastIndex - last.index);
     if (page.length === 0) throw mismatch(`the node gave no entry at position ${last.index + 1}`);
@@ -100,6 +102,7 @@ async function copyEntries(
       const fault = chainFault(entry, last);
       if (fault !== null) throw mismatch(`the node gave a wrong entry at ${last.index + 1}: ${fault}`);
       if (entry.kind === EntryKind.Trim) trimsTo = Math.max(trimsTo, entryTrim(entry).floor.logNumber);
+      pairs.add(entry);
       last = entry;
     }
     writer.write(page);
@@ -107,7 +110,7 @@ async function copyEntries(
   }
   if (entryHash(last).toString('hex') !== head.headHash)
     throw mismatch(`the node's entry ${lastIndex} is not the one that it named`);
-  return { lastTerm: last.term, trimsTo };
+  return { lastTerm: last.term, trimsTo, ...pairs.result };
 }
 
 async function readPage(source: BackupSource, from: number): Promise<readonly Entry[]> {

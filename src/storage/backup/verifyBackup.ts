@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RESTORE_STEP_BYTES } from '../../limits';
+import type { CheckedPairs } from '../PairCheck';
 import type { BackupHead } from './BackupHead';
 import { BackupReader } from './BackupReader';
 import type { OnProgress } from './takeBackup';
@@ -9,7 +10,7 @@ import type { OnProgress } from './takeBackup';
  *
  * @throws FileError BACKUP_DAMAGED, BACKUP_FOREIGN, FILE_FAILED
  */
-export async function verifyBackup(path: string, onProgress: OnProgress): Promise<BackupHead> {
+export async function verifyBackup(path: string, onProgress: OnProgress): Promise<BackupHead & CheckedPairs> {
   const reader = BackupReader.open(path);
   try {
     let read = 0;
@@ -19,7 +20,7 @@ export async function verifyBackup(path: string, onProgress: OnProgress): Promis
       // Lets signals and output be handled.
       await nextTurn();
     }
-    return reader.head;
+    return { ...reader.head, ...reader.pairs.result };
   } finally {
     reader.close();
   }

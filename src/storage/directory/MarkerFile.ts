@@ -5,8 +5,8 @@ import { invariant, StartError } from '../../errors';
 import type { RestoredEnd } from '../../entry/RestoredEnd';
 import { isDemoCluster } from '../../config/members/demoCluster';
 import { damaged } from '../storeErrors';
-import { readProven } from '../laterVersion';
-import type { LogStore } from '../LogStore';
+import { PAIRS_RELEASE, readProven } from '../laterVersion';
+import { PAIRS_LEVEL, type LogStore } from '../LogStore';
 import { memberRegister, type MemberRegister } from '../MemberRegister';
 import type { StoreDisk } from '../StoreDisk';
 import { replaceFile } from './durableFile';
@@ -26,6 +26,9 @@ const LEVEL_FORMAT = 7;
 
 /** The first release that reads {@link LEVEL_FORMAT}. */
 const LEVEL_RELEASE = '0.3.0';
+
+/** The same fields, from {@link PAIRS_LEVEL} on. Releases 0.2.0 to 0.4.0 refuse it by name, before they meet a put. */
+const PAIRS_FORMAT = 8;
 
 /** The name of the marker in a data directory. */
 export const MARKER_NAME = 'marker.json';
@@ -53,7 +56,7 @@ const fields = {
 const marker = z.discriminatedUnion('format', [
   z.strictObject({ format: z.literal(STORE_FORMAT), ...fields, checksum: z.string() }),
   z.strictObject({
-    format: z.literal(LEVEL_FORMAT),
+    format: z.literal([LEVEL_FORMAT, PAIRS_FORMAT]),
     needs: z.string(),
     ...fields,
     restored: z
@@ -137,8 +140,9 @@ export class MarkerFile {
       level === 0 && restored === null
         ? { format: STORE_FORMAT, ...fields }
         : {
-            format: LEVEL_FORMAT,
-            needs: LEVEL_RELEASE,
+            ...(level < PAIRS_LEVEL
+              ? { format: LEVEL_FORMAT, needs: LEVEL_RELEASE }
+              : { format: PAIRS_FORMAT, needs: PAIRS_RELEASE }),
             ...fields,
             ...(restored === null ? {} : { restored }),
             level,

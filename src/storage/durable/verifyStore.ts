@@ -12,6 +12,8 @@ import { DirectoryDisk } from '../directory/DirectoryDisk';
 import { earlierFormat } from '../directory/earlierFormats';
 import { MARKER_NAME, readStoreOwner } from '../directory/MarkerFile';
 import { findEarlierStore } from '../earlier/findEarlierStore';
+import { PAIRS_LEVEL } from '../LogStore';
+import { PairCheck, type CheckedPairs } from '../PairCheck';
 import { KEEP_TRIMMED } from '../segments/TrimmedSegments';
 import { segmentName } from '../segments/Segment';
 import { SEGMENTS_FOLDER } from '../segments/Segments';
@@ -20,7 +22,7 @@ import { knownFault, lastIndex } from '../storeRules';
 import { DurableLogStore } from './DurableLogStore';
 
 /** The result of a check of a whole log. */
-export interface VerifiedStore {
+export interface VerifiedStore extends CheckedPairs {
   /** The point before the first entry. Earlier entries are trimmed, or in no archive that was given. */
   readonly floor: Pick<LogPoint, 'index' | 'logNumber'>;
   /** The number of entries after the floor, including the empty ones of leaders. */
@@ -125,7 +127,9 @@ async function walk(
   let floor: VerifiedStore['floor'] | null = start;
   let last: LogPoint | null = start;
   let [bytes, stepBytes, lastLog] = [0, 0, 0];
+  const pairs = pairCheckOf(store, begin);
   for (const entry of joinedLog(sources, start)) {
+    pairs.add(entry);
     floor ??= { index: begin, logNumber: logNumberBefore(entry) };
     last = entry;
     if (entry.index === archivedTo) lastLog = entry.logNumber;
@@ -144,7 +148,13 @@ async function walk(
     headHash: entryHash(last ?? GENESIS).toString('hex'),
     bytes,
     archived: archived.length === 0 ? null : { files: archived.length, lastLog },
+    ...pairs.result,
   };
+}
+
+/** A node reads no pairs from archives, so the floor of its store counts. */
+function pairCheckOf(store: DurableLogStore | null, begin: number): PairCheck {
+  return store === null ? new PairCheck(begin) : new PairCheck(store.floor.index, store.level >= PAIRS_LEVEL);
 }
 
 function logNumberBefore({ kind, logNumber }: Entry): number {

@@ -1,11 +1,11 @@
 import { invariant, MalformedEntryError } from '../../errors';
-import { EntryKind, entryHashHex, parseEntry, type Entry } from '../../entry/Entry';
+import { EntryKind, entryHashHex, isPairEntry, parseEntry, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { encodeEntries, LENGTH_BYTES, readEntryLength, entryBounds } from '../../entry/entryFrames';
 import { countLeading } from '../countLeading';
 import { keyPagesBytes, type KeyPagesInfo } from '../keys/KeyPages';
 import type { RecentKeys } from '../keys/RecentKeys';
-import { refuseStamped, STAMP_BYTES } from '../laterVersion';
+import { PAIRS_RELEASE, refuseStamped, STAMP_BYTES } from '../laterVersion';
 import { knownFault } from '../storeRules';
 import { damagedSegment } from '../storeErrors';
 import type { ReadableFile, StoreFile } from '../StoreDisk';
@@ -108,7 +108,7 @@ export class Segment {
         const fault = knownFault(entry, segment.last + 1, last);
         if (fault !== null)
           throw damagedSegment(file.path, `is damaged at position ${segment.last + 1}: ${fault}`);
-        segment.count(entry.kind !== EntryKind.Log, entry.bytes.length);
+        segment.count(entry);
         keys.add(entry);
         last = entry;
       }
@@ -159,7 +159,7 @@ export class Segment {
     invariant(entries[0]?.index === this.last + 1, () => `${String(entries[0]?.index)} after ${this.last}`);
     const bytes = encodeEntries(entries);
     file.write(bytes, this.bytes, bytes.length);
-    for (const entry of entries) this.count(entry.kind !== EntryKind.Log, entry.bytes.length);
+    for (const entry of entries) this.count(entry);
     this.describe(last);
   }
 
@@ -181,16 +181,17 @@ export class Segment {
   }
 
   /** Counts a new entry after the last one. */
-  private count(isNoLog: boolean, entryBytes: number): void {
+  private count(entry: Entry): void {
     const { content } = this;
-    const end = content.bytes + LENGTH_BYTES + entryBytes;
+    const end = content.bytes + LENGTH_BYTES + entry.bytes.length;
     content.last++;
     if (end - this.blockStart > this.blockBytes) {
       this.blockStart = content.bytes;
       content.blockFirsts.push(content.last);
       content.blockStarts.push(content.bytes);
     }
-    if (isNoLog) content.empties.push(content.last);
+    if (entry.kind !== EntryKind.Log) content.empties.push(content.last);
+    if (isPairEntry(entry)) content.needs = PAIRS_RELEASE;
     content.bytes = end;
   }
 
