@@ -4,8 +4,9 @@ import type { AppendSender } from './AppendSender';
 import { lengthOf } from './BatchLength';
 import { Fault, RequestError } from './clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL, CLIENT_GATHER_STEPS } from './clientLimits';
-import { isPassed } from './isPassed';
+import { isPassed, passableIndex } from './isPassed';
 import type { Endpoints } from './Endpoints';
+import { explainPairRefusal } from './explainPairRefusal';
 import { finalError, pauseAfter } from './Retries';
 import { WaitingAppends, type Append } from './WaitingAppends';
 import { wait, waitAtMost } from './waits';
@@ -190,8 +191,9 @@ export class AppendQueue {
     }
     // Otherwise each of many refusals would cost a whole batch.
     this.batchLogs = Math.max(CLIENT_BATCH_LOGS_AFTER_REFUSAL, 2 * results.length);
-    const isSettled = !failed.isInDoubt || isPassed(failure, failed.ifLast ?? failed.ifKeyLast);
-    this.fail(failed, isSettled ? failure : finalError(failure, DOUBT));
+    const isSettled = !failed.isInDoubt || isPassed(failure, passableIndex(failed));
+    const refusal = failed.kv === undefined ? failure : explainPairRefusal(failure);
+    this.fail(failed, finalError(refusal, isSettled ? undefined : DOUBT));
     return null;
   }
 

@@ -10,11 +10,14 @@ import type { AppendOptions, LogEntry, RequestOptions, StreamOptions } from './c
 import { KeyFilter } from './KeyFilter';
 import { LogPages, type SendRequest } from './LogPages';
 import type { NodeRequests, RequestContent } from './NodeRequests';
+import type { PutOptions } from './Pairs';
 import { RequestSlots, tooManyWait } from './RequestSlots';
 import { Retries } from './Retries';
 import type { Shape } from './shapes';
 import type { Append } from './WaitingAppends';
 import { NOTHING, onAbort, onTimeout, type Cancel } from './waits';
+
+type WriteOptions = AppendOptions & PutOptions;
 
 /** The checked options of `connect`. */
 interface CallSettings {
@@ -119,9 +122,9 @@ export class ClientCalls {
     this.closing.signal.throwIfAborted();
   }
 
-  append(key: string, value: string, options: AppendOptions): Promise<LogEntry> {
+  append(key: string, value: string, options: AppendOptions, kv?: LogEntry['kv']): Promise<LogEntry> {
     return new Promise((resolve, reject) => {
-      this.check('append', options);
+      this.check(kv ?? 'append', options);
       checkSession(options, this.settings.session);
       options.signal?.throwIfAborted();
       if (this.waitingAppends >= this.settings.underWay + CLIENT_WAITING_MAX) throw tooManyWait();
@@ -134,7 +137,7 @@ export class ClientCalls {
         refuse(reason);
         this.appendEnded();
       };
-      const append = this.appendOf(key, value, options, stored, failed);
+      const append = this.appendOf({ key, value, kv }, options, stored, failed);
       this.waitingAppends++;
       if (this.gate.isIdle) this.appends.add(append);
       else this.addLater(append).catch(failed);
@@ -238,9 +241,8 @@ export class ClientCalls {
 
   /** Checks the arguments of an append, and names it. @throws RequestError BAD_ARGUMENT */
   appendOf(
-    key: string,
-    value: string,
-    options: { readonly [Name in keyof AppendOptions]: AppendOptions[Name] | undefined },
+    { key, value, kv }: Pick<Append, 'key' | 'value' | 'kv'>,
+    options: { readonly [Name in keyof WriteOptions]: WriteOptions[Name] | undefined },
     resolve: Append['resolve'],
     reject: Append['reject'],
   ): Append {
@@ -256,6 +258,11 @@ export class ClientCalls {
       keepsSince: since !== undefined,
       ifLast: ifLast === undefined ? undefined : wholeNumber('ifLast', ifLast),
       ifKeyLast: ifKeyLast === undefined ? undefined : wholeNumber('ifKeyLast', ifKeyLast),
+      kv,
+      ifIndex:
+        kv === undefined || options.ifIndex === undefined
+          ? undefined
+          : wholeNumber('ifIndex', options.ifIndex),
       sequence,
       deadline,
       endsAt: performance.now() + msOf(deadline),

@@ -36,8 +36,11 @@ export class KeyFilter {
   }
 
   selects({ log }: LogEntry): boolean {
-    if (this.selectsAll) return true;
-    return this.isPrefix ? log.key.startsWith(this.text) : log.key === this.text;
+    return this.selectsAll || this.selectsKey(log.key);
+  }
+
+  selectsKey(key: string): boolean {
+    return this.isPrefix ? key.startsWith(this.text) : key === this.text;
   }
 
   /** Whether an error says that the node does not know the filter. */

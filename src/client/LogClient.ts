@@ -31,6 +31,8 @@ import { Endpoints } from './Endpoints';
 import { NodeRequests } from './NodeRequests';
 import { historyIn } from './LogPages';
 import { ManyAppends } from './ManyAppends';
+import { PairClient } from './PairClient';
+import type { Codec, Pairs } from './Pairs';
 import { followLogs, readPage, scanLogs } from './readers';
 import { namedSession, randomSession } from './sessions';
 import { transportOf } from './TransportChoice';
@@ -131,13 +133,13 @@ export class LogClient {
       throw wrongType('appendMany takes an array or another iterable of { key, value }', logs);
     const { deadline = this[CALLS].deadline, signal } = options;
     const many = new ManyAppends(this[CALLS].appends, (log, resolve, reject) => {
-      checkOptions('a log of appendMany', log);
-      const { idempotencyKey, nonce, ifLast, ifKeyLast } = log;
+      const kv = pairWriteOf(log);
+      checkOptions(kv === undefined ? 'a log of appendMany' : 'a put or delete of appendMany', log);
+      const { key, value, idempotencyKey, nonce, ifLast, ifKeyLast, ifIndex } = log;
       const since = log.since ?? ((idempotencyKey ?? nonce) === undefined ? undefined : options.since);
       return this[CALLS].appendOf(
-        log.key,
-        log.value,
-        { idempotencyKey, nonce, since, ifLast, ifKeyLast, deadline },
+        { key, value, kv },
+        { idempotencyKey, nonce, since, ifLast, ifKeyLast, ifIndex, deadline },
         resolve,
         reject,
       );
@@ -242,7 +244,18 @@ export class LogClient {
   }
 
   /**
-   * Refuses new calls with BAD_COMMAND, and ends each `follow`. A `scan`, and `entries` with `wait`, fail with that code. Resolves
+   * The pairs whose keys begin with this prefix. Their values are texts, unless a codec such as `JSON` is given. It sends nothing.
+   *
+   * @throws RequestError BAD_ARGUMENT
+   */
+  kv(prefix?: string): Pairs;
+  kv<Value>(prefix: string, codec: Codec<Value>): Pairs<Value>;
+  kv(prefix = '', codec?: Codec<unknown>): Pairs<unknown> {
+    return new PairClient(this[CALLS], prefix, codec);
+  }
+
+  /**
+   * Refuses new calls with BAD_COMMAND, and ends each `follow` and `watch`. A `scan`, and `entries` with `wait`, fail with that code. Resolves
    * when each earlier `append` and `appendMany` has its result. It never rejects, and may be called again.
    */
   close(): Promise<void> {
@@ -253,6 +266,11 @@ export class LogClient {
   [DISPOSE](): Promise<void> {
     return this.close();
   }
+}
+
+/** For earlier releases: a `kv` with any other value is the program's own field. */
+function pairWriteOf(log: { readonly kv?: unknown } | null | undefined): LogEntry['kv'] {
+  return log?.kv === 'put' || log?.kv === 'delete' ? log.kv : undefined;
 }
 
 function isIterable(logs: unknown): boolean {

@@ -3,7 +3,8 @@ import { lengthOf } from './BatchLength';
 import { AppendManyError, RequestError, type RequestErrorCode } from './clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_READ_SOURCE_MS } from './clientLimits';
 import type { Appended, LogEntry, NewLog } from './contract';
-import { fieldsOf } from './Transport';
+import { passableIndex } from './isPassed';
+import { describeCause } from './Transport';
 import type { Append } from './WaitingAppends';
 import { onAbort } from './waits';
 
@@ -105,9 +106,7 @@ export class ManyAppends {
   private checked(log: NewLog, stored: Append['resolve']): Append {
     try {
       const append = this.appendOf(log, stored, this.refused);
-      return (append.ifLast ?? append.ifKeyLast) === undefined
-        ? append
-        : Object.assign(append, { stopsRest: true });
+      return passableIndex(append) === undefined ? append : Object.assign(append, { stopsRest: true });
     } catch (thrown) {
       this.invalid.push(log);
       throw thrown;
@@ -127,7 +126,7 @@ export class ManyAppends {
     this.wake();
     // A later log can only be stored after the failed one.
     const uncertain = code === 'UNKNOWN_OUTCOME' ? inDoubt : code === 'INTERNAL' ? Math.max(1, inDoubt) : 0;
-    const message = `${storedInWords(this.count, uncertain)}: ${describe(cause)}`;
+    const message = `${storedInWords(this.count, uncertain)}: ${describeCause(cause)}`;
     this.reject(
       new AppendManyError(code, message, { stored: this.count, uncertain, last: this.last }, cause, taken),
     );
@@ -150,12 +149,6 @@ function nextTurn(): { readonly dueAt: number; readonly passed: Promise<void>; r
   let timer: ReturnType<typeof setTimeout>;
   const passed = new Promise<void>((resolve) => (timer = setTimeout(resolve, 0)));
   return { dueAt: performance.now() + CLIENT_READ_SOURCE_MS, passed, cancel: () => clearTimeout(timer) };
-}
-
-/** A source or a signal may give any value as its reason. */
-function describe(cause: unknown): string {
-  const text = fieldsOf(cause).message ?? cause;
-  return typeof text === 'string' ? text : 'see the cause of this error';
 }
 
 function storedInWords(stored: number, uncertain: number): string {

@@ -95,3 +95,9 @@ export function fieldsOf(thrown: unknown): {
 } {
   return typeof thrown === 'object' && thrown !== null ? thrown : {};
 }
+
+/** A source, a codec or a signal may give any value as its reason. */
+export function describeCause(cause: unknown): string {
+  const text = fieldsOf(cause).message ?? cause;
+  return typeof text === 'string' ? text : 'see the cause of this error';
+}

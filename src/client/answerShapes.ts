@@ -1,5 +1,6 @@
 /** The shapes of a node's answers. A field that release 0.2.0 does not send must be optional. */
 import type { LogEntry, LogHistory, LogPage, NodeInfo, PeerInfo, Trimmed } from './contract';
+import type { Pair } from './Pairs';
 import {
   flag,
   listOf,
@@ -19,6 +20,18 @@ export type AppendResult = Omit<LogEntry, 'log'> & Partial<Pick<LogEntry, 'log'>
 /** A full page does not say whether there are more logs. */
 export type PageAnswer = Pick<LogPage, 'logs' | 'next'> & Partial<Pick<LogPage, 'upToDate'>>;
 
+/** A pair as a node sends it, with its whole key. */
+export interface PairAnswer extends Pair {
+  readonly createdAt: number;
+}
+
+/** Some pairs, as they were after the log with this index. `next` is the `after` of the next page. */
+export interface PairPageAnswer {
+  readonly pairs: readonly PairAnswer[];
+  readonly next: string | null;
+  readonly index: number;
+}
+
 const ENTRY: FieldShapes<LogEntry> = {
   index: whole,
   term: number,
@@ -28,6 +41,7 @@ const ENTRY: FieldShapes<LogEntry> = {
     key: text,
     value: objectOf<LogEntry['log']['value']>({ value: text, nonce: number }),
   }),
+  kv: optional(word()),
 };
 
 export const isEntry = objectOf<LogEntry>(ENTRY, ['index', 'hash', 'log']);
@@ -48,6 +62,17 @@ export const isPage = objectOf<PageAnswer>(
 export const isHistory = objectOf<LogHistory>(
   { logs: listOf(isListedEntry), next: nullable(whole), floor: optional(whole) },
   ['logs', 'next'],
+);
+
+const isPair = objectOf<PairAnswer>({ key: text, value: text, index: whole, createdAt: number }, [
+  'key',
+  'value',
+  'index',
+]);
+
+export const isPairPage = objectOf<PairPageAnswer>(
+  { pairs: listOf(isPair), next: nullable(text), index: whole },
+  ['pairs', 'next', 'index'],
 );
 
 export const isTrimmed = objectOf<Trimmed>({ floor: whole }, ['floor']);
@@ -76,6 +101,8 @@ export const isInfo = objectOf<NodeInfo>(
     membership: word(),
     identity: optional(nullable(text)),
     level: optional(whole),
+    pairs: optional(whole),
+    pairBytes: optional(whole),
     peers: listOf(isPeer),
     problem: nullable(text),
     version: optional(nullable(text)),

@@ -2,7 +2,7 @@ import { contentOf, noAnswer, parse, refusalOf, reportedError, type NodeAnswer }
 import { isAppendResult, type AppendResult } from './answerShapes';
 import { Fault, type RequestError } from './clientErrors';
 import type { LogEntry } from './contract';
-import { isPassed } from './isPassed';
+import { isPassed, passableIndex } from './isPassed';
 import type { RequestContent } from './NodeRequests';
 import { isAscii, sessionOfKey } from './sessions';
 
@@ -18,6 +18,8 @@ export interface NamedLog {
   readonly since: string | undefined;
   readonly ifLast: number | undefined;
   readonly ifKeyLast: number | undefined;
+  readonly kv?: LogEntry['kv'];
+  readonly ifIndex?: number | undefined;
   /** Whether no later log of its request may be stored if its condition fails, as for `appendMany`. */
   readonly stopsRest?: boolean;
 }
@@ -50,14 +52,15 @@ export const NO_APPENDS: RequestContent = { ...POST, headers: NDJSON, body: '', 
 /**
  * The request for one log, which nodes of all releases accept.
  *
- * For earlier releases: their nodes do not allow a browser to send Prefer, so it is only sent if `knowsPrefer`.
+ * For earlier releases: their nodes do not allow a browser to send Prefer, so it is only sent if `knowsPrefer`. They ignore unknown
+ * headers, but refuse unknown fields. So `kv` is in the body.
  */
 export async function requestForOne(
   log: NamedLog,
   session: string,
   knowsPrefer: boolean,
 ): Promise<RequestContent> {
-  const { key, value, idempotencyKey, nonce, since, ifLast, ifKeyLast } = log;
+  const { key, value, idempotencyKey, nonce, since, ifLast, ifKeyLast, kv, ifIndex } = log;
   const headers: Record<string, string> = { 'content-type': 'application/json' };
   if (idempotencyKey !== undefined && isAscii(idempotencyKey)) headers['idempotency-key'] = idempotencyKey;
   else {
@@ -67,8 +70,9 @@ export async function requestForOne(
   if (since !== undefined) headers['mokka-since'] = since;
   if (ifLast !== undefined) headers['mokka-if-last'] = String(ifLast);
   if (ifKeyLast !== undefined) headers['mokka-if-key-last'] = String(ifKeyLast);
+  if (ifIndex !== undefined) headers['mokka-if-index'] = String(ifIndex);
   if (knowsPrefer) headers['prefer'] = 'return=minimal';
-  return { ...POST, headers, body: JSON.stringify({ key, value }) };
+  return { ...POST, headers, body: JSON.stringify({ key, value, kv }) };
 }
 
 /**
@@ -76,7 +80,7 @@ export async function requestForOne(
  * can store such a log, so the order holds even if the answer is lost.
  */
 export function maySkipConflicts(logs: readonly NamedLog[]): boolean {
-  const conditional = logs.filter(({ ifLast, ifKeyLast }) => (ifLast ?? ifKeyLast) !== undefined);
+  const conditional = logs.filter((log) => passableIndex(log) !== undefined);
   return conditional.length > 0 && conditional.every(({ stopsRest }) => stopsRest !== true);
 }
 
@@ -103,7 +107,7 @@ export function requestForLines(
 /** @param shared the `since` of their request */
 export function linesOf(logs: readonly NamedLog[], shared: string): string {
   let body = '';
-  for (const { key, value, idempotencyKey, nonce, since, ifLast, ifKeyLast } of logs) {
+  for (const { key, value, idempotencyKey, nonce, since, ifLast, ifKeyLast, kv, ifIndex } of logs) {
     body += `{"key":${JSON.stringify(key)},"value":${JSON.stringify(value)}`;
     body +=
       idempotencyKey === undefined
@@ -112,6 +116,8 @@ export function linesOf(logs: readonly NamedLog[], shared: string): string {
     if (since !== shared) body += `,"since":${JSON.stringify(since)}`;
     if (ifLast !== undefined) body += `,"ifLast":${ifLast}`;
     if (ifKeyLast !== undefined) body += `,"ifKeyLast":${ifKeyLast}`;
+    if (kv !== undefined) body += `,"kv":"${kv}"`;
+    if (ifIndex !== undefined) body += `,"ifIndex":${ifIndex}`;
     body += '}\n';
   }
   return body;
@@ -147,8 +153,7 @@ export function outcomeOfMany(
     }
     const reported = reportedError(error ?? null, 'message');
     if (reported === null) return { results, failure: noAnswer(answer), mayHaveStoredMore: true };
-    const isConflict =
-      reported.code === 'CONDITION_FAILED' && isPassed(reported, log.ifLast ?? log.ifKeyLast);
+    const isConflict = reported.code === 'CONDITION_FAILED' && isPassed(reported, passableIndex(log));
     // For earlier releases: a node of 0.4.0 ignores the preference, and answers the next line with BUSY.
     if (skipsConflicts && isConflict && lineAt(results.length + 1).error?.code !== 'BUSY') {
       results.push(reported);
@@ -166,8 +171,9 @@ interface Line {
   readonly error?: { readonly code?: unknown };
 }
 
-function entryOf({ key, value, nonce }: NamedLog, result: AppendResult): LogEntry {
-  const entry: { log?: LogEntry['log'] } = result;
+function entryOf({ key, value, nonce, kv }: NamedLog, result: AppendResult): LogEntry {
+  const entry: { log?: LogEntry['log']; kv?: LogEntry['kv'] } = result;
   entry.log ??= { key, value: { value, nonce } };
+  if (kv !== undefined) entry.kv = kv;
   return entry as LogEntry;
 }

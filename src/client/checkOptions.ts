@@ -6,6 +6,12 @@ const REQUEST = ['signal', 'deadline'];
 const CONDITIONS = ['ifLast', 'ifKeyLast'];
 const KEYS = ['key', 'keyPrefix'];
 const NAME = ['idempotencyKey', 'nonce', 'since'];
+const OF_PAIRS = ['kv', 'ifIndex'];
+const PAIR_WRITE = { own: [...REQUEST, 'ifIndex', ...NAME], foreign: [...CONDITIONS, 'identity'] };
+const PAIR_READ = {
+  own: [...REQUEST],
+  foreign: [...KEYS, 'prefix', 'from', 'to', 'after', 'before', 'limit', 'identity'],
+};
 
 interface CallOptions {
   readonly own: readonly string[];
@@ -24,12 +30,17 @@ const OPTIONS = {
     foreign: [...CONDITIONS, 'idempotencyKey'],
     doubtful: ['session'],
   },
-  append: { own: [...REQUEST, ...CONDITIONS, ...NAME], doubtful: ['identity'] },
+  append: { own: [...REQUEST, ...CONDITIONS, ...NAME], doubtful: ['identity', ...OF_PAIRS] },
   appendMany: {
     own: [...REQUEST, 'since'],
     foreign: [...CONDITIONS, 'idempotencyKey', 'nonce', 'session', 'identity'],
   },
-  'a log of appendMany': { own: ['key', 'value', ...CONDITIONS, ...NAME] },
+  'a log of appendMany': { own: ['key', 'value', ...CONDITIONS, ...NAME], doubtful: OF_PAIRS },
+  'a put or delete of appendMany': { own: ['key', 'value', ...OF_PAIRS, ...NAME], foreign: CONDITIONS },
+  put: PAIR_WRITE,
+  delete: PAIR_WRITE,
+  list: PAIR_READ,
+  watch: PAIR_READ,
   get: { own: REQUEST, doubtful: ['identity'] },
   latest: { own: REQUEST, foreign: ['before'], doubtful: ['from', 'identity'] },
   history: { own: [...REQUEST, 'limit', 'before'], foreign: ['from'], doubtful: ['identity'] },
@@ -71,6 +82,7 @@ const TAKES: Readonly<Partial<Record<string, (value: unknown) => boolean>>> = {
   nonce: isNumber,
   deadline: isNumber,
   idle: isNumber,
+  kv: isText,
   token: isText,
   session: isText,
   since: isText,
@@ -133,7 +145,7 @@ function checkOtherField(call: keyof typeof OPTIONS, name: string, fields: Recor
   const isListed = foreign.includes(name) || doubtful.includes(name);
   const option = isListed ? name : own.find((known) => !(known in fields) && isMisspelt(name, known));
   if (option === undefined || TAKES[option]?.(fields[name]) === false) return;
-  const meant = option === 'prefix' ? 'keyPrefix' : option;
+  const meant = option === 'prefix' && own.includes('keyPrefix') ? 'keyPrefix' : option;
   if (meant !== name && fields[meant] !== undefined) return;
   const advice = meant === name ? `, which takes ${own.join(', ')}` : `: write ${meant}`;
   const message = `${name} is not an option of ${call}${advice}`;
@@ -154,13 +166,15 @@ function isSignal(value: unknown): boolean {
 /** `cond && { … }` may be false, 0 or ''. `map` passes a number to a function like `get`, where it cannot have a meaning. */
 function meansNone(call: keyof typeof OPTIONS, options: unknown): boolean {
   if (call === 'connect' || call === 'a log of appendMany' || options === null) return false;
+  // `put(key, value, 0)` is meant as a condition.
+  if (OPTIONS[call] === PAIR_WRITE) return options === false;
   return OPTIONS[call].own === REQUEST || options === false || options === 0 || options === '';
 }
 
 /** Whether two names differ only by case, by `_` and `-`, and by one letter that is wrong, missing, extra or swapped. */
 function isMisspelt(name: string, known: string): boolean {
-  // Too many words are that near to it, such as `ts` and `top`.
-  if (known === 'to') return false;
+  // Too many words are that near to these, such as `ts` and `top`.
+  if (known === 'to' || known === 'kv') return false;
   const [one, other] = [name.toLowerCase().replace(/[-_]/g, ''), known.toLowerCase()];
   let at = 0;
   while (at < one.length && one[at] === other[at]) at++;

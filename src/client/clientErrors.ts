@@ -49,7 +49,7 @@ export class RequestError extends Error {
 }
 
 /**
- * CONDITION_FAILED: the last log, or the key's last log, is not the one that the append requires. Nothing was stored.
+ * CONDITION_FAILED: the last log, the key's last log or the pair is not the one that the append requires. Nothing was stored.
  */
 export class ConditionFailedError extends RequestError {
   override readonly name = 'ConditionFailedError';

@@ -15,6 +15,8 @@ export interface LogEntry {
     readonly key: string;
     readonly value: { readonly value: string; readonly nonce: number };
   };
+  /** Only in a log that puts or deletes a pair. The value of a delete is empty. */
+  readonly kv?: 'put' | 'delete';
 }
 
 /** Some logs of one key, the latest first. */
@@ -84,6 +86,10 @@ export interface NodeInfo extends MemberProgram {
    * know. It is missing in answers of release 0.2.0, whose level is 0.
    */
   readonly level?: number;
+  /** The number of pairs that the node knows. It is missing until the cluster's first put or delete, as the next field is. */
+  readonly pairs?: number;
+  /** The bytes of their keys and values. */
+  readonly pairBytes?: number;
   readonly peers: readonly PeerInfo[];
   /** Why nothing can be committed, or what the node lacks; null when all is well. */
   readonly problem: string | null;
@@ -167,6 +173,10 @@ export interface AppendOptions extends RequestOptions {
 export interface NewLog extends Omit<AppendOptions, keyof RequestOptions> {
   readonly key: string;
   readonly value: string;
+  /** The log puts or deletes the pair of its key. The value of a delete must be empty. */
+  readonly kv?: 'put' | 'delete' | undefined;
+  /** The only condition of a log with `kv`: the pair has this index; 0: there is none. */
+  readonly ifIndex?: number;
 }
 
 /** `deadline` counts for each log, from when it is taken from its source. */

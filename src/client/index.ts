@@ -32,6 +32,7 @@ export type {
   Trimmed,
 } from './contract';
 export { LogClient } from './LogClient';
+export type { Codec, Pair, PairChange, Pairs, PutOptions } from './Pairs';
 
 /**
  * Returns a client for the cluster at these endpoints. It sends nothing yet, so a node that is down causes no error

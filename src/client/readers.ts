@@ -106,7 +106,10 @@ async function streamOf(
 }
 
 /** A generator runs `return` and `throw` only after a `next` that waits. So they first end that wait. */
-function interruptible(logs: Logs, stop: AbortController): Logs {
+export function interruptible<Item>(
+  logs: AsyncGenerator<Item, void, undefined>,
+  stop: AbortController,
+): typeof logs {
   const [end, fail] = [logs.return.bind(logs), logs.throw.bind(logs)];
   logs.return = (value) => {
     stop.abort();

@@ -54,7 +54,7 @@ const NO_SUCH_PATH = refusing(
 /**
  * Finds the route of a request by its path. One part of the path may be a name: the last part, as in `/v1/log/{index}`,
  * or the one before it, as in `/v1/keys/{key}/log`. The path is split before the name is decoded, so a name may contain
- * an encoded slash.
+ * an encoded slash. With `takesSlashes`, the name is the whole rest of the path.
  *
  * This is no framework: the server would use nothing else of one, and finding a route took a framework as long as
  * reading a log.
@@ -62,6 +62,8 @@ const NO_SUCH_PATH = refusing(
 export class RouteTable {
   private readonly plain = new Map<string, PathRoutes>();
   private readonly named = new Map<string, PathRoutes>();
+  /** The paths of the routes with `takesSlashes`, up to the name. */
+  private readonly starts: string[] = [];
 
   constructor(routes: readonly Route[]) {
     for (const route of routes) {
@@ -71,6 +73,7 @@ export class RouteTable {
       const pathRoutes = paths.get(key) ?? new PathRoutes(route.path, name);
       pathRoutes.add(route);
       paths.set(key, pathRoutes);
+      if (route.takesSlashes === true && !this.starts.includes(start)) this.starts.push(start);
     }
   }
 
@@ -82,7 +85,7 @@ export class RouteTable {
     const query = mark === -1 ? NOTHING : readQuery(local.slice(mark + 1));
     const plain = this.plain.get(decoded(path) ?? path);
     if (plain !== undefined) return { route: plain.routeFor(method), path: NOTHING, query };
-    const lastAt = path.lastIndexOf('/') + 1;
+    const lastAt = this.starts.find((start) => path.startsWith(start))?.length ?? path.lastIndexOf('/') + 1;
     const nameAt = path.lastIndexOf('/', lastAt - 2) + 1;
     return (
       this.findNamed(method, query, [path.slice(0, lastAt), path.slice(lastAt), '']) ??

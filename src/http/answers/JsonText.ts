@@ -1,4 +1,11 @@
-import { entryHashHex, entryPushId, logParts, toLogEntry, type Entry } from '../../entry/Entry';
+import {
+  entryHashHex,
+  entryPairWrite,
+  entryPushId,
+  logParts,
+  toLogEntry,
+  type Entry,
+} from '../../entry/Entry';
 import { HTTP_BYTES_OWN, LOG_TEXT_LENGTH_MAX } from '../../limits/http';
 
 const ASCII_CONTROLS_END = 0x20;
@@ -76,7 +83,8 @@ export class JsonText {
     this.endPiece();
     this.pieces.push(escaped);
     this.bytes += escaped.length;
-    return this.add(`","nonce":${entryPushId(entry)?.nonce ?? 0}}}}`);
+    const kv = entryPairWrite(entry);
+    return this.add(`","nonce":${entryPushId(entry)?.nonce ?? 0}}}${kv === null ? '' : `,"kv":"${kv}"`}}`);
   }
 
   /**

@@ -10,8 +10,8 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   FORBIDDEN: [403, 'The request is not permitted', 'the detail says what is missing'],
   NOT_FOUND: [
     404,
-    'There is no such log or member',
-    'GET /v1/info has the last index, GET /v1/members the members',
+    'There is no such log, pair or member',
+    'GET /v1/info has the last index, GET /v1/kv the pairs, GET /v1/members the members',
   ],
   TRIMMED: [
     410,
@@ -30,8 +30,8 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   ],
   CONDITION_FAILED: [
     412,
-    'The last log, or the key’s last log, does not have the index in the condition; nothing was stored',
-    'read the newer logs, then try again with the new index',
+    'The last log, the key’s last log or the pair does not have the index in the condition; nothing was stored',
+    'read the newer logs or the pair, then try again with the new index',
   ],
   TOO_LARGE: [
     413,
@@ -47,7 +47,7 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   NO_LEADER: [503, 'There is no leader; nothing was stored', 'try again, here or at another node'],
   CHANGE_REFUSED: [
     409,
-    'This change of members is not possible now; nothing was changed',
+    'This change of members or pairs is not possible now; nothing was changed',
     'read the detail, which says why and what to do first',
   ],
   BUSY: [503, 'The node has too many requests; nothing was stored', 'try again, here or at another node'],
@@ -59,8 +59,8 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   ],
   STORE_FULL: [
     507,
-    'Too few nodes have disk space for more logs; nothing was stored',
-    'trim the log, or free disk space; GET /v1/info says which disks are full',
+    'Too few nodes have disk space for more logs, or the pairs are at their limit; nothing was stored',
+    'trim the log, delete pairs, or free disk space; GET /v1/info says which disks are full',
   ],
   UNKNOWN_OUTCOME: [
     504,

@@ -35,6 +35,8 @@ export interface Route {
   readonly method: 'get' | 'post' | 'put' | 'delete';
   /** As OpenAPI writes it: `/v1/log/{index}`. */
   readonly path: string;
+  /** Whether the name at the end of the path may contain slashes. */
+  readonly takesSlashes?: boolean;
   /** Generated clients name their functions by it. */
   readonly operationId: string;
   /** The scope that the caller's token needs; null if no token is needed. */

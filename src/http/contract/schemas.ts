@@ -12,6 +12,8 @@ import { memberAddressSchema } from '../../config/members/memberAddress';
 
 const index = z.int().min(1).describe('a log’s index: 1, 2, 3, … without gaps');
 
+const pairWrite = z.enum(['put', 'delete'], 'must be put or delete').optional();
+
 export const entrySchema = z
   .object({
     index,
@@ -25,6 +27,7 @@ export const entrySchema = z
         nonce: z.number().describe('the nonce of the append that stored this log'),
       }),
     }),
+    kv: pairWrite.describe('only if the log puts or deletes the pair of its key'),
   })
   .describe('A committed log. It never changes.');
 
@@ -61,6 +64,23 @@ export const historySchema = z
   })
   .describe('Logs of a key, the latest first: at most `limit` logs, and at most 1 MiB.');
 
+export const pairSchema = z
+  .object({
+    key: z.string(),
+    value: z.string(),
+    index: index.describe('index of the last put, which may be trimmed'),
+    createdAt: z.int().describe('when the leader created that put, in ms since 1970'),
+  })
+  .describe('A key with the value of its last put. No trim removes it.');
+
+export const pairPageSchema = z
+  .object({
+    pairs: z.array(pairSchema),
+    next: z.string().nullable().describe('the `after` of the next page; null: there are no more'),
+    index: z.int().min(0).describe('the page shows the pairs as they were after the log with this index'),
+  })
+  .describe('Pairs, sorted by the UTF-8 bytes of their keys: at most `limit` pairs, and at most 1 MiB.');
+
 export const trimSchema = z
   .strictObject({ index: z.int().min(1).describe('index of the last log to remove') })
   .describe('How far to trim the log.');
@@ -69,10 +89,10 @@ export const trimmedSchema = z
   .object({ floor: z.int().min(1).describe('index of the last trimmed log') })
   .describe('The result of a trim. The log now begins at floor + 1.');
 
-function logText(name: 'key' | 'value'): z.ZodString {
+function logText(name: 'key' | 'value', example = '{"key":"…","value":"…"}'): z.ZodString {
   return z.string({
     error: ({ input }) => {
-      if (input === undefined) return 'is missing: send {"key":"…","value":"…"}';
+      if (input === undefined) return `is missing: send ${example}`;
       const advice = name === 'value' ? conversionAdvice(input) : null;
       return advice === null ? 'must be a string: put it in double quotes' : `must be a string, ${advice}`;
     },
@@ -83,8 +103,17 @@ export const appendSchema = z
   .strictObject({
     key: logText('key').describe(`1 to ${KEY_BYTES_MAX} bytes of UTF-8`),
     value: logText('value').describe(`at most ${VALUE_BYTES_MAX} bytes of UTF-8`),
+    kv: pairWrite.describe(
+      'the log puts or deletes the pair of its key; the value of a delete must be empty',
+    ),
   })
   .describe('A log to append.');
+
+export const putSchema = z
+  .strictObject({
+    value: logText('value', '{"value":"…"}').describe(`at most ${VALUE_BYTES_MAX} bytes of UTF-8`),
+  })
+  .describe('The new value of a pair.');
 
 export const appendLineSchema = appendSchema
   .extend({
@@ -98,6 +127,7 @@ export const appendLineSchema = appendSchema
     since: z.string().optional().describe('same as the header Mokka-Since'),
     ifLast: z.int().min(0).optional().describe('same as the header Mokka-If-Last'),
     ifKeyLast: z.int().min(0).optional().describe('same as the header Mokka-If-Key-Last'),
+    ifIndex: z.int().min(0).optional().describe('same as the header Mokka-If-Index'),
   })
   .describe('One line of NDJSON: a log to append, with its options.');
 
@@ -168,6 +198,8 @@ export const infoSchema = z.object({
       'identifies the cluster, 32 hex digits; it changes after a restore, or if all data were removed; null: not known yet',
     ),
   level,
+  pairs: z.int().optional().describe('the number of pairs; absent until the first put or delete'),
+  pairBytes: z.int().optional().describe('the bytes of their keys and values'),
   peers: z.array(peerSchema),
   problem: z
     .string()
@@ -215,7 +247,7 @@ export const problemSchema = z
     lastIndex: z
       .int()
       .optional()
-      .describe('with CONDITION_FAILED: index of the last log, or of the key’s last log'),
+      .describe('with CONDITION_FAILED: index of the last log, of the key’s last log, or of the pair'),
     floor: z.int().optional().describe('with TRIMMED: index of the last trimmed log'),
   })
   .describe('An error (RFC 9457).');
@@ -250,6 +282,19 @@ export const entryPathSchema = z.strictObject({ index: numberIn(1, Number.MAX_SA
 
 export const keyPathSchema = z.strictObject({
   key: z.string().describe('percent-encoded UTF-8; write a / as %2F'),
+});
+
+export const pairPathSchema = z.strictObject({
+  key: z.string().describe('percent-encoded UTF-8; a / may stay as it is'),
+});
+
+export const pairQuerySchema = z.strictObject({
+  key: z.string().min(1, 'must not be empty').optional().describe('only the pair of this key; use it alone'),
+  keyPrefix: z.string().optional().describe('only the pairs whose keys begin with this text'),
+  after: z.string().optional().describe('only the pairs whose keys come after this one'),
+  limit: numberIn(1, LIST_ENTRIES_MAX)
+    .optional()
+    .describe(`the maximum number of pairs; ${HTTP_PAGE_DEFAULT} by default`),
 });
 
 export const historyQuerySchema = z.strictObject({

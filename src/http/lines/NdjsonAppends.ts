@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { PushApi } from '../../api';
+import { passableIndex } from '../../client/isPassed';
 import { Deque } from '../../collections/Deque';
 import { isConflict, RequestError } from '../../errors';
 import { ARRIVAL_POLL_MS } from '../../limits/earlyAnswers';
@@ -10,7 +11,7 @@ import { STREAMED, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
 import type { RouteContext } from '../contract/Route';
 import { appendLineSchema } from '../contract/schemas';
-import { lineNameOf, type Preferences } from '../requests/pushHeaders';
+import { lineNameOf, markedAs, type Preferences } from '../requests/pushHeaders';
 import { notJson, parseBody } from '../requests/requestBody';
 import { answersEarly, mayLoseBytes, senderOf, type Sender } from './earlyAnswers';
 import { HeldAnswers } from './HeldAnswers';
@@ -227,12 +228,13 @@ export class NdjsonAppends {
     try {
       if (line instanceof RefusedLine) throw reasonOf(line);
       const fields = parseBody(line, lineSchema);
-      const { key, value } = fields;
-      const { nonce, options } = lineNameOf(fields, this.request);
+      const { key, value, kv } = fields;
+      const { nonce, options: named } = lineNameOf(fields, this.request);
+      const options = markedAs(kv, named, this.context.node);
       this.pushed++;
       this.request.api.push(key, nonce === undefined ? { value } : { value, nonce }, options).then(
         (entry) => this.answer(slot, this.answerOf(entry, options.session !== undefined)),
-        (thrown: unknown) => this.fail(slot, thrown, options.ifLast ?? options.ifKeyLast),
+        (thrown: unknown) => this.fail(slot, thrown, passableIndex(options)),
       );
     } catch (thrown) {
       this.fail(slot, thrown);

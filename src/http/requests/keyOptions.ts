@@ -17,12 +17,17 @@ export function keyOptionsIn({ query: { key, keyPrefix }, incoming }: HttpExchan
       'BAD_ARGUMENT',
       'give only one key or one keyPrefix: send a separate request for each',
     );
-  if (!isEncoded(query))
+  requireEncoded(query);
+  return { key, keyPrefix };
+}
+
+/** Checks a part of a URL that has a key. @throws RequestError BAD_ARGUMENT */
+export function requireEncoded(part = ''): void {
+  if (!isEncoded(part))
     throw new RequestError(
       'BAD_ARGUMENT',
       'write the key as percent-encoded UTF-8: a % is %25, and é is %C3%A9',
     );
-  return { key, keyPrefix };
 }
 
 function isEncoded(query: string): boolean {

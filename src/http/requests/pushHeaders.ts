@@ -1,9 +1,9 @@
 /** Reads the headers of an append: the name that makes a retry safe, the conditions, and the preferences. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { SESSION } from '../../entry/Entry';
+import { SESSION, type PairWrite } from '../../entry/Entry';
 import { sha256OfText } from '../../entry/sha256';
 import { RequestError } from '../../errors';
-import type { PushOptions } from '../../api';
+import type { PushOptions, ServedNode } from '../../api';
 import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../limits/http';
 import { isWholeNumber } from '../contract/schemas';
 import type { Incoming } from '../answers/messages';
@@ -23,6 +23,7 @@ export const PUSH_HEADERS = [
   'mokka-if-last',
   'mokka-if-key-last',
   'idempotency-key',
+  'mokka-if-index',
 ] as const;
 
 /** The values that identify a push and its conditions, from headers or from a line of NDJSON. */
@@ -34,6 +35,7 @@ export interface PushFields {
   readonly since?: string | undefined;
   readonly ifLast?: number | undefined;
   readonly ifKeyLast?: number | undefined;
+  readonly ifIndex?: number | undefined;
 }
 
 /**
@@ -90,7 +92,7 @@ function ignoredParameter(query: Readonly<Record<string, string>>): string | und
 
 /** Identifies the push of a request by its headers. @throws RequestError BAD_ARGUMENT */
 export function pushNameOf(headers: IncomingHttpHeaders): PushName {
-  const [session, nonce, since, ifLast, ifKeyLast, idempotencyKey] = PUSH_HEADERS.map((name) =>
+  const [session, nonce, since, ifLast, ifKeyLast, idempotencyKey, ifIndex] = PUSH_HEADERS.map((name) =>
     headerOf(headers, name),
   );
   return namedBy({
@@ -100,6 +102,7 @@ export function pushNameOf(headers: IncomingHttpHeaders): PushName {
     since,
     ifLast: numberOf('Mokka-If-Last', ifLast),
     ifKeyLast: numberOf('Mokka-If-Key-Last', ifKeyLast),
+    ifIndex: numberOf('Mokka-If-Index', ifIndex),
   });
 }
 
@@ -110,18 +113,46 @@ export function pushNameOf(headers: IncomingHttpHeaders): PushName {
  * @throws RequestError BAD_ARGUMENT
  */
 export function lineNameOf(line: PushFields, shared: Pick<PushFields, 'session' | 'since'>): PushName {
-  const { idempotencyKey: key, nonce, ifLast, ifKeyLast } = line;
+  const { idempotencyKey: key, nonce, ifLast, ifKeyLast, ifIndex } = line;
   const session = line.session ?? (nonce === undefined ? undefined : shared.session);
   const since = line.since ?? ((session ?? key) === undefined ? undefined : shared.since);
   // The same text names the same push as in a header, which has it in UTF-8.
   const idempotencyKey = key === undefined ? undefined : Buffer.from(key).toString('latin1');
-  return namedBy({ idempotencyKey, session, nonce, since, ifLast, ifKeyLast });
+  return namedBy({ idempotencyKey, session, nonce, since, ifLast, ifKeyLast, ifIndex });
 }
 
-function namedBy({ idempotencyKey, session, nonce, since, ifLast, ifKeyLast }: PushFields): PushName {
+/**
+ * Adds the mark of a put or a delete to the options of a push. A program's own node would ignore that mark, and `ifIndex`.
+ *
+ * @throws RequestError BAD_ARGUMENT, CHANGE_REFUSED
+ */
+export function markedAs(kv: PairWrite | undefined, options: PushOptions, node: ServedNode): PushOptions {
+  if (kv === undefined) {
+    if (options.ifIndex === undefined) return options;
+    throw badArgument(
+      'ifIndex (the header mokka-if-index) is only for a put or a delete, and nothing was stored: use mokka-if-last or mokka-if-key-last',
+    );
+  }
+  if (node.pairs !== undefined) return Object.assign(options, { kv });
+  throw new RequestError(
+    'CHANGE_REFUSED',
+    'this is a program’s own node, which has no pairs; nothing was stored: use another node of the cluster',
+  );
+}
+
+function namedBy({
+  idempotencyKey,
+  session,
+  nonce,
+  since,
+  ifLast,
+  ifKeyLast,
+  ifIndex,
+}: PushFields): PushName {
   const options: { -readonly [Name in keyof PushOptions]: PushOptions[Name] } = {};
   if (ifLast !== undefined) options.ifLast = ifLast;
   if (ifKeyLast !== undefined) options.ifKeyLast = ifKeyLast;
+  if (ifIndex !== undefined) options.ifIndex = ifIndex;
   if (since !== undefined) options.since = since;
   if (idempotencyKey !== undefined) {
     if (session !== undefined || nonce !== undefined)

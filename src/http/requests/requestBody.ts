@@ -178,6 +178,6 @@ export function refuseUnsupported({ method, headers }: Incoming): void {
     throw new StatusError(
       412,
       'BAD_ARGUMENT',
-      `${condition} is not supported, and nothing was stored: use Mokka-If-Last or Mokka-If-Key-Last`,
+      `${condition} is not supported, and nothing was stored: use Mokka-If-Last or Mokka-If-Key-Last, or Mokka-If-Index for a pair`,
     );
 }

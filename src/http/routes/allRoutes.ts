@@ -8,6 +8,7 @@ import { liveRoute, readyRoute } from './probeRoutes';
 import { pageFileRoute, pageRoute } from './pageRoutes';
 import { keyHistoryRoute, keyRoute } from './keyRoutes';
 import { memberRoutes } from './memberRoutes';
+import { pairRoutes } from './pairRoutes';
 import { entryRoute, logRoute } from './readRoutes';
 import { infoRoute, metricsRoute, statusRoute } from './stateRoutes';
 import { appendRoute, trimRoute } from './writeRoutes';
@@ -30,6 +31,7 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
     entryRoute,
     keyRoute,
     keyHistoryRoute,
+    ...pairRoutes,
     trimRoute,
     ...memberRoutes,
     infoRoute,

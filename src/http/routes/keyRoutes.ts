@@ -58,6 +58,6 @@ export const keyHistoryRoute: Route = {
 };
 
 /** An answer that may differ the next time. */
-function found(body: JsonText): HttpAnswer {
+export function found(body: JsonText): HttpAnswer {
   return { status: 200, headers: { ...NOT_STORED, 'content-type': JSON_TYPE }, body };
 }

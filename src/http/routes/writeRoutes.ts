@@ -1,3 +1,4 @@
+import type { z } from 'zod';
 import { HTTP_KEEP_OPEN_MS } from '../../limits/http';
 import { etagOf, jsonAnswer, JSON_TYPE, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
@@ -18,6 +19,7 @@ import {
   preferencesOf,
   type Preferences,
   headerOf,
+  markedAs,
   PUSH_HEADERS,
   pushNameOf,
   refuseIgnored,
@@ -42,6 +44,26 @@ const APPEND_HEADERS = {
   'Preference-Applied': 'the preferences of the request that the node has applied',
 };
 
+/** The headers that appends share with puts and deletes. */
+export const WRITE_HEADERS = {
+  'Mokka-Session':
+    '16 hex digits that the caller chooses; with Mokka-Nonce, a retried append is stored only once',
+  'Mokka-Nonce': 'a whole number that rises with each append of a session',
+  'Mokka-Since':
+    'the Mokka-Since of an earlier response; send the same value with each try of an append, so that even a late retry is never stored twice',
+  'Idempotency-Key':
+    'a unique text for each append, so that a retry is stored only once; replaces session and nonce. Send Mokka-Since too, or a late retry may be stored twice',
+  'Mokka-If-Index':
+    'for a put or a delete: store only if the pair has this index (0: only if there is no pair)',
+};
+
+/** The answer of {@link appendOne}. */
+export const STORED = {
+  description: 'The log is committed. With Prefer: return=minimal the entry has no `log`',
+  headers: { ...APPEND_HEADERS, ETag: 'the hash of the log', Location: 'the path of the log' },
+  content: { [JSON_TYPE]: entrySchema },
+};
+
 /** `POST /v1/log`: one log as JSON, or any number of logs as lines of JSON. */
 export const appendRoute: Route = {
   method: 'post',
@@ -52,13 +74,7 @@ export const appendRoute: Route = {
     'Appends a log, and responds when it is on the disks of a majority. With NDJSON, appends one log per line, and returns one result per line.',
   querySchema: noQuerySchema,
   headers: {
-    'Mokka-Session':
-      '16 hex digits that the caller chooses; with Mokka-Nonce, a retried append is stored only once',
-    'Mokka-Nonce': 'a whole number that rises with each append of a session',
-    'Mokka-Since':
-      'the Mokka-Since of an earlier response; send the same value with each try of an append, so that even a late retry is never stored twice',
-    'Idempotency-Key':
-      'a unique text for each append, so that a retry is stored only once; replaces session and nonce. Send Mokka-Since too, or a late retry may be stored twice',
+    ...WRITE_HEADERS,
     'Mokka-If-Last': 'store only if the last log has this index (0: only if the log is empty)',
     'Mokka-If-Key-Last':
       'store only if the key’s last log has this index (0: only if the key has no log). After a trim, 0 fails with TRIMMED for a key with no remaining log: give the floor instead',
@@ -73,11 +89,7 @@ export const appendRoute: Route = {
       // openapi-fetch needs some JSON type for each status of success. Otherwise that of 201 is of no use.
       content: { [NDJSON_TYPE]: answerLineSchema, [JSON_TYPE]: entrySchema },
     },
-    201: {
-      description: 'The log is committed. With Prefer: return=minimal the entry has no `log`',
-      headers: { ...APPEND_HEADERS, ETag: 'the hash of the log', Location: 'the path of the log' },
-      content: { [JSON_TYPE]: entrySchema },
-    },
+    201: STORED,
   },
   serve: append,
 };
@@ -102,16 +114,30 @@ export const trimRoute: Route = {
 };
 
 async function append(exchange: HttpExchange, context: RouteContext): Promise<void> {
-  const { node, bytes } = context;
   const { incoming } = exchange;
   refuseIgnored(incoming, exchange.query);
   if (NDJSON_TYPES.includes(mediaType(incoming.headers['content-type'])))
     return appendLines(exchange, context);
   requireJson(exchange, 'a log', `, or one log per line with ${NDJSON_TYPE}`);
+  return appendOne(exchange, context, (body) => parseBody(body, appendSchema));
+}
+
+/** Appends the one log of a request, with the name and the condition in its headers. */
+export async function appendOne(
+  exchange: HttpExchange,
+  { node, bytes }: RouteContext,
+  logIn: (body: string) => z.output<typeof appendSchema>,
+): Promise<void> {
+  const { incoming } = exchange;
   const preferences = preferencesOf(incoming.headers, false);
   const { nonce, options } = pushNameOf(withoutRepeats(incoming));
-  const { key, value } = parseBody(await readBody(exchange, bytes), appendSchema);
-  const entry = await node.logApi.push(key, nonce === undefined ? { value } : { value, nonce }, options);
+  const { key, value, kv } = logIn(await readBody(exchange, bytes));
+  if (kv !== undefined) refuseQuery(exchange.query);
+  const entry = await node.logApi.push(
+    key,
+    nonce === undefined ? { value } : { value, nonce },
+    markedAs(kv, options, node),
+  );
   const { index, term, hash, createdAt } = entry;
   const headers = {
     etag: etagOf(hash),
@@ -119,6 +145,16 @@ async function append(exchange: HttpExchange, context: RouteContext): Promise<vo
     ...headersOf(exchange, node, preferences),
   };
   exchange.answer(jsonAnswer(201, preferences.minimal ? { index, term, hash, createdAt } : entry, headers));
+}
+
+/** A parameter such as `ifIndex` would be ignored. Or it is the rest of a key with a question mark. */
+function refuseQuery(query: HttpExchange['query']): void {
+  if (Object.keys(query).length > 0)
+    throw new StatusError(
+      400,
+      'BAD_ARGUMENT',
+      'a put or a delete takes no query, and nothing was stored: send a condition as the header Mokka-If-Index, and write a ? in a key as %3F',
+    );
 }
 
 function appendLines(exchange: HttpExchange, context: RouteContext): Promise<void> {
@@ -132,7 +168,7 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
     throw new StatusError(
       400,
       'BAD_ARGUMENT',
-      `the header ${found} cannot be used with NDJSON: put idempotencyKey, session, nonce, since, ifLast or ifKeyLast in each line`,
+      `the header ${found} cannot be used with NDJSON: put idempotencyKey, session, nonce, since, ifIndex, ifLast or ifKeyLast in each line`,
     );
   const [session, since] = SHARED_HEADERS.map((name) => headerOf(headers, name));
   const api =

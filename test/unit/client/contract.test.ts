@@ -1,6 +1,7 @@
 import type * as node from '../../../src/api';
 import type * as entry from '../../../src/entry/Entry';
 import type * as nodeErrors from '../../../src/errors';
+import type { PairPageAnswer } from '../../../src/client/answerShapes';
 import type * as client from '../../../src/client/contract';
 import type * as clientErrors from '../../../src/client/clientErrors';
 
@@ -18,7 +19,17 @@ const same: {
   readonly trimmed: Same<client.Trimmed, node.Trimmed>;
   readonly info: Same<client.NodeInfo, node.NodeInfo>;
   readonly peer: Same<client.PeerInfo, node.PeerInfo>;
-} = { codes: true, entry: true, history: true, page: true, trimmed: true, info: true, peer: true };
+  readonly pairs: Same<PairPageAnswer, node.PairPage>;
+} = {
+  codes: true,
+  entry: true,
+  history: true,
+  page: true,
+  trimmed: true,
+  info: true,
+  peer: true,
+  pairs: true,
+};
 
 test('the client’s types of logs, nodes and error codes equal those of a node', () => {
   expect(Object.values(same)).not.toContain(false);

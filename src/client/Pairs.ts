@@ -1,0 +1,58 @@
+/** The types of `log.kv`, which docs/pairs.md describes. */
+import type { AppendOptions, LogEntry, RequestOptions } from './contract';
+
+/** Turns values into texts, and back. `JSON` is one. */
+export interface Codec<Value> {
+  parse(text: string): Value;
+  stringify(value: Value): string;
+}
+
+/** A key with the value of its last put. */
+export interface Pair<Value = string> {
+  /** Without the prefix. */
+  readonly key: string;
+  readonly value: Value;
+  /** The index of that put, which may be trimmed. */
+  readonly index: number;
+}
+
+/**
+ * One item of {@link Pairs.watch}. At `ready`, the items so far add up to the pairs as they were after the log with its index. A
+ * delete whose log is trimmed has the index of the next `ready`.
+ */
+export type PairChange<Value = string> =
+  | ({ readonly type: 'put' } & Pair<Value>)
+  | { readonly type: 'delete'; readonly key: string; readonly index: number }
+  | { readonly type: 'ready'; readonly index: number };
+
+/** The condition of a put or a delete, and its identity for retries. */
+export interface PutOptions extends Omit<AppendOptions, 'ifLast' | 'ifKeyLast'> {
+  /**
+   * Only if the pair has this index; 0: only if there is no pair. Otherwise the call fails with a ConditionFailedError, whose
+   * `lastIndex` is the pair's index, or 0.
+   */
+  readonly ifIndex?: number;
+}
+
+/**
+ * The pairs under one prefix. A pair stays until it is put again or deleted, whatever is trimmed. Calls fail with a RequestError,
+ * or with their signal's reason. If the codec fails, the code is BAD_ARGUMENT.
+ */
+export interface Pairs<Value = string> {
+  /** Sets the value of a key, and resolves with the log that did it. It is stored once, in order with the client's appends. */
+  put(key: string, value: Value, options?: PutOptions): Promise<LogEntry>;
+  /** The pair of a key; null if there is none. A quorum confirms both. */
+  get(key: string, options?: RequestOptions): Promise<Pair<Value> | null>;
+  /** Removes the pair of a key, by a log as `put` does. A missing pair is no error. */
+  delete(key: string, options?: PutOptions): Promise<LogEntry>;
+  /**
+   * Yields the pairs, sorted by the UTF-8 bytes of their keys. Each page of up to 1000 pairs and 1 MiB is as of its own moment. So
+   * a pair that changes during the loop comes in its old or its new state.
+   */
+  list(options?: RequestOptions): AsyncGenerator<Pair<Value>, void, undefined>;
+  /**
+   * Yields each present pair, then `ready`, then each change. If a trim overtakes it, it yields the differences, and `ready` again.
+   * It ends as `follow` does, and fails with POSITION_FOREIGN after a restore.
+   */
+  watch(options?: RequestOptions): AsyncGenerator<PairChange<Value>, void, undefined>;
+}

@@ -1,0 +1,136 @@
+import type { PairPage, PairReader } from '../../api';
+import { RequestError } from '../../errors';
+import { HTTP_PAGE_DEFAULT } from '../../limits/http';
+import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
+import { JSON_TYPE } from '../answers/jsonAnswer';
+import { JsonText } from '../answers/JsonText';
+import type { Route, RouteContext } from '../contract/Route';
+import {
+  noQuerySchema,
+  pairPageSchema,
+  pairPathSchema,
+  pairQuerySchema,
+  pairSchema,
+  putSchema,
+} from '../contract/schemas';
+import { keyOptionsIn, requireEncoded } from '../requests/keyOptions';
+import { refuseIgnored } from '../requests/pushHeaders';
+import { checked, parseBody, requireJson } from '../requests/requestBody';
+import { found } from './keyRoutes';
+import { appendOne, STORED, WRITE_HEADERS } from './writeRoutes';
+
+const ONE_PAIR = {
+  path: '/v1/kv/{key}',
+  takesSlashes: true,
+  pathSchema: pairPathSchema,
+  querySchema: noQuerySchema,
+};
+
+const WRITE = {
+  ...ONE_PAIR,
+  scope: 'append',
+  headers: { ...WRITE_HEADERS, Prefer: 'return=minimal: the answer has no `log`' },
+  answers: { 201: STORED },
+} as const;
+
+/** `GET /v1/kv?keyPrefix=config/`. */
+const listRoute: Route = {
+  method: 'get',
+  path: '/v1/kv',
+  operationId: 'getPairs',
+  scope: 'read',
+  summary: 'A page of pairs, sorted by key, and confirmed by a quorum.',
+  querySchema: pairQuerySchema,
+  answers: { 200: { description: 'A page of pairs', content: { [JSON_TYPE]: pairPageSchema } } },
+  serve: (exchange, context) => {
+    const { after, limit = HTTP_PAGE_DEFAULT } = checked(exchange.query, pairQuerySchema);
+    requireEncoded(exchange.incoming.url);
+    const { key, keyPrefix } = keyOptionsIn(exchange);
+    if (key !== undefined && (keyPrefix ?? after) !== undefined)
+      throw new RequestError('BAD_ARGUMENT', 'key cannot be combined with keyPrefix or after');
+    return respond(exchange, context, (pairs) =>
+      key === undefined ? pairs.page({ keyPrefix, after, limit }) : pageOfKey(pairs, key),
+    );
+  },
+};
+
+/** `GET /v1/kv/config/flags`. */
+const getRoute: Route = {
+  ...ONE_PAIR,
+  method: 'get',
+  operationId: 'getPair',
+  scope: 'read',
+  summary: 'The pair of a key. A quorum confirms it, and also a 404 with the code NOT_FOUND.',
+  answers: { 200: { description: 'The pair', content: { [JSON_TYPE]: pairSchema } } },
+  serve: (exchange, context) => {
+    const key = keyIn(exchange);
+    return respond(exchange, context, async (pairs) => {
+      const pair = await pairs.get(key);
+      if (pair === null) throw new RequestError('NOT_FOUND', 'there is no pair with this key');
+      return pair;
+    });
+  },
+};
+
+/** `PUT /v1/kv/config/flags`. */
+const putRoute: Route = {
+  ...WRITE,
+  method: 'put',
+  operationId: 'putPair',
+  summary: 'Appends a log that sets the value of a key. The pair stays when that log is trimmed.',
+  body: { [JSON_TYPE]: putSchema },
+  serve: (exchange, context) => {
+    const key = keyIn(exchange);
+    refuseIgnored(exchange.incoming, exchange.query);
+    requireJson(exchange, '{"value":"…"}');
+    return appendOne(exchange, context, (body) => ({ key, ...parseBody(body, putSchema), kv: 'put' }));
+  },
+};
+
+/** `DELETE /v1/kv/config/flags`. */
+const deleteRoute: Route = {
+  ...WRITE,
+  method: 'delete',
+  operationId: 'deletePair',
+  summary: 'Appends a log that deletes the pair of a key. A missing pair is no error.',
+  serve: (exchange, context) => {
+    const key = keyIn(exchange);
+    refuseIgnored(exchange.incoming, exchange.query);
+    return appendOne(exchange, context, (body) => {
+      if (['', '{}'].includes(body.trim())) return { key, value: '', kv: 'delete' };
+      throw new RequestError(
+        'BAD_ARGUMENT',
+        'a delete takes no body, and nothing was stored: send a condition as the header Mokka-If-Index',
+      );
+    });
+  },
+};
+
+/** Reads, puts and deletes pairs. */
+export const pairRoutes: readonly Route[] = [listRoute, getRoute, putRoute, deleteRoute];
+
+function keyIn({ incoming, path }: HttpExchange): string {
+  requireEncoded(incoming.url);
+  return checked(path, pairPathSchema).key;
+}
+
+/** A key sorts before all others that begin with it. */
+async function pageOfKey(reader: PairReader, key: string): Promise<PairPage> {
+  const { pairs, index } = await reader.page({ keyPrefix: key, limit: 1 });
+  return { pairs: pairs.filter((pair) => pair.key === key), next: null, index };
+}
+
+function respond(
+  exchange: HttpExchange,
+  { node: { pairs }, readBytes }: RouteContext,
+  read: (pairs: PairReader) => Promise<object>,
+): Promise<void> {
+  if (pairs === undefined)
+    throw new RequestError(
+      'BAD_COMMAND',
+      'this is a program’s own node, which has no pairs: use another node of the cluster',
+    );
+  return respondWithinBudget(exchange, readBytes, async () =>
+    found(new JsonText().add(JSON.stringify(await read(pairs)))),
+  );
+}
