@@ -30,7 +30,16 @@ const layers = [
   ...within('storage', ['', 'directory', 'room', 'keys', 'segments', 'archive', 'journal', 'receipts']),
   ...within('storage', ['earlier', 'durable', 'watch', 'backup']),
   ...within('transport', ['tls', '']),
-  ...within('mokka', ['messages', 'context.ts', 'members', 'log', 'replication', 'pushes', 'election']),
+  ...within('mokka', [
+    'messages',
+    'context.ts',
+    'members',
+    'log',
+    'pairs',
+    'replication',
+    'pushes',
+    'election',
+  ]),
   ...within('mokka', ['status', 'requests', 'changes', '']),
   'metrics',
   ...within('cli', ['files', 'answers', 'render', 'process', 'commands', 'lines', 'terminal']),
@@ -142,7 +151,7 @@ export default tseslint.config(
     },
   },
   {
-    files: ['src/mokka/{log,replication,pushes,election}/*.ts'],
+    files: ['src/mokka/{log,pairs,replication,pushes,election}/*.ts'],
     rules: {
       'no-restricted-globals': ['error', ...impureGlobals],
       'no-restricted-properties': [

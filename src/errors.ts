@@ -59,6 +59,17 @@ export class ConditionFailedError extends RequestError {
   }
 }
 
+/** UNKNOWN_OUTCOME of a put or delete: its `ifIndex` failed, but another try is in flight. A retry cannot find out more. */
+export class PairInDoubtError extends RequestError {
+  /** @param lastIndex index of the pair when the condition was checked, 0 when there was none */
+  constructor(
+    readonly lastIndex: number,
+    message: string,
+  ) {
+    super('UNKNOWN_OUTCOME', message);
+  }
+}
+
 /**
  * Whether a push failed because a committed log is past the one that it requires. No try of it is ever stored then.
  *
@@ -113,7 +124,8 @@ export function isFromClient(thrown: unknown): boolean {
 
 /** The number that programs get with an error's code and message: `lastIndex` or `floor`, if the error has one. */
 export function errorNumbers(error: Error): { readonly lastIndex?: number; readonly floor?: number } {
-  if (error instanceof ConditionFailedError) return { lastIndex: error.lastIndex };
+  if (error instanceof ConditionFailedError || error instanceof PairInDoubtError)
+    return { lastIndex: error.lastIndex };
   return error instanceof TrimmedError ? { floor: error.floor } : {};
 }
 

@@ -5,10 +5,7 @@ import { KiB, MiB } from './bytes';
 /** Pairs in a cluster. Each node keeps all keys in memory, and about 130 bytes more for each. */
 export const PAIRS_MAX = 1_048_576;
 
-/**
- * Bytes of all their keys and values. A trim may have to copy all of them. The copies then take at most a third of
- * REMEMBERED_PUSHES_MAX.
- */
+/** Bytes of all their keys and values. A trim may copy all of them, in entries that take a small part of REMEMBERED_PUSHES_MAX. */
 export const PAIR_BYTES_MAX = 256 * MiB;
 
 /** Bytes of pairs in one copy; at least one pair. A read of one pair reads and hashes its whole copy. */
@@ -16,6 +13,9 @@ export const COPY_BYTES_MAX = 16 * KiB;
 
 /** Copies that a leader makes in one step at most. They take about 10 ms, in which it sends no heartbeat. */
 export const COPIES_A_STEP_MAX = 16;
+
+/** For a copy, a leader reads at most this many times COPY_BYTES_MAX. Most pairs of an older copy may be gone. */
+export const COPY_READ_FACTOR = 4;
 
 /** A leader copies this many times the bytes that users append meanwhile, so that a trim keeps up with them. */
 export const COPY_PACE = 2;
@@ -37,7 +37,7 @@ export const PAIR_STEP_BYTES = 512 * KiB;
 export const PAIR_WAIT_ENTRIES_MAX = 262_144;
 
 /**
- * A node saves a checkpoint of its index after this many bytes of entries, or after CHECKPOINT_FACTOR times the size of the last
+ * A node saves a checkpoint of its index after this many bytes of entries, or after CHECKPOINT_FACTOR times the size of that
  * checkpoint if that is more. So a start reads little of the log, and checkpoints are a small part of all writes.
  */
 export const CHECKPOINT_AFTER_BYTES = 4 * MiB;

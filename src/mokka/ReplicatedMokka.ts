@@ -31,6 +31,7 @@ import { MessageReceiver } from './MessageReceiver';
 import { decodeLogMessage, encodeLogMessage, knowsMessage } from './messages/codec';
 import { isElectionPacket, type ElectionPacket, type SenderState } from './messages/ElectionPacket';
 import { leaveUncaught } from './NodeEvents';
+import { PairLevel } from './pairs/PairLevel';
 import { AddCounts } from './pushes/AddCounts';
 import { AnsweredLogs } from './pushes/AnsweredLogs';
 import { LeaderAnswers, PushIntake } from './pushes/LeaderPushes';
@@ -107,6 +108,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly groupCommit = new GroupCommit(performance, this.flushes);
   private readonly earlyTicks: EarlyTicks;
   private readonly keySearches = new FlushTurn(() => this.step(this.searchKeys));
+  private readonly pairSteps = new FlushTurn(() => this.step(() => this.replicatedLog.pairs.step()));
   /** The protocol version of the link that brought the last packet. It is set before 'data' is emitted. */
   protected receivedVersion: number = PROTOCOL_VERSION;
   private knownLeader: string | null = null;
@@ -144,6 +146,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.index = this.joined.numberOf(this.publicKey);
     this.knownIdentity = settings.store.identity;
     this.clusterLevel = this.newLevel();
+    const pairLevel = this.newPairLevel();
     const clocks = (this.clocks = new MemberClocks(this.publicKey, clock, wallClock));
     this.clockJumps = new ClockJumps(clocks, clock, wallClock, limits.CLOCK_JUMP_REST_MS, () =>
       this.readClocks(),
@@ -151,13 +154,13 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const lagRequests = (this.lagRequests = new LagRequests(context));
 
     // Not to be confused with `this.log`, which writes log records for people.
-    const log = (this.replicatedLog = this.newLog(limits));
+    const log = (this.replicatedLog = this.newLog(limits, pairLevel));
     this.emittedLogNumber = log.localLog.committedLogNumber;
     const gate = (this.gate = new RequestGate(log, this.electorate));
 
     const answered = (this.answered = new AnsweredLogs(log.localLog, clock));
     const session = randomBytes(8).toString('hex');
-    const pushParts = { ...context, log, gate, answered, counts: this.adds, wallClock };
+    const pushParts = { ...context, log, gate, answered, counts: this.adds, wallClock, pairLevel };
     const logApi = (this.logApi = new LogApi(session, pushParts));
     this.leaderAnswers = new LeaderAnswers(context, log, election, logApi);
     const intake = (this.intake = new PushIntake(log, logApi, this.leaderAnswers, limits));
@@ -325,7 +328,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   protected override get needsTicks(): boolean {
     const { replicatedLog: log, logApi, reads, trims, memberRequests } = this;
     if (!(logApi.idle && reads.idle && trims.idle && memberRequests.idle)) return true;
-    return log.needsTicks || log.localLog.hasTrim(logApi.searchedTo) || this.knownIdentity === null;
+    return log.needsTicks || log.hasTrim(logApi.searchedTo) || this.knownIdentity === null;
   }
 
   protected override onTick(now: number): void {
@@ -338,8 +341,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     if (this.replicatedLog.isCommitIndexDue(now))
       setImmediate(() => this.step(() => this.replicatedLog.saveCommitIndex(now)));
     const { searchedTo } = this.logApi;
-    if (this.replicatedLog.localLog.hasTrim(searchedTo))
-      setImmediate(() => this.step(() => this.replicatedLog.localLog.trim(searchedTo)));
+    if (this.replicatedLog.hasTrim(searchedTo))
+      setImmediate(() => this.step(() => this.replicatedLog.trim(searchedTo)));
     if (this.store.identity !== this.knownIdentity) {
       this.knownIdentity = this.store.identity;
       this.identityLearned();
@@ -376,7 +379,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     for (const peer of this.electorate.peers) this.greet(peer);
   }
 
-  private newLog(limits: LogLimits): ReplicatedLog {
+  private newLog(limits: LogLimits, pairLevel: PairLevel): ReplicatedLog {
     const { store, incarnation, outbox, savedRegisters } = this;
     return new ReplicatedLog({
       limits,
@@ -387,6 +390,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       wallClock: this.clocks.dates,
       onCommit: () => this.committed(),
       savedRegisters,
+      pairLevel,
       onSaved: (failure) => this.step(() => this.saved(failure)),
     });
   }
@@ -418,6 +422,18 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       protocolVersionOf: (peer) => this.protocolVersionOf(peer),
       node: this.node,
       onRaised: () => this.levelRaised(),
+    });
+  }
+
+  private newPairLevel(): PairLevel {
+    return new PairLevel({
+      self: this.publicKey,
+      store: this.store,
+      level: this.clusterLevel,
+      members: this.electorate,
+      joined: this.joined,
+      reports: this.memberReports,
+      protocolVersionOf: (peer) => this.protocolVersionOf(peer),
     });
   }
 
@@ -525,6 +541,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.handover.step();
     if (this.hasWork) this.flushes.schedule();
     if (this.gate.isOpen && this.logApi.isSearching) this.keySearches.schedule();
+    if (this.gate.isOpen && this.replicatedLog.pairs.isBehind) this.pairSteps.schedule();
     this.emitCommit();
   }
 

@@ -4,6 +4,7 @@ import {
   RETAIN_POLL_MS,
   RETAIN_PARTS_A_POLL,
   CLOCK_APART_MS,
+  COPIED_PER_FREED_MAX,
 } from '../limits';
 import type { Retain } from '../api';
 import type { LogStore, LogPart } from '../storage/LogStore';
@@ -20,6 +21,9 @@ const DAY_MS = 86_400_000;
  *
  * `logs` and `days` keep the entries by which repeated pushes are recognised, so that no push becomes too old sooner than
  * without a trim. `bytes` does not keep them, and neither does a trim for full disks, because then the disk is short.
+ *
+ * No trim frees the bytes of present pairs, so they do not count. Files that hold little else stay until a later file makes their
+ * copies worthwhile.
  *
  * A trim cannot be undone, and clocks are set wrong now and then. So the age is measured by the time of the cluster, which is
  * the median of its members' clocks. After a jump of that time no log is too old for a while.
@@ -43,13 +47,19 @@ export class Retention {
   tick(now: number): void {
     const oldBefore = this.oldBefore();
     const isFull = this.log.fullness !== null;
-    if (now - this.polledAt < this.pauseMs(isFull)) return;
+    if (now - this.polledAt < this.pauseMs(isFull) || this.waitsForPairs) return;
     this.polledAt = now;
     const { readIndex, takesPushes, localLog } = this.log;
     if (readIndex === null || !takesPushes) return;
     const floorIndex = this.due(isFull, oldBefore);
     if (floorIndex <= localLog.floor.index) return;
     this.log.leading?.proposeTrim(floorIndex);
+  }
+
+  /** Whether the pairs' bytes are not known yet, or some of them are in the store twice. */
+  private get waitsForPairs(): boolean {
+    const { leading, pairs } = this.log;
+    return pairs.isUsed && leading !== null && (!leading.pairs.isKnown || leading.copies.isTrimming);
   }
 
   private pauseMs(isFull: boolean): number {
@@ -59,21 +69,24 @@ export class Retention {
 
   /** The index up to which nothing is retained, the last of a file; 0 where that is none. */
   private due(isFull: boolean, oldBefore: number | null): number {
-    const { localLog } = this.log;
+    const { localLog, pairs } = this.log;
     const parts = this.store.trimmable();
     let tooMany = this.excess;
     if (this.retain.bytes !== undefined) {
-      let kept = 0;
+      let kept = -pairs.index.heldBytes(0, parts.at(-1)?.last ?? 0);
       for (const part of parts) kept += part.bytes;
       tooMany = Math.max(tooMany, kept - this.retain.bytes);
     }
     const oldTo = oldBefore === null ? 0 : this.age.madeBefore(oldBefore, parts);
-    let due = 0;
+    let [due, first, freed, copied] = [0, 0, 0, 0];
     for (const part of parts.slice(0, RETAIN_PARTS_A_POLL)) {
       const isRemembered = !isFull && localLog.commitIndex - part.last < this.limits.REMEMBERED_PUSHES_MAX;
-      if (tooMany <= 0 && (isRemembered || (part.last > oldTo && !this.isEnoughAfter(part.last)))) break;
-      due = part.last;
-      tooMany -= part.bytes;
+      if (tooMany <= freed && (isRemembered || (part.last > oldTo && !this.isEnoughAfter(part.last)))) break;
+      const held = pairs.index.heldBytes(first, part.last);
+      first = part.last + 1;
+      copied += held;
+      freed += part.bytes - held;
+      if (isWorthCopies(part.bytes - held, held) && isWorthCopies(freed, copied)) due = part.last;
     }
     return due;
   }
@@ -96,6 +109,10 @@ export class Retention {
     const time = this.jumps.trustedTime();
     return time === null ? null : time - days * DAY_MS;
   }
+}
+
+function isWorthCopies(freedBytes: number, copiedBytes: number): boolean {
+  return copiedBytes <= COPIED_PER_FREED_MAX * freedBytes;
 }
 
 /** Two leaders date entries by their own clocks up to this far apart: each may be CLOCK_APART_MS from the median. */

@@ -275,6 +275,7 @@ export abstract class SafeElection extends Mokka {
       level: level === 0 ? undefined : level,
       members: memberRegister ? [memberRegister.term, memberRegister.version] : undefined,
       savesNoMembers: this.electorate.canChange ? undefined : true,
+      keepsNoPairs: this.store.pairs === undefined ? true : undefined,
     };
   }
 

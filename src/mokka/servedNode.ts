@@ -33,11 +33,12 @@ export function servedNode(
     getDb: () => reads.servedDb,
     trim: (index) => trims.trim(index),
     memberApi,
+    pairs: reads.pairs,
   };
 }
 
 function withDeadline(api: PushApi): PushApi['push'] {
   // One shape for all options. A spread made them slow to copy and to read: a tenth of a leader's work on a push.
-  return (key, value, { session, since, ifLast, ifKeyLast, deadline = PUSH_DEADLINE_MS } = {}) =>
-    api.push(key, value, { session, since, ifLast, ifKeyLast, deadline } as PushOptions);
+  return (key, value, { session, since, ifLast, ifKeyLast, kv, ifIndex, deadline = PUSH_DEADLINE_MS } = {}) =>
+    api.push(key, value, { session, since, ifLast, ifKeyLast, kv, ifIndex, deadline } as PushOptions);
 }

@@ -59,6 +59,24 @@ export interface StoredReceipts {
   prepare(floor: LogPoint): boolean;
 }
 
+/** The saved checkpoint of a node's index of pairs. It is a cache, so a store may lose it. */
+export interface StoredCheckpoint {
+  readonly isWriting: boolean;
+  /** The pieces of the last complete write, joined; null if there is none, or it is damaged. */
+  read(): Buffer | null;
+  /** Replaces the checkpoint in the background, by pieces with this many bytes. Returns false if there is no room for them. */
+  write(pieces: Iterator<Buffer>, bytes: number): boolean;
+  remove(): void;
+}
+
+/** What a store does for pairs. All of it is optional. */
+export interface PairSupport {
+  /** From now on the store is `full` this many bytes earlier, so that a trim has room for its copies. */
+  keepRoom?(bytes: number): void;
+  /** If left out, each start reads the whole log. */
+  readonly checkpoint?: StoredCheckpoint;
+}
+
 /**
  * The durable part of a node: hard state and entries. When a call returns, its data and all earlier data are on disk.
  * For appended entries that is true when `told` is called. After a call has thrown {@link StartError} STORE_FAILED,
@@ -84,6 +102,11 @@ export interface LogStore {
   readonly level?: number;
   /** The members of the cluster; null until they first change. If left out, they cannot change. */
   readonly memberRegister?: MemberRegister | null;
+  /**
+   * Set by a store that can keep pairs: it saves its level, keeps the bytes of entries unchanged, and counts only entries of kind
+   * 1 as logs. If left out, the cluster refuses puts and deletes.
+   */
+  readonly pairs?: PairSupport | undefined;
   /** @internal The cluster.json with which `openStore` opened the store; null for the demo cluster. It is not saved. */
   readonly clusterFile?: ClusterOfFile | null;
   /** The commitIndex saved with the last append, which may be too low. 0 at first. */

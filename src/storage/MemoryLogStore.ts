@@ -6,7 +6,7 @@ import { GENESIS, IDENTITY_BYTES, type LogPoint } from '../entry/LogPoint';
 import { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { Membership } from '../api';
-import type { HardState, LogPart, LogStore, Room, StoredReceipts, Told } from './LogStore';
+import type { HardState, LogPart, LogStore, PairSupport, Room, StoredReceipts, Told } from './LogStore';
 import type { MemberRegister } from './MemberRegister';
 import {
   checkAppend,
@@ -44,6 +44,7 @@ export interface StoreSnapshot {
 export class MemoryLogStore implements LogStore {
   readonly place = 'memory';
   readonly archiveProblem = null;
+  readonly pairs: PairSupport = {};
   /** Tests and simulators set this to simulate the disk. */
   room: Room = 'some';
   isExhausted = false;

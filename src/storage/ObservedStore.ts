@@ -5,7 +5,7 @@ import type { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { Membership } from '../api';
 import { firstOfKey } from './firstOfKey';
-import type { HardState, LogPart, LogStore, Room, StoredReceipts, Told } from './LogStore';
+import type { HardState, LogPart, LogStore, PairSupport, Room, StoredReceipts, Told } from './LogStore';
 import type { MemberRegister } from './MemberRegister';
 
 /** The kind of a write. `close` writes everything that is left. */
@@ -52,6 +52,10 @@ export class ObservedStore implements LogStore {
 
   get level(): number {
     return this.store.level ?? this.levelInMemory;
+  }
+
+  get pairs(): PairSupport | undefined {
+    return this.store.setLevel === undefined ? undefined : this.store.pairs;
   }
 
   get memberRegister(): MemberRegister | null {

@@ -12,7 +12,7 @@ const SILENT_RELEASES: ReadonlyMap<number | null, string> = new Map([[7, '0.2.0'
 export class MemberReports {
   private readonly votes = new Map<string, { readonly at: number; readonly mayVote: boolean }>();
   private readonly programs = new Map<string, MemberProgram>();
-  private readonly savingNoMembers = new Set<string>();
+  private readonly stores = new Map<string, Pick<SenderState, 'savesNoMembers' | 'keepsNoPairs'>>();
   private leader: { readonly at: number; readonly publicKey: string; readonly heardBy: string } | null = null;
 
   /** A member reported whether it may vote. */
@@ -21,15 +21,23 @@ export class MemberReports {
   }
 
   /** A member described itself, on a link with this version of the protocol; null: the link is gone. */
-  program(member: string, { version, savesNoMembers }: SenderState, protocolVersion: number | null): void {
+  program(
+    member: string,
+    { version, savesNoMembers, keepsNoPairs }: SenderState,
+    protocolVersion: number | null,
+  ): void {
     this.programs.set(member, { version: version ?? SILENT_RELEASES.get(protocolVersion) ?? null });
-    if (savesNoMembers === true) this.savingNoMembers.add(member);
-    else this.savingNoMembers.delete(member);
+    this.stores.set(member, { savesNoMembers, keepsNoPairs });
   }
 
   /** Whether a member last reported that its store cannot save a register of members. */
   savesNoMembers(member: string): boolean {
-    return this.savingNoMembers.has(member);
+    return this.stores.get(member)?.savesNoMembers === true;
+  }
+
+  /** Whether a member last reported that its store cannot keep pairs. */
+  keepsNoPairs(member: string): boolean {
+    return this.stores.get(member)?.keepsNoPairs === true;
   }
 
   /** The program that a member last reported; null: it was not heard since this node started. */

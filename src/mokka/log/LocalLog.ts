@@ -1,6 +1,7 @@
 import { invariant } from '../../errors';
 import { FLUSH_BYTES_MAX, RECEIPTS_SENT_MAX, REMEMBER_STEP_BYTES } from '../../limits/log';
 import { TRIM_SEARCH_STEP_ENTRIES } from '../../limits/trims';
+import { encodeCopy, type StoredPair } from '../../entry/copy';
 import {
   buildEntry,
   buildFirstEntry,
@@ -9,6 +10,7 @@ import {
   entryIdentity,
   entryPushId,
   EntryKind,
+  isPairEntry,
   type Entry,
   type PushId,
 } from '../../entry/Entry';
@@ -21,6 +23,7 @@ import type { LogStore, Room, Told } from '../../storage/LogStore';
 import { chainFault } from '../../storage/storeRules';
 import { Deque } from '../../collections/Deque';
 import type { LogLimits } from '../context';
+import { PAIRS, saveLevel } from '../members/ClusterLevel';
 import { PendingTrims } from './PendingTrims';
 import { RecentEntries } from './RecentEntries';
 import { RememberedPushes } from './RememberedPushes';
@@ -318,14 +321,23 @@ export class LocalLog {
    * one after the other, however many are requested.
    */
   stageTrim(term: number, createdAt: number, floorIndex: number): Entry | null {
-    const { identity, last, lastLogNumber: logNumber, recent } = this;
+    const { identity } = this;
     invariant(floorIndex <= this.commitIndex, () => `trim to ${floorIndex}, committed ${this.commitIndex}`);
     if (floorIndex <= this.floor.index || this.trims.highest > 0) return null;
     const floor = this.entryAt(floorIndex);
     invariant(floor !== null, () => `no entry at ${floorIndex}`);
     if (identity === null) return null;
-    const header = { index: this.lastIndex + 1, term, logNumber, createdAt };
-    const entry = buildEntry(header, encodeTrim({ floor, identity }), last, recent, EntryKind.Trim);
+    return this.stageWithoutPush(term, createdAt, EntryKind.Trim, encodeTrim({ floor, identity }));
+  }
+
+  /** Makes a leader's next entry: a copy of pairs. */
+  stageCopy(term: number, createdAt: number, pairs: readonly StoredPair[]): Entry {
+    return this.stageWithoutPush(term, createdAt, EntryKind.Copy, encodeCopy(pairs));
+  }
+
+  private stageWithoutPush(term: number, createdAt: number, kind: EntryKind, content: Buffer): Entry {
+    const header = { index: this.lastIndex + 1, term, logNumber: this.lastLogNumber, createdAt };
+    const entry = buildEntry(header, content, this.last, this.recent, kind);
     this.addStaged(entry, null);
     return entry;
   }
@@ -546,6 +558,9 @@ export class LocalLog {
 
   /** Remembers a leader's entries, and returns them as they are kept in memory. */
   private keep(entries: readonly Entry[]): readonly Entry[] {
+    // They may come before the heartbeat that has the level.
+    if ((this.store.level ?? 0) < PAIRS.level && entries.some(isPairEntry))
+      saveLevel(this.store, PAIRS.level);
     for (const entry of entries) {
       this.pushes.add(entry.index, entryPushId(entry));
       this.trims.add(entry);

@@ -2,7 +2,7 @@ import { REGISTER_LEVEL } from '../../storage/MemberRegister';
 import { PROTOCOL_VERSION_LOWEST } from '../../transport/hello';
 import type { NodeInfo } from '../../api';
 import { StartError } from '../../errors';
-import type { LogStore } from '../../storage/LogStore';
+import { PAIRS_LEVEL, type LogStore } from '../../storage/LogStore';
 import { PacketType, type ElectionPacket } from '../messages/ElectionPacket';
 import { hasQuorum, type Report, type Voters } from './Members';
 
@@ -22,6 +22,9 @@ export const CHANGING_MEMBERS: Feature = {
   protocolVersion: 8,
 };
 
+/** Puts, deletes and copies. */
+export const PAIRS: Feature = { name: 'pairs', level: PAIRS_LEVEL, protocolVersion: 10 };
+
 /**
  * All features that need a level, the lowest level first. Until one is used, the cluster stays at level 0, and release 0.2.0
  * can run in it.
@@ -29,7 +32,7 @@ export const CHANGING_MEMBERS: Feature = {
  * An upgrade alone changes nothing that an earlier release could not read. So every node can go back. That ends with the
  * first use of a feature that is listed here: {@link ClusterLevel} then raises the cluster's level for good.
  */
-export const FEATURES: readonly Feature[] = [CHANGING_MEMBERS];
+export const FEATURES: readonly Feature[] = [CHANGING_MEMBERS, PAIRS];
 
 /** The highest level that this release knows. */
 export function highestLevel(): number {
@@ -40,6 +43,16 @@ export function highestLevel(): number {
 export function lowestVersionAt(level: number): number {
   const used = FEATURES.findLast((feature) => feature.level <= level);
   return used?.protocolVersion ?? PROTOCOL_VERSION_LOWEST;
+}
+
+/** @throws StartError DATA_FOREIGN when the level has pairs, and the store cannot keep them */
+export function saveLevel(store: LogStore, level: number): void {
+  if (level >= PAIRS.level && store.pairs === undefined)
+    throw new StartError(
+      'DATA_FOREIGN',
+      `the cluster has pairs, and the store in ${store.place} cannot keep them: a program’s own LogStore needs pairs, level and setLevel (docs/library.md)`,
+    );
+  store.setLevel?.(level);
 }
 
 /** Why a feature cannot be used now. */
@@ -78,10 +91,13 @@ export class ClusterLevel {
   /** The level that each follower has saved, as it reported in this term. */
   private readonly reported = new Map<string, Report & { readonly level: number }>();
   private uses: Use[] = [];
+  /** The level at the last `onRaised`. The log raises the store's level too, if a put comes before the heartbeat. */
+  private announced: number;
 
   /** @throws StartError DATA_FOREIGN when the cluster has used a feature that this release does not know */
   constructor(private readonly parts: ClusterLevelParts) {
     const { level = 0, place } = parts.store;
+    this.announced = level;
     if (level > highestLevel())
       throw new StartError(
         'DATA_FOREIGN',
@@ -98,6 +114,7 @@ export class ClusterLevel {
   heard({ publicKey, type, term, data }: ElectionPacket): void {
     const { level = 0, votes } = data;
     if (level > this.level && level <= highestLevel()) this.raise(level);
+    this.announce();
     this.follow();
     // An answer of a later term does not count. Its sender may have voted for another leader before it knew the level.
     if (type === PacketType.HEARD && term === this.term)
@@ -136,11 +153,17 @@ export class ClusterLevel {
   }
 
   private raise(level: number): void {
-    const { store, onRaised } = this.parts;
+    const { store } = this.parts;
     // A member that has not joined the cluster yet cannot save a level. It learns the level again once it has joined.
     if (store.membership === 'none') return;
-    store.setLevel?.(level);
-    onRaised();
+    saveLevel(store, level);
+    this.announce();
+  }
+
+  private announce(): void {
+    if (this.level === this.announced) return;
+    this.announced = this.level;
+    this.parts.onRaised();
   }
 
   /** Ends the uses whose level a quorum has. */

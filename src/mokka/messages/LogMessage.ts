@@ -226,6 +226,7 @@ export interface ForwardedPush {
   readonly ifLast: number | null;
   /**
    * The push is appended only if the last log of its key has this number, 0: only if the key has no log. null: always.
+   * For a put or a delete this is its `ifIndex`, and only the put of the present pair counts.
    */
   readonly ifKeyLast: number | null;
   readonly payload: Buffer;
@@ -271,6 +272,8 @@ export interface RefusedAnswer extends PushId {
    * TRIMMED: the floor's log number, after which the key has no log. Else null.
    */
   readonly lastLogNumber: number | null;
+  /** With STORE_FULL: not the disks are full, but the pairs are at a limit. Since protocol 10. */
+  readonly atPairLimit?: true;
 }
 
 export type PushAnswer = CommittedAnswer | RefusedAnswer;

@@ -1,4 +1,4 @@
-/** Protocol version 9, the latest. */
+/** Protocol version 9, which release 0.4.0 speaks. A released version never changes (docs/developing.md). */
 import { z } from 'zod';
 import { bytes, number, messageCodec, entryNumber, type Codecs } from './fields';
 import type { ForwardInOrderMessage, ReadersMessage } from './LogMessage';

@@ -73,7 +73,9 @@ export class ContinuingSequence implements PushApi {
   }
 
   private goesOnAfter(error: Error, { options }: Call): boolean {
-    return isConflict(error, options.ifLast ?? options.ifKeyLast);
+    // After a delete, `ifIndex: 0` holds again.
+    const { ifLast, ifKeyLast, ifIndex } = options;
+    return isConflict(error, ifLast ?? ifKeyLast ?? (ifIndex === 0 ? undefined : ifIndex));
   }
 
   private async restart(refused: Call): Promise<void> {

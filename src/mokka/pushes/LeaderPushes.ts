@@ -232,7 +232,9 @@ export class LeaderAnswers {
 
   /** A push was proposed to the log, with this result. */
   proposed(pusher: Pusher, { id, since }: Proposal, result: ProposalResult): void {
-    if (typeof result === 'string')
+    if (result === 'PAIRS_FULL')
+      this.answer(pusher, { ...id, refused: 'STORE_FULL', since, lastLogNumber: null, atPairLimit: true });
+    else if (typeof result === 'string')
       this.answer(pusher, { ...id, refused: result, since, lastLogNumber: null });
     else if (isFailedCondition(result)) {
       const { lastLogNumber, isTrimmed, checkedAtIndex, needsQuorum = false } = result;

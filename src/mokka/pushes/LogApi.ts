@@ -6,6 +6,7 @@ import {
   entryHashHex,
   entryPushId,
   payloadBytes,
+  withPairWrite,
   type Entry,
   type LogEntry,
   type PushId,
@@ -14,8 +15,9 @@ import type { PushedEntry } from '../../entry/LogPoint';
 import type { PushApi, PushMarks, PushOptions } from '../../api';
 import type { Clock, LogLimits, NodeContext } from '../context';
 import type { ReadableLog } from '../log/LocalLog';
+import type { PairLevel } from '../pairs/PairLevel';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import type { AnswersMessage, CommittedPush, Refusal } from '../messages/LogMessage';
+import type { AnswersMessage, CommittedPush, RefusedAnswer } from '../messages/LogMessage';
 import type { AddCounts } from './AddCounts';
 import type { AnsweredLogs } from './AnsweredLogs';
 import { checkPush, formatSince, parseSince, type Since } from './checkPush';
@@ -40,6 +42,7 @@ import {
   neverConnected,
   neverSent,
   otherConditionFailed,
+  pairDiffers,
   conditionInDoubt,
   refusalError,
   storeFull,
@@ -83,6 +86,7 @@ export interface LogApiParts extends NodeContext {
   /** Is called with the number of each log that a push is answered with. */
   readonly answered: Pick<AnsweredLogs, 'answered'>;
   readonly counts: AddCounts;
+  readonly pairLevel: Pick<PairLevel, 'obstacle'>;
   /** For the nonces of pushes whose caller gave none. */
   readonly wallClock: Clock;
 }
@@ -242,7 +246,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
       const { refused, lastLogNumber } = answer;
       if (refused === 'NONCE_REUSED' && this.mayBeForOtherPayload(push, refused)) continue;
       if (lastLogNumber !== null) this.rejectByCondition(push, lastLogNumber, refused === 'TRIMMED');
-      else this.refuse(push, refused, message.commitIndex);
+      else this.refuse(push, answer, message.commitIndex);
     }
   }
 
@@ -337,9 +341,10 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   private accept(
     key: string,
     { value, nonce }: { value: string; nonce?: number },
-    { session, deadline: given, since, ifLast, ifKeyLast }: PushOptions,
+    options: PushOptions,
     answer: PushAnswers,
   ): void {
+    const { session, deadline = null, since, kv = null } = options;
     // The caller's session is used only together with the caller's nonce. Nodes choose nonces independently. So in a
     // session that is used on several nodes, two pushes could get the same id.
     const named = session !== undefined && nonce !== undefined;
@@ -356,17 +361,20 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     const from = since === undefined ? null : parseSince(since);
     const isForeign = from !== null && this.isForeign(from);
     if (isForeign && !named) throw foreignSince();
-    const [last, keyLast] = [ifLast ?? null, ifKeyLast ?? null];
+    const { ifLast, ifKeyLast } = conditionOf(options);
     const same = this.pending.find(id);
     if (same !== undefined) {
-      this.join(same, key, value, hasCondition(same, last, keyLast) ? answer : ofOtherCondition(answer));
+      this.join(
+        same,
+        { key, value, kv },
+        hasCondition(same, ifLast, ifKeyLast) ? answer : ofOtherCondition(answer),
+      );
       return;
     }
     this.countCaller(bytes);
     const acceptedAt = this.parts.clock.now();
-    const deadline = given ?? null;
     const push = new PendingPush(
-      { id, key, value, bytes, named, isForeign, ifLast: last, ifKeyLast: keyLast, deadline, acceptedAt },
+      { id, key, value, kv, bytes, named, isForeign, ifLast, ifKeyLast, deadline, acceptedAt },
       ++this.lastSerial,
       PushDeadlines.dueAt(acceptedAt, deadline),
       named ? (from?.index ?? null) : null,
@@ -376,8 +384,12 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /** A call repeats a push that still waits, and gets its answer too. */
-  private join(push: PendingPush, key: string, value: string, answer: PushAnswers): void {
-    if (push.key !== key || push.value !== value) throw refusalError('NONCE_REUSED');
+  private join(
+    push: PendingPush,
+    { key, value, kv }: Pick<PendingPush, 'key' | 'value' | 'kv'>,
+    answer: PushAnswers,
+  ): void {
+    if (push.key !== key || push.value !== value || push.kv !== kv) throw refusalError('NONCE_REUSED');
     this.countCaller(0);
     push.answers.push(answer);
     answer.sequence?.add(push);
@@ -407,8 +419,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
    * Starts the search for the last log of the push's key, if the push has a condition on it. Meanwhile earlier pushes
    * are sent. If there are too many of them, it is too early for the search.
    */
-  private prefetchKey({ id, key, ifKeyLast }: PendingPush): void {
-    if (ifKeyLast === null || this.unsent.length > WATCHED_KEYS_MAX) return;
+  private prefetchKey({ id, key, kv, ifKeyLast }: PendingPush): void {
+    if (ifKeyLast === null || kv !== null || this.unsent.length > WATCHED_KEYS_MAX) return;
     // Only the key matters here. The value may be long, and is encoded when the push is sent.
     this.parts.log.prefetchKey({ ifKeyLast, payload: encodePayload(id, key, '') });
   }
@@ -443,8 +455,23 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     return this.lastNonce;
   }
 
-  /** Ends pushes whose deadline has passed, at most PUSH_CHECK_STEP of them. Returns whether these were all. */
+  /** Ends all puts and deletes if a member cannot keep pairs. So a leader of an earlier release never gets one. */
+  private endUnsupported(): void {
+    const { obstacle } = this.parts.pairLevel;
+    if (obstacle === null) return;
+    for (const push of this.pending.list()) {
+      if (push.kv === null || push.ended) continue;
+      if (push.attempts > 0) this.unanswered.add(push);
+      this.reject(push, this.unanswered.has(push.id) ? neverAnswered() : obstacle);
+    }
+  }
+
+  /**
+   * Ends the pushes that must not be sent. Of those whose deadline has passed it ends at most PUSH_CHECK_STEP, and returns whether
+   * these were all.
+   */
   private endDue(now: number): boolean {
+    if (this.pending.pairWrites > 0) this.endUnsupported();
     if (this.deadlines.next(now) === undefined) return true;
     const sent = once(neverAnswered);
     const unsent = once(() => this.unsentError());
@@ -462,10 +489,14 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     return gate.isNotYetOpen ? neverConnected() : neverSent(log.takesPushes || log.agreedLeader !== null);
   }
 
-  private refuse(push: PendingPush, refusal: Refusal, leaderCommitIndex: number): void {
+  private refuse(
+    push: PendingPush,
+    { refused: refusal, atPairLimit }: RefusedAnswer,
+    leaderCommitIndex: number,
+  ): void {
     // The push stays in flight, and is sent again when its answer is overdue.
     if (refusal === 'NO_LEADER' || refusal === 'CONDITION_FAILED' || refusal === 'TRIMMED') return;
-    if (refusal === 'STORE_FULL') this.reject(push, storeFull(this.hasOtherTry(push)));
+    if (refusal === 'STORE_FULL') this.reject(push, storeFull(this.hasOtherTry(push), atPairLimit));
     else if (refusal === 'NONCE_REUSED') this.reject(push, refusalError(refusal));
     else if (push.since !== null) this.tooOld(push, push.since, leaderCommitIndex);
     else this.reject(push, push.attempts > 1 ? forgottenPush() : refusalError(refusal));
@@ -524,12 +555,10 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     // Another try may still be appended, once the log has grown to the required number. If the refusal names that very number,
     // it is the answer to an earlier call with another condition.
     const mayBeStored = lastLogNumber <= wanted && this.hasOtherTry(push);
-    if (isTrimmed) {
-      this.reject(push, keyTrimmed(lastLogNumber, mayBeStored));
-      return;
-    }
     const failed = { wanted, lastLogNumber, ofKey: ifKeyLast !== null };
-    this.reject(push, (mayBeStored ? conditionInDoubt : conditionFailed)(failed));
+    if (push.kv !== null) this.reject(push, pairDiffers(wanted, lastLogNumber, this.hasOtherTry(push)));
+    else if (isTrimmed) this.reject(push, keyTrimmed(lastLogNumber, mayBeStored));
+    else this.reject(push, (mayBeStored ? conditionInDoubt : conditionFailed)(failed));
   }
 
   /**
@@ -590,14 +619,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     push.isCommitted = true;
     const { logNumber, term, hash, createdAt } = committed;
     this.parts.answered.answered(logNumber);
-    const { id, key, value } = push;
-    const answer = {
-      index: logNumber,
-      term,
-      hash,
-      createdAt,
-      log: { key, value: { value, nonce: id.nonce } },
-    };
+    const log = { key: push.key, value: { value: push.value, nonce: push.id.nonce } };
+    const answer = withPairWrite({ index: logNumber, term, hash, createdAt, log }, push.kv);
     const tookMs = now - push.acceptedAt;
     for (const { resolve, sequence, position } of push.answers) {
       this.parts.counts.committed.took(tookMs);
@@ -618,6 +641,16 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.waitingBytes -= callers * PUSH_BYTES_OWN + push.bytes;
     this.busy = null;
   }
+}
+
+/** `ifIndex` travels as `ifKeyLast`: see ForwardedPush. */
+function conditionOf({
+  ifLast,
+  ifKeyLast,
+  kv,
+  ifIndex,
+}: PushOptions): Pick<PendingPush, 'ifLast' | 'ifKeyLast'> {
+  return { ifLast: ifLast ?? null, ifKeyLast: (kv === undefined ? ifKeyLast : ifIndex) ?? null };
 }
 
 function hasCondition(push: PendingPush, ifLast: number | null, ifKeyLast: number | null): boolean {

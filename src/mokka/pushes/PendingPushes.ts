@@ -1,6 +1,6 @@
 /** The pushes of this node's users from their call to their answer: by id, in the order of sending, and by deadline. */
 import { Deque } from '../../collections/Deque';
-import { encodePayload, type LogEntry, type PushId } from '../../entry/Entry';
+import { encodePayload, type LogEntry, type PairWrite, type PushId } from '../../entry/Entry';
 import { sha256OfBytes } from '../../entry/sha256';
 import { SortedList } from '../../collections/SortedList';
 import {
@@ -29,6 +29,7 @@ export interface PushContent {
   readonly id: PushId;
   readonly key: string;
   readonly value: string;
+  readonly kv: PairWrite | null;
   /** Length of the payload, bytes. */
   readonly bytes: number;
   /** Whether the caller gave both session and nonce. Then the push may be a retry of an earlier call. */
@@ -54,6 +55,7 @@ export class PendingPush implements Proposal {
   readonly id: PushId;
   readonly key: string;
   readonly value: string;
+  readonly kv: PairWrite | null;
   readonly bytes: number;
   readonly named: boolean;
   readonly isForeign: boolean;
@@ -94,6 +96,7 @@ export class PendingPush implements Proposal {
     this.id = content.id;
     this.key = content.key;
     this.value = content.value;
+    this.kv = content.kv;
     this.bytes = content.bytes;
     this.named = content.named;
     this.isForeign = content.isForeign;
@@ -128,7 +131,7 @@ export class PendingPush implements Proposal {
 
   /** Encoded when the push is first sent, since a program may push thousands in one step. */
   get payload(): Buffer {
-    return (this.encoded ??= encodePayload(this.id, this.key, this.value, this.bytes));
+    return (this.encoded ??= encodePayload(this.id, this.key, this.value, this.bytes, this.kv));
   }
 }
 
@@ -239,6 +242,8 @@ export class PendingPushes {
   private readonly sessions: Map<string, SortedList<PendingPush>>;
   /** The number of pushes in all sessions. */
   count = 0;
+  /** The number of puts and deletes among them. */
+  pairWrites = 0;
 
   constructor(private readonly ownSession: string) {
     this.sessions = new Map([[ownSession, byNonce()]]);
@@ -255,6 +260,7 @@ export class PendingPushes {
     if (pushes === undefined) this.sessions.set(session, (pushes = byNonce()));
     pushes.add(push);
     this.count++;
+    if (push.kv !== null) this.pairWrites++;
   }
 
   /** Removes a push. */
@@ -263,6 +269,7 @@ export class PendingPushes {
     const pushes = this.sessions.get(session);
     if (pushes?.delete(push) !== true) return;
     this.count--;
+    if (push.kv !== null) this.pairWrites--;
     if (session !== this.ownSession && pushes.length === 0) this.sessions.delete(session);
   }
 

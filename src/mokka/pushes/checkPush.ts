@@ -22,6 +22,7 @@ export function checkPush(key: unknown, value: unknown, options: unknown): void 
       options,
     );
   checkCondition(options);
+  if (options['kv'] !== undefined) checkPairWrite(value['value'], options);
   const { session, deadline, since } = options;
   if (session !== undefined && !(typeof session === 'string' && SESSION.test(session)))
     throw badArgument('a session must be a string of 16 hex digits (0-9, a-f)', session);
@@ -51,6 +52,16 @@ function checkCondition(options: Record<string, unknown>): void {
     throw badArgument('ifKeyLast must be the index of a log, 0 for none', ifKeyLast);
   if (ifLast !== undefined && ifKeyLast !== undefined)
     throw new RequestError('BAD_ARGUMENT', 'give ifLast or ifKeyLast, not both');
+}
+
+function checkPairWrite(value: string, { kv, ifIndex, ifLast, ifKeyLast }: Record<string, unknown>): void {
+  if (kv !== 'put' && kv !== 'delete') throw new RequestError('BAD_ARGUMENT', 'kv must be "put" or "delete"');
+  if (kv === 'delete' && value !== '')
+    throw new RequestError('BAD_ARGUMENT', 'a delete has no value: leave it empty');
+  if (ifLast !== undefined || ifKeyLast !== undefined)
+    throw new RequestError('BAD_ARGUMENT', `a ${kv} takes ifIndex, and no other condition`);
+  if (ifIndex !== undefined && !isEntryNumber(ifIndex))
+    throw badArgument('ifIndex must be the index of a pair, 0 for none', ifIndex);
 }
 
 export function isObject(value: unknown): value is Record<string, unknown> {

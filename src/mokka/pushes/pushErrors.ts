@@ -1,4 +1,6 @@
-import { ConditionFailedError, RequestError, TrimmedError } from '../../errors';
+import { ConditionFailedError, PairInDoubtError, RequestError, TrimmedError } from '../../errors';
+import { MiB } from '../../limits/bytes';
+import { PAIR_BYTES_MAX, PAIRS_MAX } from '../../limits/pairs';
 
 /** The pushes that wait on this node are too many or too large. */
 export function tooManyWait(): RequestError {
@@ -136,6 +138,24 @@ export function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled):
   );
 }
 
+/**
+ * The pair's index is not the one in `ifIndex`. Only a later put shows that no try is ever stored, and only if a pair is required:
+ * after a delete, 0 holds again.
+ */
+export function pairDiffers(wanted: number, present: number, hasOtherTry: boolean): RequestError {
+  const found = present === 0 ? 'there is no such pair' : `the pair has the index ${present}`;
+  const what = `${found}, but the condition expects ${wanted === 0 ? 'no pair' : `the index ${wanted}`}`;
+  return hasOtherTry && !(wanted > 0 && present > wanted)
+    ? new PairInDoubtError(
+        present,
+        `${what}; an earlier try may still be stored if that changes: get the pair before you try again`,
+      )
+    : new ConditionFailedError(
+        present,
+        `${what}; nothing was stored: get the pair, then try again with its index`,
+      );
+}
+
 /** The call waited for an earlier call of the same push, whose condition was another one and has failed. */
 export function otherConditionFailed(): RequestError {
   return new RequestError(
@@ -161,18 +181,21 @@ export function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
       );
 }
 
-/** No quorum of the members has room for more logs. `mayBeStored`: an earlier try of the push may still be stored. */
-export function storeFull(mayBeStored: boolean): RequestError {
-  const what = 'the disks of the cluster have no space for more logs (see info)';
+/**
+ * No quorum of the members has room for more logs, or the pairs are at a limit. `mayBeStored`: an earlier try of the push may still
+ * be stored.
+ */
+export function storeFull(mayBeStored: boolean, atPairLimit = false): RequestError {
+  const what = atPairLimit
+    ? `a cluster keeps at most ${PAIRS_MAX} pairs, with ${PAIR_BYTES_MAX / MiB} MiB of keys and values (see info)`
+    : 'the disks of the cluster have no space for more logs (see info)';
+  const advice = atPairLimit ? 'delete pairs' : 'trim the log, or free disk space';
   return mayBeStored
     ? new RequestError(
         'UNKNOWN_OUTCOME',
         `${what}; an earlier try may still be in flight: check the log before you try again`,
       )
-    : new RequestError(
-        'STORE_FULL',
-        `${what}; nothing was stored: trim the log, or free disk space, and try again`,
-      );
+    : new RequestError('STORE_FULL', `${what}; nothing was stored: ${advice}, and try again`);
 }
 
 /** Neither the leader nor the log can show whether an earlier try of this push was stored. */

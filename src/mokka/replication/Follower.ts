@@ -170,14 +170,15 @@ export class Follower {
   }
 
   /**
-   * Whether this node may store these entries. A disk without room takes logs of users only if the cluster needs them
+   * Whether this node may store these entries. A disk without room takes logs and copies only if the cluster needs them
    * there, and only while there is some space at all.
    */
   private mayStore(entries: readonly Entry[]): boolean {
     const { log, options } = this;
     if (log.room !== 'none') return true;
-    const lastLog = entries.findLast(({ kind }) => kind === EntryKind.Log)?.index ?? 0;
-    return lastLog === 0 || (lastLog <= this.neededIndex && options.store.isExhausted !== true);
+    const last =
+      entries.findLast(({ kind }) => kind === EntryKind.Log || kind === EntryKind.Copy)?.index ?? 0;
+    return last === 0 || (last <= this.neededIndex && options.store.isExhausted !== true);
   }
 
   /**

@@ -1,12 +1,17 @@
 import { invariant, ProtocolError } from '../../errors';
 import { FLUSH_BYTES_MAX } from '../../limits/log';
 import { APPEND_BYTES_MAX, CATCH_UP_FACTOR, READERS_REPORT_VALID_MS } from '../../limits/replication';
-import { entryHash, type Entry, type PushId } from '../../entry/Entry';
+import { entryHash, payloadPairWrite, type Entry, type PushId } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
+import type { LogStore } from '../../storage/LogStore';
 import type { AppendedMessage, Refusal } from '../messages/LogMessage';
 import type { Outbox, Clock } from '../context';
 import type { LocalLog } from '../log/LocalLog';
 import { counts, hasQuorum, quorumValue, type SavedRegisters, type Voters } from '../members/Members';
+import type { CommittedPairs } from '../pairs/CommittedPairs';
+import { LeaderPairs } from '../pairs/LeaderPairs';
+import { PairCopies } from '../pairs/PairCopies';
+import type { PairLevel } from '../pairs/PairLevel';
 import { Progress } from './Progress';
 
 export interface LeaderOptions {
@@ -16,6 +21,8 @@ export interface LeaderOptions {
   /** Called when commitIndex has risen. */
   readonly onCommit: () => void;
   readonly savedRegisters: Pick<SavedRegisters, 'mayReadmit'>;
+  readonly store: LogStore;
+  readonly pairLevel: Pick<PairLevel, 'obstacle' | 'raise'>;
 }
 
 /** The members of the cluster, as its leader counts them. */
@@ -62,7 +69,7 @@ export interface FailedCondition {
 }
 
 /** The result of a proposal: the push's entry, which may be trimmed already, or the reason why it has none. */
-export type ProposalResult = PushedEntry | Refusal | FailedCondition;
+export type ProposalResult = PushedEntry | Refusal | 'PAIRS_FULL' | FailedCondition;
 
 export function isFailedCondition(result: PushedEntry | FailedCondition): result is FailedCondition {
   return 'checkedAtIndex' in result;
@@ -89,7 +96,7 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
  * after it. Its log then begins at that floor.
  *
  * Room. Followers report in their answers which entries their disks have room for. If a quorum answers but no quorum
- * has room for logs of users, pushes are refused, and nothing of them is stored. Elections, reads and trims continue. A
+ * has room for logs of users, pushes are refused, and nothing of them is stored. Elections, reads, trims and deletes continue. A
  * follower that reports room `none` gets no entries until it has some room again, or until the leader's floor lets it
  * drop its entries. There are two exceptions:
  * - It gets the leader's floor, so that it can trim as much as the others.
@@ -103,6 +110,8 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
  * majority. And no candidate that the follower voted for before can still win, since its log lacks the fence.
  */
 export class Leader {
+  readonly pairs: LeaderPairs;
+  readonly copies: PairCopies;
   private readonly outbox: Outbox;
   private readonly wallClock: Clock;
   private readonly onCommit: () => void;
@@ -119,7 +128,7 @@ export class Leader {
    */
   private sendableTo: number;
   /**
-   * The last entry that the leader made without a push: an empty one or a trim. It must be committed even if there is
+   * The last entry that the leader made without a push: an empty one, a trim or a copy. It must be committed even if there is
    * no room.
    */
   private indexWithoutPush: number;
@@ -133,7 +142,8 @@ export class Leader {
     readonly term: number,
     private readonly members: ReplicationMembers,
     private readonly log: LocalLog,
-    { outbox, wallClock, onCommit, savedRegisters }: LeaderOptions,
+    private readonly committed: CommittedPairs,
+    { outbox, wallClock, onCommit, savedRegisters, store, pairLevel }: LeaderOptions,
   ) {
     this.outbox = outbox;
     this.wallClock = wallClock;
@@ -142,6 +152,15 @@ export class Leader {
     this.membersChanged();
     this.sendableTo = this.lastTickIndex = log.lastIndex;
     this.firstIndex = this.indexWithoutPush = this.log.stage(term, wallClock.now(), null).index;
+    this.pairs = new LeaderPairs(committed, this.firstIndex, pairLevel, log.limits);
+    this.copies = new PairCopies({
+      log,
+      store,
+      committed,
+      pairs: this.pairs,
+      stageCopy: (pairs) => (this.indexWithoutPush = log.stageCopy(term, wallClock.now(), pairs).index),
+      stageTrim: (floorIndex) => this.stageTrim(floorIndex),
+    });
   }
 
   /** The cluster has other members. From now on commits are counted by them. */
@@ -250,29 +269,55 @@ export class Leader {
     const found = log.pushes.find(push.id);
     const refused = found === undefined ? this.refusalOf(push) : null;
     if (refused !== null) return refused;
-    const entry =
-      found === undefined
-        ? log.stage(this.term, (this.proposedAt ??= this.wallClock.now()), push)
-        : log.answerTo(push.payload, found);
+    const entry = found === undefined ? this.stagePush(push) : log.answerTo(push.payload, found);
     if (entry === null) return 'NONCE_REUSED';
     if (pusher !== null && entry.index > log.commitIndex)
       this.progress.get(pusher)?.usersWaitFor(entry.index);
     return entry;
   }
 
+  private stagePush(push: Proposal): Entry {
+    const entry = this.log.stage(this.term, (this.proposedAt ??= this.wallClock.now()), push);
+    this.pairs.staged(entry, push.payload);
+    this.copies.pushed(entry.bytes.length);
+    return entry;
+  }
+
   /** Returns why a push that is not in the log must not become an entry; null if it may. */
-  private refusalOf({ id, since, ifLast, ifKeyLast, payload }: Proposal): Refusal | FailedCondition | null {
+  private refusalOf({
+    id,
+    since,
+    ifLast,
+    ifKeyLast,
+    payload,
+  }: Proposal): Exclude<ProposalResult, PushedEntry> | null {
     const { log } = this;
     // While older pushes are still read back from the store, the answer is NO_LEADER: the pusher tries again, and by
     // then they may be known.
     if (!log.pushes.wouldKnow(id, since)) return log.remembersAll ? 'STALE_NONCE' : 'NO_LEADER';
     if (ifLast !== null && ifLast !== log.lastLogNumber)
       return this.failedCondition(ifLast, log.lastLogNumber);
-    const failed = ifKeyLast === null ? null : this.failedByKey(ifKeyLast, payload);
-    if (failed !== null) return failed;
+    const write = payloadPairWrite(payload);
+    if (write !== null && !this.pairs.takesWrites) return 'NO_LEADER';
+    if (ifKeyLast !== null) {
+      const failed =
+        write === null ? this.failedByKey(ifKeyLast, payload) : this.failedByPair(ifKeyLast, payload);
+      if (failed !== null) return failed;
+    }
+    if (write === 'put' && !this.pairs.fits(payload)) return 'PAIRS_FULL';
     const { fullness } = this;
     if (fullness === null) return null;
-    return fullness === 'leader' ? 'NO_LEADER' : 'STORE_FULL';
+    if (fullness === 'leader') return 'NO_LEADER';
+    // A delete may use the reserve, because no trim frees the space of a present pair.
+    return write === 'delete' && log.room !== 'none' && this.hasQuorumWithRoom ? null : 'STORE_FULL';
+  }
+
+  /** Checks `ifIndex`. If the push requires that there is no pair, the next leader may have deleted it. */
+  private failedByPair(wanted: number, payload: Buffer): FailedCondition | null {
+    const present = this.pairs.logNumberOf(payload);
+    if (present === wanted) return null;
+    const failed = this.failedCondition(wanted, present);
+    return wanted === 0 ? { ...failed, needsQuorum: true } : failed;
   }
 
   /**
@@ -293,9 +338,16 @@ export class Leader {
   }
 
   /**
-   * Proposes to trim the log up to a committed index. Returns null if no trim is made, see {@link LocalLog.stageTrim}.
+   * Proposes to trim the log up to a committed index. Returns null if no trim is made now, see {@link LocalLog.stageTrim}.
+   * In a log with pairs, {@link copies} makes it later.
    */
   proposeTrim(floorIndex: number): Entry | null {
+    if (!this.committed.isUsed) return this.stageTrim(floorIndex);
+    this.copies.trimTo(floorIndex);
+    return null;
+  }
+
+  private stageTrim(floorIndex: number): Entry | null {
     const trim = this.log.stageTrim(this.term, this.wallClock.now(), floorIndex);
     this.indexWithoutPush = trim?.index ?? this.indexWithoutPush;
     return trim;
@@ -389,7 +441,7 @@ export class Leader {
   get needsTicks(): boolean {
     for (const progress of this.progress.values())
       if (progress.state !== 'waiting' && progress.sentCommitIndex < this.log.lastIndex) return true;
-    return this.madeInLastTick > 0;
+    return this.madeInLastTick > 0 || this.copies.isTrimming || this.pairs.isPreparing;
   }
 
   /**
@@ -398,6 +450,7 @@ export class Leader {
    */
   tick(now: number): void {
     const { APPEND_RESEND_MS } = this.log.limits;
+    this.pairs.tick();
     const isCommitOverdue = this.log.commitIndex < this.lastTickIndex;
     this.madeInLastTick = this.log.lastIndex - this.lastTickIndex;
     this.lastTickIndex = this.log.lastIndex;

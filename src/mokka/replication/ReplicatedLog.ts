@@ -1,11 +1,12 @@
 import { invariant } from '../../errors';
 import { COMMIT_INDEX_SAVE_MS } from '../../limits/log';
-import type { Entry } from '../../entry/Entry';
+import { payloadPairWrite, type Entry } from '../../entry/Entry';
 import type { Told } from '../../storage/LogStore';
 import type { ReplicationMessage } from '../messages/LogMessage';
 import type { LogLimits } from '../context';
 import { type Divergence, Follower, type FollowerOptions } from './Follower';
 import { LocalLog } from '../log/LocalLog';
+import { CommittedPairs } from '../pairs/CommittedPairs';
 import {
   Leader,
   type LeaderOptions,
@@ -38,6 +39,7 @@ export interface ReplicatedLogOptions extends LeaderOptions, FollowerOptions {
  */
 export class ReplicatedLog {
   readonly localLog: LocalLog;
+  readonly pairs: CommittedPairs;
   term: number;
   /** Set when this node hands over its leadership. */
   private handsOver = false;
@@ -47,9 +49,17 @@ export class ReplicatedLog {
   private commitSavedAt = 0;
   private leaderCommitIndex = 0;
 
-  constructor(private readonly options: ReplicatedLogOptions) {
+  private readonly options: ReplicatedLogOptions;
+
+  constructor(options: ReplicatedLogOptions) {
     this.localLog = new LocalLog(options.store, options.drawIdentity, options.limits, options.onSaved);
-    this.following = new Follower(this.localLog, options);
+    this.pairs = new CommittedPairs(this.localLog, options.store);
+    const onCommit = (): void => {
+      this.pairs.step();
+      options.onCommit();
+    };
+    this.options = { ...options, onCommit };
+    this.following = new Follower(this.localLog, this.options);
     this.term = options.store.hardState.term;
   }
 
@@ -135,7 +145,7 @@ export class ReplicatedLog {
     this.localLog.dropStaged();
     this.following.end();
     this.term = term;
-    this.leading = new Leader(term, members, this.localLog, this.options);
+    this.leading = new Leader(term, members, this.localLog, this.pairs, this.options);
   }
 
   /** On a leader: see {@link Leader.membersChanged}. A smaller quorum may have more entries already. */
@@ -173,9 +183,9 @@ export class ReplicatedLog {
     this.handsOver = false;
   }
 
-  /** Whether this node leads, and the limits of {@link LocalLog.hasCapacity} allow another push. */
+  /** Whether this node leads, and the limits of {@link LocalLog.hasCapacity} allow another push. Pushes also wait while the leader prepares for its first put. */
   get hasCapacity(): boolean {
-    return this.takesPushes && this.localLog.hasCapacity;
+    return this.takesPushes && this.localLog.hasCapacity && this.leading?.pairs.isPreparing !== true;
   }
 
   /**
@@ -183,7 +193,12 @@ export class ReplicatedLog {
    * known. If it is not, {@link searchKeys} looks for it. All trims must be known too, and each call searches further for them.
    */
   canPropose({ ifKeyLast, payload }: Pick<Proposal, 'ifKeyLast' | 'payload'>): boolean {
-    if (ifKeyLast === null || this.leading === null) return true;
+    if (this.leading === null) return true;
+    if (payloadPairWrite(payload) !== null) {
+      this.leading.pairs.prepare();
+      return !this.leading.pairs.isPreparing;
+    }
+    if (ifKeyLast === null) return true;
     return this.localLog.watchKey(payload, true) && this.localLog.findOlderTrims();
   }
 
@@ -192,7 +207,8 @@ export class ReplicatedLog {
    * may begin.
    */
   prefetchKey({ ifKeyLast, payload }: Pick<Proposal, 'ifKeyLast' | 'payload'>): void {
-    if (ifKeyLast !== null && this.leading !== null) this.localLog.watchKey(payload, false);
+    if (ifKeyLast !== null && this.leading !== null && payloadPairWrite(payload) === null)
+      this.localLog.watchKey(payload, false);
   }
 
   /** Whether {@link searchKeys} has something to do. */
@@ -215,7 +231,25 @@ export class ReplicatedLog {
    * entries were staged, once for many of them.
    */
   flush(now: number): void {
+    // Copies share the sync of users' logs.
+    if (this.localLog.hasStaged) this.copyPairs(now);
     this.leading?.flush(now);
+  }
+
+  /** A handover needs a follower that has the whole log, so copies pause. */
+  private copyPairs(now: number): void {
+    if (!this.handsOver) this.leading?.copies.step(now);
+  }
+
+  /** Whether {@link trim} has something to do. */
+  hasTrim(searchedTo: number): boolean {
+    return this.localLog.hasTrim(Math.min(searchedTo, this.pairs.indexedTo));
+  }
+
+  /** See {@link LocalLog.trim}. A trim waits until the copies before it are indexed. */
+  trim(searchedTo: number): void {
+    this.localLog.trim(Math.min(searchedTo, this.pairs.indexedTo));
+    this.pairs.step();
   }
 
   /**
@@ -235,6 +269,8 @@ export class ReplicatedLog {
   /** Called every few ms. */
   tick(now: number): void {
     this.leading?.tick(now);
+    this.pairs.tick();
+    this.copyPairs(now);
     this.following.reportRoom();
     this.localLog.rememberOlder();
   }

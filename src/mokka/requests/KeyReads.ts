@@ -98,7 +98,8 @@ export class KeyReads {
     });
   }
 
-  private async withinReadLimit<T>(read: () => Promise<T>): Promise<T> {
+  /** Runs a read, or refuses it if KEY_READS_MAX are in flight. */
+  async withinReadLimit<T>(read: () => Promise<T>): Promise<T> {
     if (this.inFlight >= KEY_READS_MAX)
       throw new RequestError(
         'BUSY',
@@ -113,7 +114,7 @@ export class KeyReads {
   }
 
   /** Collects a page as soon as fewer than KEY_PAGES_MAX others are collected. */
-  private async withinPageLimit<T>(collect: () => Promise<T>): Promise<T> {
+  async withinPageLimit<T>(collect: () => Promise<T>): Promise<T> {
     if (this.pages < KEY_PAGES_MAX) this.pages++;
     else await new Promise<void>((resolve) => this.waiting.push(resolve));
     try {

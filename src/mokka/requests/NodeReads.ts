@@ -8,11 +8,20 @@ import {
 } from '../../limits';
 import { EntryKind, toLogEntry, type Entry, type LogEntry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
-import type { CommittedLog, Db, LogPage, PageOptions, StoredLogs, StoredPage } from '../../api';
+import type {
+  CommittedLog,
+  CommittedRange,
+  Db,
+  LogPage,
+  PageOptions,
+  StoredLogs,
+  StoredPage,
+} from '../../api';
 import { checkIndex, checkLimit, checkObject, noNumber } from './checkRead';
 import { Subscriptions } from './Subscriptions';
 import { KeyReads, type SearchedLogs } from './KeyReads';
 import { keyFilterOf, searchForwards, type Selected } from './keyFilter';
+import { PairReads, type ConfirmedLogs } from './PairReads';
 import type { ConfirmedReads } from './ConfirmedReads';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { AnsweredLogs } from '../pushes/AnsweredLogs';
@@ -38,7 +47,8 @@ const STOPPED =
   'This node has stopped, and this is its last known state: use another node, or restart this one.';
 
 /** All reads of a node: `getDb()` of the tutorial, its logs in order, and the log as it is stored. */
-export class NodeReads implements SearchedLogs {
+export class NodeReads implements SearchedLogs, ConfirmedLogs {
+  readonly pairs: PairReads;
   readonly subscriptions = new Subscriptions(this);
   private readonly byKey = new KeyReads(this);
   private lastWasLong = false;
@@ -108,19 +118,19 @@ export class NodeReads implements SearchedLogs {
     whole: this.logUpTo('writtenIndex'),
   };
 
-  constructor(private readonly parts: NodeReadsParts) {}
+  constructor(private readonly parts: NodeReadsParts) {
+    this.pairs = new PairReads(this, parts.log, this.byKey);
+  }
 
   private logUpTo(end: 'commitIndex' | 'writtenIndex'): CommittedLog {
+    const head = (): CommittedRange | null => {
+      const { localLog, pairs } = this.parts.log;
+      const { floor, identity } = localLog;
+      const last = localLog.entryAt(localLog[end]);
+      return last === null ? null : { floor, last, identity, ...(pairs.isUsed ? { hasPairs: true } : {}) };
+    };
     return {
-      head: async (confirmed) => {
-        if (confirmed) await this.confirmed();
-        const { localLog } = this.parts.log;
-        return this.reading(() => {
-          const { floor, identity } = localLog;
-          const last = localLog.entryAt(localLog[end]);
-          return last === null ? null : { floor, last, identity };
-        });
-      },
+      head: (confirmed) => (confirmed ? this.pairs.whenComplete(head) : this.reading(head)),
       read: (from) =>
         this.reading(() => {
           const { localLog } = this.parts.log;
@@ -291,7 +301,7 @@ export class NodeReads implements SearchedLogs {
     }
   }
 
-  private readNow<T>(read: () => T): T {
+  readNow<T>(read: () => T): T {
     const { gate } = this.parts;
     if (!gate.isOpen) throw gate.notRunning();
     return this.guarded(read);

@@ -9,7 +9,8 @@ import type { Gate } from '../pushes/LogApi';
 
 interface WaitingTrim {
   readonly logNumber: number;
-  readonly deadlineAt: number;
+  /** It moves on while the leader copies pairs. */
+  deadlineAt: number;
   readonly resolve: (trimmed: Trimmed) => void;
   readonly reject: (error: RequestError) => void;
   /** When it was last sent to the leader; -Infinity: never. */
@@ -22,6 +23,7 @@ interface WaitingTrim {
  */
 export class TrimRequests implements TrimApi {
   private readonly waiting = new WaitList<WaitingTrim>();
+  private lastCopy = 0;
 
   constructor(
     private readonly context: NodeContext,
@@ -58,6 +60,10 @@ export class TrimRequests implements TrimApi {
   /** Called every few ms: answers trims that are done, ends overdue ones, and asks the leader again. */
   tick(now: number): void {
     if (this.waiting.length === 0) return;
+    const { lastCopy } = this.log.pairs;
+    if (lastCopy !== this.lastCopy)
+      for (const trim of this.waiting) trim.deadlineAt = now + this.context.limits.READ_DEADLINE_MS;
+    this.lastCopy = lastCopy;
     const floor = this.log.localLog.floor.logNumber;
     for (const { resolve } of this.waiting.take(({ logNumber }) => logNumber <= floor)) resolve({ floor });
     for (const { sentAt, reject } of this.waiting.takeOverdue(now))

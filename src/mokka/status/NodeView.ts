@@ -158,6 +158,7 @@ export class NodeView {
     const { self, store } = this.options;
     const { localLog } = this.options.replicatedLog;
     const { term, leader, state } = this.options.election();
+    const { pairs } = this.options.replicatedLog;
     const lastLog = this.lastLog();
     // If the last log is trimmed, only the floor is left of it. The floor does not have the log's date.
     const known = lastLog ?? localLog.floor;
@@ -176,6 +177,7 @@ export class NodeView {
       membership: store.membership,
       identity: store.identity,
       level: store.level ?? 0,
+      ...(pairs.isUsed ? { pairs: pairs.index.count, pairBytes: pairs.index.bytes } : {}),
       peers: this.peers.map((publicKey) => this.peerInfo(publicKey)),
       problem: this.problem(),
       ...this.programOf(self),
@@ -211,7 +213,10 @@ export class NodeView {
   private lastLog(): Entry | null {
     const { store } = this.options;
     const { localLog } = this.options.replicatedLog;
-    const { last } = localLog;
+    let { last } = localLog;
+    // The store does not know staged entries.
+    while (last !== null && last.kind !== EntryKind.Log && last.index > localLog.writtenIndex)
+      last = localLog.entryAt(last.index - 1);
     if (last === null || last.kind === EntryKind.Log) return last;
     const index = store.indexOfLog(last.logNumber);
     return index === null ? null : localLog.entryAt(index);

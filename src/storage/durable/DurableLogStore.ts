@@ -16,7 +16,7 @@ import { makeDirectory } from '../directory/durableFile';
 import type { Marked, StoreOwner } from '../directory/MarkerFile';
 import { convertEarlier, type ConversionListener } from '../earlier/convertEarlier';
 import { entryRoomOf, type JournalState } from '../journal/Journal';
-import type { HardState, LogPart, LogStore, Room, Told } from '../LogStore';
+import type { HardState, LogPart, LogStore, PairSupport, Room, Told } from '../LogStore';
 import type { MemberRegister } from '../MemberRegister';
 import { KeptReceipts } from '../receipts/KeptReceipts';
 import { ReceiptFiles } from '../receipts/ReceiptFiles';
@@ -40,6 +40,7 @@ import {
 } from '../storeRules';
 import { asStoreFailed, writeFailed } from '../storeErrors';
 import { CheckedEntries } from './CheckedEntries';
+import { CheckpointFile } from './CheckpointFile';
 import { KeySearch } from './KeySearch';
 import { type Loaded, openParts, type Parts } from './openParts';
 
@@ -72,7 +73,9 @@ const NO_LOCK = { release: (): void => undefined };
 export class DurableLogStore implements LogStore {
   private readonly entries: CheckedEntries;
   private readonly keys: KeySearch;
+  private readonly checkpoint: CheckpointFile;
   readonly receipts: KeptReceipts;
+  readonly pairs: PairSupport;
   /** @internal */
   clusterFile: ClusterOfFile | null = null;
   private failure: StartError | null = null;
@@ -95,6 +98,11 @@ export class DurableLogStore implements LogStore {
     this.syncBytes = limits.SEGMENT_SYNC_BYTES * (0.75 + randomBytes(1).readUInt8() / 512);
     this.entries = new CheckedEntries(parts.segments, loaded.tail, loaded);
     this.keys = new KeySearch(parts.segments, this.entries, loaded);
+    this.checkpoint = new CheckpointFile(disk, {
+      hasRoomFor: (bytes) => storeRoom.of(this.takenBytes + bytes) === 'some',
+      failed: (error) => this.inBackground(error, () => undefined),
+    });
+    this.pairs = { checkpoint: this.checkpoint, keepRoom: (bytes) => storeRoom.keep(bytes) };
     this.receipts = KeptReceipts.open(new ReceiptFiles(disk), parts.segments, this.entries, this);
   }
 
@@ -415,7 +423,9 @@ export class DurableLogStore implements LogStore {
    */
   private get takenBytes(): number {
     const { segments, journal } = this.parts;
-    return segments.bytes + journal.bytes + this.loaded.tail.bytes + this.receipts.bytes;
+    return (
+      segments.bytes + journal.bytes + this.loaded.tail.bytes + this.receipts.bytes + this.checkpoint.bytes
+    );
   }
 
   /** Writes the node's first data. They must be on disk before the marker, which promises them. */
@@ -554,6 +564,7 @@ export class DurableLogStore implements LogStore {
     this.parts.journal.close();
     this.parts.segments.close();
     this.receipts.close();
+    this.checkpoint.close();
   }
 
   private checkUsable(): void {

@@ -49,6 +49,7 @@ export class StoreRoom {
   private fullAt = Infinity;
   private noneAt = Infinity;
   private exhaustedAt = Infinity;
+  private keptBytes = 0;
 
   /** @param bytesMax the limit in the store's settings; null: the whole disk */
   constructor(private readonly bytesMax: number | null) {
@@ -68,9 +69,14 @@ export class StoreRoom {
     return reserve;
   }
 
+  /** Logs of users must leave this many bytes for copies of pairs. */
+  keep(bytes: number): void {
+    this.keptBytes = bytes;
+  }
+
   of(takenBytes: number): Room {
     if (takenBytes >= this.noneAt) return 'none';
-    return takenBytes >= this.fullAt ? 'full' : 'some';
+    return takenBytes + this.keptBytes >= this.fullAt ? 'full' : 'some';
   }
 
   /** Whether the disk only has space for elections and trims, whatever the settings allow. */
@@ -83,12 +89,15 @@ export class StoreRoom {
    * up to half a file.
    */
   excessOf(takenBytes: number): number {
-    return this.bytesMax === null ? 0 : Math.max(0, takenBytes - this.bytesMax + SEGMENT_BYTES);
+    return this.bytesMax === null
+      ? 0
+      : Math.max(0, takenBytes + this.keptBytes - this.bytesMax + SEGMENT_BYTES);
   }
 
   /** The used part of the space for logs of users: 0 to 1. */
   fillOf(takenBytes: number): number {
-    return this.fullAt <= takenBytes ? 1 : takenBytes / this.fullAt;
+    const used = takenBytes + this.keptBytes;
+    return this.fullAt <= used ? 1 : used / this.fullAt;
   }
 
   private limitTo(fullAt: number, noneAt: number): void {

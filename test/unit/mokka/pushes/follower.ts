@@ -79,6 +79,7 @@ export function follower(
   };
   const counts = new AddCounts();
   const api: LogApi = new LogApi(SESSION, {
+    pairLevel: { obstacle: null },
     limits,
     log,
     gate: { isNotYetOpen: false, refusal: () => null },

@@ -53,6 +53,7 @@ class Leader {
   };
   private now = 0;
   readonly api = new LogApi(SESSION, {
+    pairLevel: { obstacle: null },
     ...contextWith({ clock: { now: () => this.now } }),
     log: this.log,
     gate: { isNotYetOpen: false, refusal: () => null },

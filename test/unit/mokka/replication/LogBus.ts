@@ -51,6 +51,7 @@ export class LogBus {
     this.logs.set(
       name,
       new ReplicatedLog({
+        pairLevel: { obstacle: null, raise: (done) => done(true) },
         limits: this.limits,
         store,
         incarnation,

@@ -1,0 +1,125 @@
+import { EntryKind, entryPairs, entryPairWrite, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
+import { HASH_BYTES } from '../../entry/LogPoint';
+import { PAIR_STEP_BYTES } from '../../limits/pairs';
+import { PAIRS_LEVEL, type LogStore } from '../../storage/LogStore';
+import type { LocalLog } from '../log/LocalLog';
+import { Checkpoints, type Checkpoint } from './Checkpoints';
+import { nameOf, PairIndex } from './PairIndex';
+
+/**
+ * The pairs of this node: the result of its committed entries from the floor to `indexedTo` (docs/consensus.md, Pairs). Entries are
+ * indexed in steps, so that a node with a long log serves other requests meanwhile. Only this class sets its fields.
+ */
+export class CommittedPairs {
+  index = new PairIndex();
+  indexedTo: number;
+  /** How often the floor has passed entries that the index needed. Pairs may be missing then, until that floor's trim is indexed. */
+  gaps = 0;
+  /** The index of the last indexed copy; 0 if there was none. */
+  lastCopy = 0;
+
+  private readonly checkpoints: Checkpoints;
+  private loading: Checkpoint | null = null;
+
+  constructor(
+    private readonly log: LocalLog,
+    private readonly store: LogStore,
+  ) {
+    this.checkpoints = new Checkpoints(log, store);
+    this.indexedTo = log.commitIndex;
+    if (this.isUsed) this.beginAtFloor();
+  }
+
+  /** Whether the log may have puts, deletes or copies. */
+  get isUsed(): boolean {
+    return (this.store.level ?? 0) >= PAIRS_LEVEL;
+  }
+
+  /** Whether {@link step} has something to do. */
+  get isBehind(): boolean {
+    return this.loading !== null || this.indexedTo < this.log.commitIndex;
+  }
+
+  /** The number of committed entries that must still be read. */
+  get unread(): number {
+    return this.log.commitIndex - (this.loading?.point.index ?? this.indexedTo);
+  }
+
+  /** Indexes some more entries. Call this whenever commitIndex or the floor has risen, and while {@link isBehind}. */
+  step(): void {
+    const { floor, commitIndex } = this.log;
+    if (floor.index > this.indexedTo || floor.index >= this.index.firstHolder) {
+      this.gaps++;
+      this.beginAtFloor();
+    }
+    if (!this.isUsed) {
+      this.indexedTo = commitIndex;
+      return;
+    }
+    if (this.loading === null) this.readEntries();
+    else this.load(this.loading);
+    this.keepRoom();
+  }
+
+  /** Called every few ms. */
+  tick(): void {
+    if (!this.isUsed || this.loading !== null) return;
+    this.index.setFirstFileEnd(this.store.trimmable()[0]?.last ?? Infinity);
+    this.keepRoom();
+    this.checkpoints.tick(this.index, this.indexedTo);
+  }
+
+  /** Room for the copies of the first file is enough: its trim frees the room for those of the next one. */
+  private keepRoom(): void {
+    this.store.pairs?.keepRoom?.(this.index.heldInFirstFile);
+  }
+
+  private beginAtFloor(): void {
+    this.index = new PairIndex();
+    this.index.setFirstFileEnd(this.store.trimmable()[0]?.last ?? Infinity);
+    this.indexedTo = this.log.floor.index;
+    this.loading = this.isUsed ? this.checkpoints.read() : null;
+  }
+
+  private load({ point, pairs }: Checkpoint): void {
+    const { floor, limits } = this.log;
+    for (let count = 0; count < limits.PAIR_STEP_ENTRIES; count++) {
+      const next = pairs.next();
+      if (next.done === true) {
+        this.loading = null;
+        this.indexedTo = point.index;
+        return;
+      }
+      const [name, location] = next.value;
+      // If the holder is trimmed, a later entry copies, replaces or deletes the pair.
+      if (location.holder > floor.index) this.index.set(name, location);
+    }
+  }
+
+  private readEntries(): void {
+    const { log } = this;
+    const count = Math.min(log.limits.PAIR_STEP_ENTRIES, log.commitIndex - this.indexedTo);
+    if (count <= 0) return;
+    for (const entry of log.read(this.indexedTo + 1, PAIR_STEP_BYTES, count)) {
+      if (entry.kind === EntryKind.Copy) this.applyCopy(entry);
+      else this.applyWrite(entry);
+      this.indexedTo = entry.index;
+      this.checkpoints.indexed(entry.bytes.length);
+    }
+  }
+
+  private applyWrite(entry: Entry): void {
+    const write = entryPairWrite(entry);
+    if (write === null) return;
+    const { index: holder, logNumber, bytes } = entry;
+    const name = bytes.toString('latin1', KEY_AT, keyEnd(bytes));
+    if (write === 'delete') this.index.delete(name);
+    else this.index.set(name, { holder, logNumber, bytes: bytes.length - KEY_AT - HASH_BYTES });
+  }
+
+  private applyCopy(entry: Entry): void {
+    this.lastCopy = entry.index;
+    for (const { key, value, logNumber } of entryPairs(entry))
+      this.index.set(nameOf(key), { holder: entry.index, logNumber, bytes: key.length + value.length });
+  }
+}

@@ -1,0 +1,108 @@
+import { payloadKey, payloadPairBytes, payloadPairWrite, type Entry } from '../../entry/Entry';
+import { PAIR_WAIT_ENTRIES_MAX } from '../../limits/pairs';
+import type { LogLimits } from '../context';
+import type { CommittedPairs } from './CommittedPairs';
+import { nameOf, type PairLocation } from './PairIndex';
+import type { PairLevel } from './PairLevel';
+
+/** A put or delete of this leader. A delete has the log number 0, and no bytes. */
+type Write = PairLocation;
+
+const NO_PAIR: Write = { holder: 0, logNumber: 0, bytes: 0 };
+
+/** On a leader, for one term: the pairs at the end of its log. These are the committed pairs, and its own later puts and deletes. */
+export class LeaderPairs {
+  /** The last write of each key. `older` is dropped when all its writes are indexed. */
+  private newer = new Map<string, Write>();
+  private older = new Map<string, Write>();
+  private lastOlder = 0;
+  private size: { count: number; bytes: number } | null = null;
+  private level: 'unknown' | 'asked' | 'saved' = 'unknown';
+  private isWanted = false;
+
+  /** @param firstIndex that of the leader's first entry */
+  constructor(
+    private readonly committed: CommittedPairs,
+    private readonly firstIndex: number,
+    private readonly pairLevel: Pick<PairLevel, 'obstacle' | 'raise'>,
+    private readonly limits: LogLimits,
+  ) {}
+
+  /** Whether all entries of earlier leaders are indexed. */
+  get isKnown(): boolean {
+    return this.committed.indexedTo >= this.firstIndex;
+  }
+
+  /** Whether the leader may append puts and deletes. */
+  get takesWrites(): boolean {
+    return this.level === 'saved' && this.isKnown;
+  }
+
+  /** Whether a put or delete waits, and will be taken in a moment. */
+  get isPreparing(): boolean {
+    if (!this.isWanted || this.takesWrites) return false;
+    return this.committed.unread <= PAIR_WAIT_ENTRIES_MAX && this.pairLevel.obstacle === null;
+  }
+
+  /** A put or delete waits. Raises the cluster's level, if a quorum is not known to have it. */
+  prepare(): void {
+    this.isWanted = true;
+    if (this.level !== 'unknown' || this.pairLevel.obstacle !== null) return;
+    this.level = 'asked';
+    this.pairLevel.raise((isSaved) => {
+      this.level = isSaved ? 'saved' : 'unknown';
+    });
+  }
+
+  /** Called every few ms. A put or delete that still waits then calls {@link prepare} again. */
+  tick(): void {
+    this.isWanted = false;
+  }
+
+  /** The index of the pair that a push names, as users see it; 0 if there is none. */
+  logNumberOf(payload: Buffer): number {
+    return this.pairOf(nameOf(payloadKey(payload))).logNumber;
+  }
+
+  /** The index of the last put, delete or committed copy of a key. */
+  holderOf(key: Buffer): number {
+    return this.pairOf(nameOf(key)).holder;
+  }
+
+  /** Whether the pairs stay within their limits after a put. */
+  fits(payload: Buffer): boolean {
+    const { count, bytes } = this.presentSize;
+    const { PAIRS_MAX, PAIR_BYTES_MAX } = this.limits;
+    const after = bytes + payloadPairBytes(payload);
+    if (count < PAIRS_MAX && after <= PAIR_BYTES_MAX) return true;
+    const replaced = this.pairOf(nameOf(payloadKey(payload)));
+    return replaced.logNumber > 0 && after - replaced.bytes <= PAIR_BYTES_MAX;
+  }
+
+  /** The leader has made the entry of a push. */
+  staged({ index: holder, logNumber }: Entry, payload: Buffer): void {
+    const kind = payloadPairWrite(payload);
+    if (kind === null) return;
+    const name = nameOf(payloadKey(payload));
+    const write =
+      kind === 'put' ? { holder, logNumber, bytes: payloadPairBytes(payload) } : { ...NO_PAIR, holder };
+    const [size, before] = [this.presentSize, this.pairOf(name)];
+    size.count += Math.sign(write.logNumber) - Math.sign(before.logNumber);
+    size.bytes += write.bytes - before.bytes;
+    this.newer.set(name, write);
+    if (this.lastOlder > this.committed.indexedTo) return;
+    [this.older, this.newer] = [this.newer, new Map<string, Write>()];
+    this.lastOlder = holder;
+  }
+
+  private get presentSize(): { count: number; bytes: number } {
+    const { index } = this.committed;
+    return (this.size ??= { count: index.count, bytes: index.bytes });
+  }
+
+  private pairOf(name: string): Write {
+    const { index, indexedTo } = this.committed;
+    const write = this.newer.get(name) ?? this.older.get(name);
+    return write !== undefined && write.holder > indexedTo ? write : (index.get(name) ?? NO_PAIR);
+  }
+}

@@ -1,0 +1,136 @@
+import type { Pair, PairPage, PairPageOptions, PairReader } from '../../api';
+import { entryPairs, keyBytes, type Entry } from '../../entry/Entry';
+import { invariant, RequestError } from '../../errors';
+import { LIST_BYTES_MAX, LIST_ENTRIES_MAX, PAIR_TURN_BYTES_MAX } from '../../limits';
+import { nameOf, type PairLocation } from '../pairs/PairIndex';
+import type { ReplicatedLog } from '../replication/ReplicatedLog';
+import { checkLimit, checkObject } from './checkRead';
+import type { KeyReads, SearchedLogs } from './KeyReads';
+
+/** The parts of a node's reads that pairs need. */
+export interface ConfirmedLogs extends Pick<SearchedLogs, 'confirmed' | 'turn'> {
+  /** Runs a read of the store. @throws RequestError when the node has stopped, or the store is damaged */
+  readNow<T>(read: () => T): T;
+}
+
+/** The pairs of a page, before their values are read. */
+interface Selection {
+  readonly locations: readonly PairLocation[];
+  readonly hasMore: boolean;
+  readonly index: number;
+}
+
+/** Linearizable reads of pairs. The index of this node locates them, and their values are read from its log. */
+export class PairReads implements PairReader {
+  /** Bytes of entries that were read since a read last waited for a turn of the event loop. */
+  private readBytes = 0;
+  /** Neighbours are often in the same copy. */
+  private lastHolder: Entry | null = null;
+
+  constructor(
+    private readonly logs: ConfirmedLogs,
+    private readonly log: Pick<ReplicatedLog, 'pairs' | 'localLog'>,
+    private readonly slots: Pick<KeyReads, 'withinReadLimit' | 'withinPageLimit'>,
+  ) {}
+
+  async get(key: string): Promise<Pair | null> {
+    const name = nameOf(keyBytes(key));
+    return this.slots.withinReadLimit(() =>
+      this.whenComplete(() => {
+        const location = this.log.pairs.index.get(name);
+        return location === undefined ? null : this.pairAt(location);
+      }),
+    );
+  }
+
+  async page(options: PairPageOptions = {}): Promise<PairPage> {
+    checkObject(options);
+    const { keyPrefix = '', after = '', limit = LIST_ENTRIES_MAX } = options;
+    checkLimit(limit);
+    const [prefix, last] = [nameOrEmpty(keyPrefix), nameOrEmpty(after)];
+    return this.slots.withinReadLimit(async () => {
+      for (;;) {
+        const { locations, hasMore, index } = await this.whenComplete(() => this.select(prefix, last, limit));
+        const pairs = await this.slots.withinPageLimit(() => this.pairsAt(locations));
+        if (pairs.length === locations.length && !hasMore) return { pairs, next: null, index };
+        const next = pairs.at(-1)?.key;
+        if (next !== undefined) return { pairs, next, index };
+      }
+    });
+  }
+
+  /**
+   * Runs a read when this node has all pairs, and all entries that were committed before the call. A confirmation from before a
+   * gap does not count, because it may be older than the copies.
+   */
+  async whenComplete<T>(read: () => T): Promise<T> {
+    const { logs } = this;
+    const { pairs, localLog } = this.log;
+    const deadlineAt = performance.now() + localLog.limits.READ_DEADLINE_MS;
+    do {
+      const { gaps } = pairs;
+      await logs.confirmed();
+      const { commitIndex } = localLog;
+      if (this.readBytes >= PAIR_TURN_BYTES_MAX) await this.turn();
+      while (logs.readNow(() => pairs.indexedTo) < commitIndex && performance.now() < deadlineAt)
+        await this.turn();
+      if (pairs.gaps === gaps && pairs.indexedTo >= commitIndex) return logs.readNow(read);
+    } while (performance.now() < deadlineAt);
+    throw new RequestError(
+      'BUSY',
+      'this node is still reading its pairs from the log: try again, here or at another node',
+    );
+  }
+
+  private select(prefix: string, after: string, limit: number): Selection {
+    const { pairs, localLog } = this.log;
+    const index = localLog.logNumberAt(pairs.indexedTo);
+    const locations: PairLocation[] = [];
+    let bytes = 0;
+    for (const [name, location] of pairs.index.from(after > prefix ? after : prefix)) {
+      if (!name.startsWith(prefix)) break;
+      if (name === after) continue;
+      bytes += location.bytes;
+      if (locations.length === limit || (locations.length > 0 && bytes > LIST_BYTES_MAX))
+        return { locations, hasMore: true, index };
+      locations.push(location);
+    }
+    return { locations, hasMore: false, index };
+  }
+
+  /** Reads pairs in several turns. It ends before one whose holder was trimmed meanwhile. */
+  private async pairsAt(locations: readonly PairLocation[]): Promise<Pair[]> {
+    const pairs: Pair[] = [];
+    for (const location of locations) {
+      if (this.readBytes >= PAIR_TURN_BYTES_MAX) await this.turn();
+      if (location.holder <= this.log.localLog.floor.index) break;
+      pairs.push(this.logs.readNow(() => this.pairAt(location)));
+    }
+    return pairs;
+  }
+
+  private pairAt({ holder, logNumber, bytes }: PairLocation): Pair {
+    if (this.lastHolder?.index !== holder) {
+      this.lastHolder = this.log.localLog.entryAt(holder);
+      this.readBytes += this.lastHolder?.bytes.length ?? 0;
+    }
+    this.readBytes += bytes;
+    const [pair] = this.lastHolder === null ? [] : entryPairs(this.lastHolder, logNumber);
+    invariant(pair?.logNumber === logNumber, () => `the entry ${holder} does not hold the put ${logNumber}`);
+    return {
+      key: pair.key.toString(),
+      value: pair.value.toString(),
+      index: logNumber,
+      createdAt: pair.createdAt,
+    };
+  }
+
+  private async turn(): Promise<void> {
+    await this.logs.turn();
+    this.readBytes = 0;
+  }
+}
+
+function nameOrEmpty(key: string): string {
+  return key === '' ? '' : nameOf(keyBytes(key));
+}
