@@ -389,6 +389,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       drawIdentity: () => randomBytes(IDENTITY_BYTES).toString('hex'),
       wallClock: this.clocks.dates,
       onCommit: () => this.committed(),
+      onJoin: () => this.clusterLevel.joined(),
       savedRegisters,
       pairLevel,
       onSaved: (failure) => this.step(() => this.saved(failure)),

@@ -185,6 +185,31 @@ const SAMPLES: { readonly [Type in keyof Messages]: Samples<Messages[Type]> } = 
           95 b038633839356136663130613165323639 09 a75452494d4d4544 cd012c 14`,
       ],
     ],
+    10: [
+      [
+        {
+          type: 'answers',
+          term: 7,
+          commitIndex: 301,
+          committed: [],
+          refused: [
+            {
+              session: SESSION,
+              nonce: 8,
+              refused: 'STORE_FULL',
+              since: null,
+              lastLogNumber: null,
+              atPairLimit: true,
+            },
+            { session: SESSION, nonce: 9, refused: 'TRIMMED', since: 300, lastLogNumber: 20 },
+          ],
+        },
+        `96 05 07 cd012d c400
+          92 95 b038633839356136663130613165323639 08 aa53544f52455f46554c4c c0 c0
+          95 b038633839356136663130613165323639 09 a75452494d4d4544 cd012c 14
+          92 c3 c2`,
+      ],
+    ],
   },
   confirm: { 7: [[{ type: 'confirm', id: 9 }, '92 06 09']] },
   confirmed: {

@@ -93,6 +93,8 @@ export class ClusterLevel {
   private uses: Use[] = [];
   /** The level at the last `onRaised`. The log raises the store's level too, if a put comes before the heartbeat. */
   private announced: number;
+  /** The level that this node heard before it had joined the cluster. */
+  private unsaved = 0;
 
   /** @throws StartError DATA_FOREIGN when the cluster has used a feature that this release does not know */
   constructor(private readonly parts: ClusterLevelParts) {
@@ -152,11 +154,15 @@ export class ClusterLevel {
     for (const { done } of failed) done({ reason: 'no leader' });
   }
 
+  /** This node has joined the cluster, so its store can save a level now. */
+  joined(): void {
+    if (this.unsaved > this.level) this.raise(this.unsaved);
+  }
+
   private raise(level: number): void {
     const { store } = this.parts;
-    // A member that has not joined the cluster yet cannot save a level. It learns the level again once it has joined.
-    if (store.membership === 'none') return;
-    saveLevel(store, level);
+    if (store.membership === 'none') this.unsaved = Math.max(this.unsaved, level);
+    else saveLevel(store, level);
     this.announce();
   }
 

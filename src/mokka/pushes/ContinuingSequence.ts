@@ -1,4 +1,5 @@
 import type { OrderedPushes, PushApi, PushOptions } from '../../api';
+import { passableIndex } from '../../client/isPassed';
 import { Deque } from '../../collections/Deque';
 import type { LogEntry } from '../../entry/Entry';
 import { isConflict, toError } from '../../errors';
@@ -73,9 +74,7 @@ export class ContinuingSequence implements PushApi {
   }
 
   private goesOnAfter(error: Error, { options }: Call): boolean {
-    // After a delete, `ifIndex: 0` holds again.
-    const { ifLast, ifKeyLast, ifIndex } = options;
-    return isConflict(error, ifLast ?? ifKeyLast ?? (ifIndex === 0 ? undefined : ifIndex));
+    return isConflict(error, passableIndex(options));
   }
 
   private async restart(refused: Call): Promise<void> {

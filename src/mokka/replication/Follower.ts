@@ -15,6 +15,8 @@ export interface FollowerOptions {
   readonly outbox: Outbox;
   /** Called when commitIndex has risen. */
   readonly onCommit: () => void;
+  /** Called when an empty node has joined the cluster, before it stores its first entries. */
+  readonly onJoin?: () => void;
 }
 
 /**
@@ -256,8 +258,10 @@ export class Follower {
 
   /** A node that stores a leader's entries has joined the cluster. */
   private markRejoining(): void {
-    const { store } = this.options;
-    if (store.membership === 'none') store.setMembership('rejoining');
+    const { store, onJoin } = this.options;
+    if (store.membership !== 'none') return;
+    store.setMembership('rejoining');
+    onJoin?.();
   }
 
   /** Returns the first index in an append at which this node has a different committed entry; null if there is none. */

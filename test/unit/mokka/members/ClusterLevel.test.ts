@@ -2,10 +2,8 @@ import {
   ClusterLevel,
   type LevelRefusal,
   CHANGING_MEMBERS,
-  FEATURES,
   highestLevel,
   lowestVersionAt,
-  type Feature,
 } from '../../../../src/mokka/members/ClusterLevel';
 import { PacketType, type ElectionPacket } from '../../../../src/mokka/messages/ElectionPacket';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
@@ -172,7 +170,7 @@ test('a node saves a higher level of any packet, and never a lower one', () => {
 
 test('a level of a later release is not saved: this node cannot follow', () => {
   const follower = new Member();
-  follower.hear('b', 2);
+  follower.hear('b', highestLevel() + 1);
   expect(follower.store.level).toBe(0);
 });
 
@@ -181,8 +179,26 @@ test('a member that has not joined saves the level only once it has joined', () 
   newcomer.hear('b', 1);
   expect(newcomer.store.level).toBe(0);
   newcomer.store.setMembership('rejoining');
-  newcomer.hear('b', 1);
+  newcomer.level.joined();
   expect(newcomer.store.level).toBe(1);
+});
+
+test('a level that the log has saved closes the links of earlier releases with the next packet', () => {
+  const follower = new Member();
+  follower.store.setLevel(2);
+  follower.hear('b', 2);
+  follower.hear('b', 2);
+  expect(follower.raisedTo).toEqual([2]);
+});
+
+test('a store that cannot keep pairs does not save their level: its node stops', () => {
+  const follower = new Member();
+  Object.assign(follower.store, { pairs: undefined });
+  follower.hear('b', 1);
+  expect(() => follower.hear('b', 2)).toThrow(
+    'the cluster has pairs, and the store in memory cannot keep them',
+  );
+  expect(follower.store.level).toBe(1);
 });
 
 test('data of the highest known level are opened, and those of a higher one refused', () => {
@@ -195,19 +211,12 @@ test('data of the highest known level are opened, and those of a higher one refu
       node: { role: 'follower', term: TERM },
       onRaised: () => undefined,
     });
-  store.setLevel(1);
-  expect(start().level).toBe(1);
   store.setLevel(2);
+  expect(start().level).toBe(2);
+  store.setLevel(3);
   expect(start).toThrow('run the release that the other nodes run');
 });
 
 test('each level needs the protocol version of its last feature', () => {
-  const features = FEATURES as Feature[];
-  features.push({ name: 'another', level: 2, protocolVersion: 9 });
-  try {
-    expect(highestLevel()).toBe(2);
-    expect([0, 1, 2].map(lowestVersionAt)).toEqual([7, 8, 9]);
-  } finally {
-    features.pop();
-  }
+  expect([0, 1, 2].map(lowestVersionAt)).toEqual([7, 8, 10]);
 });

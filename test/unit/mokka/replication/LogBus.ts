@@ -10,6 +10,7 @@ import {
 import { ReplicatedLog } from '../../../../src/mokka/replication/ReplicatedLog';
 import { encodePayload, entryHash } from '../../../../src/entry/Entry';
 import { GENESIS_HASH, type PushedEntry } from '../../../../src/entry/LogPoint';
+import { PAIRS_LEVEL } from '../../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { votersOf } from './votersOf';
 
@@ -51,7 +52,13 @@ export class LogBus {
     this.logs.set(
       name,
       new ReplicatedLog({
-        pairLevel: { obstacle: null, raise: (done) => done(true) },
+        pairLevel: {
+          obstacle: null,
+          raise: (done) => {
+            store.setLevel(PAIRS_LEVEL);
+            done(true);
+          },
+        },
         limits: this.limits,
         store,
         incarnation,

@@ -1,0 +1,104 @@
+import { encodePayload, EntryKind, entryPairs, type PairWrite } from '../../../../src/entry/Entry';
+import { framedBytes } from '../../../../src/entry/entryFrames';
+import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
+import { CheckpointFile } from '../../../../src/storage/durable/CheckpointFile';
+import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
+import { CrashingDisk } from '../../../support/storage/CrashingDisk';
+import { LogBus, SESSION } from '../replication/LogBus';
+
+const FILE_ENTRIES = 10;
+
+/** A store with files of ten entries each, and a checkpoint. */
+export class FiledStore extends MemoryLogStore {
+  readonly disk = new CrashingDisk();
+  keptRoom = 0;
+  override readonly pairs = {
+    keepRoom: (bytes: number) => void (this.keptRoom = bytes),
+    checkpoint: new CheckpointFile(this.disk, {
+      hasRoomFor: () => this.room === 'some',
+      failed: (error) => {
+        throw error;
+      },
+    }),
+  };
+
+  override trimmable() {
+    const files = [];
+    for (let last = FILE_ENTRIES; last < this.commitIndex; last += FILE_ENTRIES) {
+      const first = Math.max(last - FILE_ENTRIES, this.floor.index) + 1;
+      if (first <= last)
+        files.push({ last, bytes: framedBytes(this.read(first, Infinity, last + 1 - first)) });
+    }
+    return files;
+  }
+}
+
+/** Three logs with pairs. `a` leads at first. */
+export class PairBus extends LogBus {
+  leading = 'a';
+  private nonce = 0;
+
+  constructor(limits: Partial<LogLimits> = {}) {
+    super(['a', 'b', 'c'], { ...LOG_LIMITS, ...limits });
+    for (const name of this.names) {
+      const store = new FiledStore();
+      store.setMembership('voter');
+      this.start(name, store);
+    }
+    this.elect('a', 1);
+  }
+
+  override store(name: string) {
+    return super.store(name) as FiledStore;
+  }
+
+  write(kv: PairWrite | null, key: string, value = '', ifIndex: number | null = null, nonce = ++this.nonce) {
+    const id = { session: SESSION, nonce };
+    const payload = encodePayload(id, key, value, undefined, kv);
+    const push = { id, since: null, ifLast: null, ifKeyLast: ifIndex, payload };
+    const log = this.log(this.leading);
+    return log.canPropose(push) ? log.propose(push, null) : 'waits';
+  }
+
+  /** Commits logs with the keys k0, k1, … */
+  fill(kv: PairWrite | null, count: number, value = 'v') {
+    for (let at = 0; at < count; at++) this.write(kv, `k${at}`, value);
+    this.run();
+  }
+
+  /** Lets all nodes replicate, index, trim and save checkpoints. */
+  run(rounds = 20) {
+    for (let round = 0; round < rounds; round++) {
+      this.settle(this.leading);
+      for (const [name, log] of this.logs) {
+        log.saveCommitIndex(this.now);
+        log.trim(Infinity);
+        log.pairs.tick();
+        this.store(name).disk.endLater();
+      }
+    }
+  }
+
+  proposeTrimOfAll() {
+    this.leader(this.leading).proposeTrim(this.log(this.leading).localLog.commitIndex);
+  }
+
+  /** A node's pairs, as `key=value@index`. */
+  pairsOf(name: string) {
+    const { pairs, localLog } = this.log(name);
+    while (pairs.isBehind) pairs.step();
+    return [...pairs.index.from('')].map(([, { holder, logNumber }]) => {
+      const entry = localLog.entryAt(holder);
+      const [pair] = entry === null ? [] : entryPairs(entry, logNumber);
+      return `${String(pair?.key)}=${String(pair?.value)}@${logNumber}`;
+    });
+  }
+
+  /** What `b` was sent: the number of pairs for a copy, and 'trim' for a trim. */
+  copiesAndTrims() {
+    return this.sent
+      .flatMap(({ to, message }) => (to === 'b' && message.type === 'append' ? message.entries : []))
+      .filter(({ kind }) => kind === EntryKind.Copy || kind === EntryKind.Trim)
+      .map((entry) => (entry.kind === EntryKind.Trim ? 'trim' : entryPairs(entry).length));
+  }
+}
