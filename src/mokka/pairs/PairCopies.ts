@@ -56,9 +56,10 @@ export class PairCopies {
     if (!this.isTrimming || !pairs.isKnown) return;
     if (committed.indexedTo < Math.max(this.wantedFloor, this.lastCopy)) return;
     const { firstHolder } = committed.index;
-    if (this.nextFloor <= log.floor.index) this.nextFloor = this.floorFor(firstHolder);
+    const canCopy = store.isExhausted !== true;
+    if (this.nextFloor <= log.floor.index || !canCopy) this.nextFloor = this.floorFor(firstHolder);
     if (firstHolder > this.nextFloor) stageTrim(this.nextFloor);
-    else if (store.isExhausted !== true) this.copy(this.copiesDue(now));
+    else if (canCopy) this.copy(this.copiesDue(now));
   }
 
   /** Files without pairs go first, because that frees space for the copies. */

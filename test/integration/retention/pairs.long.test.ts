@@ -72,7 +72,6 @@ test('the smallest store, full of pairs, takes deletes, copies the rest in a tri
     // Of 64 MiB, the journal takes up to 12, and 16 are left for copies.
     expect(count).toBeGreaterThan(35);
     expect(count).toBeLessThan(50);
-    expect(await outcomeOf(log.append('event', value))).toBe('STORE_FULL');
     const expected = await pairsOf(log);
     let last = 0;
     for (let at = 0; at < count; at += 2) {

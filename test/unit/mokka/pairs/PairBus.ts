@@ -49,7 +49,9 @@ export class PairBus extends LogBus {
   }
 
   override store(name: string) {
-    return super.store(name) as FiledStore;
+    const store = super.store(name);
+    if (!(store instanceof FiledStore)) throw new Error(`${name} has another store`);
+    return store;
   }
 
   write(kv: PairWrite | null, key: string, value = '', ifIndex: number | null = null, nonce = ++this.nonce) {
