@@ -45,7 +45,7 @@ export type { HttpSettings } from './config/HttpSettings';
 export type { NodeEvents } from './mokka/NodeEvents';
 export { tuneForLoad } from './node/tuneForLoad';
 export type { LogEntry } from './entry/Entry';
-export type { LogStore } from './storage/LogStore';
+export type { LogStore, PairSupport, StoredCheckpoint } from './storage/LogStore';
 export { DurableLogStore } from './storage/durable/DurableLogStore';
 export { MemoryLogStore } from './storage/MemoryLogStore';
 export { openStore } from './storage/durable/openStore';

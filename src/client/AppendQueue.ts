@@ -182,6 +182,7 @@ export class AppendQueue {
     if (sendsThem && mayHaveStoredMore)
       for (const append of appends.slice(firstInDoubt)) append.isInDoubt = true;
     if (failure instanceof Fault) return failure;
+    if (failure.code === 'UNKNOWN_OUTCOME') failed.isInDoubt = true;
     // This try stored nothing, and no earlier one did. So the next one may have a newer `since`.
     const mayRenew = sendsThem && !failed.keepsSince && !failed.isInDoubt;
     if (failure.code === 'STALE_NONCE' && mayRenew) {

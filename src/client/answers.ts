@@ -63,6 +63,7 @@ export function refusalOf(answer: NodeAnswer, content = parse(answer.text)): Req
   const { status } = answer;
   const error = reportedError(content, 'detail');
   if (error !== null && status === TOO_SLOW) return new Fault(unreachable(answer.url, error.message), false);
+  if (error !== null && staysInDoubt(content)) return error;
   if (error !== null) return TRIED_AGAIN.includes(status) ? new Fault(error, status === MAY_BE_DONE) : error;
   // The status of a proxy that lost its node, perhaps after it sent the request. So even 503 does not promise here
   // that nothing was done.
@@ -81,6 +82,12 @@ export function reportedError(
   if (code === 'CONDITION_FAILED' && whole(lastIndex)) return new ConditionFailedError(lastIndex, message);
   if (code === 'TRIMMED' && whole(floor)) return new TrimmedError(floor, message);
   return new RequestError(code, message);
+}
+
+/** Whether a node's error says that `ifIndex` has failed while another try is in flight. A retry would find out no more. */
+export function staysInDoubt(content: object | null): boolean {
+  const { code, lastIndex } = (content ?? {}) as Record<string, unknown>;
+  return code === 'UNKNOWN_OUTCOME' && whole(lastIndex);
 }
 
 /** The error for a node that did not answer, or whose answer is not one of a node. */

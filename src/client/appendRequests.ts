@@ -1,4 +1,12 @@
-import { contentOf, noAnswer, parse, refusalOf, reportedError, type NodeAnswer } from './answers';
+import {
+  contentOf,
+  noAnswer,
+  parse,
+  refusalOf,
+  reportedError,
+  staysInDoubt,
+  type NodeAnswer,
+} from './answers';
 import { isAppendResult, type AppendResult } from './answerShapes';
 import { Fault, type RequestError } from './clientErrors';
 import type { LogEntry } from './contract';
@@ -160,7 +168,8 @@ export function outcomeOfMany(
       continue;
     }
     const isUnknown = reported.code === 'UNKNOWN_OUTCOME';
-    const failure = TRIED_AGAIN.includes(reported.code) ? new Fault(reported, isUnknown) : reported;
+    const isRetried = TRIED_AGAIN.includes(reported.code) && !staysInDoubt(error ?? null);
+    const failure = isRetried ? new Fault(reported, isUnknown) : reported;
     return { results, failure, mayHaveStoredMore: isUnknown || reported.code === 'INTERNAL' };
   }
   return { results, failure: null, mayHaveStoredMore: false };

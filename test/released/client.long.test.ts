@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type * as Client from '../../src/client';
+import * as Client from '../../src/client';
 import { HTTP_PORT_OFFSET, SHARED_TOKEN_NAME } from '../../src/config/httpConfig';
 import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { until } from '../support/until';
-import { releasePairs } from './Release';
+import { releasePairs, TODAY } from './Release';
 
 /** A program with the client of one release, and the nodes of another. */
 
@@ -21,8 +21,8 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
   });
   afterAll(() => cluster.end());
 
-  function connect(session?: string, among = [0, 1, 2]): Client.LogClient {
-    return client.connect({
+  function connect(session?: string, among = [0, 1, 2], by = client): Client.LogClient {
+    return by.connect({
       endpoints: among.map((node) => `http://127.0.0.1:${cluster.startPort + HTTP_PORT_OFFSET + node}`),
       token: readFileSync(join(cluster.dataDirectory, SHARED_TOKEN_NAME), 'utf8').trim(),
       deadline: 120_000,
@@ -137,4 +137,37 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
     }
     expect(await log.get(kept.index)).toEqual(kept);
   });
+
+  if (nodes === TODAY)
+    test('puts and deletes are read as ordinary logs', async () => {
+      const [log, pairs] = [connect(), connect(undefined, [0], Client).kv('config/')];
+      const [put, deleted] = await Promise.all([pairs.put('a', 'value'), pairs.delete('a')]);
+      expect([await log.get(put.index), await log.latest('config/a')]).toEqual([put, deleted]);
+      expect((await log.entries({ from: put.index })).logs).toEqual([put, deleted]);
+      const followed = log.follow({ from: put.index });
+      expect((await followed.next()).value).toEqual(put);
+      await followed.return();
+      await log.append('config/a', 'plain', { ifKeyLast: deleted.index });
+    });
+  else
+    test('calls of kv are refused with the cause, and store nothing', async () => {
+      const log = connect();
+      const pairs = log.kv();
+      const { index } = await log.append('a', 'plain');
+      const refused = (call: Promise<unknown>, code = 'CHANGE_REFUSED') =>
+        expect(call).rejects.toMatchObject({
+          code,
+          message: expect.stringContaining('before 0.5.0') as string,
+        });
+      const writes = [
+        () => pairs.put('a', '1'),
+        () => pairs.put('a', '1', { ifIndex: 0 }),
+        () => pairs.delete('a'),
+      ];
+      for (const write of writes) await refused(write());
+      await Promise.all(writes.map((write) => refused(write())));
+      await refused(pairs.get('a'), 'BAD_COMMAND');
+      await refused(pairs.watch().next(), 'BAD_COMMAND');
+      expect(await log.get(index + 1)).toBeNull();
+    });
 });

@@ -17,6 +17,7 @@ import {
 import { HTTP_PORT_OFFSET } from '../../../src/config/httpConfig';
 import type { ClientOptions } from '../../../src/embedded/startOptions';
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../../../src/limits';
+import { all } from '../../support/all';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { freeStartPort } from '../../support/ports';
 import { temporaryFolder } from '../../support/temporaryFolder';
@@ -53,12 +54,6 @@ async function onDisk(client: ClientOptions): Promise<{ inside: LogClient; overH
   return { inside: follower.log, overHttp: connect({ endpoints, token, ...client }) };
 }
 
-async function all(entries: AsyncIterable<LogEntry>, count = Infinity): Promise<LogEntry[]> {
-  const taken: LogEntry[] = [];
-  for await (const entry of entries) if (taken.push(entry) === count) break;
-  return taken;
-}
-
 /** Expects an error of exactly this class, with exactly these fields. */
 async function fails<Failure extends RequestError>(
   call: Promise<unknown>,
@@ -93,6 +88,10 @@ const CALLS: Record<string, (log: LogClient, options?: RequestOptions) => Promis
   trim: (log, options) => log.trim(1, options),
   info: (log, options) => log.info(options),
   since: (log, options) => log.since(options),
+  'kv.put': (log, options) => log.kv().put('key', 'value', options),
+  'kv.get': (log, options) => log.kv().get('key', options),
+  'kv.delete': (log, options) => log.kv().delete('key', options),
+  'kv.list': (log, options) => all(log.kv().list(options)),
 };
 
 test('this suite calls every method of LogClient', () => {
@@ -495,6 +494,55 @@ describe.each([
       expect(await log.history('kept')).toStrictEqual({ logs: [kept], next: null, floor });
       const again = await log.append('gone', 'again', { ifKeyLast: floor });
       expect(await all(log.scan({ from: floor + 1 }))).toEqual([kept, again]);
+    });
+
+    test('puts and deletes are marked logs, in order with appends, and stored once', async () => {
+      const pairs = log.kv('marked/');
+      const once = { idempotencyKey: 'put-1', ifIndex: 0 };
+      const entries = await Promise.all([
+        pairs.put('a', '', once),
+        log.append('marked/a', 'plain'),
+        pairs.put('b', 'long'.repeat(50_000)),
+        pairs.delete('b'),
+        pairs.delete('none'),
+      ]);
+      expect(entries.map(({ kv }) => kv)).toEqual(['put', undefined, 'put', 'delete', 'delete']);
+      expect(await pairs.put('a', '', once)).toStrictEqual(entries[0]);
+      await refused(pairs.delete('a', once), 'NONCE_REUSED');
+      expect(await added()).toStrictEqual(entries);
+      expect(await all(log.follow({ from }), 5)).toStrictEqual(entries);
+      expect(await log.latest('marked/b')).toStrictEqual(entries[3]);
+      expect(await all(pairs.list())).toStrictEqual([{ key: 'a', value: '', index: from }]);
+    });
+
+    test('after a trim, a pair is read, watched, and changed by its index', async () => {
+      const pairs = log.kv<number[]>('trimmed/', JSON);
+      await log.trim((await pairs.put('a', [1])).index);
+      const pair = { key: 'a', value: [1], index: from };
+      expect([await pairs.get('a'), await pairs.get('')]).toStrictEqual([pair, null]);
+      expect(await all(pairs.watch(), 2)).toStrictEqual([
+        { type: 'put', ...pair },
+        { type: 'ready', index: from },
+      ]);
+      await conflicts(pairs.put('a', [], { ifIndex: 0 }), from);
+      await pairs.delete('a', { ifIndex: from });
+      await conflicts(pairs.delete('a', { ifIndex: from }), 0);
+      await pairs.put('a', [], { ifIndex: 0 });
+    });
+
+    test('concurrent puts with ifIndex each get their true result', async () => {
+      const pairs = log.kv('claims/');
+      await Promise.all([pairs.put('old', '1'), pairs.put('old', '2')]);
+      await Promise.all(
+        numbered('', 10).flatMap(({ value: key }, at) => [
+          pairs.put(key, 'first', { ifIndex: 0 }),
+          conflicts(pairs.put('old', 'no', { ifIndex: from }), from + 1),
+          conflicts(pairs.put(key, 'no', { ifIndex: 0 }), from + 2 + at),
+          conflicts(pairs.put(key, 'no', { ifIndex: 0 }), from + 2 + at),
+          conflicts(pairs.delete('none', { ifIndex: from }), 0),
+        ]),
+      );
+      expect(await added()).toHaveLength(12);
     });
 
     test('close waits for appends, ends readers, and refuses new calls with BAD_COMMAND', async () => {

@@ -89,7 +89,7 @@ test('the texts of errors fit members too, not only logs', async () => {
   const missing = await send('DELETE', '/v1/members/7');
   expect([missing.status, await missing.json()]).toEqual([
     404,
-    expect.objectContaining({ title: 'There is no such log or member' }),
+    expect.objectContaining({ title: 'There is no such log, pair or member' }),
   ]);
   const large = await send('POST', '/v1/members', { address: 'a'.repeat(2 ** 22) });
   expect([large.status, await large.json()]).toEqual([

@@ -1,0 +1,100 @@
+import { pairPageSchema, pairSchema } from '../../../../src/http/contract/schemas';
+import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
+import { TestServer } from '../../../support/fakes/FakeHttpNode';
+
+const PUT = { method: 'PUT', body: '{"value":""}' };
+const DELETE = { method: 'DELETE' };
+
+describe('a node with pairs', () => {
+  let node: ServedNode;
+  beforeAll(async () => (node = await servedNode()));
+  afterAll(() => node.stop());
+
+  async function send(path: string, init?: RequestInit): Promise<[number, Record<string, unknown>]> {
+    const answer = await node.fetch(path, init);
+    return [answer.status, (await answer.json()) as Record<string, unknown>];
+  }
+
+  test.each(['config/flags', 'a//b/', '/', 'x/log', 'a%2Fb', '%25%3F%00%0A', 'a+b'])(
+    'puts, reads and deletes /v1/kv/%s',
+    async (name) => {
+      const [path, key] = [`/v1/kv/${name}`, decodeURIComponent(name)];
+      const [status, { index, createdAt, kv }] = await send(path, PUT);
+      expect([status, kv]).toEqual([201, 'put']);
+      expect(await send(path)).toEqual([200, pairSchema.parse({ key, value: '', index, createdAt })]);
+      expect(await send(path, DELETE)).toMatchObject([201, { kv: 'delete', log: { key } }]);
+      expect(await send(path)).toMatchObject([404, { code: 'NOT_FOUND' }]);
+    },
+  );
+
+  test('stores a named put once, and checks Mokka-If-Index', async () => {
+    const once = { ...PUT, headers: { 'idempotency-key': 'once', 'mokka-if-index': '0' } };
+    const first = await send('/v1/kv/once', once);
+    expect(await send('/v1/kv/once', once)).toEqual(first);
+    expect(await send('/v1/kv/once', { ...DELETE, headers: { 'mokka-if-index': '0' } })).toMatchObject([
+      412,
+      { code: 'CONDITION_FAILED', lastIndex: first[1]['index'] },
+    ]);
+  });
+
+  test('lists pages in the order of UTF-8, which no cache may keep', async () => {
+    for (const key of ['🍵', '\uffff', 'a']) await node.log.kv('page/').put(key, '');
+    const answer = await node.fetch('/v1/kv?keyPrefix=page/&limit=2');
+    expect(answer.headers.get('cache-control')).toBe('no-store');
+    const { pairs, next, index } = pairPageSchema.parse(await answer.json());
+    expect(pairs.map(({ key }) => key)).toEqual(['page/a', 'page/\uffff']);
+    expect(await send(`/v1/kv?keyPrefix=page/&after=${next ?? ''}`)).toMatchObject([
+      200,
+      { pairs: [{ key: 'page/🍵' }], next: null, index },
+    ]);
+  });
+
+  test.each<[string, RequestInit]>([
+    ['/v1/kv/a?ifIndex=0', PUT],
+    ['/v1/kv/a?b', DELETE],
+    ['/v1/kv/%ff', PUT],
+    ['/v1/kv/a', { ...PUT, body: '{"value":{}}' }],
+    ['/v1/kv/a', { ...PUT, body: '{"value":"","ifIndex":0}' }],
+    ['/v1/kv/a', { ...DELETE, body: '{"ifIndex":1}' }],
+    ['/v1/kv/a', { ...PUT, headers: { 'mokka-if-key-last': '0' } }],
+    ['/v1/kv/a', { ...DELETE, headers: { 'mokka-ifindex': '0' } }],
+    ['/v1/log', { method: 'POST', body: '{"key":"a","value":"b","kv":"delete"}' }],
+    ['/v1/log', { method: 'POST', body: '{"key":"a","value":"b"}', headers: { 'mokka-if-index': '0' } }],
+    ['/v1/kv?prefix=a', {}],
+    ['/v1/kv?after=%ff', {}],
+    ['/v1/kv?key=', {}],
+    ['/v1/kv?key=a&after=a', {}],
+  ])('refuses %s with %j, and stores nothing', async (path, init) => {
+    const { index } = await node.log.info();
+    expect(await send(path, init)).toMatchObject([400, { code: 'BAD_ARGUMENT' }]);
+    expect(await node.log.get(index + 1)).toBeNull();
+  });
+});
+
+describe('a program’s own node', () => {
+  let opened: TestServer;
+  beforeAll(async () => (opened = await TestServer.open()));
+  afterAll(() => opened.close());
+
+  test.each([
+    ['PUT', '/v1/kv/a', 'append', 'read', 'CHANGE_REFUSED'],
+    ['DELETE', '/v1/kv/a', 'append', 'read', 'CHANGE_REFUSED'],
+    ['GET', '/v1/kv/a', 'read', 'append', 'BAD_COMMAND'],
+    ['GET', '/v1/kv', 'read', 'append', 'BAD_COMMAND'],
+  ])('admits %s %s with the scope %s, not %s, and answers %s', async (method, path, scope, other, code) => {
+    const send = async (token: string): Promise<unknown> => {
+      const headers = { authorization: `Bearer token-of-${token}`, 'content-type': 'application/json' };
+      return (await opened.fetch(path, { ...(method === 'PUT' ? PUT : { method }), headers })).json();
+    };
+    expect([await send(scope), await send(other)]).toMatchObject([{ code }, { code: 'FORBIDDEN' }]);
+  });
+
+  test.each(['application/json', 'application/x-ndjson'])(
+    'stores no put in %s as an append',
+    async (type) => {
+      const answer = await opened.post({ key: 'a', value: '', kv: 'put' }, { 'content-type': type });
+      expect(await answer.text()).toContain('"code":"CHANGE_REFUSED"');
+      expect(opened.node.log).toEqual([]);
+    },
+  );
+});
