@@ -56,9 +56,6 @@ test('before connect, push and get fail with NODE_UNREACHABLE; an unhandled fata
   }
 });
 
-/** The output of the program in docs/library.md about its map. */
-const MAP_AFTER_3 = 'after log 3: {"super":"test","color":"dark blue"}\n';
-
 describe('the TCPMokka program of docs/library.md', () => {
   let directory: string;
   let env: NodeJS.ProcessEnv;
@@ -111,8 +108,11 @@ describe('the TCPMokka program of docs/library.md', () => {
     await kill(first, 'SIGKILL');
     const second = await start();
     expect(second.stdout).toMatch(/index: 3,/);
-    // Its map is that of before it was killed.
-    await until(SERVES_WITHIN_MS, 'its map', () => second.stdout.includes(MAP_AFTER_3) || undefined);
+    await until(
+      SERVES_WITHIN_MS,
+      'it follows',
+      () => second.stdout.includes('after log 3: super is test') || undefined,
+    );
     expect(run('cli', ['get_log', '2'])).toMatchObject({
       status: 0,
       stdout: expect.stringContaining('dark blue') as string,

@@ -1,0 +1,67 @@
+import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
+import { textOf } from '../../support/pages';
+import { BY_TS_NODE } from '../../support/processes/programs';
+import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
+import { REPOSITORY } from '../../support/repository';
+import { until } from '../../support/until';
+import { AppendGate } from './AppendGate';
+import { commandsOf, STEP_MS_MAX } from './examples';
+
+let node: ServedNode;
+const started: StartedProgram[] = [];
+beforeAll(async () => (node = await servedNode()));
+afterAll(() => node.stop());
+afterEach(() => started.splice(0).forEach(({ child }) => child.kill('SIGKILL')));
+
+/** Starts a command of the page. */
+function start(line = '', MOKKA_URL = node.url): StartedProgram {
+  const words = /^npx ts-node (.*?) +#/.exec(line)?.[1]?.split(' ') ?? [];
+  const env = { ...process.env, MOKKA_URL, MOKKA_TOKEN: node.token, PERIOD_MS: '50' };
+  const program = new StartedProgram([process.execPath, ...BY_TS_NODE, ...words], { env, cwd: REPOSITORY });
+  started.push(program);
+  return program;
+}
+
+function eventually(what: string, holds: () => boolean): Promise<unknown> {
+  return until(
+    STEP_MS_MAX,
+    what,
+    () => holds() || undefined,
+    () => started.map(({ printed }) => printed).join('\n'),
+  );
+}
+
+test('three instances share their settings, although one starts after a trim', async () => {
+  const [instance, set, remove] = commandsOf('Shared settings');
+  const instances = [start(instance), start(instance)];
+  const allPrint = (line: string) =>
+    eventually(`all print ${line}`, () => instances.every(({ lines }) => lines.at(-1) === line));
+  expect(await start(set).ended).toMatchObject({ status: 0 });
+  await node.log.trim((await node.log.info()).index);
+  instances.push(start(instance));
+  await allPrint('{"dark":true}');
+  expect(await start(remove).ended).toMatchObject({ status: 0 });
+  await allPrint('{}');
+});
+
+test('three instances that compete for a job never run it twice, also after a trim', async () => {
+  // So all three claim their first run with the same index.
+  const gate = await AppendGate.before(Number(new URL(node.url).port), 3);
+  const instances = gate.addresses.map((url) => start(commandsOf('A job that runs once')[0], url));
+  const runs = (): string[] => instances.flatMap(({ lines }) => lines);
+  await eventually('10 runs', () => runs().length >= 10);
+  await node.log.trim((await node.log.info()).committedIndex);
+  const wanted = runs().length + 10;
+  await eventually('10 more runs', () => runs().length >= wanted);
+  gate.close();
+  expect([...new Set(runs())]).toEqual(runs());
+  expect(instances.map(({ child }) => child.exitCode)).toEqual([null, null, null]);
+});
+
+test('the program of docs/pairs.md prints the lines in its comments', async () => {
+  const code = /```js\n([^]*?)```/.exec(textOf('docs/pairs.md'))?.[1] ?? '';
+  const stdout = [...code.matchAll(/console.*\/\/ (.*\n)/g)].map(([, line]) => line).join('');
+  expect(
+    await runToEnd([process.execPath, '--input-type=module', '-e', code], { cwd: REPOSITORY }),
+  ).toMatchObject({ status: 0, stdout });
+});
