@@ -5,17 +5,18 @@ import { defineProgram } from '../cli/shell/Program';
 import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { limitHeap } from '../cli/transfer/limitHeap';
-import type { LogEntry } from '../client';
 import { stdoutJson } from '../cli/process/stdoutJson';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { indexOrTime, TIME_FORMS } from '../cli/shell/indexOrTime';
 import { exportPages } from '../cli/transfer/exportPages';
+import { pairsOverHttp, type ExportedLog } from '../cli/transfer/exportPairs';
 import { keyBytes } from '../entry/Entry';
 import { TRANSFER_DEADLINE_MS } from '../limits';
 
 const USAGE = `npx mokka-cluster export [--from N] [--to N] [--key K] > FILE
 
 Writes the logs committed so far to stdout, oldest first, as one line of JSON each. import reads this format.
+Without --from and --to, the pairs whose puts are trimmed come first.
 ${DEFAULT_CLUSTER_HELP}
 N is an index, or a time such as ${TIME_FORMS}.`;
 
@@ -42,6 +43,7 @@ export const program = defineProgram(USAGE, {
     limitHeap();
     await exportPages(
       client,
+      pairsOverHttp(client, key),
       { from, to, key },
       {
         write,
@@ -58,7 +60,7 @@ export const program = defineProgram(USAGE, {
 });
 
 /** Resolves when stdout has taken the logs. If it fails, watchOutput ends the process. */
-function write(logs: readonly LogEntry[]): Promise<void> {
+function write(logs: readonly ExportedLog[]): Promise<void> {
   const text = logs.map((entry) => `${stdoutJson(entry)}\n`).join('');
   return new Promise((resolve) => process.stdout.write(text, () => resolve()));
 }

@@ -161,7 +161,9 @@ export class FileImport {
     logs: readonly InputLog[],
     options: AppendManyOptions,
   ): Promise<Appended> {
-    const named = logs.map(({ key, value, line }) => ({ key, value, nonce: line }));
+    const named = logs.map(({ key, value, kv, line: nonce }) =>
+      kv === undefined ? { key, value, nonce } : { key, value, kv, nonce },
+    );
     const appended = await client.appendMany(named, { ...options, signal: this.parts.signal });
     this.stored += appended.count;
     return appended;

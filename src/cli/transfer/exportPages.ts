@@ -1,6 +1,7 @@
-import { TrimmedError, type LogClient, type LogEntry, type LogPage } from '../../client';
+import { TrimmedError, type LogClient, type LogPage } from '../../client';
 import { indexAt, lastIndex, type GetLog } from '../../client/findIndex';
 import { LIST_ENTRIES_MAX, TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
+import { exportPairs, type ExportedLog, type ReadPairs } from './exportPairs';
 import { readAhead } from './readAhead';
 import { withEnding } from './transferErrors';
 
@@ -25,7 +26,7 @@ interface Range {
 /** Where an export goes. */
 export interface ExportOutput {
   /** Resolves when more logs may follow. */
-  write(logs: readonly LogEntry[]): Promise<void>;
+  write(logs: readonly ExportedLog[]): Promise<void>;
   /** Is called with the number of indexes that are done, and of all. */
   onProgress(done: number, total: number): void;
   /** Is called with a sentence for the user. */
@@ -33,24 +34,26 @@ export interface ExportOutput {
 }
 
 /**
- * Writes the selected logs among those that are committed when it begins, oldest first, and all from one cluster.
+ * Writes the selected logs among those that are committed when it begins, oldest first, and all from one cluster. Without a
+ * range, the pairs whose puts are trimmed come first, and the logs go on to the moment at which the last of them was read.
  *
  * @throws RequestError, whose message says how far the export has come
  */
 export async function exportPages(
   client: ExportClient,
+  readPairs: ReadPairs,
   selection: Selection,
   output: ExportOutput,
 ): Promise<void> {
   const { key } = selection;
-  let writtenTo: number | null = null;
+  let outcome = 'nothing was exported';
   try {
     const info = await client.info({ deadline: TRANSFER_FIRST_DEADLINE_MS });
     const get: GetLog = (index) => client.get(index);
     const range = await rangeOf(selection, (time) => indexAt(time, info.committedIndex, get));
-    const end = await lastIndex(info.committedIndex, get, range.to);
+    let end = await lastIndex(info.committedIndex, get, range.to);
     // A node that has just started may have learnt it meanwhile.
-    const identity = info.identity ?? (await client.info()).identity;
+    const identity = info.identity ?? (await client.info()).identity ?? null;
     const read = async (from: number): Promise<LogPage> => {
       if (from > end) return { logs: [], next: from, upToDate: true };
       return client.entries({
@@ -63,18 +66,23 @@ export async function exportPages(
     const { from, page: first } = await firstPage(read, range);
     if (selection.from === undefined && from > 1)
       output.note(`the logs up to ${from - 1} are trimmed: the export begins after them`);
-    for await (const { logs, next } of readAhead(pagesFrom(first, read))) {
+    let { upToDate } = first;
+    if (from > 1 && (selection.from ?? selection.to) === undefined) {
+      const needed = await exportPairs(readPairs, { ...info, identity, floor: from - 1 }, (puts) => {
+        outcome = 'the export is incomplete: it has only some pairs';
+        return output.write(puts);
+      });
+      end = Math.max(end, needed);
+      upToDate &&= first.next > end;
+    }
+    for await (const { logs, next } of readAhead(pagesFrom({ ...first, upToDate }, read))) {
       await output.write(logs.filter(({ index }) => index <= end));
-      writtenTo = Math.min(next - 1, end);
+      const writtenTo = Math.min(next - 1, end);
+      outcome = `the export is incomplete: it has the logs up to ${writtenTo}`;
       output.onProgress(writtenTo - from + 1, end - from + 1);
     }
   } catch (thrown) {
-    throw withEnding(
-      thrown,
-      writtenTo === null
-        ? 'nothing was exported'
-        : `the export is incomplete: it has the logs up to ${writtenTo}`,
-    );
+    throw withEnding(thrown, outcome);
   }
 }
 

@@ -20,7 +20,7 @@ export async function importStream(
   async function* logs(): AsyncGenerator<NewLog> {
     let read = 0;
     for await (const some of readLogs(chunksOf(input), 'stdin')) {
-      for (const { key, value } of some) yield { key, value };
+      for (const { key, value, kv } of some) yield kv === undefined ? { key, value } : { key, value, kv };
       onProgress((read += some.length));
     }
   }

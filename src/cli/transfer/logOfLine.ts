@@ -1,4 +1,5 @@
 /** Reads the log in one line of an import. It refuses all that a node would refuse. */
+import type { PairWrite } from '../../entry/Entry';
 import { RequestError, toError } from '../../errors';
 import { HTTP_BODY_BYTES_MAX } from '../../limits/http';
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../../limits/log';
@@ -9,24 +10,25 @@ import { jsonFields, stringOf, type JsonField } from './jsonFields';
 export interface InputLog {
   readonly key: string;
   readonly value: string;
+  readonly kv?: PairWrite | undefined;
   /** The number of its line, from 1. Blank lines count. */
   readonly line: number;
 }
 
-type KeyAndValue = Pick<InputLog, 'key' | 'value'>;
+type Content = Omit<InputLog, 'line'>;
 
-/** The groups are a key without escapes, and the source of the value. */
+/** The groups are a key without escapes, the source of the value, and that of `kv`. */
 const USUAL_LOG = /^\{"key": ?"([ !#-[\]-\uffff]*)", ?"value":([^]*)\}$/;
 const USUAL_ENTRY =
-  /^\{"index":[1-9]\d*,"term":[1-9]\d*,"hash":"\w*","createdAt":[1-9]\d*,"log":\{"key":"([ !#-[\]-\uffff]*)","value":\{"value":([^]*),"nonce":(?:0|[1-9]\d*)\}\}\}$/;
+  /^\{"index":[1-9]\d*,"term":[1-9]\d*,"hash":"\w*","createdAt":[1-9]\d*,"log":\{"key":"([ !#-[\]-\uffff]*)","value":\{"value":([^]*),"nonce":(?:0|[1-9]\d*)\}\}(?:,"kv":("put"|"delete"))?\}$/;
 
 const OF_LOG = ['key', 'value'];
-/** Only `log` is imported. The cluster makes the others anew. */
+/** Of these only `log` is imported. The cluster makes the others anew. */
 const OF_ENTRY = ['log', 'index', 'term', 'hash', 'createdAt'];
 const OF_ENTRY_VALUE = ['value', 'nonce'];
 
 /** Fields of a line in a request over HTTP. */
-const OF_APPEND = ['ifLast', 'ifKeyLast', 'idempotencyKey', 'session', 'nonce', 'since'];
+const OF_APPEND = ['ifLast', 'ifKeyLast', 'ifIndex', 'idempotencyKey', 'session', 'nonce', 'since'];
 
 /** A character of a string has at most this many bytes in UTF-8, and as JSON. */
 const UTF8_BYTES_A_CHARACTER = 3;
@@ -42,39 +44,51 @@ const HALF_PAIR = /\p{Surrogate}/u;
  * @throws RequestError BAD_ARGUMENT or TOO_LARGE, whose message continues "line N: "
  */
 export function logOfLine(text: string, line: number): InputLog {
-  const { key, value } = usualLog(text) ?? anyLog(text);
+  const { key, value, kv } = usualLog(text) ?? anyLog(text);
   if (key === '') throw bad('the key is empty: give one of at least one character');
   checkText('key', key, KEY_BYTES_MAX);
   checkText('value', value, VALUE_BYTES_MAX);
   checkRequest(key, value);
-  return { key, value, line };
+  if (kv === 'delete' && value !== '') throw bad('a delete stores no value: make "value" empty');
+  return kv === undefined ? { key, value, line } : { key, value, kv, line };
 }
 
 /** Reads the two usual forms of a line in less than half the time. null: the line has another form, or is bad. */
-function usualLog(text: string): KeyAndValue | null {
+function usualLog(text: string): Content | null {
   const match = USUAL_LOG.exec(text) ?? USUAL_ENTRY.exec(text);
   const [key, source] = [match?.[1], match?.[2]];
   if (key === undefined || source === undefined) return null;
   try {
     // This fails if more fields follow the value.
     const parsed: unknown = JSON.parse(source);
-    return { key, value: typeof parsed === 'string' ? parsed : source.trim() };
+    return { key, value: typeof parsed === 'string' ? parsed : source.trim(), kv: pairWriteOf(match?.[3]) };
   } catch {
     return null;
   }
 }
 
-function anyLog(text: string): KeyAndValue {
+function anyLog(text: string): Content {
   try {
     JSON.parse(text);
   } catch (thrown) {
     throw bad(`it is not JSON (${toError(thrown).message})`);
   }
-  const fields = fieldsOf(text, 'it');
+  const all = fieldsOf(text, 'it');
+  const fields = all.filter(({ name }) => name !== 'kv');
+  const kv = pairWriteOf(fields.length < all.length ? sourceOf(all, 'kv') : undefined);
   const isEntry = fields.some(({ name }) => name === 'log') && fields.every(({ name }) => name !== 'key');
+  if (kv === 'delete' && !isEntry && fields.every(({ name }) => name !== 'value'))
+    fields.push({ name: 'value', source: '""' });
   const [key, value] = isEntry ? sourcesOfEntry(fields) : sourcesOfLog(fields);
   if (!key.startsWith('"')) throw bad('the key is not a string: put it in double quotes');
-  return { key: stringOf(key), value: value.startsWith('"') ? stringOf(value) : value };
+  return { key: stringOf(key), value: value.startsWith('"') ? stringOf(value) : value, kv };
+}
+
+function pairWriteOf(source: string | undefined): PairWrite | undefined {
+  if (source === undefined) return undefined;
+  const kv: unknown = JSON.parse(source);
+  if (kv === 'put' || kv === 'delete') return kv;
+  throw bad('the field "kv" must be "put" or "delete": move other data into "value", or remove it');
 }
 
 function fieldsOf(source: string, subject: string): JsonField[] {

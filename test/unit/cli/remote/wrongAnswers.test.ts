@@ -1,6 +1,7 @@
 import { ClusterOverHttp } from '../../../../src/cli/remote/ClusterOverHttp';
 import { PagedLogs } from '../../../../src/cli/remote/PagedLogs';
 import { exportPages } from '../../../../src/cli/transfer/exportPages';
+import { pairsOverHttp } from '../../../../src/cli/transfer/exportPairs';
 import { connect, type LogClient } from '../../../../src/client';
 import { errorOf, fake, stopFakes } from '../../../support/fakes/clientFixture';
 import { entry, refuse, respond } from '../../../support/fakes/FakeNode';
@@ -88,6 +89,7 @@ function exportOf(client: LogClient, written: unknown[] = []): Promise<void> {
   const write = (logs: readonly unknown[]): Promise<void> => Promise.resolve(void written.push(...logs));
   return exportPages(
     client,
+    pairsOverHttp(client, undefined),
     { from: undefined, to: 5, key: undefined },
     { write, onProgress: jest.fn(), note: jest.fn() },
   );

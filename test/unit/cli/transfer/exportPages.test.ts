@@ -7,6 +7,7 @@ import {
   type NodeInfo,
 } from '../../../../src/client';
 import { exportPages, type ExportClient, type Selection } from '../../../../src/cli/transfer/exportPages';
+import type { ReadPairs } from '../../../../src/cli/transfer/exportPairs';
 
 const PAGE = 10;
 
@@ -14,6 +15,9 @@ const PAGE = 10;
 class ChangingLog implements ExportClient {
   floor = 0;
   lag = 0;
+  level = 0;
+  /** The indexes of the pairs, which are their keys too; null: the node's release has none. */
+  puts: number[] | null = null;
   identity = 'a';
   pages = 0;
   onRequest: () => void = () => undefined;
@@ -21,7 +25,11 @@ class ChangingLog implements ExportClient {
   constructor(public last: number) {}
 
   info: ExportClient['info'] = () =>
-    Promise.resolve({ committedIndex: this.last - this.lag, identity: this.identity } as NodeInfo);
+    Promise.resolve({
+      committedIndex: this.last - this.lag,
+      identity: this.identity,
+      level: this.level,
+    } as NodeInfo);
 
   get: ExportClient['get'] = async (index) => {
     await this.check(index);
@@ -35,6 +43,18 @@ class ChangingLog implements ExportClient {
     const next = Math.min(from + PAGE, this.last + 1);
     const logs = Array.from({ length: next - from }, (_, at) => ({ index: from + at }) as LogEntry);
     return { logs, next, upToDate: next > this.last };
+  };
+
+  pairs: ReadPairs = (after) => {
+    if (this.puts === null) return Promise.reject(new RequestError('BAD_COMMAND', 'no pairs'));
+    const rest = this.puts.filter((index) => index > Number(after));
+    const pairs = rest.slice(0, 1).map((index) => ({ key: String(index), value: '', index, createdAt: 1 }));
+    return Promise.resolve({
+      pairs,
+      next: rest.length > 1 ? String(rest[0]) : null,
+      index: this.last,
+      identity: this.identity,
+    });
   };
 
   private check(index: number): Promise<void> {
@@ -51,6 +71,7 @@ async function exported(
   const result = { indexes: [] as number[], notes: [] as string[] };
   await exportPages(
     log,
+    log.pairs,
     { from: undefined, to: undefined, key: undefined, ...selection },
     {
       write: async (logs) => {
@@ -136,4 +157,45 @@ test('an export from a node that has just started reads the cluster that the nod
   const log = new ChangingLog(5);
   jest.spyOn(log, 'info').mockResolvedValueOnce({ committedIndex: 0, identity: null } as NodeInfo);
   expect((await exported(log)).indexes).toEqual(range(1, 5));
+});
+
+describe('an export of a trimmed log with pairs', () => {
+  const withPairs = (floor = 20): ChangingLog =>
+    Object.assign(new ChangingLog(22), { floor, level: 2, puts: [3, 20, 21] });
+
+  test.each<[Partial<Selection>, number[]]>([
+    [{}, [3, 20, 21, 22]],
+    [{ from: 21 }, [21, 22]],
+    [{ to: 21 }, [21]],
+  ])('with %j has the indexes %j', async (selection, indexes) => {
+    expect(await exported(withPairs(), selection)).toMatchObject({ indexes });
+  });
+
+  test.each([
+    [20, [3, 21, 22, 23]],
+    [22, [3, 21, 23]],
+  ])(
+    'with the floor %i has the put that replaced a pair before its page was read',
+    async (floor, indexes) => {
+      const log = withPairs(floor);
+      const replace = (): void => void Object.assign(log, { last: 23, puts: [3, 21, 23] });
+      expect(await exported(log, {}, replace)).toMatchObject({ indexes });
+    },
+  );
+
+  test.each([
+    ['TRIMMED', { last: 23, floor: 23, puts: [20, 21] }, 'it has the logs up to 22'],
+    ['POSITION_FOREIGN', { identity: 'b' }, 'it has only some pairs'],
+  ])('fails with %s if %j happens among the pairs', async (code, change, ending) => {
+    const log = withPairs();
+    const result = exported(log, {}, () => void Object.assign(log, change));
+    await expect(result).rejects.toMatchObject({ code });
+    await expect(result).rejects.toThrow(ending);
+  });
+
+  test('fails at a node that cannot read them', async () => {
+    await expect(exported(Object.assign(withPairs(), { puts: null }))).rejects.toThrow(
+      'nothing was exported',
+    );
+  });
 });

@@ -1,0 +1,54 @@
+import type { NodeInfo, Pair, PairPage } from '../../api';
+import type { LogClient } from '../../client';
+import { CALLS } from '../../client/LogClient';
+import { PairPages } from '../../client/PairPages';
+import { RequestError } from '../../errors';
+import { PAIRS_LEVEL } from '../../storage/LogStore';
+
+/** Reads the selected pairs after a key, or the first ones. `identity` is that of the cluster that answered. */
+export type ReadPairs = (after: string | null) => Promise<PairPage & { readonly identity: string | null }>;
+
+/** A line of an export. That of a trimmed put lacks term, hash and nonce, which the cluster no longer has. */
+export interface ExportedLog {
+  readonly index: number;
+  readonly createdAt: number;
+  readonly log: { readonly key: string; readonly value: { readonly value: string } };
+  readonly kv?: string;
+}
+
+/** Reads all pairs, or that of one key. */
+export function pairsOverHttp(client: LogClient, key: string | undefined): ReadPairs {
+  const pages = new PairPages(client[CALLS], { key }, {});
+  return async (after) => ({ ...(await pages.read(after)), identity: pages.logs.cluster });
+}
+
+/**
+ * Writes the pairs whose puts are at or below a floor. Returns the index up to which the logs after that floor must follow.
+ *
+ * Each page is as of its own moment. A pair that does not change is in its page. Every change up to the last page is among these
+ * logs, and an import applies it after the pairs. So the import ends with the pairs as of the last log.
+ */
+export async function exportPairs(
+  read: ReadPairs,
+  { floor, identity = null, level = 0 }: Pick<NodeInfo, 'floor' | 'identity' | 'level'>,
+  write: (logs: readonly ExportedLog[]) => Promise<void>,
+): Promise<number> {
+  let page = await read(null).catch((thrown: unknown) => {
+    // For earlier releases: their nodes have no pairs.
+    if (level < PAIRS_LEVEL && thrown instanceof RequestError && thrown.code === 'BAD_COMMAND') return null;
+    throw thrown;
+  });
+  if (page === null) return 0;
+  for (;;) {
+    if (identity !== null && (page.identity ?? identity) !== identity)
+      throw new RequestError('POSITION_FOREIGN', 'the cluster was restored or replaced: export again');
+    const trimmed = page.pairs.filter(({ index }) => index <= floor);
+    if (trimmed.length > 0) await write(trimmed.map(putOf));
+    if (page.next === null) return page.index;
+    page = await read(page.next);
+  }
+}
+
+function putOf({ index, createdAt, key, value }: Pair): ExportedLog {
+  return { index, createdAt, log: { key, value: { value } }, kv: 'put' };
+}
