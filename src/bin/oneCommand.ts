@@ -1,5 +1,6 @@
 /** `mokka-cluster COMMAND…`: runs one command on a node, through the socket in its data directory or over HTTP. */
 import { COMMANDS, isCommand, shownCommands, unknownCommand } from '../cli/commands/CommandTable';
+import { isPairCommand, KV, PAIR_OPTIONS } from '../cli/commands/pairWords';
 import { runOneShot } from '../cli/shell/oneShot';
 import { parseOptions } from '../cli/shell/parseOptions';
 import type { Program, Shell } from '../cli/shell/Program';
@@ -8,7 +9,7 @@ import { shellHelp } from '../cli/shell/shellHelp';
 import { COMMAND_OPTIONS, oneShotOf, type Call } from '../cli/shell/shellWords';
 import { PROGRAMS } from './programs';
 
-export function commandProgram({ name, leading }: Call, shell: Shell): Program<typeof COMMAND_OPTIONS> {
+export function commandProgram({ name, leading, args }: Call, shell: Shell): Program<typeof COMMAND_OPTIONS> {
   const named = name === undefined ? [] : [name];
   return {
     get help() {
@@ -16,13 +17,19 @@ export function commandProgram({ name, leading }: Call, shell: Shell): Program<t
     },
     options: COMMAND_OPTIONS,
     takesWords: true,
-    npmMayTake: name === 'trim' ? [] : ['yes'],
+    npmMayTake: [
+      ...(name === 'trim' ? [] : ['yes']),
+      ...(isPairCommand(name) ? [] : Object.keys(PAIR_OPTIONS)),
+    ],
     check: () => {
       requireUtf8();
       // The word after an unknown option may be its value, and not a mistyped command.
       parseOptions(leading, COMMAND_OPTIONS);
       const names = [...shownCommands(COMMANDS), ...PROGRAMS].map((each) => each.name);
-      if (name !== undefined && !isCommand(name)) throw unknownCommand(name, names);
+      const isHelpOfKv = name === KV && parseOptions(args, COMMAND_OPTIONS).wantsHelp;
+      if (isPairCommand(name))
+        parseOptions(args, COMMAND_OPTIONS, 'put -- before a key or value that begins with a dash');
+      if (name !== undefined && !isCommand(name) && !isHelpOfKv) throw unknownCommand(name, names);
     },
     run: (values, words) => runOneShot(oneShotOf(values, [...named, ...words]), shell, PROGRAMS),
   };

@@ -73,6 +73,9 @@ export const SOCKET_IDLE_MS_MAX = 60_000;
 /** How long `npm run cli` waits for an answer, ms: longer than a node retries a push. */
 export const CLIENT_ANSWER_MS_MAX = 20_000;
 
+/** The same for a trim, also with --url. The leader may first copy PAIR_BYTES_MAX, which takes minutes on a busy cluster. */
+export const TRIM_ANSWER_MS_MAX = 600_000;
+
 /**
  * When a node leaves a line of `npm run cli` unanswered for this time, ms, the client checks whether the node answers
  * at all.

@@ -40,11 +40,11 @@ const ENDS_ADDS: Readonly<Record<RequestErrorCode, boolean>> = {
   STORE_FULL: true,
   TRIMMED: true,
   HISTORIES_DIFFER: true,
+  CHANGE_REFUSED: true,
   INTERNAL: true,
   BAD_COMMAND: false,
   NOT_FOUND: false,
   POSITION_FOREIGN: false,
-  CHANGE_REFUSED: false,
   UNAUTHENTICATED: false,
   FORBIDDEN: false,
 };
@@ -77,6 +77,7 @@ export class NodeMetrics {
   ) {
     this.measureElection();
     this.measureLog();
+    this.measurePairs();
     this.measurePeers();
     this.measurePrograms();
     this.measureProcess();
@@ -163,6 +164,18 @@ export class NodeMetrics {
     metrics.gauge(
       { name: 'mokka_followers', help: 'Readers that follow the log of this node.' },
       ({ followers }) => followers,
+    );
+  }
+
+  private measurePairs(): void {
+    const { metrics } = this;
+    metrics.gauge(
+      { name: 'mokka_pairs', help: 'Pairs that this node knows.' },
+      ({ info }) => info.pairs ?? 0,
+    );
+    metrics.gauge(
+      { name: 'mokka_pair_bytes', help: 'Bytes of the keys and values of the pairs that this node knows.' },
+      ({ info }) => info.pairBytes ?? 0,
     );
   }
 

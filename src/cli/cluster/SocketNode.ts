@@ -1,12 +1,23 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { RequestError } from '../../errors';
 import { LIST_ENTRIES_MAX, NODE_START_MS_MAX } from '../../limits';
-import type { ClusterNode, Db, LogHistory, PushApi, MemberStatus, NodeInfo, Trimmed } from '../../api';
+import type {
+  ClusterNode,
+  Db,
+  LogHistory,
+  PushApi,
+  MemberStatus,
+  NodeInfo,
+  PairPage,
+  PairReader,
+  Trimmed,
+} from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import type { WatchedNode } from './ClusterWatch';
 import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
 import { exactAddLine } from '../commands/addWords';
 import { exactGetLine, exactHistoryLine } from '../commands/keyCommands';
+import { exactPairLine } from '../commands/pairWords';
 
 /** Pause between two tries to connect to a node that is starting, ms. */
 const CONNECT_AGAIN_MS = 50;
@@ -52,8 +63,20 @@ export class SocketNode implements ClusterNode, WatchedNode {
 
   /** The node picks the nonce of each push. A given nonce is not sent. */
   readonly logApi: PushApi = {
-    push: async (key, { value }, condition = {}) =>
-      (await this.writes.request(exactAddLine({ key, value, condition }), { writes: true })) as LogEntry,
+    push: async (key, { value }, condition = {}) => {
+      const { kv, ifIndex } = condition;
+      const line =
+        kv === undefined
+          ? exactAddLine({ key, value, condition })
+          : exactPairLine(`kv ${kv}`, { key, value, ifIndex });
+      return (await this.writes.request(line, { writes: true })) as LogEntry;
+    },
+  };
+
+  readonly pairs: PairReader = {
+    get: (key) => this.read(exactPairLine('kv get', { key })),
+    page: async ({ keyPrefix: key = '', ...rest } = {}) =>
+      (await this.reads.request(exactPairLine('kv list', { key, ...rest }))) as PairPage,
   };
 
   async trim(index: number): Promise<Trimmed> {
@@ -87,9 +110,9 @@ export class SocketNode implements ClusterNode, WatchedNode {
     this.polls.close();
   }
 
-  private async read(line: string): Promise<LogEntry | null> {
+  private async read<Found>(line: string): Promise<Found | null> {
     try {
-      return (await this.reads.request(line)) as LogEntry;
+      return (await this.reads.request(line)) as Found;
     } catch (thrown) {
       if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
       throw thrown;

@@ -1,6 +1,5 @@
 import { RequestError } from '../../errors';
-import type { ClusterNode } from '../../api';
-import type { Command } from '../commands/Command';
+import type { Command, CommandNode } from '../commands/Command';
 import { COMMANDS } from '../commands/CommandTable';
 import { wrap } from '../render/render';
 
@@ -54,10 +53,13 @@ export function clusterCommands(control: ClusterControl): readonly Command[] {
 }
 
 /** Forwards each call to the node that is in use at that time. */
-export function nodeInUse(inUse: () => ClusterNode): ClusterNode {
+export function nodeInUse(inUse: () => CommandNode): CommandNode {
   return {
     trim: (index) => inUse().trim(index),
     logApi: { push: (key, value, options) => inUse().logApi.push(key, value, options) },
+    get pairs() {
+      return inUse().pairs;
+    },
     getDb: () => inUse().getDb(),
   };
 }

@@ -1,5 +1,5 @@
 /** The contract of a command, which every prompt, pipe and socket runs. */
-import type { ClusterNode, MemberStatus } from '../../api';
+import type { ClusterNode, MemberStatus, PairReader } from '../../api';
 import type { TextPieces } from '../answers/AnswerWriter';
 import type { CommandLoad } from '../answers/CommandLoad';
 import type { Style } from '../render/render';
@@ -11,9 +11,15 @@ export interface ClusterStatus {
   readonly level?: number;
 }
 
+/** The node on which commands run. */
+export interface CommandNode extends ClusterNode {
+  /** Missing in a program's own node. */
+  readonly pairs?: PairReader | undefined;
+}
+
 /** The environment in which a command runs. */
 export interface CommandContext {
-  readonly node: ClusterNode;
+  readonly node: CommandNode;
   /** All available commands. If left out, those of a node. */
   readonly commands?: readonly Command[];
   /** Limits shared by all prompts of a process. If left out, the prompt has its own. */
@@ -29,13 +35,15 @@ export interface CommandContext {
  * order of the lines.
  * - `write`: waits until all earlier writes have started, so that adds overlap.
  * - `read`: waits until all earlier writes are answered, so that it sees their logs.
+ * - `lookup`: as `read`, and later writes wait for its answer, since they could replace what it reads.
  * - `inspect`: waits until its own answer is due, since it shows the current state. Nothing waits for it.
  * - `control` and `exit`: wait for all earlier commands, and all later ones wait for them.
  */
-export type Effect = 'write' | 'read' | 'inspect' | 'control' | 'exit';
+export type Effect = 'write' | 'read' | 'lookup' | 'inspect' | 'control' | 'exit';
 
 /** One row of the table. To add a command, add a row. */
 export interface Command<Arguments = unknown, Result = unknown> {
+  /** One word, or `kv` and a second one. */
   readonly name: string;
   /** Other names of the command. */
   readonly synonyms?: readonly string[];

@@ -10,8 +10,10 @@ import { entryJson, listJson } from './entryJson';
 import { parseErrorHelp } from './errorHelp';
 import { exactKeyCommands, get, history } from './keyCommands';
 import { listLogs, parseCount } from './logLists';
+import { kvDelete, kvGet, kvList, kvPut } from './pairCommands';
+import { isPairCommand, KV } from './pairWords';
 import { exactTail, tail } from './tailCommands';
-import { parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
+import { isQuoted, parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
 import { nearestName, JoinedCommands, separatorAdvice, isProgram, shellAdvice } from './suggestions';
 import type { ClusterStatus, Command } from './Command';
 import { wholeNumber } from './wholeNumber';
@@ -29,7 +31,7 @@ const addLog: Command<AddWords, LogEntry> = {
   json: entryJson,
   render: renderEntry,
   note: ({ log }) => (isQuoted(log.value.value) ? 'the quotes are part of the value' : null),
-  warning: ({ log }) => JOINED.warningFor(log.key, log.value.value),
+  warning: joinedWarning,
 };
 
 const addLogIf: Command<AddWords, LogEntry> = {
@@ -102,7 +104,7 @@ const trim: Command<number, Trimmed> = {
   usage: TRIM_USAGE,
   summary: 'permanently remove the logs up to this index, on all nodes',
   details:
-    'Later logs keep their indexes. Reading a removed log fails with TRIMMED. Without --yes, trim only says what it would remove.',
+    'Later logs keep their indexes, and pairs stay. Reading a removed log fails with TRIMMED. Without --yes, trim only says what it would remove.',
   effect: 'control',
   parse: parseTrim,
   run: ({ node }, index) => node.trim(index),
@@ -166,7 +168,9 @@ const exit: Command<undefined, Record<string, never>> = {
  * @throws RequestError BAD_ARGUMENT when the word is neither a command nor a code.
  */
 export function helpOf(word: string, commands: readonly Command[] = COMMANDS): HelpResult {
-  const one = [...commands, ...FOR_PROGRAMS].filter((each) => isNamed(each, word));
+  const one = [...commands, ...FOR_PROGRAMS].filter((each) =>
+    word === KV ? isPairCommand(each.name) : isNamed(each, word),
+  );
   if (one.length > 0)
     return {
       commands: one.map(({ name, usage, summary, details = '' }) => ({ name, usage, summary, details })),
@@ -195,6 +199,10 @@ export const COMMANDS: readonly Command[] = [
   history,
   addLogIf,
   addLogIfKey,
+  { ...kvPut, warning: joinedWarning },
+  kvGet,
+  kvDelete,
+  kvList,
   trim,
   info,
   status,
@@ -208,10 +216,14 @@ const FOR_PROGRAMS: readonly Command[] = [addBase64, ...exactKeyCommands, exactT
 /** Recognises commands in the rest of a line. */
 export const JOINED = new JoinedCommands([...COMMANDS, ...FOR_PROGRAMS].map(({ name }) => name));
 
+function joinedWarning({ log }: LogEntry): string | null {
+  return JOINED.warningFor(log.key, log.value.value);
+}
+
 /** The longest part of an unknown command that the answer repeats, in characters. */
 const NAME_SHOWN_MAX = 64;
 
-/** The parts of a line: its first word, and the text after the next space, unchanged. */
+/** The parts of a line: the command's name, and the text after the next space, unchanged. */
 export interface SplitLine {
   readonly name: string;
   readonly text: string;
@@ -222,6 +234,12 @@ export interface SplitLine {
  * a byte-order mark. A file from an editor may begin with one, and joined files may have them anywhere.
  */
 export function splitLine(line: string): SplitLine | null {
+  const first = splitWord(line);
+  const second = first?.name === KV ? splitWord(first.text) : null;
+  return second === null ? first : { name: `${KV} ${second.name}`, text: second.text };
+}
+
+function splitWord(line: string): SplitLine | null {
   let start = 0;
   while (isBlank(line, start)) start++;
   if (start === line.length) return null;
@@ -277,8 +295,11 @@ export function unknownCommand(
       'BAD_COMMAND',
       'the line has NUL characters, so it may be UTF-16: send it in UTF-8',
     );
-  const nearest = name.length <= NAME_SHOWN_MAX ? nearestName(name, names) : null;
-  const guess = nearest === null ? `use one of ${names.join(', ')}` : `did you mean ${nearest}?`;
+  // The names of pairs are too similar for a guess: `kv set` is nearest to `kv get`.
+  const isOfPairs = name === KV || name.startsWith(`${KV} `);
+  const nearest = name.length <= NAME_SHOWN_MAX && !isOfPairs ? nearestName(name, names) : null;
+  const choice = isOfPairs ? names.filter(isPairCommand) : names;
+  const guess = nearest === null ? `use one of ${choice.join(', ')}` : `did you mean ${nearest}?`;
   const advice = cause ?? separatorAdvice(name) ?? guess;
   const shown = escapeControls(JSON.stringify(shownName(name)));
   return new RequestError('BAD_COMMAND', `there is no command ${shown}: ${advice}`);
@@ -308,10 +329,6 @@ function isBlank(text: string, at: number): boolean {
 function endsName(text: string, at: number): boolean {
   const code = text.charCodeAt(at);
   return code === SPACE || code === NO_BREAK_SPACE;
-}
-
-function isQuoted(value: string): boolean {
-  return value.length > 1 && ['"', "'"].some((quote) => value.startsWith(quote) && value.endsWith(quote));
 }
 
 /** Parses the index that a command needs. The error says whether it is missing or malformed. */

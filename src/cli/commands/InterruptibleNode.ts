@@ -1,7 +1,8 @@
 import { RequestError, toError } from '../../errors';
-import type { ClusterNode, Db, PushApi, NodeInfo, Trimmed } from '../../api';
+import type { Db, PushApi, NodeInfo, Trimmed } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { ADD_WAIT_NOTICE_MS } from '../../limits';
+import type { CommandNode } from './Command';
 
 /** The error of an add when its user has ended the wait. */
 export const endedWait = (): RequestError =>
@@ -11,12 +12,12 @@ export const endedWait = (): RequestError =>
   );
 
 /** A node for a prompt with a person. The person sees why an add waits, and can end the wait. */
-export class InterruptibleNode implements ClusterNode {
+export class InterruptibleNode implements CommandNode {
   private readonly waiting = new Set<(error: RequestError) => void>();
   private stopWatching: () => void = () => undefined;
 
   constructor(
-    private readonly node: ClusterNode,
+    private readonly node: CommandNode,
     private readonly getInfo: () => Promise<NodeInfo>,
     private readonly notify: (text: string) => void,
   ) {}
@@ -24,6 +25,10 @@ export class InterruptibleNode implements ClusterNode {
   readonly logApi: PushApi = {
     push: (key, value, options) => this.wait(this.node.logApi.push(key, value, options)),
   };
+
+  get pairs(): CommandNode['pairs'] {
+    return this.node.pairs;
+  }
 
   trim(index: number): Promise<Trimmed> {
     return this.node.trim(index);

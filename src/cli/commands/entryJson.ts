@@ -65,8 +65,9 @@ function beforeValue(entry: LogEntry): string {
   return `{"index":${indexes.of(entry.index)}${beforeHash}${entry.hash}${afterHash}${escaped(entry.log.key)}","value":{"value":"`;
 }
 
-function afterValue({ log: { value } }: LogEntry): string {
-  return `","nonce":${nonces.of(value.nonce)}}}}`;
+function afterValue({ log: { value }, kv }: LogEntry): string {
+  const end = kv === undefined ? '}}}' : `}},"kv":"${kv}"}`;
+  return `","nonce":${nonces.of(value.nonce)}${end}`;
 }
 
 /** Caches the texts around the last log's hash. Most logs have the same term and date as the one before. */

@@ -20,7 +20,7 @@ const ROWS: Rows = {
   ],
   NOT_FOUND: [
     3,
-    'there is no such log (a quorum confirmed that), or no such member',
+    'there is no such log or pair (a quorum confirmed that), or no such member',
     'info shows the last index, and mokka-cluster members lists the members',
   ],
   TRIMMED: [
@@ -41,13 +41,13 @@ const ROWS: Rows = {
   ],
   CONDITION_FAILED: [
     14,
-    'the last log, or the key’s last log, does not have the index in the condition; nothing was stored',
-    'read the newer logs, then try again with the new index',
+    'the last log, the key’s last log or the pair does not have the index in the condition; nothing was stored',
+    'read the newer logs or the pair, then try again with the new index',
   ],
   STORE_FULL: [
     16,
-    'too few nodes have disk space for more logs; nothing was stored',
-    'trim the log, or free disk space; info says which disks are full',
+    'too few nodes have disk space for more logs, or the pairs are at their limit; nothing was stored',
+    'trim the log, delete pairs, or free disk space; info says which disks are full',
   ],
   INTERNAL: [6, 'a bug (a node exits with status 1)', 'report it, with the log of the node'],
   INVARIANT: [
@@ -67,7 +67,7 @@ const ROWS: Rows = {
   ],
   CHANGE_REFUSED: [
     18,
-    'this change of members is not possible now; nothing was changed',
+    'this change of members, or the first use of pairs, is not possible now; nothing was changed',
     'the message says why, and what to do first',
   ],
   STALE_NONCE: [

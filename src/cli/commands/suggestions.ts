@@ -97,7 +97,7 @@ export class JoinedCommands {
   private readonly afterCr: RegExp;
   private readonly afterSemicolon: RegExp;
 
-  /** `names`: of the commands, in letters, digits and `_`. */
+  /** `names`: of the commands, in letters, digits, spaces and `_`. */
   constructor(names: readonly string[]) {
     const command = `[ \\t]*(?:${names.join('|')})(?![^ \\t;\\r])`;
     this.afterCr = new RegExp(`\\r${command}`);

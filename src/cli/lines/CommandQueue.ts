@@ -82,6 +82,12 @@ export class CommandQueue {
     return this.lines.length === 0;
   }
 
+  /** Whether the next answer waits for the node. */
+  get waitsForNode(): boolean {
+    const first = this.lines.at(0);
+    return first?.started === true && !first.answered;
+  }
+
   /** Whether `exit` was answered. */
   get exited(): boolean {
     return this.exiting && this.idle;
@@ -149,7 +155,7 @@ export class CommandQueue {
     const { task } = line;
     if (task === null) return true;
     const { effect } = task.command;
-    if (effect === 'read' || effect === 'inspect') {
+    if (reads(effect) || effect === 'inspect') {
       // No more reads for a program that does not read its answers.
       if (this.environment.mayDeliver?.() === false) return false;
       if (this.load.turns.over) {
@@ -157,7 +163,7 @@ export class CommandQueue {
         return false;
       }
     }
-    const bytes = effect === 'read' ? READ_BYTES_RESERVED : task.length;
+    const bytes = reads(effect) ? READ_BYTES_RESERVED : task.length;
     // All other lines may be waiting for the first one, so it must not wait for the budget.
     if (first) this.budget.take(bytes);
     else if (!this.budget.tryTake(bytes)) {
@@ -194,7 +200,7 @@ export class CommandQueue {
     this.before.count(line, -1);
     line.answer = answer;
     this.before.count(line);
-    if (line.effect === 'read') {
+    if (reads(line.effect)) {
       const reserved = line.bytes;
       line.bytes = Math.min(reserved, 'result' in answer ? heldBytes(answer.result) : 0);
       this.budget.release(reserved - line.bytes);
@@ -224,18 +230,23 @@ export class CommandQueue {
   }
 }
 
+function reads(effect: Effect | null): boolean {
+  return effect === 'read' || effect === 'lookup';
+}
+
 /** Counts the lines before a line, by their kinds and states. */
 class LinesBefore {
   private lines = 0;
   private openWrites = 0;
   private unstartedWrites = 0;
+  private openLookups = 0;
   private openBarriers = 0;
 
   /** Whether a command with this effect may start after them. */
   allow(effect: Effect): boolean {
     if (this.openBarriers > 0) return false;
-    if (effect === 'write') return this.unstartedWrites === 0;
-    if (effect === 'read') return this.openWrites === 0;
+    if (effect === 'write') return this.unstartedWrites === 0 && this.openLookups === 0;
+    if (reads(effect)) return this.openWrites === 0;
     return this.lines === 0;
   }
 
@@ -246,7 +257,8 @@ class LinesBefore {
     if (effect === 'write') {
       this.openWrites += by;
       if (!started) this.unstartedWrites += by;
-    } else if (effect === 'control' || effect === 'exit') this.openBarriers += by;
+    } else if (effect === 'lookup') this.openLookups += by;
+    else if (effect === 'control' || effect === 'exit') this.openBarriers += by;
   }
 }
 

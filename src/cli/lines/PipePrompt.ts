@@ -75,6 +75,11 @@ export class PipePrompt implements Prompt {
     input.on('close', () => this.endInput());
   }
 
+  /** See {@link CommandQueue.waitsForNode}. */
+  get waitsForNode(): boolean {
+    return this.queue.waitsForNode;
+  }
+
   async stop(deadline: number): Promise<void> {
     this.takeNoMore('stopped');
     await waitAtMost(deadline, this.ended);

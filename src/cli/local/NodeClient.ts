@@ -6,6 +6,7 @@ import {
   CLIENT_PROBE_STEPS,
   CLIENT_PROBE_MS_MAX,
   CLIENT_SILENT_MS,
+  TRIM_ANSWER_MS_MAX,
 } from '../../limits';
 import { lockHolder } from '../../storage/directory/DirectoryLock';
 import { localSockets } from '../../system/localSockets';
@@ -102,7 +103,8 @@ export class NodeClient {
    */
   async send(line: string): Promise<ClientAnswer> {
     const json = await new Promise<string>((resolve, reject) => {
-      const timer = setTimeout(() => this.close(), CLIENT_ANSWER_MS_MAX);
+      const msMax = line.startsWith('trim ') ? TRIM_ANSWER_MS_MAX : CLIENT_ANSWER_MS_MAX;
+      const timer = setTimeout(() => this.close(), msMax);
       this.waiting.push({ resolve, reject, timer });
       if (!this.open) this.end();
       else {

@@ -1,10 +1,21 @@
-import type { ClusterMembers, ClusterNode, Db, MemberApi, MemberChange, PushApi, Trimmed } from '../../api';
+import type {
+  ClusterMembers,
+  ClusterNode,
+  Db,
+  MemberApi,
+  MemberChange,
+  PairReader,
+  PushApi,
+  Trimmed,
+} from '../../api';
 import { LogClient } from '../../client';
 import { contentOf } from '../../client/answers';
+import { CALLS } from '../../client/LogClient';
 import type { RequestContent } from '../../client/NodeRequests';
+import { PairPages, readPair } from '../../client/PairPages';
 import { Retries } from '../../client/Retries';
 import type { Shape } from '../../client/shapes';
-import { REMOTE_DEADLINE_MS, REMOTE_RETRY_MS_MAX } from '../../limits';
+import { REMOTE_DEADLINE_MS, REMOTE_RETRY_MS_MAX, TRIM_ANSWER_MS_MAX } from '../../limits';
 import type { ClusterStatus, CommandContext } from '../commands/Command';
 import { isMembers, isStatus } from './memberShapes';
 import { PagedLogs } from './PagedLogs';
@@ -44,12 +55,22 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
   }
 
   readonly logApi: PushApi = {
-    push: (key, { value }, condition) =>
-      this.client.append(key, value, { ...condition, signal: this.signal }),
+    push: (key, { value }, { kv, ...condition } = {}) => {
+      const { client, signal } = this;
+      const options = { ...condition, signal };
+      if (kv === undefined) return client.append(key, value, options);
+      return kv === 'put' ? client.kv().put(key, value, options) : client.kv().delete(key, options);
+    },
+  };
+
+  readonly pairs: PairReader = {
+    get: (key) => readPair(this.client[CALLS], key, { signal: this.signal }),
+    page: ({ keyPrefix, after, limit } = {}) =>
+      new PairPages(this.client[CALLS], { keyPrefix }, { signal: this.signal }).read(after, limit),
   };
 
   trim(index: number): Promise<Trimmed> {
-    return this.client.trim(index, { signal: this.signal });
+    return this.client.trim(index, { signal: this.signal, deadline: TRIM_ANSWER_MS_MAX });
   }
 
   getDb(): Db {

@@ -1,6 +1,6 @@
 /** Formats logs, info, help and errors for people, and fits texts into the columns of a terminal. */
 import type { WriteStream } from 'node:tty';
-import type { NodeInfo, PeerInfo } from '../../api';
+import type { NodeInfo, Pair, PeerInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { escapeControls } from '../../text/escapeControls';
 
@@ -44,12 +44,26 @@ export function renderEntry(entry: LogEntry, style: Style): string {
   return renderFields(
     [
       ['index', String(entry.index)],
+      ...(entry.kv === undefined ? [] : [['kv', entry.kv] as const]),
       ['key', key],
-      ['value', value.value],
+      ...(entry.kv === 'delete' ? [] : [['value', value.value] as const]),
       ['term', String(entry.term)],
       ['createdAt', localTime(entry.createdAt)],
       ['nonce', String(value.nonce)],
       ['hash', entry.hash],
+    ],
+    style,
+  );
+}
+
+/** Formats a pair, with one field in each line. */
+export function renderPair({ index, key, value, createdAt }: Pair, style: Style): string {
+  return renderFields(
+    [
+      ['index', String(index)],
+      ['key', key],
+      ['value', value],
+      ['createdAt', localTime(createdAt)],
     ],
     style,
   );
@@ -70,6 +84,7 @@ export function renderInfo(info: NodeInfo, style: Style): string {
       ['index', String(info.index)],
       ['committedIndex', String(info.committedIndex)],
       ...floorField(info),
+      ...pairsField(info),
       ['term', String(info.term)],
       ['createdAt', createdWords(info)],
       ['hash', info.hash],
@@ -104,6 +119,10 @@ export function levelWords(level: number): string {
 /** The field is only shown for a trimmed log. */
 function floorField({ floor }: NodeInfo): [string, string][] {
   return floor === 0 ? [] : [['floor', `${floor} (trimmed: the log begins with ${floor + 1})`]];
+}
+
+function pairsField({ pairs, pairBytes = 0 }: NodeInfo): [string, string][] {
+  return pairs === undefined ? [] : [['pairs', `${pairs} (${pairBytes} bytes)`]];
 }
 
 function createdWords({ index, createdAt }: NodeInfo): string {
@@ -271,6 +290,8 @@ function fold(
 /** Cuts a text to a number of columns. A cut text ends with "…". */
 export function fitColumns(text: string, columns: number): string {
   const available = Math.max(columns, 1);
+  // Splitting into characters would take most of the time of a long list.
+  if (2 * text.length <= available) return text;
   const characters = splitCharacters(text.slice(0, available * 4));
   const whole = fold(characters, available, 1, 0);
   if (whole.used === characters.length && text.length <= available * 4) return text;

@@ -1,6 +1,6 @@
 /** Formats tables for people: lists of logs, and the members of a cluster. */
 import { escapeControls } from '../../text/escapeControls';
-import type { MemberStatus, ClusterMember, ClusterMembers } from '../../api';
+import type { MemberStatus, ClusterMember, ClusterMembers, Pair } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { fitColumns, hostAndPort, levelWords, localTime, paint, wrap, type Style } from './render';
 
@@ -25,14 +25,24 @@ export function renderList({ logs, next }: LogList, style: Style): string {
  */
 export function renderLogs(logs: readonly LogEntry[], style: Style): string {
   const width = String(Math.max(logs[0]?.index ?? 0, logs.at(-1)?.index ?? 0)).length;
-  return logs.map((entry) => renderLog(entry, width, style)).join('\n');
+  return logs
+    .map(({ index, createdAt, log, kv }) => {
+      const key = kv === undefined ? log.key : `[${kv}] ${log.key}`;
+      return renderRow({ index, createdAt, key, value: log.value.value }, width, style);
+    })
+    .join('\n');
 }
 
-function renderLog({ index, createdAt, log }: LogEntry, width: number, style: Style): string {
+/** Formats pairs as logs are. No pair has an index above `lastIndex`. */
+export function renderPairs(pairs: readonly Pair[], lastIndex: number, style: Style): string {
+  return pairs.map((pair) => renderRow(pair, String(lastIndex).length, style)).join('\n');
+}
+
+function renderRow({ index, createdAt, key, value }: Pair, width: number, style: Style): string {
   const time = style.columns < TIME_COLUMNS_MIN ? '' : `  ${localTime(createdAt)}`;
   const start = `${String(index).padStart(width)}${time}`;
   // Only the part that may be shown is processed: a value may have a million characters.
-  const shown = `${log.key}  ${log.value.value.slice(0, style.columns + 1)}`;
+  const shown = `${key}  ${value.slice(0, style.columns + 1)}`;
   return `${paint(start, 'dim', style)}  ${fitColumns(escapeControls(shown), style.columns - start.length - 2)}`;
 }
 

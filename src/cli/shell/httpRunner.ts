@@ -7,9 +7,14 @@ import type { CommandRunner } from './CommandRunner';
 
 /** Runs commands in this process, on a cluster over HTTP. */
 export function httpRunner(cluster: RemoteCluster): CommandRunner {
+  // Commands with the same signal, as the pages of a list, share their connections.
+  const clusters = new WeakMap<AbortSignal, ClusterOverHttp>();
   return {
-    run: async ({ command, given }, signal) =>
-      await command.run(new ClusterOverHttp(cluster, signal).context, given),
+    run: async ({ command, given }, signal) => {
+      const shared = clusters.get(signal) ?? new ClusterOverHttp(cluster, signal);
+      clusters.set(signal, shared);
+      return await command.run(shared.context, given);
+    },
     info: (signal) => new ClusterOverHttp(cluster, signal).getDb().getState().getInfo(),
     follow: async ({ command, given }, { from, identity, key, show, notify }, signal) => {
       const { client, context } = new ClusterOverHttp(cluster, signal, (why) =>

@@ -14,11 +14,13 @@ import {
   storesItsWords,
   toBase64,
 } from '../commands/addWords';
+import { isPairCommand, KV } from '../commands/pairWords';
 import { exactTailLine } from '../commands/tailCommands';
 import { chosenNode, type ChosenNode } from './chosenNode';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import type { Output, Shell } from './Program';
 import { shellHelp, type HelpRow } from './shellHelp';
+import { pairCommand, printPairs, readPairWords } from './shellPairs';
 import type { OneShot } from './shellWords';
 import { socketRunner } from './socketRunner';
 import { checkedNode } from './urlVariable';
@@ -37,18 +39,39 @@ interface OneShotEnvironment extends Shell {
 
 /** Runs one command on a running node. `programs` are listed by its help. */
 export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly HelpRow[]): Promise<Output> {
-  const plain = storesItsWords(shot.words[0]) ? null : parseCommand(shot);
+  const [name] = shot.words;
+  const plain = storesItsWords(name) || isPairCommand(name) ? null : parseCommand(shot);
   if (plain?.command.name === 'help') return helpHere(plain, shell, programs);
   // This may block on a pipe. So signals are caught only afterwards, or Ctrl-C would do nothing.
   const chosen = chosenNode(shot.choice, shell.env);
   const environment = { ...shell, signal: shell.catchSignals() };
   // Wrong options are reported before an add waits for its value on stdin.
   const runner = await runnerFor(chosen, shot, plain?.command.name === 'trim', environment);
+  if (isPairCommand(name)) {
+    const given = await readPairWords(name, shot, environment.signal);
+    if (name !== 'kv list' || given.limit !== undefined)
+      return answer(runner, pairCommand(name, given), shot, environment);
+    await waitFor(
+      (done) => printPairs(runner, given, { ...shell, json: shot.json }, done),
+      null,
+      environment,
+    );
+    return {};
+  }
   const parsed = plain ?? (await parseAdd(shot, environment));
-  if (shot.follow) return follow(runner, parsed, shot, environment);
-  const result = await send(runner, parsed, environment);
-  if (shot.json) return { result };
+  return (shot.follow ? follow : answer)(runner, parsed, shot, environment);
+}
+
+async function answer(
+  runner: CommandRunner,
+  parsed: ParsedCommand,
+  { json }: OneShot,
+  environment: OneShotEnvironment,
+): Promise<Output> {
   const { command } = parsed;
+  const writer = command.effect === 'write' ? runner : null;
+  const result = await waitFor((done) => runner.run(parsed, done), writer, environment);
+  if (json) return { result };
   return { lines: [command.render(result, environment.style)], warnings: command.caveats?.(result) ?? [] };
 }
 
@@ -74,7 +97,8 @@ function helpHere({ command, line }: ParsedCommand, { style }: Shell, programs: 
   const program = programs.find(({ name }) => name === word);
   const result: HelpResult = program === undefined ? helpOf(word) : { commands: [rowOf(program)] };
   // At a shell, a command has more options than at a prompt, so its help is longer.
-  const text = isCommand(word) ? shellHelp([word], { style, programs }) : command.render(result, style);
+  const text =
+    isCommand(word) || word === KV ? shellHelp([word], { style, programs }) : command.render(result, style);
   return { lines: [text], result };
 }
 
@@ -134,20 +158,21 @@ async function parseAdd(
   return { command, line: exactAddLine(given), given };
 }
 
-async function send(
-  runner: CommandRunner,
-  parsed: ParsedCommand,
+/** Waits for some work, or until the user ends the wait. `writer`: the runner, if the work stores a log. */
+async function waitFor(
+  work: (done: AbortSignal) => Promise<unknown>,
+  writer: CommandRunner | null,
   { err, signal }: OneShotEnvironment,
 ): Promise<unknown> {
-  const writes = parsed.command.effect === 'write';
+  const writes = writer !== null;
   const interrupted = new Promise<never>((_resolve, reject) => {
     const end = (): void => reject(writes ? endedWait() : new NodeUnreachableError(ENDED_READ, true));
     signal.addEventListener('abort', end, { once: true });
   });
   const done = new AbortController();
-  const stopWatching = writes ? reportWhyWaiting(() => runner.info(done.signal), err) : () => undefined;
+  const stopWatching = writes ? reportWhyWaiting(() => writer.info(done.signal), err) : () => undefined;
   try {
-    return await Promise.race([runner.run(parsed, done.signal), interrupted]);
+    return await Promise.race([work(done.signal), interrupted]);
   } finally {
     stopWatching();
     done.abort();

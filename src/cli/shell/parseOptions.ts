@@ -23,6 +23,7 @@ export type Values<O extends Options> = {
 export function parseOptions<O extends Options>(
   args: readonly string[],
   own: O,
+  unknownAdvice = 'see --help',
 ): { values: Values<O>; words: string[]; wantsHelp: boolean } {
   const help = { type: 'boolean', short: 'h' } as const;
   const options: Options = { ...own, help };
@@ -38,7 +39,7 @@ export function parseOptions<O extends Options>(
     const { name, rawName, value, inlineValue } = token;
     if (!Object.hasOwn(options, name)) {
       const nearest = nearestOption(name, Object.keys(options));
-      const advice = nearest === null ? 'see --help' : `did you mean --${nearest}?`;
+      const advice = nearest === null ? unknownAdvice : `did you mean --${nearest}?`;
       throw badArgument(`unknown option '${rawName}': ${advice}`);
     }
     if (options[name]?.type === 'boolean') {

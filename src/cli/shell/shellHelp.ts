@@ -1,5 +1,6 @@
-import { LIST_ENTRIES_DEFAULT } from '../../limits';
+import { LIST_ENTRIES_DEFAULT, LIST_ENTRIES_MAX } from '../../limits';
 import { findCommand, shownCommands, COMMANDS } from '../commands/CommandTable';
+import { isPairCommand, KV } from '../commands/pairWords';
 import { renderHelp, type Style } from '../render/render';
 import { TIME_FORMS } from './indexOrTime';
 import { optionRows } from './Program';
@@ -18,6 +19,11 @@ const OPTIONS = [
   { usage: '--version', summary: 'print the version' },
 ];
 
+const IF_INDEX =
+  '--if-index INDEX  fail with CONDITION_FAILED unless the pair has this index; 0: unless there is none';
+const ANY_KEY = `--base64          the keys and values among the arguments are in base64
+--                ends the options: put it before a key or value that begins with a dash`;
+
 /** Details of a command, worded for a shell. */
 const NOTES: Readonly<Record<string, string>> = {
   add_log: `The first argument is KEY. The others are joined with spaces to make VALUE: "my key" my value.
@@ -29,6 +35,16 @@ Put options before add_log, because everything after it is stored.`,
   list: `COUNT is ${LIST_ENTRIES_DEFAULT} by default.`,
   get: 'Quote a KEY that contains spaces: "my key"',
   history: `COUNT is ${LIST_ENTRIES_DEFAULT} by default. Quote a KEY that contains spaces: "my key"`,
+  'kv put': `The words after KEY are joined with spaces to make VALUE.
+Use - as VALUE to read it from stdin unchanged, and "" for an empty value.
+${IF_INDEX}
+${ANY_KEY}`,
+  'kv get': `It fails with NOT_FOUND if there is none. --json shows the value unchanged.\n${ANY_KEY}`,
+  'kv delete': `${IF_INDEX}\n${ANY_KEY}`,
+  'kv list': `It shows all pairs whose keys begin with PREFIX. With --json, each page is one line.
+--after KEY       begin after this key
+--limit COUNT     show only one page, of at most COUNT pairs (1 to ${LIST_ENTRIES_MAX})
+${ANY_KEY}`,
   trim: 'Without --yes, nothing is removed.',
   tail: `N is ${LIST_ENTRIES_DEFAULT} by default.
 --key KEY       show only the logs of this key, oldest first
@@ -47,6 +63,10 @@ export function shellHelp(
   [name]: readonly string[],
   { style, programs }: { readonly style: Style; readonly programs: readonly HelpRow[] },
 ): string {
+  if (name === KV)
+    return COMMANDS.filter((each) => isPairCommand(each.name))
+      .map((each) => shellHelp([each.name], { style, programs }))
+      .join('\n\n');
   if (name !== undefined) {
     const { usage, summary } = findCommand(name);
     return [`npx mokka-cluster [--node N | --url A,B,C] [--json] ${usage}`, summary, NOTES[name] ?? '']

@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
 import { storesItsWords } from '../commands/addWords';
+import { checkPairOptions, isPairCommand, KV, PAIR_OPTIONS, type PairOptions } from '../commands/pairWords';
 import { REMOTE_OPTIONS } from '../remote/remoteCluster';
 import { NODE_OPTION, type NodeChoice } from './chosenNode';
 import { indexOrTime } from './indexOrTime';
@@ -18,6 +19,8 @@ export interface OneShot {
   readonly identity: string | null;
   /** For a `tail` of one key. */
   readonly key: string | undefined;
+  /** For the `kv` commands. */
+  readonly pairOptions?: PairOptions;
   /** The command's name and its arguments, each word as the shell passed it. */
   readonly words: readonly string[];
 }
@@ -27,6 +30,7 @@ export const COMMAND_OPTIONS = {
   ...NODE_OPTION,
   ...REMOTE_OPTIONS,
   ...JSON_OPTION,
+  ...PAIR_OPTIONS,
   follow: { type: 'boolean' },
   from: { type: 'string' },
   identity: { type: 'string' },
@@ -46,8 +50,15 @@ export interface Call {
 
 export function splitCall(given: readonly string[]): Call {
   const { tokens } = parseArgs({ args: [...given], options: COMMAND_OPTIONS, strict: false, tokens: true });
-  const at = tokens.find(({ kind }) => kind === 'positional')?.index ?? given.length;
+  const [first, second] = tokens.filter((token) => token.kind === 'positional');
+  const at = first?.index ?? given.length;
   const [leading, name, rest] = [given.slice(0, at), given[at], given.slice(at + 1)];
+  if (name === KV && second !== undefined)
+    return {
+      name: `${KV} ${second.value}`,
+      leading,
+      args: given.toSpliced(second.index, 1).toSpliced(at, 1),
+    };
   // A key without a value cannot be stored, so `add_log --help` asks for help.
   const stores = storesItsWords(name) && !['--help', '-h'].includes(rest.join(' '));
   return { name, leading, args: [...leading, ...(stores && !leading.includes('--') ? ['--'] : []), ...rest] };
@@ -64,6 +75,7 @@ export function oneShotOf(values: Values<typeof COMMAND_OPTIONS>, words: readonl
     from: from === undefined ? null : indexOrTime('--from', from),
     identity: identity ?? null,
     key,
+    ...(isPairCommand(words[0]) && { pairOptions: values }),
     words: [...words, ...(before === undefined ? [] : ['--before', before]), ...(yes ? ['--yes'] : [])],
   };
 }
@@ -71,6 +83,7 @@ export function oneShotOf(values: Values<typeof COMMAND_OPTIONS>, words: readonl
 function checkOptionsFit(values: Values<typeof COMMAND_OPTIONS>, words: readonly string[]): void {
   const { follow = false, yes = false, from, identity, key, before } = values;
   const [name] = words;
+  checkPairOptions(name, values);
   if (follow && name !== 'tail') throw badArgument('--follow only works with tail: tail [N] --follow');
   if (from !== undefined && !follow)
     throw badArgument(

@@ -5,6 +5,7 @@ import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
 import { connectToChosen } from '../local/runningNodes';
 import { trimmedNote } from '../commands/keyCommands';
 import { followLogs } from '../commands/logLists';
+import { isPairCommand } from '../commands/pairWords';
 import { exactTail, type TailedList } from '../commands/tailCommands';
 import type { CommandRunner } from './CommandRunner';
 
@@ -13,17 +14,20 @@ export function socketRunner(directory: string): CommandRunner {
   return {
     run: async ({ command, line }, signal) => {
       const client = await connectToChosen(directory);
-      signal.addEventListener('abort', () => client.close());
+      const close = (): void => client.close();
+      signal.addEventListener('abort', close);
       try {
         signal.throwIfAborted();
         return await client.request(line);
       } catch (thrown) {
         if (command === exactTail && thrown instanceof RequestError) checkKnowsKeys(thrown);
+        if (isPairCommand(command.name) && thrown instanceof RequestError) checkKnowsPairs(thrown);
         if (command.effect === 'write' && thrown instanceof NodeUnreachableError && thrown.sent)
           throw new RequestError('UNKNOWN_OUTCOME', `${thrown.message}; it may or may not be committed`);
         throw thrown;
       } finally {
-        client.close();
+        signal.removeEventListener('abort', close);
+        close();
       }
     },
     // On the connection of an add, the answer would wait for that of the add.
@@ -60,5 +64,14 @@ function checkKnowsKeys({ code }: { readonly code: string }): void {
     throw new RequestError(
       'BAD_COMMAND',
       'the node runs an earlier release, which has no tail --key: upgrade it, or give its HTTP address with --url',
+    );
+}
+
+/** For earlier releases: their nodes do not know `kv`. @throws RequestError BAD_COMMAND */
+function checkKnowsPairs({ code }: { readonly code: string }): void {
+  if (code === 'BAD_COMMAND')
+    throw new RequestError(
+      'BAD_COMMAND',
+      'the node runs an earlier release, which has no pairs: upgrade all members',
     );
 }

@@ -96,7 +96,6 @@ export class CommandSocket {
     const input = new PassThrough();
     const { context, unexpected } = this;
     socket.on('error', () => undefined);
-    socket.setTimeout(SOCKET_IDLE_MS_MAX, () => socket.destroy());
     this.clients.add(socket);
     socket.once('close', () => {
       this.clients.delete(socket);
@@ -104,6 +103,11 @@ export class CommandSocket {
     });
     socket.pipe(input);
     const prompt = new PipePrompt(context, { input, output: socket, unexpected });
+    socket.setTimeout(SOCKET_IDLE_MS_MAX).on('timeout', () => {
+      // A client that waits for a long trim is not idle.
+      if (prompt.waitsForNode) socket.setTimeout(SOCKET_IDLE_MS_MAX);
+      else socket.destroy();
+    });
     this.prompts.add(prompt);
     await prompt.ended;
     this.prompts.delete(prompt);

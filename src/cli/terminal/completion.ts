@@ -6,16 +6,17 @@ import { COMMANDS, shownCommands, splitLine } from '../commands/CommandTable';
 const TYPED_KEY = /^ *("(?:[^"\\]|\\["\\])*"|[^ "][^ ]*)/;
 
 /** Such a key while it is being typed. */
-const BEGUN_KEY = /^(?:add_log|get|history) +("(?:[^"\\]|\\.)*|[^ "][^ ]*|)$/;
+const BEGUN_KEY = /^(?:add_log|get|history|kv +(?:put|get|delete|list)) +("(?:[^"\\]|\\.)*|[^ "][^ ]*|)$/;
 
-/** The keys of recent `add_log` lines, newest last, for completion. */
+/** The keys of recent `add_log` and `kv put` lines, newest last, for completion. */
 export class RecentKeys {
   private readonly keys = new Set<string>();
 
   /** Adds a line's key, if it has one. */
   note(line: string): void {
     const split = splitLine(line);
-    const key = split?.name === 'add_log' ? TYPED_KEY.exec(split.text)?.[1] : undefined;
+    const isPut = split?.name === 'kv put' && !/^ *--/.test(split.text);
+    const key = split?.name === 'add_log' || isPut ? TYPED_KEY.exec(split.text)?.[1] : undefined;
     if (key === undefined) return;
     this.keys.delete(key);
     this.keys.add(key);
@@ -38,7 +39,7 @@ export function complete(
   commands: readonly Command[] = COMMANDS,
 ): [string[], string] {
   const word = line.trimStart();
-  if (!word.includes(' '))
+  if (/^(?:kv )?[^ ]*$/.test(word))
     return [
       shownCommands(commands)
         .map(({ name }) => `${name} `)

@@ -1,11 +1,6 @@
-import {
-  isConditionalAdd,
-  parseAddLine,
-  parseConditionalAdd,
-  storesItsWords,
-  type AddWords,
-} from '../commands/addWords';
+import { isConditionalAdd, parseAddLine, parseConditionalAdd, storesItsWords } from '../commands/addWords';
 import { splitLine } from '../commands/CommandTable';
+import { parsePairLine } from '../commands/pairWords';
 
 /** Marks at both ends of a key that a person took for quotes, or that a program has put there instead of ". */
 const MARKS = "'`´‘’‚‛“”„‟‹›«»";
@@ -22,20 +17,30 @@ const VALUE_SHOWN_MAX = 40;
  */
 export function keyWarning(line: string): string | null {
   const split = splitLine(line);
-  if (split === null || !storesItsWords(split.name)) return null;
+  if (split === null || !(storesItsWords(split.name) || split.name === 'kv put')) return null;
   const added = addedBy(split.name, split.text);
   if (added === null || !BEGINS_WITH_MARK.test(added.key)) return null;
-  const { key, value, condition } = added;
+  const { key, value = '', condition } = added;
   const [, meant, rest] = BETWEEN_MARKS.exec(`${key} ${value}`) ?? [];
-  const index = condition.ifLast ?? condition.ifKeyLast;
-  const command = index === undefined ? split.name : `${split.name} ${index}`;
+  const command = `${split.name} ${condition}`.trimEnd();
   const right = meant === undefined || rest === undefined ? '"KEY" VALUE' : `${quoted(meant)} ${shown(rest)}`;
   return `Nothing is stored yet: the key would be  ${key}  with the quotation mark. Only " quotes a key:  ${command} ${right}  To store the line as it is, enter it again.`;
 }
 
-function addedBy(name: string, text: string): AddWords | null {
+/** `condition`: the words before the key. */
+function addedBy(
+  name: string,
+  text: string,
+): { key: string; value: string | undefined; condition: string } | null {
   try {
-    return isConditionalAdd(name) ? parseConditionalAdd(name, text) : parseAddLine(text);
+    if (name === 'kv put') {
+      const { key, value, ifIndex } = parsePairLine(name, text);
+      return { key, value, condition: ifIndex === undefined ? '' : `--if-index ${ifIndex}` };
+    }
+    const { key, value, condition } = isConditionalAdd(name)
+      ? parseConditionalAdd(name, text)
+      : parseAddLine(text);
+    return { key, value, condition: String(condition.ifLast ?? condition.ifKeyLast ?? '') };
   } catch {
     // The command itself will report what is wrong with its arguments.
     return null;

@@ -40,3 +40,8 @@ test.each(['tail --key a', 'tail --follow --key a', 'tail --follow --from 1 --ke
 test('import and export beside nodes of an earlier release name that cause', async () => {
   await expect(findCluster({}, { DATA_DIR: directory })).rejects.toThrow(/an earlier release.*--url/);
 });
+
+test('kv at a node of an earlier release names that cause', async () => {
+  const { status, stderr } = await runInProcess(['kv', 'put', 'a', 'b'], { env: { DATA_DIR: directory } });
+  expect([status, stderr]).toEqual([2, expect.stringContaining('an earlier release, which has no pairs')]);
+});

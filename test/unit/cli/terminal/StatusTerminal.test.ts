@@ -7,9 +7,9 @@ import { FakeNode } from '../FakeNode';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 import { Screen } from './Screen';
 
-/** The status line as it is seen under a prompt, on a screen of 40 columns and 12 rows. */
+/** The status line as it is seen under a prompt, on a screen of 40 columns and 14 rows. */
 const COLUMNS = 40;
-const ROWS = 12;
+const ROWS = 14;
 const CTRL_C = '\x03';
 const HOME = '\x1b[H';
 const UP = '\x1b[A';
@@ -83,7 +83,8 @@ test('answers and notices appear above the prompt, and leave no old status behin
     'BAD_COMMAND: there is no command',
     '"nonsense": use one of add_log, get_log,',
     'list, tail, get, history, add_log_if,',
-    'add_log_if_key, trim, info, status,',
+    'add_log_if_key, kv put, kv get, kv',
+    'delete, kv list, trim, info, status,',
     'help, exit',
     '  help lists the commands',
     'node 1 was killed',

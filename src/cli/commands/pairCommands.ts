@@ -1,0 +1,91 @@
+/** The commands `kv put`, `kv get`, `kv delete` and `kv list`. */
+import type { Pair, PairPage, PairReader } from '../../api';
+import type { LogEntry, PairWrite } from '../../entry/Entry';
+import { RequestError } from '../../errors';
+import { LIST_ENTRIES_MAX } from '../../limits';
+import { renderEntry, renderPair } from '../render/render';
+import { renderPairs } from '../render/renderTables';
+import { isQuoted, toBase64 } from './addWords';
+import type { Command, CommandNode } from './Command';
+import { entryJson } from './entryJson';
+import { parsePairLine, type PairWords } from './pairWords';
+
+const KEYS =
+  'Put a KEY with spaces, or with -- at its start, in double quotes. With --base64, keys and values are given in base64.';
+const CONDITION =
+  'With --if-index INDEX before KEY, it fails with CONDITION_FAILED unless the pair has this index; 0: unless there is none.';
+
+export const kvPut: Command<PairWords, LogEntry> = {
+  name: 'kv put',
+  usage: 'kv put KEY VALUE…',
+  summary: 'store a pair, which no trim removes',
+  details: `VALUE is the rest of the line, including any quotes; kv put --empty KEY stores an empty one. ${CONDITION} ${KEYS}`,
+  effect: 'write',
+  parse: (text) => parsePairLine('kv put', text),
+  run: ({ node }, words) => write(node, 'put', words),
+  json: entryJson,
+  render: renderEntry,
+  note: ({ log }) =>
+    isQuoted(log.value.value)
+      ? 'the quotes are part of the value; kv put --empty KEY stores an empty one'
+      : null,
+};
+
+export const kvGet: Command<PairWords, Pair> = {
+  name: 'kv get',
+  usage: 'kv get KEY',
+  summary: 'show the pair of this key',
+  details: `A quorum confirms that it is current. ${KEYS}`,
+  effect: 'lookup',
+  parse: (text) => parsePairLine('kv get', text),
+  run: async ({ node }, { key }) => {
+    const pair = await pairsOf(node).get(key);
+    if (pair !== null) return pair;
+    throw new RequestError('NOT_FOUND', 'there is no pair with this key: kv list shows the pairs');
+  },
+  render: renderPair,
+};
+
+export const kvDelete: Command<PairWords, LogEntry> = {
+  name: 'kv delete',
+  usage: 'kv delete KEY',
+  summary: 'remove the pair of this key, if there is one',
+  details: `${CONDITION} ${KEYS}`,
+  effect: 'write',
+  parse: (text) => parsePairLine('kv delete', text),
+  run: ({ node }, words) => write(node, 'delete', words),
+  json: entryJson,
+  render: renderEntry,
+};
+
+export const kvList: Command<PairWords, PairPage> = {
+  name: 'kv list',
+  usage: 'kv list [PREFIX]',
+  summary: 'show the pairs, sorted by key',
+  details: `It shows one page of the keys that begin with PREFIX: at most ${LIST_ENTRIES_MAX} pairs, or --limit COUNT. --after KEY shows the next page. ${KEYS}`,
+  effect: 'lookup',
+  parse: (text) => parsePairLine('kv list', text),
+  run: ({ node }, { key, after, limit }) =>
+    pairsOf(node).page({ keyPrefix: key === '' ? undefined : key, after, limit }),
+  render: ({ pairs, index }, style) =>
+    pairs.length === 0 ? 'no pairs found' : renderPairs(pairs, index, style),
+  caveats: ({ next }) => (next === null ? [] : [`more pairs follow: ${afterOption(next)}`]),
+};
+
+/** @throws RequestError BAD_COMMAND for a program's own node, which would store a put as a plain append. */
+function pairsOf({ pairs }: CommandNode): PairReader {
+  if (pairs !== undefined) return pairs;
+  throw new RequestError('BAD_COMMAND', 'this node keeps no pairs: use add_log and get');
+}
+
+function write(node: CommandNode, kv: PairWrite, { key, value = '', ifIndex }: PairWords): Promise<LogEntry> {
+  pairsOf(node);
+  return node.logApi.push(key, { value }, ifIndex === undefined ? { kv } : { kv, ifIndex });
+}
+
+/** The option for the next page, in a form that a prompt and a shell both read. */
+function afterOption(key: string): string {
+  return /^[\w./:@+,-]+$/.test(key)
+    ? `--after=${key}`
+    : `--base64 --after=${toBase64(key)} (give a PREFIX in base64 too)`;
+}

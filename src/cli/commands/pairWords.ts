@@ -1,0 +1,177 @@
+/** The syntax of the `kv` commands, in a line and in the words of a shell. */
+import { RequestError } from '../../errors';
+import { LIST_ENTRIES_MAX } from '../../limits';
+import { fromBase64, readKey, toBase64 } from './addWords';
+import { wholeNumber } from './wholeNumber';
+
+/** The first word of their names. */
+export const KV = 'kv';
+
+export const PAIR_OPTIONS = {
+  'if-index': { type: 'string' },
+  empty: { type: 'boolean' },
+  after: { type: 'string' },
+  limit: { type: 'string' },
+  base64: { type: 'boolean' },
+} as const;
+
+type OptionName = keyof typeof PAIR_OPTIONS;
+
+/** The options that were given, unchecked. */
+export type PairOptions = Partial<Record<OptionName, string | boolean>>;
+
+const SYNTAX = {
+  'kv put': { usage: '[--if-index INDEX] KEY VALUE…', options: ['if-index', 'empty', 'base64'] },
+  'kv get': { usage: 'KEY', options: ['base64'] },
+  'kv delete': { usage: '[--if-index INDEX] KEY', options: ['if-index', 'base64'] },
+  'kv list': { usage: '[PREFIX] [--after KEY] [--limit COUNT]', options: ['after', 'limit', 'base64'] },
+};
+
+export type PairCommandName = keyof typeof SYNTAX;
+
+/** The arguments of any of these commands. */
+export interface PairWords {
+  /** For `kv list`, the prefix. */
+  readonly key: string;
+  readonly value?: string | undefined;
+  readonly ifIndex?: number | undefined;
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+}
+
+export function isPairCommand(name: string | undefined): name is PairCommandName {
+  return name !== undefined && Object.hasOwn(SYNTAX, name);
+}
+
+/** @throws RequestError BAD_ARGUMENT for an option of pairs that this command lacks. It may be any command. */
+export function checkPairOptions(name: string | undefined, given: PairOptions): void {
+  for (const option of Object.keys(given).filter(isOption)) {
+    const names = Object.entries(SYNTAX).flatMap(([each, { options }]) =>
+      options.includes(option) ? each : [],
+    );
+    if (!names.includes(name ?? ''))
+      throw bad(`--${option} only works with ${names.join(', ')}: leave it out`);
+  }
+}
+
+/**
+ * Parses the text after a command's name. Keys may be in double quotes. The value of a put is the unchanged rest of the line.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function parsePairLine(name: PairCommandName, text: string): PairWords {
+  const options: PairOptions = {};
+  const words: string[] = [];
+  let takesOptions = true;
+  // A second word is a value, or a mistake.
+  for (let rest = text; words.length < 2 && /[^ ]/.test(rest);) {
+    const [found, option = ''] = (takesOptions ? /^ *--([^ =]*)/.exec(rest) : null) ?? [];
+    if (found === undefined) {
+      const next = nextWord(name, rest);
+      words.push(next.word);
+      rest = next.rest;
+      if (name === 'kv put' && rest.length > 1) words.push(rest.slice(1));
+    } else {
+      rest = rest.slice(found.length);
+      if (option === '' && !rest.startsWith('=')) takesOptions = false;
+      else rest = readOption(name, option, rest, options);
+    }
+  }
+  // A condition that became a part of the value would overwrite another's put unnoticed.
+  if (takesOptions && /(?:^| )--(?:if-index|empty|base64)(?![^ =])/.test(words[1] ?? ''))
+    throw bad(
+      `put options before the key: ${usageOf(name)}; to store an option as text, put -- before the key`,
+    );
+  return pairWords(name, words, options);
+}
+
+/** Checks a command's key or prefix, the value of a put, and the options. @throws RequestError BAD_ARGUMENT */
+export function pairWords(name: PairCommandName, words: readonly string[], options: PairOptions): PairWords {
+  checkPairOptions(name, options);
+  const decode = (word: string): string => (options.base64 === true ? decoded(word) : word);
+  const [key = '', value] = words.map(decode);
+  if (key === '' && name !== 'kv list') throw bad(`a key is missing: ${usageOf(name)}`);
+  if (name === 'kv put') checkValue(value, options.empty === true);
+  else if (value !== undefined)
+    throw bad(`there are too many words: ${usageOf(name)}; put a key with spaces in double quotes`);
+  const { 'if-index': index, after, limit } = options;
+  return {
+    key,
+    value,
+    ifIndex: typeof index === 'string' ? parseIndex(index) : undefined,
+    after: typeof after === 'string' && after !== '' ? decode(after) : undefined,
+    limit: typeof limit === 'string' ? parseLimit(limit) : undefined,
+  };
+}
+
+/** A line with exactly these arguments, whatever characters they contain. */
+export function exactPairLine(
+  name: PairCommandName,
+  { key, value = '', ifIndex, after, limit }: PairWords,
+): string {
+  const words = [name, '--base64'];
+  if (ifIndex !== undefined) words.push(`--if-index ${ifIndex}`);
+  if (after !== undefined) words.push(`--after "${toBase64(after)}"`);
+  if (limit !== undefined) words.push(`--limit ${limit}`);
+  if (name === 'kv put' && value === '') words.push('--empty');
+  return [...words, `"${toBase64(key)}"`, toBase64(value)].join(' ').trimEnd();
+}
+
+/** Adds an option to `options`. `text` follows its name. Returns the text after its value. */
+function readOption(name: PairCommandName, option: string, text: string, options: PairOptions): string {
+  if (!isOption(option))
+    throw bad(`there is no such option: ${usageOf(name)}; put a key that begins with -- in double quotes`);
+  if (option in options) throw bad(`--${option} is given twice: give it once`);
+  if (PAIR_OPTIONS[option].type === 'boolean') {
+    if (text.startsWith('=')) throw bad(`--${option} does not take a value`);
+    options[option] = true;
+    return text;
+  }
+  if (/^(?:=? *$|= | +--)/.test(text)) throw bad(`--${option} needs a value: ${usageOf(name)}`);
+  const { word, rest } = nextWord(name, text.slice(1));
+  options[option] = word;
+  return rest;
+}
+
+function nextWord(name: PairCommandName, text: string): { word: string; rest: string } {
+  const { key, end } = readKey(text, `${name} "KEY"`);
+  if (end < text.length && text[end] !== ' ')
+    throw bad(`put a space after the key’s closing ": ${usageOf(name)}`);
+  return { word: key, rest: text.slice(end) };
+}
+
+function checkValue(value: string | undefined, isEmpty: boolean): void {
+  if (isEmpty && value !== undefined) throw bad('give either --empty or a value');
+  if (!isEmpty && value === undefined)
+    throw bad(`a value is missing: ${usageOf('kv put')}; kv put --empty KEY stores an empty one`);
+}
+
+function parseIndex(word: string): number {
+  const index = word === '0' ? 0 : wholeNumber(word);
+  if (index !== null) return index;
+  throw bad('--if-index needs the index of the pair, which kv get shows, or 0 for none');
+}
+
+function parseLimit(word: string): number {
+  const limit = wholeNumber(word);
+  if (limit !== null && limit <= LIST_ENTRIES_MAX) return limit;
+  throw bad(`--limit must be a whole number from 1 to ${LIST_ENTRIES_MAX}`);
+}
+
+function decoded(base64: string): string {
+  const text = fromBase64(base64);
+  if (text !== null) return text;
+  throw bad('with --base64, each key and value must be UTF-8 in base64');
+}
+
+function isOption(word: string): word is OptionName {
+  return Object.hasOwn(PAIR_OPTIONS, word);
+}
+
+function usageOf(name: PairCommandName): string {
+  return `${name} ${SYNTAX[name].usage}`;
+}
+
+function bad(message: string): RequestError {
+  return new RequestError('BAD_ARGUMENT', message);
+}

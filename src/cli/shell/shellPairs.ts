@@ -1,0 +1,48 @@
+/** What the `kv` commands do differently at a shell. */
+import type { PairPage } from '../../api';
+import { keyBytes } from '../../entry/Entry';
+import { findCommand } from '../commands/CommandTable';
+import { kvList } from '../commands/pairCommands';
+import { exactPairLine, pairWords, type PairCommandName, type PairWords } from '../commands/pairWords';
+import { stdoutJson } from '../process/stdoutJson';
+import { requireOwnStdin } from '../remote/remoteCluster';
+import type { CommandRunner, ParsedCommand } from './CommandRunner';
+import type { Shell } from './Program';
+import type { OneShot } from './shellWords';
+import { valueFromInput } from './valueFromInput';
+
+/** The first word after the name is the key. The others, or stdin, are the value of a put. */
+export async function readPairWords(
+  name: PairCommandName,
+  { words: [, key = '', ...rest], pairOptions = {}, choice }: OneShot,
+  signal: AbortSignal,
+): Promise<PairWords> {
+  const value = rest.join(' ');
+  const readsStdin = value === '-';
+  const given = pairWords(name, rest.length === 0 ? [key] : [key, readsStdin ? '' : value], pairOptions);
+  for (const each of [given.key, given.after ?? '']) if (each !== '') keyBytes(each);
+  if (!readsStdin) return given;
+  requireOwnStdin(choice);
+  return { ...given, value: await valueFromInput(process.stdin, signal) };
+}
+
+export function pairCommand(name: PairCommandName, given: PairWords): ParsedCommand {
+  return { command: findCommand(name), line: exactPairLine(name, given), given };
+}
+
+/** Prints all pages of a `kv list`. It reads a page only when stdout has taken the one before. */
+export async function printPairs(
+  runner: CommandRunner,
+  given: PairWords,
+  { json, out, drained, style }: Shell & Pick<OneShot, 'json'>,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let { after } = given; ;) {
+    const result = (await runner.run(pairCommand('kv list', { ...given, after }), signal)) as PairPage;
+    if (json) out(stdoutJson({ command: kvList.name, ok: true, result }));
+    else if (result.pairs.length > 0 || after === given.after) out(kvList.render(result, style));
+    if (result.next === null) return;
+    after = result.next;
+    await drained(signal);
+  }
+}

@@ -1,0 +1,79 @@
+import fc from 'fast-check';
+import type { ClusterNode } from '../../../../src/api';
+import { findCommand, helpOf, splitLine } from '../../../../src/cli/commands/CommandTable';
+import { kvPut } from '../../../../src/cli/commands/pairCommands';
+import { exactPairLine } from '../../../../src/cli/commands/pairWords';
+import { complete, RecentKeys } from '../../../../src/cli/terminal/completion';
+import { keyWarning } from '../../../../src/cli/terminal/quotedKey';
+import { runInProcess } from '../shell/runInProcess';
+
+function parse(line: string): unknown {
+  const { name = '', text = '' } = splitLine(line) ?? {};
+  return findCommand(name).parse(text);
+}
+
+test.each([
+  [' kv  put k  "a" --b ', { key: 'k', value: ' "a" --b ' }],
+  ['kv put --if-index 0 "a \\" b" v', { key: 'a " b', value: 'v', ifIndex: 0 }],
+  ['kv put -- --k --if-index 1', { key: '--k', value: '--if-index 1' }],
+  ['kv put --empty k', { key: 'k' }],
+  ['kv get "--base64"', { key: '--base64' }],
+  ['kv delete -k --if-index=7', { key: '-k', ifIndex: 7 }],
+  ['kv list', { key: '' }],
+  ['kv list a --after "a b" --limit 2', { key: 'a', after: 'a b', limit: 2 }],
+])('the line %j means %j', (line, words) => expect(parse(line)).toEqual(words));
+
+test.each([
+  ['kv', 'use one of kv put, kv get, kv delete, kv list'],
+  ['kv set k v', 'use one of kv put,'],
+  ['kv get', 'a key is missing'],
+  ['kv put k ', 'a value is missing'],
+  ['kv put k v --if-index 3', 'put options before the key'],
+  ['kv put --ifindex 3 k v', 'no such option'],
+  ['kv put --if-index -1 k v', 'the index of the pair'],
+  ['kv put --empty k v', 'either'],
+  ['kv delete a b', 'too many words'],
+  ['kv delete "a"b', 'put a space'],
+  ['kv delete a --if-index', 'needs a value'],
+  ['kv get a --if-index 1', 'only works with kv put, kv delete'],
+  ['kv get --base64 /w==', 'UTF-8 in base64'],
+  ['kv get --base64=no a', 'does not take a value'],
+  ['kv list --limit 1001', 'from 1 to 1000'],
+  ['kv list --limit 1 --limit 2', 'twice'],
+])('the line %j is refused: %s', (line, message) => expect(() => parse(line)).toThrow(message));
+
+test('an exact line carries any key and value', () => {
+  const text = fc.string({ unit: 'binary', minLength: 1 });
+  fc.assert(
+    fc.property(text, text, fc.nat(), (key, value, ifIndex) => {
+      expect(parse(exactPairLine('kv put', { key, value, ifIndex }))).toEqual({ key, value, ifIndex });
+      expect(parse(exactPairLine('kv list', { key: '', after: key }))).toEqual({ key: '', after: key });
+    }),
+  );
+});
+
+test('a put at a node without pairs is refused before it is pushed', () => {
+  expect(() => kvPut.run({ node: {} as ClusterNode }, { key: 'k' })).toThrow('keeps no pairs');
+});
+
+test('a prompt completes and explains kv, and warns of a key in single quotes', () => {
+  const keys = new RecentKeys();
+  keys.note('kv put theme dark');
+  expect(complete('kv d', keys)).toEqual([['kv delete '], 'kv d']);
+  expect(complete('kv get t', keys)).toEqual([['theme '], 't']);
+  expect(helpOf('kv').commands).toHaveLength(4);
+  expect(keyWarning("kv put --if-index 2 'a b' c")).toContain('kv put --if-index 2 "a b" c');
+});
+
+test.each([
+  ['kv --help', 0, '--limit COUNT'],
+  ['help kv', 0, 'from stdin'],
+  ['kv delete -h', 0, '--if-index INDEX'],
+  ['kv', 2, 'use one of kv put'],
+  ['kv put n -5', 2, 'put -- before'],
+  ['kv --json get', 2, '{"command":"kv get","ok":false'],
+  ['--if-index 1 add_log k v', 2, 'only works with kv put'],
+])('at a shell, %s needs no node for the status %i and %j', async (words, status, text) => {
+  const printed = await runInProcess(words.split(' '));
+  expect([printed.status, printed.stdout ?? printed.stderr]).toEqual([status, expect.stringContaining(text)]);
+});

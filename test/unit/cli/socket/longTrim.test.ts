@@ -1,0 +1,31 @@
+import { Socket } from 'node:net';
+import type { ClusterNode, Trimmed } from '../../../../src/api';
+import { NodeClient } from '../../../../src/cli/local/NodeClient';
+import { CommandSocket } from '../../../../src/cli/socket/CommandSocket';
+import { SOCKET_IDLE_MS_MAX } from '../../../../src/limits';
+import { temporaryFolder } from '../../../support/temporaryFolder';
+
+afterEach(() => jest.useRealTimers().restoreAllMocks());
+
+test('both ends of a socket wait for a long trim, and the idle connection is closed afterwards', async () => {
+  const idleTimers = jest.spyOn(Socket.prototype, 'setTimeout');
+  const passIdleTime = (): Socket => {
+    const accepted = idleTimers.mock.contexts.at(-1) as Socket;
+    jest.advanceTimersByTime(SOCKET_IDLE_MS_MAX);
+    accepted.emit('timeout');
+    return accepted;
+  };
+  const trim = (floor: number): Promise<Trimmed> => {
+    passIdleTime();
+    return Promise.resolve({ floor });
+  };
+  const directory = temporaryFolder();
+  const socket = await CommandSocket.open(directory, { node: { trim } as ClusterNode }, () => undefined);
+  const client = await NodeClient.connect(directory);
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate'] });
+  expect(await client.request('trim 5 --yes')).toEqual({ floor: 5 });
+  expect(passIdleTime().destroyed).toBe(true);
+  jest.useRealTimers();
+  client.close();
+  await socket.stop();
+});
