@@ -2,17 +2,21 @@
 
 import { KiB, MiB } from './bytes';
 
-/** Pairs in a cluster. Each node keeps all keys in memory, and about 130 bytes more for each. */
+/** Pairs in a cluster. Each node keeps all keys in memory, and about 200 bytes more for each. */
 export const PAIRS_MAX = 1_048_576;
 
 /** Bytes of all their keys and values. A trim may copy all of them, in entries that take a small part of REMEMBERED_PUSHES_MAX. */
 export const PAIR_BYTES_MAX = 256 * MiB;
 
-/** Bytes of pairs in one copy; at least one pair. A read of one pair reads and hashes its whole copy. */
+/** Bytes and number of the pairs in one copy; at least one pair. A read of one pair reads and hashes its whole copy. */
 export const COPY_BYTES_MAX = 16 * KiB;
+export const COPY_PAIRS_MAX = 128;
 
-/** Copies that a leader makes in one step at most. They take about 10 ms, in which it sends no heartbeat. */
-export const COPIES_A_STEP_MAX = 16;
+/**
+ * Copies that a leader makes in one step while nobody pushes, and at most. Each takes up to 3 ms, in which it sends no heartbeat.
+ */
+export const COPIES_A_QUIET_STEP = 4;
+export const COPIES_A_STEP_MAX = 8;
 
 /** For a copy, a leader reads at most this many times COPY_BYTES_MAX. Most pairs of an older copy may be gone. */
 export const COPY_READ_FACTOR = 4;
@@ -26,9 +30,9 @@ export const COPY_QUIET_MS = 250;
 /** Retention copies at most this many bytes for each byte that the trim frees. So it cannot copy the same pairs for ever. */
 export const COPIED_PER_FREED_MAX = 8;
 
-/** Entries or pairs that a node indexes or saves in one step, and bytes of such entries: a few ms of work. */
-export const PAIR_STEP_ENTRIES = 2048;
-export const PAIR_STEP_BYTES = 512 * KiB;
+/** Entries or pairs that a node indexes or saves in one step, and bytes of such entries: up to 10 ms of work. */
+export const PAIR_STEP_ENTRIES = 1024;
+export const PAIR_STEP_BYTES = 128 * KiB;
 
 /**
  * A put waits at a new leader, and other pushes with it, if the leader has at most this many entries to index: about a second of
@@ -38,7 +42,8 @@ export const PAIR_WAIT_ENTRIES_MAX = 262_144;
 
 /**
  * A node saves a checkpoint of its index after this many bytes of entries, or after CHECKPOINT_FACTOR times the size of that
- * checkpoint if that is more. So a start reads little of the log, and checkpoints are a small part of all writes.
+ * checkpoint if that is more. Entries with pairs count twice, because they take longer to index.
+ * So a start reads little of the log, and checkpoints are a small part of all writes.
  */
 export const CHECKPOINT_AFTER_BYTES = 4 * MiB;
 export const CHECKPOINT_FACTOR = 4;

@@ -1,4 +1,4 @@
-import { readNumber, writeNumber } from '../../entry/Entry';
+import { isPairEntry, readNumber, writeNumber, type Entry } from '../../entry/Entry';
 import { decodePoint, encodePoint, NUMBER_BYTES, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
 import { CHECKPOINT_FACTOR } from '../../limits/pairs';
 import type { LogStore } from '../../storage/LogStore';
@@ -52,9 +52,9 @@ export class Checkpoints {
     return { point, pairs: decodePairs(content) };
   }
 
-  /** An entry with this many bytes was indexed. */
-  indexed(bytes: number): void {
-    this.indexedBytes += bytes;
+  /** An entry was indexed. See CHECKPOINT_AFTER_BYTES. */
+  indexed(entry: Entry): void {
+    this.indexedBytes += (isPairEntry(entry) ? 2 : 1) * entry.bytes.length;
   }
 
   /** Saves a checkpoint if one is due. The index has the entries up to `indexedTo`. */

@@ -104,7 +104,7 @@ export class CommittedPairs {
       if (entry.kind === EntryKind.Copy) this.applyCopy(entry);
       else this.applyWrite(entry);
       this.indexedTo = entry.index;
-      this.checkpoints.indexed(entry.bytes.length);
+      this.checkpoints.indexed(entry);
     }
   }
 

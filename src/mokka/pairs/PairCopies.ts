@@ -1,7 +1,14 @@
 import { copiedBytes, type StoredPair } from '../../entry/copy';
 import { entryPairs } from '../../entry/Entry';
 import { invariant } from '../../errors';
-import { COPIES_A_STEP_MAX, COPY_PACE, COPY_QUIET_MS, COPY_READ_FACTOR } from '../../limits/pairs';
+import {
+  COPIES_A_QUIET_STEP,
+  COPIES_A_STEP_MAX,
+  COPY_PACE,
+  COPY_PAIRS_MAX,
+  COPY_QUIET_MS,
+  COPY_READ_FACTOR,
+} from '../../limits/pairs';
 import type { LogStore } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
 import type { CommittedPairs } from './CommittedPairs';
@@ -40,7 +47,7 @@ export class PairCopies {
 
   /** The log is to be trimmed up to a committed index. */
   trimTo(floorIndex: number): void {
-    // Only the fact counts that users have pushed before.
+    // Earlier logs show that users are active, but do not set the pace.
     if (!this.isTrimming) this.pushedBytes = Math.sign(this.pushedBytes);
     this.wantedFloor = Math.max(this.wantedFloor, floorIndex);
   }
@@ -48,6 +55,11 @@ export class PairCopies {
   /** The leader has appended a user's log with this many bytes. */
   pushed(bytes: number): void {
     this.pushedBytes += bytes;
+  }
+
+  /** Whether nobody has pushed for a while, so that copies delay nobody. */
+  isQuiet(now: number): boolean {
+    return this.pushedBytes === 0 && now - this.pushedAt >= COPY_QUIET_MS;
   }
 
   /** Appends some copies, or a trim. It does nothing until the last copies are committed and indexed. */
@@ -75,9 +87,7 @@ export class PairCopies {
     const paced = Math.ceil((COPY_PACE * this.pushedBytes) / this.parts.log.limits.COPY_BYTES_MAX);
     if (paced > 0) this.pushedAt = now;
     this.pushedBytes = 0;
-    return now - this.pushedAt >= COPY_QUIET_MS
-      ? COPIES_A_STEP_MAX
-      : Math.min(Math.max(paced, 1), COPIES_A_STEP_MAX);
+    return this.isQuiet(now) ? COPIES_A_QUIET_STEP : Math.min(Math.max(paced, 1), COPIES_A_STEP_MAX);
   }
 
   /** Chooses and appends at most this many copies. No put or delete can come in between. */
@@ -87,7 +97,7 @@ export class PairCopies {
     const chosen: StoredPair[] = [];
     let [count, bytes] = [0, 0];
     for (const pair of this.presentPairs(COPY_READ_FACTOR * countMax * COPY_BYTES_MAX)) {
-      if (bytes > 0 && bytes + copiedBytes(pair) > COPY_BYTES_MAX) {
+      if (chosen.length === COPY_PAIRS_MAX || (bytes > 0 && bytes + copiedBytes(pair) > COPY_BYTES_MAX)) {
         this.lastCopy = stageCopy(chosen.splice(0));
         bytes = 0;
         if (++count === countMax) return;

@@ -304,8 +304,10 @@ export class ReplicatedLog {
    */
   receive(from: string, message: ReplicationMessage, now: number): void {
     if (message.term !== this.term) return;
-    if (message.type === 'appended') this.leading?.appended(from, message, now);
-    else if (message.type === 'askReceipts') this.leading?.sendReceipts(from, message.from);
+    if (message.type === 'appended') {
+      this.leading?.appended(from, message, now);
+      if (this.leading?.copies.isQuiet(now) === true) this.copyPairs(now);
+    } else if (message.type === 'askReceipts') this.leading?.sendReceipts(from, message.from);
     else if (message.type === 'readers') this.leading?.hasReaders(from, now);
     else if (from === this.leader) {
       this.following.receive(from, message);

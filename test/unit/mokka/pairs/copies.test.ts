@@ -1,5 +1,5 @@
 import type { Retain } from '../../../../src/api';
-import { COPIES_A_STEP_MAX, KEY_BYTES_MAX, RETAIN_POLL_MS, VALUE_BYTES_MAX } from '../../../../src/limits';
+import { COPIES_A_QUIET_STEP, KEY_BYTES_MAX, RETAIN_POLL_MS, VALUE_BYTES_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { Retention } from '../../../../src/mokka/Retention';
 import { PairBus } from './PairBus';
@@ -50,6 +50,15 @@ test('a leader that follows one that died after its copies trims without copying
   ]);
 });
 
+test('a copy has a limited number of pairs, however small they are', () => {
+  const bus = new PairBus();
+  bus.store('a').trimmable = () => [];
+  bus.fill('put', 200);
+  bus.proposeTrimOfAll();
+  bus.run();
+  expect(bus.copiesAndTrims()).toEqual([128, 72, 'trim']);
+});
+
 test('the largest pair fits into a copy', () => {
   const bus = new PairBus();
   const [key, value] = ['k'.repeat(KEY_BYTES_MAX), 'v'.repeat(VALUE_BYTES_MAX)];
@@ -74,8 +83,8 @@ test('copies keep pace with the logs of users, and go at full speed when there a
     return log.localLog.lastIndex - before;
   };
   expect([copiesAt(0), copiesAt(10)]).toEqual([1, 1]);
-  bus.write(null, 'event', 'v'.repeat(1900));
-  expect([copiesAt(20), copiesAt(1000)]).toEqual([4, COPIES_A_STEP_MAX]);
+  bus.write(null, 'event', 'v'.repeat(2900));
+  expect([copiesAt(20), copiesAt(1000)]).toEqual([6, COPIES_A_QUIET_STEP]);
 });
 
 test('a store keeps room for the pairs of its first file, and no more once they are deleted', () => {
