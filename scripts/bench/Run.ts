@@ -28,6 +28,7 @@ export interface Row {
     | 'followers'
     | 'readers'
     | 'keys'
+    | 'kv'
     | 'import'
     | 'outbox'
     | 'idle';

@@ -5,6 +5,7 @@ import { quote } from '../../src/config/input/faults';
 import { escapeControls } from '../../src/text/escapeControls';
 import { StartError } from '../../src/errors';
 import { KEY_BYTES_MAX, MEMBERS_MAX, VALUE_BYTES_MAX } from '../../src/limits';
+import { MiB } from '../../src/limits/bytes';
 
 /** How the load reaches the node: by the shipped client over HTTP, as lines over pipes, or by `logApi.push` inside it. */
 export const MODES = ['client', 'pipe', 'library'] as const;
@@ -13,6 +14,10 @@ export type Mode = (typeof MODES)[number];
 /** Which node the load reaches. */
 export const ROLES = ['leader', 'follower'] as const;
 export type Role = (typeof ROLES)[number];
+
+/** The parts of --kv. */
+const KV_ROWS = ['rates', 'copies', 'retention', 'list', 'start'] as const;
+export type KvRow = (typeof KV_ROWS)[number];
 
 /** The options of one run of the bench. */
 export interface BenchOptions {
@@ -41,6 +46,12 @@ export interface BenchOptions {
   readonly grow: boolean;
   readonly growTo: number;
   readonly embedded: boolean;
+  readonly kv: boolean;
+  readonly kvRows: readonly KvRow[];
+  /** The pairs that are written once, the other logs of a long log, and `retain.bytes`. */
+  readonly kvPairs: number;
+  readonly kvLogs: number;
+  readonly kvRetainBytes: number;
   readonly http: boolean;
   readonly peers: boolean;
   /** The script that runs the peers; undefined where none was named. */
@@ -58,6 +69,15 @@ const KEY_BYTES_MIN = 8;
 
 /** A shorter log has no room for the keys that --keys reads. */
 const KEYS_LOGS_MIN = 400;
+
+/** A shorter log has no put for some of the keys that --kv puts again and again. */
+const KV_LOGS_MIN = 1000;
+
+/** It leaves room below PAIRS_MAX for the other pairs of --kv. */
+const KV_PAIRS_MAX = 1_000_000;
+
+/** cluster.json takes no less. */
+const RETAIN_MIB_MIN = 64;
 
 const COUNT_MAX = 10_000_000;
 const INFLIGHT_MAX = 65_536;
@@ -80,7 +100,7 @@ const PEERS_DIRECTORY = 'data/peers';
 const WITHOUT_CLIENT = ['get', 'failover', 'catch-up', 'restart', 'grow', 'http', 'peers'] as const;
 
 /** The measures that need the client. */
-const WITH_CLIENT = ['readers', 'keys', 'import', 'outbox', 'embedded'] as const;
+const WITH_CLIENT = ['readers', 'keys', 'import', 'outbox', 'embedded', 'kv'] as const;
 
 export const USAGE = `npm run bench -- [options]
 
@@ -97,6 +117,13 @@ Other measures:
   --outbox N        rows a second through the relay of docs/recipes.md, when N rows wait. It needs PostgreSQL
   --embedded        node.log of startNode at the leader and at a follower, beside the client of such members and of
                     ordinary nodes, alternating in --rounds N. By default with --inflight 1,256
+  --kv              pairs, in clusters that have --kv-pairs N (default 100000). --kv-rows A,B selects some of these:
+                      rates      put beside append, and put and get beside etcd's. By default with --inflight 1,256
+                      copies     single appends while a trim copies all pairs, and without a trim
+                      retention  --kv-logs N (default 5000000) puts to 1,000 other keys, with --kv-retain MIB (default 64)
+                                 and without: the bytes written, and the peaks of disk and memory in each fifth
+                      list       100 pairs that are scattered among those puts, and in an empty log
+                      start      kill -9 until the first get after those puts, beside as many logs without pairs
   --get             get_log of random committed entries, after a fill of --entries N (default 100000)
   --failover N      kill -9 of the leader, N times: ms to the next committed add. Then a client's
                     pause in appends, reads and follow, for N killed and N frozen leaders
@@ -147,6 +174,11 @@ const OPTIONS = {
   grow: { type: 'boolean', default: false },
   'grow-to': { type: 'string', default: '1000000' },
   embedded: { type: 'boolean', default: false },
+  kv: { type: 'boolean', default: false },
+  'kv-rows': { type: 'string', default: KV_ROWS.join() },
+  'kv-pairs': { type: 'string', default: '100000' },
+  'kv-logs': { type: 'string', default: '5000000' },
+  'kv-retain': { type: 'string', default: '64' },
   http: { type: 'boolean', default: false },
   peers: { type: 'boolean', default: false },
   'peers-dir': { type: 'string' },
@@ -189,6 +221,11 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     grow: values.grow,
     growTo: wholeNumber('grow-to', values['grow-to'], 1000, COUNT_MAX),
     embedded: values.embedded,
+    kv: values.kv,
+    kvRows: values['kv-rows'].split(',').map((text) => oneOf('kv-rows', text, KV_ROWS)),
+    kvPairs: wholeNumber('kv-pairs', values['kv-pairs'], 1, KV_PAIRS_MAX),
+    kvLogs: wholeNumber('kv-logs', values['kv-logs'], KV_LOGS_MIN, COUNT_MAX),
+    kvRetainBytes: MiB * wholeNumber('kv-retain', values['kv-retain'], RETAIN_MIB_MIN, COUNT_MAX),
     http: values.http,
     peers: values.peers,
     peersScript: script,
@@ -212,6 +249,8 @@ function parse(args: readonly string[]): Parsed {
   const { values, tokens } = parseStrictly(args);
   let script: string | undefined;
   for (const [at, token] of tokens.entries()) {
+    if (token.kind === 'option' && token.name.startsWith('kv-') && !values.kv)
+      throw badOption(`--${token.name} needs --kv`);
     if (token.kind !== 'positional') continue;
     const before = tokens[at - 1];
     if (before?.kind !== 'option' || before.name !== 'peers')
@@ -236,7 +275,7 @@ function levelsOf(values: Parsed['values']): Pick<BenchOptions, 'inflight' | 'cl
   if (values.clients !== undefined && (other !== undefined || modeOf(values) !== 'client'))
     throw badOption(`--clients is only for the default measure: leave out --${other ?? 'mode'}`);
   const defaults = {
-    inflight: values.embedded ? '1,256' : '1,64,256',
+    inflight: values.embedded || values.kv ? '1,256' : '1,64,256',
     clients: Number(values.value) > FLEET_VALUE_BYTES_MAX ? '1,8,64' : '1,8,64,1000',
   };
   const given = (values.inflight ?? values.clients) === undefined ? defaults : values;

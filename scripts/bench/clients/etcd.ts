@@ -3,17 +3,29 @@ import { HOST, type Client } from './Client';
 
 export const ETCD_PACKAGE = 'etcd3';
 
-interface EtcdPackage {
-  readonly Etcd3: new (options: { hosts: string }) => {
-    put(key: string): { value(value: string): { exec(): Promise<unknown> } };
-    getAll(): { count(): Promise<number> };
+/** The part of its client that the bench uses. */
+export interface Etcd {
+  put(key: string): { value(value: string): { exec(): Promise<unknown> } };
+  getAll(): { count(): Promise<number> };
+  get(key: string): { string(): Promise<string | null> };
+  readonly kv: {
+    txn(request: { success: { request_put: { key: Buffer; value: Buffer } }[] }): Promise<unknown>;
   };
+  close(): void;
+}
+
+interface EtcdPackage {
+  readonly Etcd3: new (options: { hosts: string }) => Etcd;
+}
+
+export function connectEtcd(port: number, peersDirectory: string): Etcd {
+  const { Etcd3 } = loadPackage(ETCD_PACKAGE, peersDirectory) as EtcdPackage;
+  return new Etcd3({ hosts: `http://${HOST}:${port}` });
 }
 
 /** A log is a put of a new key. */
 export function etcdClient(port: number, peersDirectory: string): Client {
-  const { Etcd3 } = loadPackage(ETCD_PACKAGE, peersDirectory) as EtcdPackage;
-  const etcd = new Etcd3({ hosts: `http://${HOST}:${port}` });
+  const etcd = connectEtcd(port, peersDirectory);
   return {
     append: (key, value) => etcd.put(key).value(value).exec(),
     count: () => etcd.getAll().count(),

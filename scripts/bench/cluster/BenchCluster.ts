@@ -1,10 +1,10 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { writeCluster } from '../../../src/config/writeCluster';
 import { randomToken, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
-import type { NodeInfo } from '../../../src/api';
+import type { NodeInfo, Retain } from '../../../src/api';
 import { BenchNode, type NodeMode } from './BenchNode';
 import { freePorts } from './freePorts';
 import type { Role } from '../options';
@@ -25,6 +25,8 @@ export interface ClusterShape {
   readonly directory: string;
   /** Whether its nodes serve HTTP; not where it is left out. */
   readonly http?: boolean;
+  /** `settings.retain`; all logs are kept where it is left out. */
+  readonly retain?: Retain | undefined;
 }
 
 /** A cluster of real nodes with keys, ports and data of its own. */
@@ -51,6 +53,10 @@ export class BenchCluster {
       .slice(0, shape.size)
       .map((port) => ({ host: LOCALHOST, port, keys: generateKeyPair() }));
     const clusterFile = writeCluster(join(directory, 'config'), members).at(-1) ?? '';
+    if (shape.retain !== undefined) {
+      const written = JSON.parse(readFileSync(clusterFile, 'utf8')) as object;
+      writeFileSync(clusterFile, JSON.stringify({ ...written, settings: { retain: shape.retain } }));
+    }
     const httpPorts = shape.http === true ? ports.slice(shape.size) : [];
     const cluster = new BenchCluster(directory, shape, clusterFile, httpPorts, life);
     const stored = { sha256: hashToken(cluster.token).toString('hex'), scopes: ['admin'] } as const;

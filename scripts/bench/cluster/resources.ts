@@ -50,13 +50,19 @@ export function peakMemoryOf(pid: number | undefined): number | null {
   return fieldMb(processFile(pid ?? 0, 'status') ?? '', 'VmHWM');
 }
 
+/** Bytes that a running process has written to disks; NaN where the system does not report them. */
+export function writtenBytesOf(pid: number | undefined): number {
+  return Number(/^write_bytes: (\d+)$/m.exec(processFile(pid ?? 0, 'io') ?? '')?.[1]);
+}
+
 /** Bytes that a directory's files take on the disk, but for a node's reserve. */
 export function diskBytes(directory: string): number {
   let bytes = 0;
   for (const file of readdirSync(directory, { withFileTypes: true })) {
     const path = join(directory, file.name);
     if (file.isDirectory()) bytes += diskBytes(path);
-    else if (file.isFile() && file.name !== RESERVE_NAME) bytes += statSync(path).blocks * BLOCK_BYTES;
+    else if (file.isFile() && file.name !== RESERVE_NAME)
+      bytes += (statSync(path, { throwIfNoEntry: false })?.blocks ?? 0) * BLOCK_BYTES;
   }
   return bytes;
 }
@@ -69,7 +75,7 @@ function fieldMb(status: string, name: string): number | null {
 /** How long a cluster does nothing before its idle memory is taken, ms. */
 const IDLE_MS = 1000;
 
-const BYTES_PER_MB = 1_000_000;
+export const BYTES_PER_MB = 1_000_000;
 
 /** The memory of each node of a cluster that has just started. */
 export async function idleMemories(cluster: BenchCluster): Promise<Memory[]> {

@@ -1,3 +1,4 @@
+import type { Retain } from '../../../src/api';
 import type { LogClient } from '../../../src/client';
 import { HOST } from '../clients/Client';
 import { connectShipped } from '../clients/mokka';
@@ -13,8 +14,11 @@ export interface ServedCluster {
   readonly env: NodeJS.ProcessEnv;
 }
 
-export async function servedCluster({ options, directory, life }: Run): Promise<ServedCluster> {
-  const cluster = await BenchCluster.start({ ...options, directory, http: true }, life);
+export async function servedCluster(
+  { options, directory, life }: Run,
+  retain?: Retain,
+): Promise<ServedCluster> {
+  const cluster = await BenchCluster.start({ ...options, directory, http: true, retain }, life);
   const port = cluster.httpPortOf((await cluster.nodeOfRole(options.node)).index);
   return {
     cluster,

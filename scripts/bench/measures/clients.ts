@@ -31,12 +31,13 @@ async function compareInflight(run: Run, systems: readonly System[]): Promise<vo
   for (const row of [...nodeRows, ...systems.map(versionsRow), ...compared]) run.report(row);
 }
 
-function peersOf({ options, directory, progress }: Run): System[] {
+/** The installed peers: all, or the one with this name. */
+export function peersOf({ options, directory, progress }: Run, only?: string): System[] {
   if (options.size !== PEER_SIZE) {
     progress.note(`peers are skipped: they have ${PEER_SIZE} servers, and --size is ${options.size}`);
     return [];
   }
-  const { peers, notes } = installedPeers(options.peersDirectory, directory);
+  const { peers, notes } = installedPeers(options.peersDirectory, directory, only);
   for (const note of notes) progress.note(note);
   return peers;
 }
@@ -73,7 +74,7 @@ async function measureSystem(
   return { levels, rows };
 }
 
-function versionsRow({ name, server, client, acknowledges }: System): Row {
+export function versionsRow({ name, server, client, acknowledges }: System): Row {
   const machine = { node_js: process.versions.node, cores: availableParallelism() };
   return { measure: 'versions', system: name, server, client, acknowledges, ...machine };
 }

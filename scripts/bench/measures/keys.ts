@@ -1,7 +1,7 @@
 import type { LogClient, NewLog } from '../../../src/client';
 import { servedCluster } from '../cluster/servedCluster';
+import { countOf, repeat } from '../load/calls';
 import { Payloads } from '../load/requests';
-import { Latencies } from '../report/percentiles';
 import { msOf, rateOf } from '../report/timing';
 import type { Run } from '../Run';
 
@@ -81,21 +81,4 @@ function* logsOf({ options, progress }: Run): Generator<NewLog> {
       value: payloads.value(at),
     };
   }
-}
-
-/** Makes one call after the other, for `--warmup` and then for `--seconds`. */
-async function repeat({ options }: Run, call: () => Promise<unknown>): Promise<Latencies> {
-  const latencies = new Latencies();
-  for (const end = performance.now() + 1000 * options.warmup; performance.now() < end;) await call();
-  const end = performance.now() + 1000 * options.seconds;
-  do latencies.add(await msOf(call));
-  while (performance.now() < end);
-  return latencies;
-}
-
-async function countOf(logs: AsyncGenerator<unknown, void>, most = Infinity): Promise<number> {
-  let count = 0;
-  while (count < most && (await logs.next()).done !== true) count++;
-  await logs.return();
-  return count;
 }

@@ -62,14 +62,16 @@ const PEERS: readonly Peer[] = [
  * The peers whose server and npm client are installed, and one line for each other peer that says what to do.
  *
  * @param directory where the servers will have their data.
+ * @param only the name of the one peer to look for.
  */
 export function installedPeers(
   peersDirectory: string,
   directory: string,
+  only?: string,
 ): { peers: System[]; notes: string[] } {
   const peers: System[] = [];
   const notes: string[] = [];
-  for (const peer of PEERS) {
+  for (const peer of PEERS.filter(({ name }) => name === (only ?? name))) {
     const found = findPeer(peer, peersDirectory, directory);
     if (typeof found === 'string') notes.push(`${peer.name} is skipped: ${found}`);
     else peers.push(found);

@@ -147,6 +147,23 @@ describe('npm run bench', () => {
     ]);
   });
 
+  test('measures puts, gets, copies, lists, starts and retention with --kv', async () => {
+    const sizes = ['--seconds', '0.1', '--kv-pairs', '200', '--kv-logs', '1000'];
+    const { status, stdout, stderr } = await bench(...TINY, ...ONE_NODE_ONCE, '--kv', ...sizes);
+    expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });
+    const number = expect.any(Number) as number;
+    expect(rowsOf(stdout)).toMatchObject([
+      ...['append', 'put', 'get'].map((system) => ({ system, rate: number })),
+      { of: 'put', to: 'append', median_rate: number },
+      ...['append', 'append during copies'].map((call) => ({ call, p99_ratio: number })),
+      { call: 'trim', all_ms: [number] },
+      ...['an empty', 'a long'].map((log) => ({ call: `list in ${log} log`, p50_ratio: number })),
+      ...['without', 'with'].map((word) => ({ call: `start of all ${word} pairs`, p50_ms: number })),
+      ...['without', 'with'].map((word) => ({ call: `puts ${word} retention`, rate: number })),
+    ]);
+    expect(readdirSync(directory)).toEqual([]);
+  });
+
   test('measures import and export beside appendMany with --import 500', async () => {
     const { status, stdout, stderr } = await bench(...TINY, ...ONE_NODE_ONCE, '--import', '500');
     expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });

@@ -37,6 +37,17 @@ describe('readOptions', () => {
     expect(readOptions(['--embedded', '--inflight', '8'], {})).toMatchObject({ inflight: [8] });
   });
 
+  test('reads the sizes and rows of --kv, and refuses them without it', () => {
+    expect(readOptions(['--kv'], {})).toMatchObject({
+      kvPairs: 100_000,
+      kvLogs: 5_000_000,
+      inflight: [1, 256],
+    });
+    expect(readOptions(['--kv', '--kv-rows', 'list,start'], {})).toMatchObject({ kvRows: ['list', 'start'] });
+    expect(refusal('--kv --kv-rows lists')).toContain('must be rates or');
+    expect(refusal('--kv-pairs 5')).toBe('--kv-pairs needs --kv');
+  });
+
   test('has levels of clients by default, and leaves out the kind of levels that is not named', () => {
     expect(readOptions([], {})).toMatchObject({ clients: [1, 8, 64, 1000] });
     expect(readOptions(['--clients', '2'], {})).toMatchObject({ inflight: [], clients: [2] });

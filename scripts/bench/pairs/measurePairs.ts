@@ -1,0 +1,25 @@
+import type { KvRow } from '../options';
+import type { Run } from '../Run';
+import { clusterWithPairs } from './fills';
+import { measureCopies, measureList } from './latencies';
+import { measureRates } from './rates';
+import { measureRetention, putMany } from './retention';
+import { measureStart } from './start';
+
+/** The rows of `--kv`. They share clusters, because a long log takes minutes to fill. */
+export async function measurePairs(run: Run): Promise<void> {
+  const wants = (...rows: KvRow[]): boolean => rows.some((row) => run.options.kvRows.includes(row));
+  if (wants('rates', 'copies')) {
+    const short = await clusterWithPairs(run);
+    if (wants('rates')) await measureRates(run, short);
+    if (wants('copies')) await measureCopies(run, short);
+    await short.cluster.end();
+  }
+  if (!wants('retention', 'list', 'start')) return;
+  const long = await clusterWithPairs(run);
+  const withoutRetention = await putMany(run, long);
+  if (wants('list')) await measureList(run, long);
+  if (wants('start')) await measureStart(run, long);
+  await long.cluster.end();
+  if (wants('retention')) await measureRetention(run, withoutRetention);
+}
