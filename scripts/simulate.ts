@@ -11,6 +11,7 @@ import { MEMBERS_MAX } from '../src/limits';
 import { runClientSchedule } from '../test/simulation/client/ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from '../test/simulation/client/plants';
 import { plants } from '../test/simulation/plants/plants';
+import { seedWithPairs } from '../test/simulation/simulator/pairs/pairPlan';
 import type { Plant } from '../test/simulation/simulator/Plant';
 import {
   runSchedule,
@@ -36,7 +37,8 @@ Runs clusters in a simulated world, with faults, and checks that nothing committ
   --shrink        cuts the first schedule that fails to a shorter one that fails
   --only A,B,C    runs only these faults and client steps of each schedule, by number
   --events N      how many of the last events a failure shows (default ${SHOWN_EVENTS})
-  --client        runs the JavaScript client against three nodes instead. It takes no --size, --shrink or --only.
+  --pairs         skips the seeds whose schedules have no pairs
+  --client        runs the JavaScript client against three nodes instead. It takes no --size, --shrink, --pairs or --only.
                   Its bugs for --plant are ${CLIENT_PLANT_NAMES}`;
 
 const DEFAULT_SCHEDULES = 100;
@@ -59,6 +61,7 @@ interface Options {
   readonly seconds: number;
   readonly plant: string | null;
   readonly shrink: boolean;
+  readonly pairs: boolean;
   readonly events: number;
   readonly run: (seed: number) => Promise<Outcome>;
 }
@@ -76,7 +79,8 @@ async function main(): Promise<void> {
     console.log(USAGE);
     return;
   }
-  const { seed, size, plant } = options;
+  const { size, plant } = options;
+  let { seed } = options;
   console.log(
     `seed ${seed} size ${size ?? 'any'} schedules ${options.schedules} seconds ${options.seconds} plant ${plant ?? 'none'}`,
   );
@@ -88,18 +92,19 @@ async function main(): Promise<void> {
   const showsProgress = process.stderr.isTTY;
   let passed = 0;
   let failed = 0;
-  for (let number = 0; number < options.schedules && elapsed() < options.seconds; number++) {
-    const begun = `seed ${seed + number}`;
+  for (let number = 0; number < options.schedules && elapsed() < options.seconds; number++, seed++) {
+    if (options.pairs) seed = seedWithPairs(seed);
+    const begun = `seed ${seed}`;
     if (showsProgress) progress.show(`${begun}, ${describeDone(options, number, elapsed())}`);
     else process.stdout.write(begun);
-    const result = await options.run(seed + number);
+    const result = await options.run(seed);
     progress.clear();
     const outcome = result.failure === null ? 'passed' : `FAILED: ${result.failure}`;
     const ended = ` ${result.kind} trace ${result.trace} ${outcome}`;
     console.log(showsProgress ? begun + ended : ended);
     if (result.failure === null) passed++;
     else if (++failed <= SHOWN_FAILURES_MAX)
-      await printFailure(options, seed + number, result, options.shrink && failed === 1);
+      await printFailure(options, seed, result, options.shrink && failed === 1);
     if (plant !== null && failed > 0) {
       console.log(`CAUGHT ${plant} with ${begun}`);
       return;
@@ -175,6 +180,7 @@ function readOptions(): Options | null {
       only: { type: 'string' },
       shrink: { type: 'boolean' },
       events: { type: 'string' },
+      pairs: { type: 'boolean' },
       client: { type: 'boolean' },
       help: { type: 'boolean' },
     },
@@ -182,8 +188,8 @@ function readOptions(): Options | null {
   if (values.help === true) return null;
   const { schedules, seed, seconds, plant, only, client = false } = values;
   const size = readNumber('--size', values.size, 1, MEMBERS_MAX);
-  if (client && (size ?? only ?? values.shrink) !== undefined)
-    throw new Error('--client takes no --size, --shrink or --only');
+  if (client && (size ?? only ?? values.shrink ?? values.pairs) !== undefined)
+    throw new Error('--client takes no --size, --shrink, --pairs or --only');
   return {
     schedules:
       readNumber('--schedules', schedules, 1, SEED_MAX) ??
@@ -193,6 +199,7 @@ function readOptions(): Options | null {
     seconds: readNumber('--seconds', seconds, 1, 1_000_000) ?? Infinity,
     plant: plant ?? null,
     shrink: values.shrink === true,
+    pairs: values.pairs === true || plants.get(plant ?? '')?.needsPairs === true,
     events: readNumber('--events', values.events, 1, 1_000_000) ?? SHOWN_EVENTS,
     run: client
       ? schedulesOfClient(readClientPlant(plant))

@@ -2,13 +2,14 @@ import { UnfitPlantError, type Plant } from './simulator/Plant';
 import { plantField, plantInLeaders } from './plants/inside';
 import { plants } from './plants/plants';
 import { playStory } from './scenarios/stories/stories';
+import { seedWithPairs } from './simulator/pairs/pairPlan';
 import { runSchedule } from './simulator/Schedule';
 import { runs } from '../support/runs';
 
 /** A simulator that needs more schedules than this to find a known bug would not find an unknown one. */
 const SCHEDULES_MAX = 200;
 
-/** As many for a bug that only a share of the schedules can show, because the others change no members. */
+/** As many for a bug that only a share of the schedules can show, because the others change no members, or have no pairs. */
 const CHANGES_SCHEDULES_MAX = 500;
 
 /** A scenario for a bug shows it within so many seeds: some of what must come together is left to chance. */
@@ -58,6 +59,12 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'retains-fewer-logs': 116,
   'retains-fewer-bytes': 35,
   'retains-more': 16,
+  'trim-before-copies': 30_002,
+  'copy-of-deleted-pair': 30_011,
+  'pairs-before-own-commit': 30_006,
+  'if-index-before-tail': 30_006,
+  'pairs-without-limit': 30_006,
+  'checkpoint-loses-pair': 30_012,
 };
 
 /** Whether a schedule, or the scenario of a plant, fails with this seed. */
@@ -85,11 +92,12 @@ async function fails(seed: number, scenario: string | undefined, plant: Plant | 
 const TRIED = [...plants.values()].filter((_, number) => number % runs(1, 20) === 0);
 
 test.each(TRIED)('$name is caught: $story', async (plant) => {
-  const { scenario, changesMembers } = plant;
-  let seed = FIRST_SEEDS[plant.name] ?? 1;
-  const schedules = changesMembers === true ? CHANGES_SCHEDULES_MAX : SCHEDULES_MAX;
+  const { scenario, changesMembers, needsPairs } = plant;
+  const from = (first: number): number => (needsPairs === true ? seedWithPairs(first) : first);
+  let seed = from(FIRST_SEEDS[plant.name] ?? 1);
+  const schedules = (changesMembers ?? needsPairs) === true ? CHANGES_SCHEDULES_MAX : SCHEDULES_MAX;
   const last = seed + (scenario === undefined ? schedules : SCENARIO_SEEDS_MAX) - 1;
-  while (seed <= last && !(await fails(seed, scenario, plant))) seed++;
+  while (seed <= last && !(await fails(seed, scenario, plant))) seed = from(seed + 1);
   expect(seed).toBeLessThanOrEqual(last);
   // It is the bug that is caught, not the schedule that is wrong.
   expect(await fails(seed, scenario, undefined)).toBe(false);

@@ -6,6 +6,7 @@ import * as idle from './idle';
 import * as lists from './lists';
 import * as log from './log';
 import * as members from './members';
+import * as pairs from './pairs';
 import * as pushes from './pushes';
 import * as registers from './registers';
 import * as releases from './releases';
@@ -31,6 +32,7 @@ export const plants: ReadonlyMap<string, Plant> = new Map(
     releases,
     pushes,
     idle,
+    pairs,
   ]
     .flatMap((file) => Object.values(file))
     .map((plant) => [plant.name, plant]),

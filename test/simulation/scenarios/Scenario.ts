@@ -6,6 +6,7 @@ import { describePacket } from '../simulator/checks/describePacket';
 import { inSimulatedWorld } from '../simulator/world/inSimulatedWorld';
 import type { LogLimits } from '../../../src/mokka/context';
 import { inMacrotask } from '../simulator/world/microtasks';
+import { PairClients } from '../simulator/pairs/PairClients';
 import type { Plant } from '../simulator/Plant';
 import { hashOf } from '../simulator/checks/SafetyChecks';
 import { QUIET_CLUSTER, SimulatedCluster, type ClusterSettings } from '../simulator/SimulatedCluster';
@@ -80,12 +81,15 @@ export function story(
 }
 
 export class Scenario {
+  /** Begins reads of pairs. What they give is checked at the end. */
+  readonly pairs: PairClients;
   private readonly clients: Clients;
   private count = 0;
 
   constructor(readonly cluster: SimulatedCluster) {
     const codes = [...DENIALS, 'UNKNOWN_OUTCOME', 'STALE_NONCE', 'NONCE_REUSED', 'TRIMMED'];
     this.clients = new Clients(cluster, new History(codes));
+    this.pairs = new PairClients(cluster, this.clients.history);
   }
 
   get nodes(): readonly number[] {
@@ -205,6 +209,15 @@ export class Scenario {
       deadline: PATIENCE,
       patience: 2 * PATIENCE * MS,
     });
+  }
+
+  beginPut(node: number, key: string, ifIndex?: number): Pushed {
+    return this.begin({ key, value: `v${++this.count}`, kv: 'put', ifIndex, named: null, nodes: [node] });
+  }
+
+  beginDelete(node: number, key: string): Pushed {
+    const named = { session: '00c0ffee00c0ffee', nonce: ++this.count };
+    return this.begin({ key, value: '', kv: 'delete', named, nodes: [node] });
   }
 
   private begin(plan: Omit<PushPlan, 'deadline' | 'patience'>): Pushed {

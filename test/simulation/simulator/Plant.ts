@@ -33,6 +33,8 @@ export interface Plant {
   readonly scenario?: string;
   /** Whether only schedules that change the members can catch it. */
   readonly changesMembers?: true;
+  /** Whether only schedules with pairs can catch it. */
+  readonly needsPairs?: true;
   /** The store that the node is given in place of its disk. */
   store?(disk: SimulatedDisk, publicKey: string): LogStore;
   /** A store that is like users' was opened on its disk. Without this there are stores in memory. */

@@ -1,4 +1,4 @@
-import { CHANGING_MEMBERS } from '../../../src/mokka/members/ClusterLevel';
+import { CHANGING_MEMBERS, PAIRS } from '../../../src/mokka/members/ClusterLevel';
 import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../../src/transport/hello';
 import type { Machine } from './Machine';
 import type { SimulatedMokka } from './SimulatedMokka';
@@ -10,7 +10,7 @@ interface RollingWorld {
   readonly founders: number;
   readonly quorum: number;
   readonly machines: readonly Machine[];
-  readonly settings: { readonly rolls: boolean };
+  readonly settings: { readonly rolls: boolean; readonly pairs: boolean };
   readonly leader: number | null;
   processAt(node: number): SimulatedProcess | null;
   violated(message: string): void;
@@ -39,7 +39,10 @@ export class Releases {
    */
   atStart(): number {
     if (!this.world.settings.rolls || this.isUsed || this.isUpgrading) return PROTOCOL_VERSION;
-    return this.random.pick([PROTOCOL_VERSION_LOWEST, PROTOCOL_VERSION, PROTOCOL_VERSION]);
+    const earlier = this.world.settings.pairs
+      ? this.random.pick([PROTOCOL_VERSION_LOWEST, PAIRS.protocolVersion - 1])
+      : PROTOCOL_VERSION_LOWEST;
+    return this.random.pick([earlier, PROTOCOL_VERSION, PROTOCOL_VERSION]);
   }
 
   /** From now on people start only today's release, as they must before members can change. */
@@ -49,7 +52,7 @@ export class Releases {
 
   /** Whether a process runs a release that can no longer be in the cluster. */
   isOutdated({ version }: SimulatedProcess): boolean {
-    return (this.isUsed || this.isUpgrading) && version < CHANGING_MEMBERS.protocolVersion;
+    return (this.isUsed || this.isUpgrading) && version < PROTOCOL_VERSION;
   }
 
   /** Takes from a node what its release does not have. */

@@ -6,6 +6,9 @@ import { inSimulatedWorld } from './world/inSimulatedWorld';
 import { inMacrotask } from './world/microtasks';
 import type { ClientStep } from './clients/clientSteps';
 import { ListClients } from './clients/ListClients';
+import { PairClients } from './pairs/PairClients';
+import { playRestored } from './pairs/playRestored';
+import { settlePairs } from './pairs/settlePairs';
 import { LATE_REPORT_DELAYS, WALL_START } from './Machine';
 import { DISTANT_PACE, errorsOf, planOf, type SchedulePlan } from './plan';
 import type { Plant } from './Plant';
@@ -67,6 +70,7 @@ class Schedule {
   private readonly cluster: SimulatedCluster;
   private readonly clients: Clients;
   private readonly lists: ListClients;
+  private readonly pairs: PairClients;
   private readonly random: Random;
 
   constructor(private readonly options: ScheduleOptions) {
@@ -80,6 +84,7 @@ class Schedule {
     const history = new History(errorsOf(this.plan), duplicatesPerMille > 0);
     this.clients = new Clients(this.cluster, history);
     this.lists = new ListClients(this.cluster, history);
+    this.pairs = new PairClients(this.cluster, history);
     this.random = new Random(options.seed, 'healing');
   }
 
@@ -88,6 +93,8 @@ class Schedule {
     let failure: string | null = null;
     try {
       inSimulatedWorld(cluster, plan, () => this.play());
+      const { backups } = this.pairs;
+      if (backups.length > 0) playRestored(cluster, this.random.pick(backups));
     } catch (thrown) {
       if (!(thrown instanceof ViolationError)) throw thrown;
       failure = thrown.message;
@@ -122,7 +129,7 @@ class Schedule {
   private endFaults(): void {
     const { cluster } = this;
     cluster.heals = true;
-    if (this.plan.changes) cluster.releases.upgrade();
+    if (this.plan.changes || this.plan.settings.pairs) cluster.releases.upgrade();
     for (const node of cluster.nodes) {
       const machine = cluster.machine(node);
       machine.diskDelay = 0;
@@ -130,6 +137,7 @@ class Schedule {
       machine.diskHangsUntil = 0;
       machine.failsNextWrite = false;
       machine.disk.room = 'some';
+      machine.disk.isExhausted = false;
       machine.disk.durable?.heal();
       machine.afterVote = null;
       machine.onMembership = null;
@@ -185,6 +193,13 @@ class Schedule {
       this.clients.repeat(step.node, step.draw);
       return;
     }
+    if (step.kind === 'pair') this.pairs.get(step.node, step.key);
+    else if (step.kind === 'pairs') this.pairs.page(step.node, step.options);
+    else if (step.kind === 'backup') this.pairs.backup(step.node);
+    else this.stepByIndex(step);
+  }
+
+  private stepByIndex(step: ClientStep & { readonly kind: 'trim' | 'list' | 'get' }): void {
     const known = this.clients.history.highestIndex();
     if (step.kind === 'trim') {
       if (known > 0) this.clients.trim(step.node, 1 + (step.draw % known));
@@ -307,6 +322,7 @@ class Schedule {
     this.clients.get(reader, index + FAR_AHEAD, (entry) => (isMissed = entry === null));
     this.reach(`a confirmed miss on node ${reader}`, () => isMissed);
     this.retain();
+    if (plan.settings.pairs) settlePairs(cluster, this.clients, this.reach.bind(this));
   }
 
   /** Pushes on a node until it succeeds. Earlier pushes may have filled the disks again: then people trim the log. */

@@ -51,6 +51,8 @@ export interface ClusterSettings {
   readonly retain: Retain | null;
   /** Whether nodes change their release at restarts. */
   readonly rolls: boolean;
+  /** Whether users have pairs. */
+  readonly pairs: boolean;
   /** The only member whose clock ever jumps; null: any may. */
   readonly wrongClock: number | null;
   /** The room for a node's logs on its disk, bytes: see SimulatedDisk. */
@@ -67,6 +69,7 @@ export const QUIET_CLUSTER: Omit<ClusterSettings, 'seed' | 'size'> = {
   store: null,
   retain: null,
   rolls: false,
+  pairs: false,
   wrongClock: null,
   logBytesMax: Infinity,
   plant: null,
@@ -100,6 +103,8 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
   private readonly queue = new EventQueue();
   private violation: string | null = null;
   private lives = 0;
+  /** The last log that a process knew as committed when it ended. */
+  private lastLogOfEnded = 0;
   eventsHandled = 0;
 
   constructor(
@@ -180,6 +185,14 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
   get leader(): number | null {
     const term = (node: number): number => this.processAt(node)?.mokka.term ?? 0;
     return this.leaders.sort((a, b) => term(b) - term(a))[0] ?? null;
+  }
+
+  /** The last log that any process has known as committed, also in an event that is not checked yet. */
+  get lastCommittedLog(): number {
+    return Math.max(
+      this.lastLogOfEnded,
+      ...this.machines.map(({ process }) => process?.mokka.committedIndex ?? 0),
+    );
   }
 
   // Time.
@@ -496,6 +509,7 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
   }
 
   private gone(process: SimulatedProcess): void {
+    if (this.settings.pairs) this.lastLogOfEnded = this.lastCommittedLog;
     this.machine(process.node).process = null;
     this.network.ended(process.node);
     this.checks.died(process);

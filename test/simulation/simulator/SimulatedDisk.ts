@@ -2,6 +2,7 @@ import type { ClusterOfFile } from '../../../src/config/members/clusterFingerpri
 import { StartError } from '../../../src/errors';
 import type { Entry } from '../../../src/entry/Entry';
 import type { LogPoint } from '../../../src/entry/LogPoint';
+import type { RestoredEnd } from '../../../src/entry/RestoredEnd';
 import type { Membership } from '../../../src/api';
 import { firstOfKey } from '../../../src/storage/firstOfKey';
 import type { HardState, LogPart, LogStore, Room, StoredReceipts, Told } from '../../../src/storage/LogStore';
@@ -79,6 +80,10 @@ export class SimulatedDisk implements LogStore {
 
   get identity(): string | null {
     return this.visible.identity;
+  }
+
+  get restored(): RestoredEnd | null {
+    return this.visible.restored ?? null;
   }
 
   get level(): number {
@@ -160,6 +165,10 @@ export class SimulatedDisk implements LogStore {
 
   get receipts(): StoredReceipts | undefined {
     return this.visible.receipts;
+  }
+
+  get pairs(): LogStore['pairs'] {
+    return this.visible.pairs;
   }
 
   trimmable(): readonly LogPart[] {
@@ -266,7 +275,7 @@ export class SimulatedDisk implements LogStore {
     return lost;
   }
 
-  /** For planted bugs: the disk holds something else. */
+  /** For planted bugs and restores: the disk holds something else. */
   replace(snapshot: StoreSnapshot): void {
     this.store = MemoryLogStore.from(snapshot);
     this.restart();

@@ -1,5 +1,6 @@
-import { EntryKind } from '../../../src/entry/Entry';
+import { EntryKind, entryPairWrite, isPairEntry } from '../../../src/entry/Entry';
 import { StartError } from '../../../src/errors';
+import { PAIRS } from '../../../src/mokka/members/ClusterLevel';
 import { drainMicrotasks } from './world/microtasks';
 import { SimulatedTimer, type Host } from './world/hostGlobals';
 import { UnfitPlantError } from './Plant';
@@ -77,6 +78,7 @@ export class SimulatedProcess implements Host {
   ) {
     disk.onWrite = (write, takes) => {
       this.checkRoom(write);
+      this.checkLevel(write);
       this.localTime += takes;
       this.effects.push({ kind: 'write', at: this.localTime, write });
     };
@@ -92,16 +94,32 @@ export class SimulatedProcess implements Host {
 
   /**
    * A full disk takes logs of users only from a leader whose own has room; and without any room only those that this leader
-   * says are needed there, as far as there is space at all.
+   * says are needed there, as far as there is space at all. Deletes are exempt, because they make room.
    */
   private checkRoom(write: DiskWrite): void {
     const { room, isExhausted } = this.disk;
     if (room === 'some' || write.kind !== 'append') return;
-    const last = write.entries.findLast(({ kind }) => kind === EntryKind.Log)?.index;
+    const last = write.entries.findLast(
+      (entry) => entry.kind === EntryKind.Log && entryPairWrite(entry) !== 'delete',
+    )?.index;
     if (last === undefined) return;
     const isNeeded = last <= this.mokka.neededIndex && !isExhausted;
     if (this.mokka.leads || (room === 'none' && !isNeeded))
       this.world.violated(`node ${this.node} stores logs on a disk with room: ${room}`);
+  }
+
+  /** An earlier release must refuse a store with pairs at its start, so the level comes first. */
+  private checkLevel(write: DiskWrite): void {
+    if (!('entries' in write) || !write.entries.some(isPairEntry)) return;
+    if (!this.knowsPairs || this.disk.level < PAIRS.level)
+      this.world.violated(
+        `node ${this.node} stores a pair at level ${this.disk.level}, with protocol ${this.version}`,
+      );
+  }
+
+  /** Whether its release has pairs. */
+  get knowsPairs(): boolean {
+    return this.version >= PAIRS.protocolVersion;
   }
 
   // Host.

@@ -12,6 +12,7 @@ import {
   trimStepsOf,
   type ClientStep,
 } from './clients/clientSteps';
+import { hasPairs, pairLimitsOf, pairStepsOf } from './pairs/pairPlan';
 import { DENIALS } from '../../support/history/History';
 import { Random } from '../../support/Random';
 import { SPARES_MAX, type ClusterSettings } from './SimulatedCluster';
@@ -157,10 +158,20 @@ const REAL_ARITHMETIC_EVERY = 100;
 
 /** Makes the plan of a seed. `size` null: the seed chooses it, from 1 to 7. */
 export function planOf(seed: number, size: number | null): SchedulePlan {
-  const plan = nearPlanOf(seed, size);
-  return plan.kind === 'distant'
-    ? spreadOut(plan, new Random(seed, 'round trip').pick([100, 160, 220, 300, 400]))
-    : plan;
+  const near = withPairSteps(nearPlanOf(seed, size));
+  const plan =
+    near.kind === 'distant'
+      ? spreadOut(near, new Random(seed, 'round trip').pick([100, 160, 220, 300, 400]))
+      : near;
+  if (!plan.settings.pairs) return plan;
+  return { ...plan, limits: { ...plan.limits, ...pairLimitsOf(new Random(seed, 'pair limits')) } };
+}
+
+function withPairSteps(plan: SchedulePlan): SchedulePlan {
+  const { seed, size, spares, pairs } = plan.settings;
+  if (!pairs) return plan;
+  const steps = pairStepsOf(new Random(seed, 'pair steps'), size + spares, plan.faultsEndAt);
+  return { ...plan, clientSteps: [...plan.clientSteps, ...steps] };
 }
 
 /** The same plan for members with this round trip, ms. Small limits would let them catch up by one entry in a round trip. */
@@ -205,7 +216,7 @@ function nearPlanOf(seed: number, size: number | null): SchedulePlan {
   const happens = (what: string, perMille: number): boolean =>
     !isQuiet && new Random(seed, what).perMille(perMille);
   const logBytesMax = isQuiet ? Infinity : logBytesMaxOf(new Random(seed, 'small disks'));
-  const trims = happens('trims', TRIMS_PER_MILLE) || logBytesMax < Infinity;
+  const trims = happens('trims', trimmedShare(seed, TRIMS_PER_MILLE)) || logBytesMax < Infinity;
   const retention = retentionOf(seed, members, !isQuiet && !trims);
   const { retain, wrongClock } = retention;
   const limits = isQuiet ? {} : limitsOf(seed, retain);
@@ -213,7 +224,7 @@ function nearPlanOf(seed: number, size: number | null): SchedulePlan {
   const lists = happens('lists', LISTS_PER_MILLE);
   const rolls = happens('rolls', ROLLS_PER_MILLE);
   const sequences = isQuiet ? [] : sequencesOf(seed, machines, faultsEndAt);
-  const isTrimmed = trims || retain !== null;
+  const isTrimmed = trims || retain !== null || hasPairs(seed);
   const forgets = forgetsPushes(limits, rolls, isTrimmed);
   const faults = (name: string, weights: Partial<Record<FaultName, number>>): Fault[] =>
     faultsOf(new Random(seed, name), weights, kind, faultsEndAt);
@@ -227,6 +238,7 @@ function nearPlanOf(seed: number, size: number | null): SchedulePlan {
       ...retention,
       logBytesMax,
       rolls,
+      pairs: hasPairs(seed),
       network: exactLinksFor(
         [isTrimmed, forgets, rooms, sequences.length > 0].includes(true),
         networkOf(kind, new Random(seed, 'links'), timing.heartbeat),
@@ -254,6 +266,11 @@ function nearPlanOf(seed: number, size: number | null): SchedulePlan {
     ],
     faultsEndAt,
   };
+}
+
+/** Pairs are about trims, so their schedules have these twice as often. */
+function trimmedShare(seed: number, perMille: number): number {
+  return hasPairs(seed) ? 2 * perMille : perMille;
 }
 
 function sequencesOf(seed: number, machines: number, endAt: number): ClientStep[] {
@@ -319,11 +336,12 @@ function forgetsPushes(
  * the log that would show them is trimmed.
  */
 export function errorsOf({ limits, trims, rooms, settings }: SchedulePlan): string[] {
-  const { retain, logBytesMax, rolls } = settings;
-  const isTrimmed = trims || retain !== null;
+  const { retain, logBytesMax, rolls, pairs } = settings;
+  const isTrimmed = trims || retain !== null || pairs;
   return [
-    ...DENIALS.filter((code) => rooms || logBytesMax < Infinity || code !== 'STORE_FULL'),
+    ...DENIALS.filter((code) => rooms || pairs || logBytesMax < Infinity || code !== 'STORE_FULL'),
     'UNKNOWN_OUTCOME',
+    ...(pairs ? ['CHANGE_REFUSED'] : []),
     ...(isTrimmed && forgetsPushes(limits, rolls, isTrimmed) ? ['STALE_NONCE'] : []),
     ...(isTrimmed ? ['TRIMMED'] : []),
   ];
@@ -394,7 +412,7 @@ type RetentionPlan = Pick<ClusterSettings, 'store' | 'retain' | 'wrongClock'>;
 /** Stores, and the logs that a cluster retains. Retention trims whole files, so there must be many small ones. */
 function retentionOf(seed: number, members: number, mayTrim: boolean): RetentionPlan {
   const store = storeOf(new Random(seed, 'store'));
-  const retain = mayTrim && store !== null ? retainOf(new Random(seed, 'retain'), members) : null;
+  const retain = mayTrim && store !== null ? retainOf(seed, members) : null;
   if (store === null || retain === null) return { store, retain, wrongClock: null };
   const wrongClock = retain.days === undefined ? null : seed % members;
   return { store: { ...store, ...MANY_FILES }, retain, wrongClock };
@@ -404,8 +422,9 @@ function retentionOf(seed: number, members: number, mayTrim: boolean): Retention
  * What a cluster retains. A part of a second is a part of a day here, or an hour is, which no schedule lasts: then nothing
  * may go, whatever one clock shows. A lone node has no other clock that shows that its own is wrong.
  */
-function retainOf(random: Random, members: number): Retain | null {
-  if (!random.perMille(RETAINS_PER_MILLE)) return null;
+function retainOf(seed: number, members: number): Retain | null {
+  const random = new Random(seed, 'retain');
+  if (!random.perMille(trimmedShare(seed, RETAINS_PER_MILLE))) return null;
   const by = random.pick(['bytes', 'logs', 'days', 'days'] as const);
   if (by === 'bytes') return { bytes: random.between(500, 5000) };
   if (by === 'logs' || members === 1) return { logs: random.between(3, 30) };

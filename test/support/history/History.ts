@@ -3,6 +3,7 @@ import { isPassed } from '../../../src/client/isPassed';
 import { RequestError } from '../../../src/errors';
 import { toLogEntry, type Entry, type LogEntry } from '../../../src/entry/Entry';
 import { listFault, missedBy, type ListRecord } from './lists';
+import { nameOfLog, pairReadFault, pairWriteFault, type PairReadRecord, type PairWriteRecord } from './pairs';
 
 /** The log up to which a trim removes logs, and the last log before the trim's own entry. */
 export interface CommittedTrim {
@@ -19,7 +20,10 @@ export type AttemptOutcome = { readonly entry: LogEntry } | { readonly error: Er
 /** A push as its client sees it. All attempts of one carry the same session and nonce, or there is only one. */
 export interface PushRecord {
   readonly key: string;
+  /** It tells the push from all others: see {@link nameOfLog}. */
   readonly value: string;
+  /** Only in a put or a delete. */
+  readonly pair?: PairWriteRecord;
   /** Behind which log alone it is to be appended; null: any. */
   readonly condition: Condition | null;
   /** Attempts that were answered with CONDITION_FAILED. */
@@ -93,6 +97,7 @@ export class History {
   private trims: readonly CommittedTrim[] = [];
   readonly gets: GetRecord[] = [];
   readonly lists: ListRecord[] = [];
+  readonly pairReads: PairReadRecord[] = [];
 
   /** The highest index that a client knows of, of a key, or of all (null). */
   highestIndex(ofKey: string | null = null): number {
@@ -100,6 +105,13 @@ export class History {
     for (const { index, key } of this.pushes)
       if (ofKey === null || key === ofKey) highest = Math.max(highest, index ?? 0);
     return highest;
+  }
+
+  /** The index of a pair, by the last put or delete that a client knows of; 0: there is none. */
+  pairIndex(ofKey: string): number {
+    const writes = this.acknowledged.filter(({ key, pair }) => key === ofKey && pair !== undefined);
+    const [last] = writes.sort((a, b) => (b.index ?? 0) - (a.index ?? 0));
+    return last?.pair?.kv === 'put' ? (last.index ?? 0) : 0;
   }
 
   /** Pushes that were acknowledged. */
@@ -118,15 +130,16 @@ export class History {
 
   /** What is wrong with the history, given the committed logs as a node shows them. */
   faultIn(logs: readonly LogEntry[]): string | null {
-    return this.contentFault(logs) ?? this.orderFault(logs);
+    return this.contentFault(logs) ?? pairReadFault(this.pairReads, logs) ?? this.orderFault(logs);
   }
 
   private contentFault(logs: readonly LogEntry[]): string | null {
     const indexes = new Map<string, number>();
-    for (const { index, log } of logs) {
-      const twin = indexes.get(log.value.value);
-      if (twin !== undefined) return `${log.value.value} stands at the indexes ${twin} and ${index}`;
-      indexes.set(log.value.value, index);
+    for (const log of logs) {
+      const name = nameOfLog(log);
+      const twin = indexes.get(name);
+      if (twin !== undefined) return `${name} stands at the indexes ${twin} and ${log.index}`;
+      indexes.set(name, log.index);
     }
     for (const push of this.pushes) {
       const at = indexes.get(push.value);
@@ -134,6 +147,7 @@ export class History {
         this.errorFault(push) ??
         pushFault(push, at, logs) ??
         this.refusalFault(push, at) ??
+        pairWriteFault(push, at, logs) ??
         this.conditionFault(push, at, logs);
       if (fault !== null) return fault;
     }
@@ -151,11 +165,12 @@ export class History {
     return null;
   }
 
-  private errorFault({ value, condition, attempts }: PushRecord): string | null {
+  private errorFault({ value, condition, pair, attempts }: PushRecord): string | null {
+    const hasCondition = condition !== null || pair?.ifIndex !== undefined;
     for (const attempt of attempts) {
       if (attempt === null || 'entry' in attempt) continue;
       const { error } = attempt;
-      if (error instanceof RequestError && error.code === 'CONDITION_FAILED' && condition !== null) continue;
+      if (error instanceof RequestError && error.code === 'CONDITION_FAILED' && hasCondition) continue;
       if (!(error instanceof RequestError && this.mayFailWith.includes(error.code)))
         return `${value} failed with ${String(error)}`;
     }
@@ -215,9 +230,10 @@ export class History {
     // A retry that a client makes as a push of its own has the same value.
     const pushesOf = new Map<string, PushRecord[]>();
     for (const push of this.pushes) pushesOf.set(push.value, [...(pushesOf.get(push.value) ?? []), push]);
-    for (const { index, log } of logs) {
-      const pushes = pushesOf.get(log.value.value);
-      if (pushes === undefined) return `index ${index} holds ${log.value.value}, which nobody pushed`;
+    for (const log of logs) {
+      const { index } = log;
+      const pushes = pushesOf.get(nameOfLog(log));
+      if (pushes === undefined) return `index ${index} holds ${nameOfLog(log)}, which nobody pushed`;
       lower[index] = Math.min(...pushes.map(({ invokedAt }) => invokedAt));
       upper[index] = Math.min(...pushes.map(({ completedAt }) => completedAt));
     }
@@ -308,7 +324,7 @@ function pushFault(push: PushRecord, at: number | undefined, logs: readonly LogE
 /** STALE_NONCE leaves open what other attempts have stored, and denies that this one has stored anything. */
 function isDenial(attempt: AttemptOutcome): boolean {
   const code = codeOf(attempt);
-  return code !== null && (DENIALS.includes(code) || code === 'STALE_NONCE');
+  return code !== null && [...DENIALS, 'CHANGE_REFUSED', 'STALE_NONCE'].includes(code);
 }
 
 /** The code of the error that an attempt ended with. */

@@ -20,6 +20,14 @@ import { fullAfterNeeded, lateSaveOfReplaced } from './disks';
 import { formedOnAnswersOfDifferentMoments } from './forming';
 import { userDoesNotComeBack } from './groups';
 import { neededFollowerFreezes, pausesAreNoSilence, readAtLateFollower, VERY_LATE } from './idle';
+import {
+  deletedByNextLeader,
+  floorBeforeCopies,
+  morePairsThanRetained,
+  putBeforeLevel,
+  refusedBeforeDelete,
+  writesDuringTrim,
+} from './pairs';
 import { lateWords, standingFence, wipedVoter } from './readmissions';
 import { lateAnswers, roundInFlight, staleMiss } from './reads';
 import { conflictsInSequence, lostForward, refusedInSequence, repeatedLoad } from './sequences';
@@ -74,6 +82,17 @@ const stories = {
   'pauses-are-no-silence': { size: 3, play: pausesAreNoSilence },
   'read-at-late-follower': { size: 3, ...VERY_LATE, play: readAtLateFollower },
   'needed-follower-freezes': { size: 3, ...VERY_LATE, play: neededFollowerFreezes },
+  'floor-before-copies': { size: 3, limits: { APPEND_ENTRIES_MAX: 1 }, play: floorBeforeCopies },
+  'refused-before-delete': { size: 3, play: refusedBeforeDelete },
+  'deleted-by-next-leader': { size: 3, play: deletedByNextLeader },
+  'more-pairs-than-retained': {
+    size: 3,
+    limits: { COPY_BYTES_MAX: 500 },
+    settings: { ...RETAINING.settings, retain: { bytes: 1000 } },
+    play: morePairsThanRetained,
+  },
+  'put-before-level': { size: 3, play: putBeforeLevel },
+  'writes-during-trim': { size: 3, play: writesDuringTrim },
   forming: { size: 5, play: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;
 

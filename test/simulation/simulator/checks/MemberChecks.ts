@@ -1,9 +1,8 @@
-import { decodeLogMessage } from '../../../../src/mokka/messages/codec';
 import { PacketType, versionOf, type ElectionPacket } from '../../../../src/mokka/messages/ElectionPacket';
 import { compareRegisters, type MemberRegister } from '../../../../src/storage/MemberRegister';
-import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
 import { nameOf, quorumsOverlap, type Electorate, type Electorates } from '../members/Electorates';
 import type { SimulatedProcess } from '../SimulatedProcess';
+import { messageOf } from './describePacket';
 
 /** A readmission is a message of fewer bytes. */
 const READMISSION_BYTES_MAX = 200;
@@ -86,7 +85,7 @@ export class MemberChecks {
 
   private sentLogMessage(own: Electorate, packet: Buffer, to: number): void {
     const { electorates } = this.world;
-    if (decodeLogMessage(packet, PROTOCOL_VERSION).type !== 'readmit') return;
+    if (messageOf(packet).type !== 'readmit') return;
     const others = own.voters.filter((voter) => voter !== to);
     const count = this.countInTerm(others, own);
     if (count < own.quorum || electorates.countOf([to], own.version) === 0)

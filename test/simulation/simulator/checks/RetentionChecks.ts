@@ -1,8 +1,10 @@
 import { EntryKind, entryTrim, type Entry } from '../../../../src/entry/Entry';
 import type { Retain } from '../../../../src/api';
+import { COPIED_PER_FREED_MAX } from '../../../../src/limits';
 import { WALL_START } from '../Machine';
 import { PAUSE_MS } from '../SimulatedMokka';
 import type { SimulatedProcess } from '../SimulatedProcess';
+import type { PairChecks } from './PairChecks';
 
 const MS = 1000;
 const DAY_MS = 86_400_000;
@@ -14,6 +16,13 @@ const DATES_APART_MS = 900_000;
 interface Made {
   readonly createdAt: number;
   readonly at: number;
+}
+
+/** A file of a store: its last index, the bytes of present pairs in it, and its other bytes. */
+interface Part {
+  readonly last: number;
+  readonly held: number;
+  readonly freed: number;
 }
 
 /**
@@ -31,6 +40,7 @@ export class RetentionChecks {
       readonly retain: Retain | null;
       violated(message: string): void;
     },
+    private readonly pairs: PairChecks,
   ) {}
 
   /** All clocks were set ahead. No log is too old during the pause. After it, the earlier logs count as that much older. */
@@ -52,9 +62,9 @@ export class RetentionChecks {
     if (days !== undefined && made !== undefined) this.checkAge(floor.index, made, days * DAY_MS);
     // The files of another node end elsewhere.
     if (bytes === undefined || !mokka.leads) return;
-    const parts = disk.trimmable();
+    const parts = this.partsOf(disk);
     const last = parts.findIndex((part) => part.last === floor.index);
-    const left = parts.slice(last).reduce((sum, part) => sum + part.bytes, 0);
+    const left = sumOf(parts.slice(last), 'freed');
     if (last >= 0 && left <= bytes)
       this.fail(floor.index, `its last file and those after it have ${left} bytes`);
   }
@@ -66,13 +76,22 @@ export class RetentionChecks {
    */
   keepsTooMuch({ mokka, disk }: Pick<SimulatedProcess, 'mokka' | 'disk'>, remembered: number): boolean {
     const { logs = 0, bytes } = this.world.retain ?? {};
-    const parts = disk.trimmable();
-    if (bytes !== undefined) return parts.reduce((sum, part) => sum + part.bytes, 0) > bytes;
-    const logsTo = (index: number): number => disk.entryAt(index)?.logNumber ?? 0;
-    return parts.some(
-      ({ last }) =>
-        mokka.commitIndex - last >= remembered && logsTo(mokka.commitIndex) - logsTo(last) >= logs,
+    const parts = this.partsOf(disk);
+    const first = parts.findIndex(
+      (part, at) => isWorthCopies([part]) && isWorthCopies(parts.slice(0, at + 1)),
     );
+    const last = parts[first]?.last;
+    if (last === undefined) return false;
+    if (bytes !== undefined) return sumOf(parts.slice(first), 'freed') > bytes;
+    const logsTo = (index: number): number => disk.entryAt(index)?.logNumber ?? 0;
+    return mokka.commitIndex - last >= remembered && logsTo(mokka.commitIndex) - logsTo(last) >= logs;
+  }
+
+  private partsOf(disk: SimulatedProcess['disk']): Part[] {
+    return disk.trimmable().map(({ last, bytes }, at, all) => {
+      const held = this.pairs.heldBytes((all[at - 1]?.last ?? 0) + 1, last);
+      return { last, held, freed: bytes - held };
+    });
   }
 
   private checkAge(index: number, { createdAt, at }: Made, retained: number): void {
@@ -89,6 +108,14 @@ export class RetentionChecks {
   private fail(index: number, why: string): void {
     this.world.violated(`a trim up to ${index} forgets what is retained: ${why}`);
   }
+}
+
+function sumOf(parts: readonly Part[], bytes: 'held' | 'freed'): number {
+  return parts.reduce((sum, part) => sum + part[bytes], 0);
+}
+
+function isWorthCopies(parts: readonly Part[]): boolean {
+  return sumOf(parts, 'held') <= COPIED_PER_FREED_MAX * sumOf(parts, 'freed');
 }
 
 function nameOf({ index, term }: { readonly index: number; readonly term: number }): string {

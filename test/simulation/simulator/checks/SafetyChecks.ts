@@ -1,12 +1,14 @@
 import { EntryKind, entryHash, entryPushId, entryTrim, type Entry } from '../../../../src/entry/Entry';
 import { HASH_BYTES, type LogPoint } from '../../../../src/entry/LogPoint';
 import type { Retain } from '../../../../src/api';
+import type { LogLimits } from '../../../../src/mokka/context';
 import type { HardState } from '../../../../src/storage/LogStore';
 import type { StoreSnapshot } from '../../../../src/storage/MemoryLogStore';
 import type { Electorate, Electorates } from '../members/Electorates';
 import type { SimulatedProcess } from '../SimulatedProcess';
 import type { CommittedTrim } from '../../../support/history/History';
 import { MemberChecks } from './MemberChecks';
+import { PairChecks } from './PairChecks';
 import { RetentionChecks } from './RetentionChecks';
 import type { Trace } from './Trace';
 
@@ -33,6 +35,7 @@ export interface CheckedWorld {
   readonly electorates: Electorates;
   /** The logs that the cluster retains, if nothing else trims its log. */
   readonly retain: Retain | null;
+  readonly settings: { readonly limits: Partial<LogLimits> };
   readonly trace: Trace;
   machine(node: number): {
     readonly keys: { readonly publicKey: string };
@@ -82,10 +85,12 @@ export class SafetyChecks {
   private readonly seen = new WeakMap<SimulatedProcess, Seen>();
 
   readonly retention: RetentionChecks;
+  readonly pairs: PairChecks;
   private readonly members: MemberChecks;
 
   constructor(private readonly world: CheckedWorld) {
-    this.retention = new RetentionChecks(world);
+    this.pairs = new PairChecks(world);
+    this.retention = new RetentionChecks(world, this.pairs);
     this.members = new MemberChecks({
       electorates: world.electorates,
       hasCommittedIn: (wanted) => this.committed.findLast(({ term }) => term <= wanted)?.term === wanted,
@@ -120,6 +125,7 @@ export class SafetyChecks {
     // What a process finds on its disk when it starts was counted by an earlier one.
     if (this.committed.length > before && seen.state !== '') this.countedFirst(process);
     this.members.check(process, commitBefore);
+    this.pairs.check(process);
     this.traceState(process, seen);
   }
 
@@ -145,6 +151,12 @@ export class SafetyChecks {
     this.members.found(node, memberRegister);
     this.held.set(node, [...this.hashesTo(floor.index), ...entries.map(hashOf)]);
     this.hardStateSaved(node, hardState);
+  }
+
+  /** All disks were restored from a backup, which ends with the last of these entries. */
+  restored(committed: readonly CommittedEntry[]): void {
+    for (const known of committed) this.add({ ...known, committedIn: known.term });
+    for (const node of this.world.nodes) this.died({ node });
   }
 
   /** A disk is empty now; what was on it does not bind it any more. */
@@ -320,8 +332,13 @@ export class SafetyChecks {
       this.pushes.set(pushKey, index);
     }
     const committedIn = mokka.term;
-    const known = { entry, index, logNumber, kind, term: entry.term, hash, pushKey, committedIn, electorate };
+    this.add({ entry, index, logNumber, kind, term: entry.term, hash, pushKey, committedIn, electorate });
+  }
+
+  private add(known: CommittedEntry): void {
+    const { entry, kind, pushKey } = known;
     this.committed.push(known);
+    this.pairs.committed(entry);
     if (kind === EntryKind.Trim) {
       const { floor } = entryTrim(entry);
       this.floors.add(floor.index);

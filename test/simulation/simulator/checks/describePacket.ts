@@ -1,14 +1,17 @@
 import { decodeLogMessage } from '../../../../src/mokka/messages/codec';
-import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
+import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
+import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../../../src/transport/hello';
 import { EntryKind, payloadId, type PushId } from '../../../../src/entry/Entry';
 import { isElectionPacket, PacketType } from '../../../../src/mokka/messages/ElectionPacket';
 
 const names = new Map<number, string>(Object.entries(PacketType).map(([name, type]) => [type, name]));
 
+const MARKS = { [EntryKind.Empty]: 'e', [EntryKind.Log]: '', [EntryKind.Trim]: 't', [EntryKind.Copy]: 'c' };
+
 /** A packet between nodes in a few words. */
 export function describePacket(packet: Buffer): string {
   if (isElectionPacket(packet)) return describeElectionPacket(packet);
-  const message = decodeLogMessage(packet, PROTOCOL_VERSION);
+  const message = messageOf(packet);
   if (message.type === 'forward' || message.type === 'forwardInOrder') {
     const pushes = message.pushes.map(
       ({ since, payload }) => `${name(payloadId(payload))} since ${since ?? 'never'}`,
@@ -27,10 +30,18 @@ export function describePacket(packet: Buffer): string {
     return `${type} ${brief(fields)}`;
   }
   const { entries, term, epoch, previousIndex, previousTerm, commitIndex } = message;
-  const what = entries.map(
-    ({ index, term: of, kind }) => `${index}@${of}${kind === EntryKind.Empty ? 'e' : ''}`,
-  );
+  const what = entries.map(({ index, term: of, kind }) => `${index}@${of}${MARKS[kind]}`);
   return `append in term ${term} epoch ${epoch} after ${previousIndex}@${previousTerm}: [${what.join(' ')}] commit ${commitIndex}`;
+}
+
+/** Decodes a packet by the latest protocol version that fits. Its receiver checks that it fits their link. */
+export function messageOf(packet: Buffer): LogMessage {
+  for (let version: number = PROTOCOL_VERSION; ; version--)
+    try {
+      return decodeLogMessage(packet, version);
+    } catch (thrown) {
+      if (version === PROTOCOL_VERSION_LOWEST) throw thrown;
+    }
 }
 
 function describeElectionPacket(packet: Buffer): string {

@@ -1,7 +1,8 @@
 import { ConditionFailedError, toError, TrimmedError } from '../../../../src/errors';
-import type { PushApi } from '../../../../src/api';
-import type { LogEntry } from '../../../../src/entry/Entry';
+import type { PushApi, PushOptions } from '../../../../src/api';
+import type { LogEntry, PairWrite } from '../../../../src/entry/Entry';
 import { History, type AttemptOutcome, type PushRecord } from '../../../support/history/History';
+import { nameOfEmpty } from '../../../support/history/pairs';
 import type { SimulatedCluster } from '../SimulatedCluster';
 import type { SimulatedProcess } from '../SimulatedProcess';
 
@@ -18,6 +19,10 @@ export interface PushPlan {
   readonly behind?: number | null;
   /** Whether that is the last log of its key, and not of all. */
   readonly behindKey?: boolean;
+  /** A put or a delete. With an empty value it must have a nonce of its own. */
+  readonly kv?: PairWrite;
+  /** 'known': the index of the pair as far as clients know. */
+  readonly ifIndex?: number | 'known' | undefined;
   /** On which node each attempt is made. */
   readonly nodes: readonly number[];
   /** How long the node tries, ms, and how long the client waits for it, µs. */
@@ -28,7 +33,7 @@ export interface PushPlan {
 /** Pushes that a client makes in order. On each next node it tries those again that it has no index of. */
 export interface SequencePlan extends Pick<PushPlan, 'nodes' | 'deadline' | 'patience'> {
   readonly session: string;
-  readonly pushes: readonly Pick<PushPlan, 'key' | 'value' | 'behind' | 'behindKey'>[];
+  readonly pushes: readonly Pick<PushPlan, 'key' | 'value' | 'behind' | 'behindKey' | 'kv' | 'ifIndex'>[];
   readonly skipsConflicts?: boolean;
 }
 
@@ -36,7 +41,13 @@ export interface SequencePlan extends Pick<PushPlan, 'nodes' | 'deadline' | 'pat
  * A push in flight, with what its first node gave for its `since`, and since when each process has tried it: a second try
  * at the same one joins the first, and gets its answer.
  */
-type BegunPush = PushPlan & { since: string | null; readonly triedSince: Map<SimulatedProcess, number> };
+type BegunPush = PushPlan & { since: string | null; readonly triedSince: Map<SimulatedProcess, Invoked> };
+
+/** When a try began, and how many logs were committed then. */
+interface Invoked {
+  readonly invokedAt: number;
+  readonly from: number;
+}
 
 /** Clients of the nodes, and what they saw. */
 export class Clients {
@@ -93,11 +104,13 @@ export class Clients {
   }
 
   private recordOf(plan: PushPlan): PushRecord {
-    const { key = 'key', behindKey: ofKey = false, behind = null } = plan;
+    const { key = 'key', behindKey: ofKey = false, behind = null, kv } = plan;
+    const ifIndex = plan.ifIndex === 'known' ? this.history.pairIndex(key) : plan.ifIndex;
     const known = this.history.highestIndex(ofKey ? key : null);
     const record: PushRecord = {
       key,
-      value: plan.value,
+      value: plan.value || nameOfEmpty(key, plan.named?.nonce ?? 0),
+      ...(kv !== undefined && { pair: { kv, ifIndex, refusals: [] } }),
       condition: behind === null ? null : { wanted: Math.max(0, known + behind), ofKey },
       failedConditions: [],
       invokedAt: this.cluster.now,
@@ -210,13 +223,14 @@ export class Clients {
     const { cluster } = this;
     const process = cluster.processAt(node);
     if (process === null) return;
+    if (record.pair !== undefined && !process.knowsPairs) return;
     const { length } = record.attempts;
     cluster.trace.add(
       cluster.now,
       'push',
       node,
       length,
-      () => `a client pushes ${plan.value} on node ${node}`,
+      () => `a client pushes ${describe(record)} on node ${node}`,
     );
     const slot = record.attempts.push(null) - 1;
     process.handle(() => {
@@ -230,12 +244,15 @@ export class Clients {
         ...(plan.since === null ? {} : { since: plan.since }),
         ...optionsOf(record),
       };
-      const invokedAt = plan.triedSince.get(process) ?? cluster.now;
-      plan.triedSince.set(process, invokedAt);
+      const invoked = plan.triedSince.get(process) ?? {
+        invokedAt: cluster.now,
+        from: cluster.checks.committedLogs.length,
+      };
+      plan.triedSince.set(process, invoked);
       const answer = (outcome: AttemptOutcome) =>
         process.answer((at) => {
           plan.triedSince.delete(process);
-          this.answered(record, slot, outcome, { invokedAt, completedAt: at }, node);
+          this.answered(record, slot, outcome, { ...invoked, completedAt: at }, node);
           settled();
         });
       void (sequence ?? process.mokka.logApi)
@@ -251,7 +268,7 @@ export class Clients {
     record: PushRecord,
     slot: number,
     outcome: AttemptOutcome,
-    { invokedAt, completedAt: at }: { readonly invokedAt: number; readonly completedAt: number },
+    { invokedAt, from, completedAt: at }: Invoked & { readonly completedAt: number },
     node: number,
   ): void {
     record.attempts[slot] = outcome;
@@ -263,15 +280,24 @@ export class Clients {
     };
     const entry = outcome !== null && 'entry' in outcome ? outcome.entry : null;
     this.cluster.trace.add(at, 'pushed', node, entry?.index ?? -1, words);
-    if (outcome !== null && 'error' in outcome && outcome.error instanceof ConditionFailedError)
-      record.failedConditions.push({ lastIndex: outcome.error.lastIndex, invokedAt, completedAt: at });
+    if (outcome !== null && 'error' in outcome && outcome.error instanceof ConditionFailedError) {
+      const { lastIndex } = outcome.error;
+      record.failedConditions.push({ lastIndex, invokedAt, completedAt: at });
+      record.pair?.refusals.push({ lastIndex, from, to: this.cluster.lastCommittedLog });
+    }
     if (entry === null) return;
     record.index = entry.index;
     record.completedAt = Math.min(record.completedAt, at);
   }
 }
 
-function optionsOf({ condition }: PushRecord): { ifLast?: number; ifKeyLast?: number } {
+function describe({ key, value, pair }: PushRecord): string {
+  return pair === undefined ? value : `${value} (${pair.kv} ${key}, ifIndex ${pair.ifIndex ?? 'any'})`;
+}
+
+function optionsOf({ condition, pair }: PushRecord): PushOptions {
+  if (pair !== undefined)
+    return { kv: pair.kv, ...(pair.ifIndex !== undefined && { ifIndex: pair.ifIndex }) };
   if (condition === null) return {};
   return condition.ofKey ? { ifKeyLast: condition.wanted } : { ifLast: condition.wanted };
 }

@@ -10,7 +10,7 @@ type Question = Pick<ListRecord, 'what' | 'key' | 'before'>;
 type Answer = Pick<ListRecord, 'after' | 'before' | 'logs'>;
 
 /** Codes of errors that a list may be answered with at any time. */
-const MAY_FAIL_WITH: readonly string[] = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE'];
+export const MAY_FAIL_WITH: readonly string[] = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE'];
 
 /** Clients that ask for several logs at once: pages of the log, and the first or last logs of a key. */
 export class ListClients {

@@ -1,3 +1,4 @@
+import type { PairPageOptions } from '../../../../src/api';
 import type { Random } from '../../../support/Random';
 import type { PushPlan, SequencePlan } from './Clients';
 
@@ -29,6 +30,10 @@ export type ClientStep = { readonly at: number } & (
       readonly draw: number;
     }
   | { readonly kind: 'trim'; readonly node: number; readonly draw: number }
+  /** See {@link PairClients}. */
+  | { readonly kind: 'pair'; readonly node: number; readonly key: string }
+  | { readonly kind: 'pairs'; readonly node: number; readonly options: PairPageOptions }
+  | { readonly kind: 'backup'; readonly node: number }
 );
 
 /** Pushes and gets. `forgets`: whether pushes fall out of what is remembered. */

@@ -1,0 +1,109 @@
+import { PAIR_HEADER_BYTES } from '../../../../src/entry/copy';
+import { ENTRY_BYTES_MIN, EntryKind, entryTrim, isPairEntry, type Entry } from '../../../../src/entry/Entry';
+import { LENGTH_BYTES } from '../../../../src/entry/entryFrames';
+import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
+import { describePairs } from '../../../support/history/pairs';
+import { heldBy, withEntry, type HeldPair, type HeldPairs } from '../pairs/heldPairs';
+import type { SimulatedProcess } from '../SimulatedProcess';
+
+const NONE: HeldPairs = new Map();
+
+/**
+ * The rules of pairs (docs/consensus.md, Pairs): a copy changes no pair, no trim passes a holder, the limits hold, and the index of
+ * each node is that of the model.
+ */
+export class PairChecks {
+  /** The model: the pairs after each committed entry, by its index. */
+  private readonly after: HeldPairs[] = [NONE];
+  /** The state in which each process was last compared with the model. */
+  private readonly compared = new WeakMap<SimulatedProcess, string>();
+
+  constructor(
+    private readonly world: {
+      readonly settings: { readonly limits: Partial<LogLimits> };
+      violated(message: string): void;
+    },
+  ) {}
+
+  get present(): HeldPairs {
+    return this.after.at(-1) ?? NONE;
+  }
+
+  /** The bytes of a range of entries that no trim frees. */
+  heldBytes(from: number, to: number): number {
+    return heldBytesOf([...this.present.values()].filter(({ holder }) => holder >= from && holder <= to));
+  }
+
+  /** The next entry is committed. */
+  committed(entry: Entry): void {
+    if (entry.kind === EntryKind.Copy) this.checkCopy(entry);
+    if (entry.kind === EntryKind.Trim) this.checkTrim(entryTrim(entry).floor.index);
+    this.after.push(withEntry(this.present, entry));
+    if (isPairEntry(entry)) this.checkLimits();
+  }
+
+  /** After an event of a process. It may lack only the pairs whose holders it has trimmed. */
+  check(process: SimulatedProcess): void {
+    if (this.present === NONE) return;
+    const { pairs, localLog } = process.mokka['replicatedLog'];
+    const { index, indexedTo, gaps } = pairs;
+    const floor = localLog.floor.index;
+    const state = `${indexedTo} ${floor} ${gaps}`;
+    if (pairs['loading'] !== null || this.compared.get(process) === state) return;
+    this.compared.set(process, state);
+    const due = [...(this.after[indexedTo] ?? NONE).values()].filter(({ holder }) => holder > floor);
+    const wanted = describeIndex(
+      due.map((pair) => `${pair.key}@${pair.index} in ${pair.holder}`),
+      bytesOf(due),
+      heldBytesOf(due),
+    );
+    const found = describeIndex(
+      [...index.from('')].map(
+        ([name, at]) => `${Buffer.from(name, 'latin1').toString()}@${at.logNumber} in ${at.holder}`,
+      ),
+      index.bytes,
+      index.heldBytes(0, Infinity),
+    );
+    if (found !== wanted)
+      this.world.violated(
+        `node ${process.node} has the pairs ${found} from ${floor} to ${indexedTo}, and not ${wanted}`,
+      );
+  }
+
+  private checkCopy(entry: Entry): void {
+    for (const pair of heldBy(entry)) {
+      const present = this.present.get(pair.key);
+      const [copied, wanted] = [describePairs([pair]), describePairs(present === undefined ? [] : [present])];
+      if (copied !== wanted)
+        this.world.violated(`the copy at ${entry.index} has ${copied} in place of ${wanted}`);
+    }
+  }
+
+  private checkTrim(floor: number): void {
+    for (const { key, holder } of this.present.values())
+      if (holder <= floor)
+        this.world.violated(`a trim up to ${floor} passes ${holder}, which holds the pair ${key}`);
+  }
+
+  private checkLimits(): void {
+    const { PAIRS_MAX, PAIR_BYTES_MAX } = { ...LOG_LIMITS, ...this.world.settings.limits };
+    const [count, bytes] = [this.present.size, bytesOf([...this.present.values()])];
+    if (count > PAIRS_MAX || bytes > PAIR_BYTES_MAX)
+      this.world.violated(
+        `${count} pairs have ${bytes} bytes, and the limits are ${PAIRS_MAX} and ${PAIR_BYTES_MAX}`,
+      );
+  }
+}
+
+function describeIndex(pairs: readonly string[], bytes: number, heldBytes: number): string {
+  return `[${pairs.toSorted().join(', ')}] of ${bytes} bytes, held in ${heldBytes}`;
+}
+
+function bytesOf(pairs: readonly HeldPair[]): number {
+  return pairs.reduce((sum, { key, value }) => sum + Buffer.byteLength(key + value), 0);
+}
+
+function heldBytesOf(pairs: readonly HeldPair[]): number {
+  const holders = new Set(pairs.map(({ holder }) => holder)).size;
+  return bytesOf(pairs) + pairs.length * PAIR_HEADER_BYTES + holders * (LENGTH_BYTES + ENTRY_BYTES_MIN);
+}
