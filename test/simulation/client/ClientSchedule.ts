@@ -15,8 +15,9 @@ import { TimeChecks } from './checks/TimeChecks';
 import { MS } from './ClientProcess';
 import { FAULTS } from './faults';
 import { endAnswersAtOnce } from './network/SimulatedServer';
+import { PAIR_ACTIVITIES, shortenPages } from './pairs';
 import type { ClientPlant } from './plants';
-import { profileOf, type Profile } from './profiles';
+import { profileOf, usesPairs, type Profile } from './profiles';
 import { Program, type Activity, type World } from './Program';
 import { READERS } from './readers';
 import { trim, WRITERS } from './writers';
@@ -63,7 +64,7 @@ export function runClientSchedule({
     const profile = profileOf(seed);
     const trace = new Trace(words);
     const cluster = new SimulatedCluster(settingsOf(seed, profile), trace);
-    const undo = [plant?.plant(), endAnswersAtOnce()];
+    const undo = [plant?.plant(), endAnswersAtOnce(), shortenPages()];
     let failure: string | null = null;
     try {
       inSimulatedWorld(cluster, { realArithmetic: false }, () => new ClientSchedule(cluster, profile).play());
@@ -104,6 +105,10 @@ function someActivities(random: Random): Activity[] {
   return [...writers, ...readers, ...(random.perMille(200) ? [trim] : [])];
 }
 
+function withPairs(random: Random): Activity[] {
+  return [...new Set([...someActivities(random), ...PAIR_ACTIVITIES, trim])];
+}
+
 class ClientSchedule implements World {
   readonly logs: CommittedLogs;
   readonly appends: AppendChecks;
@@ -133,7 +138,7 @@ class ClientSchedule implements World {
         this.bodies++;
         if (profile.faults === 'none') this.appends.sent(body);
       };
-      program.start(endsAt, someActivities);
+      program.start(endsAt, usesPairs(this.cluster.settings.seed) ? withPairs : someActivities);
     }
     if (profile.faults === 'storm') this.storm();
     if (profile.faults === 'single') this.singleFaults(endsAt);

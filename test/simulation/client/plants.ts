@@ -4,6 +4,7 @@ import { HttpRequest } from '../../../src/client/HttpRequest';
 import { LogStream } from '../../../src/client/LogStream';
 import { NodeRequests } from '../../../src/client/NodeRequests';
 import { NodeSearch } from '../../../src/client/NodeSearch';
+import { PairWatch } from '../../../src/client/PairWatch';
 import { randomSession } from '../../../src/client/sessions';
 import { KeepAlives } from '../../../src/http/answers/KeepAlives';
 import { plantField } from '../plants/inside';
@@ -117,6 +118,12 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
         request['whole'] = true;
         close();
       }),
+  },
+  {
+    name: 'reread-drops-deletions',
+    story: 'A watch that reads the pairs again reports only those that are present.',
+    rule: 'Pairs',
+    plant: () => wrap(PairWatch.prototype, 'missingIn', () => []),
   },
 ];
 

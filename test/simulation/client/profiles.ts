@@ -62,3 +62,8 @@ export const PROFILES: readonly Profile[] = [
 export function profileOf(seed: number): Profile {
   return PROFILES[seed % PROFILES.length] ?? DIRECT;
 }
+
+/** The programs of each fourth round of profiles use pairs too. The other clusters never have any. */
+export function usesPairs(seed: number): boolean {
+  return Math.floor(seed / PROFILES.length) % 4 === 1;
+}

@@ -1,6 +1,6 @@
 /** The activities that change the log. */
 import { AppendManyError } from '../../../src/client/clientErrors';
-import type { AppendOptions, NewLog } from '../../../src/client/contract';
+import type { LogEntry, NewLog } from '../../../src/client/contract';
 import { VALUE_BYTES_MAX } from '../../../src/limits';
 import { DOUBTS } from './checks/AppendChecks';
 import type { Activity, Program } from './Program';
@@ -13,21 +13,26 @@ export const QUIET_KEY = 'quiet';
 export const WRITERS: readonly Activity[] = [append, appendAtOnce, appendInRow, insist, appendMany];
 
 function append(program: Program, ending = program.someOptions()): Promise<boolean> {
-  const { appends } = program.world;
   const tag = program.nextTag();
   const { key, value, ...own } = logOf(program, tag, 150);
   const options = { ...ending, ...own };
-  return program.call(`append ${tag}`, options, { codes: codesOf(program, [own]) }, async () => {
-    program.openAppends++;
-    try {
-      appends.stored(tag, (await program.client.append(key, value, options)).index);
-    } catch (thrown) {
-      appends.failed(tag, thrown);
-      throw thrown;
-    } finally {
-      program.openAppends--;
-    }
-  });
+  return program.call(`append ${tag}`, options, { codes: codesOf(program, [own]) }, () =>
+    storing(program, tag, program.client.append(key, value, options)),
+  );
+}
+
+/** Notes the result of an append or a put. */
+export async function storing(program: Program, tag: string, call: Promise<LogEntry>): Promise<void> {
+  const { appends } = program.world;
+  program.openAppends++;
+  try {
+    appends.stored(tag, (await call).index);
+  } catch (thrown) {
+    appends.failed(tag, thrown);
+    throw thrown;
+  } finally {
+    program.openAppends--;
+  }
 }
 
 async function appendAtOnce(program: Program): Promise<void> {
@@ -95,11 +100,12 @@ function logOf(program: Program, tag: string, conditional: number): NewLog {
 }
 
 /** The codes with which these appends may fail. */
-export function codesOf({ world }: Program, logs: readonly AppendOptions[]): string[] {
+export function codesOf({ world }: Program, logs: readonly Partial<NewLog>[]): string[] {
   const hasCondition = logs.some(({ ifLast, ifKeyLast }) => (ifLast ?? ifKeyLast) !== undefined);
   return [
     // The refusal of a second try is not always certain.
     ...(hasCondition ? ['CONDITION_FAILED', 'TRIMMED', 'UNKNOWN_OUTCOME'] : []),
+    ...(logs.some(({ ifIndex }) => ifIndex !== undefined) ? ['CONDITION_FAILED', 'UNKNOWN_OUTCOME'] : []),
     // In a storm nodes remember few appends behind a trim.
     ...(world.profile.faults === 'storm' ? DOUBTS : []),
   ];

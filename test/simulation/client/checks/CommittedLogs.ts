@@ -1,5 +1,5 @@
 import type { KeyOptions } from '../../../../src/client/contract';
-import { logParts } from '../../../../src/entry/Entry';
+import { entryPairWrite, logParts, type PairWrite } from '../../../../src/entry/Entry';
 import type { SimulatedCluster } from '../../simulator/SimulatedCluster';
 import { MS } from '../ClientProcess';
 
@@ -10,6 +10,7 @@ export interface CommittedLog {
   readonly index: number;
   readonly key: string;
   readonly tag: string;
+  readonly kv: PairWrite | null;
   /** When it was committed, ms. */
   readonly at: number;
 }
@@ -45,6 +46,15 @@ export class CommittedLogs {
     return this.all.findLast((log) => log.key === key)?.index ?? 0;
   }
 
+  /** The index of each pair, after the log with this index. */
+  pairsAt(last: number): Map<string, number> {
+    const pairs = new Map<string, number>();
+    for (const { key, kv, index } of this.all.slice(0, last))
+      if (kv === 'put') pairs.set(key, index);
+      else if (kv === 'delete') pairs.delete(key);
+    return pairs;
+  }
+
   /** The first selected log from an index on. */
   first(from: number, { key, keyPrefix = '' }: KeyOptions): CommittedLog | undefined {
     return this.all
@@ -57,9 +67,11 @@ export class CommittedLogs {
     for (const { entry, logNumber: index } of cluster.checks.committedLogs.slice(logs.length)) {
       const { key, value } = logParts(entry);
       const tag = value.toString('utf8', 0, value.indexOf('>') + 1);
-      if (indexes.has(tag)) cluster.violated(`Once: ${tag} is stored again, as log ${index}`);
+      const kv = entryPairWrite(entry);
+      if (kv !== 'delete' && indexes.has(tag))
+        cluster.violated(`Once: ${tag} is stored again, as log ${index}`);
       indexes.set(tag, index);
-      logs.push({ index, key, tag, at: cluster.now / MS });
+      logs.push({ index, key, tag, kv, at: cluster.now / MS });
     }
   }
 }

@@ -1,0 +1,61 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { PairChange } from '../../../../src/client';
+import type { Program } from '../Program';
+
+/** One watch never goes back, has the cluster's pairs at each mark, and gets each change in time. */
+export class WatchChecks {
+  /** Since when the watch waits for its next item, ms; Infinity while it does other work. */
+  waitsSince: number;
+  private readonly pairs = new Map<string, number>();
+  /** The index of each key's last item. */
+  private readonly latest = new Map<string, number>();
+  /** The highest index whose pairs it has had, or that of its call. */
+  private reached: number;
+
+  constructor(
+    private readonly program: Program,
+    private readonly prefix: string,
+  ) {
+    this.waitsSince = program.process.now();
+    this.reached = program.world.logs.last;
+  }
+
+  got(change: PairChange): void {
+    const { index } = change;
+    if (change.type === 'ready') {
+      if (!this.hasPairsOf(index))
+        this.violated(`has ${JSON.stringify([...this.pairs])} at the mark ${index}`);
+      this.reached = Math.max(this.reached, index);
+      return;
+    }
+    const key = this.prefix + change.key;
+    if (index <= (this.latest.get(key) ?? 0)) this.violated(`goes back to log ${index} of ${key}`);
+    this.latest.set(key, index);
+    if (change.type === 'put') {
+      if (this.program.world.logs.indexOf(change.value) !== index)
+        this.violated(`gets ${change.value} as log ${index}`);
+      this.pairs.set(key, index);
+    } else if (!this.pairs.delete(key)) this.violated(`deletes ${key}, which it lacks`);
+    if (this.hasPairsOf(index)) this.reached = Math.max(this.reached, index);
+  }
+
+  readonly inTime = (): void => {
+    const { logs, times, profile } = this.program.world;
+    // A stream may fail, and then the read after a trim.
+    const within = profile.logWithin + profile.callWithin;
+    for (const { index, kv, at } of logs.all.slice(this.reached)) {
+      if (times.since(Math.max(this.waitsSince, at)) <= within) return;
+      if (kv !== null && !this.hasPairsOf(index))
+        this.violated(`has not got log ${index} within ${within} ms`);
+      this.reached = index;
+    }
+  };
+
+  private hasPairsOf(index: number): boolean {
+    return isDeepStrictEqual(this.pairs, this.program.world.logs.pairsAt(index));
+  }
+
+  private violated(words: string): void {
+    this.program.process.violated(`Pairs: a watch ${words}`);
+  }
+}

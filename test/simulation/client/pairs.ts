@@ -1,0 +1,70 @@
+/** The activities that change and read pairs. */
+import { PairPages } from '../../../src/client/PairPages';
+import { WatchChecks } from './checks/WatchChecks';
+import type { Activity, Program } from './Program';
+import { wrap, type Undo } from './wrap';
+import { codesOf, storing } from './writers';
+
+const PREFIX = 'pair/';
+const KEYS = ['1', '2', '3', '4', '5'];
+
+export const PAIR_ACTIVITIES: readonly Activity[] = [writeAtOnce, get, watch];
+
+/** So a few pairs fill several pages. */
+export function shortenPages(): Undo {
+  return wrap(PairPages.prototype, 'read', (read, _, after) => read(after, 2));
+}
+
+async function writeAtOnce(program: Program): Promise<void> {
+  await Promise.all(Array.from({ length: program.random.between(1, 4) }, () => write(program)));
+}
+
+function write(program: Program): Promise<boolean> {
+  const { random, client } = program;
+  const { logs, profile } = program.world;
+  const key = random.pick(KEYS);
+  const ifIndex = random.pick([0, logs.pairsAt(logs.last).get(PREFIX + key) ?? 0]);
+  const options = {
+    ...program.someOptions(),
+    ...(profile.faults !== 'none' && random.perMille(300) && { ifIndex }),
+  };
+  const expected = { codes: codesOf(program, [options]) };
+  if (random.perMille(350))
+    return program.call(`delete ${key}`, options, expected, async () => {
+      await client.kv(PREFIX).delete(key, options);
+    });
+  const tag = program.nextTag();
+  return program.call(`put ${key} ${tag}`, options, expected, () =>
+    storing(program, tag, client.kv(PREFIX).put(key, tag, options)),
+  );
+}
+
+function get(program: Program): Promise<boolean> {
+  const { logs } = program.world;
+  const [key, options, known] = [program.random.pick(KEYS), program.someOptions(), logs.last];
+  return program.call(`get the pair ${key}`, options, { codes: ['BAD_COMMAND'] }, async () => {
+    const index = (await program.client.kv(PREFIX).get(key, options))?.index;
+    for (let at = known; at <= logs.last; at++) if (logs.pairsAt(at).get(PREFIX + key) === index) return;
+    program.process.violated(`Pairs: get ${key} returns ${index ?? 'none'} after log ${known}`);
+  });
+}
+
+/** Watches until the round is over. It pauses at some marks, so that a trim can overtake it. */
+function watch(program: Program): Promise<boolean> {
+  const { random, process, roundSignal: signal } = program;
+  const checks = new WatchChecks(program, PREFIX);
+  const read = async (): Promise<void> => {
+    for await (const change of program.client.kv(PREFIX).watch(program.closes ? {} : { signal })) {
+      checks.got(change);
+      if (change.type !== 'ready') continue;
+      program.follows++;
+      checks.waitsSince = Infinity;
+      await process.sleep(random.pick([0, 3000]));
+      checks.waitsSince = process.now();
+    }
+    if (!signal.aborted) process.violated('No end: a watch ends by itself');
+  };
+  return program.call('watch', {}, { within: Infinity }, () =>
+    program.world.times.during(read, checks.inTime),
+  );
+}
