@@ -182,7 +182,6 @@ export class AppendQueue {
     if (sendsThem && mayHaveStoredMore)
       for (const append of appends.slice(firstInDoubt)) append.isInDoubt = true;
     if (failure instanceof Fault) return failure;
-    if (failure.code === 'UNKNOWN_OUTCOME') failed.isInDoubt = true;
     // This try stored nothing, and no earlier one did. So the next one may have a newer `since`.
     const mayRenew = sendsThem && !failed.keepsSince && !failed.isInDoubt;
     if (failure.code === 'STALE_NONCE' && mayRenew) {
@@ -192,10 +191,16 @@ export class AppendQueue {
     }
     // Otherwise each of many refusals would cost a whole batch.
     this.batchLogs = Math.max(CLIENT_BATCH_LOGS_AFTER_REFUSAL, 2 * results.length);
+    this.refuse(failed, failure);
+    return null;
+  }
+
+  /** Ends an append with the error of a node. */
+  private refuse(failed: Append, failure: RequestError): void {
+    if (failure.code === 'UNKNOWN_OUTCOME') failed.isInDoubt = true;
     const isSettled = !failed.isInDoubt || isPassed(failure, passableIndex(failed));
     const refusal = failed.kv === undefined ? failure : explainPairRefusal(failure);
     this.fail(failed, finalError(refusal, isSettled ? undefined : DOUBT));
-    return null;
   }
 
   private fail(append: Append, reason: unknown): void {
