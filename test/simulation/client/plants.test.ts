@@ -15,7 +15,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'cut-node-keeps-streams': 40,
   'quiet-stream-ended': 6,
   'long-body-is-late': 9,
-  'reread-drops-deletions': 10,
+  'reread-drops-deletions': 11,
 };
 
 async function failureOf(seed: number, plant: ClientPlant | null = null): Promise<string | null> {

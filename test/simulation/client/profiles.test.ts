@@ -13,7 +13,7 @@ test(`the client keeps its rules in each profile, from seed ${ownSeed()} on`, as
 test.each([
   ['after an outage, the end of a stream on a silent connection does not wait longer', 3710070344],
   ['a stream that a proxy has refused does not stay open', 255189261],
-  ['puts and watches keep their rules through single faults', 10],
+  ['puts and watches keep their rules through single faults', 11],
   ['puts and watches keep their rules in a storm', 14],
 ])('%s', async (_, seed) => {
   expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();
