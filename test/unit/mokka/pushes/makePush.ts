@@ -2,7 +2,16 @@ import { PendingPush, type PushContent, PushDeadlines } from '../../../../src/mo
 
 const CONTENT: PushContent = {
   id: { session: '00000000000000aa', nonce: 1 },
-  ...{ key: 'k', value: 'v', bytes: 100, named: false, isForeign: false, ifLast: null, ifKeyLast: null },
+  ...{
+    key: 'k',
+    value: 'v',
+    bytes: 100,
+    kv: null,
+    named: false,
+    isForeign: false,
+    ifLast: null,
+    ifKeyLast: null,
+  },
   ...{ deadline: null, acceptedAt: 0 },
 };
 
