@@ -60,10 +60,10 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'retains-fewer-bytes': 35,
   'retains-more': 16,
   'trim-before-copies': 30_002,
-  'copy-of-deleted-pair': 30_011,
-  'pairs-before-own-commit': 30_006,
-  'if-index-before-tail': 30_006,
-  'pairs-without-limit': 30_006,
+  'copy-of-deleted-pair': 30_221,
+  'pairs-before-own-commit': 30_331,
+  'if-index-before-tail': 30_072,
+  'pairs-without-limit': 30_151,
   'checkpoint-loses-pair': 30_012,
 };
 
