@@ -1,19 +1,20 @@
-import { copyFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { backupOutput } from '../../src/bin/backupOutput';
 import { buildEntry, encodePayload, EntryKind, type Entry } from '../../src/entry/Entry';
+import { GENESIS } from '../../src/entry/LogPoint';
 import { encodeTrim } from '../../src/entry/trim';
 import { restoreBackup } from '../../src/storage/backup/restoreBackup';
 import { takeBackup } from '../../src/storage/backup/takeBackup';
 import { DirectoryDisk } from '../../src/storage/directory/DirectoryDisk';
 import { MarkerFile } from '../../src/storage/directory/MarkerFile';
 import { PAIRS_LEVEL } from '../../src/storage/LogStore';
-import { segmentName } from '../../src/storage/segments/Segment';
+import { NOTHING_STORED, segmentName } from '../../src/storage/segments/Segment';
+import { Segments } from '../../src/storage/segments/Segments';
 import { STORE_LIMITS } from '../../src/storage/StoreLimits';
 import { runToEnd } from '../support/processes/StartedProgram';
 import { headOf, IDENTITY, pointOf, sourceOf } from '../support/storage/backupFixture';
 import { buildLog, empty, logs } from '../support/storage/logFixture';
-import { openOn } from '../support/storage/openOn';
 import { OWNER } from '../support/storage/owner';
 import { temporaryFolder } from '../support/temporaryFolder';
 import { runInProcess } from '../unit/cli/shell/runInProcess';
@@ -69,30 +70,34 @@ test.each([
 /** A folder with one closed segment. Its put was written before a restart. */
 function archiveWithPut(): string {
   const [directory, archive] = [temporaryFolder(), temporaryFolder()];
-  const open = () =>
-    openOn(new DirectoryDisk(directory), { ...STORE_LIMITS, SEGMENT_BYTES: 2000, SEGMENT_WRITE_BYTES: 1 });
-  const first = open();
-  first.setMembership('voter');
-  first.setLevel(PAIRS_LEVEL);
-  first.append([...PLAIN, PUT], 4);
-  first.close();
-  const second = open();
-  second.append(buildLog(logs(3, 1, 2000), PUT), 7);
-  second.close();
+  const limits = { ...STORE_LIMITS, SEGMENT_BYTES: 2000 };
+  mkdirSync(join(directory, 'log'));
+  let stored = NOTHING_STORED;
+  for (const entries of [[...PLAIN, PUT], buildLog(logs(2, 1, 2000), PUT)]) {
+    const segments = Segments.open(new DirectoryDisk(directory), stored, GENESIS, limits, null);
+    for (const entry of entries) segments.recentKeys.add(entry);
+    segments.append(entries);
+    segments.sync();
+    ({ stored } = segments);
+    segments.close();
+  }
   copyFileSync(join(directory, 'log', segmentName(1)), join(archive, segmentName(1)));
   return archive;
 }
 
 test.each(unpackReleases())(
-  'release $version names 0.5.0 for a backup, a directory and an archive with pairs',
-  async ({ mokkaCluster }) => {
+  'release $version asks for a later one at a backup, a directory and an archive with pairs',
+  async ({ version, mokkaCluster }) => {
     const { file, directory } = await roundTrip([PUT, trimTo(2)], true);
     for (const path of [file, directory, archiveWithPut()]) {
       expect(await runInProcess(['verify', path])).toMatchObject({ status: 0 });
       const words = path === file ? ['restore', file] : ['verify', path];
       const env = { INDEX: '0', DATA_DIR: temporaryFolder() };
       const { stderr } = await runToEnd([process.execPath, ...mokkaCluster, ...words], { env });
-      expect(stderr).toMatch(/_FOREIGN: .* a later version .* run version 0\.5\.0/);
+      const lacksName = version === '0.2.0' && path === file;
+      expect(stderr).toMatch(
+        lacksName ? /BACKUP_FOREIGN: .* format 4/ : /_FOREIGN: .* a later version .* run version 0\.5\.0/,
+      );
     }
   },
 );
