@@ -17,7 +17,7 @@ import { headOf, IDENTITY, pointOf, sourceOf } from '../support/storage/backupFi
 import { buildLog, empty, logs } from '../support/storage/logFixture';
 import { OWNER } from '../support/storage/owner';
 import { temporaryFolder } from '../support/temporaryFolder';
-import { runInProcess } from '../unit/cli/shell/runInProcess';
+import { runInProcess } from '../support/processes/runInProcess';
 import { unpackReleases } from './Release';
 
 /** Markers, segments and backups with pairs, in today's code and in the releases before them. */
@@ -86,7 +86,7 @@ function archiveWithPut(): string {
 }
 
 test.each(unpackReleases())(
-  'release $version asks for a later one at a backup, a directory and an archive with pairs',
+  'release $version refuses a backup, a directory and an archive with pairs',
   async ({ version, mokkaCluster }) => {
     const { file, directory } = await roundTrip([PUT, trimTo(2)], true);
     for (const path of [file, directory, archiveWithPut()]) {
@@ -94,9 +94,12 @@ test.each(unpackReleases())(
       const words = path === file ? ['restore', file] : ['verify', path];
       const env = { INDEX: '0', DATA_DIR: temporaryFolder() };
       const { stderr } = await runToEnd([process.execPath, ...mokkaCluster, ...words], { env });
-      const lacksName = version === '0.2.0' && path === file;
+      // That release cannot name a later one. At least it reports no damage.
+      const lacksName = version === '0.2.0';
       expect(stderr).toMatch(
-        lacksName ? /BACKUP_FOREIGN: .* format 4/ : /_FOREIGN: .* a later version .* run version 0\.5\.0/,
+        lacksName
+          ? /_FOREIGN: .* format [48]|STORE_FAILED: .*"needs"/
+          : /_FOREIGN: .* a later version .* run version 0\.5\.0/,
       );
     }
   },

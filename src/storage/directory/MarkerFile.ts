@@ -27,7 +27,7 @@ const LEVEL_FORMAT = 7;
 /** The first release that reads {@link LEVEL_FORMAT}. */
 const LEVEL_RELEASE = '0.3.0';
 
-/** The same fields, from {@link PAIRS_LEVEL} on. Releases 0.2.0 to 0.4.0 refuse it by name, before they meet a put. */
+/** The same fields, from {@link PAIRS_LEVEL} on. Releases 0.2.0 to 0.4.0 refuse it before they meet a put. */
 const PAIRS_FORMAT = 8;
 
 /** The name of the marker in a data directory. */

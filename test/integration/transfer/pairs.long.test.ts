@@ -15,7 +15,7 @@ import { freePort } from '../../support/ports';
 import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { StartedProgram } from '../../support/processes/StartedProgram';
 import { temporaryFolder } from '../../support/temporaryFolder';
-import { runInProcess } from '../../unit/cli/shell/runInProcess';
+import { runInProcess } from '../../support/processes/runInProcess';
 
 /** Pairs through commands, exports and backups, on nodes with a disk. */
 

@@ -22,7 +22,7 @@ import { updatedClusterFile } from '../../../src/config/updatedClusterFile';
 import { RequestError } from '../../../src/errors';
 import { FakeNode } from '../cli/FakeNode';
 import { temporaryFolder } from '../../support/temporaryFolder';
-import { runInProcess, type Printed } from '../cli/shell/runInProcess';
+import { runInProcess, type Printed } from '../../support/processes/runInProcess';
 import { FakeMemberApi, NEW_KEY } from './FakeMemberApi';
 
 const ADDRESS = `tcp://10.0.0.4:2000/${NEW_KEY}`;

@@ -5,7 +5,7 @@ import { kvPut } from '../../../../src/cli/commands/pairCommands';
 import { exactPairLine } from '../../../../src/cli/commands/pairWords';
 import { complete, RecentKeys } from '../../../../src/cli/terminal/completion';
 import { keyWarning } from '../../../../src/cli/terminal/quotedKey';
-import { runInProcess } from '../shell/runInProcess';
+import { runInProcess } from '../../../support/processes/runInProcess';
 
 function parse(line: string): unknown {
   const { name = '', text = '' } = splitLine(line) ?? {};

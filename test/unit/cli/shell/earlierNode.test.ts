@@ -6,7 +6,7 @@ import { eachLine } from '../../../../src/cli/lines/eachLine';
 import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
 import { findCluster } from '../../../../src/cli/transfer/findCluster';
 import { temporaryFolder } from '../../../support/temporaryFolder';
-import { runInProcess } from './runInProcess';
+import { runInProcess } from '../../../support/processes/runInProcess';
 
 /** As a node of 0.3.0, it knows `info`, and none of the later commands. */
 const node = createServer((socket) =>

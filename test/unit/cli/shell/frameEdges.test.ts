@@ -7,7 +7,7 @@ import { hasOption, parseOptions } from '../../../../src/cli/shell/parseOptions'
 import { FileError } from '../../../../src/errors';
 import { environmentOf } from '../../../../src/system/processes';
 import { temporaryFolder } from '../../../support/temporaryFolder';
-import { runInProcess as run } from './runInProcess';
+import { runInProcess as run } from '../../../support/processes/runInProcess';
 
 jest.mock('../../../../src/system/processes', () => ({
   ...jest.requireActual<object>('../../../../src/system/processes'),

@@ -8,7 +8,7 @@ import type { Program } from '../../../../src/cli/shell/Program';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { FileError, InvariantError, RequestError, StartError } from '../../../../src/errors';
 import { temporaryFolder } from '../../../support/temporaryFolder';
-import { runInProcess as run } from './runInProcess';
+import { runInProcess as run } from '../../../support/processes/runInProcess';
 
 const BY_NPM = { npm_package_name: 'mokka-cluster', npm_lifecycle_event: 'cli' };
 

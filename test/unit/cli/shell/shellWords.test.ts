@@ -1,6 +1,6 @@
 import { parseOptions } from '../../../../src/cli/shell/parseOptions';
 import { COMMAND_OPTIONS, oneShotOf, splitCall } from '../../../../src/cli/shell/shellWords';
-import { runInProcess } from './runInProcess';
+import { runInProcess } from '../../../support/processes/runInProcess';
 
 function parse(...given: string[]): unknown {
   const { name, args } = splitCall(given);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { eachLine } from '../../../../src/cli/lines/eachLine';
 import { SOCKET_NAME } from '../../../../src/cli/socket/CommandSocket';
 import { temporaryFolder } from '../../../support/temporaryFolder';
-import { runInProcess } from './runInProcess';
+import { runInProcess } from '../../../support/processes/runInProcess';
 
 const IDENTITY = 'a'.repeat(32);
 const LOGS = [1, 2].map((index) => ({

@@ -1,6 +1,6 @@
-import { runProgram } from '../../../../src/bin/runProgram';
-import { ProgressLine } from '../../../../src/cli/process/ProgressLine';
-import type { Shell } from '../../../../src/cli/shell/Program';
+import { runProgram } from '../../../src/bin/runProgram';
+import { ProgressLine } from '../../../src/cli/process/ProgressLine';
+import type { Shell } from '../../../src/cli/shell/Program';
 
 /** A stream without output is left out. */
 export interface Printed {
