@@ -112,3 +112,13 @@ describe.each(['signal', 'return', 'close'])('%s ends a watch without an error',
     expect((await next).done).toBe(true);
   });
 });
+
+test('a watch that two trims overtake yields a delete only once', async () => {
+  const watch = pairs.watch();
+  await upTo('ready', watch);
+  for (const key of ['a', 'b']) {
+    await node.log.trim((await pairs.delete(key)).index);
+    expect(await upTo('ready', watch)).toBe(`-${key} ready`);
+  }
+  await watch.return();
+});

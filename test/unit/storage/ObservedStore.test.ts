@@ -38,3 +38,9 @@ test('a store without setMemberRegister has none when it is observed either', ()
   Object.defineProperty(store, 'setMemberRegister', { value: undefined });
   expect(observed(store).setMemberRegister).toBeUndefined();
 });
+
+test('a store that cannot save the level keeps no pairs', () => {
+  expect(observed(store).pairs).toBe(store.pairs);
+  Object.defineProperty(store, 'setLevel', { value: undefined });
+  expect(observed(store).pairs).toBeUndefined();
+});

@@ -156,3 +156,25 @@ describe('retention', () => {
     expect(retain(bus, { days: 1 })).toBe(0);
   });
 });
+
+test('a follower without room stores no copy while the others are a quorum', () => {
+  const bus = new PairBus();
+  bus.fill('put', 2);
+  bus.store('c').room = 'none';
+  bus.proposeTrimOfAll();
+  bus.run();
+  expect(bus.names.map((name) => bus.store(name).last?.index)).toEqual([5, 5, 3]);
+});
+
+test('a node trims only when it has indexed the copies before the trim', () => {
+  const bus = new PairBus();
+  bus.fill('put', 2);
+  const log = bus.log('c');
+  const step = jest.spyOn(log.pairs, 'step').mockReturnValue();
+  bus.proposeTrimOfAll();
+  bus.run();
+  expect([log.hasTrim(Infinity), log.localLog.floor.index]).toEqual([false, 0]);
+  step.mockRestore();
+  bus.run();
+  expect([log.pairs.gaps, log.localLog.floor.index]).toEqual([0, 3]);
+});

@@ -1,5 +1,5 @@
 import { PAIRS_LEVEL } from '../../../../src/storage/LogStore';
-import { PairBus } from './PairBus';
+import { FiledStore, PairBus } from './PairBus';
 
 const stored = (logNumber: number) => ({ logNumber });
 
@@ -97,4 +97,12 @@ test('the retry of a trimmed put gets its first answer, and an append with its n
   bus.run();
   expect(bus.write('put', 'k0', 'v', 0, 1)).toMatchObject(stored(1));
   expect(bus.write(null, 'k0', 'v', null, 1)).toBe('NONCE_REUSED');
+});
+
+test('an empty node reports once that it has joined, so that it can save the level', () => {
+  const bus = new PairBus();
+  bus.start('c', new FiledStore());
+  bus.elect('a', 2);
+  bus.fill(null, 1);
+  expect(bus.joined).toEqual(['c']);
 });

@@ -14,7 +14,7 @@ import { FORWARDS_IN_FLIGHT_MAX, PUSH_BYTES_OWN } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { knowsMessage } from '../../../../src/mokka/messages/codec';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
-import { LogApi, type PushLog } from '../../../../src/mokka/pushes/LogApi';
+import { LogApi, type LogApiParts, type PushLog } from '../../../../src/mokka/pushes/LogApi';
 
 export const SESSION = '00000000000000aa';
 export const IDENTITY = 'ab'.repeat(16);
@@ -33,6 +33,7 @@ export function follower(
   leader: string | null = 'leader',
   limits = LOG_LIMITS,
   knowsOrder = true,
+  pairLevel: LogApiParts['pairLevel'] = { obstacle: null },
 ): {
   api: LogApi;
   sent: LogMessage[];
@@ -79,7 +80,7 @@ export function follower(
   };
   const counts = new AddCounts();
   const api: LogApi = new LogApi(SESSION, {
-    pairLevel: { obstacle: null },
+    pairLevel,
     limits,
     log,
     gate: { isNotYetOpen: false, refusal: () => null },

@@ -31,6 +31,8 @@ export class LogBus {
   readonly lostTypes = new Set<LogMessage['type']>();
   readonly sent: { from: string; to: string; message: LogMessage }[] = [];
   now = 0;
+  /** The empty nodes that have reported that they joined. */
+  readonly joined: string[] = [];
   /** Whether the nodes ask their leader for the receipts of forgotten entries. */
   knowReceipts = false;
   private proposed: { leader: string; entry: PushedEntry; committed: PushedEntry[] }[] = [];
@@ -69,6 +71,7 @@ export class LogBus {
         drawIdentity: () => '1d'.repeat(16),
         wallClock: { now: () => 1_700_000_000_000 + this.now },
         onCommit: () => this.committed(name),
+        onJoin: () => this.joined.push(name),
         savedRegisters: { mayReadmit: () => true },
         onSaved: () => this.log(name).saved(),
       }),

@@ -167,3 +167,15 @@ test('a trim that ended because the node stops is not sent again', async () => {
   await expect(trimmed).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
   expect(sent).toHaveLength(1);
 });
+
+test('the deadline of a trim counts from the last copy of pairs', async () => {
+  const { bus, trims, pass } = trimsOf('b');
+  const trimmed = trims.trim(3).catch((error: unknown) => error);
+  bus.log('b').pairs.lastCopy = 7;
+  pass(LOG_LIMITS.READ_DEADLINE_MS - 1);
+  pass(LOG_LIMITS.READ_DEADLINE_MS - 1);
+  expect(trims.idle).toBe(false);
+  pass(1);
+  expect(trims.idle).toBe(true);
+  expect(await trimmed).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+});

@@ -1,8 +1,10 @@
+import { encodePayload } from '../../../../src/entry/Entry';
 import { MEMBER_REPORT_MS } from '../../../../src/limits';
 import { CHANGING_MEMBERS } from '../../../../src/mokka/members/ClusterLevel';
 import { packageVersion } from '../../../../src/system/packageVersion';
 import { buildLog, empty, logs } from '../../../support/storage/logFixture';
 import { LoneNode } from '../LoneNode';
+import { votersOf } from '../replication/votersOf';
 
 let node: LoneNode;
 
@@ -117,3 +119,17 @@ test.each([
     expect(node['view'].info().problem?.includes('listens on 127.0.0.1:2')).toBe(isNamed);
   },
 );
+
+test('info has the last log while that log and a copy after it are not written yet', async () => {
+  await node.disconnect();
+  node = new LoneNode(1);
+  const log = node['replicatedLog'];
+  node['store'].setMembership('voter');
+  log.lead(1, votersOf([]));
+  log.flush(0);
+  const id = { session: '00000000000000aa', nonce: 1 };
+  log.propose({ id, since: null, ifLast: null, ifKeyLast: null, payload: encodePayload(id, 'k', 'v') }, null);
+  const { hash, createdAt } = node['view'].info();
+  log.localLog.stageCopy(1, 0, [{ key: Buffer.from('k'), value: Buffer.from('v'), logNumber: 1, createdAt }]);
+  expect(node['view'].info()).toMatchObject({ index: 1, hash, createdAt });
+});

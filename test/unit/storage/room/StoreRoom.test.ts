@@ -79,3 +79,11 @@ test('the fill is the used share of the space for logs', () => {
   expect(seenWith(0).fillOf(TAKEN)).toBe(1);
   expect(new StoreRoom(null).fillOf(TAKEN)).toBe(0);
 });
+
+test('the room for copies makes a store full earlier and adds to its excess, but never leaves it no room', () => {
+  const room = new StoreRoom(GiB);
+  const excess = room.excessOf(GiB);
+  room.keep(TAKEN);
+  expect([room.of(GiB - TAKEN - 1), room.of(GiB - TAKEN), room.of(GiB)]).toEqual(['some', 'full', 'full']);
+  expect(room.excessOf(GiB)).toBe(excess + TAKEN);
+});

@@ -1,0 +1,53 @@
+import { RequestError } from '../../../../src/errors';
+import { LOG_LIMITS } from '../../../../src/mokka/context';
+import type { RefusedAnswer } from '../../../../src/mokka/messages/LogMessage';
+import type { LogApi } from '../../../../src/mokka/pushes/LogApi';
+import { COMMITTED, follower, SESSION } from './follower';
+
+const put = (api: LogApi, options: object = {}) =>
+  api.push('key', { value: 'v', nonce: 1 }, { session: SESSION, kv: 'put', ...options });
+
+function refuse(api: LogApi, answer: Pick<RefusedAnswer, 'refused' | 'lastLogNumber' | 'atPairLimit'>) {
+  const refused = [{ session: SESSION, nonce: 1, since: null, ...answer }];
+  api.answered({ type: 'answers', term: 1, commitIndex: COMMITTED, committed: [], refused });
+}
+
+test.each([{ kv: 'get' }, { kv: 'delete' }, { ifIndex: -1 }, { ifLast: 1 }, { ifKeyLast: 1 }])(
+  'a write of a value with %j is BAD_ARGUMENT',
+  async (options) => {
+    const { api, sent } = follower();
+    const pushed = put(api, options);
+    expect(sent).toEqual([]);
+    await expect(pushed).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
+  },
+);
+
+test('a put that is refused at the limit of pairs advises to delete pairs', async () => {
+  const { api } = follower();
+  const pushed = put(api);
+  refuse(api, { refused: 'STORE_FULL', lastLogNumber: null, atPairLimit: true });
+  await expect(pushed).rejects.toThrow('nothing was stored: delete pairs');
+});
+
+test.each([
+  [0, 5, 'UNKNOWN_OUTCOME'],
+  [3, 0, 'UNKNOWN_OUTCOME'],
+  [3, 5, 'CONDITION_FAILED'],
+])('a put that was sent twice, expects the index %i and finds %i is %s', async (ifIndex, found, code) => {
+  const { api } = follower();
+  const pushed = put(api, { ifIndex });
+  api.leaderChanged();
+  refuse(api, { refused: 'CONDITION_FAILED', lastLogNumber: found });
+  await expect(pushed).rejects.toMatchObject({ code });
+});
+
+test('if a member cannot keep pairs, a sent put is in doubt, and a new one is refused', async () => {
+  const level = { obstacle: null as RequestError | null };
+  const { api, sent } = follower('leader', LOG_LIMITS, true, level);
+  const first = put(api);
+  level.obstacle = new RequestError('CHANGE_REFUSED', 'node 1 cannot keep pairs');
+  api.leaderChanged();
+  const results = Promise.allSettled([first, api.push('other', { value: '', nonce: 2 }, { kv: 'put' })]);
+  expect(sent).toHaveLength(1);
+  expect(await results).toMatchObject([{ reason: { code: 'UNKNOWN_OUTCOME' } }, { reason: level.obstacle }]);
+});
