@@ -2,6 +2,7 @@
 import { FORWARD_BYTES_WAITING_MAX, SEQUENCES_MAX } from '../../limits/pushes';
 import { payloadId, type PushId } from '../../entry/Entry';
 import { Deque } from '../../collections/Deque';
+import { RecentMap } from '../../collections/RecentMap';
 import type { LogLimits, NodeContext } from '../context';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import { isFailedCondition, type Leader, type Proposal, type ProposalResult } from '../replication/Leader';
@@ -150,8 +151,7 @@ class ForwardedQueue implements PushSource {
  * A sequence that was not used for long is forgotten. It goes on when its node knows the earlier pushes to be committed.
  */
 export class SequencePositions {
-  private newer = new Map<number, number>();
-  private older = new Map<number, number>();
+  private readonly counts = new RecentMap<number, number>(SEQUENCES_MAX);
 
   /** Whether all earlier pushes of its sequence are in the log. */
   allows({ sequence, position, committed }: PushOrder): boolean {
@@ -161,18 +161,16 @@ export class SequencePositions {
   /** A push that {@link allows} accepted is in the log. */
   appended({ sequence, position }: PushOrder): void {
     if (position < this.countOf(sequence)) return;
-    if (this.newer.size >= SEQUENCES_MAX) [this.older, this.newer] = [this.newer, new Map<number, number>()];
-    this.newer.set(sequence, position + 1);
+    this.counts.set(sequence, position + 1);
   }
 
   /** This node no longer leads, or leads in another term. */
   clear(): void {
-    this.newer.clear();
-    this.older.clear();
+    this.counts.clear();
   }
 
   private countOf(sequence: number): number {
-    return this.newer.get(sequence) ?? this.older.get(sequence) ?? 0;
+    return this.counts.get(sequence) ?? 0;
   }
 }
 

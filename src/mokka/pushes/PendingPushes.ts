@@ -1,5 +1,6 @@
 /** The pushes of this node's users from their call to their answer: by id, in the order of sending, and by deadline. */
 import { Deque } from '../../collections/Deque';
+import { RecentMap } from '../../collections/RecentMap';
 import { encodePayload, type LogEntry, type PairWrite, type PushId } from '../../entry/Entry';
 import { sha256OfBytes } from '../../entry/sha256';
 import { SortedList } from '../../collections/SortedList';
@@ -516,15 +517,12 @@ function dueAt(push: PendingPush): number {
  */
 export class UnansweredPushes {
   /** For each id, the hash of its payload, or {@link SEVERAL_PAYLOADS}. */
-  private newer = new Map<string, string>();
-  private older = new Map<string, string>();
+  private readonly hashes = new RecentMap<string, string>(UNANSWERED_PUSHES_MAX);
 
   add({ id, payload }: StagedPush): void {
     const hash = sha256OfBytes(payload);
     const earlier = this.hashOf(id) ?? hash;
-    if (this.newer.size >= UNANSWERED_PUSHES_MAX)
-      [this.older, this.newer] = [this.newer, new Map<string, string>()];
-    this.newer.set(nameOf(id), earlier === hash ? hash : SEVERAL_PAYLOADS);
+    this.hashes.set(nameOf(id), earlier === hash ? hash : SEVERAL_PAYLOADS);
   }
 
   has(id: PushId): boolean {
@@ -538,8 +536,7 @@ export class UnansweredPushes {
   }
 
   private hashOf(id: PushId): string | undefined {
-    const name = nameOf(id);
-    return this.newer.get(name) ?? this.older.get(name);
+    return this.hashes.get(nameOf(id));
   }
 }
 

@@ -1,0 +1,28 @@
+/** A map that forgets its oldest values. It keeps at least the last ones that weigh `weightMax` together, and about twice that at most. */
+export class RecentMap<Key, Value> {
+  private newer = new Map<Key, Value>();
+  private older = new Map<Key, Value>();
+  private weight = 0;
+
+  constructor(private readonly weightMax: number) {}
+
+  get(key: Key): Value | undefined {
+    return this.newer.get(key) ?? this.older.get(key);
+  }
+
+  /** @param weight the same for all values of a key */
+  set(key: Key, value: Value, weight = 1): void {
+    if (this.weight >= this.weightMax) {
+      [this.older, this.newer] = [this.newer, new Map<Key, Value>()];
+      this.weight = 0;
+    }
+    const { size } = this.newer;
+    if (this.newer.set(key, value).size > size) this.weight += weight;
+  }
+
+  clear(): void {
+    this.newer.clear();
+    this.older.clear();
+    this.weight = 0;
+  }
+}
