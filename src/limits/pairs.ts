@@ -50,3 +50,10 @@ export const CHECKPOINT_FACTOR = 4;
 
 /** Bytes that a page of pairs reads from the log in one turn of the event loop: about a ms of work. */
 export const PAIR_TURN_BYTES_MAX = 64 * KiB;
+
+/**
+ * Bytes of the pairs that a node keeps in memory after a read, and the estimate for each beside its key and value. Some thousand
+ * settings fit, which are read again and again, and may be in as many files.
+ */
+export const CACHED_PAIR_BYTES_MAX = MiB;
+export const CACHED_PAIR_BYTES_OWN = 128;

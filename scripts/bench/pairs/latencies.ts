@@ -63,6 +63,11 @@ export async function measureList(run: Run, long: ServedCluster): Promise<void> 
     };
     return (latencies) => repeat(run, list, latencies);
   };
+  // Later lists find the values in the node's memory.
+  const log = long.connect();
+  await repeat(run, () => countOf(log.kv(payloadsOf(run).key(0).slice(0, -2)).list(), LISTED_PAIRS));
+  const firstMs = await msOf(() => countOf(log.kv(LISTED_PREFIX).list()));
+  run.report({ measure: 'kv', call: 'first list in a long log', all_ms: [rounded(firstMs, 1)] });
   await compareLatencies(run, {
     'list in an empty log': listsAt(empty),
     'list in a long log': listsAt(long),

@@ -1,7 +1,14 @@
 import type { Pair, PairPage, PairPageOptions, PairReader } from '../../api';
+import { RecentMap } from '../../collections/RecentMap';
 import { entryPairs, keyBytes, type Entry } from '../../entry/Entry';
 import { invariant, RequestError } from '../../errors';
-import { LIST_BYTES_MAX, LIST_ENTRIES_MAX, PAIR_TURN_BYTES_MAX } from '../../limits';
+import {
+  CACHED_PAIR_BYTES_MAX,
+  CACHED_PAIR_BYTES_OWN,
+  LIST_BYTES_MAX,
+  LIST_ENTRIES_MAX,
+  PAIR_TURN_BYTES_MAX,
+} from '../../limits';
 import { nameOf, type PairLocation } from '../pairs/PairIndex';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import { checkLimit, checkObject } from './checkRead';
@@ -24,6 +31,8 @@ interface Selection {
 export class PairReads implements PairReader {
   /** Bytes of entries that were read since a read last waited for a turn of the event loop. */
   private readBytes = 0;
+  /** The pairs that were read last, by the numbers of their puts. A committed put never changes. */
+  private readonly cached = new RecentMap<number, Pair>(CACHED_PAIR_BYTES_MAX);
   /** Neighbours are often in the same copy. */
   private lastHolder: Entry | null = null;
 
@@ -109,12 +118,19 @@ export class PairReads implements PairReader {
     return pairs;
   }
 
-  private pairAt({ holder, logNumber, bytes }: PairLocation): Pair {
+  private pairAt(location: PairLocation): Pair {
+    const { logNumber, bytes } = location;
+    this.readBytes += bytes;
+    const pair = this.cached.get(logNumber) ?? this.readFromLog(location);
+    this.cached.set(logNumber, pair, CACHED_PAIR_BYTES_OWN + bytes);
+    return pair;
+  }
+
+  private readFromLog({ holder, logNumber }: PairLocation): Pair {
     if (this.lastHolder?.index !== holder) {
       this.lastHolder = this.log.localLog.entryAt(holder);
       this.readBytes += this.lastHolder?.bytes.length ?? 0;
     }
-    this.readBytes += bytes;
     const [pair] = this.lastHolder === null ? [] : entryPairs(this.lastHolder, logNumber);
     invariant(pair?.logNumber === logNumber, () => `the entry ${holder} does not hold the put ${logNumber}`);
     return {
