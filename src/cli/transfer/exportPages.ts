@@ -65,7 +65,7 @@ export async function exportPages(
     };
     const { from, page: first } = await firstPage(read, range);
     if (selection.from === undefined && from > 1)
-      output.note(`the logs up to ${from - 1} are trimmed: the export begins after them`);
+      output.note(`the logs up to ${from - 1} are trimmed: the export has only later logs`);
     let { upToDate } = first;
     if (from > 1 && (selection.from ?? selection.to) === undefined) {
       const needed = await exportPairs(readPairs, { ...info, identity, floor: from - 1 }, (puts) => {

@@ -121,7 +121,7 @@ test('an export reads one page ahead of a slow output', async () => {
 test('an export of a trimmed log begins after the floor, and says so', async () => {
   expect(await exported(Object.assign(new ChangingLog(35), { floor: 30 }))).toEqual({
     indexes: range(31, 35),
-    notes: ['the logs up to 30 are trimmed: the export begins after them'],
+    notes: ['the logs up to 30 are trimmed: the export has only later logs'],
   });
 });
 
