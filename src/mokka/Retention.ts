@@ -23,7 +23,7 @@ const DAY_MS = 86_400_000;
  * without a trim. `bytes` does not keep them, and neither does a trim for full disks, because then the disk is short.
  *
  * No trim frees the bytes of present pairs, so they do not count. Files that hold little else stay until a later file makes their
- * copies worthwhile.
+ * copies worthwhile, or the store is full.
  *
  * A trim cannot be undone, and clocks are set wrong now and then. So the age is measured by the time of the cluster, which is
  * the median of its members' clocks. After a jump of that time no log is too old for a while.
@@ -86,9 +86,19 @@ export class Retention {
       first = part.last + 1;
       copied += held;
       freed += part.bytes - held;
-      if (isWorthCopies(part.bytes - held, held) && isWorthCopies(freed, copied)) due = part.last;
+      if (isWorthCopies(part.bytes - held, held) && (isFull || isWorthCopies(freed, copied))) due = part.last;
     }
-    return due;
+    return due === 0 && isFull && this.excess > 0 ? this.dueToCloseFile(parts) : due;
+  }
+
+  /**
+   * A store can be full while its closed files hold only pairs. The file with the other logs then never grows enough to be closed.
+   * The copies of the first file close it.
+   */
+  private dueToCloseFile(parts: readonly LogPart[]): number {
+    const { localLog } = this.log;
+    const hasLogs = localLog.committedLogNumber > localLog.logNumberAt(parts.at(-1)?.last ?? 0);
+    return hasLogs ? (parts[0]?.last ?? 0) : 0;
   }
 
   /** Bytes to remove so that the store does not become full. Only a cluster with `retain.bytes` trims for them. */

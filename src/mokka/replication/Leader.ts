@@ -100,7 +100,7 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
  * follower that reports room `none` gets no entries until it has some room again, or until the leader's floor lets it
  * drop its entries. There are two exceptions:
  * - It gets the leader's floor, so that it can trim as much as the others.
- * - If no quorum has any room, it gets the entries up to the last one that the leader made without a push. Otherwise no
+ * - If no quorum has any room, it gets the entries up to the last empty one, trim, copy or delete. Otherwise no
  *   trim could be committed, and no room freed. Nor could the first entry of a term be committed, which reads need. The
  *   message `needed` allows the follower to store these entries.
  *
@@ -128,10 +128,10 @@ export class Leader {
    */
   private sendableTo: number;
   /**
-   * The last entry that the leader made without a push: an empty one, a trim or a copy. It must be committed even if there is
-   * no room.
+   * The last entry that must be committed even if there is no room: an empty one, a trim, a copy, or a delete that a full
+   * cluster has taken.
    */
-  private indexWithoutPush: number;
+  private neededIndex: number;
   /** The log's last index at the last tick, and the number of entries that were made between the last two ticks. */
   private lastTickIndex: number;
   private madeInLastTick = 0;
@@ -151,14 +151,14 @@ export class Leader {
     this.savedRegisters = savedRegisters;
     this.membersChanged();
     this.sendableTo = this.lastTickIndex = log.lastIndex;
-    this.firstIndex = this.indexWithoutPush = this.log.stage(term, wallClock.now(), null).index;
+    this.firstIndex = this.neededIndex = this.log.stage(term, wallClock.now(), null).index;
     this.pairs = new LeaderPairs(committed, this.firstIndex, pairLevel, log.limits);
     this.copies = new PairCopies({
       log,
       store,
       committed,
       pairs: this.pairs,
-      stageCopy: (pairs) => (this.indexWithoutPush = log.stageCopy(term, wallClock.now(), pairs).index),
+      stageCopy: (pairs) => (this.neededIndex = log.stageCopy(term, wallClock.now(), pairs).index),
       stageTrim: (floorIndex) => this.stageTrim(floorIndex),
     });
   }
@@ -279,6 +279,7 @@ export class Leader {
   private stagePush(push: Proposal): Entry {
     const entry = this.log.stage(this.term, (this.proposedAt ??= this.wallClock.now()), push);
     this.pairs.staged(entry, push.payload);
+    if (payloadPairWrite(push.payload) === 'delete' && this.fullness !== null) this.neededIndex = entry.index;
     this.copies.pushed(entry.bytes.length);
     return entry;
   }
@@ -349,7 +350,7 @@ export class Leader {
 
   private stageTrim(floorIndex: number): Entry | null {
     const trim = this.log.stageTrim(this.term, this.wallClock.now(), floorIndex);
-    this.indexWithoutPush = trim?.index ?? this.indexWithoutPush;
+    this.neededIndex = trim?.index ?? this.neededIndex;
     return trim;
   }
 
@@ -495,8 +496,8 @@ export class Leader {
   }
 
   private stageEmpty(): number {
-    this.indexWithoutPush = this.log.stage(this.term, this.wallClock.now(), null).index;
-    return this.indexWithoutPush;
+    this.neededIndex = this.log.stage(this.term, this.wallClock.now(), null).index;
+    return this.neededIndex;
   }
 
   private owesTo(progress: Progress): boolean {
@@ -515,7 +516,7 @@ export class Leader {
   /** Returns the index up to which a follower must store entries although its disk has no room; 0 if there are none. */
   private neededTo({ matchIndex }: Progress): number {
     const { floor, commitIndex } = this.log;
-    if (commitIndex < this.indexWithoutPush && !this.hasQuorumWithRoom) return this.indexWithoutPush;
+    if (commitIndex < this.neededIndex && !this.hasQuorumWithRoom) return this.neededIndex;
     // A log cannot trim its last entry, so the follower needs one more.
     return floor.index > 0 && matchIndex === floor.index ? floor.index + 1 : 0;
   }
@@ -543,7 +544,7 @@ export class Leader {
     const { lateSentAt, room, readersAt, sentCommitIndex, waitedForIndex, nextIndex } = progress;
     if (now - lateSentAt >= this.log.limits.LATE_SEND_MS || room !== 'some' || readersAt !== null)
       return false;
-    if (!this.isActiveVoter(progress) || sentCommitIndex < Math.max(this.indexWithoutPush, waitedForIndex))
+    if (!this.isActiveVoter(progress) || sentCommitIndex < Math.max(this.neededIndex, waitedForIndex))
       return false;
     return nextIndex > this.sendableTo || (this.log.isRecent(nextIndex) && this.canWait(progress));
   }

@@ -60,7 +60,8 @@ export class PairReads implements PairReader {
     return this.slots.withinReadLimit(async () => {
       for (;;) {
         const { locations, hasMore, index } = await this.whenComplete(() => this.select(prefix, last, limit));
-        const pairs = await this.slots.withinPageLimit(() => this.pairsAt(locations));
+        const read = (): Promise<Pair[]> => this.pairsAt(locations);
+        const pairs = await (locations.length <= 1 ? read() : this.slots.withinPageLimit(read));
         if (pairs.length === locations.length && !hasMore) return { pairs, next: null, index };
         const next = pairs.at(-1)?.key;
         if (next !== undefined) return { pairs, next, index };

@@ -156,7 +156,7 @@ describe('npm run bench', () => {
       ...['append', 'put', 'get'].map((system) => ({ system, rate: number })),
       { of: 'put', to: 'append', median_rate: number },
       ...['append', 'append during copies'].map((call) => ({ call, p99_ratio: number })),
-      { call: 'trim', all_ms: [number] },
+      ...['trim', 'first list in a long log'].map((call) => ({ call, all_ms: [number] })),
       ...['an empty', 'a long'].map((log) => ({ call: `list in ${log} log`, p50_ratio: number })),
       ...['without', 'with'].map((word) => ({ call: `start of all ${word} pairs`, p50_ms: number })),
       ...['without', 'with'].map((word) => ({ call: `puts ${word} retention`, rate: number })),

@@ -149,6 +149,19 @@ describe('retention', () => {
     expect([bus.store('a').last?.index, bus.pairsOf('b').length]).toEqual([last?.index, 29]);
   });
 
+  test('a full store whose closed files hold only pairs trims the logs of its growing file, and then rests', () => {
+    const bus = new PairBus();
+    bus.fill('put', 39, VALUE);
+    bus.fill(null, 3, VALUE);
+    Object.assign(bus.store('a'), { excess: 100_000 });
+    expect(retain(bus, { bytes: 1e9 })).toBe(0);
+    bus.store('a').room = 'full';
+    expect(retain(bus, { bytes: 1e9 })).toBe(42);
+    const { last } = bus.store('a');
+    retain(bus, { bytes: 1e9 });
+    expect(bus.store('a').last?.index).toBe(last?.index);
+  });
+
   test('a few expired logs after many pairs are not worth the copies', () => {
     const bus = new PairBus();
     bus.fill('put', 19, VALUE);

@@ -1,4 +1,5 @@
 import { PAIRS_LEVEL } from '../../../../src/storage/LogStore';
+import { run } from '../replication/LogBus';
 import { FiledStore, PairBus } from './PairBus';
 
 const stored = (logNumber: number) => ({ logNumber });
@@ -89,6 +90,23 @@ test.each([
     expect([bus.write('put', 'k0'), bus.write('delete', 'k0')]).toEqual(['STORE_FULL', result]);
   },
 );
+
+test('a delete that a full cluster has taken is committed, although the followers have lost their room since', () => {
+  const bus = new PairBus();
+  bus.fill('put', 1);
+  for (const name of bus.names) {
+    bus.store(name).room = 'full';
+    bus.log(name).tick(0);
+  }
+  bus.deliver();
+  bus.write('delete', 'k0');
+  for (const name of ['b', 'c']) bus.store(name).room = 'none';
+  for (let round = 0; round < 5; round++, bus.now += 1000) {
+    for (const name of ['b', 'c']) bus.leader('a').heard(name, run(1), bus.now);
+    bus.run(1);
+  }
+  expect(bus.pairsOf('a')).toEqual([]);
+});
 
 test('the retry of a trimmed put gets its first answer, and an append with its name is refused', () => {
   const bus = new PairBus();
