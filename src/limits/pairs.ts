@@ -24,6 +24,9 @@ export const COPY_READ_FACTOR = 4;
 /** A leader copies this many times the bytes that users append meanwhile, so that a trim keeps up with them. */
 export const COPY_PACE = 2;
 
+/** While users push too little for that pace, a leader makes one copy in this time, ms. */
+export const COPY_PAUSE_MS = 8;
+
 /** After this time without a push, ms, a leader copies at full speed. Before, it makes small steps, which delay a push little. */
 export const COPY_QUIET_MS = 250;
 
@@ -42,11 +45,10 @@ export const PAIR_WAIT_ENTRIES_MAX = 262_144;
 
 /**
  * A node saves a checkpoint of its index after this many bytes of entries, or after CHECKPOINT_FACTOR times the size of that
- * checkpoint if that is more. Entries with pairs count twice, because they take longer to index.
- * So a start reads little of the log, and checkpoints are a small part of all writes.
+ * checkpoint if that is more. So a start reads little of the log, and checkpoints are a small part of all writes.
  */
 export const CHECKPOINT_AFTER_BYTES = 4 * MiB;
-export const CHECKPOINT_FACTOR = 4;
+export const CHECKPOINT_FACTOR = 3;
 
 /** Bytes that a page of pairs reads from the log in one turn of the event loop: about a ms of work. */
 export const PAIR_TURN_BYTES_MAX = 64 * KiB;

@@ -1,29 +1,17 @@
-import { isPairEntry, readNumber, writeNumber, type Entry } from '../../entry/Entry';
-import { decodePoint, encodePoint, NUMBER_BYTES, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
+import { decodePoint, type LogPoint } from '../../entry/LogPoint';
 import { CHECKPOINT_FACTOR } from '../../limits/pairs';
 import type { LogStore } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
-import type { PairIndex, PairLocation } from './PairIndex';
+import { checkpointBytes, encodeCheckpoint, loadCheckpoint } from './checkpointLayout';
+import type { PairIndex } from './PairIndex';
 
-type NamedLocation = [string, PairLocation];
-
-/** The index of pairs after a committed entry. */
-export interface Checkpoint {
+/** A checkpoint that is being loaded. When its steps are done, the index has the entries up to its point. */
+export interface Loading {
   readonly point: LogPoint;
-  readonly pairs: Iterator<NamedLocation>;
+  readonly steps: Iterator<void>;
 }
 
-const LOG_NUMBER_AT = NUMBER_BYTES;
-const BYTES_AT = LOG_NUMBER_AT + NUMBER_BYTES;
-const KEY_LENGTH_AT = BYTES_AT + 4;
-const KEY_AT = KEY_LENGTH_AT + 2;
-
-/**
- * Saves the index of pairs now and then, so that a start need not read the whole log. A checkpoint is only a cache.
- *
- * It begins with its point ({@link encodePoint}). Then, for each pair: holder (6 bytes), logNumber (6), bytes (4), length of the
- * key (2), key.
- */
+/** Saves the index of pairs now and then, so that a start need not read the whole log. A checkpoint is only a cache. */
 export class Checkpoints {
   /** Bytes of the entries that were indexed since the last checkpoint. The first one is due at once. */
   private indexedBytes = Infinity;
@@ -41,20 +29,21 @@ export class Checkpoints {
     private readonly store: Pick<LogStore, 'pairs' | 'commitIndex'>,
   ) {}
 
-  /** The saved checkpoint, if it is of this log, and no entry after it is trimmed. */
-  read(): Checkpoint | null {
+  /** Begins to fill an empty index from the saved checkpoint, if it is of this log, and no entry after it is trimmed. */
+  load(index: PairIndex): Loading | null {
     const content = this.store.pairs?.checkpoint?.read() ?? null;
     if (content === null) return null;
     const point = decodePoint(content);
     this.savedIndex = point.index;
     if (point.index > this.log.commitIndex || !this.log.isSameAt(point.index, point.bytes)) return null;
     this.indexedBytes = 0;
-    return { point, pairs: decodePairs(content) };
+    const { floor, limits } = this.log;
+    return { point, steps: loadCheckpoint(content, index, floor.index, limits.PAIR_STEP_ENTRIES) };
   }
 
-  /** An entry was indexed. See CHECKPOINT_AFTER_BYTES. */
-  indexed(entry: Entry): void {
-    this.indexedBytes += (isPairEntry(entry) ? 2 : 1) * entry.bytes.length;
+  /** An entry with this many bytes was indexed. */
+  indexed(bytes: number): void {
+    this.indexedBytes += bytes;
   }
 
   /** Saves a checkpoint if one is due. The index has the entries up to `indexedTo`. */
@@ -76,43 +65,15 @@ export class Checkpoints {
 
   private takeIfDue(index: PairIndex, indexedTo: number): void {
     const { CHECKPOINT_AFTER_BYTES, PAIR_STEP_ENTRIES } = this.log.limits;
-    const bytes = POINT_BYTES + index.count * KEY_AT + index.keyBytes;
+    const bytes = checkpointBytes(index);
     if (this.indexedBytes < Math.max(CHECKPOINT_AFTER_BYTES, CHECKPOINT_FACTOR * bytes)) return;
     const point = this.log.pointAt(indexedTo);
     if (point === null) return;
     this.indexedBytes = 0;
-    this.waiting = { index: indexedTo, bytes, pieces: encode(point, index.snapshot(), PAIR_STEP_ENTRIES) };
-  }
-}
-
-function* encode(point: LogPoint, pairs: Iterable<NamedLocation>, pieceLength: number): Generator<Buffer> {
-  yield encodePoint(point);
-  const piece: NamedLocation[] = [];
-  for (const pair of pairs) if (piece.push(pair) === pieceLength) yield encodePairs(piece.splice(0));
-  if (piece.length > 0) yield encodePairs(piece);
-}
-
-function encodePairs(pairs: readonly NamedLocation[]): Buffer {
-  const piece = Buffer.allocUnsafe(pairs.reduce((sum, [name]) => sum + KEY_AT + name.length, 0));
-  let at = 0;
-  for (const [name, { holder, logNumber, bytes }] of pairs) {
-    writeNumber(holder, piece, at);
-    writeNumber(logNumber, piece, at + LOG_NUMBER_AT);
-    piece.writeUInt32BE(bytes, at + BYTES_AT);
-    piece.writeUInt16BE(name.length, at + KEY_LENGTH_AT);
-    at += KEY_AT + piece.write(name, at + KEY_AT, 'latin1');
-  }
-  return piece;
-}
-
-function* decodePairs(content: Buffer): Generator<NamedLocation> {
-  for (let at = POINT_BYTES, end; at < content.length; at = end) {
-    end = at + KEY_AT + content.readUInt16BE(at + KEY_LENGTH_AT);
-    const location = {
-      holder: readNumber(content, at),
-      logNumber: readNumber(content, at + LOG_NUMBER_AT),
-      bytes: content.readUInt32BE(at + BYTES_AT),
+    this.waiting = {
+      index: indexedTo,
+      bytes,
+      pieces: encodeCheckpoint(point, index.snapshot(), PAIR_STEP_ENTRIES),
     };
-    yield [content.toString('latin1', at + KEY_AT, end), location];
   }
 }

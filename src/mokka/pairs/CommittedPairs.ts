@@ -3,7 +3,7 @@ import { HASH_BYTES } from '../../entry/LogPoint';
 import { PAIR_STEP_BYTES } from '../../limits/pairs';
 import { PAIRS_LEVEL, type LogStore } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
-import { Checkpoints, type Checkpoint } from './Checkpoints';
+import { Checkpoints, type Loading } from './Checkpoints';
 import { nameOf, PairIndex } from './PairIndex';
 
 /**
@@ -19,7 +19,7 @@ export class CommittedPairs {
   lastCopy = 0;
 
   private readonly checkpoints: Checkpoints;
-  private loading: Checkpoint | null = null;
+  private loading: Loading | null = null;
 
   constructor(
     private readonly log: LocalLog,
@@ -78,22 +78,13 @@ export class CommittedPairs {
     this.index = new PairIndex();
     this.index.setFirstFileEnd(this.store.trimmable()[0]?.last ?? Infinity);
     this.indexedTo = this.log.floor.index;
-    this.loading = this.isUsed ? this.checkpoints.read() : null;
+    this.loading = this.isUsed ? this.checkpoints.load(this.index) : null;
   }
 
-  private load({ point, pairs }: Checkpoint): void {
-    const { floor, limits } = this.log;
-    for (let count = 0; count < limits.PAIR_STEP_ENTRIES; count++) {
-      const next = pairs.next();
-      if (next.done === true) {
-        this.loading = null;
-        this.indexedTo = point.index;
-        return;
-      }
-      const [name, location] = next.value;
-      // If the holder is trimmed, a later entry copies, replaces or deletes the pair.
-      if (location.holder > floor.index) this.index.set(name, location);
-    }
+  private load({ point, steps }: Loading): void {
+    if (steps.next().done !== true) return;
+    this.loading = null;
+    this.indexedTo = point.index;
   }
 
   private readEntries(): void {
@@ -104,7 +95,7 @@ export class CommittedPairs {
       if (entry.kind === EntryKind.Copy) this.applyCopy(entry);
       else this.applyWrite(entry);
       this.indexedTo = entry.index;
-      this.checkpoints.indexed(entry);
+      this.checkpoints.indexed(entry.bytes.length);
     }
   }
 

@@ -6,6 +6,7 @@ import {
   COPIES_A_STEP_MAX,
   COPY_PACE,
   COPY_PAIRS_MAX,
+  COPY_PAUSE_MS,
   COPY_QUIET_MS,
   COPY_READ_FACTOR,
 } from '../../limits/pairs';
@@ -37,6 +38,7 @@ export class PairCopies {
   /** Bytes of users' logs since the last copies. */
   private pushedBytes = 0;
   private pushedAt = -Infinity;
+  private copiedAt = -Infinity;
 
   constructor(private readonly parts: PairCopiesParts) {}
 
@@ -71,7 +73,7 @@ export class PairCopies {
     const canCopy = store.isExhausted !== true;
     if (this.nextFloor <= log.floor.index || !canCopy) this.nextFloor = this.floorFor(firstHolder);
     if (firstHolder > this.nextFloor) stageTrim(this.nextFloor);
-    else if (canCopy) this.copy(this.copiesDue(now));
+    else if (canCopy) this.copyIfDue(now);
   }
 
   /** Files without pairs go first, because that frees space for the copies. */
@@ -83,11 +85,15 @@ export class PairCopies {
     return Math.min(this.wantedFloor, file?.last ?? Infinity);
   }
 
-  private copiesDue(now: number): number {
-    const paced = Math.ceil((COPY_PACE * this.pushedBytes) / this.parts.log.limits.COPY_BYTES_MAX);
-    if (paced > 0) this.pushedAt = now;
+  private copyIfDue(now: number): void {
+    const paced = Math.floor((COPY_PACE * this.pushedBytes) / this.parts.log.limits.COPY_BYTES_MAX);
+    const least = this.isQuiet(now) ? COPIES_A_QUIET_STEP : Number(now - this.copiedAt >= COPY_PAUSE_MS);
+    const count = Math.max(least, Math.min(paced, COPIES_A_STEP_MAX));
+    if (count === 0) return;
+    if (this.pushedBytes > 0) this.pushedAt = now;
     this.pushedBytes = 0;
-    return this.isQuiet(now) ? COPIES_A_QUIET_STEP : Math.min(Math.max(paced, 1), COPIES_A_STEP_MAX);
+    this.copiedAt = now;
+    this.copy(count);
   }
 
   /** Chooses and appends at most this many copies. No put or delete can come in between. */
@@ -112,7 +118,7 @@ export class PairCopies {
   private *presentPairs(readBytesMax: number): Generator<StoredPair> {
     const { log, committed, pairs } = this.parts;
     let readBytes = 0;
-    for (const holder of committed.index.holders()) {
+    for (const [holder] of committed.index.holders) {
       if (holder > this.nextFloor || readBytes >= readBytesMax) return;
       const entry = log.entryAt(holder);
       invariant(entry !== null, () => `the holder ${holder} is trimmed`);

@@ -2,6 +2,7 @@ import BTree from 'sorted-btree';
 import { PAIR_HEADER_BYTES } from '../../entry/copy';
 import { ENTRY_BYTES_MIN } from '../../entry/Entry';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
+import { Holders } from './Holders';
 
 /** Where a pair is in the log. Its value stays there. */
 export interface PairLocation {
@@ -21,7 +22,21 @@ export function nameOf(key: Buffer): string {
   return key.toString('latin1');
 }
 
-/** The locations of pairs, by the names of their keys and by their holders. Only this class sets its fields. */
+/** The content of an index at one moment. */
+export interface PairSnapshot {
+  readonly holders: Holders;
+  readonly pairs: Iterable<[string, PairLocation]>;
+}
+
+/** The numbers of a location. */
+const SLOT_LENGTH = 3;
+
+/**
+ * The locations of pairs, by the names of their keys and by their holders. Only this class sets its fields.
+ *
+ * A key keeps its slot in an array of numbers until it is deleted. So a put or a copy of a known key leaves no garbage, and does not
+ * search the tree.
+ */
 export class PairIndex {
   /** The bytes of all keys and values, and those of the keys alone. */
   bytes = 0;
@@ -30,45 +45,42 @@ export class PairIndex {
   heldInFirstFile = 0;
 
   private firstFileEnd = Infinity;
-  private readonly byName = new BTree<string, PairLocation>([], (a, b) => (a < b ? -1 : a === b ? 0 : 1));
-  /** The {@link heldBytes} of each holder. */
-  private readonly byHolder = new BTree<number, number>([], (a, b) => a - b);
+  private locations = new Float64Array(SLOT_LENGTH);
+  private readonly slots = new Map<string, number>();
+  private readonly sortedSlots = new BTree<string, number>([], (a, b) => (a < b ? -1 : a === b ? 0 : 1));
+  private readonly freeSlots: number[] = [];
+  readonly holders = new Holders();
 
   get count(): number {
-    return this.byName.size;
+    return this.slots.size;
   }
 
   /** Infinity if there are no pairs. */
   get firstHolder(): number {
-    return this.byHolder.minKey() ?? Infinity;
-  }
-
-  /** The lowest first. */
-  holders(): Iterable<number> {
-    return this.byHolder.keys();
+    return this.holders.first;
   }
 
   get(name: string): PairLocation | undefined {
-    return this.byName.get(name);
+    const slot = this.slots.get(name);
+    return slot === undefined ? undefined : locationAt(this.locations, slot);
   }
 
   /** The pairs from a name on, in order. The index must not change during the loop. */
   from(name: string): Iterable<[string, PairLocation]> {
-    return this.byName.entries(name);
+    return located(this.sortedSlots.entries(name), this.locations);
   }
 
-  /** All present pairs, in order, whatever changes later. Only the parts that change are copied. */
-  snapshot(): Iterable<[string, PairLocation]> {
-    return this.byName.clone().entries();
+  /** It stays as it is, whatever changes later. */
+  snapshot(): PairSnapshot {
+    return {
+      holders: this.holders.clone(),
+      pairs: located(this.sortedSlots.clone().entries(), this.locations.slice()),
+    };
   }
 
   /** The bytes that present pairs take in a range of entries. Their copies take no more. */
   heldBytes(from: number, to: number): number {
-    let sum = 0;
-    this.byHolder.forRange(from, to, true, (_, bytes) => {
-      sum += bytes;
-    });
-    return sum;
+    return this.holders.sum(from, to);
   }
 
   /** Sets the last index of the log's first file; Infinity while that file grows. */
@@ -78,28 +90,80 @@ export class PairIndex {
     this.heldInFirstFile = this.heldBytes(0, index);
   }
 
+  /** A pair has a new holder. No other pair has a later one. */
   set(name: string, location: PairLocation): void {
-    const before = this.byName.get(name);
-    if (before !== undefined) this.addBytes(name, before, -1);
-    this.byName.set(name, location);
-    this.addBytes(name, location, 1);
+    const slot = this.slots.get(name);
+    if (slot !== undefined) this.release(slot);
+    this.fill(slot ?? this.newSlot(name), location);
+    this.changeHeld(location.holder, PAIR_HEADER_BYTES + location.bytes);
   }
 
   delete(name: string): void {
-    const before = this.byName.get(name);
-    if (before === undefined) return;
-    this.byName.delete(name);
-    this.addBytes(name, before, -1);
+    const slot = this.slots.get(name);
+    if (slot === undefined) return;
+    this.release(slot);
+    this.slots.delete(name);
+    this.sortedSlots.delete(name);
+    this.freeSlots.push(slot);
+    this.keyBytes -= name.length;
   }
 
-  private addBytes(name: string, { holder, bytes }: PairLocation, sign: 1 | -1): void {
-    this.bytes += sign * bytes;
-    this.keyBytes += sign * name.length;
-    const before = this.byHolder.get(holder);
-    const after = (before ?? HOLDER_BYTES) + sign * (PAIR_HEADER_BYTES + bytes);
-    const holdsPairs = after > HOLDER_BYTES;
-    if (holdsPairs) this.byHolder.set(holder, after);
-    else this.byHolder.delete(holder);
-    if (holder <= this.firstFileEnd) this.heldInFirstFile += (holdsPairs ? after : 0) - (before ?? 0);
+  /** Adds the next holder of a snapshot. */
+  loadHolder(holder: number, bytes: number): void {
+    this.changeHeld(holder, bytes - HOLDER_BYTES);
   }
+
+  /** Adds a pair of a snapshot. */
+  loadPair(name: string, location: PairLocation): void {
+    this.fill(this.newSlot(name), location);
+  }
+
+  private newSlot(name: string): number {
+    const { locations } = this;
+    const slot = this.freeSlots.pop() ?? SLOT_LENGTH * this.slots.size;
+    if (slot === locations.length) {
+      this.locations = new Float64Array(2 * locations.length);
+      this.locations.set(locations);
+    }
+    this.slots.set(name, slot);
+    this.sortedSlots.set(name, slot);
+    this.keyBytes += name.length;
+    return slot;
+  }
+
+  private fill(slot: number, { holder, logNumber, bytes }: PairLocation): void {
+    this.locations[slot] = holder;
+    this.locations[slot + 1] = logNumber;
+    this.locations[slot + 2] = bytes;
+    this.bytes += bytes;
+  }
+
+  private release(slot: number): void {
+    const { holder, bytes } = locationAt(this.locations, slot);
+    this.bytes -= bytes;
+    this.changeHeld(holder, -PAIR_HEADER_BYTES - bytes);
+  }
+
+  private changeHeld(holder: number, change: number): void {
+    const before = this.holders.get(holder);
+    const sum = Math.max(before, HOLDER_BYTES) + change;
+    const after = sum > HOLDER_BYTES ? sum : 0;
+    this.holders.set(holder, after);
+    if (holder <= this.firstFileEnd) this.heldInFirstFile += after - before;
+  }
+}
+
+function locationAt(locations: Float64Array, slot: number): PairLocation {
+  return {
+    holder: locations[slot] ?? 0,
+    logNumber: locations[slot + 1] ?? 0,
+    bytes: locations[slot + 2] ?? 0,
+  };
+}
+
+function* located(
+  slots: Iterable<[string, number]>,
+  locations: Float64Array,
+): Generator<[string, PairLocation]> {
+  for (const [name, slot] of slots) yield [name, locationAt(locations, slot)];
 }

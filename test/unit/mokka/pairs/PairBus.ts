@@ -71,6 +71,7 @@ export class PairBus extends LogBus {
   /** Lets all nodes replicate, index, trim and save checkpoints. */
   run(rounds = 20) {
     for (let round = 0; round < rounds; round++) {
+      this.now += 10;
       this.settle(this.leading);
       for (const [name, log] of this.logs) {
         log.saveCommitIndex(this.now);

@@ -82,8 +82,8 @@ test('copies keep pace with the logs of users, and go at full speed when there a
     bus.deliver();
     return log.localLog.lastIndex - before;
   };
-  expect([copiesAt(0), copiesAt(10)]).toEqual([1, 1]);
-  bus.write(null, 'event', 'v'.repeat(2900));
+  expect([copiesAt(0), copiesAt(1), copiesAt(10)]).toEqual([1, 0, 1]);
+  bus.write(null, 'event', 'v'.repeat(3000));
   expect([copiesAt(20), copiesAt(1000)]).toEqual([6, COPIES_A_QUIET_STEP]);
 });
 

@@ -1,0 +1,87 @@
+import { invariant } from '../../errors';
+
+/** The rows of an empty table. */
+const ROWS_MIN = 16;
+
+/**
+ * The entries that hold present pairs, each with the bytes that these pairs take there. New holders come in the order of the log. So
+ * this is a sorted array, which is faster than a tree. A holder without bytes keeps its row until the array is full.
+ */
+export class Holders {
+  /** The number of holders. Only this class sets it. */
+  count = 0;
+  private indexes = new Float64Array(ROWS_MIN);
+  private bytes = new Int32Array(ROWS_MIN);
+  /** The rows in use. The first one has bytes. */
+  private start = 0;
+  private end = 0;
+
+  /** The lowest index; Infinity if there is none. */
+  get first(): number {
+    return this.start < this.end ? (this.indexes[this.start] ?? 0) : Infinity;
+  }
+
+  /** The index and the bytes of each holder, in order. */
+  *[Symbol.iterator](): Generator<[number, number]> {
+    for (let row = this.start; row < this.end; row++) {
+      const bytes = this.bytes[row] ?? 0;
+      if (bytes > 0) yield [this.indexes[row] ?? 0, bytes];
+    }
+  }
+
+  /** 0 for an entry that is no holder. */
+  get(index: number): number {
+    const row = this.rowOf(index);
+    return row < this.end && this.indexes[row] === index ? (this.bytes[row] ?? 0) : 0;
+  }
+
+  /** Changes the bytes of a holder, or adds one after all others. 0 removes it. */
+  set(index: number, bytes: number): void {
+    if (this.end === this.indexes.length) this.compact();
+    const row = this.rowOf(index);
+    if (row === this.end) this.indexes[this.end++] = index;
+    invariant(this.indexes[row] === index, () => `the holder ${index} comes after a later one`);
+    this.count += Math.sign(bytes) - Math.sign(this.bytes[row] ?? 0);
+    this.bytes[row] = bytes;
+    while (this.start < this.end && this.bytes[this.start] === 0) this.start++;
+  }
+
+  /** The bytes of the holders in a range of indexes. */
+  sum(from: number, to: number): number {
+    let sum = 0;
+    for (let row = this.rowOf(from), end = this.rowOf(to + 1); row < end; row++) sum += this.bytes[row] ?? 0;
+    return sum;
+  }
+
+  clone(): Holders {
+    const clone = Object.assign(new Holders(), this);
+    clone.compact();
+    return clone;
+  }
+
+  /** The first row whose index is at least this one. */
+  private rowOf(index: number): number {
+    const { indexes } = this;
+    let [low, high] = [this.start, this.end];
+    if (high > low && (indexes[high - 1] ?? 0) < index) return high;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((indexes[middle] ?? 0) < index) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** Moves the holders to new arrays, which they fill by half. */
+  private compact(): void {
+    const { indexes, bytes, start, end } = this;
+    this.indexes = new Float64Array(ROWS_MIN + 2 * this.count);
+    this.bytes = new Int32Array(this.indexes.length);
+    this.start = this.end = 0;
+    for (let row = start; row < end; row++) {
+      if (bytes[row] === 0) continue;
+      this.indexes[this.end] = indexes[row] ?? 0;
+      this.bytes[this.end++] = bytes[row] ?? 0;
+    }
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * The bytes of a checkpoint. Each number has 6.
+ *
+ * | part | fields |
+ * | --- | --- |
+ * | head | the last indexed entry ({@link encodePoint}), the number of holders |
+ * | each holder | index, bytes |
+ * | each pair | holder, logNumber, bytes, length of the key, key |
+ */
+import { readNumber, writeNumber } from '../../entry/Entry';
+import { encodePoint, NUMBER_BYTES, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
+import type { PairIndex, PairLocation, PairSnapshot } from './PairIndex';
+
+const HEAD_BYTES = POINT_BYTES + NUMBER_BYTES;
+const HOLDER_BYTES = 2 * NUMBER_BYTES;
+const LOG_NUMBER_AT = NUMBER_BYTES;
+const BYTES_AT = 2 * NUMBER_BYTES;
+const KEY_LENGTH_AT = 3 * NUMBER_BYTES;
+const KEY_AT = 4 * NUMBER_BYTES;
+
+export function checkpointBytes({ holders, count, keyBytes }: PairIndex): number {
+  return HEAD_BYTES + holders.count * HOLDER_BYTES + count * KEY_AT + keyBytes;
+}
+
+/** Yields pieces of `stepLength` holders or pairs. */
+export function* encodeCheckpoint(
+  point: LogPoint,
+  { holders, pairs }: PairSnapshot,
+  stepLength: number,
+): Generator<Buffer> {
+  const head = Buffer.concat([encodePoint(point)], HEAD_BYTES);
+  writeNumber(holders.count, head, POINT_BYTES);
+  yield head;
+  for (const some of inGroups(holders, stepLength)) yield encodeHolders(some);
+  for (const some of inGroups(pairs, stepLength)) yield encodePairs(some);
+}
+
+/**
+ * Fills an empty index, and yields after each `stepLength` holders or pairs. It leaves out those at or below the floor: a later
+ * entry copies, replaces or deletes such a pair.
+ */
+export function* loadCheckpoint(
+  content: Buffer,
+  index: PairIndex,
+  floorIndex: number,
+  stepLength: number,
+): Generator<void> {
+  const pairsAt = HEAD_BYTES + readNumber(content, POINT_BYTES) * HOLDER_BYTES;
+  let count = 0;
+  for (let at = HEAD_BYTES; at < pairsAt; at += HOLDER_BYTES) {
+    const holder = readNumber(content, at);
+    if (holder > floorIndex) index.loadHolder(holder, readNumber(content, at + NUMBER_BYTES));
+    if (++count % stepLength === 0) yield;
+  }
+  for (let at = pairsAt, end; at < content.length; at = end) {
+    end = at + KEY_AT + readNumber(content, at + KEY_LENGTH_AT);
+    const location = {
+      holder: readNumber(content, at),
+      logNumber: readNumber(content, at + LOG_NUMBER_AT),
+      bytes: readNumber(content, at + BYTES_AT),
+    };
+    if (location.holder > floorIndex) index.loadPair(content.toString('latin1', at + KEY_AT, end), location);
+    if (++count % stepLength === 0) yield;
+  }
+}
+
+function* inGroups<Item>(items: Iterable<Item>, length: number): Generator<Item[]> {
+  const group: Item[] = [];
+  for (const item of items) if (group.push(item) === length) yield group.splice(0);
+  if (group.length > 0) yield group;
+}
+
+function encodeHolders(holders: readonly [number, number][]): Buffer {
+  const piece = Buffer.allocUnsafe(holders.length * HOLDER_BYTES);
+  let at = 0;
+  for (const [index, bytes] of holders) {
+    writeNumber(index, piece, at);
+    writeNumber(bytes, piece, at + NUMBER_BYTES);
+    at += HOLDER_BYTES;
+  }
+  return piece;
+}
+
+function encodePairs(pairs: readonly [string, PairLocation][]): Buffer {
+  const piece = Buffer.allocUnsafe(pairs.reduce((sum, [name]) => sum + KEY_AT + name.length, 0));
+  let at = 0;
+  for (const [name, { holder, logNumber, bytes }] of pairs) {
+    writeNumber(holder, piece, at);
+    writeNumber(logNumber, piece, at + LOG_NUMBER_AT);
+    writeNumber(bytes, piece, at + BYTES_AT);
+    writeNumber(name.length, piece, at + KEY_LENGTH_AT);
+    at += KEY_AT + piece.write(name, at + KEY_AT, 'latin1');
+  }
+  return piece;
+}
