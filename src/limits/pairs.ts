@@ -10,19 +10,19 @@ export const PAIR_BYTES_MAX = 256 * MiB;
 
 /** Bytes and number of the pairs in one copy; at least one pair. A read of one pair reads and hashes its whole copy. */
 export const COPY_BYTES_MAX = 16 * KiB;
-export const COPY_PAIRS_MAX = 128;
+export const COPY_PAIRS_MAX = 64;
 
 /**
- * Copies that a leader makes in one step while nobody pushes, and at most. Each takes up to 3 ms, in which it sends no heartbeat.
+ * Copies that a leader makes in one step while nobody pushes, and at most. Each takes about half a ms, in which it sends no heartbeat.
  */
-export const COPIES_A_QUIET_STEP = 4;
-export const COPIES_A_STEP_MAX = 8;
+export const COPIES_A_QUIET_STEP = 8;
+export const COPIES_A_STEP_MAX = 32;
 
 /** For a copy, a leader reads at most this many times COPY_BYTES_MAX. Most pairs of an older copy may be gone. */
 export const COPY_READ_FACTOR = 4;
 
-/** A leader copies this many times the bytes that users append meanwhile, so that a trim keeps up with them. */
-export const COPY_PACE = 2;
+/** A leader makes this many copies for each COPY_BYTES_MAX that users append meanwhile, so that a trim keeps up with them. */
+export const COPY_PACE = 3;
 
 /** While users push too little for that pace, a leader makes one copy in this time, ms. */
 export const COPY_PAUSE_MS = 8;
@@ -33,7 +33,7 @@ export const COPY_QUIET_MS = 250;
 /** Retention copies at most this many bytes for each byte that the trim frees. So it cannot copy the same pairs for ever. */
 export const COPIED_PER_FREED_MAX = 8;
 
-/** Entries or pairs that a node indexes or saves in one step, and bytes of such entries: up to 10 ms of work. */
+/** Entries or pairs that a node indexes in one step, and bytes of such entries: a few ms of work. */
 export const PAIR_STEP_ENTRIES = 1024;
 export const PAIR_STEP_BYTES = 128 * KiB;
 
@@ -49,6 +49,9 @@ export const PAIR_WAIT_ENTRIES_MAX = 262_144;
  */
 export const CHECKPOINT_AFTER_BYTES = 4 * MiB;
 export const CHECKPOINT_FACTOR = 3;
+
+/** Holders or pairs that a node writes to a checkpoint in one turn of the event loop. An append waits for several turns. */
+export const CHECKPOINT_STEP_LENGTH = 256;
 
 /** Bytes that a page of pairs reads from the log in one turn of the event loop: about a ms of work. */
 export const PAIR_TURN_BYTES_MAX = 64 * KiB;

@@ -1,5 +1,5 @@
 import { decodePoint, type LogPoint } from '../../entry/LogPoint';
-import { CHECKPOINT_FACTOR } from '../../limits/pairs';
+import { CHECKPOINT_FACTOR, CHECKPOINT_STEP_LENGTH } from '../../limits/pairs';
 import type { LogStore } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
 import { checkpointBytes, encodeCheckpoint, loadCheckpoint } from './checkpointLayout';
@@ -64,7 +64,7 @@ export class Checkpoints {
   }
 
   private takeIfDue(index: PairIndex, indexedTo: number): void {
-    const { CHECKPOINT_AFTER_BYTES, PAIR_STEP_ENTRIES } = this.log.limits;
+    const { CHECKPOINT_AFTER_BYTES } = this.log.limits;
     const bytes = checkpointBytes(index);
     if (this.indexedBytes < Math.max(CHECKPOINT_AFTER_BYTES, CHECKPOINT_FACTOR * bytes)) return;
     const point = this.log.pointAt(indexedTo);
@@ -73,7 +73,7 @@ export class Checkpoints {
     this.waiting = {
       index: indexedTo,
       bytes,
-      pieces: encodeCheckpoint(point, index.snapshot(), PAIR_STEP_ENTRIES),
+      pieces: encodeCheckpoint(point, index.snapshot(), CHECKPOINT_STEP_LENGTH),
     };
   }
 }

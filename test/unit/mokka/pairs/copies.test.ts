@@ -53,10 +53,10 @@ test('a leader that follows one that died after its copies trims without copying
 test('a copy has a limited number of pairs, however small they are', () => {
   const bus = new PairBus();
   bus.store('a').trimmable = () => [];
-  bus.fill('put', 200);
+  bus.fill('put', 100);
   bus.proposeTrimOfAll();
   bus.run();
-  expect(bus.copiesAndTrims()).toEqual([128, 72, 'trim']);
+  expect(bus.copiesAndTrims()).toEqual([64, 36, 'trim']);
 });
 
 test('the largest pair fits into a copy', () => {
@@ -83,7 +83,7 @@ test('copies keep pace with the logs of users, and go at full speed when there a
     return log.localLog.lastIndex - before;
   };
   expect([copiesAt(0), copiesAt(1), copiesAt(10)]).toEqual([1, 0, 1]);
-  bus.write(null, 'event', 'v'.repeat(3000));
+  bus.write(null, 'event', 'v'.repeat(2000));
   expect([copiesAt(20), copiesAt(1000)]).toEqual([6, COPIES_A_QUIET_STEP]);
 });
 

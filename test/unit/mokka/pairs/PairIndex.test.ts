@@ -1,0 +1,74 @@
+import { GENESIS } from '../../../../src/entry/LogPoint';
+import {
+  checkpointBytes,
+  encodeCheckpoint,
+  loadCheckpoint,
+} from '../../../../src/mokka/pairs/checkpointLayout';
+import { PairIndex, type PairLocation } from '../../../../src/mokka/pairs/PairIndex';
+
+const FILE_END = 900;
+
+/** Changes an index and a Map alike. Some holders get several pairs, as a copy does. */
+function change(index: PairIndex, model: Map<string, PairLocation>, from: number, to: number) {
+  for (let step = from; step < to; step++) {
+    const name = `k${(step * step) % 1009}`;
+    const location = { holder: Math.ceil(0.4 * step), logNumber: step, bytes: 5 + (step % 13) };
+    for (const each of [index, model])
+      if (step % 5 === 0) each.delete(name);
+      else each.set(name, location);
+  }
+}
+
+function expectPairs(index: PairIndex, expected: Iterable<[string, PairLocation]>) {
+  const pairs = [...expected].sort(([a], [b]) => (a < b ? -1 : 1));
+  const held = (from: number, to: number) => {
+    const within = pairs.map(([, each]) => each).filter(({ holder }) => holder >= from && holder <= to);
+    return within.reduce(
+      (sum, { bytes }) => sum + 18 + bytes,
+      61 * new Set(within.map(({ holder }) => holder)).size,
+    );
+  };
+  expect([...index.from('')]).toEqual(pairs);
+  expect([
+    index.count,
+    index.bytes,
+    index.firstHolder,
+    index.heldInFirstFile,
+    index.heldBytes(850, 950),
+  ]).toEqual([
+    pairs.length,
+    pairs.reduce((sum, [, { bytes }]) => sum + bytes, 0),
+    Math.min(...pairs.map(([, { holder }]) => holder)),
+    held(0, FILE_END),
+    held(850, 950),
+  ]);
+}
+
+function emptyIndex() {
+  const index = new PairIndex();
+  index.setFirstFileEnd(FILE_END);
+  return index;
+}
+
+test('an index equals a Map after many puts, copies and deletes, and is empty after the last delete', () => {
+  const [index, model] = [emptyIndex(), new Map<string, PairLocation>()];
+  change(index, model, 1, 2500);
+  expectPairs(index, model);
+  for (const name of model.keys()) index.delete(name);
+  expectPairs(index, []);
+});
+
+test('a checkpoint has the pairs of its moment, without those that a later floor has passed', () => {
+  const [index, model] = [emptyIndex(), new Map<string, PairLocation>()];
+  change(index, model, 1, 2500);
+  const [pieces, bytes] = [encodeCheckpoint(GENESIS, index.snapshot(), 100), checkpointBytes(index)];
+  change(index, new Map(), 2500, 3500);
+  const content = Buffer.concat([...pieces]);
+  const loaded = emptyIndex();
+  expect([...loadCheckpoint(content, loaded, 860, 100)].length).toBeGreaterThan(4);
+  expect(content).toHaveLength(bytes);
+  expectPairs(
+    loaded,
+    [...model].filter(([, { holder }]) => holder > 860),
+  );
+});
