@@ -29,8 +29,8 @@ export const RETAIN_PARTS_A_POLL = 64;
 export const TRIMS_WAITING_MAX = 16;
 
 /**
- * How often a leader trims by `settings.retain` while disks are full, ms. Each check is a walk over file names in
- * memory.
+ * How often a leader trims by `settings.retain` while disks are full, or by `retain.bytes` in a log with pairs, ms. Each
+ * check is a walk over file names and holders in memory.
  */
 export const RETAIN_FULL_POLL_MS = 1000;
 

@@ -64,7 +64,9 @@ export class Retention {
 
   private pauseMs(isFull: boolean): number {
     if (this.excess > 0) return RETAIN_EXCESS_POLL_MS;
-    return isFull ? RETAIN_FULL_POLL_MS : RETAIN_POLL_MS;
+    // Copies take time, in which the log grows on. So they begin soon.
+    const isUrgent = isFull || (this.retain.bytes !== undefined && this.log.pairs.isUsed);
+    return isUrgent ? RETAIN_FULL_POLL_MS : RETAIN_POLL_MS;
   }
 
   /** The index up to which nothing is retained, the last of a file; 0 where that is none. */

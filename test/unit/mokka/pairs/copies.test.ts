@@ -111,11 +111,10 @@ test('a leader whose disk is exhausted trims the files without pairs, and copies
 describe('retention', () => {
   const VALUE = 'v'.repeat(10_000);
 
-  /** Lets the leader poll several times, and returns the number of the last trimmed log. */
-  function retain(bus: PairBus, settings: Retain) {
+  function retentionOf(bus: PairBus, settings: Retain) {
     const time = () => 1_800_000_000_000;
     const limits = { ...LOG_LIMITS, REMEMBERED_PUSHES_MAX: 0 };
-    const retention = new Retention(
+    return new Retention(
       settings,
       bus.log('a'),
       bus.store('a'),
@@ -123,6 +122,11 @@ describe('retention', () => {
       { trustedTime: time },
       limits,
     );
+  }
+
+  /** Lets the leader poll several times, and returns the number of the last trimmed log. */
+  function retain(bus: PairBus, settings: Retain) {
+    const retention = retentionOf(bus, settings);
     for (let poll = 0; poll < 3; poll++) {
       retention.tick(poll * RETAIN_POLL_MS);
       bus.run();
@@ -137,6 +141,17 @@ describe('retention', () => {
     expect(retain(bus, { bytes: 110_000 })).toBe(0);
     bus.fill('delete', 10, '');
     expect(retain(bus, { bytes: 110_000 })).toBe(9);
+  });
+
+  test('retain.bytes trims a log with pairs within a second', () => {
+    const bus = new PairBus();
+    const retention = retentionOf(bus, { bytes: 110_000 });
+    bus.fill('put', 1);
+    retention.tick(0);
+    bus.fill(null, 20, VALUE);
+    retention.tick(1000);
+    bus.run();
+    expect(bus.store('a').floor.logNumber).toBe(9);
   });
 
   test('an idle cluster whose logs have expired does not copy its pairs again', () => {
