@@ -146,6 +146,10 @@ export const checkpointLosesPair: Plant = {
   needsPairs: true,
   onStore: () => undefined,
   onStart(mokka) {
-    mokka['replicatedLog'].pairs['loading']?.pairs.next();
+    const { index } = mokka['replicatedLog'].pairs;
+    const loadPair = index.loadPair.bind(index);
+    index.loadPair = () => {
+      index.loadPair = loadPair;
+    };
   },
 };
