@@ -81,9 +81,16 @@ test('the package holds the build, its sources, the pages, the deployment files 
     'scripts/deploy/kubernetes.yaml',
     'scripts/deploy/mokka-cluster@.service',
     'scripts/deploy/nginx.conf',
-    ...['consumer.ts', 'database.ts', 'outbox.sql', 'reconcile.sql', 'relay.ts', 'wallet.ts'].map(
-      (name) => `scripts/examples/${name}`,
-    ),
+    ...[
+      'config.ts',
+      'consumer.ts',
+      'database.ts',
+      'job.ts',
+      'outbox.sql',
+      'reconcile.sql',
+      'relay.ts',
+      'wallet.ts',
+    ].map((name) => `scripts/examples/${name}`),
   ]);
   const isOfSource = (name: string): boolean =>
     existsSync(join(REPOSITORY, name.replace(/^dist/, 'src').replace(/(?:\.d\.ts|\.js)$/, '.ts')));
