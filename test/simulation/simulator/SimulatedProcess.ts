@@ -94,13 +94,13 @@ export class SimulatedProcess implements Host {
 
   /**
    * A full disk takes logs of users only from a leader whose own has room; and without any room only those that this leader
-   * says are needed there, as far as there is space at all. Deletes are exempt, because they make room.
+   * says are needed there, as far as there is space at all. A full leader may store deletes, until it has no room.
    */
   private checkRoom(write: DiskWrite): void {
     const { room, isExhausted } = this.disk;
     if (room === 'some' || write.kind !== 'append') return;
     const last = write.entries.findLast(
-      (entry) => entry.kind === EntryKind.Log && entryPairWrite(entry) !== 'delete',
+      (entry) => entry.kind === EntryKind.Log && (room === 'none' || entryPairWrite(entry) !== 'delete'),
     )?.index;
     if (last === undefined) return;
     const isNeeded = last <= this.mokka.neededIndex && !isExhausted;
