@@ -37,7 +37,7 @@ export const enum EntryKind {
   Copy = 3,
 }
 
-/** What a log does to the pair of its key. A plain append does neither. */
+/** A log may put or delete the pair of its key. A plain append does neither. */
 export type PairWrite = 'put' | 'delete';
 
 /** A log as users see it, in the tutorial's shape. */

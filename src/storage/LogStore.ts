@@ -69,7 +69,7 @@ export interface StoredCheckpoint {
   remove(): void;
 }
 
-/** What a store does for pairs. All of it is optional. */
+/** A store's optional services for pairs. */
 export interface PairSupport {
   /** From now on the store is `full` this many bytes earlier, so that a trim has room for its copies. */
   keepRoom?(bytes: number): void;

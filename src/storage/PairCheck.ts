@@ -1,6 +1,6 @@
 import { EntryKind, entryTrim, isPairEntry, type Entry } from '../entry/Entry';
 
-/** What the entries of a log show about its pairs. */
+/** The result of a {@link PairCheck}. */
 export interface CheckedPairs {
   /** Set if the log has a floor, but ends before the trim that made it. The copies of trimmed pairs come before that trim. */
   readonly pairsMayBeMissing?: true;

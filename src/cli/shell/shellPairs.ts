@@ -1,4 +1,4 @@
-/** What the `kv` commands do differently at a shell. */
+/** The `kv` commands at a shell: a value may come from stdin, and a list prints all its pages. */
 import type { PairPage } from '../../api';
 import { keyBytes } from '../../entry/Entry';
 import { findCommand } from '../commands/CommandTable';

@@ -272,7 +272,7 @@ export interface RefusedAnswer extends PushId {
    * TRIMMED: the floor's log number, after which the key has no log. Else null.
    */
   readonly lastLogNumber: number | null;
-  /** With STORE_FULL: not the disks are full, but the pairs are at a limit. Since protocol 10. */
+  /** With STORE_FULL: the cause is a limit of pairs, and not a full disk. Since protocol 10. */
   readonly atPairLimit?: true;
 }
 

@@ -183,7 +183,10 @@ export class ReplicatedLog {
     this.handsOver = false;
   }
 
-  /** Whether this node leads, and the limits of {@link LocalLog.hasCapacity} allow another push. Pushes also wait while the leader prepares for its first put. */
+  /**
+   * Whether this node leads, and the limits of {@link LocalLog.hasCapacity} allow another push. Pushes also wait while the
+   * leader prepares for its first put.
+   */
   get hasCapacity(): boolean {
     return this.takesPushes && this.localLog.hasCapacity && this.leading?.pairs.isPreparing !== true;
   }

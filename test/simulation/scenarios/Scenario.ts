@@ -81,7 +81,7 @@ export function story(
 }
 
 export class Scenario {
-  /** Begins reads of pairs. What they give is checked at the end. */
+  /** Begins reads of pairs. Their results are checked at the end. */
   readonly pairs: PairClients;
   private readonly clients: Clients;
   private count = 0;

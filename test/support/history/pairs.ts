@@ -8,7 +8,7 @@ interface Span {
   readonly to: number;
 }
 
-/** What a put or a delete has beyond other pushes. */
+/** The fields that only a put or a delete has. */
 export interface PairWriteRecord {
   readonly kv: PairWrite;
   readonly ifIndex: number | undefined;
@@ -49,7 +49,7 @@ export function describePairs(pairs: readonly Pair[]): string {
   );
 }
 
-/** What is wrong with a push as to pairs, given where it stands; null when nothing is. */
+/** Checks a push against the pairs at its index. Returns the fault, or null. */
 export function pairWriteFault(
   push: {
     readonly key: string;

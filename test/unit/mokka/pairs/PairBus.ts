@@ -97,7 +97,7 @@ export class PairBus extends LogBus {
     });
   }
 
-  /** What `b` was sent: the number of pairs for a copy, and 'trim' for a trim. */
+  /** The copies and trims that `b` received: the number of pairs for a copy, and 'trim' for a trim. */
   copiesAndTrims() {
     return this.sent
       .flatMap(({ to, message }) => (to === 'b' && message.type === 'append' ? message.entries : []))
