@@ -6,7 +6,7 @@ import { ProtocolError } from '../errors';
  * The versions of the protocol between nodes that this release supports. A link uses the highest version that both
  * ends support. So releases with a common version can run in one cluster.
  */
-export const PROTOCOL_VERSION = 10;
+export const PROTOCOL_VERSION = 11;
 export const PROTOCOL_VERSION_LOWEST = 7;
 
 /** The first frame in each direction of a link. It identifies the sender's cluster. */

@@ -132,6 +132,13 @@ const SAMPLES: { readonly [Type in keyof Messages]: Samples<Messages[Type]> } = 
           8c895a6f10a1e269 427a28b25b6da000 0003 00000005 6b6579 76616c7565`,
       ],
     ],
+    11: [
+      [
+        { type: 'forward', pushes: [{ serial: LARGE, since: 300, ifLast: null, ifKeyLast: 0, payload }] },
+        `93 04 c43a 4072c00000000000 bff0000000000000 0000000000000000 0000001e
+          8c895a6f10a1e269 427a28b25b6da000 0003 00000005 6b6579 76616c7565 91 cb4270000000000000`,
+      ],
+    ],
   },
   forwardInOrder: {
     9: [
@@ -157,6 +164,17 @@ const SAMPLES: { readonly [Type in keyof Messages]: Samples<Messages[Type]> } = 
           0123456789abcdef 3ff0000000000000 0005 00000003 6f72646572 746561
           4044000000000000 bff0000000000000 4044800000000000 0000001e
           0123456789abcdef 4000000000000000 0005 00000003 6f72646572 746561`,
+      ],
+    ],
+    11: [
+      [
+        {
+          type: 'forwardInOrder',
+          first: { sequence: 301, position: 5, committed: 2 },
+          pushes: [{ serial: LARGE, since: 300, ifLast: null, ifKeyLast: 0, payload }],
+        },
+        `96 12 cd012d 05 02 c43a 4072c00000000000 bff0000000000000 0000000000000000 0000001e
+          8c895a6f10a1e269 427a28b25b6da000 0003 00000005 6b6579 76616c7565 91 cb4270000000000000`,
       ],
     ],
   },
@@ -209,6 +227,37 @@ const SAMPLES: { readonly [Type in keyof Messages]: Samples<Messages[Type]> } = 
           92 95 b038633839356136663130613165323639 08 aa53544f52455f46554c4c c0 c0
           95 b038633839356136663130613165323639 09 a75452494d4d4544 cd012c 14
           92 c3 c2`,
+      ],
+    ],
+    11: [
+      [
+        {
+          type: 'answers',
+          term: 7,
+          commitIndex: 301,
+          committed: [
+            {
+              session: SESSION,
+              nonce: NONCE,
+              serial: LARGE,
+              committed: { logNumber: 300, term: 7, createdAt: CREATED_AT, hash: HASH },
+            },
+          ],
+          refused: [
+            {
+              session: SESSION,
+              nonce: 8,
+              serial: 5,
+              refused: 'STALE_NONCE',
+              since: null,
+              lastLogNumber: null,
+            },
+          ],
+        },
+        `97 05 07 cd012d
+          c442 8c895a6f10a1e269 427a28b25b6da000 00000000012c 000000000007 01a28b25b6e5 ${'ab'.repeat(32)}
+          91 95 b038633839356136663130613165323639 08 ab5354414c455f4e4f4e4345 c0 c0
+          91 c2 92 cb4270000000000000 05`,
       ],
     ],
   },

@@ -215,11 +215,20 @@ export interface MembersChangedMessage {
   readonly refusal: ChangeRefusal | null;
 }
 
+/** A try of a push, or the answer to that try. */
+export interface OfCall {
+  /**
+   * Tells the call from all others at its node, also from those with the same id, and those of earlier processes. Since
+   * protocol 11.
+   */
+  readonly serial?: number | undefined;
+}
+
 /**
  * A push that a follower forwards to the leader. A busy follower forwards many at a time. So a message holds them as
  * plain records, with fields at fixed offsets, and not as msgpack. The same is true of answers to committed pushes.
  */
-export interface ForwardedPush {
+export interface ForwardedPush extends OfCall {
   /** A commitIndex from before the push was first made. null if the caller named the session and gave no such index. */
   readonly since: number | null;
   /** The push is appended only if the last log has this number, 0: only if there is no log. null: always. */
@@ -255,12 +264,12 @@ export type Refusal =
   'STALE_NONCE' | 'NONCE_REUSED' | 'NO_LEADER' | 'CONDITION_FAILED' | 'TRIMMED' | 'STORE_FULL';
 
 /** The push is committed as this entry. */
-export interface CommittedAnswer extends PushId {
+export interface CommittedAnswer extends PushId, OfCall {
   readonly committed: CommittedPush;
 }
 
 /** The leader did not take the push. */
-export interface RefusedAnswer extends PushId {
+export interface RefusedAnswer extends PushId, OfCall {
   readonly refused: Refusal;
   /**
    * The `since` of the refused push. If the push has another `since` by now, it was sent again, and this answer no

@@ -8,16 +8,18 @@ import { VERSION_7 } from './v7';
 import { VERSION_8 } from './v8';
 import { VERSION_9 } from './v9';
 import { VERSION_10 } from './v10';
+import { VERSION_11 } from './v11';
 
 type Lowest = typeof PROTOCOL_VERSION_LOWEST;
 type Latest = typeof PROTOCOL_VERSION;
 
 /** The codecs of each protocol version. The latest has one of every message: the compiler reports a missing one. */
-const CODECS: Readonly<Record<Lowest | 8 | 9, Codecs> & Record<Latest, AllCodecs>> = {
+const CODECS: Readonly<Record<Lowest | 8 | 9 | 10, Codecs> & Record<Latest, AllCodecs>> = {
   7: VERSION_7,
   8: VERSION_8,
   9: VERSION_9,
   10: VERSION_10,
+  11: VERSION_11,
 };
 
 /** Makes the message of an array that starts with the tag of its codec. */

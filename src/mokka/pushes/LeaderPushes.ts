@@ -8,6 +8,7 @@ import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import { isFailedCondition, type Leader, type Proposal, type ProposalResult } from '../replication/Leader';
 import {
   type ForwardedPush,
+  type OfCall,
   type PushOrder,
   committedPush,
   type CommittedAnswer,
@@ -18,7 +19,7 @@ import {
 import type { ReadableLog } from '../log/LocalLog';
 
 /** A push that waits for the leader's log. */
-interface WaitingPush extends Proposal {
+interface WaitingPush extends Proposal, OfCall {
   /** null: it belongs to no sequence. */
   readonly order: PushOrder | null;
 }
@@ -69,7 +70,7 @@ export class PushIntake {
    */
   take(
     peer: string,
-    { since, ifLast, ifKeyLast, payload }: ForwardedPush,
+    { serial, since, ifLast, ifKeyLast, payload }: ForwardedPush,
     order: PushOrder | null = null,
   ): void {
     const id = payloadId(payload);
@@ -79,7 +80,7 @@ export class PushIntake {
       this.forwarded.set(peer, queue);
       this.sources.push({ pusher: peer, pushes: queue });
     }
-    queue.add({ id, since, ifLast, ifKeyLast, payload, order });
+    queue.add({ id, serial, since, ifLast, ifKeyLast, payload, order });
   }
 
   /** Proposes as many pushes as the log's limits allow. Each flush calls this. */
@@ -194,7 +195,7 @@ interface Uncommitted {
   /** The index of that entry. */
   readonly index: number;
   readonly pusher: Pusher;
-  readonly id: PushId;
+  readonly call: PushId & OfCall;
   /** The answer to send if the push's condition failed; null if the entry is the push's own. */
   readonly refusal: FinalRefusal | null;
 }
@@ -229,22 +230,23 @@ export class LeaderAnswers {
   ) {}
 
   /** A push was proposed to the log, with this result. */
-  proposed(pusher: Pusher, { id, since }: Proposal, result: ProposalResult): void {
+  proposed(pusher: Pusher, { id, serial, since }: Proposal & OfCall, result: ProposalResult): void {
+    const call = { session: id.session, nonce: id.nonce, serial };
     if (result === 'PAIRS_FULL')
-      this.answer(pusher, { ...id, refused: 'STORE_FULL', since, lastLogNumber: null, atPairLimit: true });
+      this.answer(pusher, { ...call, refused: 'STORE_FULL', since, lastLogNumber: null, atPairLimit: true });
     else if (typeof result === 'string')
-      this.answer(pusher, { ...id, refused: result, since, lastLogNumber: null });
+      this.answer(pusher, { ...call, refused: result, since, lastLogNumber: null });
     else if (isFailedCondition(result)) {
       const { lastLogNumber, isTrimmed, checkedAtIndex, needsQuorum = false } = result;
       const refused = isTrimmed === true ? 'TRIMMED' : 'CONDITION_FAILED';
-      const refusal = { answer: { ...id, refused, since, lastLogNumber }, needsQuorum } as const;
+      const refusal = { answer: { ...call, refused, since, lastLogNumber }, needsQuorum } as const;
       if (checkedAtIndex <= this.log.localLog.commitIndex) this.refuse(pusher, refusal);
-      else this.answerLater({ index: checkedAtIndex, pusher, id, refusal });
+      else this.answerLater({ index: checkedAtIndex, pusher, call, refusal });
     } else if (result.index <= this.log.localLog.commitIndex)
       // The push is a retry.
-      this.answer(pusher, { ...id, committed: committedPush(result) });
+      this.answer(pusher, { ...call, committed: committedPush(result) });
     // The leader's own LogApi always finds the entry in the log.
-    else if (pusher !== null) this.answerLater({ index: result.index, pusher, id, refusal: null });
+    else if (pusher !== null) this.answerLater({ index: result.index, pusher, call, refusal: null });
   }
 
   /** commitIndex rose. */
@@ -254,14 +256,14 @@ export class LeaderAnswers {
       const first = this.uncommitted.at(0);
       if (first === undefined || first.index > localLog.commitIndex) return;
       this.uncommitted.shift();
-      const { index, pusher, id, refusal } = first;
+      const { index, pusher, call, refusal } = first;
       if (refusal !== null) {
         this.refuse(pusher, refusal);
         continue;
       }
       const findsEntry = pusher === null || this.log.leading?.wasSent(pusher, index) === true;
       const entry = findsEntry ? null : localLog.entryAt(index);
-      if (entry !== null) this.answer(pusher, { ...id, committed: committedPush(entry) });
+      if (entry !== null) this.answer(pusher, { ...call, committed: committedPush(entry) });
     }
   }
 

@@ -17,7 +17,7 @@ import type { Clock, LogLimits, NodeContext } from '../context';
 import type { ReadableLog } from '../log/LocalLog';
 import type { PairLevel } from '../pairs/PairLevel';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import type { AnswersMessage, CommittedPush, RefusedAnswer } from '../messages/LogMessage';
+import type { AnswersMessage, CommittedPush, PushAnswer, RefusedAnswer } from '../messages/LogMessage';
 import type { AddCounts } from './AddCounts';
 import type { AnsweredLogs } from './AnsweredLogs';
 import { checkPush, formatSince, parseSince, type Since } from './checkPush';
@@ -119,7 +119,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   private waitingCallers = 0;
   /** Estimated memory of the pushes that wait, bytes. */
   private waitingBytes = 0;
-  private lastSerial = 0;
+  private lastSerial: number;
   private lastNonce = 0;
   private lastSequence: number;
   /** When {@link tick} next checks the pushes, monotonic ms. */
@@ -152,8 +152,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
       found: (push, entry) => this.committedAs(push, entry, parts.clock.now()),
       missing: (push, searchedTo) => this.notInLog(push, searchedTo),
     });
-    // The ids of sequences begin at random, as the session does.
-    this.lastSequence = Number.parseInt(session.slice(-12), 16);
+    // Serials and the ids of sequences begin at random, as the session does. So no other process has the same.
+    this.lastSerial = this.lastSequence = Number.parseInt(session.slice(-12), 16);
     this.searchedTo = parts.log.localLog.commitIndex;
   }
 
@@ -235,16 +235,15 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   answered(message: AnswersMessage): void {
     const now = this.parts.clock.now();
     for (const answer of message.committed) {
-      const push = this.pending.find(answer);
-      if (push === undefined || this.mayBeForOtherPayload(push, 'committed')) continue;
+      const push = this.pushOf(answer);
+      if (push === undefined) continue;
       const { hash, ...committed } = answer.committed;
       this.answer(push, { ...committed, hash: hash.toString('hex') }, now);
     }
     for (const answer of message.refused) {
-      const push = this.pending.find(answer);
+      const push = this.pushOf(answer);
       if (push?.since !== answer.since) continue;
       const { refused, lastLogNumber } = answer;
-      if (refused === 'NONCE_REUSED' && this.mayBeForOtherPayload(push, refused)) continue;
       if (lastLogNumber !== null) this.rejectByCondition(push, lastLogNumber, refused === 'TRIMMED');
       else this.refuse(push, answer, message.commitIndex);
     }
@@ -461,7 +460,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     if (obstacle === null) return;
     for (const push of this.pending.list()) {
       if (push.kv === null || push.ended) continue;
-      if (push.attempts > 0) this.unanswered.add(push);
+      if (push.attempts > 0) this.unanswered.add(push.id);
       this.reject(push, this.unanswered.has(push.id) ? neverAnswered() : obstacle);
     }
   }
@@ -478,7 +477,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     for (let count = 0; count < PUSH_CHECK_STEP; count++) {
       const push = this.deadlines.next(now);
       if (push === undefined) return true;
-      if (push.attempts > 0) this.unanswered.add(push);
+      if (push.attempts > 0) this.unanswered.add(push.id);
       this.reject(push, push.attempts > 0 ? sent() : push.heldFor === 'search' ? stillSearched() : unsent());
     }
     return false;
@@ -561,15 +560,24 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     else this.reject(push, (mayBeStored ? conditionInDoubt : conditionFailed)(failed));
   }
 
+  /** The waiting push that an answer is for. A late answer may be for an earlier call with the same id, and another value. */
+  private pushOf(answer: PushAnswer): PendingPush | undefined {
+    const push = this.pending.find(answer);
+    if (push === undefined) return undefined;
+    const isForPush = answer.serial === undefined ? this.fits(answer, push) : answer.serial === push.serial;
+    return isForPush ? push : undefined;
+  }
+
   /**
-   * An answer names an id and no payload, so it may be for an earlier call with another key or value. That call has found the
-   * id in this node's log, or has ended without an answer. An answer in doubt is dropped. The push then ends by its own answer,
-   * or when this node's log has the entry.
+   * For earlier releases: the answer of a leader before protocol 11 has no serial. Its success or NONCE_REUSED counts if this node's
+   * log agrees, or if no earlier call can have had the id. Otherwise the push waits until that log has the entry.
    */
-  private mayBeForOtherPayload(push: PendingPush, answer: 'committed' | 'NONCE_REUSED'): boolean {
+  private fits(answer: PushAnswer, push: PendingPush): boolean {
+    const isStored = 'committed' in answer;
+    if (!isStored && answer.refused !== 'NONCE_REUSED') return true;
     const { localLog } = this.parts.log;
-    if (!localLog.hasCommitted(push.id)) return this.unanswered.hasOtherPayload(push);
-    return answer !== (localLog.rememberedEntry(push) === null ? 'NONCE_REUSED' : 'committed');
+    if (localLog.hasCommitted(push.id)) return isStored === (localLog.rememberedEntry(push) !== null);
+    return !push.named && !this.unanswered.has(push.id);
   }
 
   /** Whether a try other than the refused one may be in flight, of this call or an earlier one. Links never repeat a packet. */
@@ -578,8 +586,6 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   private reject(push: PendingPush, error: RequestError): void {
-    // If the refusal was for an earlier call, this push's own try has no answer yet.
-    if (push.attempts === 1 && this.unanswered.has(push.id)) this.unanswered.add(push);
     this.end(push);
     for (const { reject } of push.answers) {
       this.parts.counts.refused(error);
@@ -596,7 +602,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     for (const push of pushes) {
       if (push.ended) continue;
       const isUnknown = mayBeStored && push.attempts > 0;
-      if (isUnknown) this.unanswered.add(push);
+      if (isUnknown) this.unanswered.add(push.id);
       this.reject(push, isUnknown ? unknown() : skipped());
     }
   }
@@ -631,7 +637,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   private end(push: PendingPush): void {
-    if (push.attempts > 1) this.unanswered.add(push);
+    if (push.attempts > 1) this.unanswered.add(push.id);
     this.unsent.end(push);
     push.ended = true;
     this.pending.delete(push);

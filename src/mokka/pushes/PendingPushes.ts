@@ -2,7 +2,6 @@
 import { Deque } from '../../collections/Deque';
 import { RecentMap } from '../../collections/RecentMap';
 import { encodePayload, type LogEntry, type PairWrite, type PushId } from '../../entry/Entry';
-import { sha256OfBytes } from '../../entry/sha256';
 import { SortedList } from '../../collections/SortedList';
 import {
   FORWARD_BYTES_MAX,
@@ -13,7 +12,6 @@ import {
 import { UNCOMMITTED_BYTES_MAX } from '../../limits/log';
 import type { PushOrder, ForwardInOrderMessage, ForwardMessage, ForwardedPush } from '../messages/LogMessage';
 import type { Proposal } from '../replication/Leader';
-import type { StagedPush } from '../log/LocalLog';
 import type { LogLimits } from '../context';
 
 /** Settles the promise of one call of `push`. */
@@ -86,7 +84,7 @@ export class PendingPush implements Proposal {
 
   constructor(
     content: PushContent,
-    /** The push's number on this node: 1, 2, 3, … Pushes are sent in this order. */
+    /** See OfCall. It rises by one with each push of this process, and pushes are sent in this order. */
     readonly serial: number,
     /** When its deadline is checked, monotonic ms. It must not change while the push is in a list. */
     public dueAt: number,
@@ -408,6 +406,7 @@ export class OutgoingPushes {
       if (bytes > FORWARD_BYTES_MAX && pushes.length > 0) break;
       this.sent(push, now, commitIndex);
       pushes.push({
+        serial: push.serial,
         since: push.since,
         ifLast: push.ifLast,
         ifKeyLast: push.ifKeyLast,
@@ -512,36 +511,20 @@ function dueAt(push: PendingPush): number {
 }
 
 /**
- * This node's pushes that ended while one of their tries had no answer. That try, or its answer, may still arrive. An
- * answer names its push and not the try. So if a caller repeats such a push, a refusal may be that of the other try.
+ * This node's pushes that ended while one of their tries had no answer. That try may still be stored. So if a caller repeats such a
+ * push, a refusal of the repeat may not be final.
  */
 export class UnansweredPushes {
-  /** For each id, the hash of its payload, or {@link SEVERAL_PAYLOADS}. */
-  private readonly hashes = new RecentMap<string, string>(UNANSWERED_PUSHES_MAX);
+  private readonly names = new RecentMap<string, true>(UNANSWERED_PUSHES_MAX);
 
-  add({ id, payload }: StagedPush): void {
-    const hash = sha256OfBytes(payload);
-    const earlier = this.hashOf(id) ?? hash;
-    this.hashes.set(nameOf(id), earlier === hash ? hash : SEVERAL_PAYLOADS);
+  add(id: PushId): void {
+    this.names.set(nameOf(id), true);
   }
 
   has(id: PushId): boolean {
-    return this.hashOf(id) !== undefined;
-  }
-
-  /** Whether a push with this id had another key or value. */
-  hasOtherPayload({ id, payload }: StagedPush): boolean {
-    const hash = this.hashOf(id);
-    return hash !== undefined && hash !== sha256OfBytes(payload);
-  }
-
-  private hashOf(id: PushId): string | undefined {
-    return this.hashes.get(nameOf(id));
+    return this.names.get(nameOf(id)) !== undefined;
   }
 }
-
-/** Differs from every hash. */
-const SEVERAL_PAYLOADS = '';
 
 /** A push's id as the key of a map. */
 export function nameOf({ session, nonce }: PushId): string {

@@ -95,20 +95,20 @@ export const sinceRises: Plant = {
 export const repeatIsFirstTry: Plant = {
   name: 'repeat-is-first-try',
   story:
-    'The repeat of a push that ended without an answer takes the late refusal of the earlier try as final.',
-  scenario: 'late-refusal',
+    'The repeat of a push that ended without an answer takes its refusal as final, although the earlier try is under way.',
+  scenario: 'late-try',
   onStart(mokka) {
     mokka.logApi['unanswered'].has = () => false;
   },
 };
 
-export const answerOverridesLog: Plant = {
-  name: 'answer-overrides-log',
+export const serialsBeginAgain: Plant = {
+  name: 'serials-begin-again',
   story:
-    'A node acknowledges a push by a late answer, although its own log has another value with that name.',
-  scenario: 'late-answer-after-own-log',
+    'Each process counts its calls from 1. So it takes the answer to another value of an earlier process for its own.',
+  scenario: 'late-answer-after-restart',
   onStart(mokka) {
-    mokka['replicatedLog'].localLog.hasCommitted = () => false;
+    mokka.logApi['lastSerial'] = 0;
   },
 };
 
@@ -116,7 +116,30 @@ export const repeatHasSameValue: Plant = {
   name: 'repeat-has-same-value',
   story: 'A node acknowledges a push by the late answer to an earlier call with its name and another value.',
   scenario: 'late-answer-after-deadline',
+  onStart({ logApi }) {
+    logApi['pushOf'] = (answer) => logApi['pending'].find(answer);
+  },
+};
+
+export const answerOverridesLog: Plant = {
+  name: 'answer-overrides-log',
+  story:
+    'A node acknowledges a push by an answer without a serial, although its own log has another value with that name.',
+  scenario: 'old-answer-after-own-log',
   onStart(mokka) {
-    mokka.logApi['unanswered'].hasOtherPayload = () => false;
+    const { logApi } = mokka;
+    const fits = logApi['fits'].bind(logApi);
+    logApi['fits'] = (answer, push) =>
+      mokka['replicatedLog'].localLog.hasCommitted(push.id) || fits(answer, push);
+  },
+};
+
+export const oldAnswerIsTrusted: Plant = {
+  name: 'old-answer-is-trusted',
+  story:
+    'A node acknowledges a named push by an answer without a serial, although its own log lacks that name.',
+  scenario: 'old-answer-after-restart',
+  onStart(mokka) {
+    mokka.logApi['fits'] = () => true;
   },
 };

@@ -157,6 +157,23 @@ export function lateRefusal(it: Scenario): boolean {
   return it.logs.includes(record.value);
 }
 
+/** The same, but the repeat is refused. Then the condition holds, and the first try arrives. */
+export function lateTry(it: Scenario): boolean {
+  const leader = it.leader();
+  const [pusher = 0] = it.followers();
+  it.push(leader);
+  it.expectEqualLogs();
+  it.intercept((_from, _to, words) => (words.startsWith('forward') ? [800] : null));
+  const record = it.beginRepeatedPushBehind(pusher, 1, 200);
+  it.wait(50);
+  it.intercept(() => null);
+  it.wait(500);
+  it.push(leader);
+  it.wait(2000);
+  expect(record.failedConditions).toEqual([]);
+  return it.logs.includes(record.value);
+}
+
 /** A follower finds a repeated push in its own log. The leader's answer arrives when another value with that name waits there. */
 export function lateAnswerAfterOwnLog(it: Scenario): boolean {
   const leader = it.leader();
@@ -194,6 +211,46 @@ export function lateAnswerAfterDeadline(it: Scenario): boolean {
   it.intercept(() => null);
   expectRefused(it, other);
   return codeOf(first.attempts[0] ?? null) === 'UNKNOWN_OUTCOME';
+}
+
+/** The same, but the first push was made by an earlier process of the follower. */
+export function lateAnswerAfterRestart(it: Scenario): boolean {
+  const leader = it.leader();
+  const [pusher = 0] = it.followers();
+  const name = { session: '00000000000000aa', nonce: 1 };
+  it.push(leader);
+  it.expectEqualLogs();
+  it.intercept((_from, _to, words) => (words.startsWith('append ') ? [] : null));
+  const first = it.beginPush(pusher, name);
+  it.wait(50);
+  it.crash(pusher);
+  it.start(pusher);
+  it.expectFollows(pusher, leader);
+  let isAnswered = false;
+  it.intercept((_from, to, words) => {
+    // An empty append lets the follower agree with its leader.
+    if (to === pusher && words.startsWith('append ')) return words.includes('[]') ? null : [];
+    isAnswered ||= words.startsWith('answers');
+    return words.startsWith('answers') ? [400] : null;
+  });
+  it.until('the first value is committed', () => it.logs.includes(first.value));
+  it.wait(20);
+  const isLate = isAnswered;
+  const other = it.beginPush(pusher, name, 'another');
+  it.wait(500);
+  it.intercept(() => null);
+  expectRefused(it, other);
+  return isLate;
+}
+
+/** Plays a story with nodes of protocol 10, whose answers have no serial. */
+export function withoutSerials(play: (it: Scenario) => boolean): (it: Scenario) => boolean {
+  return (it) => {
+    it.crash(...it.nodes);
+    it.cluster.releases.atStart = () => 10;
+    it.start(...it.nodes);
+    return play(it);
+  };
 }
 
 function expectRefused(it: Scenario, pushed: Pushed): void {

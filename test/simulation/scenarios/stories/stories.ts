@@ -7,7 +7,9 @@ import {
   judgedByAnOldLeader,
   lateAnswerAfterDeadline,
   lateAnswerAfterOwnLog,
+  lateAnswerAfterRestart,
   lateRefusal,
+  lateTry,
   refusedAsTrimmed,
   refusedAsTrimmedAfterStart,
   resentAfterTrim,
@@ -15,6 +17,7 @@ import {
   retryAfterTrim,
   retryAtWipedLeader,
   retryWithSince,
+  withoutSerials,
 } from './conditions';
 import { fullAfterNeeded, lateSaveOfReplaced } from './disks';
 import { formedOnAnswersOfDifferentMoments } from './forming';
@@ -54,7 +57,11 @@ const stories = {
   'judged-by-an-old-leader': { size: 3, play: judgedByAnOldLeader },
   'late-answer-after-own-log': { size: 3, play: lateAnswerAfterOwnLog },
   'late-answer-after-deadline': { size: 3, play: lateAnswerAfterDeadline },
+  'late-answer-after-restart': { size: 3, play: lateAnswerAfterRestart },
+  'old-answer-after-own-log': { size: 3, play: withoutSerials(lateAnswerAfterOwnLog) },
+  'old-answer-after-restart': { size: 3, play: withoutSerials(lateAnswerAfterRestart) },
   'late-refusal': { size: 3, play: lateRefusal },
+  'late-try': { size: 3, play: lateTry },
   'refused-as-trimmed': { size: 3, play: refusedAsTrimmed },
   'refused-as-trimmed-after-start': {
     size: 3,

@@ -4,7 +4,7 @@ import { ProtocolError } from '../../../../src/errors';
 import { APPEND_ENTRIES_MAX, FORWARD_PUSHES_MAX, MEMBERS_MAX } from '../../../../src/limits';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
-import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
+import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../../../src/transport/hello';
 import {
   buildEntry,
   encodePayload,
@@ -84,12 +84,15 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
   fc.record({
     type: fc.constant('forwardInOrder' as const),
     first: fc.record({ sequence: entryNumber, position: entryNumber, committed: entryNumber }),
-    pushes: fc.array(fc.record({ since: entryNumber, ifLast: entryNumber, ifKeyLast: entryNumber, payload })),
+    pushes: fc.array(
+      fc.record({ serial: number, since: entryNumber, ifLast: entryNumber, ifKeyLast: entryNumber, payload }),
+    ),
   }),
   fc.record({
     type: fc.constant('forward' as const),
     pushes: fc.array(
       fc.record({
+        serial: number,
         since: fc.option(entryNumber),
         ifLast: fc.option(entryNumber),
         ifKeyLast: fc.option(entryNumber),
@@ -108,6 +111,7 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
       fc.record({
         session,
         nonce: number,
+        serial: number,
         committed: fc.record({
           logNumber: entryNumber,
           term: entryNumber,
@@ -122,6 +126,7 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
         fc.record({
           session,
           nonce: number,
+          serial: number,
           refused: fc.constantFrom('STALE_NONCE', 'NONCE_REUSED', 'NO_LEADER'),
           since: fc.option(entryNumber),
           lastLogNumber: fc.constant(null),
@@ -129,6 +134,7 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
         fc.record({
           session,
           nonce: number,
+          serial: number,
           refused: fc.constantFrom('CONDITION_FAILED' as const, 'TRIMMED' as const),
           since: fc.option(entryNumber),
           lastLogNumber: entryNumber,
@@ -261,7 +267,9 @@ test.each([
   ],
   ['a last log with another refusal', [5, 1, 1, Buffer.alloc(0), [[ID, 1, 'STALE_NONCE', null, 7]]]],
 ])('%s is refused', (_, value) => {
-  expect(() => decodeLogMessage(pack(value), PROTOCOL_VERSION)).toThrow(ProtocolError);
+  // These are forms of the lowest version. Later ones would refuse some only for a missing field.
+  for (const version of [PROTOCOL_VERSION_LOWEST, PROTOCOL_VERSION])
+    expect(() => decodeLogMessage(pack(value), version)).toThrow(ProtocolError);
 });
 
 test('more entries than an append may have are refused, as many are not', () => {

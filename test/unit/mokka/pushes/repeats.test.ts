@@ -1,7 +1,7 @@
 import type { PushApi } from '../../../../src/api';
 import { PUSH_RETRY_MS, UNANSWERED_PUSHES_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
-import { committedPush, type Refusal } from '../../../../src/mokka/messages/LogMessage';
+import { committedPush, type OfCall, type Refusal } from '../../../../src/mokka/messages/LogMessage';
 import { UnansweredPushes } from '../../../../src/mokka/pushes/PendingPushes';
 import { COMMITTED, entryOf, follower, IDENTITY, SESSION } from './follower';
 
@@ -95,7 +95,40 @@ test('the repeat of an unanswered push without a session is not sent again when 
   expect(await repeat).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
 });
 
-describe('with two values under one name', () => {
+describe('an answer with a serial', () => {
+  const entry = entryOf(ID, 'value');
+  const refusal = (refused: Refusal, lastLogNumber: number | null = null) => ({
+    refused,
+    since: null,
+    lastLogNumber,
+  });
+
+  test.each([
+    ['a success', { committed: committedPush(entry) }],
+    ['NONCE_REUSED', refusal('NONCE_REUSED')],
+    ['CONDITION_FAILED', refusal('CONDITION_FAILED', 1)],
+    ['STORE_FULL', refusal('STORE_FULL')],
+  ])('that is %s ends only its own call, also if the own log lacks the id', (_what, outcome) => {
+    const { api, sent } = follower();
+    api
+      .push('key', { value: 'value', nonce: ID.nonce }, { session: ID.session, ifLast: 2 })
+      .catch(() => undefined);
+    const [serial = 0] = sent
+      .flatMap((message) => (message.type === 'forward' ? message.pushes : []))
+      .map((push) => push.serial);
+    const isEndedBy = (call: OfCall): boolean => {
+      const lists =
+        'committed' in outcome
+          ? { committed: [{ ...ID, ...call, ...outcome }], refused: [] }
+          : { committed: [], refused: [{ ...ID, ...call, ...outcome }] };
+      api.answered({ type: 'answers', term: 1, commitIndex: COMMITTED, ...lists });
+      return api.idle;
+    };
+    expect([isEndedBy({ serial: serial - 1 }), isEndedBy({ serial })]).toEqual([false, true]);
+  });
+});
+
+describe('with two values under one name, and a leader whose answers have no serial', () => {
   const entry = entryOf(ID, 'stored');
   const STORED = { index: entry.logNumber };
   const REUSED = { code: 'NONCE_REUSED' };
@@ -180,18 +213,16 @@ describe('with two values under one name', () => {
     expect(await pushed).toMatchObject(REUSED);
   });
 
-  test.each([
-    ['stored', STORED],
-    ['other', REUSED],
-  ])('the repeat of %p takes the late answer without waiting for the own log', async (value, result) => {
-    const { push, passDeadline, answerTo } = node();
-    void push(value);
-    passDeadline();
-    const pushed = push(value);
-    answerTo(value);
-    passDeadline();
-    expect(await pushed).toMatchObject(result);
-  });
+  test.each(CASES)(
+    'the late answer to %p, which an earlier process has sent, does not end %p',
+    async (first, second, result) => {
+      const { push, catchUp, answerTo } = node();
+      const pushed = push(second);
+      answerTo(first);
+      catchUp();
+      expect(await pushed).toMatchObject(result);
+    },
+  );
 });
 
 describe('in a trimmed log, a push that is refused as too old', () => {
@@ -283,14 +314,13 @@ describe('in a trimmed log, a push that is refused as too old', () => {
 
 test('an unanswered push is not taken for one of another session with the same nonce', () => {
   const unanswered = new UnansweredPushes();
-  unanswered.add({ id: ID, payload: Buffer.alloc(0) });
+  unanswered.add(ID);
   expect([ID, { ...ID, session: SESSION }].map((id) => unanswered.has(id))).toEqual([true, false]);
 });
 
 test('unanswered pushes are forgotten past their limit, the oldest first', () => {
   const unanswered = new UnansweredPushes();
-  for (let nonce = 0; nonce <= 2 * UNANSWERED_PUSHES_MAX; nonce++)
-    unanswered.add({ id: { ...ID, nonce }, payload: Buffer.alloc(0) });
+  for (let nonce = 0; nonce <= 2 * UNANSWERED_PUSHES_MAX; nonce++) unanswered.add({ ...ID, nonce });
   const nonces = [UNANSWERED_PUSHES_MAX - 1, UNANSWERED_PUSHES_MAX, 2 * UNANSWERED_PUSHES_MAX];
   expect(nonces.map((nonce) => unanswered.has({ ...ID, nonce }))).toEqual([false, true, true]);
 });
