@@ -141,6 +141,8 @@ export interface PushOptions {
    * CONDITION_FAILED, and the pair's index or 0.
    */
   readonly ifIndex?: number;
+  /** @internal Instead of `ifIndex`: the pair exists, with any index. A leader of 0.5.0 always fails this condition. */
+  readonly ifPresent?: true;
 }
 
 /** `logApi` of the tutorial. */

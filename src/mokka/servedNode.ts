@@ -39,6 +39,19 @@ export function servedNode(
 
 function withDeadline(api: PushApi): PushApi['push'] {
   // One shape for all options. A spread made them slow to copy and to read: a tenth of a leader's work on a push.
-  return (key, value, { session, since, ifLast, ifKeyLast, kv, ifIndex, deadline = PUSH_DEADLINE_MS } = {}) =>
-    api.push(key, value, { session, since, ifLast, ifKeyLast, kv, ifIndex, deadline } as PushOptions);
+  return (
+    key,
+    value,
+    { session, since, ifLast, ifKeyLast, kv, ifIndex, ifPresent, deadline = PUSH_DEADLINE_MS } = {},
+  ) =>
+    api.push(key, value, {
+      session,
+      since,
+      ifLast,
+      ifKeyLast,
+      kv,
+      ifIndex,
+      ifPresent,
+      deadline,
+    } as PushOptions);
 }

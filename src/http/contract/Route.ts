@@ -28,6 +28,8 @@ export interface DocumentedAnswer {
   readonly headers?: Readonly<Record<string, string>>;
   /** The schema for each media type; null: plain text. For a stream it is that of one line or event. */
   readonly content?: Readonly<Record<string, z.ZodType | null>>;
+  /** The same for a caller that may send `Prefer: return=minimal`, if that changes the answer. */
+  readonly minimalContent?: Readonly<Record<string, z.ZodType>>;
 }
 
 /** A path and method, with the function that serves it. The other fields describe it in the OpenAPI document. */

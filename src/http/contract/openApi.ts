@@ -17,6 +17,8 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   NewLog: schemas.appendSchema,
   NewLogLine: schemas.appendLineSchema,
   AnswerLine: schemas.answerLineSchema,
+  MinimalLogEntry: schemas.minimalEntrySchema,
+  MinimalAnswerLine: schemas.minimalLineSchema,
   Pair: schemas.pairSchema,
   PairPage: schemas.pairPageSchema,
   NewValue: schemas.putSchema,
@@ -41,12 +43,17 @@ const SINCE_HEADER = {
 };
 const PROBLEM_HEADERS = { 'Retry-After': 'with 503: seconds to wait before trying again' };
 
-/** The OpenAPI 3.1 document of some routes. */
-export function openApi(routes: readonly Route[], version: string): Json {
+/**
+ * The OpenAPI 3.1 document of some routes.
+ *
+ * @param isMinimal whether the answers to writes may lack `log`. For earlier releases, that is a document of its own: a program with
+ * generated types would no longer compile.
+ */
+export function openApi(routes: readonly Route[], version: string, isMinimal = false): Json {
   const paths: Record<string, Record<string, Json>> = {};
   for (const route of routes) {
     const path = (paths[route.path] ??= {});
-    path[route.method] = operation(route);
+    path[route.method] = operation(route, isMinimal);
   }
   return {
     openapi: '3.1.0',
@@ -68,7 +75,7 @@ export function openApi(routes: readonly Route[], version: string): Json {
   };
 }
 
-function operation(route: Route): Json {
+function operation(route: Route, isMinimal: boolean): Json {
   const { operationId, scope, summary, body, answers } = route;
   const shared = scope === null ? {} : SINCE_HEADER;
   const problem = {
@@ -91,11 +98,18 @@ function operation(route: Route): Json {
         }),
     responses: {
       ...Object.fromEntries(
-        Object.entries(answers).map(([status, answer]) => [status, response(answer, shared)]),
+        Object.entries(answers).map(([status, answer]) => [
+          status,
+          response(isMinimal ? minimalOf(answer) : answer, shared),
+        ]),
       ),
       default: response(problem, shared),
     },
   };
+}
+
+function minimalOf(answer: DocumentedAnswer): DocumentedAnswer {
+  return answer.minimalContent === undefined ? answer : { ...answer, content: answer.minimalContent };
 }
 
 function parameters({ pathSchema, querySchema, headers = {} }: Route): Json[] {

@@ -31,6 +31,10 @@ export const entrySchema = z
   })
   .describe('A committed log. It never changes.');
 
+export const minimalEntrySchema = entrySchema
+  .partial({ log: true })
+  .describe('A committed log. With Prefer: return=minimal it has no `log`.');
+
 export const pageSchema = z
   .object({
     logs: z.array(entrySchema),
@@ -131,29 +135,36 @@ export const appendLineSchema = appendSchema
   })
   .describe('One line of NDJSON: a log to append, with its options.');
 
-export const answerLineSchema = z
-  .union([
-    z.object({
-      command: z.literal('add_log'),
-      ok: z.literal(true),
-      result: entrySchema,
-      since: z
-        .string()
-        .optional()
-        .describe('only if the line named a session; same as the header Mokka-Since'),
-    }),
-    z.object({
-      command: z.literal('add_log'),
-      ok: z.literal(false),
-      error: z.object({
-        code: z.string(),
-        message: z.string(),
-        lastIndex: z.int().optional().describe('with CONDITION_FAILED'),
-        floor: z.int().optional().describe('with TRIMMED'),
+function lineSchemaOf(result: z.ZodType): z.ZodType {
+  return z
+    .union([
+      z.object({
+        command: z.literal('add_log'),
+        ok: z.literal(true),
+        result,
+        since: z
+          .string()
+          .optional()
+          .describe('only if the line named a session; same as the header Mokka-Since'),
       }),
-    }),
-  ])
-  .describe('The result of one line. Results are in the order of the lines.');
+      z.object({
+        command: z.literal('add_log'),
+        ok: z.literal(false),
+        error: z.object({
+          code: z.string(),
+          message: z.string(),
+          lastIndex: z.int().optional().describe('with CONDITION_FAILED'),
+          floor: z.int().optional().describe('with TRIMMED'),
+        }),
+      }),
+    ])
+    .describe('The result of one line. Results are in the order of the lines.');
+}
+
+export const answerLineSchema = lineSchemaOf(entrySchema);
+
+/** Only the index is left of a held answer whose log is trimmed. */
+export const minimalLineSchema = lineSchemaOf(entrySchema.partial().required({ index: true }));
 
 const level = z
   .int()
@@ -337,6 +348,13 @@ export const readQuerySchema = z.strictObject({
 export const readyQuerySchema = z.strictObject({
   verbose: z.string().optional().describe('lists the checks'),
   quorum: z.string().optional().describe('check only that a quorum confirms now that this node has all logs'),
+});
+
+export const documentQuerySchema = z.strictObject({
+  return: z
+    .literal('minimal')
+    .optional()
+    .describe('the document for a caller that sends Prefer: return=minimal'),
 });
 
 export const noQuerySchema = z.strictObject({});

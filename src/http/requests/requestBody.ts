@@ -168,7 +168,7 @@ export function refuseUnsupported({ method, headers }: Incoming): void {
       `Content-Encoding: ${coding} is not supported, and nothing was stored: send the body uncompressed`,
       { 'accept-encoding': 'identity' },
     );
-  // `If-Match: *` only requires that the log exists.
+  // `If-Match: *` only requires that the log exists. The put of a pair checks it itself.
   const condition = tagsOf(headers['if-match']).some((tag) => tag !== '*')
     ? 'If-Match'
     : tagsOf(headers['if-none-match']).includes('*')

@@ -3,7 +3,7 @@ import { jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpAnswer } from '../answers/problemAnswer';
 import { openApi } from '../contract/openApi';
 import type { Route } from '../contract/Route';
-import { documentSchema, noQuerySchema } from '../contract/schemas';
+import { documentQuerySchema, documentSchema } from '../contract/schemas';
 import { liveRoute, readyRoute } from './probeRoutes';
 import { pageFileRoute, pageRoute } from './pageRoutes';
 import { keyHistoryRoute, keyRoute } from './keyRoutes';
@@ -21,9 +21,14 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
     operationId: 'getOpenApi',
     scope: null,
     summary: 'This document.',
-    querySchema: noQuerySchema,
+    querySchema: documentQuerySchema,
     answers: { 200: { description: 'OpenAPI 3.1', content: { [JSON_TYPE]: documentSchema } } },
-    serve: (exchange) => exchange.answer((document ??= jsonAnswer(200, openApi(routes, packageVersion())))),
+    serve: (exchange) => {
+      const kind = exchange.query['return'] === 'minimal' ? 'minimal' : 'whole';
+      exchange.answer(
+        (documents[kind] ??= jsonAnswer(200, openApi(routes, packageVersion(), kind === 'minimal'))),
+      );
+    },
   };
   const routes = [
     appendRoute,
@@ -43,6 +48,6 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
     pageRoute,
     pageFileRoute,
   ];
-  let document: HttpAnswer | null = null;
+  const documents: { whole?: HttpAnswer; minimal?: HttpAnswer } = {};
   return routes;
 }

@@ -2,7 +2,7 @@ import type { PairPage, PairReader } from '../../api';
 import { RequestError } from '../../errors';
 import { HTTP_PAGE_DEFAULT } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
-import { JSON_TYPE } from '../answers/jsonAnswer';
+import { JSON_TYPE, tagsOf } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
 import type { Route, RouteContext } from '../contract/Route';
 import {
@@ -78,12 +78,19 @@ const putRoute: Route = {
   method: 'put',
   operationId: 'putPair',
   summary: 'Appends a log that sets the value of a key. The pair stays when that log is trimmed.',
+  headers: { ...WRITE.headers, 'If-Match': '*: store only if the pair exists' },
   body: { [JSON_TYPE]: putSchema },
   serve: (exchange, context) => {
     const key = keyIn(exchange);
     refuseIgnored(exchange.incoming, exchange.query);
     requireJson(exchange, '{"value":"…"}');
-    return appendOne(exchange, context, (body) => ({ key, ...parseBody(body, putSchema), kv: 'put' }));
+    const needsPair = tagsOf(exchange.incoming.headers['if-match']).includes('*');
+    return appendOne(
+      exchange,
+      context,
+      (body) => ({ key, ...parseBody(body, putSchema), kv: 'put' }),
+      needsPair,
+    );
   },
 };
 

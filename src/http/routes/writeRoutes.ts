@@ -1,4 +1,6 @@
 import type { z } from 'zod';
+import type { PushOptions } from '../../api';
+import type { LogEntry } from '../../entry/Entry';
 import { HTTP_KEEP_OPEN_MS } from '../../limits/http';
 import { etagOf, jsonAnswer, JSON_TYPE, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
@@ -9,6 +11,8 @@ import {
   appendLineSchema,
   appendSchema,
   entrySchema,
+  minimalEntrySchema,
+  minimalLineSchema,
   noQuerySchema,
   trimmedSchema,
   trimSchema,
@@ -26,6 +30,7 @@ import {
   withoutRepeats,
 } from '../requests/pushHeaders';
 import { mediaType, parseBody, readBody, requireJson } from '../requests/requestBody';
+import { putIfPresent } from './putIfPresent';
 import { roleHeader } from './roleHeader';
 
 /** The media types under which clients send NDJSON. */
@@ -59,9 +64,11 @@ export const WRITE_HEADERS = {
 
 /** The answer of {@link appendOne}. */
 export const STORED = {
-  description: 'The log is committed. With Prefer: return=minimal the entry has no `log`',
+  description:
+    'The log is committed. With Prefer: return=minimal the entry has no `log`, as in /openapi.json?return=minimal',
   headers: { ...APPEND_HEADERS, ETag: 'the hash of the log', Location: 'the path of the log' },
   content: { [JSON_TYPE]: entrySchema },
+  minimalContent: { [JSON_TYPE]: minimalEntrySchema },
 };
 
 /** `POST /v1/log`: one log as JSON, or any number of logs as lines of JSON. */
@@ -88,6 +95,7 @@ export const appendRoute: Route = {
       headers: APPEND_HEADERS,
       // openapi-fetch needs some JSON type for each status of success. Otherwise that of 201 is of no use.
       content: { [NDJSON_TYPE]: answerLineSchema, [JSON_TYPE]: entrySchema },
+      minimalContent: { [NDJSON_TYPE]: minimalLineSchema, [JSON_TYPE]: minimalEntrySchema },
     },
     201: STORED,
   },
@@ -122,22 +130,26 @@ async function append(exchange: HttpExchange, context: RouteContext): Promise<vo
   return appendOne(exchange, context, (body) => parseBody(body, appendSchema));
 }
 
-/** Appends the one log of a request, with the name and the condition in its headers. */
+/**
+ * Appends the one log of a request, with the name and the condition in its headers.
+ *
+ * @param needsPair whether the log is a put that must not create its pair
+ */
 export async function appendOne(
   exchange: HttpExchange,
   { node, bytes }: RouteContext,
   logIn: (body: string) => z.output<typeof appendSchema>,
+  needsPair = false,
 ): Promise<void> {
   const { incoming } = exchange;
   const preferences = preferencesOf(incoming.headers, false);
   const { nonce, options } = pushNameOf(withoutRepeats(incoming));
   const { key, value, kv } = logIn(await readBody(exchange, bytes));
   if (kv !== undefined) refuseQuery(exchange.query);
-  const entry = await node.logApi.push(
-    key,
-    nonce === undefined ? { value } : { value, nonce },
-    markedAs(kv, options, node),
-  );
+  const push = (given: PushOptions): Promise<LogEntry> =>
+    node.logApi.push(key, nonce === undefined ? { value } : { value, nonce }, given);
+  const marked = markedAs(kv, options, node);
+  const entry = await (needsPair ? putIfPresent(push, marked) : push(marked));
   const { index, term, hash, createdAt } = entry;
   const headers = {
     etag: etagOf(hash),

@@ -20,7 +20,7 @@ import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { AnswersMessage, CommittedPush, PushAnswer, RefusedAnswer } from '../messages/LogMessage';
 import type { AddCounts } from './AddCounts';
 import type { AnsweredLogs } from './AnsweredLogs';
-import { checkPush, formatSince, parseSince, type Since } from './checkPush';
+import { ANY_PAIR, checkPush, formatSince, parseSince, type Since } from './checkPush';
 import { ContinuingSequence } from './ContinuingSequence';
 import {
   PendingPush,
@@ -650,13 +650,15 @@ export class LogApi implements PushApi, PushMarks, PushSource {
 }
 
 /** `ifIndex` travels as `ifKeyLast`: see ForwardedPush. */
-function conditionOf({
-  ifLast,
-  ifKeyLast,
-  kv,
-  ifIndex,
-}: PushOptions): Pick<PendingPush, 'ifLast' | 'ifKeyLast'> {
-  return { ifLast: ifLast ?? null, ifKeyLast: (kv === undefined ? ifKeyLast : ifIndex) ?? null };
+function conditionOf(options: PushOptions): Pick<PendingPush, 'ifLast' | 'ifKeyLast'> {
+  const { ifLast = null, ifKeyLast = null, kv } = options;
+  return { ifLast, ifKeyLast: kv === undefined ? ifKeyLast : requiredPair(options) };
+}
+
+/** A caller's own index never stands for any pair. */
+function requiredPair({ ifIndex, ifPresent }: PushOptions): number | null {
+  if (ifPresent === true) return ANY_PAIR;
+  return ifIndex === undefined ? null : Math.min(ifIndex, ANY_PAIR - 1);
 }
 
 function hasCondition(push: PendingPush, ifLast: number | null, ifKeyLast: number | null): boolean {

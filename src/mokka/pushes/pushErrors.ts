@@ -1,6 +1,7 @@
 import { ConditionFailedError, PairInDoubtError, RequestError, TrimmedError } from '../../errors';
 import { MiB } from '../../limits/bytes';
 import { PAIR_BYTES_MAX, PAIRS_MAX } from '../../limits/pairs';
+import { ANY_PAIR } from './checkPush';
 
 /** The pushes that wait on this node are too many or too large. */
 export function tooManyWait(): RequestError {
@@ -144,7 +145,8 @@ export function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled):
  */
 export function pairDiffers(wanted: number, present: number, hasOtherTry: boolean): RequestError {
   const found = present === 0 ? 'there is no such pair' : `the pair has the index ${present}`;
-  const what = `${found}, but the condition expects ${wanted === 0 ? 'no pair' : `the index ${wanted}`}`;
+  const expected = wanted === 0 ? 'no pair' : wanted === ANY_PAIR ? 'one' : `the index ${wanted}`;
+  const what = `${found}, but the condition expects ${expected}`;
   return hasOtherTry && !(wanted > 0 && present > wanted)
     ? new PairInDoubtError(
         present,

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { storedAt } from '../../../src/http/lines/lineAnswers';
 import { allRoutes } from '../../../src/http/routes/allRoutes';
 import { inlined } from '../../face/http';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
@@ -23,11 +24,15 @@ interface Document {
 
 let opened: TestServer;
 let document: Document;
+let minimal: Document;
 beforeAll(async () => {
   const metrics = { contentType: 'text/plain; version=0.0.4', text: () => Promise.resolve('mokka_term 1\n') };
   opened = await TestServer.open({}, { metrics });
   opened.node.add('a', '1');
   document = inlined((await (await opened.fetch('/openapi.json')).json()) as object) as Document;
+  minimal = inlined(
+    (await (await opened.fetch('/openapi.json?return=minimal')).json()) as object,
+  ) as Document;
 });
 afterAll(() => opened.close());
 
@@ -40,8 +45,15 @@ function closed(schema: unknown): unknown {
 }
 
 /** Checks an answer against its schema in the document. Fails if there is none. */
-function checkBody(path: string, method: string, status: string, type: string, body: string): void {
-  const answer = document.paths[path]?.[method]?.responses[status];
+function checkBody(
+  path: string,
+  method: string,
+  status: string,
+  type: string,
+  body: string,
+  { paths } = document,
+): void {
+  const answer = paths[path]?.[method]?.responses[status];
   const schema = answer?.content?.[type]?.schema;
   if (schema === undefined) throw new Error(`${method} ${path} ${status} ${type} is not in the document`);
   const checked = z.fromJSONSchema(closed(schema) as typeof schema);
@@ -139,6 +151,19 @@ test('the answers to a push, to lines and to errors match the document', async (
   for (const refused of [await opened.post({}), await opened.fetch('/v1/log/99')])
     checkBody('/v1/log', 'post', 'default', 'application/problem+json', await refused.text());
 });
+
+test.each([{ prefer: 'return=minimal' }, {}])(
+  'the answers to writes with %j match the minimal document',
+  async (headers) => {
+    const pushed = await (await opened.post({ key: 'b', value: '2' }, headers)).text();
+    checkBody('/v1/log', 'post', '201', 'application/json', pushed, minimal);
+    for (const method of ['put', 'delete'])
+      checkBody('/v1/kv/{key}', method, '201', 'application/json', pushed, minimal);
+    const type = 'application/x-ndjson';
+    const lines = await opened.post('{"key":"c","value":"3"}\n{}\n', { ...headers, 'content-type': type });
+    checkBody('/v1/log', 'post', '200', type, (await lines.text()) + storedAt(1), minimal);
+  },
+);
 
 test('the answer to a trim matches the document', async () => {
   const trimmed = await opened.fetch('/v1/trim', {

@@ -1,4 +1,6 @@
 import { pairPageSchema, pairSchema } from '../../../../src/http/contract/schemas';
+import { IF_PRESENT_TRIES_MAX } from '../../../../src/limits';
+import { ANY_PAIR } from '../../../../src/mokka/pushes/checkPush';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
@@ -35,6 +37,30 @@ describe('a node with pairs', () => {
       412,
       { code: 'CONDITION_FAILED', lastIndex: first[1]['index'] },
     ]);
+  });
+
+  test('a put with If-Match: * gets 412 without a pair, and its repeat gets the first answer', async () => {
+    const put = (headers = {}) => send('/v1/kv/match', { ...PUT, headers: { 'if-match': '*', ...headers } });
+    const REFUSED = [412, { code: 'CONDITION_FAILED', lastIndex: 0 }];
+    expect(await put()).toMatchObject(REFUSED);
+    await send('/v1/kv/match', PUT);
+    const first = await put({ 'idempotency-key': 'match' });
+    expect(first[0]).toBe(201);
+    expect(await put({ 'mokka-if-index': '1' })).toMatchObject([412, { lastIndex: first[1]['index'] }]);
+    await send('/v1/kv/match', DELETE);
+    expect(await put({ 'idempotency-key': 'match' })).toEqual(first);
+    expect(await put()).toMatchObject(REFUSED);
+    expect(await put({ 'mokka-if-index': '0' })).toMatchObject([412, { code: 'BAD_ARGUMENT' }]);
+    expect((await send('/v1/kv/match'))[0]).toBe(404);
+  });
+
+  test('concurrent puts with If-Match: * all get 201, and no Mokka-If-Index matches every pair', async () => {
+    await send('/v1/kv/busy', PUT);
+    const put = async (headers: Record<string, string>) =>
+      (await send('/v1/kv/busy', { ...PUT, headers }))[0];
+    const puts = Array.from({ length: 2 * IF_PRESENT_TRIES_MAX }, () => put({ 'if-match': '*' }));
+    expect(new Set(await Promise.all(puts))).toEqual(new Set([201]));
+    expect(await put({ 'mokka-if-index': String(ANY_PAIR) })).toBe(412);
   });
 
   test('lists pages in the order of UTF-8, which no cache may keep', async () => {
