@@ -31,7 +31,7 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: Too few nodes have room, and adds fail. Trim the log, make room, or raise settings.storeBytesMax.
+          summary: Adds fail, because too few nodes have room, or the pairs are at a limit. mokka-cluster info says whether to trim the log, delete pairs, or make room.
 
       - alert: MokkaDiskFull
         expr: mokka_disk_free_bytes < 1e9
@@ -73,6 +73,21 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: The node {{ $labels.instance }} has a problem. mokka-cluster info says what to do.
+
+      # 80 % of the limits: 1048576 pairs, and 256 MiB of keys and values.
+      - alert: MokkaPairsNearLimit
+        expr: max by (job) (mokka_pairs) >= 0.8 * 1048576 or max by (job) (mokka_pair_bytes) >= 0.8 * 268435456
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: The pairs use 80 % or more of a limit, beyond which puts fail. Delete pairs. A trim does not help.
+
+      - alert: MokkaPairsFillStore
+        expr: mokka_store_fill_ratio >= 0.8 and mokka_pair_bytes >= mokka_store_bytes / 4
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: The store of {{ $labels.instance }} fills up with pairs, which no trim frees. Delete pairs and then trim, or make room.
 
       - alert: MokkaMemberBehind
         expr: max by (job, peer) (mokka_peer_behind_entries) > 10000

@@ -27,7 +27,7 @@ import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { AnsweredLogs } from '../pushes/AnsweredLogs';
 import type { FlushRequests } from '../context';
 import type { RequestGate } from './RequestGate';
-import type { LagRequests, Lags } from '../status/LagRequests';
+import type { LagRequests, KnownLags } from '../status/LagRequests';
 import type { NodeView, NodeStatus } from '../status/NodeView';
 
 export interface NodeReadsParts {
@@ -322,8 +322,10 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
   }
 
   /** The leader's report on the members; null on the leader, and on a node that follows none. */
-  private leaderLags(): Promise<Lags | null> {
+  private leaderLags(): Promise<KnownLags | null> {
     const { gate, log, lagRequests } = this.parts;
-    return log.leader === null || !gate.isOpen ? Promise.resolve(null) : lagRequests.send(log.leader);
+    return log.leader === null || !gate.isOpen
+      ? Promise.resolve(null)
+      : lagRequests.send(log.leader, log.clusterCommitIndex);
   }
 }

@@ -12,6 +12,7 @@ import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { AnsweredLogs } from '../pushes/AnsweredLogs';
 import {
   describeClocks,
+  describePairLimits,
   describeProblem,
   describeRoom,
   FILE_OLDER,
@@ -19,7 +20,7 @@ import {
   type DivergedHistory,
   type Facts,
 } from './problem';
-import type { Lags } from './LagRequests';
+import type { KnownLags, Lags } from './LagRequests';
 import type { MemberClocks } from './MemberClocks';
 
 /** A node's present view. Fields that only the leader knows are null on a follower. */
@@ -185,7 +186,7 @@ export class NodeView {
   }
 
   /** @param lags how many entries each member lacks, by the leader, in the order of their public keys; null if it did not answer. */
-  status(lags: Lags | null): MemberStatus[] {
+  status(lags: KnownLags | null): MemberStatus[] {
     const { self, nodes, members } = this.options;
     const behind = new Map(this.sortedMembers.map((publicKey, at) => [publicKey, lags?.[at] ?? null]));
     return members.keys
@@ -195,9 +196,10 @@ export class NodeView {
       );
   }
 
-  /** On the leader: how many entries each member lacks. */
+  /** On the leader: how many entries each member lacks; the whole log if that is not known. */
   get lags(): Lags {
-    return this.sortedMembers.map((publicKey) => this.entriesBehind(publicKey) ?? 0);
+    const { lastIndex } = this.options.replicatedLog.localLog;
+    return this.sortedMembers.map((publicKey) => this.entriesBehind(publicKey) ?? lastIndex);
   }
 
   /** The peers that have joined, in the order of their numbers. */
@@ -271,7 +273,11 @@ export class NodeView {
     const { localLog, clusterCommitIndex } = replicatedLog;
     const { leader, state } = election();
     if (publicKey === leader) return 0;
-    if (state === 'leader') return localLog.lastIndex - (replicatedLog.leading?.matchIndexOf(publicKey) ?? 0);
+    if (state === 'leader') {
+      // It is 0 until the member has answered this leader, whatever its log holds.
+      const matchIndex = replicatedLog.leading?.matchIndexOf(publicKey) ?? 0;
+      return matchIndex === 0 ? null : localLog.lastIndex - matchIndex;
+    }
     if (publicKey !== self || leader === null) return null;
     return clusterCommitIndex - localLog.commitIndex;
   }
@@ -369,14 +375,22 @@ export class NodeView {
 
   /** The cluster works, and each of these may end that. */
   private warnings(name: (publicKey: string) => string): string | null {
-    const { store, election } = this.options;
+    const { store, election, replicatedLog } = this.options;
     const second = election().strangers.areForeign ? SECOND_CLUSTER : null;
     const clocks = describeClocks(this.options.clocks.apart, name);
     const others = this.options.warnings.map((warning) => warning());
     const file = this.options.members.isFileOlder ? FILE_OLDER : null;
-    const warnings = [second, this.room(name), store.archiveProblem, clocks, file, ...others].filter(
-      (one) => one !== null,
-    );
+    const { pairs, localLog } = replicatedLog;
+    const pairLimits = describePairLimits(pairs.index, localLog.limits);
+    const warnings = [
+      second,
+      this.room(name),
+      pairLimits,
+      store.archiveProblem,
+      clocks,
+      file,
+      ...others,
+    ].filter((one) => one !== null);
     return warnings.length === 0 ? null : warnings.join(' ');
   }
 
@@ -388,6 +402,8 @@ export class NodeView {
       fill: store.fill,
       fullFollowers: replicatedLog.leading?.fullFollowers.map(name) ?? [],
       refusesAdds: replicatedLog.fullness === 'quorum',
+      pairs: replicatedLog.pairs.index,
+      fileBytes: store.trimmable().reduce((sum, { bytes }) => sum + bytes, 0),
     });
   }
 

@@ -1,5 +1,7 @@
 import { LISTEN_VARIABLES } from '../../config/members/listenAddress';
+import { MiB } from '../../limits/bytes';
 import { FILLS_UP_FROM } from '../../storage/room/StoreRoom';
+import type { LogLimits } from '../context';
 import type { ClocksApart } from './MemberClocks';
 
 /** The facts from which a node explains why nothing can be committed now. */
@@ -128,6 +130,12 @@ function unfitStore({ lacksRegister }: Facts): string | null {
   return 'The members of the cluster have changed, and this node’s store cannot save them. Add memberRegister and setMemberRegister to the program’s LogStore (docs/library.md), and restart it.';
 }
 
+/** The number of pairs, and the bytes of their keys and values. */
+interface PairSize {
+  readonly count: number;
+  readonly bytes: number;
+}
+
 /** The facts about the room on disks. */
 export interface DiskRoom {
   /** The directory of this node's store. */
@@ -139,22 +147,44 @@ export interface DiskRoom {
   readonly fullFollowers: readonly string[];
   /** Whether adds are refused, as a leader knows. */
   readonly refusesAdds: boolean;
+  readonly pairs: PairSize;
+  /** Bytes of the files that a trim could remove. */
+  readonly fileBytes: number;
 }
 
 const MAKE_ROOM =
   'Trim the log (trim INDEX --yes, or settings.retain), free disk space, or raise settings.storeBytesMax.';
 
+/** Pairs are named as a cause of a full store from this share of its files on. Below it, a trim frees most of the space. */
+const PAIRS_FILL_FROM = 1 / 4;
+
 /** One sentence that says which disks are full, or this node's soon, and what to do; null while there is room. */
-export function describeRoom({ place, isFull, fill, fullFollowers, refusesAdds }: DiskRoom): string | null {
+export function describeRoom(room: DiskRoom): string | null {
+  const { place, isFull, fill, fullFollowers, refusesAdds } = room;
   const full = [...(isFull ? [`this node (${place})`] : []), ...fullFollowers];
   if (full.length > 0) {
     const effect = refusesAdds
       ? 'nothing can be added'
       : 'adds continue while a quorum of the nodes has space';
-    return `No space for more logs on ${list(full)}: ${effect}; reads, elections and trims still work. ${MAKE_ROOM}`;
+    return `No space for more logs on ${list(full)}: ${effect}; reads, elections and trims still work. ${roomAdvice(room)}`;
   }
   if (fill < FILLS_UP_FROM) return null;
-  return `${place} uses ${Math.floor(100 * fill)} % of its allowed disk space. ${MAKE_ROOM}`;
+  return `${place} uses ${Math.floor(100 * fill)} % of its allowed disk space. ${roomAdvice(room)}`;
+}
+
+function roomAdvice({ pairs, fileBytes }: DiskRoom): string {
+  if (pairs.bytes < Math.max(MiB, PAIRS_FILL_FROM * fileBytes)) return MAKE_ROOM;
+  return `Pairs hold ${Math.floor(pairs.bytes / MiB)} MiB, which no trim frees: delete pairs, then trim up to the last delete. Otherwise free disk space, or raise settings.storeBytesMax.`;
+}
+
+/** Says that the pairs are near one of their limits, or at it, and what to do; null while they are far from both. */
+export function describePairLimits(
+  { count, bytes }: PairSize,
+  { PAIRS_MAX, PAIR_BYTES_MAX }: Pick<LogLimits, 'PAIRS_MAX' | 'PAIR_BYTES_MAX'>,
+): string | null {
+  const share = Math.max(count / PAIRS_MAX, bytes / PAIR_BYTES_MAX);
+  if (share < FILLS_UP_FROM) return null;
+  return `The pairs use ${Math.floor(100 * share)} % of their limit: ${count} of ${PAIRS_MAX} pairs, with ${Math.floor(bytes / MiB)} of ${PAIR_BYTES_MAX / MiB} MiB. A put beyond it fails with STORE_FULL. Delete pairs: neither a trim nor more disk space helps.`;
 }
 
 const UNITS = [

@@ -138,6 +138,40 @@ tests:
         eval_time: 140m
         exp_samples: [{ labels: '{alertname="MokkaDiskFillsUp",severity="page"}', value: 1 }]
 
+  - name: pairs near their number or their bytes are named
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x40 }
+      - { series: 'mokka_pairs{job="mokka",instance="a"}', values: 838000x9 839000x9 1000x19 }
+      - { series: 'mokka_pair_bytes{job="mokka",instance="a"}', values: 214000000x29 215000000x9 }
+    promql_expr_test:
+      - {
+          expr: &now 'max by (alertname, severity) (ALERTS{alertstate="firing"})',
+          eval_time: 9m,
+          exp_samples: [],
+        }
+      - {
+          expr: *now,
+          eval_time: 19m,
+          exp_samples:
+            [&nearLimit { labels: '{alertname="MokkaPairsNearLimit",severity="ticket"}', value: 1 }],
+        }
+      - { expr: *now, eval_time: 29m, exp_samples: [] }
+      - { expr: *now, eval_time: 39m, exp_samples: [*nearLimit] }
+
+  - name: a store that fills up names pairs only if they are much of it
+    interval: 1m
+    input_series:
+      - { series: 'up{job="mokka",instance="a"}', values: 1x20 }
+      - { series: 'mokka_store_fill_ratio{job="mokka",instance="a"}', values: 0.9x20 }
+      - { series: 'mokka_store_bytes{job="mokka",instance="a"}', values: 90000000x20 }
+      - { series: 'mokka_pair_bytes{job="mokka",instance="a"}', values: 1000000x9 60000000x10 }
+    promql_expr_test:
+      - { expr: *ever, eval_time: 9m, exp_samples: [] }
+      - expr: *ever
+        eval_time: 20m
+        exp_samples: [{ labels: '{alertname="MokkaPairsFillStore",severity="ticket"}', value: 1 }]
+
   - name: little space, a problem, lag, a slow disk and a wrong clock each have their alert
     interval: 1m
     input_series:

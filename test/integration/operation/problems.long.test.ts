@@ -162,3 +162,19 @@ test('status at a follower shows each member’s lag as the leader knows it', as
     frozen.signalGroup('SIGCONT');
   }
 });
+
+test('status at the new leader and at its follower shows the lag of a killed leader as unknown, until it is back', async () => {
+  cluster = await Cluster.started();
+  const killed = await cluster.leader();
+  for (let count = 0; count < 5; count++) await killed.addLog('with', 'all');
+  await killed.kill();
+  await (await cluster.leader()).addLog('without', 'one');
+  const { index } = killed.options;
+  const lagAt = async (node: NodeProcess): Promise<number | null | undefined> =>
+    ((await node.expectOk('status')) as { members: MemberStatus[] }).members[index]?.behind;
+  await cluster.converged();
+  expect(await Promise.all(cluster.running.map(lagAt))).toEqual([null, null]);
+  cluster.start(index);
+  for (const node of cluster.running)
+    await until(SERVES_WITHIN_MS, 'it is up to date', async () => (await lagAt(node)) === 0 || undefined);
+});

@@ -1,5 +1,7 @@
+import { LOG_LIMITS } from '../../../../src/mokka/context';
 import {
   describeClocks,
+  describePairLimits,
   describeProblem,
   describeRoom,
   FILE_OLDER,
@@ -111,6 +113,8 @@ describe('the room on disks', () => {
     fill: 0.79,
     fullFollowers: [],
     refusesAdds: false,
+    pairs: { count: 0, bytes: 0 },
+    fileBytes: 0,
   };
 
   test('is no problem up to 80 %, and is reported from there on', () => {
@@ -128,6 +132,24 @@ describe('the room on disks', () => {
       /^No space for more logs on node 1, node 2: nothing can be added;/,
     );
   });
+
+  test.each([
+    [20, 80, true],
+    [20, 81, false],
+    [0.5, 0, false],
+  ])('with %d MiB of pairs in %d MiB of files, names the pairs: %s', (pairs, files, isNamed) => {
+    const sizes = { pairs: { count: 1, bytes: pairs * 2 ** 20 }, fileBytes: files * 2 ** 20 };
+    for (const state of [{ fill: 0.8 }, { isFull: true }])
+      expect(describeRoom({ ...roomy, ...sizes, ...state })?.includes('Pairs hold 20 MiB')).toBe(isNamed);
+  });
+});
+
+test.each([
+  [838_860, 204 * 2 ** 20, /^none/],
+  [1_048_576, 2 ** 24, /^The pairs use 100 % of their limit: 1048576 of 1048576 pairs, with 16 of 256 MiB/],
+  [300, 205 * 2 ** 20, /^The pairs use 80 % of their limit: 300 of 1048576 pairs, with 205 of 256 MiB/],
+])('%i pairs with %i bytes are a problem from four fifths of a limit on', (count, bytes, text) => {
+  expect(describePairLimits({ count, bytes }, LOG_LIMITS) ?? 'none').toMatch(text);
 });
 
 test.each([
