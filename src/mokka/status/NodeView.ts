@@ -403,7 +403,7 @@ export class NodeView {
       fullFollowers: replicatedLog.leading?.fullFollowers.map(name) ?? [],
       refusesAdds: replicatedLog.fullness === 'quorum',
       pairs: replicatedLog.pairs.index,
-      fileBytes: store.trimmable().reduce((sum, { bytes }) => sum + bytes, 0),
+      fileBytes: () => store.trimmable().reduce((sum, { bytes }) => sum + bytes, 0),
     });
   }
 

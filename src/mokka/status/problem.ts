@@ -149,7 +149,7 @@ export interface DiskRoom {
   readonly refusesAdds: boolean;
   readonly pairs: PairSize;
   /** Bytes of the files that a trim could remove. */
-  readonly fileBytes: number;
+  readonly fileBytes: () => number;
 }
 
 const MAKE_ROOM =
@@ -173,7 +173,7 @@ export function describeRoom(room: DiskRoom): string | null {
 }
 
 function roomAdvice({ pairs, fileBytes }: DiskRoom): string {
-  if (pairs.bytes < Math.max(MiB, PAIRS_FILL_FROM * fileBytes)) return MAKE_ROOM;
+  if (pairs.bytes < MiB || pairs.bytes < PAIRS_FILL_FROM * fileBytes()) return MAKE_ROOM;
   return `Pairs hold ${Math.floor(pairs.bytes / MiB)} MiB, which no trim frees: delete pairs, then trim up to the last delete. Otherwise free disk space, or raise settings.storeBytesMax.`;
 }
 

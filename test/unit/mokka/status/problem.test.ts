@@ -114,7 +114,7 @@ describe('the room on disks', () => {
     fullFollowers: [],
     refusesAdds: false,
     pairs: { count: 0, bytes: 0 },
-    fileBytes: 0,
+    fileBytes: () => 0,
   };
 
   test('is no problem up to 80 %, and is reported from there on', () => {
@@ -138,7 +138,7 @@ describe('the room on disks', () => {
     [20, 81, false],
     [0.5, 0, false],
   ])('with %d MiB of pairs in %d MiB of files, names the pairs: %s', (pairs, files, isNamed) => {
-    const sizes = { pairs: { count: 1, bytes: pairs * 2 ** 20 }, fileBytes: files * 2 ** 20 };
+    const sizes = { pairs: { count: 1, bytes: pairs * 2 ** 20 }, fileBytes: () => files * 2 ** 20 };
     for (const state of [{ fill: 0.8 }, { isFull: true }])
       expect(describeRoom({ ...roomy, ...sizes, ...state })?.includes('Pairs hold 20 MiB')).toBe(isNamed);
   });
