@@ -1,6 +1,7 @@
 import { decodePoint, type LogPoint } from '../../entry/LogPoint';
 import { CHECKPOINT_FACTOR, CHECKPOINT_STEP_LENGTH } from '../../limits/pairs';
 import type { LogStore } from '../../storage/LogStore';
+import { errorOf } from '../../system/systemErrors';
 import type { LocalLog } from '../log/LocalLog';
 import { checkpointBytes, encodeCheckpoint, loadCheckpoint } from './checkpointLayout';
 import type { PairIndex } from './PairIndex';
@@ -11,7 +12,10 @@ export interface Loading {
   readonly steps: Iterator<void>;
 }
 
-/** Saves the index of pairs now and then, so that a start need not read the whole log. A checkpoint is only a cache. */
+/**
+ * Saves the index of pairs now and then, so that a start need not read the whole log. A checkpoint is only a cache. So if that of a
+ * program's own store throws, the node goes on without it.
+ */
 export class Checkpoints {
   /** Bytes of the entries that were indexed since the last checkpoint. The first one is due at once. */
   private indexedBytes = Infinity;
@@ -31,9 +35,9 @@ export class Checkpoints {
 
   /** Begins to fill an empty index from the saved checkpoint, if it is of this log, and no entry after it is trimmed. */
   load(index: PairIndex): Loading | null {
-    const content = this.store.pairs?.checkpoint?.read() ?? null;
-    if (content === null) return null;
-    const point = decodePoint(content);
+    const saved = this.read();
+    if (saved === null) return null;
+    const { content, point } = saved;
     this.savedIndex = point.index;
     if (point.index > this.log.commitIndex || !this.log.isSameAt(point.index, point.bytes)) return null;
     this.indexedBytes = 0;
@@ -52,14 +56,25 @@ export class Checkpoints {
     const file = store.pairs?.checkpoint;
     if (file === undefined || file.isWriting) return;
     if (this.savedIndex < log.floor.index) {
-      file.remove();
+      errorOf(() => file.remove());
       this.savedIndex = Infinity;
     }
     const { waiting } = this;
     if (waiting === null) this.takeIfDue(index, indexedTo);
     else if (waiting.index <= store.commitIndex) {
       this.waiting = null;
-      if (file.write(waiting.pieces, waiting.bytes)) this.savedIndex = waiting.index;
+      errorOf(() => {
+        if (file.write(waiting.pieces, waiting.bytes)) this.savedIndex = waiting.index;
+      });
+    }
+  }
+
+  private read(): { readonly content: Buffer; readonly point: LogPoint } | null {
+    try {
+      const content = this.store.pairs?.checkpoint?.read() ?? null;
+      return content === null ? null : { content, point: decodePoint(content) };
+    } catch {
+      return null;
     }
   }
 

@@ -1,25 +1,29 @@
 import { createHash, type Hash } from 'node:crypto';
 import { HASH_BYTES } from '../../entry/LogPoint';
+import { PAIR_BYTES_MAX } from '../../limits/pairs';
 import { errorOf } from '../../system/systemErrors';
 import type { StoredCheckpoint } from '../LogStore';
-import { readContent, type StoreDisk, type StoreFile } from '../StoreDisk';
-import { isDiskFull } from '../storeErrors';
+import type { StoreDisk, StoreFile } from '../StoreDisk';
 
 const NAME = 'pairs';
 const UNFINISHED_NAME = 'pairs.new';
 /** The hash covers this, so a file of another layout counts as damaged. */
 const LAYOUT = 'mokka pairs 1';
+/** A checkpoint has all keys, and less than as much again. A longer file is damaged, and is not read into memory. */
+const FILE_BYTES_MAX = 2 * PAIR_BYTES_MAX;
 
 /** The store that the file belongs to. */
 interface CheckpointOwner {
   /** Whether the store still takes logs with this many bytes more. */
   hasRoomFor(bytes: number): boolean;
-  failed(error: Error): void;
+  /** Is never called. */
+  failed?(error: Error): void;
 }
 
 /**
  * The file with the checkpoint of the index of pairs: its content, and a SHA-256. It is written in the background under another
- * name. The log has all its facts, so a damaged file is removed, and a full disk only drops the checkpoint.
+ * name. The log has all its facts, so no call throws. A file that is damaged or cannot be read is removed, and a write that fails
+ * is dropped.
  */
 export class CheckpointFile implements StoredCheckpoint {
   private savedBytes = 0;
@@ -41,17 +45,17 @@ export class CheckpointFile implements StoredCheckpoint {
   }
 
   read(): Buffer | null {
-    let content: Buffer | null = null;
-    this.attempt(() => {
-      this.abandon();
-      const bytes = readContent(this.disk, NAME);
-      if (bytes === null) return;
-      this.savedBytes = bytes.length;
-      const hashed = bytes.subarray(0, -HASH_BYTES);
-      if (newHash().update(hashed).digest().equals(bytes.subarray(-HASH_BYTES))) content = hashed;
-      else this.remove();
-    });
-    return content;
+    this.abandon();
+    try {
+      const file = this.disk.open(NAME);
+      if (file === null) return null;
+      const content = checkedContent(file);
+      this.savedBytes = content.length + HASH_BYTES;
+      return content;
+    } catch {
+      this.remove();
+      return null;
+    }
   }
 
   write(pieces: Iterator<Buffer>, bytes: number): boolean {
@@ -63,9 +67,10 @@ export class CheckpointFile implements StoredCheckpoint {
     return true;
   }
 
+  /** A file that stays does no harm: a start checks that a checkpoint fits the log. */
   remove(): void {
     this.savedBytes = 0;
-    this.attempt(() => this.disk.remove(NAME));
+    errorOf(() => this.disk.remove(NAME));
   }
 
   /** Stops a write in progress. */
@@ -73,7 +78,7 @@ export class CheckpointFile implements StoredCheckpoint {
     const { unfinished } = this;
     this.unfinished = null;
     this.writtenBytes = 0;
-    unfinished?.close();
+    errorOf(() => unfinished?.close());
   }
 
   private writeNext(file: StoreFile, pieces: Iterator<Buffer>, hash: Hash): void {
@@ -97,13 +102,28 @@ export class CheckpointFile implements StoredCheckpoint {
 
   private abandon(): void {
     this.close();
-    this.disk.remove(UNFINISHED_NAME);
+    errorOf(() => this.disk.remove(UNFINISHED_NAME));
   }
 
+  /** Does a step of a write. */
   private attempt(work: () => void): void {
-    const error = errorOf(work);
-    const failure = isDiskFull(error) ? errorOf(() => this.abandon()) : error;
-    if (failure !== null) this.owner.failed(failure);
+    if (errorOf(work) !== null) this.abandon();
+  }
+}
+
+/** Reads and closes a file, and returns it without its hash. @throws Error if it is damaged, or cannot be read */
+function checkedContent(file: StoreFile): Buffer {
+  try {
+    const { size } = file;
+    if (size > FILE_BYTES_MAX) throw new Error(`${file.path} is too long`);
+    const bytes = Buffer.alloc(size);
+    file.read(bytes, 0);
+    const content = bytes.subarray(0, -HASH_BYTES);
+    if (!newHash().update(content).digest().equals(bytes.subarray(-HASH_BYTES)))
+      throw new Error(`${file.path} is damaged`);
+    return content;
+  } finally {
+    file.close();
   }
 }
 

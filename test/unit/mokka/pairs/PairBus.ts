@@ -16,9 +16,6 @@ export class FiledStore extends MemoryLogStore {
     keepRoom: (bytes: number) => void (this.keptRoom = bytes),
     checkpoint: new CheckpointFile(this.disk, {
       hasRoomFor: () => this.room === 'some',
-      failed: (error) => {
-        throw error;
-      },
     }),
   };
 

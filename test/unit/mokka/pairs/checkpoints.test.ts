@@ -49,6 +49,20 @@ test.each<[string, (bytes: Buffer) => Buffer | null]>([
   expect(entriesReadAtStart(bus)).toBe(8);
 });
 
+test('a node keeps its pairs if each call of its store’s checkpoint throws', () => {
+  const bus = withCheckpoint();
+  const calls = (['read', 'write', 'remove'] as const).map((call) =>
+    jest.spyOn(bus.store('b').pairs.checkpoint, call).mockImplementation(() => {
+      throw new Error('EIO');
+    }),
+  );
+  bus.proposeTrimOfAll();
+  bus.run();
+  bus.fill(null, 1, 'v'.repeat(2000));
+  entriesReadAtStart(bus);
+  for (const call of calls) expect(call).toHaveBeenCalled();
+});
+
 test('a full store writes no checkpoint', () => {
   const bus = new PairBus();
   bus.store('b').room = 'full';
