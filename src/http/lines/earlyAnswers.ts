@@ -1,6 +1,9 @@
 /**
  * Decides when a request of lines may get an early answer: one that begins while the body still arrives. Some senders need that, and
  * some proxies cannot carry it (docs/consensus.md, proxies). docs/services.md has the cases that no rule can tell apart.
+ *
+ * In doubt the answers are held, because a hang is better than a splice. Add no further guess about proxies: a new case gets a
+ * `Prefer` header, or a setting of the proxy.
  */
 import type { IncomingMessage } from 'node:http';
 import {
@@ -105,12 +108,12 @@ function mayDiscard({ headers, rawHeaders }: RequestHead): boolean {
   if (expectsContinue(headers)) return false;
   if (traefik !== undefined) return true;
   if (via.includes('Caddy')) return !/^[23]\.0 Caddy$/.test(via);
-  // Older versions of Caddy, and other proxies in Go, show themselves only by sorting the headers.
-  const sorted = ['Authorization', 'Content-Type', 'X-Forwarded-For'];
-  return (
-    namesOf(rawHeaders)
-      .filter((name) => sorted.includes(name))
-      .join() === sorted.join()
+  // Older versions of Caddy, and other proxies in Go, show only the order of the headers: Host, the length, and the others sorted.
+  const order = namesOf(rawHeaders).filter((name) =>
+    /^(Host|Content-(Length|Type)|Transfer-Encoding|Accept.*|Authorization|X-Forwarded-For)$/.test(name),
+  );
+  return /^Host,(Content-Length|Transfer-Encoding),.*Authorization,Content-Type,X-Forwarded-For/.test(
+    order.join(),
   );
 }
 

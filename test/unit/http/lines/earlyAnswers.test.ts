@@ -11,11 +11,18 @@ function senderWith(head: string): Sender {
 }
 
 const GO = 'Host; User-Agent; Content-Length; Authorization; Content-Type';
+const SORTED = 'Authorization; Content-Type; X-Forwarded-For';
 const ENVOY = 'host; content-type; authorization; content-length; x-forwarded-for';
 
 test.each([
   ['Caddy', `${GO}; Via: 1.1 Caddy; X-Forwarded-For`, 'go'],
   ['Caddy before 2.10', `${GO}; X-Forwarded-For`, 'go'],
+  ['a proxy in Go, without User-Agent', `Host; Transfer-Encoding; Accept; ${SORTED}; Accept-Encoding`, 'go'],
+  ['a proxy in Go, then nginx', `Host; Connection; Content-Length; User-Agent; ${SORTED}`, 'go'],
+  ['node:http with X-Forwarded-For', `${SORTED}; Host; Connection; Transfer-Encoding`, null],
+  ['curl with X-Forwarded-For', `Host; User-Agent; Accept; Transfer-Encoding; ${SORTED}`, null],
+  ['Python with X-Forwarded-For', `Host; Accept-Encoding; Content-Length; ${SORTED}`, null],
+  ['a socket with X-Forwarded-For', `Host; ${SORTED}; Transfer-Encoding`, null],
   ['Caddy with HTTP/2', `${GO}; Via: 2.0 Caddy; X-Forwarded-For`, null],
   ['Caddy with HTTP/2, then Caddy', `${GO}; Via: 2.0 Caddy, 1.1 Caddy; X-Forwarded-For`, 'go'],
   ['Caddy with HTTP/2, then Traefik', `${GO}; Via: 2.0 Caddy; X-Forwarded-Server`, 'go'],
