@@ -14,12 +14,16 @@ interface Setup {
   readonly file: string;
 }
 
+type MakeSetup = (listen: string, node: string, ...others: string[]) => Setup;
+
 const FILE_NAME = 'proxy.yaml';
 
-/** A file of scripts/deploy, with other addresses. */
-function shipped(name: string, listen: string, node: string): string {
+/** A file of scripts/deploy, with other addresses. A single node stands for all three. */
+function shipped(name: string, listen: string, nodes: readonly string[]): string {
   const text = readFileSync(join(REPOSITORY, 'scripts/deploy', name), 'utf8');
-  return text.replace(/127\.0\.0\.1:(8080|210\d)\b/g, (_, port) => (port === '8080' ? listen : node));
+  return text.replace(/127\.0\.0\.1:(?:8080|210(\d))\b/g, (_, at?: string) =>
+    at === undefined ? listen : (nodes[Number(at) % nodes.length] ?? ''),
+  );
 }
 
 function nginx(server: string): Setup {
@@ -40,12 +44,13 @@ function caddy(file: string): Setup {
   };
 }
 
-/** A name alone means the proxy's defaults. */
+/** A name alone means the proxy's defaults. Only our files take several nodes. */
 const SETUPS = {
-  Caddy: (listen, node) => caddy(`{\n}\nhttp://${listen} {\nreverse_proxy ${node}\n}\n`),
-  'Caddy with our file': (listen, node) => caddy(shipped('Caddyfile', listen, node)),
-  'Caddy with full duplex alone': (listen, node) =>
-    caddy(shipped('Caddyfile', listen, node).replace(/.*\+Prefer.*/, '')),
+  // For any Host, because our files replace it.
+  Caddy: (listen, node) => caddy(`{\n}\nhttp://:${listen.split(':')[1]} {\nreverse_proxy ${node}\n}\n`),
+  'Caddy with our file': (listen, ...nodes) => caddy(shipped('Caddyfile', listen, nodes)),
+  'Caddy with full duplex alone': (listen, ...nodes) =>
+    caddy(shipped('Caddyfile', listen, nodes).replace(/header_up -.*/g, '')),
   Traefik: (listen, node) => ({
     command: [
       ...['traefik', `--entrypoints.web.address=${listen}`, `--providers.file.filename=${FILE_NAME}`],
@@ -59,14 +64,14 @@ const SETUPS = {
     }),
   }),
   nginx: (listen, node) => nginx(`server { listen ${listen}; location / { proxy_pass http://${node}; } }`),
-  'nginx with our file': (listen, node) => nginx(shipped('nginx.conf', listen, node)),
-  'nginx with the file of 0.4.0': (listen, node) =>
-    nginx(shipped('nginx.conf', listen, node).replace(/.*header Via.*/, '')),
+  'nginx with our file': (listen, ...nodes) => nginx(shipped('nginx.conf', listen, nodes)),
+  'nginx with the file of 0.4.0': (listen, ...nodes) =>
+    nginx(shipped('nginx.conf', listen, nodes).replace(/.*header Via.*/, '')),
   HAProxy: (listen, node) => ({
     command: ['haproxy', '-db', '-f', FILE_NAME],
     file: `global\n maxconn 100\nlisten log\n mode http\n option forwardfor\n bind ${listen}\n server node ${node}\n`,
   }),
-} satisfies Record<string, (listen: string, node: string) => Setup>;
+} satisfies Record<string, MakeSetup>;
 
 export type ProxyName = keyof typeof SETUPS;
 
@@ -78,7 +83,7 @@ export function missing(name: ProxyName): string | null {
   return spawnSync('sh', ['-c', `command -v ${program}`]).status === 0 ? null : `${program} is not installed`;
 }
 
-/** A real proxy on 127.0.0.1, in front of one node. */
+/** A real proxy on 127.0.0.1, in front of one node or several. */
 export class ReverseProxy {
   private constructor(
     readonly port: number,
@@ -86,11 +91,18 @@ export class ReverseProxy {
     private readonly folder: string,
   ) {}
 
-  static async start(name: ProxyName, nodePort: number): Promise<ReverseProxy> {
+  /** @param edit changes the text of its configuration */
+  static async start(
+    name: ProxyName,
+    nodePorts: number | readonly number[],
+    edit = (file: string) => file,
+  ): Promise<ReverseProxy> {
     const port = await freePort();
     const folder = mkdtempSync(join(tmpdir(), 'mokka-proxy-'));
-    const { command, file } = SETUPS[name](`127.0.0.1:${port}`, `127.0.0.1:${nodePort}`);
-    writeFileSync(join(folder, FILE_NAME), file);
+    const [node = '', ...others] = [nodePorts].flat().map((each) => `127.0.0.1:${each}`);
+    const makeSetup: MakeSetup = SETUPS[name];
+    const { command, file } = makeSetup(`127.0.0.1:${port}`, node, ...others);
+    writeFileSync(join(folder, FILE_NAME), edit(file));
     const env = { ...process.env, HOME: folder, XDG_CONFIG_HOME: folder, XDG_DATA_HOME: folder };
     const program = new StartedProgram(command, { cwd: folder, env });
     const serves = async (): Promise<true | undefined> =>

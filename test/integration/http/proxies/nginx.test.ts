@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { request, type ClientRequest, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
-import { FOLLOW_COMMENT_MS, HTTP_WAIT_S_MAX } from '../../../../src/limits/http';
+import { FOLLOW_COMMENT_MS, HTTP_WAIT_S_MAX, PROBE_MS_MAX } from '../../../../src/limits/http';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 import { unless } from '../../../support/processes/disturbances';
 import { REPOSITORY } from '../../../support/repository';
@@ -12,9 +12,11 @@ import { missing, ReverseProxy } from './ReverseProxy';
 
 const FILE = readFileSync(join(REPOSITORY, 'scripts/deploy/nginx.conf'), 'utf8');
 
-test('the read timeout of the shipped nginx file exceeds the longest silence of a node', () => {
+test('the read timeouts of the shipped nginx file exceed the longest silence of a node', () => {
   const [, seconds] = /proxy_read_timeout (\d+)s;/.exec(FILE) ?? [];
   expect(Number(seconds)).toBeGreaterThan(Math.max(HTTP_WAIT_S_MAX, FOLLOW_COMMENT_MS / 1000));
+  const [, ofProbe] = /location = \/readyz [^}]*proxy_read_timeout (\d+)s;/.exec(FILE) ?? [];
+  expect(Number(ofProbe)).toBeGreaterThan(PROBE_MS_MAX / 1000);
 });
 
 const whyNot = missing('nginx');
@@ -89,3 +91,10 @@ behindNginx(
     lines.destroy();
   },
 );
+
+behindNginx('nginx with the shipped file refuses a PUT of 100 MB before it stores the body', async () => {
+  const put = ask('ours', 'PUT', '/v1/kv/key').setHeader('content-length', 100_000_000);
+  put.flushHeaders();
+  expect((await answerTo(put)).statusCode).toBe(413);
+  put.destroy();
+});

@@ -117,10 +117,32 @@ withProxies(...PROXIES)('a program that waits for the answer to each line stores
   await expectExact(outcomes);
 });
 
-withProxies('Traefik', 'Caddy')('behind another proxy, our Caddyfile asks for no early answers', async () => {
-  expect(await outcomeOf(pausing(false), await wayOf(4000, 'Traefik', 'Caddy with our file'), 220)).toBe(
-    'exact',
-  );
+withProxies('Traefik', 'Caddy')(
+  'with another proxy in Go before or after our Caddyfile, no line is spliced',
+  async () => {
+    const outcomes: [string, Promise<string>][] = [];
+    for (const way of [
+      ['Traefik', 'Caddy with our file'],
+      ['Caddy with our file', 'Traefik'],
+      ['Caddy with our file', 'Caddy'],
+    ] as const)
+      outcomes.push([way.join(), outcomeOf(pausing(false), await wayOf(2000, ...way), 400)]);
+    await expectExact(outcomes);
+  },
+);
+
+withProxies('Caddy')('through a proxy in Go, a sender’s own answers=early is obeyed', async () => {
+  const port = await wayOf('Caddy with full duplex alone');
+  expect(await outcomeOf(waiting(false, { prefer: 'answers=early' }), port, 20)).toBe('exact');
+});
+
+test('a direct sender with X-Forwarded-For and sorted headers gets the answer to each line', async () => {
+  const sorted = {
+    Authorization: `Bearer ${http.token}`,
+    'Content-Type': 'application/x-ndjson',
+    'X-Forwarded-For': '127.0.0.1',
+  };
+  expect(await outcomeOf(waiting(false, sorted), nodePort, 20)).toBe('exact');
 });
 
 for (const [proxy, send] of [
