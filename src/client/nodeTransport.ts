@@ -1,5 +1,6 @@
 import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
 import { CLIENT_IDLE_CONNECTIONS_MAX, CLIENT_READ_AHEAD_LENGTH } from './clientLimits';
+import { sharedLookup } from './sharedLookup';
 import { SharedRequests } from './SharedRequests';
 import {
   isNotConnected,
@@ -23,6 +24,10 @@ const REDIRECTS = [301, 302, 303, 307, 308];
 /** All clients of a process share their connections. An idle one does not keep the process alive. */
 const agents = new Map<HttpModule, Agent>();
 const shared = new SharedRequests();
+/** `dns.lookup` is read at each call, as Node.js does, since a program may replace it. */
+const lookup = sharedLookup((host, options, callback) =>
+  (runtime().getBuiltinModule?.('node:dns') as typeof import('node:dns')).lookup(host, options, callback),
+);
 
 /**
  * Sends requests by `node:http`, which takes half the CPU of Node's `fetch`. The module is not imported, so that a bundler does
@@ -39,7 +44,7 @@ export function nodeTransport(redirected: Transport): Transport | null {
     if (agent === undefined)
       agents.set(
         http,
-        (agent = new http.Agent({ keepAlive: true, maxFreeSockets: CLIENT_IDLE_CONNECTIONS_MAX })),
+        (agent = new http.Agent({ keepAlive: true, maxFreeSockets: CLIENT_IDLE_CONNECTIONS_MAX, lookup })),
       );
     let transfer: Transfer = new NodeTransfer(http, agent, url, request);
     const head = transfer.head.then((first) => {

@@ -103,6 +103,9 @@ export const REMOTE_PROBE_MS_MAX = 5000;
  */
 export const REMOTE_ORDER_MS = 250;
 
+/** The threads that look up the host names of --url. Node.js uses half of them, so 15 names can hang without delaying another. */
+export const REMOTE_LOOKUP_THREADS = 32;
+
 /**
  * After this time, ms, a command with --url that fails is only repeated if some node is ready. That is several elections. It
  * is less than the 10 s that a node waits for a leader, so that the command ends with that node's first refusal.

@@ -8,7 +8,9 @@ import { Endpoints } from '../../client/Endpoints';
 import type { HttpRequest } from '../../client/HttpRequest';
 import { NodeRequests, type RequestContent } from '../../client/NodeRequests';
 import { NodeTransfer } from '../../client/nodeTransport';
+import { sharedLookup } from '../../client/sharedLookup';
 import type { AnswerHead, Transport } from '../../client/Transport';
+import { LookupProcess } from './LookupProcess';
 import { bestOf, describeProbes, probeNodes, type Probe } from './probeNodes';
 
 /** A cluster that is reached over HTTP. */
@@ -157,10 +159,12 @@ export function connectTo(
   return new LogClient({ endpoints: cluster.endpoints, ...options }, new ShellRequests(cluster));
 }
 
+const lookup = sharedLookup(new LookupProcess().lookup);
+
 function transportTrusting(ca: string | undefined): Transport {
-  const plain = new http.Agent({ keepAlive: true });
+  const plain = new http.Agent({ keepAlive: true, lookup });
   // As in curl, a certificate of --ca need not be a root. Node.js ignores this option before 20.18 and 22.9.
-  const secure = new https.Agent({ keepAlive: true, ca, allowPartialTrustChain: ca !== undefined });
+  const secure = new https.Agent({ keepAlive: true, lookup, ca, allowPartialTrustChain: ca !== undefined });
   return (url, request) =>
     url.startsWith('https:')
       ? new NodeTransfer(https, secure, url, request)

@@ -1,0 +1,81 @@
+import { spawn, type ChildProcess } from 'node:child_process';
+import dns from 'node:dns';
+import type { LookupFunction } from 'node:net';
+import { REMOTE_LOOKUP_THREADS } from '../../limits';
+
+type Callback = Parameters<LookupFunction>[2];
+
+/** The arguments of a look-up's callback, with the number of its request. */
+interface LookupAnswer {
+  readonly id: number;
+  readonly error: { readonly message: string } | null;
+  readonly address: Parameters<Callback>[1];
+  readonly family?: number;
+}
+
+/** The child's program. It kills itself when its parent has ended, because an exit would wait for the look-ups. */
+const PROGRAM = `
+process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
+process.on('message', ({ id, host, options }) =>
+  require('node:dns').lookup(host, options, (error, address, family) =>
+    process.send({ id, error: error && { ...error, message: error.message }, address, family }, () => {})));
+if (!process.connected) process.kill(process.pid, 'SIGKILL');
+`;
+
+/**
+ * Looks names up in a child process, with the system's resolver. Such a look-up cannot be cancelled, and even `process.exit`
+ * waits for it. So in this process a name that hangs would delay the end of a command by 10 s or more.
+ *
+ * The child starts with the first name, and keeps no process alive: the time limit of the request does that.
+ */
+export class LookupProcess {
+  private child: ChildProcess | null = null;
+  private readonly waiting = new Map<number, Callback>();
+  private lastId = 0;
+
+  readonly lookup: LookupFunction = (host, options, callback) => {
+    // That name needs no server, and so is not worth the start of a process.
+    const child = host === 'localhost' ? null : (this.child ??= this.start());
+    if (child === null) {
+      dns.lookup(host, options, callback);
+      return;
+    }
+    this.waiting.set(++this.lastId, callback);
+    child.send({ id: this.lastId, host, options });
+  };
+
+  /** Returns null if this process may not start another. */
+  private start(): ChildProcess | null {
+    const order = process.execArgv.filter((option) => option.startsWith('--dns-result-order='));
+    try {
+      const child = spawn(process.execPath, [...order, '--input-type=commonjs', '-e', PROGRAM], {
+        stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+        env: { ...process.env, UV_THREADPOOL_SIZE: String(REMOTE_LOOKUP_THREADS) },
+        windowsHide: true,
+      });
+      // A failed start has no pid, and a failed send is followed by `disconnect`.
+      child.on('error', () => undefined);
+      if (child.pid === undefined) return null;
+      child.on('message', (answer: LookupAnswer) => this.answer(answer));
+      child.on('disconnect', () => this.failAll());
+      child.unref();
+      child.channel?.unref();
+      return child;
+    } catch {
+      return null;
+    }
+  }
+
+  private answer({ id, error, address, family }: LookupAnswer): void {
+    const callback = this.waiting.get(id);
+    this.waiting.delete(id);
+    callback?.(error && Object.assign(new Error(error.message), error), address, family);
+  }
+
+  /** The child was killed. The next look-up starts another. */
+  private failAll(): void {
+    this.child = null;
+    const error = { message: 'the process that looks up host names has ended' };
+    for (const id of [...this.waiting.keys()]) this.answer({ id, error, address: '' });
+  }
+}
