@@ -22,11 +22,13 @@ export async function readPage(calls: ClientCalls, options: PageOptions): Promis
   const { from = 1, limit = PAGE_LOGS_DEFAULT, wait = 0, identity, deadline = calls.deadline } = options;
   if (typeof wait !== 'number' || !(wait >= 0)) throw wrongType('wait must be a number of ms', wait);
   const [count, to] = [wholeNumber('limit', limit), toOf('entries', options)];
+  // For earlier releases: a call without this field gets a page without it. The options may be `false`.
+  const hasIdentity = 'identity' in Object(options);
   const read = async (signal: AbortSignal | undefined): Promise<LogPage> => {
     const request = { deadline, ...(signal && { signal }) };
     const pages = calls.pagesOf(options, request);
     const page = await pages.read(await firstIndex(calls, from, request), to, count, wait);
-    return identity === undefined ? page : { ...page, identity: identity ?? pages.cluster };
+    return hasIdentity ? { ...page, identity: identity ?? pages.cluster } : page;
   };
   if (wait === 0) return read(options.signal);
   const stop = new AbortController();

@@ -189,14 +189,14 @@ describe('follow after a position line', () => {
   );
 });
 
-test('a page has the identity of its own answer if the call has the option identity', async () => {
+test('a page has the identity of its own answer if the call has the field identity, even as undefined', async () => {
   const identity = 'a'.repeat(32);
   const page = { logs: [], next: 1, upToDate: true };
   const node = await fake((_, answer) =>
     answer.writeHead(200, { 'mokka-since': `${identity}-1` }).end(JSON.stringify(page)),
   );
   expect(await clientOf([node]).entries()).toEqual(page);
-  for (const given of [null, identity])
+  for (const given of [undefined, null, identity])
     expect(await clientOf([node]).entries({ identity: given })).toEqual({ ...page, identity });
 });
 
