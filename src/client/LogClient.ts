@@ -135,7 +135,9 @@ export class LogClient {
     const many = new ManyAppends(this[CALLS].appends, (log, resolve, reject) => {
       const kv = pairWriteOf(log);
       checkOptions(kv === undefined ? 'a log of appendMany' : 'a put or delete of appendMany', log);
-      const { key, value, idempotencyKey, nonce, ifLast, ifKeyLast, ifIndex } = log;
+      const { key, idempotencyKey, nonce, ifLast, ifKeyLast, ifIndex } = log;
+      // For earlier releases: the type keeps its value, since programs read it. But a delete needs none.
+      const value = kv === 'delete' ? ((log as Partial<NewLog>).value ?? '') : log.value;
       const since = log.since ?? ((idempotencyKey ?? nonce) === undefined ? undefined : options.since);
       return this[CALLS].appendOf(
         { key, value, kv },

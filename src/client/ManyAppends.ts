@@ -1,6 +1,6 @@
 import type { AppendQueue } from './AppendQueue';
 import { lengthOf } from './BatchLength';
-import { AppendManyError, RequestError, type RequestErrorCode } from './clientErrors';
+import { AppendManyError, RequestError, withoutOutcome, type RequestErrorCode } from './clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_READ_SOURCE_MS } from './clientLimits';
 import type { Appended, LogEntry, NewLog } from './contract';
 import { passableIndex } from './isPassed';
@@ -126,7 +126,7 @@ export class ManyAppends {
     this.wake();
     // A later log can only be stored after the failed one.
     const uncertain = code === 'UNKNOWN_OUTCOME' ? inDoubt : code === 'INTERNAL' ? Math.max(1, inDoubt) : 0;
-    const message = `${storedInWords(this.count, uncertain)}: ${describeCause(cause)}`;
+    const message = `${storedInWords(this.count, uncertain)}: ${withoutOutcome(describeCause(cause))}`;
     this.reject(
       new AppendManyError(code, message, { stored: this.count, uncertain, last: this.last }, cause, taken),
     );

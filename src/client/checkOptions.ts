@@ -1,13 +1,18 @@
 /** Checks the names in an object of options. The object may have other fields too, which are the program's own. */
 import { msOf, wholeNumberIn, wrongType } from './checkArguments';
 import { badArgument } from './clientErrors';
+import { OF_APPENDS, OF_BATCHES, OF_PAIR_WRITES, OF_READERS, type MissingFeatures } from './missingFeatures';
 
 const REQUEST = ['signal', 'deadline'];
 const CONDITIONS = ['ifLast', 'ifKeyLast'];
 const KEYS = ['key', 'keyPrefix'];
 const NAME = ['idempotencyKey', 'nonce', 'since'];
 const OF_PAIRS = ['kv', 'ifIndex'];
-const PAIR_WRITE = { own: [...REQUEST, 'ifIndex', ...NAME], foreign: [...CONDITIONS, 'identity'] };
+const PAIR_WRITE = {
+  own: [...REQUEST, 'ifIndex', ...NAME],
+  foreign: [...CONDITIONS, 'identity'],
+  missing: OF_PAIR_WRITES,
+};
 const PAIR_READ = {
   own: [...REQUEST],
   foreign: [...KEYS, 'prefix', 'from', 'to', 'after', 'before', 'limit', 'identity'],
@@ -22,6 +27,7 @@ interface CallOptions {
    * field only gets a warning.
    */
   readonly doubtful?: readonly string[];
+  readonly missing?: MissingFeatures;
 }
 
 const OPTIONS = {
@@ -30,17 +36,30 @@ const OPTIONS = {
     foreign: [...CONDITIONS, 'idempotencyKey'],
     doubtful: ['session'],
   },
-  append: { own: [...REQUEST, ...CONDITIONS, ...NAME], doubtful: ['identity', ...OF_PAIRS] },
+  append: {
+    own: [...REQUEST, ...CONDITIONS, ...NAME],
+    doubtful: ['identity', ...OF_PAIRS],
+    missing: OF_APPENDS,
+  },
   appendMany: {
     own: [...REQUEST, 'since'],
     foreign: [...CONDITIONS, 'idempotencyKey', 'nonce', 'session', 'identity'],
+    missing: OF_BATCHES,
   },
-  'a log of appendMany': { own: ['key', 'value', ...CONDITIONS, ...NAME], doubtful: OF_PAIRS },
-  'a put or delete of appendMany': { own: ['key', 'value', ...OF_PAIRS, ...NAME], foreign: CONDITIONS },
+  'a log of appendMany': {
+    own: ['key', 'value', ...CONDITIONS, ...NAME],
+    doubtful: OF_PAIRS,
+    missing: OF_APPENDS,
+  },
+  'a put or delete of appendMany': {
+    own: ['key', 'value', ...OF_PAIRS, ...NAME],
+    foreign: CONDITIONS,
+    missing: OF_PAIR_WRITES,
+  },
   put: PAIR_WRITE,
   delete: PAIR_WRITE,
   list: PAIR_READ,
-  watch: PAIR_READ,
+  watch: { ...PAIR_READ, missing: OF_READERS },
   get: { own: REQUEST, doubtful: ['identity'] },
   latest: { own: REQUEST, foreign: ['before'], doubtful: ['from', 'identity'] },
   history: { own: [...REQUEST, 'limit', 'before'], foreign: ['from'], doubtful: ['identity'] },
@@ -48,15 +67,18 @@ const OPTIONS = {
     own: [...REQUEST, ...KEYS, 'from', 'to', 'limit', 'identity', 'wait'],
     foreign: ['before'],
     doubtful: ['key', 'wait', 'prefix'],
+    missing: OF_READERS,
   },
   follow: {
     own: [...REQUEST, ...KEYS, 'from', 'identity'],
     foreign: ['before'],
     doubtful: ['key', 'limit', 'prefix', 'to'],
+    missing: OF_READERS,
   },
   scan: {
     own: [...REQUEST, ...KEYS, 'from', 'to', 'identity'],
     foreign: ['limit', 'before', 'wait', 'prefix'],
+    missing: OF_READERS,
   },
   trim: { own: REQUEST, foreign: CONDITIONS, doubtful: ['identity'] },
   info: { own: REQUEST },
@@ -141,7 +163,10 @@ export function toOf(call: 'entries' | 'scan', { to }: { readonly to?: unknown }
 }
 
 function checkOtherField(call: keyof typeof OPTIONS, name: string, fields: Record<string, unknown>): void {
-  const { own, foreign = [], doubtful = [] }: CallOptions = OPTIONS[call];
+  const { own, foreign = [], doubtful = [], missing }: CallOptions = OPTIONS[call];
+  const ourWay = missing?.get(plainName(name));
+  if (ourWay !== undefined && fields[name] !== false)
+    warnOnce(`${call} ${plainName(name)}`, `${name} is not an option of ${call}: ${ourWay}`);
   const isListed = foreign.includes(name) || doubtful.includes(name);
   const option = isListed ? name : own.find((known) => !(known in fields) && isMisspelt(name, known));
   if (option === undefined || TAKES[option]?.(fields[name]) === false) return;
@@ -171,11 +196,15 @@ function meansNone(call: keyof typeof OPTIONS, options: unknown): boolean {
   return OPTIONS[call].own === REQUEST || options === false || options === 0 || options === '';
 }
 
+function plainName(name: string): string {
+  return name.toLowerCase().replace(/[-_]/g, '');
+}
+
 /** Whether two names differ only by case, by `_` and `-`, and by one letter that is wrong, missing, extra or swapped. */
 function isMisspelt(name: string, known: string): boolean {
   // Too many words are that near to these, such as `ts` and `top`.
   if (known === 'to' || known === 'kv') return false;
-  const [one, other] = [name.toLowerCase().replace(/[-_]/g, ''), known.toLowerCase()];
+  const [one, other] = [plainName(name), known.toLowerCase()];
   let at = 0;
   while (at < one.length && one[at] === other[at]) at++;
   const restsAgree = (skipOne: number, skipOther: number): boolean =>

@@ -41,8 +41,8 @@ export interface LogPage {
   /** Whether the page reaches `to`, or the end of the log as a quorum confirmed. */
   readonly upToDate: boolean;
   /**
-   * Only if the call has the option `identity`, which may be null: the cluster of these logs. Save it with `next`, and pass
-   * both to the next call. null: the node has not named it.
+   * Only if the call has the option `identity`, even as null or undefined: the cluster of these logs. Save it with `next`,
+   * and pass both to the next call. null: the node has not named it.
    */
   readonly identity?: string | null;
 }

@@ -8,6 +8,7 @@ let node: ServedNode;
 beforeAll(async () => (node = await servedNode()));
 afterAll(() => node.stop());
 afterEach(stopFakes);
+afterEach(() => jest.restoreAllMocks());
 
 test.each([
   ['node:http', {}],
@@ -85,6 +86,52 @@ test('appendMany takes puts and deletes, and stops at a failed ifIndex', async (
   ];
   await expect(node.log.appendMany(logs)).rejects.toMatchObject({ code: 'CONDITION_FAILED', stored: 4 });
   expect(await all(node.log.kv('many/').list())).toMatchObject([{ key: 'b' }]);
+});
+
+test('appendMany takes a delete without a value, but no put without one', async () => {
+  await node.log.kv().put('bare', 'v');
+  await node.log.appendMany([{ key: 'bare', kv: 'delete' } as NewLog]);
+  expect(await node.log.kv().get('bare')).toBeNull();
+  expect((await errorOf(node.log.appendMany([{ key: 'bare', kv: 'put' } as never]))).code).toBe(
+    'BAD_ARGUMENT',
+  );
+});
+
+test.each([{ ifLast: 0 }, { kv: 'put', ifIndex: 1 } as const])(
+  'appendMany that stores one log and fails at %j does not say that nothing was stored',
+  async (condition) => {
+    const log = { key: 'second fails', value: 'v' };
+    const { message } = await errorOf(node.log.appendMany([log, { ...log, ...condition }]));
+    expect(message).toMatch(/^the first log is stored, and no later one is: .*try again/);
+    expect(message).not.toContain('nothing was stored');
+  },
+);
+
+test.each<[string, string, (options: object) => Promise<unknown>]>([
+  ...Object.entries({
+    ttl: 'do not expire',
+    expireIn: 'do not expire',
+    lease: 'do not expire',
+    NX: 'ifIndex: 0',
+    ifNotExists: 'ifIndex: 0',
+    cas: 'its index as ifIndex',
+    previousSeq: 'its index as ifIndex',
+  }).map(([name, way]): [string, string, (options: object) => Promise<unknown>] => [
+    name,
+    way,
+    (options) => node.log.kv().put('lock', 'mine', options),
+  ]),
+  ['if_not_exists', 'ifKeyLast: 0', (options) => node.log.append('lock', 'mine', options)],
+  ['atomic', 'into one value', (options) => node.log.appendMany([], options)],
+  ['group', 'each reader gets all logs', (options) => node.log.follow(options).next()],
+])('a call with the option %s of another store works, and warns once with "%s"', async (name, way, call) => {
+  const warn = jest.spyOn(console, 'warn').mockImplementation();
+  await node.log.append('k', 'v');
+  await call({ [name]: false });
+  expect(warn).not.toHaveBeenCalled();
+  await call({ [name]: 1 });
+  await call({ [name]: 1 });
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(`${name} is not an option of .*${way}`)]]);
 });
 
 test.each([

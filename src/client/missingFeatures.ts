@@ -1,0 +1,41 @@
+/** Options of other stores, for features that this one lacks or has under another name. Each gets a warning with our way. */
+
+/** Advice by an option's name, in lower case and without `_` and `-`. */
+export type MissingFeatures = ReadonlyMap<string, string>;
+
+const EXPIRY =
+  'ttl ex px exat pxat lease expire expires expiry expireIn expiresIn expireAt expiresAt expiration expirationTtl';
+const IF_ABSENT = 'nx ifNotExists ifAbsent onlyIfNew ifNoneMatch';
+const IF_UNCHANGED =
+  'cas xx ifExists ifMatch previousSeq prevIndex prevValue expectedRevision expectedVersion';
+
+export const OF_PAIR_WRITES = featuresOf({
+  [EXPIRY]: 'pairs do not expire, so keep an end time in the value, and replace the pair with ifIndex',
+  [IF_ABSENT]: 'to write only if there is no pair, pass ifIndex: 0',
+  [IF_UNCHANGED]: 'to write only if the pair is unchanged, pass its index as ifIndex',
+});
+
+export const OF_APPENDS = featuresOf({
+  [EXPIRY]: 'a single log does not expire, but trim and settings.retain remove the oldest logs',
+  [IF_ABSENT]: 'to append only if the key has no log, pass ifKeyLast: 0',
+  [IF_UNCHANGED]: 'to append only if the key is unchanged, pass the index of its last log as ifKeyLast',
+});
+
+export const OF_BATCHES = featuresOf({
+  'atomic transaction':
+    'it stops at the first failure and keeps the earlier logs, so put what belongs together into one value',
+});
+
+export const OF_READERS = featuresOf({
+  'group groupId consumerGroup':
+    'each reader gets all logs, so divide them by key or keyPrefix, and save each reader’s position yourself',
+});
+
+/** @param adviceByNames each key has names with spaces between them */
+function featuresOf(adviceByNames: Readonly<Record<string, string>>): MissingFeatures {
+  return new Map(
+    Object.entries(adviceByNames).flatMap(([names, advice]) =>
+      names.split(' ').map((name) => [name.toLowerCase(), advice] as const),
+    ),
+  );
+}
