@@ -15,6 +15,7 @@ const shell: Shell = {
   env,
   style: shellStyle(stdout, env),
   out: (line) => void stdout.write(`${line}\n`),
+  write: (text) => void stdout.write(text),
   err: (line) => void stderr.write(`${line}\n`),
   progress: new ProgressLine(),
   drained: async (signal) => {

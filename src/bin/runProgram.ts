@@ -42,9 +42,13 @@ export async function runProgram(given: readonly string[], shell: Shell): Promis
   }
 }
 
-function print({ lines = [], warnings = [], status = 0 }: Output, { progress, out, err }: Shell): number {
+function print(
+  { lines = [], text, warnings = [], status = 0 }: Output,
+  { progress, out, write, err }: Shell,
+): number {
   progress.clear();
   if (lines.length > 0) out(lines.join('\n'));
+  if (text !== undefined) write(text);
   if (warnings.length > 0) err(warnings.join('\n'));
   return status;
 }

@@ -3,7 +3,7 @@ import type Logger from 'bunyan';
 import type { CommandContext } from './commands/Command';
 import { PipePrompt } from './lines/PipePrompt';
 import type { Prompt } from './lines/Prompt';
-import { fitColumns, paint, wrap } from './render/render';
+import { fitColumns, paint, terminalWidth, wrap } from './render/render';
 import type { Stderr } from './process/Stderr';
 
 /** Options of a prompt on this process's stdin and stdout. */
@@ -37,7 +37,7 @@ export async function askCommand(
   const color = (process.env['NO_COLOR'] ?? '') === '' && stdout.hasColors();
   const prompt = new TerminalPrompt(context, { input: stdin, output: stdout, history, color, unexpected });
   if (stderr.stream.isTTY)
-    stderr.writeAbove = (text) => prompt.writeAbove(stderr.stream, wrap(text, stdout.columns));
+    stderr.writeAbove = (text) => prompt.writeAbove(stderr.stream, wrap(text, terminalWidth(stdout)));
   const endWatch = watchCatchUp(context.node, (line) =>
     prompt.showStatus((style) => paint(fitColumns(line, style.columns - 1), 'yellow', style)),
   );

@@ -9,7 +9,7 @@ import { ClusterWatch } from './ClusterWatch';
 import type { PromptEnd } from '../lines/Prompt';
 import { PromptHistory } from '../terminal/PromptHistory';
 import { SocketNode } from './SocketNode';
-import { wrap } from '../render/render';
+import { terminalWidth, wrap } from '../render/render';
 import { renderClusterState } from './renderClusterState';
 import type { Stderr } from '../process/Stderr';
 import { TerminalPrompt } from '../terminal/TerminalPrompt';
@@ -66,7 +66,7 @@ export class ClusterPrompt {
     this.prompt = new TerminalPrompt(context, environment);
     this.ended = this.prompt.ended;
     if (stderr.stream.isTTY)
-      stderr.writeAbove = (text) => this.prompt.writeAbove(stderr.stream, wrap(text, stdout.columns));
+      stderr.writeAbove = (text) => this.prompt.writeAbove(stderr.stream, wrap(text, terminalWidth(stdout)));
     this.notify(`a cluster of ${control.size} nodes; commands go to node 0: help lists them`);
   }
 

@@ -74,8 +74,13 @@ export interface Command<Arguments = unknown, Result = unknown> {
   caveats?(result: Result): readonly string[];
   /** An additional notice for people, shown after the result. */
   note?(result: Result): string | null;
-  /** A notice that the line was probably meant otherwise. A terminal shows it, and the JSON answer has it as `warning`. */
-  warning?(result: Result): string | null;
+  /**
+   * A notice that the line was probably meant otherwise. If the command succeeds, a terminal shows it, and the JSON answer has it
+   * as `warning`.
+   *
+   * @param text what {@link parse} has read
+   */
+  warning?(given: Arguments, text: string): string | null;
   /** For a command that a terminal continues by showing new logs: the index of the first one, and their key. */
   follow?(result: Result): { readonly from: number; readonly key: string | undefined };
 }

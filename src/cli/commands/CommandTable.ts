@@ -9,11 +9,12 @@ import { renderList, renderStatus, type LogList } from '../render/renderTables';
 import { entryJson, listJson } from './entryJson';
 import { parseErrorHelp } from './errorHelp';
 import { exactKeyCommands, get, history } from './keyCommands';
+import { lineWarning, type StoredWords } from './lineWarning';
 import { listLogs, parseCount } from './logLists';
 import { kvDelete, kvGet, kvList, kvPut } from './pairCommands';
 import { isPairCommand, KV } from './pairWords';
 import { exactTail, tail } from './tailCommands';
-import { isQuoted, parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
+import { parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
 import { nearestName, JoinedCommands, separatorAdvice, isProgram, shellAdvice } from './suggestions';
 import type { ClusterStatus, Command } from './Command';
 import { wholeNumber } from './wholeNumber';
@@ -30,8 +31,7 @@ const addLog: Command<AddWords, LogEntry> = {
   run: ({ node }, { key, value, condition }) => node.logApi.push(key, { value }, condition),
   json: entryJson,
   render: renderEntry,
-  note: ({ log }) => (isQuoted(log.value.value) ? 'the quotes are part of the value' : null),
-  warning: joinedWarning,
+  warning: warningFor,
 };
 
 const addLogIf: Command<AddWords, LogEntry> = {
@@ -199,9 +199,9 @@ export const COMMANDS: readonly Command[] = [
   history,
   addLogIf,
   addLogIfKey,
-  { ...kvPut, warning: joinedWarning },
+  { ...kvPut, warning: warningFor },
   kvGet,
-  kvDelete,
+  { ...kvDelete, warning: warningFor },
   kvList,
   trim,
   info,
@@ -216,8 +216,8 @@ const FOR_PROGRAMS: readonly Command[] = [addBase64, ...exactKeyCommands, exactT
 /** Recognises commands in the rest of a line. */
 export const JOINED = new JoinedCommands([...COMMANDS, ...FOR_PROGRAMS].map(({ name }) => name));
 
-function joinedWarning({ log }: LogEntry): string | null {
-  return JOINED.warningFor(log.key, log.value.value);
+function warningFor(given: StoredWords, text: string): string | null {
+  return lineWarning(given, text, JOINED);
 }
 
 /** The longest part of an unknown command that the answer repeats, in characters. */

@@ -149,8 +149,3 @@ export function fromBase64(base64: string): string | null {
   const bytes = Buffer.from(base64, 'base64');
   return isUtf8(bytes) ? bytes.toString() : null;
 }
-
-/** Whether a value is in quotes, which its user may not have meant to store. */
-export function isQuoted(value: string): boolean {
-  return value.length > 1 && ['"', "'"].some((quote) => value.startsWith(quote) && value.endsWith(quote));
-}

@@ -5,7 +5,7 @@ import { RequestError } from '../../errors';
 import { LIST_ENTRIES_MAX } from '../../limits';
 import { renderEntry, renderPair } from '../render/render';
 import { renderPairs } from '../render/renderTables';
-import { isQuoted, toBase64 } from './addWords';
+import { toBase64 } from './addWords';
 import type { Command, CommandNode } from './Command';
 import { entryJson } from './entryJson';
 import { parsePairLine, type PairWords } from './pairWords';
@@ -25,10 +25,6 @@ export const kvPut: Command<PairWords, LogEntry> = {
   run: ({ node }, words) => write(node, 'put', words),
   json: entryJson,
   render: renderEntry,
-  note: ({ log }) =>
-    isQuoted(log.value.value)
-      ? 'the quotes are part of the value; kv put --empty KEY stores an empty one'
-      : null,
 };
 
 export const kvGet: Command<PairWords, Pair> = {

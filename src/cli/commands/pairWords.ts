@@ -13,6 +13,7 @@ export const PAIR_OPTIONS = {
   after: { type: 'string' },
   limit: { type: 'string' },
   base64: { type: 'boolean' },
+  raw: { type: 'boolean' },
 } as const;
 
 type OptionName = keyof typeof PAIR_OPTIONS;
@@ -22,7 +23,7 @@ export type PairOptions = Partial<Record<OptionName, string | boolean>>;
 
 const SYNTAX = {
   'kv put': { usage: '[--if-index INDEX] KEY VALUE…', options: ['if-index', 'empty', 'base64'] },
-  'kv get': { usage: 'KEY', options: ['base64'] },
+  'kv get': { usage: 'KEY', options: ['base64', 'raw'] },
   'kv delete': { usage: '[--if-index INDEX] KEY', options: ['if-index', 'base64'] },
   'kv list': { usage: '[PREFIX] [--after KEY] [--limit COUNT]', options: ['after', 'limit', 'base64'] },
 };
@@ -77,6 +78,8 @@ export function parsePairLine(name: PairCommandName, text: string): PairWords {
       else rest = readOption(name, option, rest, options);
     }
   }
+  if (options.raw === true)
+    throw bad('--raw only works with kv get at a shell: npx mokka-cluster kv get --raw KEY');
   // A condition that became a part of the value would overwrite another's put unnoticed.
   if (takesOptions && /(?:^| )--(?:if-index|empty|base64)(?![^ =])/.test(words[1] ?? ''))
     throw bad(

@@ -8,7 +8,12 @@ import { findCommand, parseArguments, shownName, splitLine, type SplitLine } fro
 
 /** The answer to one line. `command` is null when the line contains no known command. */
 export type CommandAnswer =
-  | { readonly name: string; readonly command: Command; readonly result: unknown }
+  | {
+      readonly name: string;
+      readonly command: Command;
+      readonly result: unknown;
+      readonly warning?: string | null;
+    }
   | { readonly name: string; readonly command: Command | null; readonly error: RequestError };
 
 /** The environment of a queue. */
@@ -25,6 +30,16 @@ export interface QueueEnvironment {
   readonly unexpected: (error: Error) => void;
 }
 
+/** A valid command of a line. */
+interface Task {
+  readonly command: Command;
+  readonly given: unknown;
+  /** The characters of its arguments. */
+  readonly length: number;
+  /** See {@link Command.warning}. */
+  readonly warning: string | null;
+}
+
 /** A line whose answer is not delivered yet. */
 class Line {
   /** Bytes that the line takes from the budget. */
@@ -35,7 +50,7 @@ class Line {
   constructor(
     readonly name: string,
     /** null: the line contains no valid command, and is answered at once. */
-    readonly task: { readonly command: Command; readonly given: unknown; readonly length: number } | null,
+    readonly task: Task | null,
   ) {}
 
   get effect(): Effect | null {
@@ -125,7 +140,8 @@ export class CommandQueue {
       return;
     }
     const { effect } = command;
-    const line = new Line(name, { command, given, length: text.length });
+    const warning = command.warning?.(given, text) ?? null;
+    const line = new Line(name, { command, given, length: text.length, warning });
     if (effect === 'exit') this.exiting = true;
     this.unstarted++;
     const first = this.lines.length === 0;
@@ -175,15 +191,15 @@ export class CommandQueue {
     line.started = true;
     this.before.count(line);
     this.unstarted--;
-    this.run(line, task.command, task.given);
+    this.run(line, task);
     return true;
   }
 
   /** This is no async function, because its promises would cost more than the rest. */
-  private run(line: Line, command: Command, given: unknown): void {
+  private run(line: Line, { command, given, warning }: Task): void {
     const { name } = line;
     this.resultOf(command, given).then(
-      (result) => this.end(line, { name, command, result }),
+      (result) => this.end(line, { name, command, result, warning }),
       (thrown: unknown) => this.end(line, { name, command, error: this.requestError(thrown) }),
     );
   }

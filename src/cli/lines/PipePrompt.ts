@@ -168,10 +168,9 @@ export function answerJson(answer: CommandAnswer): TextPieces {
     const error = { code, message, ...errorNumbers(answer.error) };
     return `${JSON.stringify({ command: answer.name, ok: false, error })}\n`;
   }
-  const { name, command, result } = answer;
+  const { name, command, result, warning = null } = answer;
   const json = command.json?.(result) ?? JSON.stringify(result);
   const head = headOf(name);
-  const warning = command.warning?.(result) ?? null;
   const end = warning === null ? '}\n' : `,"warning":${JSON.stringify(warning)}}\n`;
   if (typeof json === 'string' && json.length <= ANSWER_PIECE_LENGTH) return `${head}${json}${end}`;
   return longAnswer(head, typeof json === 'string' ? piecesOf(json) : json, end);

@@ -3,7 +3,7 @@ import { createLogger, nameFromLevel, WARN, type LogLevelString } from 'bunyan';
 import type Logger from 'bunyan';
 import { escapeControls } from '../../text/escapeControls';
 import { LOG_BYTES_WAITING_MAX } from '../../limits';
-import { localTime, wrap } from '../render/render';
+import { localTime, terminalWidth, wrap } from '../render/render';
 import { writeOrDrop, type Stderr } from './Stderr';
 
 /** The node's data in each log record. */
@@ -58,7 +58,7 @@ function personStream(stderr: Stderr): Writable {
   return new Writable({
     objectMode: true,
     write: (record: LogRecord, _encoding, done) => {
-      stderr.writeLine(wrap(formatRecord(record), stderr.stream.columns));
+      stderr.writeLine(wrap(formatRecord(record), terminalWidth(stderr.stream)));
       done();
     },
   });

@@ -9,7 +9,15 @@ export interface Style {
   /** Width of the terminal, characters. */
   readonly columns: number;
   readonly color: boolean;
+  /** Called for each key or value that is cut. */
+  readonly onShortened?: () => void;
 }
+
+/** Begins the note for a result in which {@link Style.onShortened} was called. */
+export const SHORTENED = 'long keys and values are shortened in this output';
+
+/** The usual width, for a terminal that reports none. */
+const COLUMNS_DEFAULT = 80;
 
 /** The number of lines that a value may fill. Longer values are cut. */
 const VALUE_LINES_MAX = 5;
@@ -236,7 +244,8 @@ function renderFields(fields: readonly (readonly [string, string])[], style: Sty
   const indent = ' '.repeat(labelWidth);
   return fields
     .map(([label, value]) => {
-      const lines = foldValue(value, available, label === 'hash' ? 1 : VALUE_LINES_MAX);
+      const { lines, isCut } = foldValue(value, available, label === 'hash' ? 1 : VALUE_LINES_MAX);
+      if (isCut && (label === 'key' || label === 'value')) style.onShortened?.();
       return paint(label.padEnd(labelWidth), 'dim', style) + lines.join(`\n${indent}`);
     })
     .join('\n');
@@ -246,15 +255,15 @@ function renderFields(fields: readonly (readonly [string, string])[], style: Sty
  * Folds a value into at most `linesMax` lines of `available` columns. If it does not fit, it is cut, and its length is
  * shown at the end.
  */
-function foldValue(value: string, available: number, linesMax: number): string[] {
+function foldValue(value: string, available: number, linesMax: number): { lines: string[]; isCut: boolean } {
   const note = `… (${value.length} characters)`;
   // Only the part that may be shown is processed: a value may have a million characters.
   const start = value.slice(0, available * linesMax + 1);
   const characters = splitCharacters(escapeControls(start));
   const whole = fold(characters, available, linesMax, 0);
-  if (start === value && whole.used === characters.length) return whole.lines;
+  if (start === value && whole.used === characters.length) return { lines: whole.lines, isCut: false };
   const cut = fold(characters, available, linesMax, note.length);
-  return [...cut.lines.slice(0, -1), (cut.lines.at(-1) ?? '') + note];
+  return { lines: [...cut.lines.slice(0, -1), (cut.lines.at(-1) ?? '') + note], isCut: true };
 }
 
 /**
@@ -329,7 +338,13 @@ export function splitCharacters(text: string): string[] {
   return Array.from(segmenter.segment(text), ({ segment }) => segment);
 }
 
+/** The width of a terminal. One without a size reports 0, as under `script` with a pipe as its input. */
+export function terminalWidth({ columns = 0 }: { readonly columns?: number }): number {
+  return columns > 0 ? columns : COLUMNS_DEFAULT;
+}
+
 /** How a command at a shell prints its result. Output that is no terminal may have lines of any length. */
-export function shellStyle({ isTTY, columns }: WriteStream, env: NodeJS.ProcessEnv): Style {
-  return { columns: isTTY ? columns : 1000, color: isTTY && (env['NO_COLOR'] ?? '') === '' };
+export function shellStyle(output: WriteStream, env: NodeJS.ProcessEnv): Style {
+  const { isTTY } = output;
+  return { columns: isTTY ? terminalWidth(output) : 1000, color: isTTY && (env['NO_COLOR'] ?? '') === '' };
 }

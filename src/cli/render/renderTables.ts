@@ -42,8 +42,11 @@ function renderRow({ index, createdAt, key, value }: Pair, width: number, style:
   const time = style.columns < TIME_COLUMNS_MIN ? '' : `  ${localTime(createdAt)}`;
   const start = `${String(index).padStart(width)}${time}`;
   // Only the part that may be shown is processed: a value may have a million characters.
-  const shown = `${key}  ${value.slice(0, style.columns + 1)}`;
-  return `${paint(start, 'dim', style)}  ${fitColumns(escapeControls(shown), style.columns - start.length - 2)}`;
+  const part = value.slice(0, style.columns + 1);
+  const text = escapeControls(`${key}  ${part}`);
+  const shown = fitColumns(text, style.columns - start.length - 2);
+  if (shown !== text || part.length < value.length) style.onShortened?.();
+  return `${paint(start, 'dim', style)}  ${shown}`;
 }
 
 /** One line of a table of members. */

@@ -8,6 +8,8 @@ export interface Shell {
   readonly env: NodeJS.ProcessEnv;
   readonly style: Style;
   readonly out: (line: string) => void;
+  /** Writes to stdout, without a line end. */
+  readonly write: (text: string) => void;
   readonly err: (line: string) => void;
   readonly progress: ProgressLine;
   /** Resolves when `out` can take more. Rejects if `signal` is aborted first. */
@@ -20,6 +22,8 @@ export interface Shell {
 export interface Output {
   /** Lines for stdout. */
   readonly lines?: readonly string[];
+  /** Text for stdout, which gets no line end. */
+  readonly text?: string;
   /** With --json, this is printed instead of the lines. */
   readonly result?: unknown;
   /** Lines for stderr. */

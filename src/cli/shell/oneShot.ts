@@ -1,3 +1,4 @@
+import type { Pair } from '../../api';
 import { encodePayload, type LogEntry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
 import { findCommand, helpOf, isCommand, parseArguments, splitLine } from '../commands/CommandTable';
@@ -19,6 +20,7 @@ import { exactTailLine } from '../commands/tailCommands';
 import { chosenNode, type ChosenNode } from './chosenNode';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import type { Output, Shell } from './Program';
+import { ResultPrinter } from './ResultPrinter';
 import { shellHelp, type HelpRow } from './shellHelp';
 import { pairCommand, printPairs, readPairWords } from './shellPairs';
 import type { OneShot } from './shellWords';
@@ -65,14 +67,16 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
 async function answer(
   runner: CommandRunner,
   parsed: ParsedCommand,
-  { json }: OneShot,
+  { json, pairOptions }: OneShot,
   environment: OneShotEnvironment,
 ): Promise<Output> {
   const { command } = parsed;
   const writer = command.effect === 'write' ? runner : null;
   const result = await waitFor((done) => runner.run(parsed, done), writer, environment);
   if (json) return { result };
-  return { lines: [command.render(result, environment.style)], warnings: command.caveats?.(result) ?? [] };
+  if (pairOptions?.raw === true) return { text: (result as Pair).value };
+  new ResultPrinter(environment, command.name).print((style) => command.render(result, style));
+  return { warnings: command.caveats?.(result) ?? [] };
 }
 
 async function runnerFor(
@@ -184,10 +188,14 @@ async function follow(
   runner: CommandRunner,
   parsed: ParsedCommand,
   { json, from, identity, key }: OneShot,
-  { out, err, drained, signal, style }: OneShotEnvironment,
+  environment: OneShotEnvironment,
 ): Promise<Output> {
+  const { out, err, drained, signal } = environment;
+  const printer = new ResultPrinter(environment, parsed.command.name);
   const show = (logs: readonly LogEntry[]): Promise<void> => {
-    for (const entry of logs) out(json ? stdoutJson(entry) : renderLogs([entry], style));
+    for (const entry of logs)
+      if (json) out(stdoutJson(entry));
+      else printer.print((style) => renderLogs([entry], style));
     // Otherwise the logs for a slow reader would pile up in this process.
     return drained(signal);
   };

@@ -39,7 +39,9 @@ Put options before add_log, because everything after it is stored.`,
 Use - as VALUE to read it from stdin unchanged, and "" for an empty value.
 ${IF_INDEX}
 ${ANY_KEY}`,
-  'kv get': `It fails with NOT_FOUND if there is none. --json shows the value unchanged.\n${ANY_KEY}`,
+  'kv get': `It fails with NOT_FOUND if there is none. A long value is shortened, except with --json or --raw.
+--raw             print exactly the value, and no line end after it
+${ANY_KEY}`,
   'kv delete': `${IF_INDEX}\n${ANY_KEY}`,
   'kv list': `It shows all pairs whose keys begin with PREFIX. With --json, each page is one line.
 --after KEY       begin after this key

@@ -8,6 +8,7 @@ import { stdoutJson } from '../process/stdoutJson';
 import { requireOwnStdin } from '../remote/remoteCluster';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import type { Shell } from './Program';
+import { ResultPrinter } from './ResultPrinter';
 import type { OneShot } from './shellWords';
 import { valueFromInput } from './valueFromInput';
 
@@ -34,13 +35,16 @@ export function pairCommand(name: PairCommandName, given: PairWords): ParsedComm
 export async function printPairs(
   runner: CommandRunner,
   given: PairWords,
-  { json, out, drained, style }: Shell & Pick<OneShot, 'json'>,
+  shell: Shell & Pick<OneShot, 'json'>,
   signal: AbortSignal,
 ): Promise<void> {
+  const { json, out, drained } = shell;
+  const printer = new ResultPrinter(shell, kvList.name);
   for (let { after } = given; ;) {
     const result = (await runner.run(pairCommand('kv list', { ...given, after }), signal)) as PairPage;
     if (json) out(stdoutJson({ command: kvList.name, ok: true, result }));
-    else if (result.pairs.length > 0 || after === given.after) out(kvList.render(result, style));
+    else if (result.pairs.length > 0 || after === given.after)
+      printer.print((style) => kvList.render(result, style));
     if (result.next === null) return;
     after = result.next;
     await drained(signal);

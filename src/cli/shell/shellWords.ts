@@ -68,6 +68,7 @@ export function splitCall(given: readonly string[]): Call {
 export function oneShotOf(values: Values<typeof COMMAND_OPTIONS>, words: readonly string[]): OneShot {
   const { json = false, follow = false, yes = false, from, identity, key, before, ...choice } = values;
   checkOptionsFit(values, words);
+  if (json && values.raw === true) throw badArgument('give either --raw or --json');
   return {
     choice,
     json,

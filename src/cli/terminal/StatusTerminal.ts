@@ -1,5 +1,6 @@
 import { clearLine, cursorTo, moveCursor } from 'node:readline';
 import { Writable } from 'node:stream';
+import { terminalWidth } from '../render/render';
 
 /** The output of a terminal, such as process.stdout. */
 export type TerminalOutput = Writable & { readonly columns?: number };
@@ -33,9 +34,9 @@ export class StatusTerminal extends Writable {
     terminal.on('resize', this.onResize);
   }
 
-  /** The terminal's width in characters. If it is unknown, 80 columns are assumed, as usual. */
+  /** The terminal's width in characters. */
   get columns(): number {
-    return this.terminal.columns ?? 80;
+    return terminalWidth(this.terminal);
   }
 
   /**

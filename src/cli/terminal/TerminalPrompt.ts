@@ -14,7 +14,7 @@ import { keyWarning } from './quotedKey';
 import { RefusedLine, type InputLine } from '../../text/LineReader';
 import type { Prompt, PromptEnd } from '../lines/Prompt';
 import type { PromptHistory } from './PromptHistory';
-import { paint, renderError, wrap, type Style } from '../render/render';
+import { paint, renderError, SHORTENED, wrap, type Style } from '../render/render';
 import { renderLogs } from '../render/renderTables';
 import { InterruptibleNode } from '../commands/InterruptibleNode';
 import { interceptKeys, repairPaste, rowsAboveCursor, rowsBelowCursor, type Key } from './readlineInternals';
@@ -196,14 +196,17 @@ export class TerminalPrompt implements Prompt {
   }
 
   private show(answer: CommandAnswer): void {
-    const style = this.style;
-    const text =
-      'result' in answer ? answer.command.render(answer.result, style) : renderError(answer.error, style);
-    if (text !== '') this.write(text);
-    if (!('result' in answer)) return;
+    if (!('result' in answer)) {
+      this.write(renderError(answer.error, this.style));
+      return;
+    }
     const { command, result } = answer;
+    const shown = { isShortened: false };
+    const text = command.render(result, { ...this.style, onShortened: () => (shown.isShortened = true) });
+    if (text !== '') this.write(text);
+    if (shown.isShortened) this.notify(`${SHORTENED}: at a shell, --json prints them whole`);
     for (const caveat of command.caveats?.(result) ?? []) this.notify(caveat);
-    const note = command.warning?.(result) ?? command.note?.(result) ?? null;
+    const note = answer.warning ?? command.note?.(result) ?? null;
     if (note !== null) this.notify(note);
     if (command.follow !== undefined) void this.follow(command.follow(result));
   }

@@ -1,17 +1,15 @@
 import { isConditionalAdd, parseAddLine, parseConditionalAdd, storesItsWords } from '../commands/addWords';
 import { splitLine } from '../commands/CommandTable';
+import { BEGINS_WITH_MARK, MARKS } from '../commands/lineWarning';
 import { parsePairLine } from '../commands/pairWords';
 
-/** Marks at both ends of a key that a person took for quotes, or that a program has put there instead of ". */
-const MARKS = "'`´‘’‚‛“”„‟‹›«»";
-const BEGINS_WITH_MARK = new RegExp(`^[${MARKS}]`);
 const BETWEEN_MARKS = new RegExp(`^[${MARKS}](.+?)[${MARKS}] (.+)$`, 's');
 
 /** The longest part of a value that the advice repeats, in characters. */
 const VALUE_SHOWN_MAX = 40;
 
 /**
- * A warning for a line whose key begins with such a mark; null for other lines. The terminal shows it before it
+ * A warning for a line whose key begins with a quotation mark; null for other lines. The terminal shows it before it
  * stores the log. The mark would be part of the key, the key would end at the first space, and a log cannot be
  * changed.
  */

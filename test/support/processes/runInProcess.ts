@@ -19,6 +19,7 @@ export async function runInProcess(args: readonly string[], shell: Partial<Shell
     env: {},
     style: { columns: 1000, color: false },
     out: writer('stdout'),
+    write: writer('stdout'),
     err: writer('stderr'),
     progress: new ProgressLine(),
     drained: () => Promise.resolve(),

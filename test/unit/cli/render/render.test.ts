@@ -7,6 +7,7 @@ import {
   renderError,
   renderHelp,
   renderInfo,
+  shellStyle,
   wrap,
   type Style,
   columnsOf,
@@ -211,4 +212,8 @@ test('every letter and ideograph takes the columns that Unicode gives it', () =>
   }
   icu.close();
   expect(wrong).toEqual([]);
+});
+
+test('a command at a terminal that reports 0 columns prints lines of 80', () => {
+  expect(shellStyle({ isTTY: true, columns: 0 } as never, {}).columns).toBe(80);
 });

@@ -72,6 +72,16 @@ describe('TerminalPrompt', () => {
     expect(text).toMatch(/index +1\nkey +super\nvalue +two words\n[^]*enter command > /);
   });
 
+  test('a terminal that reports 0 columns gets lines of 80', async () => {
+    terminal.output.columns = 0;
+    expect(await terminal.type(`add_log k ${'x'.repeat(70)}\r`)).toMatch(/value +x{69}\n +x\n/);
+  });
+
+  test('a value that is shortened gets a notice', async () => {
+    expect(await terminal.type(`add_log k ${'x'.repeat(400)}\r`)).toContain('shortened in this output');
+    expect(await terminal.type('add_log k x\r')).not.toContain('shortened');
+  });
+
   test('a key with a foreign quotation mark is stored only when the line is entered twice', async () => {
     const line = "add_log 'my key' v\r";
     expect(await terminal.type(line)).toMatch(/Nothing is stored yet: [^]*enter command > /);
