@@ -16,7 +16,8 @@ import type { ReadableLog } from './log/LocalLog';
 const DAY_MS = 86_400_000;
 
 /**
- * Trims the log as `settings.retain` says. The leader polls its store now and then. It proposes a trim when one of the settings lets a
+ * Trims the log as `settings.retain` says. The leader polls its store now and then, after each of its trims, and with
+ * `bytes` whenever a file is closed. It proposes a trim when one of the settings lets a
  * whole file of its store go.
  *
  * `logs` and `days` keep the entries by which repeated pushes are recognised, so that no push becomes too old sooner than
@@ -30,6 +31,10 @@ const DAY_MS = 86_400_000;
  */
 export class Retention {
   private polledAt = -Infinity;
+  /** The log at the last poll. */
+  private polled = { commitIndex: 0, lastFileEnd: 0 };
+  /** If the last poll proposed a trim: the next poll comes as soon as the floor has reached this index. */
+  private nextPollFloor = Infinity;
   private readonly age: LogAge;
 
   constructor(
@@ -47,13 +52,17 @@ export class Retention {
   tick(now: number): void {
     const oldBefore = this.oldBefore();
     const isFull = this.log.fullness !== null;
-    if (now - this.polledAt < this.pauseMs(isFull) || this.waitsForPairs) return;
+    if (!this.isPollDue(now, isFull) || this.waitsForPairs) return;
     this.polledAt = now;
     const { readIndex, takesPushes, localLog } = this.log;
+    this.nextPollFloor = Infinity;
     if (readIndex === null || !takesPushes) return;
-    const floorIndex = this.due(isFull, oldBefore);
+    const parts = this.store.trimmable();
+    this.polled = { commitIndex: readIndex, lastFileEnd: parts.at(-1)?.last ?? 0 };
+    const floorIndex = this.due(parts, isFull, oldBefore);
     if (floorIndex <= localLog.floor.index) return;
     this.log.leading?.proposeTrim(floorIndex);
+    this.nextPollFloor = localLog.floor.index + 1;
   }
 
   /** Whether the pairs' bytes are not known yet, or some of them are in the store twice. */
@@ -62,17 +71,19 @@ export class Retention {
     return pairs.isUsed && leading !== null && (!leading.pairs.isKnown || leading.copies.isTrimming);
   }
 
-  private pauseMs(isFull: boolean): number {
-    if (this.excess > 0) return RETAIN_EXCESS_POLL_MS;
-    // Copies take time, in which the log grows on. So they begin soon.
-    const isUrgent = isFull || (this.retain.bytes !== undefined && this.log.pairs.isUsed);
-    return isUrgent ? RETAIN_FULL_POLL_MS : RETAIN_POLL_MS;
+  private isPollDue(now: number, isFull: boolean): boolean {
+    const { localLog, readIndex } = this.log;
+    const waited = now - this.polledAt;
+    if (waited >= RETAIN_POLL_MS || localLog.floor.index >= this.nextPollFloor) return true;
+    if (waited >= RETAIN_EXCESS_POLL_MS && this.excess > 0) return true;
+    const grows = this.retain.bytes !== undefined && (readIndex ?? 0) > this.polled.commitIndex;
+    if (waited >= RETAIN_FULL_POLL_MS && (isFull || grows)) return true;
+    return grows && (this.store.trimmable().at(-1)?.last ?? 0) > this.polled.lastFileEnd;
   }
 
   /** The index up to which nothing is retained, the last of a file; 0 where that is none. */
-  private due(isFull: boolean, oldBefore: number | null): number {
+  private due(parts: readonly LogPart[], isFull: boolean, oldBefore: number | null): number {
     const { localLog, pairs } = this.log;
-    const parts = this.store.trimmable();
     let tooMany = this.excess;
     if (this.retain.bytes !== undefined) {
       let kept = -pairs.index.heldBytes(0, parts.at(-1)?.last ?? 0);

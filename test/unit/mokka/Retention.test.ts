@@ -118,13 +118,28 @@ test('a trim may leave exactly the limit of logs, bytes or remembered pushes', (
   expect(new Retained({ logs: 1 }, 42).look()).toBe(50);
 });
 
-test('retention polls again no sooner than a minute later', () => {
+test('retention polls again after its trim, and then no sooner than a minute later', () => {
   const retained = new Retained({ logs: 45 });
   expect(retained.look()).toBe(50);
+  retained.look(0);
+  retained.look(RETAIN_POLL_MS - 1);
+  expect(retained.looks).toBe(2);
+  retained.look(1);
+  expect(retained.looks).toBe(3);
+});
+
+test('retain.bytes trims as soon as a file is closed, and an idle leader does not ask its store', () => {
+  const retained = new Retained({ bytes: 9000 });
+  expect(retained.look()).toBe(0);
   retained.look(RETAIN_POLL_MS - 1);
   expect(retained.looks).toBe(1);
-  retained.look(1);
-  expect(retained.looks).toBe(2);
+  retained.bus.propose('a', 101);
+  retained.bus.settle('a');
+  expect(retained.look(0)).toBe(0);
+  retained.bus.propose('a', 102);
+  retained.bus.settle('a');
+  retained.parts.push({ last: 100, bytes: 1000 });
+  expect(retained.look(0)).toBe(10);
 });
 
 test('a leader that hands over, or has not committed in its term yet, proposes no trim', () => {
@@ -138,10 +153,10 @@ test('a leader that hands over, or has not committed in its term yet, proposes n
   expect([fresh.look(), fresh.looks]).toEqual([0, 0]);
 });
 
-test('one poll trims a limited number of files, and a follower trims none', () => {
+test('one poll trims a limited number of files, the next comes at once, and a follower trims none', () => {
   const retained = new Retained({ logs: 1 });
   retained.parts = Array.from({ length: 80 }, (_, at) => ({ last: at + 1, bytes: 10 }));
-  expect(retained.look()).toBe(RETAIN_PARTS_A_POLL);
+  expect([retained.look(), retained.look(0)]).toEqual([RETAIN_PARTS_A_POLL, 80]);
   const follower = new Retained({ logs: 1 });
   follower.bus.log('a').follow(2, 'b');
   expect(follower.look()).toBe(0);
@@ -150,12 +165,12 @@ test('one poll trims a limited number of files, and a follower trims none', () =
 test('while disks are full, retention polls every second, and trims remembered entries too', () => {
   const retained = new Retained({ logs: 1 }, 35);
   expect(retained.look()).toBe(60);
-  expect(retained.look(RETAIN_FULL_POLL_MS)).toBe(60);
+  expect([retained.look(0), retained.look(RETAIN_FULL_POLL_MS)]).toEqual([60, 60]);
   const { bus } = retained;
   for (const name of bus.names) bus.store(name).room = 'full';
   for (const name of bus.names) bus.log(name).tick(bus.now);
   bus.settle('a');
-  expect(retained.look(RETAIN_FULL_POLL_MS - 1)).toBe(90);
+  expect([retained.look(0), retained.look(0)]).toEqual([90, 90]);
   retained.parts.push({ last: 95, bytes: 1000 });
   expect(retained.look(RETAIN_FULL_POLL_MS - 1)).toBe(90);
   expect(retained.look(1)).toBe(95);
