@@ -61,6 +61,7 @@ const TRIM = {
   method: 'POST',
   headers: { 'content-type': 'application/json' },
   doubt: 'an earlier try may have trimmed the log, or may still do so: it is safe to try again',
+  finalCode: 'STORE_FULL',
 } as const;
 
 /** All clients of a process share these. A new client has no answers of its own to judge by. */
@@ -204,8 +205,8 @@ export class LogClient {
    * Removes the logs up to and including this index, on every node and for ever. It needs a token with the scope
    * admin. Resolves when the node that answers has done it. Repeating it does no harm.
    *
-   * @throws RequestError NOT_FOUND when there is no such log yet; the signal's reason, after which the logs may be
-   * trimmed.
+   * @throws RequestError NOT_FOUND when there is no such log yet; STORE_FULL when the copies of pairs do not fit; the signal's
+   * reason. After the last two, some logs may be trimmed.
    */
   async trim(index: number, options: RequestOptions = {}): Promise<Trimmed> {
     this[CALLS].check('trim', options);

@@ -1,6 +1,7 @@
 import { answerOf, type NodeAnswer } from './answers';
 import { AnswerTimes } from './AnswerTimes';
 import { BusyNodes } from './BusyNodes';
+import { RequestError, type RequestErrorCode } from './clientErrors';
 import { CLIENT_SEARCH_PROBE_MS } from './clientLimits';
 import type { Endpoints } from './Endpoints';
 import { HttpRequest } from './HttpRequest';
@@ -29,6 +30,8 @@ export interface RequestContent {
    * succeeded, or may yet.
    */
   readonly doubt?: string;
+  /** An error that says what all tries together have done, and so ends that doubt. */
+  readonly finalCode?: RequestErrorCode;
 }
 
 /** Sends requests to the given endpoints, and to no other address. */
@@ -76,6 +79,7 @@ export class NodeRequests {
           onDoubt,
         });
       } catch (thrown) {
+        if (thrown instanceof RequestError && thrown.code === content.finalCode) throw thrown;
         await retries.pause(thrown, this.endpoints.retryAfter(), content.doubt);
       }
     }

@@ -35,7 +35,7 @@ export function isCode(text: unknown): text is RequestErrorCode {
 
 /**
  * A failed request. With UNKNOWN_OUTCOME and INTERNAL, and for an append with STALE_NONCE, it may have been done.
- * With any other code it was not. The message says what happened and what to do.
+ * A trim with STORE_FULL may be partly done. With any other code it was not done. The message says what happened and what to do.
  */
 export class RequestError extends Error {
   override readonly name: string = 'RequestError';

@@ -30,6 +30,18 @@ export const COPY_PAUSE_MS = 8;
 /** After this time without a push, ms, a leader copies at full speed. Before, it makes small steps, which delay a push little. */
 export const COPY_QUIET_MS = 250;
 
+/**
+ * How long a trim waits for the space for its next copies before it fails, ms. Each node checks its disk only once a second, and a
+ * leader whose disk is the short one hands over after FULL_LEADER_HANDOVER_MS.
+ */
+export const COPY_SPACE_WAIT_MS = 3000;
+
+/** For this time after such a failure, ms, a request for a trim fails without a wait. Nodes repeat their requests far more often. */
+export const COPY_FAILURE_KEPT_MS = 2000;
+
+/** A store without room takes deletes until its log has this many logs. They take about a MiB at most. */
+export const DELETES_AFTER_TRIM = 1024;
+
 /** Retention copies at most this many bytes for each byte that the trim frees. So it cannot copy the same pairs for ever. */
 export const COPIED_PER_FREED_MAX = 8;
 

@@ -56,6 +56,12 @@ export const ANSWER_HEARTBEATS = 4;
 export const NO_ROOM_PAUSE_MS = 1000;
 
 /**
+ * A follower reports a change of its disk's space by itself only after this time without an answer, ms. If the report crosses an
+ * append to a disk without room, the leader takes it for a refusal, and pauses.
+ */
+export const SPACE_REPORT_MS = 200;
+
+/**
  * The least time between two probes of new processes of one follower, ms. No real process starts faster, and each one
  * that has lost its disk costs the log an empty entry.
  */

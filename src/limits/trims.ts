@@ -1,5 +1,7 @@
 /** When a leader trims the log, and the clocks that this depends on. */
 
+import { MiB } from './bytes';
+
 /**
  * When clocks differ by more than this, ms, one of them is wrong: a machine drifts less in a month. Time zones that
  * are mixed up differ by half an hour at least.
@@ -25,11 +27,20 @@ export const CLOCK_SAME_JUMP_MS = 1000;
 export const RETAIN_POLL_MS = 60_000;
 export const RETAIN_PARTS_A_POLL = 64;
 
+/** For each uncommitted byte, disks must have this many to spare: one in the journal, one in a segment, and one as a margin. */
+export const SPARE_PER_UNCOMMITTED = 3;
+
+/**
+ * A follower reports the space on its disk only below this, bytes. It is enough for the copies of one file, and for
+ * UNCOMMITTED_BYTES_MAX.
+ */
+export const AMPLE_SPACE_BYTES = 256 * MiB;
+
 /** Trims that may wait for a node's leader. A person or a supervisor asks for one now and then. */
 export const TRIMS_WAITING_MAX = 16;
 
 /**
- * How often a leader trims by `settings.retain` while disks are full, or by `retain.bytes` in a log with pairs, ms. Each
+ * How often a leader trims by `settings.retain` while disks are full, or by `retain.bytes` while the log grows, ms. Each
  * check is a walk over file names and holders in memory.
  */
 export const RETAIN_FULL_POLL_MS = 1000;

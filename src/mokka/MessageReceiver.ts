@@ -68,6 +68,7 @@ export class MessageReceiver {
         break;
       case 'trim':
       case 'trimRefused':
+      case 'trimFailed':
         trims.receive(from, message);
         break;
       case 'changeMembers':

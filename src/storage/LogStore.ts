@@ -26,6 +26,16 @@ export interface HardState {
  */
 export type Room = 'some' | 'full' | 'none';
 
+/** The space on a store's disk, whatever its settings allow. */
+export interface Space {
+  /** Bytes of entries that the disk can still take. */
+  readonly freeBytes: number;
+  /** Bytes of the present pairs in the store's first file. A trim must copy them before it frees anything. */
+  readonly keptBytes: number;
+  /** Whether the space of trimmed files is still to come. */
+  readonly isFreeing: boolean;
+}
+
 /**
  * Called when appended entries are on disk, or with the failure because of which they may never be. After a failure
  * every other call throws it.
@@ -71,7 +81,7 @@ export interface StoredCheckpoint {
 
 /** A store's optional services for pairs. */
 export interface PairSupport {
-  /** From now on the store is `full` this many bytes earlier, so that a trim has room for its copies. */
+  /** From now on the store keeps this many bytes from users, so that a trim has room for its copies. */
   keepRoom?(bytes: number): void;
   /** If left out, each start reads the whole log. */
   readonly checkpoint?: StoredCheckpoint;
@@ -122,9 +132,11 @@ export interface LogStore {
   readonly fill: number;
   /**
    * With room `none`: whether the disk has no space even for logs that the cluster needs on this node to have a
-   * quorum. If left out, it has.
+   * quorum. If left out, it has. A node reads this only if the store has no {@link space}.
    */
   readonly isExhausted?: boolean;
+  /** @internal */
+  readonly space?: Space | undefined;
 
   /** Bytes to remove so that the store stays below the limit in its settings. If left out, none. */
   readonly excess?: number;

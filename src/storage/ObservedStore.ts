@@ -5,7 +5,16 @@ import type { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { Membership } from '../api';
 import { firstOfKey } from './firstOfKey';
-import type { HardState, LogPart, LogStore, PairSupport, Room, StoredReceipts, Told } from './LogStore';
+import type {
+  HardState,
+  LogPart,
+  LogStore,
+  PairSupport,
+  Room,
+  Space,
+  StoredReceipts,
+  Told,
+} from './LogStore';
 import type { MemberRegister } from './MemberRegister';
 
 /** The kind of a write. `close` writes everything that is left. */
@@ -98,6 +107,11 @@ export class ObservedStore implements LogStore {
 
   get isExhausted(): boolean {
     return this.store.isExhausted === true;
+  }
+
+  /** @internal */
+  get space(): Space | undefined {
+    return this.store.space;
   }
 
   get excess(): number {

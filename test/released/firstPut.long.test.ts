@@ -29,6 +29,8 @@ test('the first put is refused while a member runs 0.4.0, and afterwards ends th
 
     await cluster.node(old).kill();
     await cluster.leader();
+    await expect(pairs.put('flag', 'on', { ifIndex: 7 })).rejects.toMatchObject({ code: 'CONDITION_FAILED' });
+    expect((await cluster.infos()).map(({ level }) => level)).toEqual([0, 0]);
     await pairs.put('flag', 'on');
     const refused = http.start(old, RELEASED.node);
     await until(

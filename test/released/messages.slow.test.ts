@@ -96,6 +96,24 @@ const SAMPLES: { readonly [Type in keyof Messages]: Samples<Messages[Type]> } = 
         '9a 02 07 b038633839356136663130613165323639 02 c2 05 04 05 c2 a46e6f6e65',
       ],
     ],
+    11: [
+      [
+        {
+          type: 'appended',
+          term: 7,
+          incarnation: SESSION,
+          epoch: 2,
+          success: true,
+          matchIndex: 5,
+          divergedAt: null,
+          commitIndex: 5,
+          voter: true,
+          room: 'none',
+          space: { freeBytes: 300, keptBytes: 9, isFreeing: true },
+        },
+        '9b 02 07 b038633839356136663130613165323639 02 c3 05 c0 05 c3 a46e6f6e65 93 cd012c 09 c3',
+      ],
+    ],
   },
   readmit: {
     7: [
@@ -298,6 +316,9 @@ const SAMPLES: { readonly [Type in keyof Messages]: Samples<Messages[Type]> } = 
   },
   trim: { 7: [[{ type: 'trim', logNumber: 20 }, '92 0b 14']] },
   trimRefused: { 7: [[{ type: 'trimRefused', logNumber: 20 }, '92 0c 14']] },
+  trimFailed: {
+    11: [[{ type: 'trimFailed', logNumber: 20, floor: 7, missingBytes: 300 }, '94 14 14 07 cd012c']],
+  },
 };
 
 interface Sample {

@@ -1,6 +1,6 @@
 import { invariant } from '../../errors';
 import { FLUSH_BYTES_MAX, RECEIPTS_SENT_MAX, REMEMBER_STEP_BYTES } from '../../limits/log';
-import { TRIM_SEARCH_STEP_ENTRIES } from '../../limits/trims';
+import { AMPLE_SPACE_BYTES, TRIM_SEARCH_STEP_ENTRIES } from '../../limits/trims';
 import { encodeCopy, type StoredPair } from '../../entry/copy';
 import {
   buildEntry,
@@ -19,7 +19,7 @@ import type { Receipts } from '../../entry/Receipts';
 import { restoredIdentity } from '../../entry/RestoredEnd';
 import { encodeTrim } from '../../entry/trim';
 import { firstOfKey } from '../../storage/firstOfKey';
-import type { LogStore, Room, Told } from '../../storage/LogStore';
+import type { LogStore, Room, Space, Told } from '../../storage/LogStore';
 import { chainFault } from '../../storage/storeRules';
 import { Deque } from '../../collections/Deque';
 import type { LogLimits } from '../context';
@@ -28,6 +28,9 @@ import { PendingTrims } from './PendingTrims';
 import { RecentEntries } from './RecentEntries';
 import { RememberedPushes } from './RememberedPushes';
 import { WatchedKeys } from './WatchedKeys';
+
+const NO_SPACE: Space = { freeBytes: 0, keptBytes: 0, isFreeing: false };
+const AMPLE_SPACE: Space = { ...NO_SPACE, freeBytes: AMPLE_SPACE_BYTES };
 
 /** A push on its way into the log. */
 export interface StagedPush {
@@ -143,6 +146,19 @@ export class LocalLog {
   /** Which entries this node's disk has room for. */
   get room(): Room {
     return this.store.room;
+  }
+
+  /** The space on this node's disk; null while it is ample, and the store has some room. */
+  get space(): Space | null {
+    const { store } = this;
+    const space = store.space ?? (store.isExhausted === true ? NO_SPACE : AMPLE_SPACE);
+    if (space.freeBytes < AMPLE_SPACE_BYTES) return space;
+    return store.room === 'none' ? AMPLE_SPACE : null;
+  }
+
+  /** Bytes of the entries that this leader has made, and that are not committed yet. */
+  get uncommittedBytes(): number {
+    return this.uncommitted.bytes;
   }
 
   /** Whether {@link save} has something to do. */

@@ -1,7 +1,7 @@
 import type { MemberChange } from '../../api';
 import { type Entry, ENTRY_NUMBER_MAX, entryHash, type PushId } from '../../entry/Entry';
 import type { Receipts } from '../../entry/Receipts';
-import type { Room } from '../../storage/LogStore';
+import type { Room, Space } from '../../storage/LogStore';
 import type { PushedEntry } from '../../entry/LogPoint';
 
 /**
@@ -25,6 +25,7 @@ type RequestMessage =
   | LagsMessage
   | TrimMessage
   | TrimRefusedMessage
+  | TrimFailedMessage
   | ChangeMembersMessage
   | MembersChangedMessage;
 
@@ -68,6 +69,8 @@ export interface AppendedMessage {
   readonly voter: boolean;
   /** Which entries the follower's disk has room for. */
   readonly room: Room;
+  /** Left out while the disk has ample space and some room. Since protocol 11. */
+  readonly space?: Space;
 }
 
 /** Makes a process of a rejoining member a voter again, if its log reaches `index`. */
@@ -190,6 +193,16 @@ export interface TrimMessage {
 export interface TrimRefusedMessage {
   readonly type: 'trimRefused';
   readonly logNumber: number;
+}
+
+/** The copies of pairs that a trim needs do not fit, so the leader has cancelled its rest. Since protocol 11. */
+export interface TrimFailedMessage {
+  readonly type: 'trimFailed';
+  readonly logNumber: number;
+  /** The number of the last trimmed log. */
+  readonly floor: number;
+  /** The bytes of copies that the disks of a quorum have no space for. */
+  readonly missingBytes: number;
 }
 
 /** A user of a follower asks to change the members, or to see them as the leader knows them. Since protocol 8. */

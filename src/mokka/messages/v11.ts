@@ -1,13 +1,18 @@
-/** Protocol version 11, the latest. A forwarded push has its serial, and the answer repeats it. */
-
+/**
+ * Protocol version 11, the latest. A forwarded push has its serial, and the answer repeats it. A follower reports the space on its
+ * disk, and a leader that the copies of a trim do not fit.
+ */
+import { z } from 'zod';
 import { ProtocolError } from '../../errors';
-import type { Codecs, MessageCodec } from './fields';
+import { messageCodec, number, type Codecs, type MessageCodec } from './fields';
 import {
   isWholeNumber,
   type AnswersMessage,
+  type AppendedMessage,
   type ForwardInOrderMessage,
   type ForwardMessage,
   type OfCall,
+  type TrimFailedMessage,
 } from './LogMessage';
 import { VERSION_10 } from './v10';
 
@@ -46,4 +51,48 @@ const forward = withSerials(VERSION_10.forward, ({ pushes }) => pushes);
 const forwardInOrder = withSerials(VERSION_10.forwardInOrder, ({ pushes }) => pushes);
 const answers = withSerials(VERSION_10.answers, ({ committed, refused }) => [...committed, ...refused]);
 
-export const VERSION_11 = { ...VERSION_10, forward, forwardInOrder, answers } satisfies Codecs;
+const spaceSchema = z.tuple([number, number, z.boolean()]);
+
+/** As in version 7. With a `space`, there is one more list: its three fields. */
+const appended: MessageCodec<AppendedMessage> = {
+  tag: VERSION_10.appended.tag,
+  toWire: (message) => {
+    const { space } = message;
+    const fields = VERSION_10.appended.toWire(message);
+    return space === undefined ? fields : [...fields, [space.freeBytes, space.keptBytes, space.isFreeing]];
+  },
+  fromWire: (wire) => {
+    const fields: unknown[] = Array.isArray(wire) ? wire : [];
+    if (!Array.isArray(fields.at(-1))) return VERSION_10.appended.fromWire(wire);
+    const { data } = spaceSchema.safeParse(fields.at(-1));
+    if (data === undefined) throw new ProtocolError('a log message is malformed: its space has other fields');
+    const [freeBytes, keptBytes, isFreeing] = data;
+    return {
+      ...VERSION_10.appended.fromWire(fields.slice(0, -1)),
+      space: { freeBytes, keptBytes, isFreeing },
+    };
+  },
+};
+
+const TRIM_FAILED = 20;
+
+const trimFailed = messageCodec({
+  tag: TRIM_FAILED,
+  schema: z.tuple([z.literal(TRIM_FAILED), number, number, number]),
+  toWire: (message: TrimFailedMessage) => [
+    TRIM_FAILED,
+    message.logNumber,
+    message.floor,
+    message.missingBytes,
+  ],
+  fromWire: (wire) => ({ type: 'trimFailed', logNumber: wire[1], floor: wire[2], missingBytes: wire[3] }),
+});
+
+export const VERSION_11 = {
+  ...VERSION_10,
+  forward,
+  forwardInOrder,
+  answers,
+  appended,
+  trimFailed,
+} satisfies Codecs;

@@ -58,13 +58,14 @@ export class CommittedPairs {
     }
     if (this.loading === null) this.readEntries();
     else this.load(this.loading);
+    if (floor.index >= this.index.firstFileEnd) this.findFirstFile();
     this.keepRoom();
   }
 
   /** Called every few ms. */
   tick(): void {
     if (!this.isUsed || this.loading !== null) return;
-    this.index.setFirstFileEnd(this.store.trimmable()[0]?.last ?? Infinity);
+    this.findFirstFile();
     this.keepRoom();
     this.checkpoints.tick(this.index, this.indexedTo);
   }
@@ -74,9 +75,13 @@ export class CommittedPairs {
     this.store.pairs?.keepRoom?.(this.index.heldInFirstFile);
   }
 
+  private findFirstFile(): void {
+    this.index.setFirstFileEnd(this.store.trimmable()[0]?.last ?? Infinity);
+  }
+
   private beginAtFloor(): void {
     this.index = new PairIndex();
-    this.index.setFirstFileEnd(this.store.trimmable()[0]?.last ?? Infinity);
+    this.findFirstFile();
     this.indexedTo = this.log.floor.index;
     this.loading = this.isUsed ? this.checkpoints.load(this.index) : null;
   }

@@ -44,10 +44,10 @@ export class LeaderPairs {
     return this.committed.unread <= PAIR_WAIT_ENTRIES_MAX && this.pairLevel.obstacle === null;
   }
 
-  /** A put or delete waits. Raises the cluster's level, if a quorum is not known to have it. */
+  /** A put or delete waits. Raises the cluster's level, if a quorum is not known to have it. That waits until the push can be checked. */
   prepare(): void {
     this.isWanted = true;
-    if (this.level !== 'unknown' || this.pairLevel.obstacle !== null) return;
+    if (this.level !== 'unknown' || !this.isKnown || this.pairLevel.obstacle !== null) return;
     this.level = 'asked';
     this.pairLevel.raise((isSaved) => {
       this.level = isSaved ? 'saved' : 'unknown';
@@ -67,6 +67,12 @@ export class LeaderPairs {
   /** The index of the last put, delete or committed copy of a key. */
   holderOf(key: Buffer): number {
     return this.pairOf(nameOf(key)).holder;
+  }
+
+  /** The bytes of the pair that a push names, if the next trim must copy it; else 0. */
+  keptBytesOf(payload: Buffer): number {
+    const { holder, bytes } = this.pairOf(nameOf(payloadKey(payload)));
+    return holder <= this.committed.index.firstFileEnd ? bytes : 0;
   }
 
   /** Whether the pairs stay within their limits after a put. */

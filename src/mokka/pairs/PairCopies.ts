@@ -4,22 +4,26 @@ import { invariant } from '../../errors';
 import {
   COPIES_A_QUIET_STEP,
   COPIES_A_STEP_MAX,
+  COPY_FAILURE_KEPT_MS,
   COPY_PACE,
   COPY_PAIRS_MAX,
   COPY_PAUSE_MS,
   COPY_QUIET_MS,
   COPY_READ_FACTOR,
+  COPY_SPACE_WAIT_MS,
 } from '../../limits/pairs';
-import type { LogStore } from '../../storage/LogStore';
+import type { LogStore, Space } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
 import type { CommittedPairs } from './CommittedPairs';
 import type { LeaderPairs } from './LeaderPairs';
 
 export interface PairCopiesParts {
   readonly log: LocalLog;
-  readonly store: Pick<LogStore, 'trimmable' | 'isExhausted'>;
+  readonly store: Pick<LogStore, 'trimmable'>;
   readonly committed: CommittedPairs;
   readonly pairs: LeaderPairs;
+  /** See `QuorumRoom.least`. */
+  readonly leastSpace: (valueOf: (space: Space) => number) => number;
   /** Makes the leader's next entry, and returns its index. */
   readonly stageCopy: (pairs: readonly StoredPair[]) => number;
   /** See {@link LocalLog.stageTrim}. */
@@ -29,6 +33,9 @@ export interface PairCopiesParts {
 /**
  * On a leader, for one term: trims a log that has pairs. It copies the pairs of one file to the log's end, trims that file, and goes
  * on with the next. So a trim needs free space for one file at most.
+ *
+ * It begins no copies that the disks of a quorum cannot finish. They would free nothing, and an entry that no quorum can store holds
+ * up all later ones. If the space does not come, the rest of the trim is cancelled.
  */
 export class PairCopies {
   private wantedFloor = 0;
@@ -39,6 +46,10 @@ export class PairCopies {
   private pushedBytes = 0;
   private pushedAt = -Infinity;
   private copiedAt = -Infinity;
+  /** Since when the trim waits for space; null while it does not. */
+  private shortSince: number | null = null;
+  /** When a trim was cancelled; null if that is too long ago to matter. */
+  private failedAt: number | null = null;
 
   constructor(private readonly parts: PairCopiesParts) {}
 
@@ -54,6 +65,14 @@ export class PairCopies {
     this.wantedFloor = Math.max(this.wantedFloor, floorIndex);
   }
 
+  /**
+   * If a trim has just been cancelled, and one up to this index would fail too: the bytes of copies that do not fit. Else 0. So the
+   * requests that nodes repeat learn of the failure, and do not begin the trim again.
+   */
+  failureOf(floorIndex: number): number {
+    return this.failedAt === null ? 0 : this.missingBytes(floorIndex, 'later');
+  }
+
   /** The leader has appended a user's log with this many bytes. */
   pushed(bytes: number): void {
     this.pushedBytes += bytes;
@@ -66,14 +85,41 @@ export class PairCopies {
 
   /** Appends some copies, or a trim. It does nothing until the last copies are committed and indexed. */
   step(now: number): void {
-    const { log, store, committed, pairs, stageTrim } = this.parts;
+    const { log, committed, pairs, stageTrim } = this.parts;
+    if (now - (this.failedAt ?? now) > COPY_FAILURE_KEPT_MS) this.failedAt = null;
     if (!this.isTrimming || !pairs.isKnown) return;
     if (committed.indexedTo < Math.max(this.wantedFloor, this.lastCopy)) return;
     const { firstHolder } = committed.index;
-    const canCopy = store.isExhausted !== true;
-    if (this.nextFloor <= log.floor.index || !canCopy) this.nextFloor = this.floorFor(firstHolder);
+    if (this.nextFloor <= log.floor.index) this.nextFloor = this.floorFor(firstHolder);
+    const shortSince = this.shortSince ?? now;
+    this.shortSince = null;
     if (firstHolder > this.nextFloor) stageTrim(this.nextFloor);
-    else if (canCopy) this.copyIfDue(now);
+    else if (this.missingBytes(this.wantedFloor, 'now') === 0) this.copyIfDue(now);
+    // The files of a follower may end elsewhere than this node's, so this may free one.
+    else if (firstHolder - 1 > log.floor.index) stageTrim(firstHolder - 1);
+    else if (this.missingBytes(this.wantedFloor, 'later') === 0) return;
+    else if (now - shortSince < COPY_SPACE_WAIT_MS) this.shortSince = shortSince;
+    else {
+      this.wantedFloor = this.nextFloor = 0;
+      this.failedAt = now;
+    }
+  }
+
+  /**
+   * The bytes of copies that a quorum has no space for, until the first file of each is free or the floor is reached. For `later`, a
+   * disk that is still freeing trimmed files misses none.
+   */
+  private missingBytes(floorIndex: number, when: 'now' | 'later'): number {
+    const { committed, leastSpace } = this.parts;
+    const { index } = committed;
+    if (index.firstHolder > floorIndex) return 0;
+    const first = index.holders.get(index.firstHolder);
+    const leftBy = (wanted: number): number =>
+      leastSpace(({ freeBytes, keptBytes, isFreeing }) =>
+        isFreeing && when === 'later' ? Infinity : freeBytes - Math.max(first, Math.min(keptBytes, wanted)),
+      );
+    // The sum walks over all holders, so it is left out while whole files fit.
+    return leftBy(Infinity) >= 0 ? 0 : Math.max(0, -leftBy(index.heldBytes(0, floorIndex)));
   }
 
   /** Files without pairs go first, because that frees space for the copies. */
@@ -114,12 +160,14 @@ export class PairCopies {
     if (bytes > 0) this.lastCopy = stageCopy(chosen);
   }
 
-  /** The pairs that the next trim would remove, from the first holders. */
+  /** The pairs that the next trim would remove, from the first holders, as far as their copies fit. */
   private *presentPairs(readBytesMax: number): Generator<StoredPair> {
-    const { log, committed, pairs } = this.parts;
+    const { log, committed, pairs, leastSpace } = this.parts;
     let readBytes = 0;
-    for (const [holder] of committed.index.holders) {
-      if (holder > this.nextFloor || readBytes >= readBytesMax) return;
+    let spaceLeft = leastSpace(({ freeBytes }) => freeBytes);
+    for (const [holder, heldBytes] of committed.index.holders) {
+      spaceLeft -= heldBytes;
+      if (holder > this.nextFloor || readBytes >= readBytesMax || spaceLeft < 0) return;
       const entry = log.entryAt(holder);
       invariant(entry !== null, () => `the holder ${holder} is trimmed`);
       readBytes += entry.bytes.length;

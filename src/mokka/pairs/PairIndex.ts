@@ -43,8 +43,9 @@ export class PairIndex {
   keyBytes = 0;
   /** {@link heldBytes} of the entries up to the end of the log's first file. */
   heldInFirstFile = 0;
+  /** See {@link setFirstFileEnd}. */
+  firstFileEnd = Infinity;
 
-  private firstFileEnd = Infinity;
   private locations = new Float64Array(SLOT_LENGTH);
   private readonly slots = new Map<string, number>();
   private readonly sortedSlots = new BTree<string, number>([], (a, b) => (a < b ? -1 : a === b ? 0 : 1));

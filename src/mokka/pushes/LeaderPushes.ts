@@ -28,12 +28,11 @@ interface WaitingPush extends Proposal, OfCall {
 /** Pushes that wait for the leader's log, either of its own users or of one peer. */
 export interface PushSource {
   /**
-   * Removes and returns the next push for the log. Returns null if none can be proposed now: none waits, or the last log
-   * of its key is not known yet.
+   * Removes and returns the next push for the log. Returns null if none waits, or the next one is not ready.
    *
    * @param now monotonic ms
    */
-  nextProposal(now: number): WaitingPush | null;
+  nextProposal(now: number, isReady: (push: WaitingPush) => boolean): WaitingPush | null;
 }
 
 /**
@@ -89,7 +88,7 @@ export class PushIntake {
     const { sources, log } = this;
     for (let empty = 0; empty < sources.length && log.hasCapacity; this.turn++) {
       const source = sources[this.turn % sources.length];
-      const push = source?.pushes.nextProposal(now) ?? null;
+      const push = source?.pushes.nextProposal(now, this.isReady) ?? null;
       if (source === undefined || push === null) empty++;
       else {
         empty = 0;
@@ -104,9 +103,17 @@ export class PushIntake {
     this.positions.clear();
   }
 
+  /** The log prepares nothing for a push that will be dropped. For a first put, that would raise the cluster's level. */
+  private readonly isReady = (push: WaitingPush): boolean =>
+    this.isDropped(push) || this.log.canPropose(push);
+
+  private isDropped({ order }: WaitingPush): boolean {
+    return order !== null && !this.positions.allows(order);
+  }
+
   private propose(push: WaitingPush, pusher: string | null): void {
     const { order } = push;
-    if (order !== null && !this.positions.allows(order)) return;
+    if (this.isDropped(push)) return;
     const result = this.resultOf(push, pusher);
     if (order !== null && typeof result !== 'string' && !isFailedCondition(result))
       this.positions.appended(order);
@@ -129,7 +136,7 @@ class ForwardedQueue implements PushSource {
   private bytes = 0;
 
   constructor(
-    private readonly log: Pick<ReplicatedLog, 'canPropose' | 'prefetchKey'>,
+    private readonly log: Pick<ReplicatedLog, 'prefetchKey'>,
     private readonly limits: LogLimits,
   ) {}
 
@@ -141,9 +148,9 @@ class ForwardedQueue implements PushSource {
     this.log.prefetchKey(push);
   }
 
-  nextProposal(): WaitingPush | null {
+  nextProposal(_now: number, isReady: (push: WaitingPush) => boolean): WaitingPush | null {
     const push = this.pushes.at(0);
-    if (push === undefined || !this.log.canPropose(push)) return null;
+    if (push === undefined || !isReady(push)) return null;
     this.pushes.shift();
     this.bytes -= push.payload.length;
     return push;

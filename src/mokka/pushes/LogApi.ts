@@ -214,11 +214,11 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /** On the leader: the next push for its log, which counts as sent now. See {@link PushSource}. */
-  nextProposal(now: number): PendingPush | null {
+  nextProposal(now: number, isReady?: (push: PendingPush) => boolean): PendingPush | null {
     if (!this.endDue(now)) return null;
     const push = this.unsent.nextProposal();
     const { log } = this.parts;
-    if (push === undefined || !log.canPropose(push)) return null;
+    if (push === undefined || !(isReady?.(push) ?? log.canPropose(push))) return null;
     this.unsent.sent(push, now, log.clusterCommitIndex);
     return push;
   }

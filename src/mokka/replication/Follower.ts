@@ -1,9 +1,11 @@
+import { isDeepStrictEqual } from 'node:util';
 import { invariant, ProtocolError } from '../../errors';
-import { READERS_REPORT_MS } from '../../limits/replication';
+import { READERS_REPORT_MS, SPACE_REPORT_MS } from '../../limits/replication';
 import { entryHash, EntryKind, type Entry } from '../../entry/Entry';
+import { framedBytes } from '../../entry/entryFrames';
 import type { LogPoint } from '../../entry/LogPoint';
 import { Receipts } from '../../entry/Receipts';
-import type { LogStore, Room } from '../../storage/LogStore';
+import type { LogStore, Room, Space } from '../../storage/LogStore';
 import type { AppendMessage, LeaderMessage, ReadmitMessage } from '../messages/LogMessage';
 import type { Outbox } from '../context';
 import type { LocalLog } from '../log/LocalLog';
@@ -39,6 +41,9 @@ export class Follower {
   private divergence: Divergence | null = null;
   /** The room on this node's disk that was last reported to the leader. */
   private reportedRoom: Room | null = null;
+  private reportedSpace: Space | null = null;
+  /** The first tick after that report, monotonic ms; null: there was none yet. */
+  private reportedAt: number | null = null;
   /** When this node last reported its readers to the present leader, monotonic ms. */
   private reportedReadersAt = -Infinity;
   /** Whether an answer to the leader waits for the disk. {@link saved} then sends it. */
@@ -126,12 +131,15 @@ export class Follower {
   }
 
   /**
-   * Reports to the leader if the disk became full or has room again. Answers to appends report that too, but there may
+   * Reports to the leader if the disk's room has changed, or its space while that is short. Answers to appends report that too, but there may
    * be none to send.
    */
-  reportRoom(): void {
-    const { agreedLeader } = this;
-    if (agreedLeader !== null && this.reportedRoom !== null && this.reportedRoom !== this.log.room)
+  reportRoom(now: number): void {
+    const { agreedLeader, reportedRoom, reportedSpace } = this;
+    if (agreedLeader === null || reportedRoom === null) return;
+    const { room, space } = this.log;
+    const isQuiet = now - (this.reportedAt ??= now) >= SPACE_REPORT_MS;
+    if (room !== reportedRoom || (isQuiet && !isDeepStrictEqual(space, reportedSpace)))
       this.answer(agreedLeader, true, this.heldIndex);
   }
 
@@ -173,14 +181,14 @@ export class Follower {
 
   /**
    * Whether this node may store these entries. A disk without room takes logs and copies only if the cluster needs them
-   * there, and only while there is some space at all.
+   * there, and only if they fit.
    */
   private mayStore(entries: readonly Entry[]): boolean {
-    const { log, options } = this;
+    const { log } = this;
     if (log.room !== 'none') return true;
     const last =
       entries.findLast(({ kind }) => kind === EntryKind.Log || kind === EntryKind.Copy)?.index ?? 0;
-    return last === 0 || (last <= this.neededIndex && options.store.isExhausted !== true);
+    return last === 0 || (last <= this.neededIndex && framedBytes(entries) <= (log.space?.freeBytes ?? 0));
   }
 
   /**
@@ -348,7 +356,7 @@ export class Follower {
     matchIndex: number,
     divergedAt: number | null = null,
   ): void {
-    const { room } = this.log;
+    const { room, space } = this.log;
     this.options.outbox.send(leader, {
       type: 'appended',
       term: this.term,
@@ -360,8 +368,11 @@ export class Follower {
       commitIndex: this.log.commitIndex,
       voter: this.options.store.membership === 'voter',
       room,
+      ...(space !== null && { space }),
     });
     this.reportedRoom = room;
+    this.reportedSpace = space;
+    this.reportedAt = null;
   }
 }
 

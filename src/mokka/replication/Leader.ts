@@ -1,18 +1,20 @@
 import { invariant, ProtocolError } from '../../errors';
 import { FLUSH_BYTES_MAX } from '../../limits/log';
 import { APPEND_BYTES_MAX, CATCH_UP_FACTOR, READERS_REPORT_VALID_MS } from '../../limits/replication';
-import { entryHash, payloadPairWrite, type Entry, type PushId } from '../../entry/Entry';
+import { LENGTH_BYTES } from '../../entry/entryFrames';
+import { ENTRY_BYTES_MIN, entryHash, payloadPairWrite, type Entry, type PushId } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
 import type { LogStore } from '../../storage/LogStore';
 import type { AppendedMessage, Refusal } from '../messages/LogMessage';
 import type { Outbox, Clock } from '../context';
 import type { LocalLog } from '../log/LocalLog';
-import { counts, hasQuorum, quorumValue, type SavedRegisters, type Voters } from '../members/Members';
+import { counts, quorumValue, type SavedRegisters, type Voters } from '../members/Members';
 import type { CommittedPairs } from '../pairs/CommittedPairs';
 import { LeaderPairs } from '../pairs/LeaderPairs';
 import { PairCopies } from '../pairs/PairCopies';
 import type { PairLevel } from '../pairs/PairLevel';
 import { Progress } from './Progress';
+import { QuorumRoom, spareOf } from './QuorumRoom';
 
 export interface LeaderOptions {
   readonly outbox: Outbox;
@@ -95,7 +97,7 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
  * The floor. Trimmed entries are never sent again. A follower that lacks some of them gets the floor and the entries
  * after it. Its log then begins at that floor.
  *
- * Room. Followers report in their answers which entries their disks have room for. If a quorum answers but no quorum
+ * Room. Followers report in their answers which entries their disks have room for ({@link QuorumRoom}). If a quorum answers but no quorum
  * has room for logs of users, pushes are refused, and nothing of them is stored. Elections, reads, trims and deletes continue. A
  * follower that reports room `none` gets no entries until it has some room again, or until the leader's floor lets it
  * drop its entries. There are two exceptions:
@@ -112,6 +114,7 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
 export class Leader {
   readonly pairs: LeaderPairs;
   readonly copies: PairCopies;
+  readonly room: QuorumRoom;
   private readonly outbox: Outbox;
   private readonly wallClock: Clock;
   private readonly onCommit: () => void;
@@ -149,6 +152,7 @@ export class Leader {
     this.wallClock = wallClock;
     this.onCommit = onCommit;
     this.savedRegisters = savedRegisters;
+    this.room = new QuorumRoom(members, this.progress, log);
     this.membersChanged();
     this.sendableTo = this.lastTickIndex = log.lastIndex;
     this.firstIndex = this.neededIndex = this.log.stage(term, wallClock.now(), null).index;
@@ -158,6 +162,7 @@ export class Leader {
       store,
       committed,
       pairs: this.pairs,
+      leastSpace: (valueOf) => this.room.least(valueOf),
       stageCopy: (pairs) => (this.neededIndex = log.stageCopy(term, wallClock.now(), pairs).index),
       stageTrim: (floorIndex) => this.stageTrim(floorIndex),
     });
@@ -222,33 +227,12 @@ export class Leader {
     return agreeing < this.members.quorum;
   }
 
-  /** The voters that answer and have the whole log. If some of them have room, only those. */
+  /** The voters that answer and have the whole log. Of those, only the ones whose disks have the most room. */
   get upToDateVoters(): string[] {
-    const voters = [...this.progress].filter(
-      ([, progress]) => this.isActiveVoter(progress) && progress.matchIndex === this.log.lastIndex,
+    const voters = [...this.progress.values()].filter(
+      (progress) => this.isActiveVoter(progress) && progress.matchIndex === this.log.lastIndex,
     );
-    const withRoom = voters.filter(([, { room }]) => room === 'some');
-    return (withRoom.length > 0 ? withRoom : voters).map(([peer]) => peer);
-  }
-
-  /**
-   * Whether too few disks have room for more logs of users:
-   * - `quorum`: a quorum answers, but no quorum has room.
-   * - `leader`: the leader's disk has no room. As far as is known a quorum of others has room, so one of them should
-   *   lead.
-   * - null: there is room, or too few members answer to know.
-   */
-  get fullness(): 'leader' | 'quorum' | null {
-    const isFull = this.log.room !== 'some';
-    const { members, progress } = this;
-    const hasRoom = hasQuorum(
-      members,
-      progress,
-      (each) => isReplicating(each) && each.room === 'some',
-      !isFull,
-    );
-    if (!hasRoom && hasQuorum(members, progress, isReplicating)) return 'quorum';
-    return isFull ? 'leader' : null;
+    return this.room.fittest(voters).map(({ peer }) => peer);
   }
 
   /** The followers whose disks have no room for more logs. */
@@ -269,6 +253,8 @@ export class Leader {
     const found = log.pushes.find(push.id);
     const refused = found === undefined ? this.refusalOf(push) : null;
     if (refused !== null) return refused;
+    if (found === undefined && !this.pairs.takesWrites && payloadPairWrite(push.payload) !== null)
+      return 'NO_LEADER';
     const entry = found === undefined ? this.stagePush(push) : log.answerTo(push.payload, found);
     if (entry === null) return 'NONCE_REUSED';
     if (pusher !== null && entry.index > log.commitIndex)
@@ -276,10 +262,24 @@ export class Leader {
     return entry;
   }
 
+  /**
+   * Whether a put or delete can be proposed now. If not, the leader prepares for it. That raises the cluster's level for good, so it
+   * is left out for a push that will store nothing.
+   */
+  isReadyFor(push: Proposal): boolean {
+    const { log, pairs } = this;
+    if (pairs.takesWrites) return true;
+    const isFirst = pairs.isKnown && !this.committed.isUsed;
+    if (isFirst && (log.pushes.find(push.id) !== undefined || this.refusalOf(push) !== null)) return true;
+    pairs.prepare();
+    return !pairs.isPreparing;
+  }
+
   private stagePush(push: Proposal): Entry {
     const entry = this.log.stage(this.term, (this.proposedAt ??= this.wallClock.now()), push);
     this.pairs.staged(entry, push.payload);
-    if (payloadPairWrite(push.payload) === 'delete' && this.fullness !== null) this.neededIndex = entry.index;
+    if (payloadPairWrite(push.payload) === 'delete' && this.room.fullness !== null)
+      this.neededIndex = entry.index;
     this.copies.pushed(entry.bytes.length);
     return entry;
   }
@@ -299,18 +299,36 @@ export class Leader {
     if (ifLast !== null && ifLast !== log.lastLogNumber)
       return this.failedCondition(ifLast, log.lastLogNumber);
     const write = payloadPairWrite(payload);
-    if (write !== null && !this.pairs.takesWrites) return 'NO_LEADER';
+    if (write !== null && !this.pairs.isKnown) return 'NO_LEADER';
     if (ifKeyLast !== null) {
       const failed =
         write === null ? this.failedByKey(ifKeyLast, payload) : this.failedByPair(ifKeyLast, payload);
       if (failed !== null) return failed;
     }
     if (write === 'put' && !this.pairs.fits(payload)) return 'PAIRS_FULL';
-    const { fullness } = this;
+    const { fullness } = this.room;
     if (fullness === null) return null;
     if (fullness === 'leader') return 'NO_LEADER';
-    // A delete may use the reserve, because no trim frees the space of a present pair.
-    return write === 'delete' && log.room !== 'none' && this.hasQuorumWithRoom ? null : 'STORE_FULL';
+    return write === 'delete' && this.takesDelete(payload) ? null : 'STORE_FULL';
+  }
+
+  /**
+   * Whether a full cluster takes a delete. No trim frees the space of a present pair, so deletes may use the reserve. When that is
+   * gone, a delete must leave the space for the next trim. It is taken if it spares that trim as many bytes as it needs itself. It
+   * is also taken while the log is almost empty, because a trim would not help then.
+   */
+  private takesDelete(payload: Buffer): boolean {
+    const { log, room } = this;
+    if (log.room !== 'none' && room.hasQuorumWithRoom) return true;
+    const bytes = LENGTH_BYTES + ENTRY_BYTES_MIN + payload.length;
+    const pending = log.uncommittedBytes + bytes;
+    if (this.pairs.keptBytesOf(payload) >= bytes)
+      return room.hasSpace(({ freeBytes }) => pending <= freeBytes);
+    const isAlmostEmpty = log.lastLogNumber - log.floor.logNumber < log.limits.DELETES_AFTER_TRIM;
+    return (
+      isAlmostEmpty &&
+      room.hasSpace((space) => pending <= (space.isFreeing ? space.freeBytes : spareOf(space)))
+    );
   }
 
   /** Checks `ifIndex`. If the push requires that there is no pair, the next leader may have deleted it. */
@@ -419,7 +437,7 @@ export class Leader {
       throw new ProtocolError(`a match at ${message.matchIndex}, beyond ${this.log.writtenIndex}`);
     }
     progress.claimed(message.voter);
-    progress.roomReported(message.room, now);
+    progress.roomReported(message.room, message.space ?? null, now);
     if (message.divergedAt !== null) {
       if (message.divergedAt === 0 || message.divergedAt > this.log.writtenIndex)
         throw new ProtocolError(`a difference at ${message.divergedAt}, of ${this.log.writtenIndex} entries`);
@@ -516,14 +534,9 @@ export class Leader {
   /** Returns the index up to which a follower must store entries although its disk has no room; 0 if there are none. */
   private neededTo({ matchIndex }: Progress): number {
     const { floor, commitIndex } = this.log;
-    if (commitIndex < this.neededIndex && !this.hasQuorumWithRoom) return this.neededIndex;
+    if (commitIndex < this.neededIndex && !this.room.hasQuorumWithRoom) return this.neededIndex;
     // A log cannot trim its last entry, so the follower needs one more.
     return floor.index > 0 && matchIndex === floor.index ? floor.index + 1 : 0;
-  }
-
-  /** Whether there is a quorum without the voters that report room `none`. The leader always counts. */
-  private get hasQuorumWithRoom(): boolean {
-    return hasQuorum(this.members, this.progress, (each) => isReplicating(each) && each.room !== 'none');
   }
 
   /**

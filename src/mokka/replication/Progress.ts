@@ -4,7 +4,7 @@ import {
   NO_ROOM_PAUSE_MS,
   PROCESS_MET_MS_MIN,
 } from '../../limits/replication';
-import type { Room } from '../../storage/LogStore';
+import type { Room, Space } from '../../storage/LogStore';
 import type { LogLimits } from '../context';
 
 /**
@@ -55,6 +55,8 @@ export class Progress {
   answeredAt = 0;
   /** Which entries the follower's disk has room for, as it last reported. */
   room: Room = 'some';
+  /** See `Disk.space`. */
+  space: Space | null = null;
   /**
    * Set for a while after the follower has reported that it has no room, or has refused entries: see NO_ROOM_PAUSE_MS.
    */
@@ -144,10 +146,11 @@ export class Progress {
   }
 
   /** The follower reported which entries its disk has room for. */
-  roomReported(room: Room, now: number): void {
+  roomReported(room: Room, space: Space | null, now: number): void {
     if (room !== 'none') this.isPaused = false;
     else if (this.room !== 'none') this.pause(now);
     this.room = room;
+    this.space = space;
   }
 
   /** Called every few ms: ends the pause after NO_ROOM_PAUSE_MS. */
@@ -240,6 +243,7 @@ export class Progress {
     this.lost();
     this.matchIndex = 0;
     this.room = 'some';
+    this.space = null;
     this.incarnation = incarnation;
     this.probeAt = this.metAt + PROCESS_MET_MS_MIN;
     this.metAt = now;

@@ -14,6 +14,7 @@ import {
   type ProposalResult,
   type ReplicationMembers,
 } from './Leader';
+import type { QuorumRoom } from './QuorumRoom';
 
 export interface ReplicatedLogOptions extends LeaderOptions, FollowerOptions {
   readonly limits: LogLimits;
@@ -91,9 +92,9 @@ export class ReplicatedLog {
     return this.leading?.knowsCommitted === true ? this.localLog.commitIndex : null;
   }
 
-  /** On a leader: see {@link Leader.fullness}. */
-  get fullness(): Leader['fullness'] {
-    return this.leading?.fullness ?? null;
+  /** On a leader: see {@link QuorumRoom.fullness}. */
+  get fullness(): QuorumRoom['fullness'] {
+    return this.leading?.room.fullness ?? null;
   }
 
   /**
@@ -185,22 +186,23 @@ export class ReplicatedLog {
 
   /**
    * Whether this node leads, and the limits of {@link LocalLog.hasCapacity} allow another push. Pushes also wait while the
-   * leader prepares for its first put.
+   * leader prepares for its first put, and while short disks have enough in flight.
    */
   get hasCapacity(): boolean {
-    return this.takesPushes && this.localLog.hasCapacity && this.leading?.pairs.isPreparing !== true;
+    const { leading, localLog } = this;
+    if (leading === null || this.handsOver || !localLog.hasCapacity || leading.pairs.isPreparing)
+      return false;
+    return leading.room.allowsInFlight(localLog.uncommittedBytes);
   }
 
   /**
    * Whether the next push of a node can be proposed. If it has a condition on its key, the key's last log must be
    * known. If it is not, {@link searchKeys} looks for it. All trims must be known too, and each call searches further for them.
    */
-  canPropose({ ifKeyLast, payload }: Pick<Proposal, 'ifKeyLast' | 'payload'>): boolean {
+  canPropose(push: Proposal): boolean {
+    const { ifKeyLast, payload } = push;
     if (this.leading === null) return true;
-    if (payloadPairWrite(payload) !== null) {
-      this.leading.pairs.prepare();
-      return !this.leading.pairs.isPreparing;
-    }
+    if (payloadPairWrite(payload) !== null) return this.leading.isReadyFor(push);
     if (ifKeyLast === null) return true;
     return this.localLog.watchKey(payload, true) && this.localLog.findOlderTrims();
   }
@@ -274,7 +276,7 @@ export class ReplicatedLog {
     this.leading?.tick(now);
     this.pairs.tick();
     this.copyPairs(now);
-    this.following.reportRoom();
+    this.following.reportRoom(now);
     this.localLog.rememberOlder();
   }
 

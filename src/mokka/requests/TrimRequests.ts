@@ -2,10 +2,14 @@ import { WaitList } from '../../collections/WaitList';
 import { RequestError } from '../../errors';
 import { READ_CONFIRM_RETRY_MS, TRIMS_WAITING_MAX } from '../../limits';
 import type { TrimApi, Trimmed } from '../../api';
+import { diskBytesFor } from '../../storage/room/StoreRoom';
 import type { NodeContext } from '../context';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import type { TrimMessage, TrimRefusedMessage } from '../messages/LogMessage';
+import type { TrimFailedMessage, TrimMessage, TrimRefusedMessage } from '../messages/LogMessage';
 import type { Gate } from '../pushes/LogApi';
+
+/** Why a leader does not trim. */
+type TrimRefusal = TrimRefusedMessage | TrimFailedMessage;
 
 interface WaitingTrim {
   readonly logNumber: number;
@@ -50,11 +54,13 @@ export class TrimRequests implements TrimApi {
     });
   }
 
-  /** A follower's user asks this node, which leads perhaps; or its leader has no such log. */
-  receive(from: string, { type, logNumber }: TrimMessage | TrimRefusedMessage): void {
-    if (type === 'trimRefused') {
-      if (from === this.log.agreedLeader) this.refused(logNumber);
-    } else if (!this.propose(logNumber)) this.context.outbox.send(from, { type: 'trimRefused', logNumber });
+  /** A follower's user asks this node, which leads perhaps; or its leader refuses. */
+  receive(from: string, message: TrimMessage | TrimRefusal): void {
+    const { outbox } = this.context;
+    if (message.type === 'trim') {
+      const refusal = this.propose(message.logNumber);
+      if (refusal !== null && outbox.supports(from, refusal.type)) outbox.send(from, refusal);
+    } else if (from === this.log.agreedLeader) this.refused(message);
   }
 
   /** Called every few ms: answers trims that are done, ends overdue ones, and asks the leader again. */
@@ -83,20 +89,25 @@ export class TrimRequests implements TrimApi {
   }
 
   /**
-   * On the leader: proposes to trim the logs up to this one. Returns false if there is no such log yet. A trim that is done or
-   * pending is not proposed again.
+   * On the leader: proposes to trim the logs up to this one, or returns why not. A trim that is done or pending is not proposed
+   * again.
    */
-  private propose(logNumber: number): boolean {
-    const { localLog, readIndex, takesPushes } = this.log;
-    if (readIndex === null || !takesPushes || logNumber <= localLog.floor.logNumber) return true;
-    if (logNumber > localLog.committedLogNumber) return false;
-    this.log.leading?.proposeTrim(localLog.indexOfCommitted(logNumber));
-    return true;
+  private propose(logNumber: number): TrimRefusal | null {
+    const { localLog, readIndex, takesPushes, leading } = this.log;
+    const floor = localLog.floor.logNumber;
+    if (leading === null || readIndex === null || !takesPushes || logNumber <= floor) return null;
+    if (logNumber > localLog.committedLogNumber) return { type: 'trimRefused', logNumber };
+    const floorIndex = localLog.indexOfCommitted(logNumber);
+    const missingBytes = leading.copies.failureOf(floorIndex);
+    if (missingBytes > 0) return { type: 'trimFailed', logNumber, floor, missingBytes };
+    leading.proposeTrim(floorIndex);
+    return null;
   }
 
-  private refused(logNumber: number): void {
-    for (const { reject } of this.waiting.take((trim) => trim.logNumber === logNumber))
-      reject(noSuchLog(logNumber));
+  private refused(refusal: TrimRefusal | null): void {
+    if (refusal === null) return;
+    for (const { reject } of this.waiting.take(({ logNumber }) => logNumber === refusal.logNumber))
+      reject(refusal.type === 'trimFailed' ? noSpace(refusal) : noSuchLog(refusal.logNumber));
   }
 
   private send(trim: WaitingTrim, now: number): void {
@@ -105,7 +116,7 @@ export class TrimRequests implements TrimApi {
     trim.sentAt = now;
     if (agreedLeader !== null)
       this.context.outbox.send(agreedLeader, { type: 'trim', logNumber: trim.logNumber });
-    else if (!this.propose(trim.logNumber)) this.refused(trim.logNumber);
+    else this.refused(this.propose(trim.logNumber));
   }
 }
 
@@ -113,6 +124,14 @@ function noSuchLog(logNumber: number): RequestError {
   return new RequestError(
     'NOT_FOUND',
     `there is no log ${logNumber} yet, and nothing was trimmed: info shows the last index`,
+  );
+}
+
+function noSpace({ logNumber, floor, missingBytes }: TrimFailedMessage): RequestError {
+  return new RequestError(
+    'STORE_FULL',
+    `the trim up to log ${logNumber} has reached the floor ${floor}, and its rest is cancelled: it must copy pairs, which needs ` +
+      `${diskBytesFor(missingBytes)} more bytes on the fullest disk of a quorum. Free that space, or delete the oldest pairs, and trim again`,
   );
 }
 

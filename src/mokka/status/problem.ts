@@ -147,6 +147,8 @@ export interface DiskRoom {
   readonly fullFollowers: readonly string[];
   /** Whether adds are refused, as a leader knows. */
   readonly refusesAdds: boolean;
+  /** Bytes that this node's disk lacks for the copies before the next trim. */
+  readonly missingBytes: number;
   readonly pairs: PairSize;
   /** Bytes of the files that a trim could remove. */
   readonly fileBytes: () => number;
@@ -160,13 +162,17 @@ const PAIRS_FILL_FROM = 1 / 4;
 
 /** One sentence that says which disks are full, or this node's soon, and what to do; null while there is room. */
 export function describeRoom(room: DiskRoom): string | null {
-  const { place, isFull, fill, fullFollowers, refusesAdds } = room;
+  const { place, isFull, fill, fullFollowers, refusesAdds, missingBytes } = room;
   const full = [...(isFull ? [`this node (${place})`] : []), ...fullFollowers];
   if (full.length > 0) {
     const effect = refusesAdds
       ? 'nothing can be added'
       : 'adds continue while a quorum of the nodes has space';
-    return `No space for more logs on ${list(full)}: ${effect}; reads, elections and trims still work. ${roomAdvice(room)}`;
+    const rest =
+      missingBytes === 0
+        ? `reads, elections and trims still work. ${roomAdvice(room)}`
+        : `reads and elections still work. A trim must copy pairs, and needs ${missingBytes} more bytes on this node’s disk: free that space, or delete the oldest pairs.`;
+    return `No space for more logs on ${list(full)}: ${effect}; ${rest}`;
   }
   if (fill < FILLS_UP_FROM) return null;
   return `${place} uses ${Math.floor(100 * fill)} % of its allowed disk space. ${roomAdvice(room)}`;

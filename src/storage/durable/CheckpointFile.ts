@@ -16,8 +16,6 @@ const FILE_BYTES_MAX = 2 * PAIR_BYTES_MAX;
 interface CheckpointOwner {
   /** Whether the store still takes logs with this many bytes more. */
   hasRoomFor(bytes: number): boolean;
-  /** Is never called. */
-  failed?(error: Error): void;
 }
 
 /**

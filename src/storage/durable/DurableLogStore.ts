@@ -16,7 +16,7 @@ import { makeDirectory } from '../directory/durableFile';
 import type { Marked, StoreOwner } from '../directory/MarkerFile';
 import { convertEarlier, type ConversionListener } from '../earlier/convertEarlier';
 import { entryRoomOf, type JournalState } from '../journal/Journal';
-import type { HardState, LogPart, LogStore, PairSupport, Room, Told } from '../LogStore';
+import type { HardState, LogPart, LogStore, PairSupport, Room, Space, Told } from '../LogStore';
 import type { MemberRegister } from '../MemberRegister';
 import { KeptReceipts } from '../receipts/KeptReceipts';
 import { ReceiptFiles } from '../receipts/ReceiptFiles';
@@ -100,10 +100,11 @@ export class DurableLogStore implements LogStore {
     this.keys = new KeySearch(parts.segments, this.entries, loaded);
     this.checkpoint = new CheckpointFile(disk, {
       hasRoomFor: (bytes) => storeRoom.of(this.takenBytes + bytes) === 'some',
-      failed: (error) => this.inBackground(error, () => undefined),
     });
     this.pairs = { checkpoint: this.checkpoint, keepRoom: (bytes) => storeRoom.keep(bytes) };
-    this.receipts = KeptReceipts.open(new ReceiptFiles(disk), parts.segments, this.entries, this);
+    this.receipts = KeptReceipts.open(new ReceiptFiles(disk), parts.segments, this.entries, this, (bytes) =>
+      storeRoom.takesReceipts(this.takenBytes, bytes),
+    );
   }
 
   /**
@@ -224,8 +225,14 @@ export class DurableLogStore implements LogStore {
     return this.storeRoom.fillOf(this.takenBytes);
   }
 
+  /** For earlier releases: a program's own store may pass it on. */
   get isExhausted(): boolean {
-    return this.storeRoom.isExhaustedBy(this.takenBytes);
+    return this.space.freeBytes <= 2 * this.limits.JOURNAL_BYTES;
+  }
+
+  /** @internal */
+  get space(): Space {
+    return this.storeRoom.spaceOf(this.takenBytes);
   }
 
   get excess(): number {
@@ -234,7 +241,12 @@ export class DurableLogStore implements LogStore {
 
   /** Takes the result of a check of the disk. Returns the size that the reserve should have, bytes. */
   lookedAt(disk: DiskLook): number {
-    return this.storeRoom.update(disk, this.takenBytes);
+    // The check has not seen the space that the journal's entries will take in segments.
+    return this.storeRoom.update(
+      disk,
+      this.takenBytes - this.loaded.tail.bytes,
+      this.parts.segments.isRemoving,
+    );
   }
 
   setMembership(membership: Membership): void {
@@ -300,7 +312,10 @@ export class DurableLogStore implements LogStore {
 
   seal(): void {
     this.checkUsable();
-    this.writing(() => this.parts.journal.seal(this.state));
+    this.writing(() => {
+      if (this.room !== 'some') this.shrinkJournal();
+      this.parts.journal.seal(this.state);
+    });
     this.receipts.writeAgain((error) => this.receiptsSaved(error));
   }
 
@@ -323,6 +338,7 @@ export class DurableLogStore implements LogStore {
       this.receipts.replace(receipts);
       // The longest records of this kind only fit into a file of their own.
       journal.rotate(this.state);
+      this.storeRoom.trimmed(segments.bytes);
       segments.beginAt(floor.index);
       journal.beginAt(first, { ...this.state, floor, commitIndex: floor.index });
       this.removeTrimmed();
@@ -440,10 +456,22 @@ export class DurableLogStore implements LogStore {
     if (!journal.hasRoomFor(entries)) {
       this.awaitsSync = true;
       this.writeCommitted();
-      if (journal.isLong && segments.lastIndex > segments.stored.index) segments.sync();
+      // In a full store, the space of another journal file is needed for copies and deletes.
+      const mayGrow = !journal.isLong && this.room === 'some';
+      if (!mayGrow && segments.lastIndex > segments.stored.index) segments.sync();
       journal.rotate(this.state);
     }
     journal.append(entries, { ...this.state, commitIndex });
+  }
+
+  /** Removes the files that the journal took in a burst. Otherwise only later appends would, which a full store refuses. */
+  private shrinkJournal(): void {
+    const { journal, segments } = this.parts;
+    if (!journal.hasGrown || this.commitIndex < lastIndex(this)) return;
+    this.writeCommitted();
+    segments.sync();
+    journal.rotate(this.state);
+    journal.saveHardState(this.state);
   }
 
   /** Splits entries into pieces that fit into one record each. Without entries, the result is one empty piece. */
@@ -485,7 +513,10 @@ export class DurableLogStore implements LogStore {
   /** Removes segments whose entries are all trimmed, after their receipts are on disk. */
   private trimSegments(floor: LogPoint): void {
     while (!this.receipts.prepare(floor));
-    this.parts.segments.trimTo(floor.index);
+    const { segments } = this.parts;
+    const { bytes } = segments;
+    segments.trimTo(floor.index);
+    this.storeRoom.trimmed(bytes - segments.bytes);
     this.receipts.save((error) => this.receiptsSaved(error));
   }
 

@@ -136,6 +136,11 @@ export class Journal {
     return this.files().length >= this.limits.JOURNAL_FILES_MAX;
   }
 
+  /** Whether it has more files than an idle store needs. {@link rotate} removes those whose entries are stored. */
+  get hasGrown(): boolean {
+    return this.files().length > FILES_MIN;
+  }
+
   /** Whether a record of these entries fits into the current generation. If not, call {@link rotate} first. */
   hasRoomFor(entries: readonly Entry[]): boolean {
     return this.currentFile().hasRoomFor(entries);

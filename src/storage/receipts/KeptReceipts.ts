@@ -1,7 +1,7 @@
 import { entryHash, type Entry } from '../../entry/Entry';
 import { GENESIS, type LogPoint } from '../../entry/LogPoint';
-import { Receipts } from '../../entry/Receipts';
-import type { Room, StoredReceipts } from '../LogStore';
+import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
+import type { StoredReceipts } from '../LogStore';
 import type { Segments } from '../segments/Segments';
 import { RECEIPT_STEP_BYTES, RECEIPTS_MAX } from '../StoreLimits';
 import { isDiskFull } from '../storeErrors';
@@ -15,7 +15,6 @@ interface HeldEntries {
 
 /** The log to which the receipts belong. */
 interface ReceiptedLog {
-  readonly room: Room;
   readonly floor: LogPoint;
   readonly last: LogPoint | null;
 }
@@ -42,6 +41,7 @@ export class KeptReceipts implements StoredReceipts {
     private readonly segments: Segments,
     private readonly entries: HeldEntries,
     private readonly log: ReceiptedLog,
+    private readonly hasRoomFor: (bytes: number) => boolean,
   ) {}
 
   /** @throws StartError DATA_DAMAGED */
@@ -50,8 +50,9 @@ export class KeptReceipts implements StoredReceipts {
     segments: Segments,
     entries: HeldEntries,
     log: ReceiptedLog,
+    hasRoomFor: (bytes: number) => boolean,
   ): KeptReceipts {
-    const kept = new KeptReceipts(files, segments, entries, log);
+    const kept = new KeptReceipts(files, segments, entries, log, hasRoomFor);
     kept.written = lastOf(files.readAll(), segments.firstIndex - 1);
     return kept;
   }
@@ -102,7 +103,7 @@ export class KeptReceipts implements StoredReceipts {
   /** Writes the receipts for which there was no space before. `done` as for {@link save}. */
   writeAgain(done: (error: Error | null) => void): void {
     const run = this.unwritten;
-    if (run === null || this.log.room === 'none') return;
+    if (run === null || !this.fits(run)) return;
     this.unwritten = null;
     this.write(run, done);
   }
@@ -138,13 +139,13 @@ export class KeptReceipts implements StoredReceipts {
     if (first === undefined) return null;
     this.collected = [];
     const run = Receipts.join([first, ...rest]);
-    this.written = this.withLast(run);
+    this.written = this.lastWith(this.written, run);
     return run;
   }
 
   private writeNow(run: Receipts): void {
     try {
-      if (this.log.room !== 'none') {
+      if (this.fits(run)) {
         this.files.writeNow(run, this.first);
         return;
       }
@@ -155,23 +156,28 @@ export class KeptReceipts implements StoredReceipts {
     this.unwritten = run;
   }
 
-  /** On a disk without space the receipts wait. The rest of the space is for the trim itself, which frees some. */
+  /** On a disk without space the receipts wait. The rest of the space is for trims, which free some. */
   private write(run: Receipts, done: (error: Error | null) => void): void {
-    if (this.log.room === 'none') {
-      this.unwritten = following(this.unwritten, run);
+    if (!this.fits(run)) {
+      this.unwritten = this.lastWith(this.unwritten, run);
       done(null);
       return;
     }
     this.writing++;
     this.files.write(run, this.first, (error) => {
       this.writing--;
-      if (error !== null) this.unwritten = following(this.unwritten, run);
+      if (error !== null) this.unwritten = this.lastWith(this.unwritten, run);
       done(isDiskFull(error) ? null : error);
     });
   }
 
-  private withLast(run: Receipts): Receipts {
-    const all = following(this.written, run);
+  private fits({ first, last }: Receipts): boolean {
+    return this.hasRoomFor((last - first + 1) * RECEIPT_BYTES);
+  }
+
+  /** A run, and those of the earlier receipts that lead to it and are still needed. */
+  private lastWith(earlier: Receipts | null, run: Receipts): Receipts {
+    const all = following(earlier, run);
     return all.slice(Math.min((this.log.last?.index ?? 0) - RECEIPTS_MAX + 1, run.first), run.last);
   }
 

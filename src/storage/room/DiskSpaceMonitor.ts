@@ -47,7 +47,8 @@ export class DiskSpaceMonitor {
   private async poll(): Promise<void> {
     let next = DISK_POLL_MS;
     try {
-      const [disk, held] = [await diskSpace(this.directory), await this.reserve.size()];
+      // In this order, so that the store writes little between the check and its report.
+      const [held, disk] = [await this.reserve.size(), await diskSpace(this.directory)];
       const space = { freeBytes: disk.freeBytes + held, sizeBytes: disk.sizeBytes };
       if (this.stopping.signal.aborted) return;
       const wanted = this.store.lookedAt(space);

@@ -1,5 +1,5 @@
-import type { Room } from '../LogStore';
-import { JOURNAL_BYTES, SEGMENT_BYTES } from '../StoreLimits';
+import type { Room, Space } from '../LogStore';
+import { STORE_LIMITS, type StoreLimits } from '../StoreLimits';
 
 const MiB = 1024 * 1024;
 
@@ -14,16 +14,22 @@ const RESERVE_PART = 1 / 10;
 
 /**
  * The last part of the reserve is for indispensable writes. A node that has only this part left takes entries from a
- * leader only if the cluster has no quorum without it, and uses up to half of the part for them.
+ * leader only if the cluster has no quorum without it.
  */
 const OWN_PART = 1 / 4;
 
 /**
- * Bytes that a store needs to carry out a trim before the trim frees any. This is the largest append, which may be in
- * flight when the space before runs out, and two new journal files. The sum is doubled, because the disk is checked
- * only once a second.
+ * Entries need more space than their own bytes: perhaps a new file of the journal, and the index of a segment that they close. That
+ * is counted as twice their bytes, and as this many journal files at most.
  */
-const TRIM_BYTES = 4 * JOURNAL_BYTES;
+const OVERHEAD_FACTOR = 2;
+const OVERHEAD_FILES = 2;
+
+/**
+ * A store with pairs keeps this many journal files' bytes beside the room for the next copies. They cover the overhead, a next file
+ * that is longer by one entry, and the deletes that every full store takes after a trim.
+ */
+const COPY_MARGIN_FILES = 2 * OVERHEAD_FILES;
 
 /** When this part of the allowed space is used, `info` reports that the store fills up. */
 export const FILLS_UP_FROM = 0.8;
@@ -41,47 +47,77 @@ export function reserveOf(bytes: number): number {
   return Math.min(RESERVE_BYTES_MAX, Math.floor(bytes * RESERVE_PART));
 }
 
+/** The disk space that entries with this many bytes may need. */
+export function diskBytesFor(entryBytes: number): number {
+  return entryBytes + Math.min(OVERHEAD_FACTOR * entryBytes, OVERHEAD_FILES * STORE_LIMITS.JOURNAL_BYTES);
+}
+
 /**
  * Decides how much disk space a store may use, and what is left of it. This is a plain state machine. It gets the
  * results of disk checks, and each query includes the number of bytes that the store uses at that time.
  */
 export class StoreRoom {
-  private fullAt = Infinity;
-  private noneAt = Infinity;
-  private exhaustedAt = Infinity;
+  /** The bytes that the store would use if it filled its disk. */
+  private diskEnd = Infinity;
+  private reserve = 0;
+  /** Bytes of the files that were trimmed since the last check of the disk. They may still be there. */
+  private trimmedBytes = 0;
+  /** Whether trimmed files waited for their removal at that check. */
+  private wasRemoving = false;
   private keptBytes = 0;
+  /** 0 in a store without pairs. */
+  private copyMargin = 0;
 
   /** @param bytesMax the limit in the store's settings; null: the whole disk */
-  constructor(private readonly bytesMax: number | null) {
-    this.limitTo(Infinity, Infinity);
-  }
+  constructor(
+    private readonly bytesMax: number | null,
+    private readonly limits: StoreLimits = STORE_LIMITS,
+  ) {}
 
   /**
    * Takes the result of a check of the disk. `takenBytes`: the bytes that the store used then. Returns the size that
    * its reserve should have.
    */
-  update({ freeBytes, sizeBytes }: DiskLook, takenBytes: number): number {
-    const reserve = reserveOf(sizeBytes);
-    const onDisk = takenBytes + freeBytes;
-    const own = reserve * OWN_PART;
-    this.limitTo(onDisk - reserve - own, onDisk - own);
-    this.exhaustedAt = onDisk - Math.max(own / 2, TRIM_BYTES);
-    return reserve;
+  update({ freeBytes, sizeBytes }: DiskLook, takenBytes: number, isRemoving = false): number {
+    this.wasRemoving = isRemoving;
+    this.diskEnd = takenBytes + freeBytes;
+    this.trimmedBytes = 0;
+    return (this.reserve = reserveOf(sizeBytes));
   }
 
-  /** Logs of users must leave this many bytes for copies of pairs. */
+  /** The store has pairs. Users must leave this many bytes for their copies. */
   keep(bytes: number): void {
     this.keptBytes = bytes;
+    this.copyMargin = COPY_MARGIN_FILES * this.limits.JOURNAL_BYTES;
+  }
+
+  /** A trim has taken this many bytes from those that the store uses. */
+  trimmed(bytes: number): void {
+    this.trimmedBytes += bytes;
   }
 
   of(takenBytes: number): Room {
-    if (takenBytes >= this.noneAt) return 'none';
-    return takenBytes + this.keptBytes >= this.fullAt ? 'full' : 'some';
+    const { bytesMax } = this;
+    const used = takenBytes + this.keptBytes;
+    if (used >= this.usersEnd) return 'none';
+    // A trim gives room at once, but its files are removed later.
+    if (takenBytes + this.trimmedBytes >= this.usersEnd + this.copyMargin / 2) return 'none';
+    // Copies may exceed the limit in the settings, so deletes need not leave room for them there.
+    if (bytesMax !== null && takenBytes >= bytesMax + reserveOf(bytesMax)) return 'none';
+    return used >= this.fullAt ? 'full' : 'some';
   }
 
-  /** Whether the disk only has space for elections and trims, whatever the settings allow. */
-  isExhaustedBy(takenBytes: number): boolean {
-    return takenBytes >= this.exhaustedAt;
+  spaceOf(takenBytes: number): Space {
+    const onDisk = Math.max(0, this.diskEnd - takenBytes - this.trimmedBytes);
+    const beside = onDisk - OVERHEAD_FILES * this.limits.JOURNAL_BYTES;
+    const freeBytes = Math.floor(Math.max(beside, onDisk / (1 + OVERHEAD_FACTOR)));
+    return { freeBytes, keptBytes: this.keptBytes, isFreeing: this.wasRemoving || this.trimmedBytes > 0 };
+  }
+
+  /** Whether the store may write receipts with this many bytes. After a trim, the next file may hold nothing but pairs. */
+  takesReceipts(takenBytes: number, bytes: number): boolean {
+    if (this.of(takenBytes) === 'none') return false;
+    return this.copyMargin === 0 || takenBytes + bytes + this.limits.SEGMENT_BYTES < this.usersEnd;
   }
 
   /**
@@ -91,18 +127,22 @@ export class StoreRoom {
   excessOf(takenBytes: number): number {
     return this.bytesMax === null
       ? 0
-      : Math.max(0, takenBytes + this.keptBytes - this.bytesMax + SEGMENT_BYTES);
+      : Math.max(0, takenBytes + this.keptBytes - this.bytesMax + this.limits.SEGMENT_BYTES);
   }
 
   /** The used part of the space for logs of users: 0 to 1. */
   fillOf(takenBytes: number): number {
+    const { fullAt } = this;
     const used = takenBytes + this.keptBytes;
-    return this.fullAt <= used ? 1 : used / this.fullAt;
+    return fullAt <= used ? 1 : used / fullAt;
   }
 
-  private limitTo(fullAt: number, noneAt: number): void {
-    const { bytesMax } = this;
-    this.fullAt = Math.min(fullAt, bytesMax ?? Infinity);
-    this.noneAt = Math.min(noneAt, bytesMax === null ? Infinity : bytesMax + reserveOf(bytesMax));
+  /** Used and kept bytes with which the disk has no more room for users. */
+  private get usersEnd(): number {
+    return this.diskEnd - this.reserve * OWN_PART - this.copyMargin;
+  }
+
+  private get fullAt(): number {
+    return Math.min(this.usersEnd - this.reserve, this.bytesMax ?? Infinity);
   }
 }

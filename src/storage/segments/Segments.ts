@@ -183,6 +183,11 @@ export class Segments {
     this.trimmed.removeLater(identity, leaving, done);
   }
 
+  /** See {@link TrimmedSegments.isRemoving}. */
+  get isRemoving(): boolean {
+    return this.trimmed.isRemoving;
+  }
+
   /** Whether trimmed files are archived. */
   get isArchived(): boolean {
     return this.trimmed.isArchived;

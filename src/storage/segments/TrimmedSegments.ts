@@ -46,6 +46,11 @@ export class TrimmedSegments {
     return this.archive?.problem ?? null;
   }
 
+  /** Whether files are still there, and will be gone without anybody's help. */
+  get isRemoving(): boolean {
+    return (this.removing || this.names.length > 0) && this.problem === null;
+  }
+
   add(...names: readonly string[]): void {
     this.names.push(...names);
   }

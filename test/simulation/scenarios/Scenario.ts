@@ -211,8 +211,8 @@ export class Scenario {
     });
   }
 
-  beginPut(node: number, key: string, ifIndex?: number): Pushed {
-    return this.begin({ key, value: `v${++this.count}`, kv: 'put', ifIndex, named: null, nodes: [node] });
+  beginPut(node: number, key: string, ifIndex?: number, value = `v${++this.count}`): Pushed {
+    return this.begin({ key, value, kv: 'put', ifIndex, named: null, nodes: [node] });
   }
 
   beginDelete(node: number, key: string): Pushed {

@@ -137,7 +137,7 @@ class Schedule {
       machine.diskHangsUntil = 0;
       machine.failsNextWrite = false;
       machine.disk.room = 'some';
-      machine.disk.isExhausted = false;
+      machine.disk.leaveFree(Infinity);
       machine.disk.durable?.heal();
       machine.afterVote = null;
       machine.onMembership = null;

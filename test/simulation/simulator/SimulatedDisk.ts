@@ -5,7 +5,15 @@ import type { LogPoint } from '../../../src/entry/LogPoint';
 import type { RestoredEnd } from '../../../src/entry/RestoredEnd';
 import type { Membership } from '../../../src/api';
 import { firstOfKey } from '../../../src/storage/firstOfKey';
-import type { HardState, LogPart, LogStore, Room, StoredReceipts, Told } from '../../../src/storage/LogStore';
+import type {
+  HardState,
+  LogPart,
+  LogStore,
+  Room,
+  Space,
+  StoredReceipts,
+  Told,
+} from '../../../src/storage/LogStore';
 import type { MemberRegister } from '../../../src/storage/MemberRegister';
 import type { Receipts } from '../../../src/entry/Receipts';
 import { MemoryLogStore, type StoreSnapshot } from '../../../src/storage/MemoryLogStore';
@@ -46,7 +54,8 @@ export class SimulatedDisk implements LogStore {
   private givenRoom: Room = 'some';
   /** The bytes of its logs; null: not counted since the last write. */
   private logBytes: number | null = null;
-  isExhausted = false;
+  /** The bytes of logs with which its disk is full, while another file takes the rest. */
+  private logBytesEnd = Infinity;
   private isInspected = false;
   private store = new MemoryLogStore();
   private base: StoreSnapshot | null = null;
@@ -106,15 +115,26 @@ export class SimulatedDisk implements LogStore {
     return this.visible.last;
   }
 
-  /** As it was set, or less, where its logs take all that they may. */
+  /** As it was set, or less, where its logs take all that they may, or its files nearly the whole disk. */
   get room(): Room {
-    if (this.givenRoom !== 'some' || this.logBytesMax === Infinity) return this.givenRoom;
-    this.logBytes ??= bytesOf(this.store);
-    return this.logBytes < this.logBytesMax ? 'some' : 'full';
+    if (this.givenRoom !== 'some') return this.givenRoom;
+    if (this.logBytesMax === Infinity) return this.visible.room;
+    return (this.logBytes ??= bytesOf(this.store)) < this.logBytesMax ? 'some' : 'full';
   }
 
   set room(room: Room) {
     this.givenRoom = room;
+  }
+
+  get space(): Space | undefined {
+    if (this.logBytesEnd === Infinity) return this.visible.space;
+    this.logBytes ??= bytesOf(this.store);
+    return { freeBytes: Math.max(0, this.logBytesEnd - this.logBytes), keptBytes: 0, isFreeing: false };
+  }
+
+  /** Another file takes the disk, except for this many bytes. With Infinity it is gone. */
+  leaveFree(bytes: number): void {
+    this.logBytesEnd = bytesOf(this.store) + bytes;
   }
 
   get fill(): number {

@@ -1,4 +1,5 @@
 import { EntryKind, entryPairWrite, isPairEntry } from '../../../src/entry/Entry';
+import { framedBytes } from '../../../src/entry/entryFrames';
 import { StartError } from '../../../src/errors';
 import { PAIRS } from '../../../src/mokka/members/ClusterLevel';
 import { drainMicrotasks } from './world/microtasks';
@@ -94,17 +95,19 @@ export class SimulatedProcess implements Host {
 
   /**
    * A full disk takes logs of users only from a leader whose own has room; and without any room only those that this leader
-   * says are needed there, as far as there is space at all. A full leader may store deletes, until it has no room.
+   * says are needed there, as far as they fit. A full leader may store deletes, as far as they fit.
    */
   private checkRoom(write: DiskWrite): void {
-    const { room, isExhausted } = this.disk;
+    const { room, space } = this.disk;
     if (room === 'some' || write.kind !== 'append') return;
-    const last = write.entries.findLast(
-      (entry) => entry.kind === EntryKind.Log && (room === 'none' || entryPairWrite(entry) !== 'delete'),
-    )?.index;
+    const logs = write.entries.filter(({ kind }) => kind === EntryKind.Log);
+    const last = logs.at(-1)?.index;
     if (last === undefined) return;
-    const isNeeded = last <= this.mokka.neededIndex && !isExhausted;
-    if (this.mokka.leads || (room === 'none' && !isNeeded))
+    const fits = room === 'full' || framedBytes(logs) <= (space?.freeBytes ?? Infinity);
+    const isAllowed = this.mokka.leads
+      ? logs.every((entry) => entryPairWrite(entry) === 'delete')
+      : room === 'full' || last <= this.mokka.neededIndex;
+    if (!fits || !isAllowed)
       this.world.violated(`node ${this.node} stores logs on a disk with room: ${room}`);
   }
 

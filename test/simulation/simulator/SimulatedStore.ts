@@ -1,5 +1,6 @@
 import { CrashingDisk } from '../../support/storage/CrashingDisk';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
+import { StoreRoom } from '../../../src/storage/room/StoreRoom';
 import type { StoreLimits } from '../../../src/storage/StoreLimits';
 import type { Random } from '../../support/Random';
 import { withBytesOf } from './world/hostGlobals';
@@ -33,6 +34,9 @@ export class SimulatedStore {
   /** Changes until one fails; negative: none does. */
   private failsAfter = -1;
   isFull = false;
+  /** The size of its disk, and the bytes of other programs' files there. */
+  sizeBytes = Infinity;
+  private otherBytes = 0;
   /** Whether a write or a sync has failed since the store was opened. Its node may notice that only at its next write. */
   hasFailed = false;
   /** Runs the end of a sync beside the thread, some time later. */
@@ -61,6 +65,18 @@ export class SimulatedStore {
     } finally {
       this.ends.push(this.files.unsettled);
     }
+  }
+
+  /** Another program fills the disk, except for this many bytes. */
+  leaveFree(bytes: number): void {
+    this.otherBytes = this.sizeBytes - this.files.bytes - bytes;
+  }
+
+  /** The store learns how much of its disk is free. */
+  checkDisk(store = this.opened): void {
+    const { sizeBytes } = this;
+    if (sizeBytes < Infinity)
+      store?.lookedAt({ freeBytes: sizeBytes - this.otherBytes - this.files.bytes, sizeBytes });
   }
 
   /** What was done so far happened before any crash. */
@@ -120,6 +136,7 @@ export class SimulatedStore {
     this.hasFailed = false;
     files.onLater = (end) => this.onLater(end);
     files.isFull = () => this.isFull;
+    files.bytesMax = () => this.sizeBytes - this.otherBytes;
     const mayFail = (): void => {
       if (this.failsAfter < 0 || this.failsAfter-- > 0) return;
       this.hasFailed = true;
@@ -135,7 +152,10 @@ export class SimulatedStore {
     this.isFull = false;
     try {
       return withBytesOf(this.random, () => {
-        const store = DurableLogStore.openOn(this.files, OWNER, { release: () => undefined }, this.limits);
+        const { files, limits } = this;
+        const lock = { release: () => undefined };
+        const store = DurableLogStore.openOn(files, OWNER, lock, limits, null, new StoreRoom(null, limits));
+        this.checkDisk(store);
         this.plant(store, this.files);
         return store;
       });

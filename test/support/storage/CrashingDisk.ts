@@ -44,6 +44,8 @@ export class CrashingDisk implements StoreDisk {
   onLater: (end: () => void) => void = (end) => this.later.push(end);
   /** Whether no file can grow, and none be made. */
   isFull: () => boolean = () => false;
+  /** The bytes that all files may take. */
+  bytesMax: () => number = () => Infinity;
   /** What was done since the last {@link settle}: each step does it to what is on disk, or on its way there. */
   private steps: (() => void)[] = [];
   private lastNumber = 0;
@@ -190,6 +192,11 @@ export class CrashingDisk implements StoreDisk {
     this.durableNames = new Map(this.currentNames);
   }
 
+  /** The bytes of all files. */
+  get bytes(): number {
+    return [...this.currentNames.values()].reduce((sum, { current }) => sum + current.length, 0);
+  }
+
   allNames(): string[] {
     return [...this.currentNames.keys()].sort();
   }
@@ -211,8 +218,10 @@ export class CrashingDisk implements StoreDisk {
     });
   }
 
-  private needRoom(): void {
-    if (this.isFull()) throw Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' });
+  private needRoom(bytes = 0): void {
+    const bytesMax = this.bytesMax();
+    if (this.isFull() || (bytesMax < Infinity && this.bytes + bytes > bytesMax))
+      throw Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' });
   }
 
   private end(done: (error: Error | null) => void, sync: () => void): void {
@@ -243,7 +252,7 @@ export class CrashingDisk implements StoreDisk {
       read: (into, at) => content.current.copy(into, 0, at),
       write: (bytes, at, length) => {
         this.beforeChange(`write ${length} at ${at} of ${name}`);
-        if (at + length > content.current.length) this.needRoom();
+        if (at + length > content.current.length) this.needRoom(at + length - content.current.length);
         const number = ++this.lastNumber;
         const sectors: PendingSector[] = [];
         for (let from = 0; from < length;) {

@@ -54,3 +54,64 @@ export const fullRefusesTrim: Plant = {
       log.room === 'some' ? stageTrim(term, createdAt, floorIndex) : null;
   },
 };
+
+export const deletesTakeRoomOfCopies: Plant = {
+  name: 'deletes-take-room-of-copies',
+  story: 'A full store takes deletes until its disk has no room, although the next trim must copy pairs.',
+  scenario: 'gets-out-of-full-disks',
+  onStore(store) {
+    const room = store['storeRoom'];
+    const of = room.of.bind(room);
+    room.of = (bytes) => (of(bytes) === 'none' && bytes < room['usersEnd'] ? 'full' : of(bytes));
+  },
+};
+
+export const noDeletesWithoutRoom: Plant = {
+  name: 'no-deletes-without-room',
+  story: 'A leader without room refuses even the deletes that would let the next trim fit.',
+  scenario: 'other-files-fill-disks',
+  onStore: () => undefined,
+  onStart(mokka) {
+    plantInLeaders(mokka, (leader) => {
+      leader['takesDelete'] = () => localLogOf(mokka).room !== 'none' && leader.room.hasQuorumWithRoom;
+    });
+  },
+};
+
+export const copiesIgnoreSpace: Plant = {
+  name: 'copies-ignore-space',
+  story: 'A leader makes copies for which the disks of a quorum have no space.',
+  scenario: 'other-files-fill-disks',
+  onStore: () => undefined,
+  onStart(mokka) {
+    plantInLeaders(mokka, ({ room }) => (room.least = () => Infinity));
+  },
+};
+
+export const copiesNeedWholeFile: Plant = {
+  name: 'copies-need-whole-file',
+  story: 'A leader makes no copy, however small, unless there is space for a whole file.',
+  scenario: 'one-small-pair',
+  onStore(store) {
+    const { SEGMENT_BYTES } = store['limits'];
+    const room = store['storeRoom'];
+    const spaceOf = room.spaceOf.bind(room);
+    room.spaceOf = (bytes) => spaceOf(bytes + SEGMENT_BYTES);
+  },
+};
+
+export const failedTrimBeginsAgain: Plant = {
+  name: 'failed-trim-begins-again',
+  story: 'A leader reports that a trim has failed, and goes on with it as soon as there is space.',
+  scenario: 'other-files-fill-disks',
+  onStore: () => undefined,
+  onStart(mokka) {
+    plantInLeaders(mokka, ({ copies }) => {
+      const failureOf = copies.failureOf.bind(copies);
+      copies.failureOf = (floorIndex) => {
+        copies.trimTo(floorIndex);
+        return failureOf(floorIndex);
+      };
+    });
+  },
+};

@@ -34,6 +34,7 @@ import {
 import { lateWords, standingFence, wipedVoter } from './readmissions';
 import { lateAnswers, roundInFlight, staleMiss } from './reads';
 import { conflictsInSequence, lostForward, refusedInSequence, repeatedLoad } from './sequences';
+import { getsOutOfFullDisks, oneSmallPair, otherFilesFillDisks, SMALL_DISKS } from './smallDisks';
 import { story, type Scenario, type ScenarioOptions } from '../Scenario';
 
 /** A named story that planted bugs are played against. */
@@ -85,6 +86,9 @@ const stories = {
   'restarts-after-jump': { size: 5, ...RETAINING, play: restartsAfterJump },
   'clock-corrected': { size: 3, ...RETAINING_SECONDS, play: clockCorrected },
   'full-after-needed': { size: 3, play: fullAfterNeeded },
+  'gets-out-of-full-disks': { size: 3, ...SMALL_DISKS, play: getsOutOfFullDisks },
+  'other-files-fill-disks': { size: 3, ...SMALL_DISKS, play: otherFilesFillDisks },
+  'one-small-pair': { size: 3, ...SMALL_DISKS, play: oneSmallPair },
   'user-does-not-come-back': { size: 3, play: userDoesNotComeBack },
   'pauses-are-no-silence': { size: 3, play: pausesAreNoSilence },
   'read-at-late-follower': { size: 3, ...VERY_LATE, play: readAtLateFollower },

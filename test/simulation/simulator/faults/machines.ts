@@ -4,6 +4,9 @@ import { later, MS, someNode, type Strike } from './Fault';
 
 const HOUR = 3_600_000;
 
+/** The space for a few entries. */
+const FEW_BYTES = 500;
+
 export function slowDisk(random: Random): Strike {
   const node = someNode(random);
   const delay = random.between(5, 300) * MS;
@@ -72,12 +75,14 @@ export function noRoom(random: Random): Strike {
   const fillsAll = random.perMille(400);
   const room = random.pick(['full', 'full', 'none'] as const);
   const time = random.between(200, 3000) * MS;
-  const isExhausted = room === 'none' && random.perMille(300);
+  const freeBytes = room === 'none' && random.perMille(300) ? (time / MS) % FEW_BYTES : Infinity;
   return (cluster) => {
     const victims = fillsAll ? cluster.nodes : [node(cluster)];
     const set = (to: Room): void => {
-      for (const victim of victims)
-        Object.assign(cluster.machine(victim).disk, { room: to, isExhausted: isExhausted && to === 'none' });
+      for (const { disk } of victims.map((victim) => cluster.machine(victim))) {
+        disk.room = to;
+        disk.leaveFree(to === 'none' ? freeBytes : Infinity);
+      }
       cluster.trace.add(
         cluster.now,
         'room',

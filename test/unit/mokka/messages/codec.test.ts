@@ -152,6 +152,12 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
   }),
   fc.record({ type: fc.constant('trim' as const), logNumber: fc.nat().map((count) => count + 1) }),
   fc.record({ type: fc.constant('trimRefused' as const), logNumber: number }),
+  fc.record({
+    type: fc.constant('trimFailed' as const),
+    logNumber: number,
+    floor: number,
+    missingBytes: number,
+  }),
   fc.record({ type: fc.constant('confirmed' as const), id: number, commitIndex: fc.option(entryNumber) }),
 );
 

@@ -22,3 +22,12 @@ test.each([[[]], [[1, 2]], [[-1]], [[0.5]], [[null]], [null]])(
     expect(() => answers.fromWire([...WIRE.slice(0, -1), serials])).toThrow(ProtocolError);
   },
 );
+
+test.each([[[]], [[1, 2]], [[-1, 2, true]], [[1, 0.5, true]], [[1, 2, 3]]])(
+  'the space %j is malformed',
+  (space) => {
+    const fields = [2, 7, REFUSAL.session, 2, true, 5, null, 5, true, 'none'];
+    expect(VERSION_11.appended.fromWire(fields).space).toBeUndefined();
+    expect(() => VERSION_11.appended.fromWire([...fields, space])).toThrow(ProtocolError);
+  },
+);

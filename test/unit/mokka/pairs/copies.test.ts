@@ -95,17 +95,17 @@ test('a store keeps room for the pairs of its first file, and no more once they 
   expect(bus.store('b').keptRoom).toBe(5 * 1081);
 });
 
-test('a leader whose disk is exhausted trims the files without pairs, and copies when there is space', () => {
+test('a leader whose disk is exhausted trims up to the first pair, and copies when there is space', () => {
   const bus = new PairBus();
   bus.fill(null, 12);
   bus.fill('put', 2);
   bus.store('a').isExhausted = true;
   bus.proposeTrimOfAll();
   bus.run();
-  expect(bus.copiesAndTrims()).toEqual(['trim']);
+  expect(bus.copiesAndTrims()).toEqual(['trim', 'trim']);
   bus.store('a').isExhausted = false;
   bus.run();
-  expect(bus.copiesAndTrims()).toEqual(['trim', 2, 'trim']);
+  expect(bus.copiesAndTrims()).toEqual(['trim', 'trim', 2, 'trim']);
 });
 
 describe('retention', () => {

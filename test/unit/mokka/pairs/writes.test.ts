@@ -80,7 +80,7 @@ test.each([
 ] as const)(
   'with the rooms %j a put is refused, and a delete only if it has no room either',
   (rooms, result) => {
-    const bus = new PairBus();
+    const bus = new PairBus({ DELETES_AFTER_TRIM: 1 });
     bus.fill('put', 1);
     for (const [at, name] of bus.names.entries()) {
       bus.store(name).room = rooms[at] ?? 'some';
@@ -90,6 +90,15 @@ test.each([
     expect([bus.write('put', 'k0'), bus.write('delete', 'k0')]).toEqual(['STORE_FULL', result]);
   },
 );
+
+test('a first put raises the level only if it is stored', () => {
+  const bus = new PairBus();
+  expect(bus.write('put', 'k', 'v', 7)).toMatchObject({ lastLogNumber: 0, needsQuorum: true });
+  for (const name of bus.names) bus.store(name).room = 'full';
+  expect([bus.write('put', 'k', 'v'), bus.store('a').level]).toEqual(['NO_LEADER', 0]);
+  bus.store('a').room = 'some';
+  expect([bus.write('put', 'k', 'v', 0), bus.store('a').level]).toMatchObject([stored(1), PAIRS_LEVEL]);
+});
 
 test('a delete that a full cluster has taken is committed, although the followers have lost their room since', () => {
   const bus = new PairBus();

@@ -148,7 +148,8 @@ test.each([
 ])('the second push of a sequence %s', (_, fails, termEnds, count) => {
   const failure = { lastLogNumber: 5, checkedAtIndex: 5 };
   const propose = jest.fn(({ id }: Proposal) => (fails ? failure : entryOf(id, 'v')));
-  const log = { hasCapacity: true, canPropose: () => true, prefetchKey: () => undefined, propose };
+  const canPropose = jest.fn(() => true);
+  const log = { hasCapacity: true, canPropose, prefetchKey: () => undefined, propose };
   const intake = new PushIntake(log, { nextProposal: () => null }, { proposed: () => undefined }, LOG_LIMITS);
   for (const position of [0, 1]) {
     intake.take('a', pushOf(position), { sequence: 1, position, committed: 0 });
@@ -156,4 +157,5 @@ test.each([
     if (termEnds) intake.clear();
   }
   expect(propose).toHaveBeenCalledTimes(count);
+  expect(canPropose).toHaveBeenCalledTimes(count);
 });

@@ -179,3 +179,13 @@ test('the deadline of a trim counts from the last copy of pairs', async () => {
   expect(trims.idle).toBe(true);
   expect(await trimmed).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
 });
+
+test('a leader’s report that copies do not fit ends the trim with STORE_FULL, and nothing is sent again', async () => {
+  const { trims, sent, pass } = trimsOf('b');
+  const trimmed = trims.trim(3);
+  trims.receive('a', { type: 'trimFailed', logNumber: 3, floor: 1, missingBytes: 100 });
+  await expect(trimmed).rejects.toMatchObject({ code: 'STORE_FULL' });
+  await expect(trimmed).rejects.toThrow(/the floor 1, .* 300 more bytes/);
+  pass(READ_CONFIRM_RETRY_MS);
+  expect(sent).toHaveLength(1);
+});

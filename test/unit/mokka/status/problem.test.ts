@@ -113,6 +113,7 @@ describe('the room on disks', () => {
     fill: 0.79,
     fullFollowers: [],
     refusesAdds: false,
+    missingBytes: 0,
     pairs: { count: 0, bytes: 0 },
     fileBytes: () => 0,
   };
@@ -130,6 +131,12 @@ describe('the room on disks', () => {
     );
     expect(describeRoom({ ...roomy, fullFollowers: ['node 1', 'node 2'], refusesAdds: true })).toMatch(
       /^No space for more logs on node 1, node 2: nothing can be added;/,
+    );
+  });
+
+  test('does not say that trims work if their copies do not fit', () => {
+    expect(describeRoom({ ...roomy, isFull: true, missingBytes: 700 })).toMatch(
+      /; reads and elections still work\. A trim must copy pairs, and needs 700 more bytes/,
     );
   });
 

@@ -162,6 +162,34 @@ test('has a fill that follows writes and trims, and equals that of the next star
   expect(store.fill).toBeCloseTo(trimmed, 2);
 });
 
+test('counts entries that are only in the journal against a check of the disk', () => {
+  const store = DurableLogStore.openOn(new CrashingDisk(), OWNER, { release: () => undefined }, SMALL);
+  store.setMembership('voter');
+  store.append(buildLog(logs(10, 1, 400)), 0);
+  store.lookedAt({ freeBytes: 4000, sizeBytes: 10_000 });
+  expect(store.space.freeBytes).toBe(0);
+});
+
+test('removes the journal files of a burst when it is full', () => {
+  const disk = new CrashingDisk();
+  const store = DurableLogStore.openOn(
+    disk,
+    OWNER,
+    { release: () => undefined },
+    SMALL,
+    null,
+    new StoreRoom(1),
+  );
+  const files = () => disk.names('').filter((name) => name.startsWith('journal')).length;
+  store.setMembership('voter');
+  store.append(buildLog(logs(200, 1, 400)), 0);
+  store.seal();
+  expect(files()).toBeGreaterThan(3);
+  store.append([], 200);
+  store.seal();
+  expect([files(), openOn(disk.copy(), SMALL).last?.index]).toEqual([3, 200]);
+});
+
 describe('compared with a store in memory', () => {
   const change = fc.oneof(
     fc.record({ name: fc.constant('append' as const), sizes: fc.array(fc.integer({ min: 0, max: 9000 })) }),

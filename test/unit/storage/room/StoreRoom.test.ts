@@ -1,4 +1,5 @@
 import {
+  diskBytesFor,
   FILLS_UP_FROM,
   RESERVE_BYTES_MAX,
   reserveOf,
@@ -47,15 +48,31 @@ test('bytes that the store writes or removes between two checks change its room'
   expect(seenWith(10 * MiB).of(TAKEN - 71 * MiB)).toBe('some');
 });
 
-test('the disk is exhausted when half of the reserve’s last quarter is used, whatever storeBytesMax is', () => {
-  expect(seenWith(8 * MiB + 1).isExhaustedBy(TAKEN)).toBe(false);
-  expect(seenWith(8 * MiB).isExhaustedBy(TAKEN)).toBe(true);
-  expect(seenWith(GiB, 64 * MiB).isExhaustedBy(TAKEN)).toBe(false);
-  expect(new StoreRoom(null).isExhaustedBy(TAKEN)).toBe(false);
-  // A smaller disk keeps as much as a trim may need.
-  const small = new StoreRoom(null);
-  small.update({ freeBytes: 7 * MiB, sizeBytes: 100 * MiB }, TAKEN);
-  expect([small.isExhaustedBy(TAKEN), small.isExhaustedBy(TAKEN + MiB)]).toEqual([false, true]);
+test.each([
+  [3000, 1000],
+  [10 * MiB, 7 * MiB],
+])('%i free bytes on the disk take %i bytes of entries, whatever storeBytesMax is', (free, entries) => {
+  expect([seenWith(free, 64 * MiB).spaceOf(TAKEN).freeBytes, diskBytesFor(entries)]).toEqual([entries, free]);
+});
+
+test('the space of trimmed files counts only after a check that has seen it', () => {
+  const room = seenWith(16 * MiB);
+  room.trimmed(20 * MiB);
+  const taken = TAKEN - 20 * MiB;
+  const waiting = { freeBytes: 13 * MiB, isFreeing: true };
+  expect([room.of(taken), room.spaceOf(taken)]).toMatchObject(['none', waiting]);
+  room.update({ freeBytes: 16 * MiB, sizeBytes: 100 * GiB }, taken, true);
+  expect(room.spaceOf(taken)).toMatchObject(waiting);
+  room.update({ freeBytes: 36 * MiB, sizeBytes: 100 * GiB }, taken, false);
+  expect([room.of(taken), room.spaceOf(taken)]).toMatchObject(['full', { isFreeing: false }]);
+});
+
+test('on a disk, logs, deletes and receipts all leave the room for copies', () => {
+  const room = seenWith(100 * MiB);
+  room.keep(10 * MiB);
+  expect([3, 4, 67, 68].map((more) => room.of(TAKEN + more * MiB))).toEqual(['some', 'full', 'full', 'none']);
+  expect([61, 62].map((bytes) => room.takesReceipts(TAKEN, bytes * MiB))).toEqual([true, false]);
+  expect(seenWith(20 * MiB).takesReceipts(TAKEN, 8 * MiB)).toBe(true);
 });
 
 test('the smaller of free disk space and storeBytesMax limits the room', () => {
@@ -80,7 +97,7 @@ test('the fill is the used share of the space for logs', () => {
   expect(new StoreRoom(null).fillOf(TAKEN)).toBe(0);
 });
 
-test('the room for copies makes a store full earlier and adds to its excess, but never leaves it no room', () => {
+test('below storeBytesMax, the room for copies makes a store full earlier and adds to its excess, but never leaves it no room', () => {
   const room = new StoreRoom(GiB);
   const excess = room.excessOf(GiB);
   room.keep(TAKEN);

@@ -1,0 +1,113 @@
+import { rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { connect, type LogClient } from '../../../src/client';
+import { MiB } from '../../../src/limits/bytes';
+import { DISK_POLL_MS } from '../../../src/storage/StoreLimits';
+import { CALM, Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
+import { outcomeOf } from '../../support/embedded/startedNodes';
+import { mountSmall, unless, unmount, whyNoMount } from '../../support/processes/disturbances';
+import { until } from '../../support/until';
+
+/** Three real nodes with pairs, each on a small file system of its own. */
+
+const mounting = unless(whyNoMount());
+const MEMBERS = [0, 1, 2];
+
+async function onSmallDisks(run: (log: LogClient, disks: string[], http: HttpCluster) => Promise<void>) {
+  const cluster = await Cluster.createWithOwnKeys({}, CALM);
+  const disks = MEMBERS.map((index) => cluster.directoryOf(index));
+  try {
+    for (const disk of disks) expect(mountSmall(disk, 100)).toBe(true);
+    const http = await HttpCluster.of(cluster);
+    const endpoints = MEMBERS.map((index) => `http://127.0.0.1:${http.portOf(index)}`);
+    await run(connect({ endpoints, token: http.token, deadline: 2 * SERVES_WITHIN_MS }), disks, http);
+  } finally {
+    await Promise.all(cluster.running.map((node) => node.kill()));
+    for (const disk of disks) unmount(disk);
+    await cluster.end();
+  }
+}
+
+function* times<Log>(count: number, logOf: (at: number) => Log) {
+  for (let at = 0; at < count; at++) yield logOf(at);
+}
+
+const pairs = (count: number) =>
+  times(count, (at) => ({ kv: 'put' as const, key: `user/${at}`, value: 'u'.repeat(100_000) }));
+const events = (count: number) => times(count, () => ({ key: 'event', value: 'e'.repeat(100_000) }));
+const trimAll = async (log: LogClient) => log.trim((await log.info()).committedIndex);
+
+/** Another program fills the disks, except for 5 MiB. Resolves when all nodes know that. */
+async function fillDisks(disks: string[], { cluster }: HttpCluster) {
+  let fullChecks = 0;
+  // A full node gives up its reserve, which this file then takes too.
+  await until(SERVES_WITHIN_MS, 'the disks stay full', async () => {
+    const frees = disks.map((disk) => statfsSync(disk)).map(({ bavail, bsize }) => bavail * bsize);
+    for (const [at, disk] of disks.entries())
+      writeFileSync(join(disk, 'other'), Buffer.alloc(Math.max(0, (frees[at] ?? 0) - 5 * MiB)), {
+        flag: 'a',
+      });
+    const areFull = (await cluster.infos()).every(({ problem }) => problem?.startsWith('No space'));
+    fullChecks = areFull && Math.max(...frees) <= 5 * MiB ? fullChecks + 1 : 0;
+    await new Promise((resolve) => setTimeout(resolve, DISK_POLL_MS));
+    return fullChecks > 1 || undefined;
+  });
+}
+
+mounting('deletes on full disks leave the room for the next trim, and work again after it', () =>
+  onSmallDisks(async (log) => {
+    await log.appendMany(pairs(200));
+    await expect(log.appendMany(events(Infinity))).rejects.toThrow('no space');
+    const deletes = times(Infinity, (at) => ({
+      kv: 'delete' as const,
+      key: `${at}`.padEnd(1000, '.'),
+      value: '',
+    }));
+    await expect(log.appendMany(deletes)).rejects.toThrow('no space');
+    await trimAll(log);
+    await log.kv().delete('user/0');
+    await until(SERVES_WITHIN_MS, 'a put', () =>
+      log
+        .kv()
+        .put('a', '1')
+        .catch(() => undefined),
+    );
+    expect((await log.kv().get('user/199'))?.value).toHaveLength(100_000);
+  }),
+);
+
+mounting('a trim copies one small pair although another file leaves only 5 MiB', () =>
+  onSmallDisks(async (log, disks, http) => {
+    await log.kv().put('flag', 'small');
+    const { index } = await log.append('event', 'before the trim');
+    await log.appendMany(events(200));
+    await fillDisks(disks, http);
+    expect(await trimAll(log)).toEqual({ floor: index + 200 });
+    expect((await log.kv().get('flag'))?.value).toBe('small');
+  }),
+);
+
+mounting('a trim whose copies do not fit fails with its floor and the bytes, and works with them', () =>
+  onSmallDisks(async (log, disks, http) => {
+    await log.appendMany(events(2));
+    await log.appendMany(pairs(200));
+    await fillDisks(disks, http);
+    const failure = {
+      code: 'STORE_FULL',
+      message: expect.stringMatching(/floor 2, .* \d{8} more bytes/) as string,
+    };
+    await expect(trimAll(log)).rejects.toMatchObject(failure);
+    expect((await log.info()).problem).toMatch(/A trim must copy pairs, and needs \d{8} more bytes/);
+    expect(await outcomeOf(log.kv().delete('user/0'))).toBe('ok');
+    for (const disk of disks) rmSync(join(disk, 'other'));
+    await until(SERVES_WITHIN_MS, 'a put', () =>
+      log
+        .kv()
+        .put('a', '1')
+        .catch(() => undefined),
+    );
+    expect((await log.info()).floor).toBe(2);
+    expect(await trimAll(log)).toEqual({ floor: 204 });
+  }),
+);
