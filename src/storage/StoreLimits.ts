@@ -96,6 +96,9 @@ export const RECEIPTS_MAX = REMEMBERED_PUSHES_MAX;
  */
 export const RECEIPT_STEP_BYTES = 512 * KiB;
 
+/** While the log grows, that many times its new bytes are read too. So a trim keeps up with any rate of appends. */
+export const RECEIPT_PACE = 4;
+
 /** The sizes of a durable store's parts. Tests use smaller ones. */
 export const STORE_LIMITS = {
   BLOCK_BYTES,

@@ -494,9 +494,11 @@ export class DurableLogStore implements LogStore {
   private writeCommitted(): void {
     const { segments } = this.parts;
     const committed = this.loaded.tail.takeCommitted();
+    const { bytes } = segments;
     segments.append(committed);
     this.loaded.lastWritten = committed.at(-1) ?? this.loaded.lastWritten;
     this.syncSegments();
+    this.receipts.keepPace(segments.bytes - bytes);
   }
 
   /**

@@ -1,9 +1,10 @@
 import { entryHash, type Entry } from '../../entry/Entry';
 import { GENESIS, type LogPoint } from '../../entry/LogPoint';
 import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
+import { errorOf } from '../../system/systemErrors';
 import type { StoredReceipts } from '../LogStore';
 import type { Segments } from '../segments/Segments';
-import { RECEIPT_STEP_BYTES, RECEIPTS_MAX } from '../StoreLimits';
+import { RECEIPT_PACE, RECEIPT_STEP_BYTES, RECEIPTS_MAX } from '../StoreLimits';
 import { isDiskFull } from '../storeErrors';
 import type { ReceiptFiles } from './ReceiptFiles';
 
@@ -31,6 +32,8 @@ export class KeptReceipts implements StoredReceipts {
   private written: Receipts | null = null;
   /** Receipts of entries that are still in segments, as far as {@link prepare} has collected them, without gaps. */
   private collected: Receipts[] = [];
+  /** The floor whose preparation has begun, and is not complete. */
+  private preparing: LogPoint | null = null;
   /** Receipts that are not on disk, because the disk is or was full. */
   private unwritten: Receipts | null = null;
   /** The number of runs that are being written. */
@@ -74,13 +77,22 @@ export class KeptReceipts implements StoredReceipts {
     return to <= written.last ? first : Receipts.join([first, this.ofHeld(written.last + 1, to)]);
   }
 
-  prepare(floor: LogPoint): boolean {
+  prepare(floor: LogPoint, maxBytes = RECEIPT_STEP_BYTES): boolean {
+    this.preparing = null;
     const last = this.segments.lastBelow(floor.index);
     const wanted = Math.max(this.firstKnown, (this.log.last?.index ?? 0) - RECEIPTS_MAX + 1);
     const next = Math.max(wanted, (this.collected.at(-1)?.last ?? this.written?.last ?? 0) + 1);
     if (next > last) return true;
-    this.collected.push(this.ofHeld(next, last, RECEIPT_STEP_BYTES));
-    return this.collected.at(-1)?.last === last;
+    this.collected.push(this.ofHeld(next, last, maxBytes));
+    if (this.collected.at(-1)?.last !== last) this.preparing = floor;
+    return this.preparing === null;
+  }
+
+  /** This many bytes were written to segments. Continues a preparation. If that fails, the next {@link prepare} reports it. */
+  keepPace(writtenBytes: number): void {
+    const { preparing } = this;
+    if (preparing !== null && writtenBytes > 0)
+      errorOf(() => this.prepare(preparing, RECEIPT_PACE * writtenBytes));
   }
 
   /**
@@ -114,6 +126,7 @@ export class KeptReceipts implements StoredReceipts {
    */
   replace(receipts: Receipts | null): void {
     this.collected = [];
+    this.preparing = null;
     this.unwritten = null;
     this.written = receipts;
     if (receipts !== null) this.writeNow(receipts);

@@ -336,3 +336,13 @@ test('receipts are read as they were written, whole and in pieces', () => {
   for (const cut of [0, 10, 38, all.bytes.length - 1])
     expect(() => Receipts.decode(all.bytes.subarray(0, cut))).toThrow('receipts');
 });
+
+test('appends continue the preparation of a trim, so that it keeps up with them', () => {
+  const disk = FILLED.copy();
+  const store = openOn(disk, LIMITS);
+  expect(store.receipts.prepare(at(25), 1)).toBe(false);
+  for (const entry of buildLog(logs(10, 2, 700), at(40))) store.append([entry], entry.index);
+  expect(store.receipts.prepare(at(25), 1)).toBe(true);
+  store.trimTo(at(25));
+  expectReceipts(store);
+});
