@@ -1,5 +1,6 @@
 import dns from 'node:dns';
 import { connect } from '../../../src/client';
+import { sharedLookup } from '../../../src/client/sharedLookup';
 import { errorOf, fake, stopFakes } from '../../support/fakes/clientFixture';
 import { entry, respond } from '../../support/fakes/FakeNode';
 import { unless } from '../../support/processes/disturbances';
@@ -49,4 +50,11 @@ testDirect('an append to a name that hangs ends with NODE_UNREACHABLE at its dea
   const log = connect({ endpoints: await nodeNamed('hangs-too.test'), deadline: 100 });
   replaceLookup();
   expect((await errorOf(log.append('k', 'v'))).code).toBe('NODE_UNREACHABLE');
+});
+
+test('look-ups of one name are shared only if their options are equal', () => {
+  const resolver = jest.fn();
+  const lookup = sharedLookup(resolver);
+  for (const all of [true, false, true]) lookup('hangs.test', { all }, () => undefined);
+  expect(resolver).toHaveBeenCalledTimes(2);
 });

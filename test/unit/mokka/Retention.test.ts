@@ -142,6 +142,16 @@ test('retain.bytes trims as soon as a file is closed, and an idle leader does no
   expect(retained.look(0)).toBe(10);
 });
 
+test('retain.bytes is checked each second while the log grows, also if no file is closed', () => {
+  const retained = new Retained({ bytes: 9000 });
+  expect(retained.look()).toBe(0);
+  retained.bus.propose('a', 101);
+  retained.bus.settle('a');
+  // More bytes count in the same files, as after the delete of a pair.
+  retained.parts[0] = { last: 10, bytes: 2000 };
+  expect([retained.look(RETAIN_FULL_POLL_MS - 1), retained.look(1)]).toEqual([0, 10]);
+});
+
 test('a leader that hands over, or has not committed in its term yet, proposes no trim', () => {
   const leaving = new Retained({ logs: 1 });
   leaving.bus.log('a').stopTakingPushes();

@@ -31,7 +31,7 @@ describe.each(['kv put', 'add_log'])('%s in a file', (command) => {
     expect(await stored(`${command} ${text}`)).toEqual([key, value, expect.stringContaining(words)]);
   });
 
-  test.each(['k two  words', '  k v', '"my key" v', `"'k" v`, '"a\tb" v', 'it\'s {"a": "b"}'])(
+  test.each(['k two  words', '  k v', 'k "', '"my key" v', `"'k" v`, '"a\tb" v', 'it\'s {"a": "b"}'])(
     'has no warning for %j',
     async (text) => expect((await stored(`${command} ${text}`))[2]).toBeUndefined(),
   );

@@ -1,4 +1,9 @@
-import { COPY_FAILURE_KEPT_MS, COPY_SPACE_WAIT_MS, SPACE_REPORT_MS } from '../../../../src/limits';
+import {
+  COPY_FAILURE_KEPT_MS,
+  COPY_SPACE_WAIT_MS,
+  NO_ROOM_PAUSE_MS,
+  SPACE_REPORT_MS,
+} from '../../../../src/limits';
 import type { Room, Space } from '../../../../src/storage/LogStore';
 import { PairBus } from './PairBus';
 
@@ -118,4 +123,24 @@ test('a follower reports no change of its space soon after an answer', () => {
   expect(bus.sent).toHaveLength(length);
   bus.log('b').tick(bus.now + SPACE_REPORT_MS);
   expect(bus.sent.at(-1)?.message).toMatchObject({ space: { freeBytes: 2 } });
+});
+
+test('disks without room count the uncommitted deletes against their space', () => {
+  const bus = busWithPairs();
+  setSpace(bus, 'abc', { freeBytes: 120 });
+  const results = ['k0', 'k1'].map((key) => bus.write('delete', key));
+  expect(results).toMatchObject([{ logNumber: 26 }, 'STORE_FULL']);
+  bus.now += NO_ROOM_PAUSE_MS;
+  bus.log('a').tick(bus.now);
+  bus.run(1);
+  expect(bus.write('delete', 'k1')).toMatchObject({ logNumber: 27 });
+});
+
+test('a trim without space for copies still removes the logs before the first pair', () => {
+  const bus = new PairBus();
+  bus.fill(null, 3);
+  bus.fill('put', 22, VALUE);
+  setSpace(bus, 'abc', {}, 'full');
+  expect(missingOfTrim(bus)).toBeGreaterThan(0);
+  expect(bus.store('a').floor.logNumber).toBe(3);
 });

@@ -189,3 +189,13 @@ test('a leader’s report that copies do not fit ends the trim with STORE_FULL, 
   pass(READ_CONFIRM_RETRY_MS);
   expect(sent).toHaveLength(1);
 });
+
+test('a leader reports that copies do not fit only to a follower that knows that message', () => {
+  const { bus } = trimsOf('a');
+  jest.spyOn(bus.leader('a').copies, 'failureOf').mockReturnValue(100);
+  const send = jest.fn();
+  const context = contextWith({ send, supports: (peer) => peer === 'c' });
+  const trims = new TrimRequests(context, bus.log('a'), { refusal: () => null });
+  for (const from of ['b', 'c']) trims.receive(from, { type: 'trim', logNumber: 3 });
+  expect(send.mock.calls).toEqual([['c', { type: 'trimFailed', logNumber: 3, floor: 0, missingBytes: 100 }]]);
+});
