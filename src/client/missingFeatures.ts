@@ -12,7 +12,7 @@ const IF_UNCHANGED =
 export const OF_PAIR_WRITES = featuresOf({
   [EXPIRY]: 'pairs do not expire, so keep an end time in the value, and replace the pair with ifIndex',
   [IF_ABSENT]: 'to write only if there is no pair, pass ifIndex: 0',
-  [IF_UNCHANGED]: 'to write only if the pair is unchanged, pass its index as ifIndex',
+  [IF_UNCHANGED]: 'to write only if the pair exists and is unchanged, pass its index as ifIndex',
 });
 
 export const OF_APPENDS = featuresOf({

@@ -47,7 +47,7 @@ const ROWS: Rows = {
   STORE_FULL: [
     16,
     'too few nodes have disk space for more logs or for a trim’s copies, or the pairs are at their limit; nothing was stored',
-    'trim the log, delete pairs, or free disk space; info says which disks are full',
+    'info says whether to trim the log, delete pairs, or free disk space',
   ],
   INTERNAL: [6, 'a bug (a node exits with status 1)', 'report it, with the log of the node'],
   INVARIANT: [

@@ -45,6 +45,16 @@ export class CommittedPairs {
     return this.log.commitIndex - (this.loading?.point.index ?? this.indexedTo);
   }
 
+  /** The key of the pair that a trim copies first; null if there is none. */
+  get firstKey(): string | null {
+    const { firstHolder } = this.index;
+    const entry = firstHolder === Infinity ? null : this.log.entryAt(firstHolder);
+    const pairs = entry === null ? [] : entryPairs(entry);
+    return (
+      pairs.find(({ key }) => this.index.get(nameOf(key))?.holder === firstHolder)?.key.toString() ?? null
+    );
+  }
+
   /** Indexes some more entries. Call this whenever commitIndex or the floor has risen, and while {@link isBehind}. */
   step(): void {
     const { floor, commitIndex } = this.log;

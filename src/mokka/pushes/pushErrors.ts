@@ -147,15 +147,16 @@ export function pairDiffers(wanted: number, present: number, hasOtherTry: boolea
   const found = present === 0 ? 'there is no such pair' : `the pair has the index ${present}`;
   const expected = wanted === 0 ? 'no pair' : wanted === ANY_PAIR ? 'one' : `the index ${wanted}`;
   const what = `${found}, but the condition expects ${expected}`;
+  const advice =
+    present === 0
+      ? 'a put without that condition creates it'
+      : 'to overwrite that pair, get it, and pass its index';
   return hasOtherTry && !(wanted > 0 && present > wanted)
     ? new PairInDoubtError(
         present,
         `${what}; an earlier try may still be stored if that changes: get the pair before you try again`,
       )
-    : new ConditionFailedError(
-        present,
-        `${what}; nothing was stored: get the pair, then try again with its index`,
-      );
+    : new ConditionFailedError(present, `${what}; nothing was stored: ${advice}`);
 }
 
 /** The call waited for an earlier call of the same push, whose condition was another one and has failed. */
@@ -190,8 +191,8 @@ export function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
 export function storeFull(mayBeStored: boolean, atPairLimit = false): RequestError {
   const what = atPairLimit
     ? `a cluster keeps at most ${PAIRS_MAX} pairs, with ${PAIR_BYTES_MAX / MiB} MiB of keys and values (see info)`
-    : 'the disks of the cluster have no space for more logs (see info)';
-  const advice = atPairLimit ? 'delete pairs' : 'trim the log, or free disk space';
+    : 'the disks of the cluster have no space for more logs (info says how to make room)';
+  const advice = atPairLimit ? 'delete pairs' : 'make room';
   return mayBeStored
     ? new RequestError(
         'UNKNOWN_OUTCOME',

@@ -2,8 +2,8 @@ import { WaitList } from '../../collections/WaitList';
 import { RequestError } from '../../errors';
 import { READ_CONFIRM_RETRY_MS, TRIMS_WAITING_MAX } from '../../limits';
 import type { TrimApi, Trimmed } from '../../api';
-import { diskBytesFor } from '../../storage/room/StoreRoom';
 import type { NodeContext } from '../context';
+import { spaceAdvice } from '../pairs/spaceAdvice';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { TrimFailedMessage, TrimMessage, TrimRefusedMessage } from '../messages/LogMessage';
 import type { Gate } from '../pushes/LogApi';
@@ -107,7 +107,11 @@ export class TrimRequests implements TrimApi {
   private refused(refusal: TrimRefusal | null): void {
     if (refusal === null) return;
     for (const { reject } of this.waiting.take(({ logNumber }) => logNumber === refusal.logNumber))
-      reject(refusal.type === 'trimFailed' ? noSpace(refusal) : noSuchLog(refusal.logNumber));
+      reject(
+        refusal.type === 'trimFailed'
+          ? noSpace(refusal, this.log.pairs.firstKey)
+          : noSuchLog(refusal.logNumber),
+      );
   }
 
   private send(trim: WaitingTrim, now: number): void {
@@ -127,11 +131,14 @@ function noSuchLog(logNumber: number): RequestError {
   );
 }
 
-function noSpace({ logNumber, floor, missingBytes }: TrimFailedMessage): RequestError {
+function noSpace(
+  { logNumber, floor, missingBytes }: TrimFailedMessage,
+  firstKey: string | null,
+): RequestError {
+  const advice = spaceAdvice({ missingBytes, firstKey }, 'the disks of a quorum');
   return new RequestError(
     'STORE_FULL',
-    `the trim up to log ${logNumber} has reached the floor ${floor}, and its rest is cancelled: it must copy pairs, which needs ` +
-      `${diskBytesFor(missingBytes)} more bytes on the fullest disk of a quorum. Free that space, or delete the oldest pairs, and trim again`,
+    `the trim up to log ${logNumber} has reached the floor ${floor}, and its rest is cancelled: it ${advice}. Then trim again`,
   );
 }
 

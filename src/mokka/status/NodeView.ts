@@ -8,7 +8,6 @@ import type { AddCounts } from '../pushes/AddCounts';
 import type { Clock } from '../context';
 import type { Strangers } from '../election/Joining';
 import type { Members } from '../members/Members';
-import { diskBytesFor } from '../../storage/room/StoreRoom';
 import { spareOf } from '../replication/QuorumRoom';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { AnsweredLogs } from '../pushes/AnsweredLogs';
@@ -399,13 +398,14 @@ export class NodeView {
   private room(name: (publicKey: string) => string): string | null {
     const { store, replicatedLog } = this.options;
     const { space } = replicatedLog.localLog;
+    const missingBytes = space === null || space.isFreeing ? 0 : -spareOf(space);
     return describeRoom({
       place: store.place,
       isFull: store.room !== 'some',
       fill: store.fill,
       fullFollowers: replicatedLog.leading?.fullFollowers.map(name) ?? [],
       refusesAdds: replicatedLog.fullness === 'quorum',
-      missingBytes: space === null || space.isFreeing ? 0 : diskBytesFor(Math.max(0, -spareOf(space))),
+      shortage: missingBytes > 0 ? { missingBytes, firstKey: replicatedLog.pairs.firstKey } : null,
       pairs: replicatedLog.pairs.index,
       fileBytes: () => store.trimmable().reduce((sum, { bytes }) => sum + bytes, 0),
     });

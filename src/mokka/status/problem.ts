@@ -2,6 +2,7 @@ import { LISTEN_VARIABLES } from '../../config/members/listenAddress';
 import { MiB } from '../../limits/bytes';
 import { FILLS_UP_FROM } from '../../storage/room/StoreRoom';
 import type { LogLimits } from '../context';
+import { spaceAdvice, type Shortage } from '../pairs/spaceAdvice';
 import type { ClocksApart } from './MemberClocks';
 
 /** The facts from which a node explains why nothing can be committed now. */
@@ -147,8 +148,8 @@ export interface DiskRoom {
   readonly fullFollowers: readonly string[];
   /** Whether adds are refused, as a leader knows. */
   readonly refusesAdds: boolean;
-  /** Bytes that this node's disk lacks for the copies before the next trim. */
-  readonly missingBytes: number;
+  /** Set if this node's disk lacks the space for the next trim. */
+  readonly shortage: Shortage | null;
   readonly pairs: PairSize;
   /** Bytes of the files that a trim could remove. */
   readonly fileBytes: () => number;
@@ -162,16 +163,14 @@ const PAIRS_FILL_FROM = 1 / 4;
 
 /** One sentence that says which disks are full, or this node's soon, and what to do; null while there is room. */
 export function describeRoom(room: DiskRoom): string | null {
-  const { place, isFull, fill, fullFollowers, refusesAdds, missingBytes } = room;
+  const { place, isFull, fill, fullFollowers, refusesAdds, shortage } = room;
   const full = [...(isFull ? [`this node (${place})`] : []), ...fullFollowers];
   if (full.length > 0) {
-    const effect = refusesAdds
-      ? 'nothing can be added'
-      : 'adds continue while a quorum of the nodes has space';
+    const effect = refusesAdds ? 'nothing can be added' : 'adds fail unless a quorum of the nodes has space';
     const rest =
-      missingBytes === 0
+      shortage === null
         ? `reads, elections and trims still work. ${roomAdvice(room)}`
-        : `reads and elections still work. A trim must copy pairs, and needs ${missingBytes} more bytes on this node’s disk: free that space, or delete the oldest pairs.`;
+        : `reads and elections still work. A trim ${spaceAdvice(shortage, 'this node’s disk')}.`;
     return `No space for more logs on ${list(full)}: ${effect}; ${rest}`;
   }
   if (fill < FILLS_UP_FROM) return null;

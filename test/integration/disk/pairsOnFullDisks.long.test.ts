@@ -95,7 +95,7 @@ mounting('a trim whose copies do not fit fails with its floor and the bytes, and
     await fillDisks(disks, http);
     const failure = {
       code: 'STORE_FULL',
-      message: expect.stringMatching(/floor 2, .* \d{8} more bytes/) as string,
+      message: expect.stringMatching(/floor 2, .* \d{8} more bytes .* "user\/0"/) as string,
     };
     await expect(trimAll(log)).rejects.toMatchObject(failure);
     expect((await log.info()).problem).toMatch(/A trim must copy pairs, and needs \d{8} more bytes/);

@@ -113,7 +113,7 @@ describe('the room on disks', () => {
     fill: 0.79,
     fullFollowers: [],
     refusesAdds: false,
-    missingBytes: 0,
+    shortage: null,
     pairs: { count: 0, bytes: 0 },
     fileBytes: () => 0,
   };
@@ -127,7 +127,7 @@ describe('the room on disks', () => {
 
   test('names the disks that are full, and whether adds are refused', () => {
     expect(describeRoom({ ...roomy, isFull: true, fill: 1 })).toMatch(
-      /^No space for more logs on this node \(\/data\/node-0\): adds continue while a quorum of the nodes has space; reads, elections and trims still work\./,
+      /^No space for more logs on this node \(\/data\/node-0\): adds fail unless a quorum of the nodes has space; reads, elections and trims still work\./,
     );
     expect(describeRoom({ ...roomy, fullFollowers: ['node 1', 'node 2'], refusesAdds: true })).toMatch(
       /^No space for more logs on node 1, node 2: nothing can be added;/,
@@ -135,8 +135,8 @@ describe('the room on disks', () => {
   });
 
   test('does not say that trims work if their copies do not fit', () => {
-    expect(describeRoom({ ...roomy, isFull: true, missingBytes: 700 })).toMatch(
-      /; reads and elections still work\. A trim must copy pairs, and needs 700 more bytes/,
+    expect(describeRoom({ ...roomy, isFull: true, shortage: { missingBytes: 700, firstKey: 'a' } })).toMatch(
+      /; reads and elections still work\. A trim must copy pairs, and needs 2100 more bytes .* with "a"\.$/,
     );
   });
 

@@ -1,0 +1,17 @@
+import { MiB } from '../../limits/bytes';
+import { diskBytesFor } from '../../storage/room/StoreRoom';
+
+/** The copies of a trim do not fit on a disk. */
+export interface Shortage {
+  /** The bytes of copies that do not fit. */
+  readonly missingBytes: number;
+  /** See `CommittedPairs.firstKey`. */
+  readonly firstKey: string | null;
+}
+
+/** Says how much space a trim needs on a disk, and the two ways to get it. */
+export function spaceAdvice({ missingBytes, firstKey }: Shortage, disk: string): string {
+  const bytes = diskBytesFor(missingBytes);
+  const example = firstKey === null ? '' : `, beginning with ${JSON.stringify(firstKey)}`;
+  return `must copy pairs, and needs ${bytes} more bytes (${Math.ceil(bytes / MiB)} MiB) on ${disk}. Free that space, or delete pairs of the oldest file${example}`;
+}
