@@ -312,10 +312,8 @@ export class DurableLogStore implements LogStore {
 
   seal(): void {
     this.checkUsable();
-    this.writing(() => {
-      if (this.room !== 'some') this.shrinkJournal();
-      this.parts.journal.seal(this.state);
-    });
+    if (this.room !== 'some') this.freeSpace();
+    this.writing(() => this.parts.journal.seal(this.state));
     this.receipts.writeAgain((error) => this.receiptsSaved(error));
   }
 
@@ -326,6 +324,7 @@ export class DurableLogStore implements LogStore {
     this.loaded.floor = floor;
     this.loaded.empties.trimTo(floor);
     this.trimSegments(floor);
+    if (this.room !== 'some') this.freeSpace();
   }
 
   beginAt(floor: LogPoint, entries: readonly Entry[], receipts: Receipts | null = null): void {
@@ -464,14 +463,20 @@ export class DurableLogStore implements LogStore {
     journal.append(entries, { ...this.state, commitIndex });
   }
 
-  /** Removes the files that the journal took in a burst. Otherwise only later appends would, which a full store refuses. */
-  private shrinkJournal(): void {
+  /**
+   * Does now what later appends would do, because a full store gets none. That removes the trimmed segments that were not closed
+   * yet, and the files that the journal took in a burst.
+   */
+  private freeSpace(): void {
     const { journal, segments } = this.parts;
-    if (!journal.hasGrown || this.commitIndex < lastIndex(this)) return;
-    this.writeCommitted();
-    segments.sync();
-    journal.rotate(this.state);
-    journal.saveHardState(this.state);
+    this.writing(() => {
+      this.writeCommitted();
+      if (segments.lastIndex > segments.stored.index) segments.sync();
+      if (!journal.hasGrown || this.commitIndex < lastIndex(this)) return;
+      journal.rotate(this.state);
+      journal.saveHardState(this.state);
+    });
+    if (segments.lastBelow(this.floor.index) > 0) this.trimSegments(this.floor);
   }
 
   /** Splits entries into pieces that fit into one record each. Without entries, the result is one empty piece. */
@@ -495,7 +500,14 @@ export class DurableLogStore implements LogStore {
     const { segments } = this.parts;
     const committed = this.loaded.tail.takeCommitted();
     const { bytes } = segments;
-    segments.append(committed);
+    const copyAt = committed.findIndex(({ kind }) => kind === EntryKind.Copy);
+    if (copyAt < 0 || this.storeRoom.hasRoomAfterCopies(this.takenBytes)) segments.append(committed);
+    else {
+      segments.append(committed.slice(0, copyAt));
+      // Copies in the file of their pairs would keep the trim from removing it.
+      segments.closeOnlySegment();
+      segments.append(committed.slice(copyAt));
+    }
     this.loaded.lastWritten = committed.at(-1) ?? this.loaded.lastWritten;
     this.syncSegments();
     this.receipts.keepPace(segments.bytes - bytes);

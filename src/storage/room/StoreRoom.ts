@@ -114,6 +114,11 @@ export class StoreRoom {
     return { freeBytes, keptBytes: this.keptBytes, isFreeing: this.wasRemoving || this.trimmedBytes > 0 };
   }
 
+  /** Whether the store would still take logs if the next copies freed nothing. */
+  hasRoomAfterCopies(takenBytes: number): boolean {
+    return this.of(takenBytes + this.keptBytes) === 'some';
+  }
+
   /** Whether the store may write receipts with this many bytes. After a trim, the next file may hold nothing but pairs. */
   takesReceipts(takenBytes: number, bytes: number): boolean {
     if (this.of(takenBytes) === 'none') return false;

@@ -121,6 +121,16 @@ export class Segments {
     }
   }
 
+  /** If the log has only one segment, closes it early. Entries must be appended next. */
+  closeOnlySegment(): void {
+    const [only] = this.list;
+    if (only === undefined || this.list.length > 1) return;
+    if (only.last < only.first || only.bytes >= this.limits.SEGMENT_BYTES) return;
+    this.beginClosing(only);
+    this.endClosing();
+    this.beginSegment();
+  }
+
   /**
    * Trims the log to this index. A segment is trimmed if all its entries are, and if all of it is stored. Entries
    * that are only safe in the journal may have to be read from the segment again.
@@ -470,7 +480,10 @@ export class Segments {
   /** The last segment. If that is full, a new one. */
   private openSegment(): Segment {
     const last = this.list.at(-1);
-    if (last !== undefined && last.bytes < this.limits.SEGMENT_BYTES) return last;
+    return last !== undefined && last.bytes < this.limits.SEGMENT_BYTES ? last : this.beginSegment();
+  }
+
+  private beginSegment(): Segment {
     const segment = Segment.begin(this.lastIndex + 1, this.limits.BLOCK_BYTES);
     this.keepOpen(segment.name, this.disk.create(pathOf(segment.name)));
     this.namesChanged = true;

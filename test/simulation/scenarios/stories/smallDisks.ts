@@ -74,6 +74,23 @@ export function otherFilesFillDisks(it: Scenario): boolean {
   return true;
 }
 
+/** The disks are so small that all pairs are in the file that still grows. A delete of one is longer than its value. */
+export function oneGrowingFile(it: Scenario): boolean {
+  const users = new Users(it);
+  for (const store of users.stores)
+    store.sizeBytes = users.random.between(3.75 * SEGMENT_BYTES, 3.85 * SEGMENT_BYTES);
+  it.wait(SETTLED_AFTER);
+  users.write(Infinity, 'short put');
+  for (let round = 0; round < 3; round++) {
+    expect(users.trim()).toBeNull();
+    expect(users.write(Infinity, 'delete')).toBeGreaterThan(0);
+  }
+  expect(users.trim()).toBeNull();
+  users.deleteAll();
+  expect(users.write(1, 'put')).toBe(1);
+  return true;
+}
+
 /** Another file leaves less space than any file has, and there is one small pair. */
 export function oneSmallPair(it: Scenario): boolean {
   const users = new Users(it);
@@ -103,11 +120,12 @@ class Users {
   }
 
   /** Writes in bursts until STORE_FULL, and returns how many were stored. Deletes name no pair, so they free nothing. */
-  write(countMax: number, kind: 'log' | 'put' | 'delete'): number {
+  write(countMax: number, kind: 'log' | 'put' | 'short put' | 'delete'): number {
     const { it, random } = this;
     const begin = (node: number): Pushed => {
       const number = ++this.count;
       if (kind === 'delete') return it.beginDelete(node, LONG_KEY);
+      if (kind === 'short put') return it.beginPut(node, `${number}${LONG_KEY}`);
       const value = `${number}${VALUE}`;
       return kind === 'log'
         ? it.beginPush(node, null, value)
@@ -153,6 +171,12 @@ class Users {
       this.trim();
     }
     expect([pairs.present.size, this.trim()]).toEqual([0, null]);
+    it.until(
+      'the trimmed files are gone',
+      () => this.stores.every(({ store }) => !store.space.isFreeing),
+      60_000,
+    );
+    it.wait(SETTLED_AFTER);
   }
 
   /** Two members begin again at a floor inside a file, so that their files end elsewhere than those of the third. */

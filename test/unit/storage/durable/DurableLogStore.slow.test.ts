@@ -1,6 +1,8 @@
 import { existsSync, mkdirSync, readdirSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
+import { encodeCopy } from '../../../../src/entry/copy';
+import { buildEntry, EntryKind } from '../../../../src/entry/Entry';
 import { StartError } from '../../../../src/errors';
 import { VALUE_BYTES_MAX } from '../../../../src/limits';
 import { JOURNAL_BYTES } from '../../../../src/storage/StoreLimits';
@@ -188,6 +190,46 @@ test('removes the journal files of a burst when it is full', () => {
   store.append([], 200);
   store.seal();
   expect([files(), openOn(disk.copy(), SMALL).last?.index]).toEqual([3, 200]);
+});
+
+describe('a full store', () => {
+  /** It has logs with so many bytes, then one more entry, and is trimmed up to the last of those logs. */
+  function trimmedBefore(bytes: number, kind: EntryKind, bytesMax = 1) {
+    const disk = new CrashingDisk();
+    const limits = { ...SMALL, SEGMENT_BYTES: 5000, CLOSING_PACE: 1 };
+    const store = DurableLogStore.openOn(
+      disk,
+      OWNER,
+      { release: () => undefined },
+      limits,
+      null,
+      new StoreRoom(bytesMax),
+    );
+    store.setMembership('voter');
+    const [floor] = buildLog(logs(1, 1, bytes));
+    if (floor === undefined) throw new Error('no entry');
+    const pair = { key: Buffer.from('k'), value: Buffer.from('v'), logNumber: 1, createdAt: 1 };
+    const content = kind === EntryKind.Copy ? encodeCopy([pair]) : null;
+    store.append([floor, buildEntry({ ...floor, index: 2 }, content, floor, undefined, kind)], 2);
+    if (kind === EntryKind.Copy) store.seal();
+    expect(openOn(disk.copy(), limits).read(1, Infinity, 2)).toHaveLength(2);
+    store.trimTo(floor);
+    disk.endLater();
+    expect(openOn(disk.copy(), limits).entryAt(2)?.kind).toBe(kind);
+    return disk.names('log').map((name) => Number.parseInt(name, 10));
+  }
+
+  test('closes its only file before a copy, so that the trim removes it', () => {
+    expect(trimmedBefore(100, EntryKind.Copy)).toEqual([2]);
+    expect([trimmedBefore(100, EntryKind.Empty), trimmedBefore(100, EntryKind.Copy, 1e9)]).toEqual([
+      [1],
+      [1],
+    ]);
+  });
+
+  test('removes a trimmed file that it had not closed yet', () => {
+    expect(trimmedBefore(5000, EntryKind.Empty)).toEqual([2]);
+  });
 });
 
 describe('compared with a store in memory', () => {
