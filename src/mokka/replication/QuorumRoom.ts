@@ -11,11 +11,7 @@ export interface Disk {
 }
 
 /** How fit a disk is for leading. */
-const enum Rank {
-  Stuck,
-  Trims,
-  TakesLogs,
-}
+const Rank = { Stuck: 0, Trims: 1, TakesLogs: 2 } as const;
 
 /**
  * On a leader: which entries the disks of a quorum have room for (docs/storage.md, Room). The leader's own disk is always among
@@ -98,7 +94,7 @@ export function spareOf({ freeBytes, keptBytes }: Space): number {
   return freeBytes - keptBytes;
 }
 
-function rankOf({ room, space }: Disk): Rank {
+function rankOf({ room, space }: Disk): number {
   if (room === 'some') return Rank.TakesLogs;
   return (space === null ? room === 'full' : space.isFreeing || spareOf(space) >= 0)
     ? Rank.Trims

@@ -196,7 +196,7 @@ describe('a full store', () => {
   /** It has logs with so many bytes, then one more entry, and is trimmed up to the last of those logs. */
   function trimmedBefore(bytes: number, kind: EntryKind, bytesMax = 1) {
     const disk = new CrashingDisk();
-    const limits = { ...SMALL, SEGMENT_BYTES: 5000, CLOSING_PACE: 1 };
+    const limits = { ...SMALL, SEGMENT_BYTES: 5000, SEGMENT_WRITE_BYTES: 1, CLOSING_PACE: 1 };
     const store = DurableLogStore.openOn(
       disk,
       OWNER,
