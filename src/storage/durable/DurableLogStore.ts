@@ -469,6 +469,8 @@ export class DurableLogStore implements LogStore {
    */
   private freeSpace(): void {
     const { journal, segments } = this.parts;
+    // The last entries and a segment's index must fit, or the node would end.
+    if (this.space.freeBytes < this.limits.JOURNAL_BYTES / 2) return;
     this.writing(() => {
       this.writeCommitted();
       if (segments.lastIndex > segments.stored.index) segments.sync();

@@ -227,6 +227,17 @@ describe('a full store', () => {
     ]);
   });
 
+  test('writes nothing to its segments while its disk has no space at all', () => {
+    const disk = new CrashingDisk();
+    const store = openOn(disk, { ...SMALL, SEGMENT_WRITE_BYTES: Infinity });
+    store.setMembership('voter');
+    store.append(buildLog(logs(1)), 1);
+    disk.isFull = () => true;
+    store.lookedAt({ freeBytes: 0, sizeBytes: 1e6 });
+    store.seal();
+    expect([store.room, disk.names('log')]).toEqual(['none', []]);
+  });
+
   test('removes a trimmed file that it had not closed yet', () => {
     expect(trimmedBefore(5000, EntryKind.Empty)).toEqual([2]);
   });
