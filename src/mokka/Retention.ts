@@ -16,9 +16,8 @@ import type { ReadableLog } from './log/LocalLog';
 const DAY_MS = 86_400_000;
 
 /**
- * Trims the log as `settings.retain` says. The leader polls its store now and then, after each of its trims, and with
- * `bytes` whenever a file is closed. It proposes a trim when one of the settings lets a
- * whole file of its store go.
+ * Trims the log as `settings.retain` says. The leader polls its store now and then, after each of its trims, and with `bytes`
+ * whenever a file is closed. It proposes a trim when one of the settings lets a whole file of its store go.
  *
  * `logs` and `days` keep the entries by which repeated pushes are recognised, so that no push becomes too old sooner than
  * without a trim. `bytes` does not keep them, and neither does a trim for full disks, because then the disk is short.

@@ -97,10 +97,10 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
  * The floor. Trimmed entries are never sent again. A follower that lacks some of them gets the floor and the entries
  * after it. Its log then begins at that floor.
  *
- * Room. Followers report in their answers which entries their disks have room for ({@link QuorumRoom}). If a quorum answers but no quorum
- * has room for logs of users, pushes are refused, and nothing of them is stored. Elections, reads, trims and deletes continue. A
- * follower that reports room `none` gets no entries until it has some room again, or until the leader's floor lets it
- * drop its entries. There are two exceptions:
+ * Room. Followers report in their answers which entries their disks have room for ({@link QuorumRoom}). If a
+ * quorum answers but no quorum has room for logs of users, pushes are refused, and nothing of them is stored. Elections,
+ * reads, trims and deletes continue. A follower that reports room `none` gets no entries until it has some room again,
+ * or until the leader's floor lets it drop its entries. There are two exceptions:
  * - It gets the leader's floor, so that it can trim as much as the others.
  * - If no quorum has any room, it gets the entries up to the last empty one, trim, copy or delete. Otherwise no
  *   trim could be committed, and no room freed. Nor could the first entry of a term be committed, which reads need. The

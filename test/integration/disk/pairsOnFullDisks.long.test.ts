@@ -1,4 +1,4 @@
-import { rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { appendFileSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, type LogClient } from '../../../src/client';
 import { MiB } from '../../../src/limits/bytes';
@@ -38,18 +38,24 @@ const pairs = (count: number) =>
 const events = (count: number) => times(count, () => ({ key: 'event', value: 'e'.repeat(100_000) }));
 const trimAll = async (log: LogClient) => log.trim((await log.info()).committedIndex);
 
-/** Another program fills the disks, except for 5 MiB. Resolves when all nodes know that. */
+/** Another program fills a disk, except for 5 MiB. It writes in steps, since the node may write too. Returns whether it wrote. */
+function fill(disk: string) {
+  for (let hasWritten = false; ; hasWritten = true) {
+    const { bavail, bsize } = statfsSync(disk);
+    const bytes = Math.min(MiB, bavail * bsize - 5 * MiB);
+    if (bytes <= 0) return hasWritten;
+    appendFileSync(join(disk, 'other'), Buffer.alloc(bytes));
+  }
+}
+
+/** Fills all disks, and resolves when the nodes know that. A full node gives up its reserve, which is then filled too. */
 async function fillDisks(disks: string[], { cluster }: HttpCluster) {
+  await cluster.converged();
   let fullChecks = 0;
-  // A full node gives up its reserve, which this file then takes too.
   await until(SERVES_WITHIN_MS, 'the disks stay full', async () => {
-    const frees = disks.map((disk) => statfsSync(disk)).map(({ bavail, bsize }) => bavail * bsize);
-    for (const [at, disk] of disks.entries())
-      writeFileSync(join(disk, 'other'), Buffer.alloc(Math.max(0, (frees[at] ?? 0) - 5 * MiB)), {
-        flag: 'a',
-      });
+    const hadSpace = disks.map(fill).includes(true);
     const areFull = (await cluster.infos()).every(({ problem }) => problem?.startsWith('No space'));
-    fullChecks = areFull && Math.max(...frees) <= 5 * MiB ? fullChecks + 1 : 0;
+    fullChecks = areFull && !hadSpace ? fullChecks + 1 : 0;
     await new Promise((resolve) => setTimeout(resolve, DISK_POLL_MS));
     return fullChecks > 1 || undefined;
   });
