@@ -149,8 +149,8 @@ export function pairDiffers(wanted: number, present: number, hasOtherTry: boolea
   const what = `${found}, but the condition expects ${expected}`;
   const advice =
     present === 0
-      ? 'a put without that condition creates it'
-      : 'to overwrite that pair, get it, and pass its index';
+      ? 'to create it, try again without that condition'
+      : 'to overwrite that pair, get it, and try again with its index';
   return hasOtherTry && !(wanted > 0 && present > wanted)
     ? new PairInDoubtError(
         present,
