@@ -24,7 +24,9 @@ const browserGlobals = [
 
 /** The folders and single files of src, the lowest first. Each may import only from those before it. */
 const layers = [
-  ...['client', 'errors.ts', 'limits', 'text', 'system', 'collections', 'entry', 'api.ts'],
+  ...within('client', ['', 'arguments', 'answers', 'transports', 'nodes', 'appends', 'calls', 'reads']),
+  ...within('client', ['pairs', 'LogClient.ts', 'index.ts']),
+  ...['errors.ts', 'limits', 'text', 'system', 'collections', 'entry', 'api.ts'],
   ...within('config', ['input', 'members', '']),
   ...within('http', ['page', 'answers', 'access', 'contract', 'requests', 'lines', 'routes', '']),
   ...within('storage', ['', 'directory', 'room', 'keys', 'segments', 'archive', 'journal', 'receipts']),
@@ -77,7 +79,7 @@ const upward = layers
 
 /** A program's client holds nothing of a node, and runs in a browser too. */
 const clientAlone = {
-  target: './src/client/*',
+  target: './src/client',
   from: './src',
   except: ['./client'],
   message: 'the client imports nothing of a node',
@@ -181,7 +183,7 @@ export default tseslint.config(
     },
   },
   {
-    files: ['src/client/*.ts'],
+    files: ['src/client/**/*.ts'],
     rules: {
       'no-restricted-globals': ['error', 'Buffer', 'process', 'require', 'setImmediate'],
       'no-restricted-imports': [

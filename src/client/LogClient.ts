@@ -1,11 +1,19 @@
-import { contentOf, sinceIn } from './answers';
-import { isInfo, isTrimmed } from './answerShapes';
-import { NO_APPENDS } from './appendRequests';
-import { AppendSender } from './AppendSender';
-import { BusyNodes } from './BusyNodes';
-import { askedIndexOf, askedKeyOf, headerText, msOf, wholeNumber, wrongType } from './checkArguments';
-import { checkOptions } from './checkOptions';
-import { ClientCalls } from './ClientCalls';
+import { contentOf, sinceIn } from './answers/answers';
+import { isInfo, isTrimmed } from './answers/answerShapes';
+import { NO_APPENDS } from './appends/appendRequests';
+import { AppendSender } from './appends/AppendSender';
+import { ManyAppends } from './appends/ManyAppends';
+import {
+  askedIndexOf,
+  askedKeyOf,
+  headerText,
+  msOf,
+  wholeNumber,
+  wrongType,
+} from './arguments/checkArguments';
+import { checkOptions } from './arguments/checkOptions';
+import { namedSession, randomSession } from './arguments/sessions';
+import { ClientCalls } from './calls/ClientCalls';
 import { badArgument } from './clientErrors';
 import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_IN_FLIGHT_MAX, PAGE_LOGS_DEFAULT } from './clientLimits';
 import type {
@@ -27,15 +35,14 @@ import type {
   StreamOptions,
   Trimmed,
 } from './contract';
-import { Endpoints } from './Endpoints';
-import { NodeRequests } from './NodeRequests';
-import { historyIn } from './LogPages';
-import { ManyAppends } from './ManyAppends';
-import { PairClient } from './PairClient';
-import type { Codec, Pairs } from './Pairs';
-import { followLogs, readPage, scanLogs } from './readers';
-import { namedSession, randomSession } from './sessions';
-import { transportOf } from './TransportChoice';
+import { BusyNodes } from './nodes/BusyNodes';
+import { Endpoints } from './nodes/Endpoints';
+import { NodeRequests } from './nodes/NodeRequests';
+import type { Codec, Pairs } from './pairContract';
+import { PairClient } from './pairs/PairClient';
+import { historyIn } from './reads/LogPages';
+import { followLogs, readPage, scanLogs } from './reads/readers';
+import { transportOf } from './transports/TransportChoice';
 
 /**
  * The key of a client's only private member. A subclass may have members of any name, so this one has none. A field with `#`

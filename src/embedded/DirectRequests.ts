@@ -1,11 +1,11 @@
-import type { NodeAnswer } from '../client/answers';
+import type { NodeAnswer } from '../client/answers/answers';
 import { RequestError } from '../client/clientErrors';
 import { CLIENT_IDLE_MS } from '../client/clientLimits';
-import { Endpoints } from '../client/Endpoints';
-import type { HttpRequest } from '../client/HttpRequest';
-import { NodeRequests, type RequestContent } from '../client/NodeRequests';
-import type { Retries } from '../client/Retries';
-import type { Work } from '../client/Tries';
+import { Endpoints } from '../client/nodes/Endpoints';
+import { NodeRequests, type RequestContent } from '../client/nodes/NodeRequests';
+import type { Retries } from '../client/nodes/Retries';
+import type { Work } from '../client/nodes/Tries';
+import type { HttpRequest } from '../client/transports/HttpRequest';
 import type { MeasuredNode } from '../metrics/NodeMetrics';
 import type { DirectServer } from './DirectServer';
 

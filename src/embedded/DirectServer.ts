@@ -1,4 +1,4 @@
-import { NotSent, type OutgoingRequest, type Transfer } from '../client/Transport';
+import { NotSent, type OutgoingRequest, type Transfer } from '../client/transports/Transport';
 import { NOTHING } from '../client/waits';
 import { HttpExchange } from '../http/answers/HttpExchange';
 import { KeepAlives } from '../http/answers/KeepAlives';

@@ -1,7 +1,8 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
 import { Readable, Writable } from 'node:stream';
+import type { AnswerHead } from '../client/answers/answers';
 import { CLIENT_READ_AHEAD_LENGTH } from '../client/clientLimits';
-import type { AnswerHead, OutgoingRequest, Transfer } from '../client/Transport';
+import type { OutgoingRequest, Transfer } from '../client/transports/Transport';
 import { NOTHING } from '../client/waits';
 import type { Connection, Incoming, Outgoing } from '../http/answers/messages';
 

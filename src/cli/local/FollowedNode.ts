@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { indexAt, type GetLog } from '../../client/findIndex';
-import { RequestError, TrimmedError } from '../../errors';
-import { escapeControls } from '../../text/escapeControls';
-import { FOLLOW_RETRY_MS } from '../../limits';
 import type { NodeInfo } from '../../api';
+import { indexAt, type GetLog } from '../../client/reads/findIndex';
 import type { LogEntry } from '../../entry/Entry';
+import { RequestError, TrimmedError } from '../../errors';
+import { FOLLOW_RETRY_MS } from '../../limits';
+import { escapeControls } from '../../text/escapeControls';
 import type { TailedLog } from '../commands/logLists';
 import type { LogList } from '../render/renderTables';
 import { keyPageLine } from '../socket/keyPageCommand';

@@ -9,12 +9,12 @@ import type {
   Trimmed,
 } from '../../api';
 import { LogClient } from '../../client';
-import { contentOf } from '../../client/answers';
+import { contentOf } from '../../client/answers/answers';
+import type { Shape } from '../../client/answers/shapes';
 import { CALLS } from '../../client/LogClient';
-import type { RequestContent } from '../../client/NodeRequests';
-import { PairPages, readPair } from '../../client/PairPages';
-import { Retries } from '../../client/Retries';
-import type { Shape } from '../../client/shapes';
+import type { RequestContent } from '../../client/nodes/NodeRequests';
+import { Retries } from '../../client/nodes/Retries';
+import { PairPages, readPair } from '../../client/pairs/PairPages';
 import { REMOTE_DEADLINE_MS, REMOTE_RETRY_MS_MAX, TRIM_ANSWER_MS_MAX } from '../../limits';
 import type { ClusterStatus, CommandContext } from '../commands/Command';
 import { isMembers, isStatus } from './memberShapes';

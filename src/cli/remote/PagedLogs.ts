@@ -1,5 +1,5 @@
 import { RequestError, TrimmedError, type LogClient, type LogEntry } from '../../client';
-import { lastIndex } from '../../client/findIndex';
+import { lastIndex } from '../../client/reads/findIndex';
 import { LIST_BYTES_MAX } from '../../limits';
 import { bytesOf, type LogSource } from '../commands/logLists';
 

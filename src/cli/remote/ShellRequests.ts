@@ -1,15 +1,15 @@
 import http from 'node:http';
 import https from 'node:https';
 import { LogClient, type ConnectOptions } from '../../client';
-import { refusalOf, unreachable, type NodeAnswer } from '../../client/answers';
+import { refusalOf, unreachable, type NodeAnswer, type AnswerHead } from '../../client/answers/answers';
 import { Fault, RequestError } from '../../client/clientErrors';
 import { CLIENT_IDLE_MS } from '../../client/clientLimits';
-import { Endpoints } from '../../client/Endpoints';
-import type { HttpRequest } from '../../client/HttpRequest';
-import { NodeRequests, type RequestContent } from '../../client/NodeRequests';
-import { NodeTransfer } from '../../client/nodeTransport';
-import { sharedLookup } from '../../client/sharedLookup';
-import type { AnswerHead, Transport } from '../../client/Transport';
+import { Endpoints } from '../../client/nodes/Endpoints';
+import { NodeRequests, type RequestContent } from '../../client/nodes/NodeRequests';
+import type { HttpRequest } from '../../client/transports/HttpRequest';
+import { NodeTransfer } from '../../client/transports/nodeTransport';
+import { sharedLookup } from '../../client/transports/sharedLookup';
+import type { Transport } from '../../client/transports/Transport';
 import { LookupProcess } from './LookupProcess';
 import { bestOf, describeProbes, probeNodes, type Probe } from './probeNodes';
 

@@ -1,6 +1,16 @@
 /** The shapes of the answers that only the shell requests. */
 import type { ClusterMember, ClusterMembers, MemberStatus } from '../../api';
-import { flag, listOf, nullable, number, objectOf, optional, text, whole, word } from '../../client/shapes';
+import {
+  flag,
+  listOf,
+  nullable,
+  number,
+  objectOf,
+  optional,
+  text,
+  whole,
+  word,
+} from '../../client/answers/shapes';
 import type { ClusterStatus } from '../commands/Command';
 
 const MEMBER = {

@@ -1,8 +1,8 @@
 /** Checks all addresses of a cluster at once, and explains why one cannot be used. */
-import { parse } from '../../client/answers';
+import { parse } from '../../client/answers/answers';
 import { Fault } from '../../client/clientErrors';
-import { HttpRequest } from '../../client/HttpRequest';
-import { fieldsOf, reasonOf, type Transport } from '../../client/Transport';
+import { HttpRequest } from '../../client/transports/HttpRequest';
+import { fieldsOf, reasonOf, type Transport } from '../../client/transports/Transport';
 import { REMOTE_ORDER_MS, REMOTE_PROBE_MS_MAX } from '../../limits';
 
 /**

@@ -1,5 +1,5 @@
 import { TrimmedError, type LogClient, type LogPage } from '../../client';
-import { indexAt, lastIndex, type GetLog } from '../../client/findIndex';
+import { indexAt, lastIndex, type GetLog } from '../../client/reads/findIndex';
 import { LIST_ENTRIES_MAX, TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
 import { exportPairs, type ExportedLog, type ReadPairs } from './exportPairs';
 import { readAhead } from './readAhead';

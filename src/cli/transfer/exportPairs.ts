@@ -1,7 +1,7 @@
 import type { NodeInfo, Pair, PairPage } from '../../api';
 import type { LogClient } from '../../client';
 import { CALLS } from '../../client/LogClient';
-import { PairPages } from '../../client/PairPages';
+import { PairPages } from '../../client/pairs/PairPages';
 import { RequestError } from '../../errors';
 import { PAIRS_LEVEL } from '../../storage/LogStore';
 

@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import { conversionAdvice } from '../../client/checkArguments';
+import { conversionAdvice } from '../../client/arguments/checkArguments';
+import { memberAddressSchema } from '../../config/members/memberAddress';
 import { KEY_BYTES_MAX, LIST_ENTRIES_MAX, VALUE_BYTES_MAX, MEMBER_NUMBER_MAX } from '../../limits';
 import { HTTP_PAGE_DEFAULT, HTTP_WAIT_S_MAX } from '../../limits/http';
-import { memberAddressSchema } from '../../config/members/memberAddress';
 
 /**
  * The schemas of requests and answers. Requests are checked with them, and the OpenAPI document contains all of them.

@@ -1,14 +1,14 @@
 import { z } from 'zod';
 import type { PushApi } from '../../api';
-import { passableIndex } from '../../client/isPassed';
+import { passableIndex } from '../../client/appends/isPassed';
 import { Deque } from '../../collections/Deque';
 import { isConflict, RequestError } from '../../errors';
 import { ARRIVAL_POLL_MS } from '../../limits/earlyAnswers';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, HTTP_IDLE_MS, NDJSON_LINE_BYTES_OWN } from '../../limits/http';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
-import type { Release } from '../answers/MemoryBudget';
-import { STREAMED, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
+import { STREAMED, NDJSON_TYPE } from '../answers/jsonAnswer';
+import type { Release } from '../answers/MemoryBudget';
 import type { RouteContext } from '../contract/Route';
 import { appendLineSchema } from '../contract/schemas';
 import { lineNameOf, markedAs, type Preferences } from '../requests/pushHeaders';

@@ -1,5 +1,5 @@
 import type { OrderedPushes, PushApi, PushOptions } from '../../api';
-import { passableIndex } from '../../client/isPassed';
+import { passableIndex } from '../../client/appends/isPassed';
 import { Deque } from '../../collections/Deque';
 import type { LogEntry } from '../../entry/Entry';
 import { isConflict, toError } from '../../errors';

@@ -1,8 +1,8 @@
 /** Checks and parses the arguments of `push`. */
-import { conversionAdvice } from '../../client/checkArguments';
+import { conversionAdvice } from '../../client/arguments/checkArguments';
 import { ENTRY_NUMBER_MAX, SESSION } from '../../entry/Entry';
-import { RequestError } from '../../errors';
 import { IDENTITY_BYTES } from '../../entry/LogPoint';
+import { RequestError } from '../../errors';
 import { isEntryNumber } from '../messages/LogMessage';
 
 /** The `ifIndex` that stands for `ifPresent`. No pair ever has this index. */

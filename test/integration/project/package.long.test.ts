@@ -1,13 +1,13 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { example, install, manifest, pack, PACKAGE } from './packedPackage';
-import { freeStartPort } from '../../support/ports';
+import { dirname, join, sep } from 'node:path';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
-import { until } from '../../support/until';
+import { freeStartPort } from '../../support/ports';
 import { StartedProgram } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
+import { until } from '../../support/until';
+import { example, install, manifest, pack, PACKAGE } from './packedPackage';
 
 /**
  * These tests install the package, compile its examples with strict types, and run its nodes and its command. They need no
@@ -131,13 +131,18 @@ test('the client and its types import nothing but its own files', () => {
   mkdirSync(unpacked);
   execFileSync('tar', ['-xzf', packed, '-C', unpacked, '--strip-components=1']);
   const folder = join(unpacked, 'dist', 'client');
-  const imported = readdirSync(folder).flatMap((name) => {
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
+    /\.[jt]s$/.test(name),
+  );
+  const imported = files.flatMap((name) => {
     const text = readFileSync(join(folder, name), 'utf8');
     const words = /(?:from |import\(|require\()["']([^"']+)["']|<reference [^>]*"([^"]+)"/g;
-    return [...text.matchAll(words)].map(([, path, reference]) => path ?? reference ?? '');
+    return [...text.matchAll(words)]
+      .map(([, path, reference]) => path ?? reference ?? '')
+      .map((path) => (path.startsWith('.') ? join(folder, dirname(name), path) : path));
   });
   expect(imported.length).toBeGreaterThan(10);
-  expect(imported.filter((path) => !/^\.\/\w+$/.test(path))).toEqual([]);
+  expect(imported.filter((path) => !path.startsWith(folder + sep))).toEqual([]);
 });
 
 test('the package’s types resolve in every module mode, according to @arethetypeswrong/cli', () => {

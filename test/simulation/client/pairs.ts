@@ -1,5 +1,5 @@
 /** The activities that change and read pairs. */
-import { PairPages } from '../../../src/client/PairPages';
+import { PairPages } from '../../../src/client/pairs/PairPages';
 import { WatchChecks } from './checks/WatchChecks';
 import type { Activity, Program } from './Program';
 import { wrap, type Undo } from './wrap';

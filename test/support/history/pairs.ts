@@ -1,5 +1,5 @@
 import type { Pair, PairPageOptions } from '../../../src/api';
-import { passableIndex } from '../../../src/client/isPassed';
+import { passableIndex } from '../../../src/client/appends/isPassed';
 import type { LogEntry, PairWrite } from '../../../src/entry/Entry';
 
 /** The last committed logs when a call began and when it ended. Its answer must hold after one of the logs from one to the other. */

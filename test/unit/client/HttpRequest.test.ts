@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import * as http from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { HttpRequest } from '../../../src/client/HttpRequest';
-import { NodeTransfer } from '../../../src/client/nodeTransport';
+import { HttpRequest } from '../../../src/client/transports/HttpRequest';
+import { NodeTransfer } from '../../../src/client/transports/nodeTransport';
 
 let proxy: http.Server;
 let agent: http.Agent;

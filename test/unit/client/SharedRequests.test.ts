@@ -1,6 +1,7 @@
+import type { AnswerHead } from '../../../src/client/answers/answers';
 import { CLIENT_SHARE_MS } from '../../../src/client/clientLimits';
-import { SharedRequests } from '../../../src/client/SharedRequests';
-import type { AnswerHead, OutgoingRequest } from '../../../src/client/Transport';
+import { SharedRequests } from '../../../src/client/transports/SharedRequests';
+import type { OutgoingRequest } from '../../../src/client/transports/Transport';
 
 const PROBE: OutgoingRequest = {
   method: 'GET',

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { connect, type AppendManyError, type NewLog } from '../../../src/client';
-import type { NamedLog } from '../../../src/client/appendRequests';
-import { BatchLength, lengthOf } from '../../../src/client/BatchLength';
+import type { NamedLog } from '../../../src/client/appends/appendRequests';
+import { BatchLength, lengthOf } from '../../../src/client/appends/BatchLength';
 import { CLIENT_BATCH_LENGTH_FIRST, CLIENT_IDLE_MS } from '../../../src/client/clientLimits';
 
 const OK = '{"result":{"index":1,"hash":""}}\n';

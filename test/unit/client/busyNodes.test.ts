@@ -1,6 +1,6 @@
 import { connect } from '../../../src/client';
-import { BusyNodes } from '../../../src/client/BusyNodes';
 import { CLIENT_BUSY_MS, CLIENT_BUSY_WAIT_MS_MAX, CLIENT_LATE_MS } from '../../../src/client/clientLimits';
+import { BusyNodes } from '../../../src/client/nodes/BusyNodes';
 import { entry } from '../../support/fakes/FakeNode';
 
 /** Each request here has a client of its own, and all are in one process. */

@@ -1,8 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
 import type { NodeInfo as CoreInfo } from '../../../src/api';
-import type { LogEntry as CoreEntry } from '../../../src/entry/Entry';
-import type { RequestErrorCode as CoreCode } from '../../../src/errors';
 import {
   ConditionFailedError,
   connect,
@@ -13,7 +11,9 @@ import {
   type RequestErrorCode,
   TrimmedError,
 } from '../../../src/client';
-import { sinceIn } from '../../../src/client/answers';
+import { sinceIn } from '../../../src/client/answers/answers';
+import type { LogEntry as CoreEntry } from '../../../src/entry/Entry';
+import type { RequestErrorCode as CoreCode } from '../../../src/errors';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
 import { entry, FakeNode, refuse, respond } from '../../support/fakes/FakeNode';
 

@@ -1,9 +1,9 @@
 import type * as node from '../../../src/api';
+import type { PairPageAnswer } from '../../../src/client/answers/answerShapes';
+import type * as clientErrors from '../../../src/client/clientErrors';
+import type * as client from '../../../src/client/contract';
 import type * as entry from '../../../src/entry/Entry';
 import type * as nodeErrors from '../../../src/errors';
-import type { PairPageAnswer } from '../../../src/client/answerShapes';
-import type * as client from '../../../src/client/contract';
-import type * as clientErrors from '../../../src/client/clientErrors';
 
 /** The client imports nothing of a node: what both know is written twice, and the compiler holds the two alike. */
 type Same<A, B> = [All<A>, All<B>] extends [All<B>, All<A>] ? true : { readonly differ: [A, B] };

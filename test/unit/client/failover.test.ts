@@ -3,10 +3,10 @@ import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { LogClient, type ConnectOptions } from '../../../src/client';
 import { CLIENT_IDLE_MS, CLIENT_RETRY_AFTER_MS_MAX } from '../../../src/client/clientLimits';
-import { Endpoints } from '../../../src/client/Endpoints';
-import { NodeRequests } from '../../../src/client/NodeRequests';
-import { NodeTransfer } from '../../../src/client/nodeTransport';
-import type { OutgoingRequest, Transport } from '../../../src/client/Transport';
+import { Endpoints } from '../../../src/client/nodes/Endpoints';
+import { NodeRequests } from '../../../src/client/nodes/NodeRequests';
+import { NodeTransfer } from '../../../src/client/transports/nodeTransport';
+import type { OutgoingRequest, Transport } from '../../../src/client/transports/Transport';
 import { entry, PROBE } from '../../support/fakes/FakeNode';
 
 /** An answer after `ms`. With `every`, an empty line follows its text that often, `beats` times. */

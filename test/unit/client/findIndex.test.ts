@@ -1,5 +1,5 @@
 import { TrimmedError } from '../../../src/client';
-import { indexAt, type GetLog } from '../../../src/client/findIndex';
+import { indexAt, type GetLog } from '../../../src/client/reads/findIndex';
 
 function logOf(times: readonly number[], floor = 0): GetLog {
   return (index) => {

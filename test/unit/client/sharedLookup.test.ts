@@ -1,6 +1,6 @@
 import dns from 'node:dns';
 import { connect } from '../../../src/client';
-import { sharedLookup } from '../../../src/client/sharedLookup';
+import { sharedLookup } from '../../../src/client/transports/sharedLookup';
 import { errorOf, fake, stopFakes } from '../../support/fakes/clientFixture';
 import { entry, respond } from '../../support/fakes/FakeNode';
 import { unless } from '../../support/processes/disturbances';

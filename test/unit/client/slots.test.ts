@@ -1,5 +1,5 @@
 import { getEventListeners } from 'node:events';
-import { RequestSlots } from '../../../src/client/RequestSlots';
+import { RequestSlots } from '../../../src/client/calls/RequestSlots';
 import { clientOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
 import { entry, refuse, respond } from '../../support/fakes/FakeNode';
 

@@ -1,5 +1,6 @@
 import { ServerResponse } from 'node:http';
 import { connect } from '../../../src/client';
+import { AppendStream } from '../../../src/client/appends/AppendStream';
 import {
   CLIENT_PROBE_MS,
   CLIENT_SINCE_MS,
@@ -8,12 +9,11 @@ import {
   CLIENT_STREAM_LOG_GROWTH_MAX,
   CLIENT_STREAM_MS_MAX,
 } from '../../../src/client/clientLimits';
-import { AppendStream } from '../../../src/client/AppendStream';
-import { NodeRequests } from '../../../src/client/NodeRequests';
-import { NodeTransfer } from '../../../src/client/nodeTransport';
+import { NodeRequests } from '../../../src/client/nodes/NodeRequests';
+import { NodeTransfer } from '../../../src/client/transports/nodeTransport';
 import { HTTP_KEEP_OPEN_MS } from '../../../src/limits/http';
-import { TestServer } from '../../support/fakes/FakeHttpNode';
 import { fake, stopFakes } from '../../support/fakes/clientFixture';
+import { TestServer } from '../../support/fakes/FakeHttpNode';
 import { entry } from '../../support/fakes/FakeNode';
 
 /** Appends that follow each other closely share a request. Before Node.js 20.16 the client cannot do that. */

@@ -1,4 +1,4 @@
-import type { Transfer, Transport } from '../../../../src/client/Transport';
+import type { Transfer, Transport } from '../../../../src/client/transports/Transport';
 import type { Random } from '../../../support/Random';
 import { MS, type ClientProcess } from '../ClientProcess';
 import type { Profile } from '../profiles';

@@ -1,10 +1,6 @@
 import { StringDecoder } from 'node:string_decoder';
-import {
-  NotSent,
-  type AnswerHead,
-  type OutgoingRequest,
-  type Transfer,
-} from '../../../../src/client/Transport';
+import type { AnswerHead } from '../../../../src/client/answers/answers';
+import { NotSent, type OutgoingRequest, type Transfer } from '../../../../src/client/transports/Transport';
 import type { SimulatedProcess } from '../../simulator/SimulatedProcess';
 import type { ClientProcess } from '../ClientProcess';
 import type { Pipe } from './Pipe';

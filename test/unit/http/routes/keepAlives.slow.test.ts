@@ -1,4 +1,4 @@
-import { KEEP_ALIVE } from '../../../../src/client/NodeRequests';
+import { KEEP_ALIVE } from '../../../../src/client/nodes/NodeRequests';
 import { RequestError } from '../../../../src/errors';
 import type { HttpExchange } from '../../../../src/http/answers/HttpExchange';
 import { KeepAlives } from '../../../../src/http/answers/KeepAlives';

@@ -1,0 +1,111 @@
+/** The shapes of a node's answers. A field that release 0.2.0 does not send must be optional. */
+import type { LogEntry, LogHistory, LogPage, NodeInfo, PeerInfo, Trimmed } from '../contract';
+import type { Pair } from '../pairContract';
+import {
+  flag,
+  listOf,
+  nullable,
+  number,
+  objectOf,
+  optional,
+  text,
+  whole,
+  word,
+  type FieldShapes,
+} from './shapes';
+
+/** The entry in the answer to an append. With `return=minimal` it has no log. */
+export type AppendResult = Omit<LogEntry, 'log'> & Partial<Pick<LogEntry, 'log'>>;
+
+/** A full page does not say whether there are more logs. */
+export type PageAnswer = Pick<LogPage, 'logs' | 'next'> & Partial<Pick<LogPage, 'upToDate'>>;
+
+/** A pair as a node sends it, with its whole key. */
+export interface PairAnswer extends Pair {
+  readonly createdAt: number;
+}
+
+/** Some pairs, as they were after the log with this index. `next` is the `after` of the next page. */
+export interface PairPageAnswer {
+  readonly pairs: readonly PairAnswer[];
+  readonly next: string | null;
+  readonly index: number;
+}
+
+const ENTRY: FieldShapes<LogEntry> = {
+  index: whole,
+  term: number,
+  hash: text,
+  createdAt: number,
+  log: objectOf<LogEntry['log']>({
+    key: text,
+    value: objectOf<LogEntry['log']['value']>({ value: text, nonce: number }),
+  }),
+  kv: optional(word()),
+};
+
+export const isEntry = objectOf<LogEntry>(ENTRY, ['index', 'hash', 'log']);
+
+/** An entry in a page or a stream. */
+export const isListedEntry = objectOf<LogEntry>(ENTRY);
+
+export const isAppendResult = objectOf<AppendResult>({ ...ENTRY, log: optional(ENTRY.log) }, [
+  'index',
+  'hash',
+]);
+
+export const isPage = objectOf<PageAnswer>(
+  { logs: listOf(isListedEntry), next: whole, upToDate: optional(flag) },
+  ['logs', 'next'],
+);
+
+export const isHistory = objectOf<LogHistory>(
+  { logs: listOf(isListedEntry), next: nullable(whole), floor: optional(whole) },
+  ['logs', 'next'],
+);
+
+const isPair = objectOf<PairAnswer>({ key: text, value: text, index: whole, createdAt: number }, [
+  'key',
+  'value',
+  'index',
+]);
+
+export const isPairPage = objectOf<PairPageAnswer>(
+  { pairs: listOf(isPair), next: nullable(text), index: whole },
+  ['pairs', 'next', 'index'],
+);
+
+export const isTrimmed = objectOf<Trimmed>({ floor: whole }, ['floor']);
+
+const isPeer = objectOf<PeerInfo>({
+  node: whole,
+  address: text,
+  connected: flag,
+  reason: optional(text),
+  matchIndex: optional(whole),
+  version: optional(nullable(text)),
+});
+
+export const isInfo = objectOf<NodeInfo>(
+  {
+    index: whole,
+    hash: text,
+    term: number,
+    createdAt: number,
+    committedIndex: whole,
+    floor: whole,
+    node: whole,
+    state: word(),
+    leader: nullable(whole),
+    currentTerm: number,
+    membership: word(),
+    identity: optional(nullable(text)),
+    level: optional(whole),
+    pairs: optional(whole),
+    pairBytes: optional(whole),
+    peers: listOf(isPeer),
+    problem: nullable(text),
+    version: optional(nullable(text)),
+  },
+  ['committedIndex'],
+);

@@ -1,0 +1,137 @@
+import { ConditionFailedError, Fault, isCode, RequestError, TrimmedError } from '../clientErrors';
+import { CLIENT_RETRY_AFTER_MS_MAX } from '../clientLimits';
+import { whole, type Shape } from './shapes';
+
+/** Statuses after which a retry may succeed. */
+const TRIED_AGAIN = [503, 504];
+/** The one status of these after which the request may have been done. */
+const MAY_BE_DONE = 504;
+/** The request came too slowly, for instance because this program was blocked. */
+const TOO_SLOW = 408;
+/** A proxy limits the rate of requests, and has not passed this one on. */
+const TOO_MANY = 429;
+/** From this status on, the failure came after the server got the request. */
+const SERVER_FAULT = 500;
+
+/** The head of an answer. */
+export interface AnswerHead {
+  readonly status: number;
+  /** The port of the client's end of the connection, if the transport knows it. */
+  readonly localPort?: number | undefined;
+  /** @param name in lower case */
+  header(name: string): string | null;
+}
+
+/** A complete answer. */
+export interface NodeAnswer {
+  readonly status: number;
+  readonly text: string;
+  /** The since that the node sent. */
+  readonly since: string | null;
+  /** The node's address, for messages. */
+  readonly url: string;
+  /** true: it is for the shell, which prints all fields. So none may be missing. */
+  readonly isStrict?: boolean;
+}
+
+/** @throws Fault if a proxy has put the request off */
+export function answerOf(url: string, head: AnswerHead, text: string): NodeAnswer {
+  if (head.status === TOO_MANY) {
+    const error = new RequestError(
+      'BUSY',
+      `${url} answered 429: send fewer requests, or raise the proxy's limit`,
+    );
+    throw new Fault(error, false, retryAfterOf(head));
+  }
+  // The head of a long poll with keep-alives leaves before its result is known. An error has its true status in its body.
+  const late = head.header('mokka-keep-alive') === null ? null : /^\s*\{"type":.*?"status":(\d+)/.exec(text);
+  return { status: Number(late?.[1] ?? head.status), text, since: head.header('mokka-since'), url };
+}
+
+/** Retry-After has seconds, or a date by the server's clock. */
+function retryAfterOf(head: AnswerHead): number {
+  const text = head.header('retry-after')?.trim() ?? '';
+  const now = Date.parse(head.header('date') ?? '') || Date.now();
+  const ms = /^[\d.]+$/.test(text) ? 1000 * Number(text) : Date.parse(text) - now;
+  return ms > 0 ? Math.min(ms, CLIENT_RETRY_AFTER_MS_MAX) : 0;
+}
+
+/**
+ * The content of an answer. @throws RequestError or Fault when the answer is an error, or did not come from a node.
+ */
+export function contentOf<T>(answer: NodeAnswer, shape: Shape<T>): T {
+  const content = parse(answer.text);
+  if (answer.status >= 400) throw refusalOf(answer, content);
+  if (!shape(content, answer.isStrict === true)) throw noAnswer(answer);
+  return content;
+}
+
+/** Makes the error of an answer with an error status. */
+export function refusalOf(answer: NodeAnswer, content = parse(answer.text)): RequestError | Fault {
+  const { status } = answer;
+  const error = reportedError(content, 'detail');
+  if (error !== null && status === TOO_SLOW) return new Fault(unreachable(answer.url, error.message), false);
+  if (error !== null && staysInDoubt(content)) return error;
+  if (error !== null) return TRIED_AGAIN.includes(status) ? new Fault(error, status === MAY_BE_DONE) : error;
+  // The status of a proxy that lost its node, perhaps after it sent the request. So even 503 does not promise here
+  // that nothing was done.
+  if (status >= SERVER_FAULT || status === TOO_SLOW)
+    return new Fault(unreachable(answer.url, `it answered ${status}`), true);
+  return new RequestError('BAD_ARGUMENT', `${answer.url} is not a mokka-cluster node: it answered ${status}`);
+}
+
+/** The error that a node sent, with its code and message; null: the content is no such error. */
+export function reportedError(
+  content: object | null,
+  messageField: 'detail' | 'message',
+): RequestError | null {
+  const { code, lastIndex, floor, [messageField]: message } = (content ?? {}) as Record<string, unknown>;
+  if (!isCode(code) || typeof message !== 'string') return null;
+  if (code === 'CONDITION_FAILED' && whole(lastIndex)) return new ConditionFailedError(lastIndex, message);
+  if (code === 'TRIMMED' && whole(floor)) return new TrimmedError(floor, message);
+  return new RequestError(code, message);
+}
+
+/** Whether a node's error says that `ifIndex` has failed while another try is in flight. A retry would find out no more. */
+export function staysInDoubt(content: object | null): boolean {
+  const { code, lastIndex } = (content ?? {}) as Record<string, unknown>;
+  return code === 'UNKNOWN_OUTCOME' && whole(lastIndex);
+}
+
+/** The error for a node that did not answer, or whose answer is not one of a node. */
+export function unreachable(url: string, reason: string, cause?: unknown): RequestError {
+  return new RequestError('NODE_UNREACHABLE', `${url}: ${reason}`, { cause });
+}
+
+/** A JSON object, null for anything else. */
+export function parse(text: string): object | null {
+  try {
+    const content: unknown = JSON.parse(text);
+    return typeof content === 'object' ? content : null;
+  } catch {
+    return null;
+  }
+}
+
+/** The `since` in the answer to a request without lines. @throws RequestError or Fault */
+export function sinceIn(answer: NodeAnswer): string {
+  if (answer.status !== 200) throw refusalOf(answer);
+  if (answer.since !== null) return answer.since;
+  // A node answers no line with no text. Nothing was sent that another server could have stored.
+  if (answer.text.trim() !== '') throw new Fault(noAnswer(answer).error, false);
+  const error = new RequestError(
+    'NO_LEADER',
+    `${answer.url} has not joined its cluster yet; nothing was stored`,
+  );
+  throw new Fault(error, false);
+}
+
+/** The identity of the cluster, with which a since begins; null if there is none. */
+export function identityIn(since: string | null): string | null {
+  return /^[0-9a-f]{32}(?=-)/.exec(since ?? '')?.[0] ?? null;
+}
+
+/** The fault for an answer that is not one of a node. */
+export function noAnswer({ url, status }: NodeAnswer): Fault {
+  return new Fault(unreachable(url, `its response (${status}) is not from a mokka-cluster node`), true);
+}

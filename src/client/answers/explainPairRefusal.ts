@@ -1,0 +1,19 @@
+import { RequestError } from '../clientErrors';
+
+const EARLIER = 'the node runs a release before 0.5.0, which has no pairs';
+
+/** For earlier releases: their nodes refuse a call of `kv` as malformed. This names the cause, and returns other errors as they are. */
+export function explainPairRefusal(cause: RequestError): RequestError {
+  const { code, message } = cause;
+  if (code === 'BAD_ARGUMENT' && /Unrecognized keys?: .*"kv"|header mokka-if-index/.test(message))
+    return new RequestError('CHANGE_REFUSED', `${EARLIER}; nothing was stored: upgrade all members`, {
+      cause,
+    });
+  if (code === 'BAD_COMMAND' && message.includes('/openapi.json'))
+    return new RequestError(
+      code,
+      `${EARLIER}, or the endpoint has a wrong path: check it, and upgrade all members`,
+      { cause },
+    );
+  return cause;
+}

@@ -1,0 +1,231 @@
+import { unreachable } from '../answers/answers';
+import { explainPairRefusal } from '../answers/explainPairRefusal';
+import { Fault, RequestError } from '../clientErrors';
+import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL, CLIENT_GATHER_STEPS } from '../clientLimits';
+import type { Endpoints } from '../nodes/Endpoints';
+import { finalError, pauseAfter } from '../nodes/Retries';
+import { wait, waitAtMost } from '../waits';
+import { LinesRefused, type Outcome } from './appendRequests';
+import type { AppendSender } from './AppendSender';
+import { lengthOf } from './BatchLength';
+import { isPassed, passableIndex } from './isPassed';
+import { WaitingAppends, type Append } from './WaitingAppends';
+
+const DOUBT = 'an earlier try may have been stored, or may still be: look for it in the log';
+
+/** One request, and the appends that wait for it. */
+interface Try {
+  readonly node: string;
+  readonly appends: readonly Append[];
+  /** How many of them have not ended. */
+  waiting: number;
+  /** false: the request only fetches a `since`. */
+  readonly sendsThem: boolean;
+}
+
+/**
+ * Sends the appends of one client, so that those that succeed are in the log in the order of their calls.
+ *
+ * One batch is in flight at a time. It has the first appends that wait, and the node stores each only after all before it in
+ * that request. So whichever try stores an append, each earlier one is in the log already, has failed for its caller, or can
+ * never be stored. After a failure the rest is sent again: with the failed append if it may be retried, else without it.
+ *
+ * For earlier releases: a node of 0.3.0 or before keeps no order, and gets one append at a time.
+ */
+export class AppendQueue {
+  private readonly waiting = new WaitingAppends({
+    late: (append) => this.fail(append, this.endpoints.explain(this.lateError(append))),
+    aborted: (append) => this.fail(append, append.signal?.reason),
+  });
+  private isRunning = false;
+  private current: Try | null = null;
+  /** Ends the request or pause that no append waits for any more. */
+  private ending = new AbortController();
+  /** The tries that have failed in a row, and the error of the last. */
+  private faults = 0;
+  private lastError: RequestError | null = null;
+  private lastTryMs = 0;
+  private batchLogs = CLIENT_BATCH_LOGS_MAX;
+
+  constructor(
+    private readonly endpoints: Endpoints,
+    private readonly sender: AppendSender,
+  ) {}
+
+  /** Characters of the next batch, at most. */
+  get batchLength(): number {
+    return this.sender.batchLength.max;
+  }
+
+  add(append: Append): void {
+    this.waiting.add(append);
+    if (!this.isRunning) void this.run();
+  }
+
+  /** Ends an append without a result. Returns whether it may be stored. */
+  cancel(append: Append): boolean {
+    const mayBeStored = this.mayBeStored(append);
+    if (!this.waiting.end(append)) return mayBeStored;
+    append.isInDoubt = mayBeStored;
+    const { current } = this;
+    const wasLast = current !== null && this.isCurrent(append) && --current.waiting === 0;
+    if (wasLast || this.waiting.count === 0) this.ending.abort();
+    return mayBeStored;
+  }
+
+  /** Ends all appends, because no answer can come any more. */
+  failAll(error: RequestError): void {
+    const inDoubt = finalError(error, DOUBT);
+    for (const append of this.waiting.list()) this.fail(append, this.mayBeStored(append) ? inDoubt : error);
+  }
+
+  private async run(): Promise<void> {
+    this.isRunning = true;
+    for (;;) {
+      await this.gather();
+      if (this.waiting.count === 0) break;
+      if (this.ending.signal.aborted) this.ending = new AbortController();
+      const { signal } = this.ending;
+      const probe = this.sender.prepare();
+      await (probe === null ? this.tryFirst(signal) : waitAtMost(probe, this.probeWaitMs, signal));
+    }
+    this.sender.pause();
+    this.faults = 0;
+    this.lastError = null;
+    this.isRunning = false;
+  }
+
+  /** A probe that takes much longer than the last request may get no answer at all. Most of a deadline is left for the tries. */
+  private get probeWaitMs(): number {
+    const leftMs = this.waiting.firstEndsAt - performance.now();
+    return Math.max(0, Math.min(2 * this.lastTryMs, leftMs / 4));
+  }
+
+  /** Lets callers that have just got their results make their next calls. That takes steps of promises, and no timer. */
+  private async gather(): Promise<void> {
+    const { waiting } = this;
+    for (let quiet = 0; quiet < CLIENT_GATHER_STEPS && waiting.count < this.batchLogs;) {
+      const before = waiting.count;
+      await Promise.resolve();
+      quiet = waiting.count === before ? quiet + 1 : 0;
+    }
+  }
+
+  /** Makes one request for the first appends, and handles its outcome. */
+  private async tryFirst(signal: AbortSignal): Promise<void> {
+    const { endpoints } = this;
+    const node = endpoints.current;
+    const recentSince = this.sender.since();
+    const appends = this.firstAppends(endpoints.stateOf(node).role === null ? 1 : this.batchLogs);
+    const renewed = appends.filter(({ keepsSince, isInDoubt }) => !keepsSince && !isInDoubt);
+    for (const append of renewed) append.since = recentSince ?? undefined;
+    const sendsThem = recentSince !== null || renewed.length === 0;
+    const tried = (this.current = { node, appends, waiting: appends.length, sendsThem });
+    const sentAt = performance.now();
+    const outcome = await this.send(tried, signal);
+    this.lastTryMs = performance.now() - sentAt;
+    this.current = null;
+    const fault = this.settle(tried, outcome);
+    if (fault === null || outcome.results.length > 0) this.faults = 0;
+    this.lastError = signal.aborted ? this.lastError : (fault?.error ?? null);
+    if (fault !== null && this.waiting.count > 0)
+      await wait(endpoints.retryAfter() + pauseAfter(this.faults++), signal);
+  }
+
+  private firstAppends(countMax: number): Append[] {
+    const first: Append[] = [];
+    let length = 0;
+    for (const append of this.waiting.list()) {
+      length += lengthOf(append);
+      if (first.length === countMax || (length > this.batchLength && first.length > 0)) break;
+      first.push(append);
+    }
+    return first;
+  }
+
+  private async send({ appends, sendsThem }: Try, signal: AbortSignal): Promise<Outcome> {
+    const onDoubt = (): void => appends.forEach((append) => (append.isInDoubt = true));
+    try {
+      if (sendsThem) return await this.sender.send(appends, signal, onDoubt);
+      await this.sender.fetchSince(signal);
+      return { results: [], failure: null, mayHaveStoredMore: false };
+    } catch (thrown) {
+      if (thrown instanceof LinesRefused) this.batchLogs = 1;
+      if (thrown instanceof Fault)
+        return { results: [], failure: thrown, mayHaveStoredMore: thrown.mayBeDone };
+      const failure =
+        thrown instanceof RequestError
+          ? thrown
+          : new RequestError('INTERNAL', String(thrown), { cause: thrown });
+      return { results: [], failure, mayHaveStoredMore: false };
+    }
+  }
+
+  /** Ends the appends that have their result. Returns the fault if the others are to be tried again at another node. */
+  private settle(
+    { node, appends, sendsThem }: Try,
+    { results, failure, mayHaveStoredMore }: Outcome,
+  ): Fault | null {
+    for (const [at, result] of results.entries()) {
+      const append = appends[at];
+      if (append === undefined || !this.waiting.end(append)) continue;
+      if (result instanceof RequestError) append.reject(result);
+      else append.resolve(result);
+    }
+    const failed = appends[results.length];
+    if (failure === null || failed === undefined) {
+      if (sendsThem) this.batchLogs = Math.min(CLIENT_BATCH_LOGS_MAX, 2 * this.batchLogs);
+      return null;
+    }
+    // INTERNAL says by itself that the append may be stored.
+    const firstInDoubt = results.length + (failure instanceof Fault ? 0 : 1);
+    if (sendsThem && mayHaveStoredMore)
+      for (const append of appends.slice(firstInDoubt)) append.isInDoubt = true;
+    if (failure instanceof Fault) return failure;
+    // This try stored nothing, and no earlier one did. So the next one may have a newer `since`.
+    const mayRenew = sendsThem && !failed.keepsSince && !failed.isInDoubt;
+    if (failure.code === 'STALE_NONCE' && mayRenew) {
+      const fault = new Fault(failure, false);
+      this.endpoints.failed(node, fault);
+      return fault;
+    }
+    // Otherwise each of many refusals would cost a whole batch.
+    this.batchLogs = Math.max(CLIENT_BATCH_LOGS_AFTER_REFUSAL, 2 * results.length);
+    this.refuse(failed, failure);
+    return null;
+  }
+
+  /** Ends an append with the error of a node. */
+  private refuse(failed: Append, failure: RequestError): void {
+    if (failure.code === 'UNKNOWN_OUTCOME') failed.isInDoubt = true;
+    const isSettled = !failed.isInDoubt || isPassed(failure, passableIndex(failed));
+    const refusal = failed.kv === undefined ? failure : explainPairRefusal(failure);
+    this.fail(failed, finalError(refusal, isSettled ? undefined : DOUBT));
+  }
+
+  private fail(append: Append, reason: unknown): void {
+    if (append.hasEnded) return;
+    this.cancel(append);
+    append.reject(reason);
+  }
+
+  private lateError(append: Append): RequestError {
+    const { current, lastError } = this;
+    const { deadline } = append;
+    const error =
+      lastError ?? (current && this.isCurrent(append) ? unreachable(current.node, 'no answer came') : null);
+    if (error === null && !append.isInDoubt)
+      return new RequestError('BUSY', `earlier appends did not end within ${deadline} ms; nothing was sent`);
+    const last = error ?? new RequestError('BUSY', 'earlier appends did not end');
+    return finalError(last, this.mayBeStored(append) ? DOUBT : undefined, deadline);
+  }
+
+  private mayBeStored(append: Append): boolean {
+    return append.isInDoubt || (this.current?.sendsThem === true && this.isCurrent(append));
+  }
+
+  /** A try has the first appends that waited. */
+  private isCurrent({ sequence }: Append): boolean {
+    return sequence <= (this.current?.appends.at(-1)?.sequence ?? 0);
+  }
+}

@@ -1,0 +1,33 @@
+import {
+  CLIENT_BATCH_LENGTH_FIRST,
+  CLIENT_BATCH_LENGTH_MAX,
+  CLIENT_BATCH_LENGTH_MIN,
+  CLIENT_BATCH_SHARE_OF_IDLE,
+  CLIENT_IDLE_MS,
+  CLIENT_LINE_LENGTH_OWN,
+} from '../clientLimits';
+import type { NamedLog } from './appendRequests';
+
+/** About the length of a log's line. */
+export function lengthOf({ key, value, idempotencyKey = '' }: NamedLog): number {
+  return CLIENT_LINE_LENGTH_OWN + key.length + value.length + idempotencyKey.length;
+}
+
+/** Fits the length of batches to the link. Behind some proxies a batch gets no answer before it has arrived, so it must arrive well within `idle`. */
+export class BatchLength {
+  /** For the next batch. Only this class sets it. */
+  max = CLIENT_BATCH_LENGTH_FIRST;
+  private readonly wantedMs: number;
+
+  constructor(idle: number) {
+    this.wantedMs = CLIENT_BATCH_SHARE_OF_IDLE * Math.min(idle, CLIENT_IDLE_MS);
+  }
+
+  /** A batch was stored, or has failed, after this time. */
+  took(length: number, ms: number, isStored: boolean): void {
+    const fitting = (length * this.wantedMs) / ms;
+    if (ms > 2 * this.wantedMs) this.max = Math.max(CLIENT_BATCH_LENGTH_MIN, Math.min(this.max, fitting));
+    // A link may carry a short burst faster than a long one, so a batch at most doubles.
+    else if (isStored) this.max = Math.max(this.max, Math.min(fitting, 2 * length, CLIENT_BATCH_LENGTH_MAX));
+  }
+}

@@ -1,0 +1,159 @@
+import { AppendManyError, RequestError, withoutOutcome, type RequestErrorCode } from '../clientErrors';
+import { CLIENT_BATCH_LOGS_MAX, CLIENT_READ_SOURCE_MS } from '../clientLimits';
+import type { Appended, LogEntry, NewLog } from '../contract';
+import { describeCause } from '../transports/Transport';
+import { onAbort } from '../waits';
+import type { AppendQueue } from './AppendQueue';
+import { lengthOf } from './BatchLength';
+import { passableIndex } from './isPassed';
+import type { Append } from './WaitingAppends';
+
+/** Checks a log, and makes its append. @throws RequestError BAD_ARGUMENT */
+export type AppendOf = (log: NewLog, resolve: Append['resolve'], reject: Append['reject']) => Append;
+
+/**
+ * One call of `appendMany`. It takes logs from their source while fewer than two batches of them wait: one is in flight, and the
+ * next is ready. The first failure cancels all later logs in the same step, so none of them is sent without it.
+ */
+export class ManyAppends {
+  private endSource: (late: NewLog | null) => void = () => undefined;
+  /** The appends without a result, in order, each with the log that the source gave. */
+  private readonly waiting = new Map<Append, NewLog>();
+  /** A log that is taken, and has no append because it is invalid. */
+  private readonly invalid: NewLog[] = [];
+  /** Resolves when the source has given its last log: see {@link AppendManyError.pending}. */
+  private readonly pending = new Promise<NewLog | null>((resolve) => (this.endSource = resolve));
+  private waitingLength = 0;
+  private count = 0;
+  private last: LogEntry | null = null;
+  private hasFailed = false;
+  private wake: () => void = () => undefined;
+  private reject: (error: AppendManyError) => void = () => undefined;
+
+  constructor(
+    private readonly queue: AppendQueue,
+    private readonly appendOf: AppendOf,
+  ) {}
+
+  /**
+   * A failure rejects at once, even while the source waits for its next log.
+   *
+   * @param gone see {@link ClientCalls.gone}
+   */
+  async run(
+    logs: Iterable<NewLog> | AsyncIterable<NewLog>,
+    signal: AbortSignal | undefined,
+    gone: AbortSignal,
+  ): Promise<Appended> {
+    const abort = (): void => this.fail('UNKNOWN_OUTCOME', signal?.reason);
+    const giveUp = (): void => this.refused(gone.reason);
+    const cancels = [onAbort(signal, abort), onAbort(gone, giveUp)];
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.reject = reject;
+        if (signal?.aborted === true) abort();
+        if (gone.aborted) giveUp();
+        void this.feed(logs).then(resolve);
+      });
+      return { count: this.count, last: this.last };
+    } finally {
+      for (const cancel of cancels) cancel();
+    }
+  }
+
+  private async feed(logs: Iterable<NewLog> | AsyncIterable<NewLog>): Promise<void> {
+    let turn = nextTurn();
+    try {
+      for await (const log of this.hasFailed ? [] : logs) {
+        if (this.hasFailed) this.endSource(log);
+        else this.add(log);
+        if (performance.now() >= turn.dueAt) {
+          await turn.passed;
+          turn = nextTurn();
+        }
+        while (this.isFull) await this.progress();
+        if (this.hasFailed) return;
+      }
+      await this.drained();
+    } catch (thrown) {
+      // The logs before a bad one, or before an error of the source, are stored first.
+      await this.drained();
+      this.fail('BAD_ARGUMENT', thrown);
+    } finally {
+      turn.cancel();
+      this.endSource(null);
+    }
+  }
+
+  private get isFull(): boolean {
+    return this.waiting.size >= 2 * CLIENT_BATCH_LOGS_MAX || this.waitingLength >= 2 * this.queue.batchLength;
+  }
+
+  private add(log: NewLog): void {
+    const stored = (entry: LogEntry): void => {
+      this.waiting.delete(append);
+      this.waitingLength -= lengthOf(append);
+      this.count++;
+      this.last = entry;
+      this.wake();
+    };
+    const append = this.checked(log, stored);
+    this.waiting.set(append, log);
+    this.waitingLength += lengthOf(append);
+    this.queue.add(append);
+  }
+
+  private checked(log: NewLog, stored: Append['resolve']): Append {
+    try {
+      const append = this.appendOf(log, stored, this.refused);
+      return passableIndex(append) === undefined ? append : Object.assign(append, { stopsRest: true });
+    } catch (thrown) {
+      this.invalid.push(log);
+      throw thrown;
+    }
+  }
+
+  private readonly refused = (cause: unknown): void =>
+    this.fail(cause instanceof RequestError ? cause.code : 'INTERNAL', cause);
+
+  private fail(code: RequestErrorCode, cause: unknown): void {
+    if (this.hasFailed) return;
+    this.hasFailed = true;
+    const inDoubt = [...this.waiting.keys()].map((append) => this.queue.cancel(append)).lastIndexOf(true) + 1;
+    const taken = { unconfirmed: [...this.waiting.values(), ...this.invalid], pending: this.pending };
+    this.waiting.clear();
+    this.waitingLength = 0;
+    this.wake();
+    // A later log can only be stored after the failed one.
+    const uncertain = code === 'UNKNOWN_OUTCOME' ? inDoubt : code === 'INTERNAL' ? Math.max(1, inDoubt) : 0;
+    const message = `${storedInWords(this.count, uncertain)}: ${withoutOutcome(describeCause(cause))}`;
+    this.reject(
+      new AppendManyError(code, message, { stored: this.count, uncertain, last: this.last }, cause, taken),
+    );
+  }
+
+  private async drained(): Promise<void> {
+    while (this.waiting.size > 0) await this.progress();
+  }
+
+  private progress(): Promise<void> {
+    return new Promise((resolve) => (this.wake = resolve));
+  }
+}
+
+/**
+ * A source that never waits would keep requests and timers from running. The timer for the next turn is set ahead, so it is
+ * over when it is awaited, and costs no time.
+ */
+function nextTurn(): { readonly dueAt: number; readonly passed: Promise<void>; readonly cancel: () => void } {
+  let timer: ReturnType<typeof setTimeout>;
+  const passed = new Promise<void>((resolve) => (timer = setTimeout(resolve, 0)));
+  return { dueAt: performance.now() + CLIENT_READ_SOURCE_MS, passed, cancel: () => clearTimeout(timer) };
+}
+
+function storedInWords(stored: number, uncertain: number): string {
+  const first = (count: number): string => (count === 1 ? 'the first log' : `the first ${count} logs`);
+  if (stored === 0) return uncertain === 0 ? 'no log is stored' : `${first(uncertain)} may be stored`;
+  const rest = uncertain === 0 ? 'no later one is' : `the next ${uncertain} may be`;
+  return `${first(stored)} ${stored === 1 ? 'is' : 'are'} stored, and ${rest}`;
+}

@@ -1,0 +1,132 @@
+import { badArgument, type RequestError } from '../clientErrors';
+import { IDEMPOTENCY_KEY_BYTES_MAX } from '../clientLimits';
+import { isAscii } from './sessions';
+
+/** Checks of arguments, for programs in plain JavaScript or with casts. A mistake that would change a result is refused. */
+
+/** Returns a deadline. One from an environment variable is a text. @throws RequestError BAD_ARGUMENT */
+export function msOf(deadline: unknown): number {
+  // `Number` of a variable that is not set has never ended a call.
+  if (Number.isNaN(deadline)) return Infinity;
+  const ms = Number(deadline);
+  if (Number.isNaN(ms)) throw wrongType('deadline must be a number of ms', deadline);
+  return ms;
+}
+
+/**
+ * Returns a whole number from 0 on. A text, bigint or object with its digits counts too: databases return ids like that.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function wholeNumber(name: string, given: unknown): number {
+  const number = wholeNumberIn(given);
+  if (number !== null) return number;
+  throw wrongType(`${name} must be a whole number from 0 to 2^53 - 1`, given);
+}
+
+/** The same; null if it is no such number. */
+export function wholeNumberIn(given: unknown): number | null {
+  const text = typeof given === 'number' ? null : ownText(given);
+  const number = text !== null && /^\d+$/.test(text.trim()) ? Number(text) : given;
+  return typeof number === 'number' && Number.isSafeInteger(number) && number >= 0 ? number : null;
+}
+
+/** Returns the index for `get`. A text that is no number is probably a key. @throws RequestError BAD_ARGUMENT */
+export function askedIndexOf(given: unknown): number {
+  if (typeof given === 'string' && Number.isNaN(Number(given)))
+    throw badArgument('index must be a whole number, not a string: to read by key, use latest(key)');
+  return wholeNumber('index', given);
+}
+
+/** `instanceof` would miss a Date of another realm, as in a test runner. */
+export function isDate(given: unknown): given is Date {
+  return Object.prototype.toString.call(given) === '[object Date]';
+}
+
+/** Returns a key or value. An object whose JSON is a text, such as a Date, counts as that text. @throws RequestError */
+export function textOf(name: 'key' | 'value', given: unknown): string {
+  const text = jsonText(given);
+  if (text !== null) return text;
+  const rule = `the ${name} of a log must be a string`;
+  const advice = name === 'value' ? conversionAdvice(given) : null;
+  throw advice === null ? wrongType(rule, given) : badArgument(`${rule}, ${advice}`);
+}
+
+/** Continues "value must be a string, " for an object or binary data; null for anything else. Nodes use it too. */
+export function conversionAdvice(given: unknown): string | null {
+  if (typeof given !== 'object' || given === null) return null;
+  const isBinary =
+    ArrayBuffer.isView(given) ||
+    Object.prototype.toString.call(given) === '[object ArrayBuffer]' ||
+    // JSON.stringify writes a Buffer like this.
+    ('type' in given && given.type === 'Buffer');
+  if (isBinary)
+    return "not binary data: encode it first, for instance with Buffer.from(value).toString('base64')";
+  return `not ${Array.isArray(given) ? 'an array' : 'an object'}: encode it first, for instance with JSON.stringify(value)`;
+}
+
+/** Returns a key that is read. A number, a Buffer and an object with its own `toString` count too. @throws RequestError */
+export function askedKeyOf(given: unknown): string {
+  return jsonText(given) ?? ownText(given) ?? textOf('key', given);
+}
+
+function jsonText(given: unknown): string | null {
+  if (typeof given === 'string') return given;
+  if (given instanceof String) return String(given);
+  const json = (given as { toJSON?: () => unknown } | null | undefined)?.toJSON?.();
+  return typeof json === 'string' ? json : null;
+}
+
+/** The text that a value stands for. A plain object and a list have none: their strings would name a key by accident. */
+function ownText(given: unknown): string | null {
+  if (typeof given === 'string' || typeof given === 'number' || typeof given === 'bigint')
+    return String(given);
+  if (typeof given !== 'object' || given === null || Array.isArray(given)) return null;
+  const { toString } = given as { toString?: unknown };
+  if (typeof toString !== 'function' || toString === Uint8Array.prototype.toString) return null;
+  const text = String(toString.call(given));
+  return text === Object.prototype.toString.call(given) ? null : text;
+}
+
+/** Returns a text that a header can hold, without white space at its ends. @throws RequestError BAD_ARGUMENT */
+export function headerText(name: string, given: unknown): string {
+  const text = String(given).trim();
+  if (!isAscii(text))
+    throw badArgument(`${name} contains a line break or another character that is not allowed`);
+  return text;
+}
+
+/** Returns an idempotency key. It must name the same append in a header and in a line. @throws RequestError BAD_ARGUMENT */
+export function idempotencyKeyOf(given: unknown): string {
+  if (typeof given !== 'string')
+    throw wrongType('idempotencyKey must be a string, such as String(row.id)', given);
+  const isLong =
+    3 * given.length > IDEMPOTENCY_KEY_BYTES_MAX &&
+    new TextEncoder().encode(given).length > IDEMPOTENCY_KEY_BYTES_MAX;
+  if (given === '' || isLong || /^ | $|[\p{Cc}\p{Surrogate}]/u.test(given))
+    throw badArgument(
+      `idempotencyKey must have 1 to ${IDEMPOTENCY_KEY_BYTES_MAX} bytes of UTF-8, no control character, and no space at its ends`,
+    );
+  return given;
+}
+
+/** @throws RequestError BAD_ARGUMENT */
+export function checkIdentity(identity: string | null): void {
+  if (identity !== null && !/^[0-9a-f]{32}$/.test(identity))
+    throw badArgument('identity must be a cluster’s identity, as info() returns it');
+}
+
+/** The message has a wrong value only if it is a number, since it may be confidential. */
+export function wrongType(rule: string, given: unknown): RequestError {
+  const isDigits = typeof given === 'string' && /^[-\d.]{1,20}$/.test(given);
+  if (isDigits) return badArgument(`${rule}, not the string '${given}'`);
+  if (typeof given === 'number' || typeof given === 'bigint')
+    return badArgument(`${rule}, not the ${typeof given} ${given}`);
+  const type =
+    given === null || given === undefined
+      ? String(given)
+      : typeof given === 'object'
+        ? 'an object'
+        : `a ${typeof given}`;
+  return badArgument(`${rule}, not ${type}`);
+}

@@ -1,0 +1,214 @@
+/** Checks the names in an object of options. The object may have other fields too, which are the program's own. */
+import { badArgument } from '../clientErrors';
+import { msOf, wholeNumberIn, wrongType } from './checkArguments';
+import { OF_APPENDS, OF_BATCHES, OF_PAIR_WRITES, OF_READERS, type MissingFeatures } from './missingFeatures';
+
+const REQUEST = ['signal', 'deadline'];
+const CONDITIONS = ['ifLast', 'ifKeyLast'];
+const KEYS = ['key', 'keyPrefix'];
+const NAME = ['idempotencyKey', 'nonce', 'since'];
+const OF_PAIRS = ['kv', 'ifIndex'];
+const PAIR_WRITE = {
+  own: [...REQUEST, 'ifIndex', ...NAME],
+  foreign: [...CONDITIONS, 'identity'],
+  missing: OF_PAIR_WRITES,
+};
+const PAIR_READ = {
+  own: [...REQUEST],
+  foreign: [...KEYS, 'prefix', 'from', 'to', 'after', 'before', 'limit', 'identity'],
+};
+
+interface CallOptions {
+  readonly own: readonly string[];
+  /** Options of other calls, which this one would ignore with a wrong result. */
+  readonly foreign?: readonly string[];
+  /**
+   * For earlier releases: right programs have fields with these names, or with nearly these names if they are `own`. So such a
+   * field only gets a warning.
+   */
+  readonly doubtful?: readonly string[];
+  readonly missing?: MissingFeatures;
+}
+
+const OPTIONS = {
+  connect: {
+    own: ['endpoints', 'token', 'session', 'deadline', 'idle', 'underWay', 'fetch'],
+    foreign: [...CONDITIONS, 'idempotencyKey'],
+    doubtful: ['session'],
+  },
+  append: {
+    own: [...REQUEST, ...CONDITIONS, ...NAME],
+    doubtful: ['identity', ...OF_PAIRS],
+    missing: OF_APPENDS,
+  },
+  appendMany: {
+    own: [...REQUEST, 'since'],
+    foreign: [...CONDITIONS, 'idempotencyKey', 'nonce', 'session', 'identity'],
+    missing: OF_BATCHES,
+  },
+  'a log of appendMany': {
+    own: ['key', 'value', ...CONDITIONS, ...NAME],
+    doubtful: OF_PAIRS,
+    missing: OF_APPENDS,
+  },
+  'a put or delete of appendMany': {
+    own: ['key', 'value', ...OF_PAIRS, ...NAME],
+    foreign: CONDITIONS,
+    missing: OF_PAIR_WRITES,
+  },
+  put: PAIR_WRITE,
+  delete: PAIR_WRITE,
+  list: PAIR_READ,
+  watch: { ...PAIR_READ, missing: OF_READERS },
+  get: { own: REQUEST, doubtful: ['identity'] },
+  latest: { own: REQUEST, foreign: ['before'], doubtful: ['from', 'identity'] },
+  history: { own: [...REQUEST, 'limit', 'before'], foreign: ['from'], doubtful: ['identity'] },
+  entries: {
+    own: [...REQUEST, ...KEYS, 'from', 'to', 'limit', 'identity', 'wait'],
+    foreign: ['before'],
+    doubtful: ['key', 'wait', 'prefix'],
+    missing: OF_READERS,
+  },
+  follow: {
+    own: [...REQUEST, ...KEYS, 'from', 'identity'],
+    foreign: ['before'],
+    doubtful: ['key', 'limit', 'prefix', 'to'],
+    missing: OF_READERS,
+  },
+  scan: {
+    own: [...REQUEST, ...KEYS, 'from', 'to', 'identity'],
+    foreign: ['limit', 'before', 'wait', 'prefix'],
+    missing: OF_READERS,
+  },
+  trim: { own: REQUEST, foreign: CONDITIONS, doubtful: ['identity'] },
+  info: { own: REQUEST },
+  since: { own: REQUEST },
+} satisfies Record<string, CallOptions>;
+
+const isText = (value: unknown): boolean => typeof value === 'string';
+const isNumber = (value: unknown): boolean =>
+  typeof value === 'string'
+    ? /^\s*\d+\s*$/.test(value)
+    : typeof value === 'number' || typeof value === 'bigint';
+
+/**
+ * The values of the options whose names are everyday words. A field with another value is the program's own, as in
+ * `sessions: { ttl: 60 }` or `once: true`.
+ */
+const TAKES: Readonly<Partial<Record<string, (value: unknown) => boolean>>> = {
+  from: isNumber,
+  to: isNumber,
+  before: isNumber,
+  limit: isNumber,
+  wait: isNumber,
+  nonce: isNumber,
+  deadline: isNumber,
+  idle: isNumber,
+  kv: isText,
+  token: isText,
+  session: isText,
+  since: isText,
+  identity: isText,
+  signal: isSignal,
+  fetch: (value) => typeof value === 'function',
+};
+
+/** Each call and option that this process has warned of. {@link OPTIONS} limits their number. */
+const warned = new Set<string>();
+
+/**
+ * Refuses a misspelt option, and one of another call that would change the result.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function checkOptions(call: keyof typeof OPTIONS, options: unknown): void {
+  const { own }: CallOptions = OPTIONS[call];
+  if (typeof options !== 'object' || options === null) {
+    if (meansNone(call, options)) return;
+    throw wrongType(`${call} takes an object with { ${own.join(', ')} }`, options);
+  }
+  const fields = options as Record<string, unknown>;
+  for (const name in fields)
+    if (!own.includes(name) && fields[name] != null) checkOtherField(call, name, fields);
+  const { signal, deadline } = fields;
+  if (own.includes('signal') && signal != null && !isSignal(signal))
+    throw wrongType('signal must be an AbortSignal', signal);
+  if (own.includes('deadline') && deadline !== undefined) msOf(deadline);
+}
+
+/**
+ * A saved append may have the client's session among its fields. The nonce of another session would name another append here.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function checkSession(
+  { session, nonce }: { readonly session?: unknown; readonly nonce?: unknown },
+  ofClient: string | undefined,
+): void {
+  if (!isText(session) || session === ofClient) return;
+  const message = 'session is not an option of append: give it to connect';
+  if (nonce !== undefined) throw badArgument(message);
+  warnOnce('append session', message);
+}
+
+/**
+ * The last index that a call reads; Infinity if it has none.
+ *
+ * For earlier releases: a `to` that is no index may be the program's own field, so it is not refused.
+ */
+export function toOf(call: 'entries' | 'scan', { to }: { readonly to?: unknown }): number {
+  const index = to == null || to === Infinity ? Infinity : wholeNumberIn(to);
+  if (index === null) warnOnce(`${call} to`, `the option to of ${call} must be the index of a log`);
+  return index ?? Infinity;
+}
+
+function checkOtherField(call: keyof typeof OPTIONS, name: string, fields: Record<string, unknown>): void {
+  const { own, foreign = [], doubtful = [], missing }: CallOptions = OPTIONS[call];
+  const ourWay = missing?.get(plainName(name));
+  if (ourWay !== undefined && fields[name] !== false)
+    warnOnce(`${call} ${plainName(name)}`, `${name} is not an option of ${call}: ${ourWay}`);
+  const isListed = foreign.includes(name) || doubtful.includes(name);
+  const option = isListed ? name : own.find((known) => !(known in fields) && isMisspelt(name, known));
+  if (option === undefined || TAKES[option]?.(fields[name]) === false) return;
+  const meant = option === 'prefix' && own.includes('keyPrefix') ? 'keyPrefix' : option;
+  if (meant !== name && fields[meant] !== undefined) return;
+  const advice = meant === name ? `, which takes ${own.join(', ')}` : `: write ${meant}`;
+  const message = `${name} is not an option of ${call}${advice}`;
+  if (!doubtful.includes(option)) throw badArgument(message);
+  warnOnce(`${call} ${option}`, message);
+}
+
+function warnOnce(subject: string, message: string): void {
+  if (warned.has(subject)) return;
+  warned.add(subject);
+  console.warn(`mokka-cluster: ${message}. The field is ignored.`);
+}
+
+function isSignal(value: unknown): boolean {
+  return typeof (value as Partial<AbortSignal>).addEventListener === 'function';
+}
+
+/** `cond && { … }` may be false, 0 or ''. `map` passes a number to a function like `get`, where it cannot have a meaning. */
+function meansNone(call: keyof typeof OPTIONS, options: unknown): boolean {
+  if (call === 'connect' || call === 'a log of appendMany' || options === null) return false;
+  // `put(key, value, 0)` is meant as a condition.
+  if (OPTIONS[call] === PAIR_WRITE) return options === false;
+  return OPTIONS[call].own === REQUEST || options === false || options === 0 || options === '';
+}
+
+function plainName(name: string): string {
+  return name.toLowerCase().replace(/[-_]/g, '');
+}
+
+/** Whether two names differ only by case, by `_` and `-`, and by one letter that is wrong, missing, extra or swapped. */
+function isMisspelt(name: string, known: string): boolean {
+  // Too many words are that near to these, such as `ts` and `top`.
+  if (known === 'to' || known === 'kv') return false;
+  const [one, other] = [plainName(name), known.toLowerCase()];
+  let at = 0;
+  while (at < one.length && one[at] === other[at]) at++;
+  const restsAgree = (skipOne: number, skipOther: number): boolean =>
+    one.slice(at + skipOne) === other.slice(at + skipOther);
+  const isSwapped = one[at] === other[at + 1] && one[at + 1] === other[at] && restsAgree(2, 2);
+  return restsAgree(1, 1) || restsAgree(1, 0) || restsAgree(0, 1) || isSwapped;
+}

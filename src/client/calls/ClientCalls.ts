@@ -1,0 +1,283 @@
+import { contentOf, type NodeAnswer } from '../answers/answers';
+import { isEntry } from '../answers/answerShapes';
+import type { Shape } from '../answers/shapes';
+import { AppendQueue } from '../appends/AppendQueue';
+import type { AppendSender } from '../appends/AppendSender';
+import type { Append } from '../appends/WaitingAppends';
+import { headerText, idempotencyKeyOf, msOf, textOf, wholeNumber } from '../arguments/checkArguments';
+import { checkOptions, checkSession } from '../arguments/checkOptions';
+import { badArgument, RequestError } from '../clientErrors';
+import { CLIENT_POLL_START_MS, CLIENT_POLL_STARTS_MAX, CLIENT_WAITING_MAX } from '../clientLimits';
+import type { AppendOptions, LogEntry, RequestOptions } from '../contract';
+import type { NodeRequests, RequestContent } from '../nodes/NodeRequests';
+import { Retries } from '../nodes/Retries';
+import type { PutOptions } from '../pairContract';
+import { NOTHING, onAbort, onTimeout, type Cancel } from '../waits';
+import { RequestSlots, tooManyWait } from './RequestSlots';
+
+type WriteOptions = AppendOptions & PutOptions;
+
+/** The checked options of `connect`. */
+interface CallSettings {
+  readonly deadline: number;
+  readonly underWay: number;
+  readonly session: string | undefined;
+  /** See {@link NodeAnswer.isStrict}. */
+  readonly isStrict: boolean;
+}
+
+/** Why the node of a `node.log` closes that client. */
+interface NodeEnd {
+  /** The error of new calls and of cancelled reads. */
+  readonly error: RequestError;
+  /** Whether `follow` throws it too. */
+  readonly failsFollow: boolean;
+}
+
+/** Queues and limits the calls of one client. It has all that is private to a LogClient. */
+export class ClientCalls {
+  readonly appends: AppendQueue;
+  readonly deadline: number;
+  readonly isStrict: boolean;
+  private readonly slots: RequestSlots;
+  private readonly pollStarts = new RequestSlots(CLIENT_POLL_STARTS_MAX);
+  private lastSequence = 0;
+  /** Calls of `append` and `appendMany` without a result. The latter limits its own logs. */
+  private waitingAppends = 0;
+  /** New appends wait here, in order, while a reader searches the end of the log. */
+  private readonly gate = new RequestSlots(1);
+  private readonly closing = new AbortController();
+  /** The result of `close`; null before its call. */
+  private closed: Promise<void> | null = null;
+  private onLastAppend = NOTHING;
+  private nodeEnd: NodeEnd | null = null;
+  private readonly givingUp = new AbortController();
+
+  constructor(
+    readonly requests: NodeRequests,
+    private readonly sender: AppendSender,
+    private readonly settings: CallSettings,
+  ) {
+    this.appends = new AppendQueue(requests.endpoints, sender);
+    this.deadline = settings.deadline;
+    this.isStrict = settings.isStrict;
+    this.slots = new RequestSlots(settings.underWay);
+  }
+
+  /** Checks that a call may begin. @throws RequestError BAD_COMMAND after `close`; BAD_ARGUMENT */
+  check(call: Parameters<typeof checkOptions>[0], options: unknown): void {
+    if (this.closed !== null) throw this.nodeEnd?.error ?? closedError('nothing was sent');
+    checkOptions(call, options);
+  }
+
+  close(nodeEnd: NodeEnd | null = null): Promise<void> {
+    if (this.closed === null) this.nodeEnd = nodeEnd;
+    this.closed ??= new Promise((resolve) => (this.onLastAppend = resolve));
+    this.sender.close();
+    this.closing.abort(nodeEnd?.error ?? closedError('the read was cancelled'));
+    if (this.waitingAppends === 0) this.onLastAppend();
+    return this.closed;
+  }
+
+  /** Ends the calls that are left after {@link close}. One that may have taken effect gets UNKNOWN_OUTCOME. */
+  giveUp(error: RequestError): void {
+    this.appends.failAll(error);
+    this.givingUp.abort(error);
+  }
+
+  /** Aborted by {@link giveUp}, when the client's only node has ended for good. The reason is the error for calls. */
+  get gone(): AbortSignal {
+    return this.givingUp.signal;
+  }
+
+  /** @throws the error of a failed node, if that has aborted this signal of a `follow` */
+  throwIfFailed({ reason }: AbortSignal): void {
+    if (this.nodeEnd?.failsFollow === true && reason === this.nodeEnd.error) throw this.nodeEnd.error;
+  }
+
+  /** Aborts `stop` when the caller's signal is aborted, or the client is closed. */
+  link(stop: AbortController, signal: AbortSignal | undefined): Cancel {
+    const cancels = [signal, this.closing.signal].map((each) => {
+      if (each?.aborted === true) stop.abort(each.reason);
+      return onAbort(each, () => stop.abort(each?.reason));
+    });
+    return () => cancels.forEach((cancel) => cancel());
+  }
+
+  /** Runs a read, with a {@link link} for its duration. */
+  async linked<T>(
+    stop: AbortController,
+    signal: AbortSignal | undefined,
+    read: () => Promise<T>,
+  ): Promise<T> {
+    const unlink = this.link(stop, signal);
+    return read().finally(unlink);
+  }
+
+  /** @throws what a {@link link} would abort with */
+  throwIfEnded(signal: AbortSignal | undefined): void {
+    signal?.throwIfAborted();
+    this.closing.signal.throwIfAborted();
+  }
+
+  append(key: string, value: string, options: AppendOptions, kv?: LogEntry['kv']): Promise<LogEntry> {
+    return new Promise((resolve, reject) => {
+      this.check(kv ?? 'append', options);
+      checkSession(options, this.settings.session);
+      options.signal?.throwIfAborted();
+      if (this.waitingAppends >= this.settings.underWay + CLIENT_WAITING_MAX) throw tooManyWait();
+      const stored = (entry: LogEntry): void => {
+        resolve(entry);
+        this.appendEnded();
+      };
+      const refuse: Append['reject'] = reject;
+      const failed = (reason: unknown): void => {
+        refuse(reason);
+        this.appendEnded();
+      };
+      const append = this.appendOf({ key, value, kv }, options, stored, failed);
+      this.waitingAppends++;
+      if (this.gate.isIdle) this.appends.add(append);
+      else this.addLater(append).catch(failed);
+    });
+  }
+
+  /** Runs a call of `appendMany`. If its signal is aborted, `run` reports that. */
+  async appendMany<T>(
+    { deadline = this.deadline, signal }: RequestOptions,
+    run: () => Promise<T>,
+  ): Promise<T> {
+    this.waitingAppends++;
+    try {
+      if (!this.gate.isIdle)
+        await this.inTurn(deadline, signal, NOTHING).catch((thrown: unknown) => {
+          if (signal?.aborted !== true) throw thrown;
+        });
+      return await run();
+    } finally {
+      this.appendEnded();
+    }
+  }
+
+  /** Holds later appends back until a search for the end of the log is over. So their logs come after that end. */
+  beforeAppends(search: Promise<number>): Promise<number> {
+    this.inTurn(Infinity, undefined, () => search).catch(NOTHING);
+    return search;
+  }
+
+  private addLater(append: Append): Promise<void> {
+    // Sequences rise in the queue, and a running `appendMany` may have added logs meanwhile.
+    const add = (): void => {
+      this.gone.throwIfAborted();
+      this.appends.add({ ...append, sequence: ++this.lastSequence });
+    };
+    return this.inTurn(append.deadline, append.signal, add);
+  }
+
+  private async inTurn(
+    deadline: number,
+    signal: AbortSignal | undefined,
+    step: () => unknown,
+  ): Promise<void> {
+    await this.gate.take(msOf(deadline), signal);
+    try {
+      signal?.throwIfAborted();
+      await step();
+    } finally {
+      this.gate.end();
+    }
+  }
+
+  private appendEnded(): void {
+    if (--this.waitingAppends === 0) this.onLastAppend();
+  }
+
+  /** Reads one log; null if there is none. */
+  async readLog(path: string, options: RequestOptions): Promise<LogEntry | null> {
+    try {
+      return await this.read(path, options, isEntry);
+    } catch (thrown) {
+      if (thrown instanceof RequestError && thrown.code === 'NOT_FOUND') return null;
+      throw thrown;
+    }
+  }
+
+  read<T>(path: string, options: RequestOptions, shape: Shape<T>): Promise<T> {
+    return this.request({ path }, options, (answer) => contentOf(answer, shape));
+  }
+
+  async request<T>(
+    content: RequestContent,
+    { deadline = this.deadline, signal }: RequestOptions,
+    read: (answer: NodeAnswer) => T,
+  ): Promise<T> {
+    const { waitMs = 0 } = content;
+    const retries = new Retries(msOf(deadline) + waitMs, signal, this.gone);
+    // A long poll has a slot only for its start, or idle readers would hold up other calls. Nodes limit their number, as that of streams.
+    let slots: RequestSlots | null = waitMs > 0 ? this.pollStarts : this.slots;
+    await slots.take(msOf(deadline) + waitMs, signal);
+    const release = (): void => {
+      slots?.end();
+      slots = null;
+    };
+    const cancel = waitMs > 0 ? onTimeout(CLIENT_POLL_START_MS, release) : NOTHING;
+    try {
+      return await this.requests.request(content, retries, signal, read);
+    } finally {
+      cancel();
+      release();
+    }
+  }
+
+  /** Checks the arguments of an append, and names it. @throws RequestError BAD_ARGUMENT */
+  appendOf(
+    { key, value, kv }: Pick<Append, 'key' | 'value' | 'kv'>,
+    options: { readonly [Name in keyof WriteOptions]: WriteOptions[Name] | undefined },
+    resolve: Append['resolve'],
+    reject: Append['reject'],
+  ): Append {
+    const { idempotencyKey, nonce, since, ifLast, ifKeyLast, signal, deadline = this.deadline } = options;
+    this.checkName(idempotencyKey !== undefined, nonce !== undefined, since !== undefined);
+    const sequence = ++this.lastSequence;
+    return {
+      key: textOf('key', key),
+      value: textOf('value', value),
+      idempotencyKey: idempotencyKey === undefined ? undefined : idempotencyKeyOf(idempotencyKey),
+      nonce: idempotencyKey === undefined ? wholeNumber('nonce', nonce ?? sequence) : 0,
+      since: since === undefined ? undefined : headerText('since', since),
+      keepsSince: since !== undefined,
+      ifLast: ifLast === undefined ? undefined : wholeNumber('ifLast', ifLast),
+      ifKeyLast: ifKeyLast === undefined ? undefined : wholeNumber('ifKeyLast', ifKeyLast),
+      kv,
+      ifIndex:
+        kv === undefined || options.ifIndex === undefined
+          ? undefined
+          : wholeNumber('ifIndex', options.ifIndex),
+      sequence,
+      deadline,
+      endsAt: performance.now() + msOf(deadline),
+      signal: signal ?? undefined,
+      isInDoubt: false,
+      hasEnded: false,
+      resolve,
+      reject,
+    };
+  }
+
+  private checkName(hasKey: boolean, hasNonce: boolean, hasSince: boolean): void {
+    const isNamed = this.settings.session !== undefined;
+    if (hasKey && hasNonce) throw badArgument('give an idempotencyKey or a nonce, not both');
+    if (hasKey || (isNamed === hasNonce && isNamed === hasSince)) return;
+    throw badArgument(
+      isNamed
+        ? 'an append in a named session needs both nonce and since'
+        : hasNonce
+          ? 'nonce needs the session option of connect'
+          : 'since needs an idempotencyKey: pass both with every try of the append',
+    );
+  }
+}
+
+function closedError(outcome: string): RequestError {
+  return new RequestError('BAD_COMMAND', `the client is closed; ${outcome}: connect makes a new one`);
+}

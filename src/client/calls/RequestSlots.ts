@@ -1,0 +1,69 @@
+import { RequestError } from '../clientErrors';
+import { CLIENT_WAITING_MAX } from '../clientLimits';
+import { onAbort, onTimeout } from '../waits';
+
+/** Limits the number of requests in flight. The others wait: first come, first served. */
+export class RequestSlots {
+  private inFlight = 0;
+  private readonly waiting = new Set<() => void>();
+
+  constructor(private readonly max: number) {}
+
+  get isIdle(): boolean {
+    return this.inFlight === 0;
+  }
+
+  /**
+   * Resolves when it is the caller's turn. The caller must then call {@link end}.
+   *
+   * @throws RequestError BUSY when too many wait, or no turn came within `ms`; the signal's reason.
+   */
+  async take(ms: number, signal: AbortSignal | undefined): Promise<void> {
+    signal?.throwIfAborted();
+    if (this.inFlight < this.max) {
+      this.inFlight++;
+      return;
+    }
+    if (this.waiting.size >= CLIENT_WAITING_MAX) throw tooManyWait();
+    await this.wait(ms, signal);
+  }
+
+  /** Ends a turn: the next caller may go. */
+  end(): void {
+    const [next] = this.waiting;
+    if (next === undefined) this.inFlight--;
+    else next();
+  }
+
+  private wait(ms: number, signal: AbortSignal | undefined): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const leave = (): void => {
+        this.waiting.delete(go);
+        for (const cancel of cancels) cancel();
+      };
+      const go = (): void => {
+        leave();
+        resolve();
+      };
+      const abort = (): void => {
+        leave();
+        // The caller's own reason, whatever it is.
+        reject(signal?.reason as Error);
+      };
+      const late = (): void => {
+        leave();
+        reject(new RequestError('BUSY', `no request in flight finished within ${ms} ms; nothing was sent`));
+      };
+      const cancels = [onTimeout(ms, late), onAbort(signal, abort)];
+      this.waiting.add(go);
+    });
+  }
+}
+
+/** The error of a call beyond CLIENT_WAITING_MAX. */
+export function tooManyWait(): RequestError {
+  return new RequestError(
+    'BUSY',
+    `${CLIENT_WAITING_MAX} calls are already queued; nothing was sent: await earlier calls first, or use appendMany`,
+  );
+}

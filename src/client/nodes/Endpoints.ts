@@ -1,0 +1,119 @@
+import { wrongType } from '../arguments/checkArguments';
+import { badArgument, type Fault, type RequestError } from '../clientErrors';
+import { CLIENT_SINCE_MS } from '../clientLimits';
+
+/** The state of one address, as the client last saw it. */
+interface NodeState {
+  /** `leader` or `follower`; null: the node has not named it. Releases before 0.4.0 never do, and do not know Prefer. */
+  role: string | null;
+  /** That of its last answer to an append, and when it came, monotonic ms. */
+  since: string | null;
+  sinceAt: number;
+  /** Mokka-Keep-Open of its last answer to an append; 0: none for this client. Releases before 0.5.0 make no such offer. */
+  keepOpenMs: number;
+  /** Whether its long polls have keep-alives that arrive in time; null: not known yet. */
+  keepsAlive: boolean | null;
+  /** See {@link OutgoingRequest.reconnects}. */
+  reconnects: boolean;
+  /** The end of its Retry-After, monotonic ms. */
+  retryAt: number;
+}
+
+/** The nodes' addresses, what is known of each, and which of them gets the next request. */
+export class Endpoints {
+  readonly urls: readonly string[];
+  private at: number;
+  private readonly states = new Map<string, NodeState>();
+
+  /** @throws RequestError BAD_ARGUMENT */
+  constructor(endpoints: readonly string[] | string) {
+    const all: unknown =
+      typeof endpoints === 'string' ? endpoints.split(',').filter((each) => each.trim() !== '') : endpoints;
+    if (!Array.isArray(all))
+      throw wrongType('endpoints must be a URL like http://127.0.0.1:2100, or an array of URLs', all);
+    if (all.length === 0) throw badArgument('endpoints is empty: give at least one URL');
+    this.urls = [...new Set(all.map(baseOf))];
+    // A random first node: many programs that start at once must not all use the same one.
+    this.at = Math.floor(Math.random() * this.urls.length);
+  }
+
+  /** The node that gets the next request. */
+  get current(): string {
+    return this.urls[this.at] ?? '';
+  }
+
+  /**
+   * The since that the current node sent a moment ago, for the next push; null when it is too old. The since of
+   * another node is not used, because that node may have been cut off for long.
+   */
+  get recentSince(): string | null {
+    const { since, sinceAt } = this.stateOf(this.current);
+    return performance.now() - sinceAt < CLIENT_SINCE_MS ? since : null;
+  }
+
+  stateOf(url: string): NodeState {
+    let state = this.states.get(url);
+    if (state === undefined) {
+      state = {
+        role: null,
+        since: null,
+        sinceAt: -Infinity,
+        keepOpenMs: 0,
+        keepsAlive: null,
+        reconnects: false,
+        retryAt: 0,
+      };
+      this.states.set(url, state);
+    }
+    return state;
+  }
+
+  /** The address that is this many places after another. */
+  after(url: string, places = 1): string {
+    return this.urls.at((this.urls.indexOf(url) + places) % this.urls.length) ?? url;
+  }
+
+  /** A node has failed. The next node is used, unless another request has already moved on. */
+  failed(url: string, { error, retryAfterMs }: Fault): void {
+    const state = this.stateOf(url);
+    // It may come back with another release.
+    state.role = null;
+    // New connections would only add to the load of a busy node.
+    state.reconnects ||= error.code !== 'BUSY';
+    if (retryAfterMs > 0) state.retryAt = performance.now() + retryAfterMs;
+    if (url !== this.current) return;
+    const inTurn = this.urls.map((_, at) => this.after(url, at + 1));
+    this.prefer(inTurn.reduce((best, next) => (this.retryAfter(next) < this.retryAfter(best) ? next : best)));
+  }
+
+  /** The remaining time of an address's Retry-After, ms. */
+  retryAfter(url = this.current): number {
+    return Math.max(0, this.stateOf(url).retryAt - performance.now());
+  }
+
+  /** The error for a call that has reached its deadline. A node in the same process can add why. */
+  explain(error: RequestError): RequestError {
+    return error;
+  }
+
+  /** This node is used from now on. */
+  prefer(url: string): void {
+    this.at = this.urls.indexOf(url);
+  }
+}
+
+function baseOf(endpoint: string): string {
+  let url: URL;
+  try {
+    url = new URL(endpoint);
+  } catch {
+    throw badArgument(
+      `endpoint ${JSON.stringify(endpoint)} is not a valid URL: write it like http://127.0.0.1:2100`,
+    );
+  }
+  if (!['http:', 'https:'].includes(url.protocol) || url.search !== '' || url.hash !== '')
+    throw badArgument(
+      `endpoint ${JSON.stringify(endpoint)} must begin with http:// or https://, and have no ? or #: write it like http://127.0.0.1:2100`,
+    );
+  return url.href.replace(/\/+$/, '');
+}

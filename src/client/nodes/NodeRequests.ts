@@ -1,0 +1,192 @@
+import { answerOf, type NodeAnswer, type AnswerHead } from '../answers/answers';
+import { RequestError, type RequestErrorCode } from '../clientErrors';
+import { CLIENT_SEARCH_PROBE_MS } from '../clientLimits';
+import { HttpRequest } from '../transports/HttpRequest';
+import type { OutgoingRequest, Transport } from '../transports/Transport';
+import { AnswerTimes } from './AnswerTimes';
+import { BusyNodes } from './BusyNodes';
+import type { Endpoints } from './Endpoints';
+import { NodeSearch } from './NodeSearch';
+import type { Retries } from './Retries';
+import { Tries, type Work } from './Tries';
+
+/** Asks a node for fast keep-alives, and to end the answer when it gets no new logs. Releases before 0.5.0 ignore it. */
+export const KEEP_ALIVE = { accept: '*/*; keep-alive=fast, */*' };
+
+/** A request that any node can answer. */
+export interface RequestContent {
+  readonly path: string;
+  readonly method?: OutgoingRequest['method'];
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
+  /** See {@link OutgoingRequest.staysOpen}. */
+  readonly staysOpen?: boolean;
+  /** See {@link OutgoingRequest.isShared}. */
+  readonly isShared?: boolean;
+  /** How long the node may wait on purpose before it answers, ms. */
+  readonly waitMs?: number;
+  /**
+   * Only for requests that change the log: the text of the error when an earlier try without an answer may have
+   * succeeded, or may yet.
+   */
+  readonly doubt?: string;
+  /** An error that says what all tries together have done, and so ends that doubt. */
+  readonly finalCode?: RequestErrorCode;
+}
+
+/** Sends requests to the given endpoints, and to no other address. */
+export class NodeRequests {
+  /** The times of all requests but appends, which wait for disks. */
+  readonly times = new AnswerTimes();
+  private readonly authorization: Readonly<Record<string, string>>;
+  private readonly search: NodeSearch;
+
+  constructor(
+    readonly endpoints: Endpoints,
+    token: string | undefined,
+    /** See {@link ConnectOptions.idle}. */
+    readonly idle: number,
+    protected readonly transport: Transport,
+    private readonly busy = new BusyNodes(),
+  ) {
+    this.authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
+    this.search = new NodeSearch(endpoints, (node, signal) => this.canServe(node, signal));
+  }
+
+  /**
+   * Repeats a request until `read` accepts an answer.
+   *
+   * @param read throws a Fault when the request should be retried
+   * @throws RequestError; the signal's reason.
+   */
+  async request<T>(
+    content: RequestContent,
+    retries: Retries,
+    signal: AbortSignal | undefined,
+    read: (answer: NodeAnswer) => T,
+  ): Promise<T> {
+    const attempt = async (request: HttpRequest): Promise<T> =>
+      read(await this.answerTo(request, content, () => this.timeout(retries)));
+    const onDoubt = (): void => retries.doubt(content.doubt);
+    for (;;) {
+      const { waitMs = 0 } = content;
+      try {
+        return await this.failOver(this.newRequest(signal), {
+          times: this.times,
+          length: 0,
+          waitMs,
+          attempt,
+          onDoubt,
+        });
+      } catch (thrown) {
+        if (thrown instanceof RequestError && thrown.code === content.finalCode) throw thrown;
+        await retries.pause(thrown, this.endpoints.retryAfter(), content.doubt);
+      }
+    }
+  }
+
+  /** Does the work with this request, and at other nodes if it is late. @throws RequestError or Fault */
+  failOver<T>(first: HttpRequest, work: Work<T>): Promise<T> {
+    return new Tries(this.endpoints, this.search, this.busy, work).run(first);
+  }
+
+  newRequest(signal: AbortSignal | undefined, node = this.endpoints.current): HttpRequest {
+    return new HttpRequest(this.transport, node, signal);
+  }
+
+  /**
+   * Sends a request once, reads its whole answer, and closes it.
+   *
+   * @param timeout the time limit for the next piece of the answer, ms
+   * @throws Fault
+   */
+  async answerTo(
+    request: HttpRequest,
+    content: RequestContent,
+    timeout = (): number => this.idle,
+  ): Promise<NodeAnswer> {
+    try {
+      const head = await this.begin(request, content, timeout());
+      return answerOf(request.node, head, await request.readAll(timeout));
+    } finally {
+      request.close();
+    }
+  }
+
+  /** Sends a request of a call, and resolves with the head of its answer. @throws Fault */
+  async begin(request: HttpRequest, content: RequestContent, ms: number): Promise<AnswerHead> {
+    const { method, waitMs = 0 } = content;
+    const sentAt = performance.now();
+    const head = await this.send(request, content, ms);
+    const state = this.endpoints.stateOf(request.node);
+    const now = performance.now();
+    // An answer to GET may come from a cache, and its since is as old as that answer.
+    const since = method === 'POST' ? head.header('mokka-since') : null;
+    if (since !== null) Object.assign(state, { since, sinceAt: now, keepOpenMs: keepOpenMsOf(head) });
+    // A proxy may hold keep-alives back until the answer is whole.
+    if (waitMs > 0) state.keepsAlive = request.quietMs > 0 && now - sentAt < waitMs;
+    return head;
+  }
+
+  /** The time limit for the next piece of an answer, ms. */
+  timeout(retries: Retries): number {
+    return Math.min(this.idle, retries.left);
+  }
+
+  private async send(
+    request: HttpRequest,
+    { path, method = 'GET', headers, body, staysOpen = false, isShared = false, waitMs = 0 }: RequestContent,
+    ms: number,
+  ): Promise<AnswerHead> {
+    const state = this.endpoints.stateOf(request.node);
+    const { reconnects } = state;
+    state.reconnects = false;
+    const all = Object.assign({}, headers, waitMs > 0 ? KEEP_ALIVE : null, this.authorization);
+    const head = await request.open(
+      path,
+      { method, headers: all, body, staysOpen, reconnects, isShared },
+      ms,
+    );
+    state.role = head.header('mokka-role') ?? state.role;
+    return head;
+  }
+
+  /** A proxy may refuse the path of the probe. Then only a try can show whether its node serves, so the probe passes. */
+  private async canServe(node: string, signal: AbortSignal): Promise<boolean> {
+    if (this.endpoints.retryAfter(node) > 0) return false;
+    const request = this.newRequest(signal, node);
+    const statusOf = async (path: string): Promise<number> => {
+      // A single address may be a balancer's, where a probe proves only its own connection.
+      const head = await this.send(
+        request,
+        { path, isShared: this.endpoints.urls.length > 1 },
+        CLIENT_SEARCH_PROBE_MS,
+      );
+      const { status } = head;
+      // Only releases with keep-alives name their role here. A long poll shows later whether a proxy holds them back.
+      if (head.header('mokka-role') !== null) this.endpoints.stateOf(node).keepsAlive ??= true;
+      // The next try takes this connection, so behind a balancer it reaches the same node.
+      if (status < 500) await request.readAll(() => CLIENT_SEARCH_PROBE_MS);
+      return status;
+    };
+    try {
+      let status = await statusOf('/readyz?quorum');
+      // For earlier releases: their nodes refuse the query.
+      if (status === 400) status = await statusOf('/readyz');
+      return status < 500 && status !== 429;
+    } catch {
+      return false;
+    } finally {
+      request.close();
+    }
+  }
+}
+
+/**
+ * A node's offer is for the connection that it sees. If that comes from another port, it is a proxy's. A proxy may have only a few
+ * connections to the node, and idle requests would block them.
+ */
+function keepOpenMsOf(head: AnswerHead): number {
+  const [, ms = 0, port] = /^(\d+); port=(\d+)/.exec(head.header('mokka-keep-open') ?? '') ?? [];
+  return Number(port) === head.localPort ? Number(ms) : 0;
+}

@@ -1,0 +1,86 @@
+import { msOf } from '../arguments/checkArguments';
+import { Fault, RequestError } from '../clientErrors';
+import { CLIENT_PAUSE_MS, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
+import { timeToWake, wait } from '../waits';
+
+/** The retries of one call: how many tries failed, and when they must end. */
+export class Retries {
+  private faults = 0;
+  private doubtText: string | undefined;
+  private endsAt: number;
+  private hasWoken = false;
+
+  constructor(
+    private readonly deadline: number,
+    private readonly signal: AbortSignal | undefined,
+    /** See {@link ClientCalls.gone}. */
+    private readonly gone?: AbortSignal,
+  ) {
+    this.endsAt = performance.now() + msOf(deadline);
+  }
+
+  /** Time until the deadline, ms. A process that was stopped past it gets a moment more, once. */
+  get left(): number {
+    if (!this.hasWoken && performance.now() >= this.endsAt) {
+      this.hasWoken = true;
+      this.endsAt = performance.now() + timeToWake(this.endsAt);
+    }
+    return Math.max(0, this.endsAt - performance.now());
+  }
+
+  /** Restarts the deadline, of which this much is spent already. */
+  restart(spentMs = 0): void {
+    this.endsAt = performance.now() + Math.max(0, msOf(this.deadline) - spentMs);
+    this.hasWoken = false;
+  }
+
+  /** A try succeeded: the next pause is short again. */
+  succeeded(): void {
+    this.faults = 0;
+  }
+
+  /** A try may have succeeded, or may yet. @param text says so in the final error; undefined: the call changes nothing */
+  doubt(text: string | undefined): void {
+    this.doubtText ??= text;
+  }
+
+  /**
+   * Pauses after a Fault, until the next try may begin.
+   *
+   * @throws the signal's reason, any other error, and the Fault's error at the deadline. An error becomes UNKNOWN_OUTCOME if a try
+   * is in doubt.
+   */
+  async pause(thrown: unknown, msMin: number, doubtText?: string): Promise<void> {
+    this.signal?.throwIfAborted();
+    if (!(thrown instanceof Fault))
+      throw thrown instanceof RequestError ? finalError(thrown, this.doubtText) : thrown;
+    if (thrown.mayBeDone) this.doubt(doubtText);
+    const [ms, left] = [msMin + pauseAfter(this.faults++), this.left];
+    await wait(Math.min(ms, left), this.signal, this.gone);
+    this.signal?.throwIfAborted();
+    if (this.gone?.reason instanceof RequestError) throw finalError(this.gone.reason, this.doubtText);
+    if (ms >= left) throw finalError(thrown.error, this.doubtText, this.deadline);
+  }
+}
+
+/** The pause after this many earlier failures, ms. It is random, so that clients that failed together do not come back together. */
+export function pauseAfter(faults: number): number {
+  return Math.random() * Math.min(CLIENT_PAUSE_MS_MAX, CLIENT_PAUSE_MS * 2 ** faults);
+}
+
+/**
+ * The final error of a call: UNKNOWN_OUTCOME if an earlier try may have succeeded, else the last error.
+ *
+ * @param doubt says that one may have
+ * @param triedMs the deadline, if it has ended the call
+ */
+export function finalError(error: RequestError, doubt: string | undefined, triedMs?: number): RequestError {
+  if (doubt === undefined && triedMs === undefined) return error;
+  const message = triedMs === undefined ? error.message : `${error.message} (tried for ${triedMs} ms)`;
+  const isKnown = doubt === undefined || error.code === 'UNKNOWN_OUTCOME';
+  return new RequestError(
+    doubt === undefined ? error.code : 'UNKNOWN_OUTCOME',
+    isKnown ? message : `${message}; but ${doubt}`,
+    { cause: error },
+  );
+}

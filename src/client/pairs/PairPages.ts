@@ -1,0 +1,56 @@
+import { contentOf, noAnswer } from '../answers/answers';
+import { isPairPage, type PairAnswer, type PairPageAnswer } from '../answers/answerShapes';
+import { explainPairRefusal } from '../answers/explainPairRefusal';
+import type { ClientCalls } from '../calls/ClientCalls';
+import { RequestError } from '../clientErrors';
+import { PAGE_LOGS_MAX } from '../clientLimits';
+import type { KeyOptions, RequestOptions } from '../contract';
+import { KeyFilter } from '../reads/KeyFilter';
+import { LogPages } from '../reads/LogPages';
+
+/**
+ * The pages of pairs of one call. They all come from the same cluster. Keys are sent in the query: in a path, `fetch` and proxies
+ * would change keys like `..` and `a//b`.
+ */
+export class PairPages {
+  /** The logs of the same keys and cluster. */
+  readonly logs: LogPages;
+  private readonly filter: KeyFilter;
+
+  /** @throws RequestError BAD_ARGUMENT */
+  constructor(
+    private readonly calls: ClientCalls,
+    keys: KeyOptions,
+    private readonly request: RequestOptions,
+  ) {
+    this.filter = new KeyFilter(keys);
+    this.logs = new LogPages(calls, keys, request, true);
+  }
+
+  /** @param after the `next` of the last page; null for the first one @throws RequestError; the signal's reason. */
+  async read(after: string | null = null, limit = PAGE_LOGS_MAX): Promise<PairPageAnswer> {
+    const { filter } = this;
+    const path = `/v1/kv?limit=${limit}${filter.query}${after === null ? '' : `&after=${encodeURIComponent(after)}`}`;
+    try {
+      return await this.calls.request({ path }, this.request, (answer) => {
+        const page = contentOf(answer, isPairPage);
+        // A proxy may have dropped the query.
+        if (page.pairs.some(({ key }) => key === after || !filter.selectsKey(key))) throw noAnswer(answer);
+        if (page.next !== null && page.pairs.length === 0) throw noAnswer(answer);
+        this.logs.checkCluster(answer);
+        return page;
+      });
+    } catch (thrown) {
+      throw thrown instanceof RequestError ? explainPairRefusal(thrown) : thrown;
+    }
+  }
+}
+
+/** Reads the pair of a whole key; null if there is none. */
+export async function readPair(
+  calls: ClientCalls,
+  key: string,
+  options: RequestOptions,
+): Promise<PairAnswer | null> {
+  return (await new PairPages(calls, { key }, options).read()).pairs[0] ?? null;
+}

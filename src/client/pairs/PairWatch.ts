@@ -1,0 +1,106 @@
+import type { ClientCalls } from '../calls/ClientCalls';
+import { RequestError, TrimmedError } from '../clientErrors';
+import { PAGE_LOGS_MAX } from '../clientLimits';
+import type { RequestOptions } from '../contract';
+import { pauseAfter } from '../nodes/Retries';
+import type { Pair, PairChange } from '../pairContract';
+import { followLogs } from '../reads/readers';
+import { wait } from '../waits';
+import { PairPages } from './PairPages';
+
+/**
+ * One call of `watch`. It reads the pairs as of one index, and follows the log from there. After TRIMMED it begins again. Reads are
+ * linearizable, and all of one cluster. So it never goes back, and an index stands for one value.
+ */
+export class PairWatch {
+  private readonly pages: PairPages;
+  /** The index of each pair that the caller has. The cluster limits their number. */
+  private readonly reported = new Map<string, number>();
+
+  constructor(
+    private readonly calls: ClientCalls,
+    private readonly keyPrefix: string,
+    private readonly request: Required<RequestOptions>,
+  ) {
+    this.pages = new PairPages(calls, { keyPrefix }, request);
+  }
+
+  /** Ends without an error when the signal is aborted. */
+  async *changes(): AsyncGenerator<PairChange, void, undefined> {
+    const { signal } = this.request;
+    const hasEnded = (): boolean => signal.aborted;
+    for (let trims = 0; !hasEnded(); trims++)
+      try {
+        const index = yield* this.differences();
+        trims = 0;
+        yield { type: 'ready', index };
+        yield* this.changesAfter(index);
+        return;
+      } catch (thrown) {
+        if (!(thrown instanceof TrimmedError || hasEnded())) throw thrown;
+        await wait(pauseAfter(trims), signal);
+      }
+  }
+
+  /** Yields what turns the caller's pairs into the present ones. Returns their index. */
+  private async *differences(): AsyncGenerator<PairChange, number, undefined> {
+    const { pairs, index } = await this.readAll();
+    for (const key of this.missingIn(pairs)) {
+      this.reported.delete(key);
+      yield { type: 'delete', key, index };
+    }
+    for (const pair of pairs.values()) if (this.reported.get(pair.key) !== pair.index) yield this.put(pair);
+    return index;
+  }
+
+  /** The caller's keys that these pairs lack. */
+  missingIn(pairs: ReadonlyMap<string, Pair>): string[] {
+    return [...this.reported.keys()].filter((key) => !pairs.has(key));
+  }
+
+  private async *changesAfter(last: number): AsyncGenerator<PairChange, void, undefined> {
+    const { keyPrefix, request, pages } = this;
+    const logs = followLogs(this.calls, {
+      ...request,
+      keyPrefix,
+      from: last + 1,
+      identity: pages.logs.cluster,
+    });
+    for await (const { kv, log, index } of logs)
+      if (kv === 'put') yield this.put({ key: log.key, value: log.value.value, index });
+      else if (kv === 'delete' && this.reported.delete(log.key))
+        yield { type: 'delete', key: log.key, index };
+  }
+
+  private put({ key, value, index }: Pair): PairChange {
+    this.reported.set(key, index);
+    return { type: 'put', key, value, index };
+  }
+
+  /** Each page has its own index. The logs between two pages bring the earlier pairs up to the later index. */
+  private async readAll(): Promise<{ pairs: Map<string, Pair>; index: number }> {
+    const pairs = new Map<string, Pair>();
+    for (let page = await this.pages.read(); ;) {
+      const { next, index } = page;
+      for (const pair of page.pairs) pairs.set(pair.key, pair);
+      if (next === null) return { pairs, index };
+      page = await this.pages.read(next);
+      await this.applyLogs(pairs, index + 1, page.index);
+    }
+  }
+
+  private async applyLogs(pairs: Map<string, Pair>, first: number, last: number): Promise<void> {
+    for (let from = first; from <= last;) {
+      const { logs, next } = await this.pages.logs.read(from, last, PAGE_LOGS_MAX);
+      for (const { kv, log, index } of logs)
+        if (kv === 'put') pairs.set(log.key, { key: log.key, value: log.value.value, index });
+        else if (kv === 'delete') pairs.delete(log.key);
+      if (next <= from)
+        throw new RequestError(
+          'POSITION_FOREIGN',
+          `the pairs were read after log ${last}, which no longer exists: the cluster's data were restored or removed; watch again`,
+        );
+      from = next;
+    }
+  }
+}

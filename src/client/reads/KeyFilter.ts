@@ -1,0 +1,51 @@
+import { askedKeyOf } from '../arguments/checkArguments';
+import { badArgument, RequestError } from '../clientErrors';
+import type { KeyOptions, LogEntry } from '../contract';
+
+/**
+ * The `key` or `keyPrefix` of a read. Nodes apply it.
+ *
+ * For earlier releases: their nodes refuse it, and a proxy or a program's own node may ignore it. So the client checks each log
+ * again, and repeats a refused request without the filter.
+ */
+export class KeyFilter {
+  /** The filter as a part of a query; empty if all logs are selected. */
+  readonly query: string;
+  private readonly text: string;
+  private readonly isPrefix: boolean;
+
+  /** @throws RequestError BAD_ARGUMENT */
+  constructor({ key, keyPrefix }: KeyOptions) {
+    if (key !== undefined && keyPrefix !== undefined)
+      throw badArgument('give a key or a keyPrefix, not both');
+    this.isPrefix = key === undefined;
+    this.text = this.isPrefix && keyPrefix === undefined ? '' : askedKeyOf(this.isPrefix ? keyPrefix : key);
+    if ((!this.isPrefix && this.text === '') || /\p{Surrogate}/u.test(this.text))
+      throw badArgument('a key must not be empty or contain half a surrogate pair');
+    const name = this.isPrefix ? 'keyPrefix' : 'key';
+    this.query = this.text === '' ? '' : `&${name}=${encodeURIComponent(this.text)}`;
+  }
+
+  get selectsAll(): boolean {
+    return this.query === '';
+  }
+
+  /** Whether an entry has all that {@link selects} reads. */
+  canJudge({ log }: Partial<LogEntry>): boolean {
+    return this.selectsAll || log?.key !== undefined;
+  }
+
+  selects({ log }: LogEntry): boolean {
+    return this.selectsAll || this.selectsKey(log.key);
+  }
+
+  selectsKey(key: string): boolean {
+    return this.isPrefix ? key.startsWith(this.text) : key === this.text;
+  }
+
+  /** Whether an error says that the node does not know the filter. */
+  isUnknownTo(thrown: unknown): boolean {
+    const isRefusal = thrown instanceof RequestError && thrown.code === 'BAD_ARGUMENT';
+    return !this.selectsAll && isRefusal && /Unrecognized keys?: .*"key(Prefix)?"/.test(thrown.message);
+  }
+}

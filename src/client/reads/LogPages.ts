@@ -1,0 +1,136 @@
+import { contentOf, identityIn, noAnswer, unreachable, type NodeAnswer } from '../answers/answers';
+import { isHistory, isPage, type PageAnswer } from '../answers/answerShapes';
+import { checkIdentity } from '../arguments/checkArguments';
+import type { ClientCalls } from '../calls/ClientCalls';
+import { RequestError } from '../clientErrors';
+import { PAGE_LOGS_MAX, PAGE_WAIT_S_MAX } from '../clientLimits';
+import type { LogHistory, LogPage, RequestOptions, StreamOptions } from '../contract';
+import type { RequestContent } from '../nodes/NodeRequests';
+import { KeyFilter } from './KeyFilter';
+
+/**
+ * How often a page is requested whose `next` does not move. A node sends one if a log is committed just while it reads. The next
+ * page then has that log.
+ */
+const STALLED_PAGES_MAX = 3;
+
+/** The pages of one call. They all come from the same cluster. */
+export class LogPages {
+  /** The cluster of the pages so far; null until a node has named it. Only this class sets it. */
+  cluster: string | null = null;
+  /** The node of the last page. */
+  private url = '';
+  private readonly filter: KeyFilter;
+  /** The cluster that the caller has named; null: none. */
+  private readonly identity: string | null;
+
+  /**
+   * @param mustMove whether the caller reads on until `upToDate`. A page that does not move on would then be read for ever.
+   * @throws RequestError BAD_ARGUMENT
+   */
+  constructor(
+    private readonly calls: ClientCalls,
+    selection: StreamOptions,
+    private readonly options: RequestOptions,
+    private readonly mustMove = calls.isStrict,
+  ) {
+    this.identity = selection.identity ?? null;
+    checkIdentity(this.identity);
+    this.filter = new KeyFilter(selection);
+  }
+
+  /** Returns a page that ends at `to` or before. If it has no log, waits up to `wait` ms for one. @throws RequestError */
+  async read(from: number, to: number, limit: number, wait = 0): Promise<LogPage> {
+    if (from > to) return { logs: [], next: from, upToDate: true };
+    const endsAt = performance.now() + wait;
+    // A node sends nothing while it waits, so one request must end well before it counts as idle.
+    const secondsMax = Math.min(PAGE_WAIT_S_MAX, Math.max(1, Math.floor(this.calls.requests.idle / 2000)));
+    // A node does not know `to`, and would wait for a log of the key beyond it. So then the first request does not wait.
+    for (let next = from, left = to === Infinity ? wait : 0; ;) {
+      const seconds = Math.min(secondsMax, Math.ceil(left / 1000));
+      const page = await this.moved(next, Math.min(limit, to - next + 1), seconds);
+      if (page.next > to)
+        return { logs: page.logs.filter(({ index }) => index <= to), next: to + 1, upToDate: true };
+      left = endsAt - performance.now();
+      if (page.logs.length > 0 || left <= TIMER_ERROR_MS) return page;
+      next = page.next;
+    }
+  }
+
+  private async moved(from: number, limit: number, seconds: number): Promise<LogPage> {
+    for (let tries = 0; tries < STALLED_PAGES_MAX; tries++) {
+      const page = await this.selected(from, limit, seconds);
+      if (!this.mustMove || page.upToDate || page.next > from) return page;
+    }
+    throw stalled(this.url, from);
+  }
+
+  private async selected(from: number, limit: number, seconds: number): Promise<LogPage> {
+    const { filter } = this;
+    const page = await this.request(`from=${from}&limit=${limit}${filter.query}`, seconds).catch(
+      (thrown: unknown) => {
+        if (!filter.isUnknownTo(thrown)) throw thrown;
+        return this.request(`from=${from}&limit=${PAGE_LOGS_MAX}`, seconds);
+      },
+    );
+    const logs = page.logs.filter((entry) => filter.selects(entry));
+    const surplus = logs[limit];
+    if (surplus !== undefined) return { logs: logs.slice(0, limit), next: surplus.index, upToDate: false };
+    return { logs, next: page.next, upToDate: page.upToDate ?? false };
+  }
+
+  private request(query: string, seconds: number): Promise<PageAnswer> {
+    const identity = this.identity === null ? '' : `&identity=${this.identity}`;
+    return this.calls.request(pageRequest(`/v1/log?${query}${identity}`, seconds), this.options, (answer) => {
+      const page = contentOf(answer, isPage);
+      if (!page.logs.every((entry) => this.filter.canJudge(entry))) throw noAnswer(answer);
+      this.url = answer.url;
+      this.checkCluster(answer);
+      return page;
+    });
+  }
+
+  /** @throws RequestError POSITION_FOREIGN if the answer is of another cluster than the earlier ones */
+  checkCluster({ since }: NodeAnswer): void {
+    const identity = identityIn(since);
+    this.cluster ??= identity;
+    if (identity !== null && identity !== this.cluster)
+      throw new RequestError(
+        'POSITION_FOREIGN',
+        `the earlier pages came from the cluster ${this.cluster ?? ''}, and this one from ${identity}: its data were restored from a backup, or removed; read again from the beginning`,
+      );
+  }
+}
+
+/** The node's timer may end a little early by the client's clock. That is no reason to wait for another second. */
+const TIMER_ERROR_MS = 50;
+
+/** A request that may wait at the node. Each try reads its fields anew, and so waits only for the time that is left. */
+function pageRequest(path: string, seconds: number): RequestContent {
+  const endsAt = performance.now() + 1000 * seconds - TIMER_ERROR_MS;
+  const secondsLeft = (): number => Math.max(0, Math.ceil((endsAt - performance.now()) / 1000));
+  return {
+    get path() {
+      const left = secondsLeft();
+      return left === 0 ? path : `${path}&wait=${left}`;
+    },
+    get waitMs() {
+      return 1000 * secondsLeft();
+    },
+  };
+}
+
+/** Reads a page of a key's history. For the shell, its `next` must move below `before`. @throws RequestError or Fault */
+export function historyIn(answer: NodeAnswer, before: number): LogHistory {
+  const history = contentOf(answer, isHistory);
+  if (answer.isStrict === true && history.next !== null && history.next >= before)
+    throw stalled(answer.url, before);
+  return history;
+}
+
+function stalled(url: string, index: number): RequestError {
+  return unreachable(
+    url,
+    `its pages do not advance past log ${index}: check that it is a node, and that no proxy drops or ignores the query`,
+  );
+}

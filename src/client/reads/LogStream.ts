@@ -1,0 +1,243 @@
+import {
+  answerOf,
+  contentOf,
+  identityIn,
+  parse,
+  refusalOf,
+  reportedError,
+  unreachable,
+} from '../answers/answers';
+import { isEntry, isListedEntry } from '../answers/answerShapes';
+import { Fault, RequestError } from '../clientErrors';
+import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_KEEP_ALIVE_MS_MAX } from '../clientLimits';
+import type { LogEntry } from '../contract';
+import { AnswerTimes } from '../nodes/AnswerTimes';
+import { KEEP_ALIVE, type NodeRequests } from '../nodes/NodeRequests';
+import type { Retries } from '../nodes/Retries';
+import { HttpRequest } from '../transports/HttpRequest';
+import type { KeyFilter } from './KeyFilter';
+
+/** When a node ends the stream with one of these codes, another node may be able to go on. */
+const RETRIED_ELSEWHERE = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE', 'UNKNOWN_OUTCOME', 'HISTORIES_DIFFER'];
+
+/** Where following begins. */
+interface Position {
+  /** Index of the next log. */
+  readonly next: number;
+  /** The cluster that the logs before `next` were read from; null: not known. */
+  readonly identity: string | null;
+}
+
+/** A log, the position after skipped logs, or the error that ends the stream. */
+type StreamLine = Partial<LogEntry> & { readonly next?: number; readonly error?: object };
+
+/**
+ * Yields the logs from an index on, then new logs, over one connection after another. Each connection begins after
+ * the last log that the caller got, or that was skipped. Nothing is read until the caller requests the next log.
+ */
+export class LogStream {
+  private connection: HttpRequest | null = null;
+  /** The pieces that it has brought. */
+  private pieces = 0;
+  /** Whether no node has sent anything since the last fault. The deadline then runs. */
+  private isFailing = false;
+  private readonly times = new AnswerTimes();
+  private text = '';
+  private readFrom = 0;
+  private next: number;
+  /** The cluster that the logs are read from; null until a node has named it. */
+  private identity: string | null;
+  /** Whether the caller named the cluster. */
+  private readonly isNamed: boolean;
+  /** Whether `next` has moved since the start. */
+  private hasMoved = false;
+  /** The log before `next`; null if it was not received. */
+  private last: Pick<LogEntry, 'index' | 'hash'> | null = null;
+
+  constructor(
+    private readonly requests: NodeRequests,
+    private readonly retries: Retries,
+    private readonly signal: AbortSignal | undefined,
+    private readonly filter: KeyFilter,
+    { next, identity }: Position,
+    /** Whether no field of a log may be missing. */
+    private readonly isStrict: boolean,
+  ) {
+    this.next = next;
+    this.identity = identity;
+    this.isNamed = identity !== null;
+  }
+
+  /** Returns the next log; null when the signal has ended the following. @throws RequestError */
+  async take(): Promise<LogEntry | null> {
+    for (;;) {
+      if (this.ended) return null;
+      try {
+        const line = this.line();
+        if (line === null) await this.read();
+        const entry = line === null || line === '' ? null : this.entryOf(line, this.connection?.node ?? '');
+        if (entry !== null && this.filter.selects(entry)) return entry;
+      } catch (thrown) {
+        await this.recover(thrown);
+      }
+    }
+  }
+
+  private get ended(): boolean {
+    return this.signal?.aborted === true;
+  }
+
+  /** Handles a fault like that of any request. When the signal ends the pause, that is no error. */
+  private async recover(thrown: unknown): Promise<void> {
+    const { connection, retries } = this;
+    if (connection !== null && thrown instanceof Fault && !this.ended)
+      this.requests.endpoints.failed(connection.node, thrown);
+    this.lose();
+    try {
+      await retries.pause(thrown, this.requests.endpoints.retryAfter());
+    } catch (end) {
+      if (!this.ended) throw end;
+    }
+  }
+
+  /** Gives up the connection. The deadline runs from its silence on, without time in which this process was stopped. */
+  private lose(): void {
+    if (this.connection !== null && !this.isFailing) this.retries.restart(this.connection.timedOutMs);
+    this.isFailing = true;
+    this.close();
+  }
+
+  /** Releases the connection. */
+  close(): void {
+    this.connection?.close();
+    this.connection = null;
+    this.pieces = 0;
+    this.text = '';
+    this.readFrom = 0;
+  }
+
+  /** The next complete line of the text received so far; null: there is none. */
+  private line(): string | null {
+    const end = this.text.indexOf('\n', this.readFrom);
+    if (end < 0) return null;
+    const line = this.text.slice(this.readFrom, end);
+    this.readFrom = end + 1;
+    return line;
+  }
+
+  /** Waits for the next piece, or for a new connection. */
+  private async read(): Promise<void> {
+    const { requests, retries, connection, times } = this;
+    if (!this.isFailing) retries.restart();
+    const rest = this.text.slice(this.readFrom);
+    const result = await requests.failOver<HttpRequest | string | null>(
+      connection ?? requests.newRequest(this.signal),
+      {
+        times,
+        length: rest.length,
+        attempt: (request) =>
+          request === connection
+            ? request.read(Math.min(requests.idle, request.quietMs + retries.left))
+            : this.connect(request),
+      },
+    );
+    if (result instanceof HttpRequest) {
+      if (connection !== null) this.lose();
+      this.connection = result;
+      await this.checkCluster(identityIn(result.head?.header('mokka-since') ?? null), result.node);
+    } else this.add(rest, result, connection?.node ?? '');
+  }
+
+  private add(rest: string, piece: string | null, node: string): void {
+    if (piece === null) throw new Fault(unreachable(node, 'it ended the stream'), false);
+    this.text = rest + piece;
+    this.readFrom = 0;
+    if (this.text.length > CLIENT_ANSWER_LENGTH_MAX && !this.text.includes('\n'))
+      throw new Fault(unreachable(node, 'it sent a line longer than any log'), false);
+    // The first piece comes at once, even from a node that can send no logs.
+    if (++this.pieces === 1) return;
+    this.isFailing = false;
+    if (piece.trim() === '') this.retries.succeeded();
+  }
+
+  private async connect(request: HttpRequest, query = this.filter.query): Promise<HttpRequest> {
+    const { requests, retries } = this;
+    const path = `/v1/log?follow=ndjson&from=${this.next}${query}`;
+    const isSeen = this.next > 1 && (this.isNamed || this.hasMoved);
+    const headers = { ...KEEP_ALIVE, ...(isSeen && { 'last-event-id': String(this.next - 1) }) };
+    const head = await requests.begin(request, { path, headers }, requests.timeout(retries));
+    if (head.status === 200) {
+      request.quietMs ||= CLIENT_KEEP_ALIVE_MS_MAX;
+      return request;
+    }
+    const refusal = refusalOf(
+      answerOf(request.node, head, await request.readAll(() => requests.timeout(retries))),
+    );
+    if (query !== '' && this.filter.isUnknownTo(refusal)) return this.connect(request, '');
+    throw refusal;
+  }
+
+  /**
+   * Checks that a node's logs continue those that the caller got. The identity of a cluster changes when its data are
+   * restored. If the caller did not name a cluster, following continues in the restored one, provided that it has the
+   * last log that was received, and no later one was skipped.
+   *
+   * @throws RequestError POSITION_FOREIGN; Fault
+   */
+  private async checkCluster(identity: string | null, node: string): Promise<void> {
+    const before = this.identity;
+    if (identity === before) return;
+    if (identity === null)
+      throw new Fault(new RequestError('NO_LEADER', `${node} has not joined its cluster yet`), false);
+    const isOther = before !== null && (this.isNamed || (this.next > 1 && !(await this.isLastThere())));
+    if (isOther)
+      throw new RequestError(
+        'POSITION_FOREIGN',
+        `the logs before ${this.next} were read from the cluster ${before}, and ${node} belongs to ${identity}: its data were restored from a backup, or removed; find where the logs differ, and follow from there`,
+      );
+    this.identity = identity;
+  }
+
+  private async isLastThere(): Promise<boolean> {
+    const { last, requests, retries, signal } = this;
+    if (last === null) return false;
+    const path = `/v1/log/${last.index}`;
+    try {
+      return await requests.request(
+        { path },
+        retries,
+        signal,
+        (answer) => contentOf(answer, isEntry).hash === last.hash,
+      );
+    } catch (thrown) {
+      if (thrown instanceof RequestError && ['NOT_FOUND', 'TRIMMED'].includes(thrown.code)) return false;
+      throw thrown;
+    }
+  }
+
+  /** Moves on by a line. Returns its log; null if it only has a position. */
+  private entryOf(line: string, node: string): LogEntry | null {
+    const content = parse(line) as StreamLine | null;
+    const reported = reportedError(content?.error ?? null, 'message');
+    if (reported !== null)
+      throw RETRIED_ELSEWHERE.includes(reported.code) ? new Fault(reported, false) : reported;
+    const entry = content?.index === undefined ? null : (content as LogEntry);
+    if (entry !== null && !(isListedEntry(entry, this.isStrict) && this.filter.canJudge(entry)))
+      throw new Fault(unreachable(node, 'it sent a line that is not a log'), false);
+    const next = entry === null ? content?.next : entry.index + 1;
+    if (!this.mayMoveTo(next, entry))
+      throw new Fault(unreachable(node, `it sent something other than log ${this.next}`), false);
+    this.next = next;
+    this.hasMoved = true;
+    this.isFailing = false;
+    this.retries.succeeded();
+    this.last = entry && { index: entry.index, hash: entry.hash };
+    return entry;
+  }
+
+  /** Without a filter there are no gaps. With one, the stream only moves forwards. */
+  private mayMoveTo(next: number | undefined, entry: LogEntry | null): next is number {
+    if (this.filter.selectsAll) return entry?.index === this.next;
+    return next !== undefined && Number.isSafeInteger(next) && next > this.next;
+  }
+}

@@ -1,0 +1,53 @@
+/** Finds the end of the log, or a time in it, by reading single logs. Nodes of every release can answer that. */
+import type { LogEntry } from '../contract';
+
+/** Reads a log; null if a quorum confirmed that there is none. It rejects with the code TRIMMED for a trimmed one. */
+export type GetLog = (index: number) => Promise<Pick<LogEntry, 'createdAt'> | null>;
+
+/**
+ * The index of a committed log, or 0. No later log was committed before the call.
+ *
+ * The `committedIndex` of a node may be stale, but a quorum confirms each missing log. So this searches on from a known log
+ * until the next one is missing. That takes one step if the node is up to date and nobody adds. The steps double and then halve,
+ * so that the search ends while logs are being added.
+ *
+ * @param known the index of a committed log, or 0
+ * @param max is the result if the log goes that far
+ */
+export async function lastIndex(known: number, get: GetLog, max = Infinity): Promise<number> {
+  let [present, missing] = [Math.min(known, max), max + 1];
+  for (let step = 1; present + 1 < missing; step *= 2) {
+    const index = Math.min(present + step, Math.floor((present + missing) / 2));
+    if ((await get(index).catch(trimmedError)) === null) missing = index;
+    else present = index;
+  }
+  return present;
+}
+
+/**
+ * The index of the first log that was made at this time or later; the index after the end if there is none. If a leader's clock
+ * went back, the log may pass the time more than once. Then the result is any of these places.
+ *
+ * @param time ms since 1970
+ * @param known see {@link lastIndex}
+ * @throws TrimmedError if the log before that index is trimmed. It may have been of this time too.
+ */
+export async function indexAt(time: number, known: number, get: GetLog): Promise<number> {
+  let [earlier, later] = [0, (await lastIndex(known, get)) + 1];
+  let trimmed: Error | null = null;
+  while (earlier + 1 < later) {
+    const index = Math.floor((earlier + later) / 2);
+    const found = await get(index).catch(trimmedError);
+    if (found instanceof Error) [earlier, trimmed] = [index, found];
+    else if (found !== null && found.createdAt < time) [earlier, trimmed] = [index, null];
+    else later = index;
+  }
+  if (trimmed !== null) throw trimmed;
+  return later;
+}
+
+/** Throws any other error. It goes by the code, because the shell's errors are of another class. */
+function trimmedError(thrown: unknown): Error {
+  if (thrown instanceof Error && 'code' in thrown && thrown.code === 'TRIMMED') return thrown;
+  throw thrown;
+}

@@ -1,0 +1,152 @@
+/** The calls that read logs in order: `entries`, `scan` and `follow`. */
+import { contentOf } from '../answers/answers';
+import { isInfo } from '../answers/answerShapes';
+import { checkIdentity, isDate, wholeNumber, wrongType } from '../arguments/checkArguments';
+import { toOf } from '../arguments/checkOptions';
+import type { ClientCalls } from '../calls/ClientCalls';
+import { badArgument } from '../clientErrors';
+import { PAGE_LOGS_DEFAULT, PAGE_LOGS_MAX } from '../clientLimits';
+import type { LogEntry, LogPage, PageOptions, RequestOptions, ScanOptions, StreamOptions } from '../contract';
+import { Retries } from '../nodes/Retries';
+import { NOTHING } from '../waits';
+import { indexAt, lastIndex, type GetLog } from './findIndex';
+import { KeyFilter } from './KeyFilter';
+import { LogPages } from './LogPages';
+import { LogStream } from './LogStream';
+
+type Logs = AsyncGenerator<LogEntry, void, undefined>;
+
+/** See {@link LogClient.entries}. */
+export async function readPage(calls: ClientCalls, options: PageOptions): Promise<LogPage> {
+  calls.check('entries', options);
+  const { from = 1, limit = PAGE_LOGS_DEFAULT, wait = 0, identity, deadline = calls.deadline } = options;
+  if (typeof wait !== 'number' || !(wait >= 0)) throw wrongType('wait must be a number of ms', wait);
+  const [count, to] = [wholeNumber('limit', limit), toOf('entries', options)];
+  // For earlier releases: a call without this field gets a page without it. The options may be `false`.
+  const hasIdentity = 'identity' in Object(options);
+  const read = async (signal: AbortSignal | undefined): Promise<LogPage> => {
+    const request = { deadline, ...(signal && { signal }) };
+    const pages = new LogPages(calls, options, request);
+    const page = await pages.read(await firstIndex(calls, from, request), to, count, wait);
+    return hasIdentity ? { ...page, identity: identity ?? pages.cluster } : page;
+  };
+  if (wait === 0) return read(options.signal);
+  const stop = new AbortController();
+  return calls.linked(stop, options.signal, () => read(stop.signal));
+}
+
+/** See {@link LogClient.scan}. Most scans of a key have one page, and need no request for the end. */
+export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs {
+  calls.check('scan', options);
+  const { from, signal, deadline = calls.deadline } = options;
+  const stop = new AbortController();
+  const request = { deadline, signal: stop.signal };
+  const pages = new LogPages(calls, options, request, true);
+  if (from === 'end') return;
+  let to = toOf('scan', options);
+  // A program may drop a scan between two logs. So it is linked only while it waits for a node.
+  let page = await calls.linked(stop, signal, async () => {
+    const first = await pages.read(await firstIndex(calls, from ?? 1, request), to, PAGE_LOGS_MAX);
+    // For earlier releases: a program's mock may answer nothing but pages. Unlike a node, it names no cluster.
+    if (!first.upToDate && pages.cluster !== null)
+      to = await lastIndex(...(await searchOf(calls, request, pages)), to);
+    return first;
+  });
+  for (;;) {
+    const { logs, next, upToDate } = page;
+    for (const entry of logs) {
+      calls.throwIfEnded(signal);
+      yield entry;
+    }
+    if (upToDate) return;
+    page = await calls.linked(stop, signal, () => pages.read(next, to, PAGE_LOGS_MAX));
+  }
+}
+
+/** See {@link LogClient.follow}. The first index is searched at once, but errors wait for the first `next`. */
+export function followLogs(calls: ClientCalls, options: StreamOptions): Logs {
+  const stop = new AbortController();
+  const made = streamOf(calls, options, stop);
+  made.catch(NOTHING);
+  async function* logs(): Logs {
+    const stream = await made;
+    const unlink = calls.link(stop, options.signal);
+    try {
+      for (let entry = await stream?.take(); entry != null; entry = await stream?.take()) yield entry;
+      calls.throwIfFailed(stop.signal);
+    } finally {
+      unlink();
+      stream?.close();
+    }
+  }
+  return interruptible(logs(), stop);
+}
+
+/** A stream that has not connected yet; null if it was ended during the search for its first index. */
+async function streamOf(
+  calls: ClientCalls,
+  options: StreamOptions,
+  stop: AbortController,
+): Promise<LogStream | null> {
+  calls.check('follow', options);
+  const { from = 1, identity = null, deadline = calls.deadline } = options;
+  if (from !== 'end' && !isDate(from) && !(Number.isSafeInteger(from) && from >= 1))
+    throw wrongType("from must be 'end', a Date, or the index of a log (1 or more)", from);
+  checkIdentity(identity);
+  const filter = new KeyFilter(options);
+  const { signal } = stop;
+  try {
+    const next = await calls.linked(stop, options.signal, () =>
+      firstIndex(calls, from, { deadline, signal }),
+    );
+    const retries = new Retries(deadline, signal);
+    return new LogStream(calls.requests, retries, signal, filter, { next, identity }, calls.isStrict);
+  } catch (thrown) {
+    if (signal.aborted) return null;
+    throw thrown;
+  }
+}
+
+/** A generator runs `return` and `throw` only after a `next` that waits. So they first end that wait. */
+export function interruptible<Item>(
+  logs: AsyncGenerator<Item, void, undefined>,
+  stop: AbortController,
+): typeof logs {
+  const [end, fail] = [logs.return.bind(logs), logs.throw.bind(logs)];
+  logs.return = (value) => {
+    stop.abort();
+    return end(value);
+  };
+  logs.throw = (error: unknown) => {
+    stop.abort();
+    return fail(error);
+  };
+  return logs;
+}
+
+/** The index that the option `from` stands for. */
+async function firstIndex(calls: ClientCalls, from: unknown, request: RequestOptions): Promise<number> {
+  if (from === 'end') return (await calls.beforeAppends(endOf(calls, request))) + 1;
+  if (typeof from === 'string' && /[^\d\s]/.test(from))
+    throw wrongType("from must be a whole number, 'end' or a Date", from);
+  if (!isDate(from)) return wholeNumber('from', from);
+  if (Number.isNaN(from.getTime())) throw badArgument('from is an invalid Date');
+  return indexAt(from.getTime(), ...(await searchOf(calls, request)));
+}
+
+async function endOf(calls: ClientCalls, request: RequestOptions): Promise<number> {
+  return lastIndex(...(await searchOf(calls, request)));
+}
+
+/** A committed index, and a way to read logs. @param pages were read before it, and must be of the same cluster */
+async function searchOf(
+  calls: ClientCalls,
+  request: RequestOptions,
+  pages?: LogPages,
+): Promise<[known: number, get: GetLog]> {
+  const { committedIndex } = await calls.request({ path: '/v1/info' }, request, (answer) => {
+    pages?.checkCluster(answer);
+    return contentOf(answer, isInfo);
+  });
+  return [committedIndex, (index) => calls.readLog(`/v1/log/${index}`, request)];
+}
