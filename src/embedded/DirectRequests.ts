@@ -1,10 +1,10 @@
 import type { NodeAnswer } from '../client/answers/answers';
 import { RequestError } from '../client/clientErrors';
 import { CLIENT_IDLE_MS } from '../client/clientLimits';
+import type { Deadline } from '../client/nodes/Deadline';
 import { Endpoints } from '../client/nodes/Endpoints';
+import type { Work } from '../client/nodes/Failover';
 import { NodeRequests, type RequestContent } from '../client/nodes/NodeRequests';
-import type { Retries } from '../client/nodes/Retries';
-import type { Work } from '../client/nodes/Tries';
 import type { HttpRequest } from '../client/transports/HttpRequest';
 import type { MeasuredNode } from '../metrics/NodeMetrics';
 import type { DirectServer } from './DirectServer';
@@ -25,12 +25,12 @@ export class DirectRequests extends NodeRequests {
 
   override async request<T>(
     content: RequestContent,
-    retries: Retries,
+    deadline: Deadline,
     signal: AbortSignal | undefined,
     read: (answer: NodeAnswer) => T,
   ): Promise<T> {
     try {
-      return await super.request(content, retries, signal, read);
+      return await super.request(content, deadline, signal, read);
     } catch (thrown) {
       throw thrown instanceof RequestError && signal?.aborted !== true
         ? this.endpoints.explain(thrown)

@@ -12,8 +12,8 @@ import { LogClient } from '../../client';
 import { contentOf } from '../../client/answers/answers';
 import type { Shape } from '../../client/answers/shapes';
 import { CALLS } from '../../client/LogClient';
+import { Deadline } from '../../client/nodes/Deadline';
 import type { RequestContent } from '../../client/nodes/NodeRequests';
-import { Retries } from '../../client/nodes/Retries';
 import { PairPages, readPair } from '../../client/pairs/PairPages';
 import { REMOTE_DEADLINE_MS, REMOTE_RETRY_MS_MAX, TRIM_ANSWER_MS_MAX } from '../../limits';
 import type { ClusterStatus, CommandContext } from '../commands/Command';
@@ -114,7 +114,7 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
 
   private request<T>(shape: Shape<T>, content: RequestContent): Promise<T> {
     const { requests, deadline, signal } = this;
-    return requests.request(content, new Retries(deadline, signal), signal, (answer) =>
+    return requests.request(content, new Deadline(deadline, signal), signal, (answer) =>
       contentOf(answer, shape),
     );
   }

@@ -2,8 +2,8 @@ import { unreachable } from '../answers/answers';
 import { explainPairRefusal } from '../answers/explainPairRefusal';
 import { Fault, RequestError } from '../clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL, CLIENT_GATHER_STEPS } from '../clientLimits';
+import { finalError, pauseAfter } from '../nodes/Deadline';
 import type { Endpoints } from '../nodes/Endpoints';
-import { finalError, pauseAfter } from '../nodes/Retries';
 import { wait, waitAtMost } from '../waits';
 import { LinesRefused, type Outcome } from './appendRequests';
 import type { AppendSender } from './AppendSender';
@@ -14,7 +14,7 @@ import { WaitingAppends, type Append } from './WaitingAppends';
 const DOUBT = 'an earlier try may have been stored, or may still be: look for it in the log';
 
 /** One request, and the appends that wait for it. */
-interface Try {
+interface Batch {
   readonly node: string;
   readonly appends: readonly Append[];
   /** How many of them have not ended. */
@@ -38,13 +38,13 @@ export class AppendQueue {
     aborted: (append) => this.fail(append, append.signal?.reason),
   });
   private isRunning = false;
-  private current: Try | null = null;
+  private current: Batch | null = null;
   /** Ends the request or pause that no append waits for any more. */
   private ending = new AbortController();
   /** The tries that have failed in a row, and the error of the last. */
   private faults = 0;
   private lastError: RequestError | null = null;
-  private lastTryMs = 0;
+  private lastBatchMs = 0;
   private batchLogs = CLIENT_BATCH_LOGS_MAX;
 
   constructor(
@@ -87,7 +87,7 @@ export class AppendQueue {
       if (this.ending.signal.aborted) this.ending = new AbortController();
       const { signal } = this.ending;
       const probe = this.sender.prepare();
-      await (probe === null ? this.tryFirst(signal) : waitAtMost(probe, this.probeWaitMs, signal));
+      await (probe === null ? this.sendFirst(signal) : waitAtMost(probe, this.probeWaitMs, signal));
     }
     this.sender.pause();
     this.faults = 0;
@@ -98,7 +98,7 @@ export class AppendQueue {
   /** A probe that takes much longer than the last request may get no answer at all. Most of a deadline is left for the tries. */
   private get probeWaitMs(): number {
     const leftMs = this.waiting.firstEndsAt - performance.now();
-    return Math.max(0, Math.min(2 * this.lastTryMs, leftMs / 4));
+    return Math.max(0, Math.min(2 * this.lastBatchMs, leftMs / 4));
   }
 
   /** Lets callers that have just got their results make their next calls. That takes steps of promises, and no timer. */
@@ -112,7 +112,7 @@ export class AppendQueue {
   }
 
   /** Makes one request for the first appends, and handles its outcome. */
-  private async tryFirst(signal: AbortSignal): Promise<void> {
+  private async sendFirst(signal: AbortSignal): Promise<void> {
     const { endpoints } = this;
     const node = endpoints.current;
     const recentSince = this.sender.since();
@@ -120,12 +120,12 @@ export class AppendQueue {
     const renewed = appends.filter(({ keepsSince, isInDoubt }) => !keepsSince && !isInDoubt);
     for (const append of renewed) append.since = recentSince ?? undefined;
     const sendsThem = recentSince !== null || renewed.length === 0;
-    const tried = (this.current = { node, appends, waiting: appends.length, sendsThem });
+    const batch = (this.current = { node, appends, waiting: appends.length, sendsThem });
     const sentAt = performance.now();
-    const outcome = await this.send(tried, signal);
-    this.lastTryMs = performance.now() - sentAt;
+    const outcome = await this.send(batch, signal);
+    this.lastBatchMs = performance.now() - sentAt;
     this.current = null;
-    const fault = this.settle(tried, outcome);
+    const fault = this.settle(batch, outcome);
     if (fault === null || outcome.results.length > 0) this.faults = 0;
     this.lastError = signal.aborted ? this.lastError : (fault?.error ?? null);
     if (fault !== null && this.waiting.count > 0)
@@ -143,7 +143,7 @@ export class AppendQueue {
     return first;
   }
 
-  private async send({ appends, sendsThem }: Try, signal: AbortSignal): Promise<Outcome> {
+  private async send({ appends, sendsThem }: Batch, signal: AbortSignal): Promise<Outcome> {
     const onDoubt = (): void => appends.forEach((append) => (append.isInDoubt = true));
     try {
       if (sendsThem) return await this.sender.send(appends, signal, onDoubt);
@@ -163,7 +163,7 @@ export class AppendQueue {
 
   /** Ends the appends that have their result. Returns the fault if the others are to be tried again at another node. */
   private settle(
-    { node, appends, sendsThem }: Try,
+    { node, appends, sendsThem }: Batch,
     { results, failure, mayHaveStoredMore }: Outcome,
   ): Fault | null {
     for (const [at, result] of results.entries()) {
@@ -224,7 +224,7 @@ export class AppendQueue {
     return append.isInDoubt || (this.current?.sendsThem === true && this.isCurrent(append));
   }
 
-  /** A try has the first appends that waited. */
+  /** A batch has the first appends that waited. */
   private isCurrent({ sequence }: Append): boolean {
     return sequence <= (this.current?.appends.at(-1)?.sequence ?? 0);
   }

@@ -9,8 +9,8 @@ import { checkOptions, checkSession } from '../arguments/checkOptions';
 import { badArgument, RequestError } from '../clientErrors';
 import { CLIENT_POLL_START_MS, CLIENT_POLL_STARTS_MAX, CLIENT_WAITING_MAX } from '../clientLimits';
 import type { AppendOptions, LogEntry, RequestOptions } from '../contract';
+import { Deadline } from '../nodes/Deadline';
 import type { NodeRequests, RequestContent } from '../nodes/NodeRequests';
-import { Retries } from '../nodes/Retries';
 import type { PutOptions } from '../pairContract';
 import { NOTHING, onAbort, onTimeout, type Cancel } from '../waits';
 import { RequestSlots, tooManyWait } from './RequestSlots';
@@ -208,21 +208,22 @@ export class ClientCalls {
 
   async request<T>(
     content: RequestContent,
-    { deadline = this.deadline, signal }: RequestOptions,
+    { deadline: given = this.deadline, signal }: RequestOptions,
     read: (answer: NodeAnswer) => T,
   ): Promise<T> {
     const { waitMs = 0 } = content;
-    const retries = new Retries(msOf(deadline) + waitMs, signal, this.gone);
+    const ms = msOf(given) + waitMs;
+    const deadline = new Deadline(ms, signal, this.gone);
     // A long poll has a slot only for its start, or idle readers would hold up other calls. Nodes limit their number, as that of streams.
     let slots: RequestSlots | null = waitMs > 0 ? this.pollStarts : this.slots;
-    await slots.take(msOf(deadline) + waitMs, signal);
+    await slots.take(ms, signal);
     const release = (): void => {
       slots?.end();
       slots = null;
     };
     const cancel = waitMs > 0 ? onTimeout(CLIENT_POLL_START_MS, release) : NOTHING;
     try {
-      return await this.requests.request(content, retries, signal, read);
+      return await this.requests.request(content, deadline, signal, read);
     } finally {
       cancel();
       release();

@@ -5,10 +5,10 @@ import { HttpRequest } from '../transports/HttpRequest';
 import type { OutgoingRequest, Transport } from '../transports/Transport';
 import { AnswerTimes } from './AnswerTimes';
 import { BusyNodes } from './BusyNodes';
+import type { Deadline } from './Deadline';
 import type { Endpoints } from './Endpoints';
+import { Failover, type Work } from './Failover';
 import { NodeSearch } from './NodeSearch';
-import type { Retries } from './Retries';
-import { Tries, type Work } from './Tries';
 
 /** Asks a node for fast keep-alives, and to end the answer when it gets no new logs. Releases before 0.5.0 ignore it. */
 export const KEEP_ALIVE = { accept: '*/*; keep-alive=fast, */*' };
@@ -61,13 +61,13 @@ export class NodeRequests {
    */
   async request<T>(
     content: RequestContent,
-    retries: Retries,
+    deadline: Deadline,
     signal: AbortSignal | undefined,
     read: (answer: NodeAnswer) => T,
   ): Promise<T> {
     const attempt = async (request: HttpRequest): Promise<T> =>
-      read(await this.answerTo(request, content, () => this.timeout(retries)));
-    const onDoubt = (): void => retries.doubt(content.doubt);
+      read(await this.answerTo(request, content, () => this.timeout(deadline)));
+    const onDoubt = (): void => deadline.doubt(content.doubt);
     for (;;) {
       const { waitMs = 0 } = content;
       try {
@@ -80,14 +80,14 @@ export class NodeRequests {
         });
       } catch (thrown) {
         if (thrown instanceof RequestError && thrown.code === content.finalCode) throw thrown;
-        await retries.pause(thrown, this.endpoints.retryAfter(), content.doubt);
+        await deadline.pause(thrown, this.endpoints.retryAfter(), content.doubt);
       }
     }
   }
 
   /** Does the work with this request, and at other nodes if it is late. @throws RequestError or Fault */
   failOver<T>(first: HttpRequest, work: Work<T>): Promise<T> {
-    return new Tries(this.endpoints, this.search, this.busy, work).run(first);
+    return new Failover(this.endpoints, this.search, this.busy, work).run(first);
   }
 
   newRequest(signal: AbortSignal | undefined, node = this.endpoints.current): HttpRequest {
@@ -129,8 +129,8 @@ export class NodeRequests {
   }
 
   /** The time limit for the next piece of an answer, ms. */
-  timeout(retries: Retries): number {
-    return Math.min(this.idle, retries.left);
+  timeout(deadline: Deadline): number {
+    return Math.min(this.idle, deadline.left);
   }
 
   private async send(

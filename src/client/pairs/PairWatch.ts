@@ -2,7 +2,7 @@ import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError, TrimmedError } from '../clientErrors';
 import { PAGE_LOGS_MAX } from '../clientLimits';
 import type { RequestOptions } from '../contract';
-import { pauseAfter } from '../nodes/Retries';
+import { pauseAfter } from '../nodes/Deadline';
 import type { Pair, PairChange } from '../pairContract';
 import { followLogs } from '../reads/readers';
 import { wait } from '../waits';

@@ -12,8 +12,8 @@ import { Fault, RequestError } from '../clientErrors';
 import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_KEEP_ALIVE_MS_MAX } from '../clientLimits';
 import type { LogEntry } from '../contract';
 import { AnswerTimes } from '../nodes/AnswerTimes';
+import type { Deadline } from '../nodes/Deadline';
 import { KEEP_ALIVE, type NodeRequests } from '../nodes/NodeRequests';
-import type { Retries } from '../nodes/Retries';
 import { HttpRequest } from '../transports/HttpRequest';
 import type { KeyFilter } from './KeyFilter';
 
@@ -56,7 +56,7 @@ export class LogStream {
 
   constructor(
     private readonly requests: NodeRequests,
-    private readonly retries: Retries,
+    private readonly deadline: Deadline,
     private readonly signal: AbortSignal | undefined,
     private readonly filter: KeyFilter,
     { next, identity }: Position,
@@ -89,12 +89,12 @@ export class LogStream {
 
   /** Handles a fault like that of any request. When the signal ends the pause, that is no error. */
   private async recover(thrown: unknown): Promise<void> {
-    const { connection, retries } = this;
+    const { connection, deadline } = this;
     if (connection !== null && thrown instanceof Fault && !this.ended)
       this.requests.endpoints.failed(connection.node, thrown);
     this.lose();
     try {
-      await retries.pause(thrown, this.requests.endpoints.retryAfter());
+      await deadline.pause(thrown, this.requests.endpoints.retryAfter());
     } catch (end) {
       if (!this.ended) throw end;
     }
@@ -102,7 +102,7 @@ export class LogStream {
 
   /** Gives up the connection. The deadline runs from its silence on, without time in which this process was stopped. */
   private lose(): void {
-    if (this.connection !== null && !this.isFailing) this.retries.restart(this.connection.timedOutMs);
+    if (this.connection !== null && !this.isFailing) this.deadline.restart(this.connection.timedOutMs);
     this.isFailing = true;
     this.close();
   }
@@ -127,8 +127,8 @@ export class LogStream {
 
   /** Waits for the next piece, or for a new connection. */
   private async read(): Promise<void> {
-    const { requests, retries, connection, times } = this;
-    if (!this.isFailing) retries.restart();
+    const { requests, deadline, connection, times } = this;
+    if (!this.isFailing) deadline.restart();
     const rest = this.text.slice(this.readFrom);
     const result = await requests.failOver<HttpRequest | string | null>(
       connection ?? requests.newRequest(this.signal),
@@ -137,7 +137,7 @@ export class LogStream {
         length: rest.length,
         attempt: (request) =>
           request === connection
-            ? request.read(Math.min(requests.idle, request.quietMs + retries.left))
+            ? request.read(Math.min(requests.idle, request.quietMs + deadline.left))
             : this.connect(request),
       },
     );
@@ -157,21 +157,21 @@ export class LogStream {
     // The first piece comes at once, even from a node that can send no logs.
     if (++this.pieces === 1) return;
     this.isFailing = false;
-    if (piece.trim() === '') this.retries.succeeded();
+    if (piece.trim() === '') this.deadline.succeeded();
   }
 
   private async connect(request: HttpRequest, query = this.filter.query): Promise<HttpRequest> {
-    const { requests, retries } = this;
+    const { requests, deadline } = this;
     const path = `/v1/log?follow=ndjson&from=${this.next}${query}`;
     const isSeen = this.next > 1 && (this.isNamed || this.hasMoved);
     const headers = { ...KEEP_ALIVE, ...(isSeen && { 'last-event-id': String(this.next - 1) }) };
-    const head = await requests.begin(request, { path, headers }, requests.timeout(retries));
+    const head = await requests.begin(request, { path, headers }, requests.timeout(deadline));
     if (head.status === 200) {
       request.quietMs ||= CLIENT_KEEP_ALIVE_MS_MAX;
       return request;
     }
     const refusal = refusalOf(
-      answerOf(request.node, head, await request.readAll(() => requests.timeout(retries))),
+      answerOf(request.node, head, await request.readAll(() => requests.timeout(deadline))),
     );
     if (query !== '' && this.filter.isUnknownTo(refusal)) return this.connect(request, '');
     throw refusal;
@@ -199,13 +199,13 @@ export class LogStream {
   }
 
   private async isLastThere(): Promise<boolean> {
-    const { last, requests, retries, signal } = this;
+    const { last, requests, deadline, signal } = this;
     if (last === null) return false;
     const path = `/v1/log/${last.index}`;
     try {
       return await requests.request(
         { path },
-        retries,
+        deadline,
         signal,
         (answer) => contentOf(answer, isEntry).hash === last.hash,
       );
@@ -230,7 +230,7 @@ export class LogStream {
     this.next = next;
     this.hasMoved = true;
     this.isFailing = false;
-    this.retries.succeeded();
+    this.deadline.succeeded();
     this.last = entry && { index: entry.index, hash: entry.hash };
     return entry;
   }

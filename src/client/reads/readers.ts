@@ -7,7 +7,7 @@ import type { ClientCalls } from '../calls/ClientCalls';
 import { badArgument } from '../clientErrors';
 import { PAGE_LOGS_DEFAULT, PAGE_LOGS_MAX } from '../clientLimits';
 import type { LogEntry, LogPage, PageOptions, RequestOptions, ScanOptions, StreamOptions } from '../contract';
-import { Retries } from '../nodes/Retries';
+import { Deadline } from '../nodes/Deadline';
 import { NOTHING } from '../waits';
 import { indexAt, lastIndex, type GetLog } from './findIndex';
 import { KeyFilter } from './KeyFilter';
@@ -99,8 +99,14 @@ async function streamOf(
     const next = await calls.linked(stop, options.signal, () =>
       firstIndex(calls, from, { deadline, signal }),
     );
-    const retries = new Retries(deadline, signal);
-    return new LogStream(calls.requests, retries, signal, filter, { next, identity }, calls.isStrict);
+    return new LogStream(
+      calls.requests,
+      new Deadline(deadline, signal),
+      signal,
+      filter,
+      { next, identity },
+      calls.isStrict,
+    );
   } catch (thrown) {
     if (signal.aborted) return null;
     throw thrown;

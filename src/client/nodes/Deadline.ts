@@ -3,20 +3,20 @@ import { Fault, RequestError } from '../clientErrors';
 import { CLIENT_PAUSE_MS, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
 import { timeToWake, wait } from '../waits';
 
-/** The retries of one call: how many tries failed, and when they must end. */
-export class Retries {
+/** The time that one call has left, and the pauses between its tries. */
+export class Deadline {
   private faults = 0;
   private doubtText: string | undefined;
   private endsAt: number;
   private hasWoken = false;
 
   constructor(
-    private readonly deadline: number,
+    private readonly ms: number,
     private readonly signal: AbortSignal | undefined,
     /** See {@link ClientCalls.gone}. */
     private readonly gone?: AbortSignal,
   ) {
-    this.endsAt = performance.now() + msOf(deadline);
+    this.endsAt = performance.now() + msOf(ms);
   }
 
   /** Time until the deadline, ms. A process that was stopped past it gets a moment more, once. */
@@ -30,7 +30,7 @@ export class Retries {
 
   /** Restarts the deadline, of which this much is spent already. */
   restart(spentMs = 0): void {
-    this.endsAt = performance.now() + Math.max(0, msOf(this.deadline) - spentMs);
+    this.endsAt = performance.now() + Math.max(0, msOf(this.ms) - spentMs);
     this.hasWoken = false;
   }
 
@@ -55,11 +55,11 @@ export class Retries {
     if (!(thrown instanceof Fault))
       throw thrown instanceof RequestError ? finalError(thrown, this.doubtText) : thrown;
     if (thrown.mayBeDone) this.doubt(doubtText);
-    const [ms, left] = [msMin + pauseAfter(this.faults++), this.left];
-    await wait(Math.min(ms, left), this.signal, this.gone);
+    const [pauseMs, left] = [msMin + pauseAfter(this.faults++), this.left];
+    await wait(Math.min(pauseMs, left), this.signal, this.gone);
     this.signal?.throwIfAborted();
     if (this.gone?.reason instanceof RequestError) throw finalError(this.gone.reason, this.doubtText);
-    if (ms >= left) throw finalError(thrown.error, this.doubtText, this.deadline);
+    if (pauseMs >= left) throw finalError(thrown.error, this.doubtText, this.ms);
   }
 }
 

@@ -9,9 +9,9 @@ import type { HttpRequest } from '../transports/HttpRequest';
 import { ENDED, NOTHING, onTimeout, wait } from '../waits';
 import { slowestMs, type AnswerTimes } from './AnswerTimes';
 import type { BusyNodes } from './BusyNodes';
+import { pauseAfter } from './Deadline';
 import type { Endpoints } from './Endpoints';
 import type { NodeSearch } from './NodeSearch';
-import { pauseAfter } from './Retries';
 
 /** A read, a batch of appends, or the wait for the next piece of a stream. */
 export interface Work<T> {
@@ -33,7 +33,7 @@ export interface Work<T> {
  * If the late node itself can serve, it is slow, or the connection is lost. Then the next try waits longer. If no node can serve,
  * there is no further try.
  */
-export class Tries<T> {
+export class Failover<T> {
   /** The tries without a result, the oldest first. */
   private open: HttpRequest[] = [];
   private count = 0;
