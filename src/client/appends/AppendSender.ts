@@ -1,8 +1,6 @@
 import { sinceIn } from '../answers/answers';
 import { Fault } from '../clientErrors';
 import {
-  CLIENT_FIND_LEADER_MS,
-  CLIENT_FIND_LEADER_MS_MAX,
   CLIENT_OFFERED_STREAM_AFTER_BATCHES,
   CLIENT_PROBE_MS,
   CLIENT_SINCE_MS,
@@ -44,8 +42,6 @@ export class AppendSender {
   private isNew = true;
   /** For each node: whether it can take a stream, and when it may be probed again, monotonic ms. */
   private readonly probes = new Map<string, { takesStream: boolean; nextAt: number; pauseMs: number }>();
-  private findLeaderAt = -Infinity;
-  private findLeaderMs = CLIENT_FIND_LEADER_MS;
   /** Ends the requests that no append waits for; null: there were none since the last pause. */
   private background: AbortController | null = null;
   private readonly times = new AnswerTimes();
@@ -72,7 +68,7 @@ export class AppendSender {
     // Later, a change of the leader may have outdated the role, and the search would wait for a frozen node.
     const { isNew } = this;
     this.isNew = false;
-    if (isNew && endpoints.stateOf(node).role === 'follower') return this.findLeader(node);
+    if (isNew && endpoints.stateOf(node).role === 'follower') return this.findLeader();
     return this.wantsStream(node) && !this.probes.has(node) ? this.probe(node, CLIENT_PROBE_MS) : null;
   }
 
@@ -102,8 +98,7 @@ export class AppendSender {
   async send(logs: readonly NamedLog[], signal: AbortSignal, onDoubt: () => void): Promise<Outcome> {
     const { requests, times } = this;
     const first = this.firstRequest(signal);
-    if (requests.endpoints.stateOf(first.node).role === 'follower' && performance.now() >= this.findLeaderAt)
-      void this.findLeader(first.node);
+    if (requests.leaderSearch.isDue) void this.findLeader();
     const length = logs.reduce((sum, log) => sum + lengthOf(log), 0);
     // A single log cannot be fitted to the link, so it gets more time.
     const ms = requests.idle + slowestMs(Math.max(0, length - this.batchLength.max));
@@ -229,28 +224,7 @@ export class AppendSender {
     this.stream = null;
   }
 
-  /** Requests the roles of the other endpoints, until one is the leader. There appends take one step less. */
-  private findLeader(follower: string): Promise<void> {
-    const { requests } = this;
-    const { endpoints } = requests;
-    this.findLeaderAt = performance.now() + this.findLeaderMs;
-    this.findLeaderMs = Math.min(2 * this.findLeaderMs, CLIENT_FIND_LEADER_MS_MAX);
-    return new Promise((resolve) => {
-      const ask = async (node: string): Promise<void> => {
-        const { status } = await requests.answerTo(
-          this.backgroundRequest(node),
-          NO_APPENDS,
-          () => CLIENT_PROBE_MS,
-        );
-        if (status !== 200 || endpoints.stateOf(node).role !== 'leader') return;
-        endpoints.prefer(node);
-        this.findLeaderMs = CLIENT_FIND_LEADER_MS;
-        resolve();
-      };
-      // A node that does not answer is not preferred.
-      void Promise.allSettled(endpoints.urls.filter((url) => url !== follower).map(ask)).then(() =>
-        resolve(),
-      );
-    });
+  private findLeader(): Promise<void> {
+    return this.requests.leaderSearch.run(NO_APPENDS, (this.background ??= new AbortController()).signal);
   }
 }

@@ -8,6 +8,7 @@ import { BusyNodes } from './BusyNodes';
 import type { Deadline } from './Deadline';
 import type { Endpoints } from './Endpoints';
 import { Failover, type Work } from './Failover';
+import { LeaderSearch } from './LeaderSearch';
 import { NodeSearch } from './NodeSearch';
 
 /** Asks a node for fast keep-alives, and to end the answer when it gets no new logs. Releases before 0.5.0 ignore it. */
@@ -38,6 +39,7 @@ export interface RequestContent {
 export class NodeRequests {
   /** The times of all requests but appends, which wait for disks. */
   readonly times = new AnswerTimes();
+  readonly leaderSearch = new LeaderSearch(this);
   private readonly authorization: Readonly<Record<string, string>>;
   private readonly search: NodeSearch;
 

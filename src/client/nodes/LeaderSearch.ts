@@ -1,0 +1,44 @@
+import { CLIENT_FIND_LEADER_MS, CLIENT_FIND_LEADER_MS_MAX, CLIENT_PROBE_MS } from '../clientLimits';
+import type { NodeRequests, RequestContent } from './NodeRequests';
+
+/** Moves a client from a follower to the leader, if that is among its endpoints. There a request takes one step less. */
+export class LeaderSearch {
+  private nextAt = -Infinity;
+  private pauseMs = CLIENT_FIND_LEADER_MS;
+
+  constructor(private readonly requests: NodeRequests) {}
+
+  /** Whether the current node is a follower, and the pause after the last search is over. */
+  get isDue(): boolean {
+    const { endpoints } = this.requests;
+    return endpoints.stateOf(endpoints.current).role === 'follower' && performance.now() >= this.nextAt;
+  }
+
+  /**
+   * Sends the probe to the other endpoints, and prefers the one that answers as the leader. Resolves then, or when all probes have
+   * ended. It never rejects.
+   *
+   * @param probe changes nothing. Its answer has the status 200, and names the node's role.
+   */
+  run(probe: RequestContent, signal: AbortSignal): Promise<void> {
+    const { requests } = this;
+    const { endpoints } = requests;
+    this.nextAt = performance.now() + this.pauseMs;
+    this.pauseMs = Math.min(2 * this.pauseMs, CLIENT_FIND_LEADER_MS_MAX);
+    return new Promise((resolve) => {
+      const send = async (node: string): Promise<void> => {
+        const { status } = await requests.answerTo(
+          requests.newRequest(signal, node),
+          probe,
+          () => CLIENT_PROBE_MS,
+        );
+        if (status !== 200 || endpoints.stateOf(node).role !== 'leader') return;
+        endpoints.prefer(node);
+        this.pauseMs = CLIENT_FIND_LEADER_MS;
+        resolve();
+      };
+      const others = endpoints.urls.filter((url) => url !== endpoints.current);
+      void Promise.allSettled(others.map(send)).then(() => resolve());
+    });
+  }
+}
