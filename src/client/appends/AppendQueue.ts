@@ -1,15 +1,16 @@
 import { unreachable } from '../answers/answers';
 import { explainPairRefusal } from '../answers/explainPairRefusal';
 import { Fault, RequestError } from '../clientErrors';
-import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL, CLIENT_GATHER_STEPS } from '../clientLimits';
+import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL } from '../clientLimits';
 import { finalError, pauseAfter } from '../nodes/Deadline';
 import type { Endpoints } from '../nodes/Endpoints';
+import { WaitingCalls } from '../WaitingCalls';
 import { wait, waitAtMost } from '../waits';
+import type { Append } from './Append';
 import { LinesRefused, type Outcome } from './appendRequests';
 import type { AppendSender } from './AppendSender';
 import { lengthOf } from './BatchLength';
 import { isPassed, passableIndex } from './isPassed';
-import { WaitingAppends, type Append } from './WaitingAppends';
 
 const DOUBT = 'an earlier try may have been stored, or may still be: look for it in the log';
 
@@ -33,7 +34,7 @@ interface Batch {
  * For earlier releases: a node of 0.3.0 or before keeps no order, and gets one append at a time.
  */
 export class AppendQueue {
-  private readonly waiting = new WaitingAppends({
+  private readonly waiting = new WaitingCalls<Append>({
     late: (append) => this.fail(append, this.endpoints.explain(this.lateError(append))),
     aborted: (append) => this.fail(append, append.signal?.reason),
   });
@@ -82,7 +83,7 @@ export class AppendQueue {
   private async run(): Promise<void> {
     this.isRunning = true;
     for (;;) {
-      await this.gather();
+      await this.waiting.gather(this.batchLogs);
       if (this.waiting.count === 0) break;
       if (this.ending.signal.aborted) this.ending = new AbortController();
       const { signal } = this.ending;
@@ -99,16 +100,6 @@ export class AppendQueue {
   private get probeWaitMs(): number {
     const leftMs = this.waiting.firstEndsAt - performance.now();
     return Math.max(0, Math.min(2 * this.lastBatchMs, leftMs / 4));
-  }
-
-  /** Lets callers that have just got their results make their next calls. That takes steps of promises, and no timer. */
-  private async gather(): Promise<void> {
-    const { waiting } = this;
-    for (let quiet = 0; quiet < CLIENT_GATHER_STEPS && waiting.count < this.batchLogs;) {
-      const before = waiting.count;
-      await Promise.resolve();
-      quiet = waiting.count === before ? quiet + 1 : 0;
-    }
   }
 
   /** Makes one request for the first appends, and handles its outcome. */

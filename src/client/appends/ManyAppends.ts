@@ -3,10 +3,10 @@ import { CLIENT_BATCH_LOGS_MAX, CLIENT_READ_SOURCE_MS } from '../clientLimits';
 import type { Appended, LogEntry, NewLog } from '../contract';
 import { describeCause } from '../transports/Transport';
 import { onAbort } from '../waits';
+import type { Append } from './Append';
 import type { AppendQueue } from './AppendQueue';
 import { lengthOf } from './BatchLength';
 import { passableIndex } from './isPassed';
-import type { Append } from './WaitingAppends';
 
 /** Checks a log, and makes its append. @throws RequestError BAD_ARGUMENT */
 export type AppendOf = (log: NewLog, resolve: Append['resolve'], reject: Append['reject']) => Append;

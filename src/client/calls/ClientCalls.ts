@@ -1,9 +1,9 @@
 import { contentOf, type NodeAnswer } from '../answers/answers';
 import { isEntry } from '../answers/answerShapes';
 import type { Shape } from '../answers/shapes';
+import type { Append } from '../appends/Append';
 import { AppendQueue } from '../appends/AppendQueue';
 import type { AppendSender } from '../appends/AppendSender';
-import type { Append } from '../appends/WaitingAppends';
 import { headerText, idempotencyKeyOf, msOf, textOf, wholeNumber } from '../arguments/checkArguments';
 import { checkOptions, checkSession } from '../arguments/checkOptions';
 import { badArgument, RequestError } from '../clientErrors';
