@@ -125,26 +125,8 @@ export const CLIENT_PROBE_MS = 1_000;
 /** The same for the requests that choose between `node:http` and `fetch`, ms. Through a distant proxy they take five round trips. */
 export const CLIENT_CHOICE_PROBE_MS = 3_000;
 
-/** After this many batches without a pause, the next ones share a request. A short program sends no probe for that. */
-export const CLIENT_STREAM_AFTER_BATCHES = 8;
-
-/** The same at a node that offers to keep requests open. There only a pause of CLIENT_SINCE_MS counts. */
-export const CLIENT_OFFERED_STREAM_AFTER_BATCHES = 1;
-
-/**
- * Such a request takes no more batches after this time, ms, unless its node offers more. Each new one lets a node of 0.4.0 check the
- * token, and a busy node give the slot to another client.
- */
-export const CLIENT_STREAM_MS_MAX = 400;
-
-/** Nor after this many characters, unless the node's offer shows that there is no proxy. Proxies limit the length of a request. */
-export const CLIENT_STREAM_LENGTH_MAX = 256 * 1024;
-
-/** Nor when the log has grown by this many logs: half of those after which a node must search for each push with its `since`. */
+/** A stream of appends ends when the log has grown by this many logs. After twice as many, a node must search for each push. */
 export const CLIENT_STREAM_LOG_GROWTH_MAX = 65_536;
-
-/** If a node does not answer an open request, it is probed again after this time, ms. */
-export const CLIENT_STREAM_PROBE_PAUSE_MS = 60_000;
 
 /** Characters of an answer that are received before the caller reads them. Then the node must wait. */
 export const CLIENT_READ_AHEAD_LENGTH = 64 * 1024;

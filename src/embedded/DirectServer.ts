@@ -74,6 +74,7 @@ export class DirectServer {
     const { route, path, query } = this.table.find(incoming.method, incoming.url);
     const exchange = new HttpExchange(incoming, outgoing, path, query, node);
     exchange.isAuthorized = true;
+    exchange.mayStayOpen = true;
     try {
       if (route.isLive?.(query) === true) this.admitReader(exchange);
       await route.serve(exchange, this.context);

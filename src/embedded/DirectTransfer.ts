@@ -6,7 +6,11 @@ import type { OutgoingRequest, Transfer } from '../client/transports/Transport';
 import { NOTHING } from '../client/waits';
 import type { Connection, Incoming, Outgoing } from '../http/answers/messages';
 
+/** Both ends name this port, so the client sees that there is no proxy. */
+const PORT = 0;
+
 const NO_CONNECTION: Connection = {
+  remotePort: PORT,
   readable: true,
   setTimeout: NOTHING,
   end: NOTHING,
@@ -93,7 +97,7 @@ class DirectAnswer extends Writable implements Outgoing {
   writeHead(status: number, more?: OutgoingHttpHeaders): this {
     const headers = Object.assign(this.headers, more);
     this.headersSent = true;
-    this.sendHead({ status, header: (name) => headers[name]?.toString() ?? null });
+    this.sendHead({ status, localPort: PORT, header: (name) => headers[name]?.toString() ?? null });
     return this;
   }
 

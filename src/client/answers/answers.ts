@@ -4,6 +4,8 @@ import { whole, type Shape } from './shapes';
 
 /** Statuses after which a retry may succeed. */
 const TRIED_AGAIN = [503, 504];
+/** Their codes. A line of an answer has no status. */
+const TRIED_AGAIN_CODES = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE', 'HISTORIES_DIFFER', 'UNKNOWN_OUTCOME'];
 /** The one status of these after which the request may have been done. */
 const MAY_BE_DONE = 504;
 /** The request came too slowly, for instance because this program was blocked. */
@@ -90,6 +92,11 @@ export function reportedError(
   if (code === 'CONDITION_FAILED' && whole(lastIndex)) return new ConditionFailedError(lastIndex, message);
   if (code === 'TRIMMED' && whole(floor)) return new TrimmedError(floor, message);
   return new RequestError(code, message);
+}
+
+/** Whether another try may succeed after this error in a line. */
+export function isTemporary({ code }: RequestError): boolean {
+  return TRIED_AGAIN_CODES.includes(code);
 }
 
 /** Whether a node's error says that `ifIndex` has failed while another try is in flight. A retry would find out no more. */

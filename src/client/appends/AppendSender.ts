@@ -1,12 +1,6 @@
 import { sinceIn } from '../answers/answers';
 import { Fault } from '../clientErrors';
-import {
-  CLIENT_OFFERED_STREAM_AFTER_BATCHES,
-  CLIENT_PROBE_MS,
-  CLIENT_SINCE_MS,
-  CLIENT_STREAM_AFTER_BATCHES,
-  CLIENT_STREAM_PROBE_PAUSE_MS,
-} from '../clientLimits';
+import { CLIENT_SINCE_MS } from '../clientLimits';
 import { AnswerTimes, slowestMs } from '../nodes/AnswerTimes';
 import type { NodeRequests } from '../nodes/NodeRequests';
 import type { HttpRequest } from '../transports/HttpRequest';
@@ -22,7 +16,7 @@ import {
   type NamedLog,
   type Outcome,
 } from './appendRequests';
-import { answersOpenRequests, AppendStream } from './AppendStream';
+import { AppendStream } from './AppendStream';
 import { BatchLength, lengthOf } from './BatchLength';
 
 /**
@@ -32,18 +26,15 @@ import { BatchLength, lengthOf } from './BatchLength';
 export class AppendSender {
   readonly batchLength: BatchLength;
   private stream: AppendStream | null = null;
-  /** Batches that were stored whole since the last failure, or pause that ends a stream. */
-  private batchesInRow = 0;
-  /** When the present pause began, monotonic ms; null: there is none. */
-  private pausedAt: number | null = null;
+  /** When the last batch was stored whole, monotonic ms; -Infinity: it was not. */
+  private storedAt = -Infinity;
+  private isPaused = false;
   private cancelClose = NOTHING;
   private isClosed = false;
   /** Whether no node has offered it a stream yet. */
   private isNew = true;
-  /** For each node: whether it can take a stream, and when it may be probed again, monotonic ms. */
-  private readonly probes = new Map<string, { takesStream: boolean; nextAt: number; pauseMs: number }>();
-  /** Ends the requests that no append waits for; null: there were none since the last pause. */
-  private background: AbortController | null = null;
+  /** Ends the search for the leader; null: there was none since the last pause. */
+  private searching: AbortController | null = null;
   private readonly times = new AnswerTimes();
 
   constructor(
@@ -54,22 +45,18 @@ export class AppendSender {
   }
 
   /**
-   * Call it before each batch. At a node that offers streams, a new client looks for the leader, and later probes for a stream. A
-   * batch that waits for that saves requests and a connection, which count when many clients start together.
+   * Call it before each batch. At a node that offers streams, a new client looks for the leader. A batch that waits for that saves
+   * requests and a connection, which count when many clients start together.
    *
-   * @returns the end of such a probe; null: there is nothing to wait for
+   * @returns the end of that search; null: there is nothing to wait for
    */
   prepare(): Promise<void> | null {
-    const { endpoints } = this.requests;
-    if (this.pausedAt !== null && performance.now() - this.pausedAt >= CLIENT_SINCE_MS) this.reset();
-    this.pausedAt = null;
-    const node = endpoints.current;
-    if (this.stream !== null || !this.offersStream(node)) return null;
+    const { endpoints, leaderSearch } = this.requests;
+    this.isPaused = false;
     // Later, a change of the leader may have outdated the role, and the search would wait for a frozen node.
-    const { isNew } = this;
+    if (!this.isNew || endpoints.stateOf(endpoints.current).keepOpenMs === 0) return null;
     this.isNew = false;
-    if (isNew && endpoints.stateOf(node).role === 'follower') return this.findLeader();
-    return this.wantsStream(node) && !this.probes.has(node) ? this.probe(node, CLIENT_PROBE_MS) : null;
+    return leaderSearch.isDue ? this.findLeader() : null;
   }
 
   /** The `since` for first tries at the current node; null if {@link fetchSince} must get one. */
@@ -111,54 +98,43 @@ export class AppendSender {
       if (outcome.failure instanceof Fault) requests.endpoints.failed(request.node, outcome.failure);
       isWhole = request === first && outcome.failure === null;
       return outcome;
-    } catch (thrown) {
-      // The way to the node may have changed.
-      if (this.stream !== null) this.probes.delete(first.node);
-      throw thrown;
     } finally {
       this.batchLength.took(length, performance.now() - sentAt, isWhole);
-      if (isWhole) this.batchesInRow++;
-      else this.reset();
+      this.storedAt = isWhole ? performance.now() : -Infinity;
+      if (!isWhole) this.closeStream();
     }
   }
 
-  /** No batch follows at once. If the node offers it, a stream stays open for a moment. Nothing keeps the process alive. */
+  /** No batch follows at once. A stream stays open for a moment. Nothing keeps the process alive. */
   pause(): void {
-    if (this.isClosed || !this.offersStream(this.requests.endpoints.current)) this.reset();
-    else this.endBackground();
-    this.pausedAt = performance.now();
+    this.isPaused = true;
+    this.searching?.abort(ENDED);
+    this.searching = null;
+    if (this.isClosed || this.stream?.isFresh === false) this.closeStream();
     if (this.stream === null) return;
     this.stream.request.unref();
     this.cancelClose();
     this.cancelClose = inBackground(CLIENT_SINCE_MS, () => {
-      if (this.pausedAt !== null) this.closeStream();
+      if (this.isPaused) this.closeStream();
     });
   }
 
   /** The client is closed. Its stream ends after the last batch. */
   close(): void {
     this.isClosed = true;
-    if (this.pausedAt !== null) this.reset();
+    if (this.isPaused) this.closeStream();
   }
 
-  private reset(): void {
-    this.batchesInRow = 0;
-    this.closeStream();
-    this.endBackground();
-  }
-
-  private endBackground(): void {
-    this.background?.abort(ENDED);
-    this.background = null;
-  }
-
+  /** A stream begins at a node that offers one, when a batch follows a stored one closely. */
   private firstRequest(signal: AbortSignal): HttpRequest {
     if (this.stream !== null) return this.stream.request;
     const { requests } = this;
     const request = requests.newRequest(signal);
+    const isOffered =
+      this.knowsPrefer(request.node) && requests.endpoints.stateOf(request.node).keepOpenMs > 0;
     // Later appends take the stream's `since` for a fresh one, so it must not be a caller's.
     const { recentSince } = requests.endpoints;
-    if (this.knowsPrefer(request.node) && recentSince !== null && this.takesStream(request.node))
+    if (isOffered && recentSince !== null && performance.now() - this.storedAt < CLIENT_SINCE_MS)
       this.stream = new AppendStream(requests, request, recentSince);
     return request;
   }
@@ -185,39 +161,6 @@ export class AppendSender {
     return this.requests.endpoints.stateOf(node).role !== null;
   }
 
-  private offersStream(node: string): boolean {
-    return this.requests.endpoints.stateOf(node).keepOpenMs > 0;
-  }
-
-  private backgroundRequest(node: string): HttpRequest {
-    return this.requests.newRequest((this.background ??= new AbortController()).signal, node);
-  }
-
-  private wantsStream(node: string): boolean {
-    const isOffered = this.offersStream(node);
-    return (
-      this.batchesInRow >= (isOffered ? CLIENT_OFFERED_STREAM_AFTER_BATCHES : CLIENT_STREAM_AFTER_BATCHES)
-    );
-  }
-
-  private takesStream(node: string): boolean {
-    if (!this.wantsStream(node)) return false;
-    const known = this.probes.get(node);
-    if (known === undefined) void this.probe(node, CLIENT_PROBE_MS);
-    else if (!known.takesStream && performance.now() >= known.nextAt)
-      void this.probe(node, Math.min(2 * known.pauseMs, CLIENT_STREAM_PROBE_PAUSE_MS));
-    return known?.takesStream === true;
-  }
-
-  private async probe(node: string, pauseMs: number): Promise<void> {
-    const probe = { takesStream: false, nextAt: performance.now() + CLIENT_STREAM_PROBE_PAUSE_MS, pauseMs };
-    this.probes.set(node, probe);
-    const request = this.backgroundRequest(node);
-    probe.takesStream = await answersOpenRequests(this.requests, request);
-    // A pause has ended it before its result. Behind some proxies there never is one, so it is repeated less and less often.
-    if (request.signal?.aborted === true) probe.nextAt = performance.now() + pauseMs;
-  }
-
   private closeStream(): void {
     this.cancelClose();
     this.stream?.close(this.times.lingerMs);
@@ -225,6 +168,6 @@ export class AppendSender {
   }
 
   private findLeader(): Promise<void> {
-    return this.requests.leaderSearch.run(NO_APPENDS, (this.background ??= new AbortController()).signal);
+    return this.requests.leaderSearch.run(NO_APPENDS, (this.searching ??= new AbortController()).signal);
   }
 }

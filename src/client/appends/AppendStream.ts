@@ -1,23 +1,9 @@
 import { answerOf } from '../answers/answers';
-import {
-  CLIENT_ANSWER_LENGTH_MAX,
-  CLIENT_PROBE_MS,
-  CLIENT_SINCE_MS,
-  CLIENT_STREAM_LENGTH_MAX,
-  CLIENT_STREAM_LOG_GROWTH_MAX,
-  CLIENT_STREAM_MS_MAX,
-} from '../clientLimits';
+import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_SINCE_MS, CLIENT_STREAM_LOG_GROWTH_MAX } from '../clientLimits';
 import type { LogEntry } from '../contract';
 import type { NodeRequests } from '../nodes/NodeRequests';
 import type { HttpRequest } from '../transports/HttpRequest';
-import {
-  linesOf,
-  NO_APPENDS,
-  outcomeOfMany,
-  requestForLines,
-  type NamedLog,
-  type Outcome,
-} from './appendRequests';
+import { linesOf, outcomeOfMany, requestForLines, type NamedLog, type Outcome } from './appendRequests';
 
 /**
  * An ordered request that stays open, and takes one batch after the other. For a single log, a new request costs a third of the
@@ -28,7 +14,6 @@ import {
 export class AppendStream {
   private readonly openedAt = performance.now();
   private answeredAt = this.openedAt;
-  private length = 0;
   /** The first entry that it has stored. */
   private first: Pick<LogEntry, 'index' | 'term'> | null = null;
   /** Whether its `since` or the role of its node may be out of date. */
@@ -46,17 +31,14 @@ export class AppendStream {
     const { request } = this;
     const now = performance.now();
     const { keepOpenMs } = this.requests.endpoints.stateOf(request.node);
-    const lifeMs = keepOpenMs || CLIENT_STREAM_MS_MAX;
-    const isLong = keepOpenMs === 0 && this.length >= CLIENT_STREAM_LENGTH_MAX;
-    const isOld = now - this.openedAt >= lifeMs || now - this.answeredAt >= CLIENT_SINCE_MS;
-    return !isOld && !isLong && !this.isOutdated && !request.isReadable;
+    const isOld = now - this.openedAt >= keepOpenMs || now - this.answeredAt >= CLIENT_SINCE_MS;
+    return !isOld && !this.isOutdated && !request.isReadable;
   }
 
   /** Sends a batch, and reads its answers. @throws Fault */
   async send(logs: readonly NamedLog[], session: string, ms: number): Promise<Outcome> {
     const { requests, request, since } = this;
     const body = linesOf(logs, since);
-    this.length += body.length;
     if (request.head !== null) request.write(body);
     const head =
       request.head ??
@@ -72,30 +54,16 @@ export class AppendStream {
 
   /** Ends the request. Its connection is kept for the next one, if the node answers within `ms`. */
   close(ms: number): void {
-    void finish(this.request, ms);
+    const { request } = this;
+    const close = (): void => request.close();
+    request.write(null);
+    request.readAll(() => ms).then(close, close);
   }
 
   private stored({ index, term }: LogEntry): void {
     const first = (this.first ??= { index, term });
     this.isOutdated = term !== first.term || index - first.index >= CLIENT_STREAM_LOG_GROWTH_MAX;
     this.answeredAt = performance.now();
-  }
-}
-
-/**
- * Whether a node answers a line while its request is still open. A proxy may hold back either until the end. The line is no log,
- * so nothing is stored.
- */
-export async function answersOpenRequests(requests: NodeRequests, request: HttpRequest): Promise<boolean> {
-  try {
-    const probe = { ...NO_APPENDS, body: '{}\n', staysOpen: true };
-    const { status } = await requests.begin(request, probe, CLIENT_PROBE_MS);
-    const text = await readLines(request, 1, CLIENT_PROBE_MS);
-    void finish(request, CLIENT_PROBE_MS);
-    return status === 200 && text.includes('"ok":false');
-  } catch {
-    request.close();
-    return false;
   }
 }
 
@@ -109,11 +77,4 @@ async function readLines(request: HttpRequest, count: number, ms: number): Promi
     text += piece;
   }
   return text;
-}
-
-async function finish(request: HttpRequest, ms: number): Promise<void> {
-  request.write(null);
-  // If the end of the answer does not come, only the connection is lost.
-  await request.readAll(() => ms).catch(() => undefined);
-  request.close();
 }

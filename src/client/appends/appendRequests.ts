@@ -1,5 +1,6 @@
 import {
   contentOf,
+  isTemporary,
   noAnswer,
   parse,
   refusalOf,
@@ -47,9 +48,6 @@ export interface Outcome {
  * proxy may take no long request. The first append is then tried alone.
  */
 export class LinesRefused extends Fault {}
-
-/** After a line with one of these codes, another try may succeed. They are those of the statuses 503 and 504. */
-const TRIED_AGAIN = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE', 'HISTORIES_DIFFER', 'UNKNOWN_OUTCOME'];
 
 const POST = { path: '/v1/log', method: 'POST' } as const;
 const NDJSON = { 'content-type': 'application/x-ndjson' };
@@ -104,7 +102,7 @@ export function requestForLines(
 ): RequestContent {
   const headers = {
     ...NDJSON,
-    // Some proxies damage a body whose answer has begun. A request stays open only after a probe for that.
+    // Some proxies damage a body whose answer has begun. A request stays open only where there is no proxy.
     prefer: `ordered, return=minimal${staysOpen ? '' : ', answers=late'}${skipsConflicts ? ', conflicts=skip' : ''}`,
     'mokka-session': session,
     'mokka-since': since,
@@ -168,7 +166,7 @@ export function outcomeOfMany(
       continue;
     }
     const isUnknown = reported.code === 'UNKNOWN_OUTCOME';
-    const isRetried = TRIED_AGAIN.includes(reported.code) && !staysInDoubt(error ?? null);
+    const isRetried = isTemporary(reported) && !staysInDoubt(error ?? null);
     const failure = isRetried ? new Fault(reported, isUnknown) : reported;
     return { results, failure, mayHaveStoredMore: isUnknown || reported.code === 'INTERNAL' };
   }

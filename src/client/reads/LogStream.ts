@@ -2,6 +2,7 @@ import {
   answerOf,
   contentOf,
   identityIn,
+  isTemporary,
   parse,
   refusalOf,
   reportedError,
@@ -16,9 +17,6 @@ import type { Deadline } from '../nodes/Deadline';
 import { KEEP_ALIVE, type NodeRequests } from '../nodes/NodeRequests';
 import { HttpRequest } from '../transports/HttpRequest';
 import type { KeyFilter } from './KeyFilter';
-
-/** When a node ends the stream with one of these codes, another node may be able to go on. */
-const RETRIED_ELSEWHERE = ['NO_LEADER', 'BUSY', 'NODE_UNREACHABLE', 'UNKNOWN_OUTCOME', 'HISTORIES_DIFFER'];
 
 /** Where following begins. */
 interface Position {
@@ -219,8 +217,7 @@ export class LogStream {
   private entryOf(line: string, node: string): LogEntry | null {
     const content = parse(line) as StreamLine | null;
     const reported = reportedError(content?.error ?? null, 'message');
-    if (reported !== null)
-      throw RETRIED_ELSEWHERE.includes(reported.code) ? new Fault(reported, false) : reported;
+    if (reported !== null) throw isTemporary(reported) ? new Fault(reported, false) : reported;
     const entry = content?.index === undefined ? null : (content as LogEntry);
     if (entry !== null && !(isListedEntry(entry, this.isStrict) && this.filter.canJudge(entry)))
       throw new Fault(unreachable(node, 'it sent a line that is not a log'), false);

@@ -72,11 +72,8 @@ async function valuesOf(key: string): Promise<string[]> {
   return values;
 }
 
-/** The node at which a request for appends is open. A probe has no session. */
 function nodeWithOpenRequest(): number | undefined {
-  const open = answers.find(
-    ({ request }) => request.hasHeader('mokka-session') && !request.writableEnded && !request.destroyed,
-  );
+  const open = answers.find(({ request }) => !request.writableEnded && !request.destroyed);
   return [0, 1, 2].find((node) => http.portOf(node) === open?.request.socket?.remotePort);
 }
 

@@ -499,9 +499,7 @@ describe('a new client at a node that offers streams', () => {
     (role: string): Node =>
     (request) => ({
       ...healthy(request),
-      ...(request.staysOpen && {
-        text: request.body === '{}\n' ? '{"ok":false}\n' : `${JSON.stringify({ result: entry(1) })}\n`,
-      }),
+      ...(request.staysOpen && { text: `${JSON.stringify({ result: entry(1) })}\n` }),
       ms: 10,
       headers: { 'mokka-role': role, 'mokka-keep-open': '10000; port=1' },
     });

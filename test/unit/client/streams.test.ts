@@ -1,15 +1,7 @@
 import { ServerResponse } from 'node:http';
 import { connect } from '../../../src/client';
 import { AppendStream } from '../../../src/client/appends/AppendStream';
-import {
-  CLIENT_PROBE_MS,
-  CLIENT_SINCE_MS,
-  CLIENT_STREAM_AFTER_BATCHES,
-  CLIENT_STREAM_LENGTH_MAX,
-  CLIENT_STREAM_LOG_GROWTH_MAX,
-  CLIENT_STREAM_MS_MAX,
-} from '../../../src/client/clientLimits';
-import { NodeRequests } from '../../../src/client/nodes/NodeRequests';
+import { CLIENT_SINCE_MS, CLIENT_STREAM_LOG_GROWTH_MAX } from '../../../src/client/clientLimits';
 import { NodeTransfer } from '../../../src/client/transports/nodeTransport';
 import { HTTP_KEEP_OPEN_MS } from '../../../src/limits/http';
 import { fake, stopFakes } from '../../support/fakes/clientFixture';
@@ -71,11 +63,9 @@ function hideOffer(other?: string): void {
 
 withStreams('a stream of appends', () => {
   test.each([
-    ['stays open over a short pause', true, CLIENT_SINCE_MS - 1, 5],
-    ['ends in a long pause', true, CLIENT_SINCE_MS, 4],
-    ['ends in any pause if the node does not offer more', false, 0, 4],
-  ])('takes one batch after the other, and %s', async (_, isOffered, pauseMs, count) => {
-    if (!isOffered) hideOffer();
+    ['stays open over a short pause', CLIENT_SINCE_MS - 1, 5],
+    ['ends in a long pause', CLIENT_SINCE_MS, 4],
+  ])('takes one batch after the other, and %s', async (_, pauseMs, count) => {
     await inStream(async (log) => {
       await Promise.all([log.append('k', 'a'), log.append('k', 'b')]);
       expect(await log.append('k', 'ü €')).toEqual(opened.node.log.at(-1));
@@ -86,13 +76,14 @@ withStreams('a stream of appends', () => {
     expect(streams).toEqual([count]);
   });
 
-  test('ends in any pause if the node sees another port, which is a proxy’s', async () => {
-    hideOffer('10000; port=1');
-    await inStream(async (log) => {
-      await new Promise(setImmediate);
-      await log.append('k', 'later');
-    });
-    expect(streams).toEqual([1]);
+  test.each([
+    ['makes no offer', undefined],
+    ['sees another port, which is a proxy’s', '10000; port=1'],
+  ])('is not used if the node %s', async (_, offer) => {
+    hideOffer(offer);
+    const log = connect({ endpoints: opened.server.address, token: 'token-of-admin' });
+    for (let at = 0; at < 20; at++) await log.append('k', 'v');
+    expect([streams, opened.node.log.length]).toEqual([[], 20]);
   });
 
   test('is used for as long as the node offers, while answers keep coming', async () => {
@@ -119,29 +110,9 @@ withStreams('a stream of appends', () => {
     expect(streams).toEqual([2, 1]);
   });
 
-  test('is replaced by a new one when it is too old, or too long', async () => {
-    hideOffer();
-    await inStream(async (log) => {
-      now += CLIENT_STREAM_MS_MAX;
-      await log.append('k', 'a');
-      await log.append('k', 'b'.repeat(CLIENT_STREAM_LENGTH_MAX));
-      await log.append('k', 'c');
-    });
-    expect(streams).toEqual([1, 2, 1]);
-  });
-
-  test('may be of any length if the node offers it', async () => {
-    await inStream(async (log) => {
-      await log.append('k', 'b'.repeat(CLIENT_STREAM_LENGTH_MAX));
-      await log.append('k', 'c');
-    });
-    expect(streams).toEqual([3]);
-  });
-
   test('does not pass the since of a caller on to later appends', async () => {
-    hideOffer();
     await inStream(async (log) => {
-      now += CLIENT_STREAM_MS_MAX;
+      jest.spyOn(NodeTransfer.prototype, 'isReadable').mockReturnValueOnce(true);
       await log.append('k', 'a', { idempotencyKey: 'a', since: 'old' });
       await log.append('k', 'b');
     });
@@ -169,34 +140,19 @@ withStreams('a stream of appends', () => {
     });
   });
 
-  test('is not used behind a proxy that holds requests back until their end', async () => {
-    const node = await fake((_, answer) =>
-      answer.writeHead(201, { 'mokka-role': 'leader' }).end(JSON.stringify(entry(1))),
-    );
-    const log = connect({ endpoints: node.url });
-    for (let at = 0; at < 5 * CLIENT_STREAM_AFTER_BATCHES; at++) await log.append('k', 'v');
-    expect(new Set(node.requests.map(({ headers }) => headers['content-type']))).toEqual(
-      new Set(['application/json']),
-    );
-  });
-
-  test('is probed for less and less often if pauses end the probes', async () => {
-    const headers = { 'mokka-role': 'leader', 'mokka-since': 'mark' };
-    const node = await fake((_, answer) =>
+  test('is left if a proxy with the client’s port holds it back, and its append is sent again', async () => {
+    const proxy = await fake((_, answer) => {
+      const offer = `10000; port=${proxy.requests.length <= 1 ? answer.socket?.remotePort : 1}`;
       answer
-        .writeHead(201, { ...headers, 'mokka-keep-open': `10000; port=${answer.socket?.remotePort}` })
-        .end(JSON.stringify(entry(1))),
-    );
-    const log = connect({ endpoints: node.url });
-    const begin = jest.spyOn(NodeRequests.prototype, 'begin');
-    const probedAt: number[] = [];
-    for (let step = 0; step <= 16; step++, now += CLIENT_PROBE_MS / 2) {
-      await log.append('k', 'v');
-      await new Promise(setImmediate);
-      if (begin.mock.calls.some(([, { staysOpen }]) => staysOpen === true)) probedAt.push(step);
-      begin.mockClear();
-    }
-    expect(probedAt).toEqual([1, 3, 7, 15]);
+        .writeHead(201, { 'mokka-role': 'leader', 'mokka-since': 'mark', 'mokka-keep-open': offer })
+        .end(JSON.stringify(entry(1)));
+    });
+    proxy.probeStatus = 200;
+    const begun = jest.spyOn(AppendStream.prototype, 'send');
+    const log = connect({ endpoints: proxy.url });
+    for (let at = 0; at < 5; at++) await log.append('k', 'v');
+    expect(begun).toHaveBeenCalledTimes(1);
+    expect(proxy.requests.map(({ headers }) => headers['mokka-nonce']).join()).toBe('1,2,3,4,5');
   });
 
   test('is replaced if its node has sent something between two batches', async () => {
