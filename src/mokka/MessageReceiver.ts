@@ -27,7 +27,8 @@ export class MessageReceiver {
   constructor(private readonly parts: MessageReceiverParts) {}
 
   receive(from: string, message: LogMessage): void {
-    const { log, intake, logApi, reads, trims, memberRequests, lagRequests, view, outbox } = this.parts;
+    const { log, election, intake, logApi, reads, trims, memberRequests, lagRequests, view, outbox } =
+      this.parts;
     switch (message.type) {
       case 'append':
       case 'appended':
@@ -55,10 +56,16 @@ export class MessageReceiver {
         break;
       case 'confirm':
         log.leading?.readsWait(from);
-        reads.confirm((commitIndex) => outbox.send(from, { type: 'confirmed', id: message.id, commitIndex }));
+        reads.asked(from, message);
         break;
       case 'confirmed':
         if (from === log.leader) reads.answered(message.id, message.commitIndex);
+        break;
+      case 'askTerm':
+        election.answerRound(from, message);
+        break;
+      case 'inTerm':
+        election.roundAnswered(from, message);
         break;
       case 'askLags':
         if (log.leads) outbox.send(from, { type: 'lags', id: message.id, lags: view.lags });

@@ -23,12 +23,12 @@ import { Handover } from './changes/Handover';
 import { changedOf, JoinedMembers } from './changes/JoinedMembers';
 import { LeaderOfMembers, MemberChanges } from './changes/MemberChanges';
 import { MemberRequests } from './changes/MemberRequests';
-import { limitsFor, type LogLimits, type NodeContext, type Outbox } from './context';
+import { limitsFor, type LogLimits, type NodeContext } from './context';
 import { EarlyTicks, FlushTurn } from './FlushTurn';
 import { GroupCommit } from './GroupCommit';
 import { ClusterLevel } from './members/ClusterLevel';
 import { MessageReceiver } from './MessageReceiver';
-import { decodeLogMessage, encodeLogMessage, knowsMessage } from './messages/codec';
+import { decodeLogMessage } from './messages/codec';
 import { isElectionPacket, type ElectionPacket, type SenderState } from './messages/ElectionPacket';
 import { leaveUncaught } from './NodeEvents';
 import { PairLevel } from './pairs/PairLevel';
@@ -120,15 +120,6 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private leaderChanges = 0;
   private readonly handover: Handover;
   private knownIdentity: string | null;
-  private readonly outbox: Outbox = {
-    send: (peer, message) => {
-      const [node, version] = [this.nodes.get(peer), this.versionOf(peer)];
-      // A peer that asked something may have gone back to an earlier release since then.
-      if (node !== undefined && knowsMessage(version, message.type))
-        this.write(node.address, encodeLogMessage(message, version));
-    },
-    supports: (peer, type) => knowsMessage(this.versionOf(peer), type),
-  };
 
   /**
    * @param given the limits that a simulation makes small
@@ -363,11 +354,6 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   /** @internal Where this node listens, if not at the address that the members dial. */
   protected listensElsewhere(): string | null {
     return null;
-  }
-
-  /** The version for messages to a peer. Without a link none arrives, so any version is right. */
-  private versionOf(peer: string): number {
-    return this.protocolVersionOf(peer) ?? PROTOCOL_VERSION;
   }
 
   /** This node has learned which cluster it is of. */

@@ -12,12 +12,15 @@ import type { LogStore } from '../storage/LogStore';
 import { runningRelease } from '../system/packageVersion';
 import { ObservedStore, type WriteKind } from '../storage/ObservedStore';
 import { SlowDiskLog } from '../storage/watch/SlowDiskLog';
+import { PROTOCOL_VERSION } from '../transport/hello';
+import type { Outbox } from './context';
 import { Election } from './election/Election';
 import type { ElectionLogger, ElectionTiming } from './election/ElectionNode';
 import { MemberReports } from './election/MemberReports';
 import { WriteTimes } from './election/WriteTimes';
 import { Members, quorumOf, SavedRegisters } from './members/Members';
 import type { MemberRegister } from '../storage/MemberRegister';
+import { encodeLogMessage, knowsMessage } from './messages/codec';
 import {
   decodeElectionPacket,
   PacketType,
@@ -83,6 +86,16 @@ export abstract class SafeElection extends Mokka {
   private readonly slowDiskLog = new SlowDiskLog((fields, message) => this.log.warn(fields, message));
   /** @internal */
   protected readonly nodeTicks: Ticks;
+  /** @internal */
+  protected readonly outbox: Outbox = {
+    send: (peer, message) => {
+      const [node, version] = [this.nodes.get(peer), this.versionOf(peer)];
+      // A peer that asked something may have gone back to an earlier release since then.
+      if (node !== undefined && knowsMessage(version, message.type))
+        this.write(node.address, encodeLogMessage(message, version));
+    },
+    supports: (peer, type) => knowsMessage(this.versionOf(peer), type),
+  };
   private stopped = false;
   private isStateEventDue = false;
   /** Whether work of a step is running: work within it is of the same step. */
@@ -124,12 +137,14 @@ export abstract class SafeElection extends Mokka {
     );
     this.election = new Election({
       node: this.node,
+      outbox: this.outbox,
       store: this.store,
       members,
       saved: this.savedRegisters,
       writeTimes,
       timing: this.timing,
       clock: performance,
+      wakeTicks: () => this.nodeTicks.wake(),
       random: () => Math.random(),
       incarnation: this.incarnation,
       firstPreVoteRound: randomBytes(6).readUIntBE(0, 6),
@@ -380,6 +395,11 @@ export abstract class SafeElection extends Mokka {
   protected greet(publicKey: string): void {
     const { incarnation } = this;
     this.node.send(publicKey, PacketType.HELLO, { incarnation, round: 0, termAtLeast: 0 });
+  }
+
+  /** The version for messages to a peer. Without a link none arrives, so any version is right. */
+  private versionOf(peer: string): number {
+    return this.protocolVersionOf(peer) ?? PROTOCOL_VERSION;
   }
 
   /** From now on this node does nothing. */

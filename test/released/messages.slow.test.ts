@@ -279,7 +279,22 @@ const SAMPLES: { readonly [Type in keyof Messages]: Samples<Messages[Type]> } = 
       ],
     ],
   },
-  confirm: { 7: [[{ type: 'confirm', id: 9 }, '92 06 09']] },
+  confirm: {
+    7: [[{ type: 'confirm', id: 9 }, '92 06 09']],
+    11: [
+      [{ type: 'confirm', id: 9, votesInTerm: 7 }, '93 06 09 07'],
+      [{ type: 'confirm', id: 9 }, '93 06 09 c0'],
+    ],
+  },
+  askTerm: { 11: [[{ type: 'askTerm', term: 7, round: 300 }, '93 15 07 cd012c']] },
+  inTerm: {
+    11: [
+      [
+        { type: 'inTerm', term: 7, round: 300, incarnation: SESSION, voter: true },
+        `95 16 07 cd012c b0 ${Buffer.from(SESSION).toString('hex')} c3`,
+      ],
+    ],
+  },
   confirmed: {
     7: [
       [{ type: 'confirmed', id: 9, commitIndex: 301 }, '93 07 09 cd012d'],

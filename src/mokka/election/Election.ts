@@ -4,6 +4,7 @@ import { SLEEP_MS_MAX } from '../../limits/election';
 import { compareRegisters } from '../../storage/MemberRegister';
 import { counts } from '../members/Members';
 import { PacketType, versionOf, type ElectionPacket, type PacketOf } from '../messages/ElectionPacket';
+import type { AskTermMessage, InTermMessage } from '../messages/LogMessage';
 import { Ballot } from './Ballot';
 import type { ElectionNode, ElectionParts } from './ElectionNode';
 import { ElectionTimer } from './ElectionTimer';
@@ -11,6 +12,12 @@ import { Joining, Strangers } from './Joining';
 import { Leadership } from './Leadership';
 import { MemberUpdates } from './MemberUpdates';
 import { PreVote } from './PreVote';
+
+/** A follower that asks its leader for a confirmation, and its {@link Election.votesInTerm} when it asked. */
+export interface Asker {
+  readonly peer: string;
+  readonly votesInTerm: number | undefined;
+}
 
 /**
  * Raft's rules of election (docs/consensus.md, Election): ticks and packets in; packets, writes and changes of the node's
@@ -55,7 +62,7 @@ export class Election {
 
   /** Returns for how long the election needs no tick, ms. Call it after a tick. Any packet but a heartbeat or its answer ends that time. */
   sleep(now: number): number {
-    const dueAt = this.leadership?.heartbeatDueAt ?? (this.node.leader === null ? now : this.timer.watchFrom);
+    const dueAt = this.leadership?.tickDueAt ?? (this.node.leader === null ? now : this.timer.watchFrom);
     const ms = Math.max(0, Math.min(dueAt - now, SLEEP_MS_MAX));
     this.timer.sleeps(ms);
     return ms;
@@ -170,9 +177,27 @@ export class Election {
    * Calls `done(true)` once a quorum has confirmed, after this call, that this node leads; `done(false)` when it
    * does not lead or ceases to before that.
    */
-  confirmLeadership(done: (leads: boolean) => void): void {
+  confirmLeadership(done: (leads: boolean) => void, asker?: Asker): void {
     if (this.leadership === null) done(false);
-    else this.leadership.confirm(done, this.now);
+    else this.leadership.confirm(done, asker?.votesInTerm === this.node.term ? asker.peer : null, this.now);
+  }
+
+  /** This node's term, if it has its disk. Then it has not helped to elect the leader of a later term. */
+  get votesInTerm(): number | undefined {
+    return this.ballot.mayVote ? this.ballot.term : undefined;
+  }
+
+  /** A leader has begun a round for reads. One that was replaced learns that from the answers to its heartbeats. */
+  answerRound(from: string, { term, round }: AskTermMessage): void {
+    if (from !== this.node.leader || term !== this.ballot.term) return;
+    const { outbox, incarnation } = this.parts;
+    outbox.send(from, { type: 'inTerm', term, round, incarnation, voter: this.ballot.mayVote });
+    this.heardLeader();
+  }
+
+  /** A follower answered a round for reads. */
+  roundAnswered(from: string, answer: InTermMessage): void {
+    if (answer.term === this.node.term) this.leadership?.answered(from, answer, this.now);
   }
 
   /** Asks a follower whose log is complete to take over at once (Raft dissertation, 3.10). */

@@ -1,5 +1,5 @@
 import type { LogStore } from '../../storage/LogStore';
-import type { Clock } from '../context';
+import type { Clock, Outbox } from '../context';
 import type { Members, SavedRegisters } from '../members/Members';
 import type { ElectionPacket, PacketData } from '../messages/ElectionPacket';
 import type { WriteTimes } from './WriteTimes';
@@ -56,12 +56,16 @@ export interface ElectionLogger {
 /** The parts that the rules of election work with. */
 export interface ElectionParts {
   readonly node: ElectionNode;
+  /** For the rounds of reads, which are messages of the log. */
+  readonly outbox: Outbox;
   readonly store: LogStore;
   readonly members: Members;
   readonly saved: SavedRegisters;
   readonly writeTimes: WriteTimes;
   readonly timing: ElectionTiming;
   readonly clock: Clock;
+  /** Ends the time without ticks that `Election.sleep` has allowed. */
+  readonly wakeTicks: () => void;
   /** From 0, below 1. */
   readonly random: () => number;
   /** A random name of this process of the node. */

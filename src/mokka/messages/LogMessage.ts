@@ -17,10 +17,12 @@ export type ReplicationMessage = LeaderMessage | AppendedMessage | AskReceiptsMe
 /** Messages of replication that a leader sends. */
 export type LeaderMessage = AppendMessage | ReadmitMessage | CommitMessage | ReceiptsMessage | NeededMessage;
 
-/** Other requests of a follower to its leader, and the answers. */
+/** Other requests between a follower and its leader, and the answers. */
 type RequestMessage =
   | ConfirmMessage
   | ConfirmedMessage
+  | AskTermMessage
+  | InTermMessage
   | AskLagsMessage
   | LagsMessage
   | TrimMessage
@@ -155,6 +157,8 @@ export interface AnswersMessage {
 export interface ConfirmMessage {
   readonly type: 'confirm';
   readonly id: number;
+  /** The follower's term, unless it has lost its disk. Since protocol 11. */
+  readonly votesInTerm?: number | undefined;
 }
 
 export interface ConfirmedMessage {
@@ -165,6 +169,23 @@ export interface ConfirmedMessage {
    * null.
    */
   readonly commitIndex: number | null;
+}
+
+/** A leader asks whether a follower is still in its term, for reads. Since protocol 11. */
+export interface AskTermMessage {
+  readonly type: 'askTerm';
+  readonly term: number;
+  /** These rounds and those of heartbeats are numbered together. */
+  readonly round: number;
+}
+
+/** The follower is still in that term. One that is not sends no answer. */
+export interface InTermMessage extends Omit<AskTermMessage, 'type'> {
+  readonly type: 'inTerm';
+  /** The name of the follower's process. */
+  readonly incarnation: string;
+  /** False from the loss of its disk until its readmission. */
+  readonly voter: boolean;
 }
 
 /** A follower asks how many entries each member lacks, for `status`. */

@@ -1,16 +1,19 @@
 /**
  * Protocol version 11, the latest. A forwarded push has its serial, and the answer repeats it. A follower reports the space on its
- * disk, and a leader that the copies of a trim do not fit.
+ * disk, and a leader that the copies of a trim do not fit. A read is confirmed without heartbeats.
  */
 import { z } from 'zod';
 import { ProtocolError } from '../../errors';
-import { messageCodec, number, type Codecs, type MessageCodec } from './fields';
+import { entryNumber, incarnation, messageCodec, number, type Codecs, type MessageCodec } from './fields';
 import {
   isWholeNumber,
   type AnswersMessage,
   type AppendedMessage,
+  type AskTermMessage,
+  type ConfirmMessage,
   type ForwardInOrderMessage,
   type ForwardMessage,
+  type InTermMessage,
   type OfCall,
   type TrimFailedMessage,
 } from './LogMessage';
@@ -88,6 +91,46 @@ const trimFailed = messageCodec({
   fromWire: (wire) => ({ type: 'trimFailed', logNumber: wire[1], floor: wire[2], missingBytes: wire[3] }),
 });
 
+const CONFIRM = VERSION_10.confirm.tag;
+
+/** As in version 7, with the follower's term or null. */
+const confirm = messageCodec({
+  tag: CONFIRM,
+  schema: z.tuple([z.literal(CONFIRM), number, entryNumber.nullable()]),
+  toWire: (message: ConfirmMessage) => [CONFIRM, message.id, message.votesInTerm ?? null],
+  fromWire: (wire) => ({ type: 'confirm', id: wire[1], votesInTerm: wire[2] ?? undefined }),
+});
+
+const ASK_TERM = 21;
+
+const askTerm = messageCodec({
+  tag: ASK_TERM,
+  schema: z.tuple([z.literal(ASK_TERM), entryNumber, number]),
+  toWire: (message: AskTermMessage) => [ASK_TERM, message.term, message.round],
+  fromWire: (wire) => ({ type: 'askTerm', term: wire[1], round: wire[2] }),
+});
+
+const IN_TERM = 22;
+
+const inTerm = messageCodec({
+  tag: IN_TERM,
+  schema: z.tuple([z.literal(IN_TERM), entryNumber, number, incarnation, z.boolean()]),
+  toWire: (message: InTermMessage) => [
+    IN_TERM,
+    message.term,
+    message.round,
+    message.incarnation,
+    message.voter,
+  ],
+  fromWire: (wire) => ({
+    type: 'inTerm',
+    term: wire[1],
+    round: wire[2],
+    incarnation: wire[3],
+    voter: wire[4],
+  }),
+});
+
 export const VERSION_11 = {
   ...VERSION_10,
   forward,
@@ -95,4 +138,7 @@ export const VERSION_11 = {
   answers,
   appended,
   trimFailed,
+  confirm,
+  askTerm,
+  inTerm,
 } satisfies Codecs;

@@ -5,7 +5,8 @@ import type { NodeContext } from '../context';
 import type { Entry } from '../../entry/Entry';
 import type { ReadableLog } from '../log/LocalLog';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import type { LeadershipProof } from '../pushes/LeaderPushes';
+import type { Asker, Election } from '../election/Election';
+import type { ConfirmMessage } from '../messages/LogMessage';
 
 interface WaitingRead {
   readonly logNumber: number;
@@ -38,7 +39,7 @@ export class ConfirmedReads {
     private readonly context: NodeContext,
     private readonly replicatedLog: Pick<ReplicatedLog, 'term' | 'agreedLeader' | 'leads' | 'readIndex'>,
     private readonly log: Pick<ReadableLog, 'commitIndex' | 'committedLog' | 'floor'>,
-    private readonly leadership: LeadershipProof,
+    private readonly election: Pick<Election, 'confirmLeadership' | 'votesInTerm'>,
   ) {}
 
   /** The committed log with this number, or null when there is none. @throws TrimmedError */
@@ -67,11 +68,20 @@ export class ConfirmedReads {
     });
   }
 
+  /** A follower asks this node for a confirmation. */
+  asked(peer: string, { id, votesInTerm }: ConfirmMessage): void {
+    const { outbox } = this.context;
+    this.confirm((commitIndex) => outbox.send(peer, { type: 'confirmed', id, commitIndex }), {
+      peer,
+      votesInTerm,
+    });
+  }
+
   /** The leader's half of a read: calls `done` with its commitIndex once a quorum has confirmed that it still leads, else with null. */
-  confirm(done: (commitIndex: number | null) => void): void {
+  private confirm(done: (commitIndex: number | null) => void, asker?: Asker): void {
     const { readIndex } = this.replicatedLog;
     if (readIndex === null) done(null);
-    else this.leadership.confirmLeadership((leads) => done(leads ? readIndex : null));
+    else this.election.confirmLeadership((leads) => done(leads ? readIndex : null), asker);
   }
 
   /** The leader answered a request with its commitIndex; null: it could not confirm that it leads. */
@@ -153,8 +163,9 @@ export class ConfirmedReads {
     this.sentInTerm = term;
     if (this.unsent.length > 0) this.inFlight.push({ id, term, reads: this.unsent });
     this.unsent = [];
-    if (agreedLeader !== null) this.context.outbox.send(agreedLeader, { type: 'confirm', id });
-    else this.confirm((commitIndex) => this.answered(id, commitIndex));
+    if (agreedLeader === null) this.confirm((commitIndex) => this.answered(id, commitIndex));
+    else
+      this.context.outbox.send(agreedLeader, { type: 'confirm', id, votesInTerm: this.election.votesInTerm });
   }
 
   /**

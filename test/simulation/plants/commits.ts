@@ -3,15 +3,14 @@ import { localLogOf, plantField, plantInContacts } from './inside';
 
 export const confirmRoundInFlight: Plant = {
   name: 'confirm-round-under-way',
-  story:
-    'A read is confirmed by a round of heartbeats that began before it was asked (Raft dissertation, 6.4).',
+  story: 'A read is confirmed by a round that began before it was asked (Raft dissertation, 6.4).',
   scenario: 'round-under-way',
   onStart(mokka) {
     plantInContacts(mokka, (contact) => {
       const confirm = contact.confirm.bind(contact);
-      contact.confirm = (done) => {
+      contact.confirm = (done, asker) => {
         contact['lastRound']--;
-        const wantsRound = confirm(done);
+        const wantsRound = confirm(done, asker);
         contact['lastRound']++;
         return wantsRound;
       };

@@ -22,7 +22,6 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'removed-member-counts': 10_027,
   'wiped-member-allows-change': 10_119,
   'late-confirmation-dropped': 10_000,
-  'early-confirmation-counts': 30,
   'readmit-under-older-register': 10_196,
   'message-of-later-release': 50,
   'double-vote': 25,

@@ -1,4 +1,4 @@
-import type { LeaderContact } from '../../../src/mokka/election/Leadership';
+import type { LeaderContact } from '../../../src/mokka/election/LeaderContact';
 import type { LocalLog } from '../../../src/mokka/log/LocalLog';
 import type { ReplicationMessage } from '../../../src/mokka/messages/LogMessage';
 import type { Leader } from '../../../src/mokka/replication/Leader';

@@ -147,6 +147,7 @@ export const lateConfirmationDropped: Plant = {
 export const earlyConfirmationCounts: Plant = {
   name: 'early-confirmation-counts',
   story: 'A late confirmation also answers the reads that began after its question was sent.',
+  scenario: 'late-confirmation',
   onStart(mokka) {
     const reads = mokka['reads'];
     const answered = reads.answered.bind(reads);

@@ -116,8 +116,8 @@ export const nonVotersConfirm: Plant = {
   scenario: 'stale-miss',
   onStart(mokka) {
     plantInContacts(mokka, (contact) => {
-      contact['quorumValue'] = (value) =>
-        quorumValue(contact['voters'], asVoters(contact['peers']), value, Infinity);
+      contact['votersAt'] = (round) =>
+        [...contact['peers']].filter(([, heard]) => heard.round >= round).map(([peer]) => peer);
     });
   },
 };

@@ -1,6 +1,7 @@
 import type { Plant } from '../simulator/Plant';
 import * as commits from './commits';
 import * as conditions from './conditions';
+import * as confirmations from './confirmations';
 import * as election from './election';
 import * as idle from './idle';
 import * as lists from './lists';
@@ -23,6 +24,7 @@ export const plants: ReadonlyMap<string, Plant> = new Map(
     lists,
     commits,
     conditions,
+    confirmations,
     members,
     registers,
     store,

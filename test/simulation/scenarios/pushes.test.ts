@@ -107,7 +107,7 @@ describe('pushes and gets', () => {
     }));
 
   test('a restarted node takes no confirmation that its earlier process asked for (dissertation 6.4)', () =>
-    story(3, (it) => {
+    story(5, (it) => {
       const leader = it.leader();
       const [reader = 0] = it.followers();
       it.push(leader);
@@ -115,7 +115,7 @@ describe('pushes and gets', () => {
       it.wait(1000);
       let slow = true;
       it.intercept((from, to, words) => {
-        if (slow && to === leader && words.startsWith('HEARD')) return [250];
+        if (slow && to === leader && /^(HEARD|inTerm)/.test(words)) return [250];
         // The reader does not learn of the entry at position 3.
         return from === leader && to === reader && / 3@\d/.test(words) ? [] : null;
       });

@@ -32,7 +32,18 @@ import {
   writesDuringTrim,
 } from './pairs';
 import { lateWords, standingFence, wipedVoter } from './readmissions';
-import { lateAnswers, roundInFlight, staleMiss } from './reads';
+import {
+  askedFollowerFails,
+  lateAnswers,
+  lateConfirmation,
+  lateRequest,
+  learnerAsks,
+  minorityReads,
+  oldLeaderAsks,
+  roundInFlight,
+  staleMiss,
+  wipedAsker,
+} from './reads';
 import { conflictsInSequence, lostForward, refusedInSequence, repeatedLoad } from './sequences';
 import { getsOutOfFullDisks, oneSmallPair, otherFilesFillDisks, SMALL_DISKS } from './smallDisks';
 import { story, type Scenario, type ScenarioOptions } from '../Scenario';
@@ -54,6 +65,13 @@ const stories = {
   'stale-miss': { size: 3, play: staleMiss },
   'late-answers': { size: 3, play: lateAnswers },
   'round-under-way': { size: 3, play: roundInFlight },
+  'wiped-asker': { size: 3, play: wipedAsker },
+  'learner-asks': { size: 3, spares: 1, play: learnerAsks },
+  'minority-reads': { size: 5, play: minorityReads },
+  'late-confirmation': { size: 3, play: lateConfirmation },
+  'late-request': { size: 3, play: lateRequest },
+  'old-leader-asks': { size: 3, play: oldLeaderAsks },
+  'asked-follower-fails': { size: 3, play: askedFollowerFails },
   'judged-by-a-lost-tail': { size: 3, play: judgedByALostTail },
   'judged-by-an-old-leader': { size: 3, play: judgedByAnOldLeader },
   'late-answer-after-own-log': { size: 3, play: lateAnswerAfterOwnLog },

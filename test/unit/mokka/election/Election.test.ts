@@ -87,11 +87,13 @@ beforeEach(() => {
   writeTimes = new WriteTimes(TIMEOUT / 2);
   election = new Election({
     node,
+    outbox: { send: silent, supports: () => true },
     store,
     ...electorateOf(node, store),
     writeTimes,
     timing: { heartbeat: HEARTBEAT, electionTimeout: TIMEOUT },
     clock: { now: () => now },
+    wakeTicks: silent,
     random: () => 0,
     incarnation: '0'.repeat(16),
     firstPreVoteRound: 0,

@@ -1,4 +1,4 @@
-import { LeaderContact } from '../../../../src/mokka/election/Leadership';
+import { LeaderContact } from '../../../../src/mokka/election/LeaderContact';
 import { votersOf } from '../replication/votersOf';
 
 const [first, second] = ['process 1', 'process 2'];
@@ -127,4 +127,34 @@ test('a confirmation counts no round that was in flight when it was requested (d
   leader.beginRound();
   leader.heard('b', { incarnation: first, voter: true, round: 2 }, 2);
   expect(asked.confirmed).toBe(true);
+});
+
+describe('a follower that asks for a confirmation', () => {
+  const answer = { incarnation: first, voter: true, round: 1 };
+
+  test('makes a quorum of three with the leader, without a round', () => {
+    const done = jest.fn();
+    expect(contact(0).confirm(done, 'b')).toBe(false);
+    expect(done.mock.calls).toEqual([[true]]);
+  });
+
+  test('does not count if it is a learner', () => {
+    const done = jest.fn();
+    const leader = new LeaderContact({ quorum: 2, isVoter: (peer) => peer !== 'learner' }, 0);
+    expect(leader.confirm(done, 'learner')).toBe(true);
+    expect(done).not.toHaveBeenCalled();
+  });
+
+  test('counts once among five, and only for its own request', () => {
+    const leader = new LeaderContact(votersOf(['b', 'c', 'd', 'e']), 0);
+    const confirmed: string[] = [];
+    leader.confirm(() => confirmed.push('own'));
+    leader.confirm(() => confirmed.push('of b'), 'b');
+    leader.confirm(() => confirmed.push('of c'), 'c');
+    leader.beginRound();
+    leader.heard('b', answer, 1);
+    expect(confirmed).toEqual(['of c']);
+    leader.heard('d', answer, 2);
+    expect(confirmed).toEqual(['of c', 'own', 'of b']);
+  });
 });

@@ -1,4 +1,5 @@
 import { IDLE_AFTER_MS } from '../../../../src/limits/election';
+import type { Outbox } from '../../../../src/mokka/context';
 import { Leadership } from '../../../../src/mokka/election/Leadership';
 import { PacketType } from '../../../../src/mokka/messages/ElectionPacket';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
@@ -42,20 +43,58 @@ test('a heartbeat goes to all, and the next one a heartbeat after the last', () 
   expect(node.sent.map(({ to }) => to)).toEqual(['a', 'z', 'a', 'z']);
 });
 
-test('a confirmation begins a round at once; one that comes meanwhile begins the next as soon as it may', () => {
-  const confirmed: string[] = [];
-  leadership.confirm((leads) => confirmed.push(`first ${leads}`), NOW);
-  expect(rounds()).toEqual([1, 2]);
-  leadership.confirm((leads) => confirmed.push(`second ${leads}`), NOW);
-  expect(rounds()).toEqual([1, 2]);
-  answered('a', 1);
-  expect(confirmed).toEqual([]);
-  expect(rounds()).toEqual([1, 2, 3]);
-  answered('a', 2);
-  expect(confirmed).toEqual(['first true']);
-  answered('a', 3);
-  expect(confirmed).toEqual(['first true', 'second true']);
-  expect(rounds()).toEqual([1, 2, 3]);
+describe('a confirmation', () => {
+  let asked: string[];
+  let confirmed: string[];
+  let isEarlierRelease: boolean;
+  const confirm = (name: string): void =>
+    leadership.confirm((leads) => confirmed.push(`${name} ${leads}`), null, NOW);
+
+  beforeEach(() => {
+    [asked, confirmed, isEarlierRelease] = [[], [], false];
+    const outbox: Outbox = {
+      send: (to, message) => message.type === 'askTerm' && asked.push(`${to} ${message.round}`),
+      supports: () => !isEarlierRelease,
+    };
+    leadership = new Leadership({ ...partsOf(node, new MemoryLogStore()), outbox }, NOW);
+    leadership.sendHeartbeats(NOW);
+    answered('z', 1);
+    answered('a', 1);
+  });
+
+  test('asks the follower that answered first; one that comes meanwhile begins the next round after the answer', () => {
+    confirm('first');
+    confirm('second');
+    expect(asked).toEqual(['z 2']);
+    answered('z', 2);
+    expect([confirmed, asked]).toEqual([['first true'], ['z 2', 'z 3']]);
+    answered('z', 3);
+    expect([confirmed, asked]).toEqual([
+      ['first true', 'second true'],
+      ['z 2', 'z 3'],
+    ]);
+    expect(rounds()).toEqual([1]);
+  });
+
+  test('that waits for a whole tick asks all followers, once; the next one asks the follower that answered', () => {
+    confirm('first');
+    const counts = [1, 2, 3].map((ms) => {
+      leadership.tick(NOW + ms);
+      return asked.length;
+    });
+    expect(counts).toEqual([1, 3, 3]);
+    answered('a', 3);
+    confirm('second');
+    expect([confirmed, asked]).toEqual([['first true'], ['z 2', 'a 3', 'z 3', 'a 4']]);
+  });
+
+  test('sends heartbeats if the follower to ask runs an earlier release', () => {
+    isEarlierRelease = true;
+    confirm('first');
+    expect([rounds(), asked]).toEqual([[1, 2], []]);
+    answered('a', 2);
+    expect(confirmed).toEqual(['first true']);
+  });
 });
 
 test.each([
@@ -71,5 +110,5 @@ test.each([
   answered('z', 1, answer);
   leadership.sendHeartbeats(NOW + idleMs);
   expect(node.sent.at(-1)?.data).toEqual({ round: 2, pauseMs });
-  expect(leadership.heartbeatDueAt).toBe(NOW + idleMs + HEARTBEAT + (pauseMs ?? 0));
+  expect(leadership.tickDueAt).toBe(NOW + idleMs + HEARTBEAT + (pauseMs ?? 0));
 });

@@ -80,11 +80,13 @@ export function electorateOf(
 export function partsOf(node: ElectionNode, store: MemoryLogStore): ElectionParts {
   return {
     node,
+    outbox: { send: silent, supports: () => true },
     store,
     ...electorateOf(node, store),
     writeTimes: new WriteTimes(TIMEOUT / 2),
     timing: { heartbeat: HEARTBEAT, electionTimeout: TIMEOUT },
     clock: { now: () => NOW },
+    wakeTicks: silent,
     random: () => 0,
     incarnation: INCARNATION,
     firstPreVoteRound: 0,

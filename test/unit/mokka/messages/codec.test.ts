@@ -143,7 +143,19 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
       { maxLength: 5 },
     ),
   }),
-  fc.record({ type: fc.constant('confirm' as const), id: number }),
+  fc.record({
+    type: fc.constant('confirm' as const),
+    id: number,
+    votesInTerm: fc.option(entryNumber, { nil: undefined }),
+  }),
+  fc.record({ type: fc.constant('askTerm' as const), term: entryNumber, round: number }),
+  fc.record({
+    type: fc.constant('inTerm' as const),
+    term: entryNumber,
+    round: number,
+    incarnation: session,
+    voter: fc.boolean(),
+  }),
   fc.record({ type: fc.constant('askLags' as const), id: number }),
   fc.record({
     type: fc.constant('lags' as const),

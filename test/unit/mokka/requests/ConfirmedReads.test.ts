@@ -17,7 +17,7 @@ function follower() {
     }),
     { term: 1, agreedLeader: 'leader', leads: false, readIndex: null },
     { commitIndex: COMMITTED, floor: GENESIS, committedLog: () => null },
-    { confirmLeadership: () => undefined },
+    { confirmLeadership: () => undefined, votesInTerm: 1 },
   );
   return {
     questions,
@@ -74,13 +74,13 @@ describe('a node that is to confirm its commitIndex', () => {
   function confirming(readIndex: number | null) {
     const log = { term: 1, agreedLeader: null, leads: true, readIndex };
     const confirmations: ((leads: boolean) => void)[] = [];
-    const done = jest.fn();
+    const done = jest.fn<undefined, [number | null]>();
     new ConfirmedReads(
-      contextWith(),
+      contextWith({ send: (_to, message) => message.type === 'confirmed' && done(message.commitIndex) }),
       log,
       { commitIndex: COMMITTED, floor: GENESIS, committedLog: () => null },
-      { confirmLeadership: (confirm) => confirmations.push(confirm) },
-    ).confirm(done);
+      { confirmLeadership: (confirm) => confirmations.push(confirm), votesInTerm: 1 },
+    ).asked('follower', { type: 'confirm', id: 1 });
     return { log, confirmations, done };
   }
 
