@@ -1,6 +1,7 @@
 import type { Receipts } from './entry/Receipts';
 import type { Entry, LogEntry, PairWrite } from './entry/Entry';
 import type { LogPoint } from './entry/LogPoint';
+import type { RequestError } from './errors';
 
 /**
  * Whether a node counts in its cluster (docs/architecture.md, Words):
@@ -363,6 +364,20 @@ export interface PairPage {
   readonly index: number;
 }
 
+/** The pairs of some keys. */
+export interface PairsOfKeys {
+  /** For each key its pair, null if it has none, or why the key is refused. After 1 MiB the list ends early, but it has the first key. */
+  readonly results: readonly (Pair | null | RequestError)[];
+  /** As in {@link PairPage}. */
+  readonly index: number;
+}
+
+/** The reads of pairs at a node. */
+export interface NodePairs extends PairReader {
+  /** Reads all keys as of one index. */
+  getMany(keys: readonly string[]): Promise<PairsOfKeys>;
+}
+
 /**
  * Linearizable reads of pairs. They fail with BAD_ARGUMENT, TOO_LARGE, NO_LEADER, BUSY, NODE_UNREACHABLE or HISTORIES_DIFFER, and
  * never with TRIMMED.
@@ -518,7 +533,7 @@ export interface ServedNode extends ClusterNode {
   /** Missing in a program's own node: its members cannot be shown or changed over HTTP. */
   readonly memberApi?: MemberApi;
   /** @internal Missing in a program's own node: it has no pairs, and would store a put as a plain append. */
-  readonly pairs?: PairReader;
+  readonly pairs?: NodePairs;
   /** @internal Missing in a program's own node: it does not apply `Prefer: ordered`. */
   readonly orderedApi?: OrderedPushes & { readonly leads: boolean };
 }

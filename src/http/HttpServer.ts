@@ -218,7 +218,8 @@ export class HttpServer {
 
   private kindOf({ scope }: RouteMatch['route'], { method }: HttpExchange['incoming']): ActiveRequests {
     const { changes, reads, withoutToken } = this.active;
-    return scope === null ? withoutToken : method === 'GET' || method === 'HEAD' ? reads : changes;
+    if (scope === null) return withoutToken;
+    return scope === 'read' || method === 'GET' || method === 'HEAD' ? reads : changes;
   }
 
   /** Counts a request until its answer is sent, or its client is gone. @throws RequestError BUSY, NODE_UNREACHABLE */

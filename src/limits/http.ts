@@ -32,7 +32,7 @@ export const HTTP_PIPELINED_MAX = 32;
 export const HTTP_BODY_BYTES_MAX = 2 * MiB;
 
 /**
- * Fields, items and brackets in one body or line. A valid one has at most eight fields. Parsed, each takes up to a hundred times
+ * Fields, items and brackets in one body or line. A valid one has at most eight fields, or a thousand keys. Parsed, each takes up to a hundred times
  * its length in memory.
  */
 export const JSON_PARTS_MAX = 4096;

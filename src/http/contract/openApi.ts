@@ -21,6 +21,8 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   MinimalAnswerLine: schemas.minimalLineSchema,
   Pair: schemas.pairSchema,
   PairPage: schemas.pairPageSchema,
+  PairKeys: schemas.pairKeysSchema,
+  PairResults: schemas.pairResultsSchema,
   NewValue: schemas.putSchema,
   Trim: schemas.trimSchema,
   Trimmed: schemas.trimmedSchema,

@@ -85,6 +85,36 @@ export const pairPageSchema = z
   })
   .describe('Pairs, sorted by the UTF-8 bytes of their keys: at most `limit` pairs, and at most 1 MiB.');
 
+export const pairKeysSchema = z
+  .strictObject({
+    keys: z
+      .array(z.string('must be a string'), 'must be a list of strings: send {"keys":["a","b"]}')
+      .max(LIST_ENTRIES_MAX, `must have at most ${LIST_ENTRIES_MAX} keys: send several requests`),
+  })
+  .describe('The keys whose pairs are read.');
+
+export const pairResultsSchema = z
+  .object({
+    results: z
+      .array(
+        z.union([
+          pairSchema,
+          z.null(),
+          z.object({ error: z.object({ code: z.string(), message: z.string() }) }),
+        ]),
+      )
+      .describe('for each key, in their order: its pair, null if it has none, or why the key is refused'),
+    next: z
+      .int()
+      .min(1)
+      .nullable()
+      .describe(
+        'the position, from 0, of the first key that was not read: send the rest again; null: all were read',
+      ),
+    index: z.int().min(0).describe('the results show the pairs as they were after the log with this index'),
+  })
+  .describe('The pairs of the first keys: at most 1 MiB, but at least one result.');
+
 export const trimSchema = z
   .strictObject({ index: z.int().min(1).describe('index of the last log to remove') })
   .describe('How far to trim the log.');

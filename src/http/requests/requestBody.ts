@@ -89,13 +89,22 @@ export function notJson(text: string, reason: string): RequestError {
   );
 }
 
-/** Parses JSON and checks it with a schema. @throws RequestError BAD_ARGUMENT */
-export function parseBody<Schema extends z.ZodType>(text: string, schema: Schema): z.output<Schema> {
+const FLAT_OBJECT =
+  'send one flat object, whose value is a string (encode an object as JSON text, and binary data as base64)';
+
+/**
+ * Parses JSON and checks it with a schema.
+ *
+ * @param advice for JSON with too many parts
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function parseBody<Schema extends z.ZodType>(
+  text: string,
+  schema: Schema,
+  advice = FLAT_OBJECT,
+): z.output<Schema> {
   if (hasTooManyParts(text))
-    throw notJson(
-      text,
-      `this has more than ${JSON_PARTS_MAX} fields, items or brackets: send one flat object, whose value is a string (encode an object as JSON text, and binary data as base64)`,
-    );
+    throw notJson(text, `this has more than ${JSON_PARTS_MAX} fields, items or brackets: ${advice}`);
   let content: unknown;
   try {
     content = JSON.parse(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text);

@@ -1,22 +1,25 @@
-import type { PairPage, PairReader } from '../../api';
+import type { NodePairs, PairPage } from '../../api';
 import { RequestError } from '../../errors';
+import { LIST_ENTRIES_MAX } from '../../limits';
 import { HTTP_PAGE_DEFAULT } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
-import { JSON_TYPE, tagsOf } from '../answers/jsonAnswer';
+import { JSON_TYPE, NOT_STORED, tagsOf } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
 import type { Route, RouteContext } from '../contract/Route';
 import {
   noQuerySchema,
+  pairKeysSchema,
   pairPageSchema,
   pairPathSchema,
   pairQuerySchema,
+  pairResultsSchema,
   pairSchema,
   putSchema,
 } from '../contract/schemas';
 import { keyOptionsIn, requireEncoded } from '../requests/keyOptions';
 import { refuseIgnored } from '../requests/pushHeaders';
-import { checked, parseBody, requireJson } from '../requests/requestBody';
-import { found } from './keyRoutes';
+import { checked, parseBody, readBody, requireJson } from '../requests/requestBody';
+import { roleHeader } from './roleHeader';
 import { appendOne, STORED, WRITE_HEADERS } from './writeRoutes';
 
 const ONE_PAIR = {
@@ -33,6 +36,13 @@ const WRITE = {
   answers: { 201: STORED },
 } as const;
 
+const FOUND = { ...NOT_STORED, 'content-type': JSON_TYPE, 'mokka-read-keys': String(LIST_ENTRIES_MAX) };
+
+const READ_HEADERS = {
+  'Mokka-Read-Keys': 'the node has POST /v1/read, which takes this many keys',
+  'Mokka-Role': 'leader or follower; the leader has a read confirmed soonest',
+};
+
 /** `GET /v1/kv?keyPrefix=config/`. */
 const listRoute: Route = {
   method: 'get',
@@ -41,7 +51,9 @@ const listRoute: Route = {
   scope: 'read',
   summary: 'A page of pairs, sorted by key, and confirmed by a quorum.',
   querySchema: pairQuerySchema,
-  answers: { 200: { description: 'A page of pairs', content: { [JSON_TYPE]: pairPageSchema } } },
+  answers: {
+    200: { description: 'A page of pairs', headers: READ_HEADERS, content: { [JSON_TYPE]: pairPageSchema } },
+  },
   serve: (exchange, context) => {
     const { after, limit = HTTP_PAGE_DEFAULT } = checked(exchange.query, pairQuerySchema);
     requireEncoded(exchange.incoming.url);
@@ -61,13 +73,46 @@ const getRoute: Route = {
   operationId: 'getPair',
   scope: 'read',
   summary: 'The pair of a key. A quorum confirms it, and also a 404 with the code NOT_FOUND.',
-  answers: { 200: { description: 'The pair', content: { [JSON_TYPE]: pairSchema } } },
+  answers: { 200: { description: 'The pair', headers: READ_HEADERS, content: { [JSON_TYPE]: pairSchema } } },
   serve: (exchange, context) => {
     const key = keyIn(exchange);
     return respond(exchange, context, async (pairs) => {
       const pair = await pairs.get(key);
       if (pair === null) throw new RequestError('NOT_FOUND', 'there is no pair with this key');
       return pair;
+    });
+  },
+};
+
+/** `POST /v1/read`. It changes nothing, but a thousand keys fit into no URL. */
+const readRoute: Route = {
+  method: 'post',
+  path: '/v1/read',
+  operationId: 'readPairs',
+  scope: 'read',
+  summary: 'The pairs of many keys, as of one index, and confirmed by a quorum.',
+  querySchema: noQuerySchema,
+  body: { [JSON_TYPE]: pairKeysSchema },
+  answers: {
+    200: {
+      description: 'A result for each key',
+      headers: READ_HEADERS,
+      content: { [JSON_TYPE]: pairResultsSchema },
+    },
+  },
+  serve: async (exchange, context) => {
+    requireJson(exchange, '{"keys":["a","b"]}');
+    const body = await readBody(exchange, context.bytes);
+    const { keys } = parseBody(body, pairKeysSchema, `send at most ${LIST_ENTRIES_MAX} keys`);
+    return respond(exchange, context, async (pairs) => {
+      const { results, index } = await pairs.getMany(keys);
+      return {
+        results: results.map((each) =>
+          each instanceof RequestError ? { error: { code: each.code, message: each.message } } : each,
+        ),
+        next: results.length < keys.length ? results.length : null,
+        index,
+      };
     });
   },
 };
@@ -114,30 +159,33 @@ const deleteRoute: Route = {
 };
 
 /** Reads, puts and deletes pairs. */
-export const pairRoutes: readonly Route[] = [listRoute, getRoute, putRoute, deleteRoute];
+export const pairRoutes: readonly Route[] = [listRoute, getRoute, readRoute, putRoute, deleteRoute];
 
 function keyIn({ incoming, path }: HttpExchange): string {
   requireEncoded(incoming.url);
   return checked(path, pairPathSchema).key;
 }
 
-/** A key sorts before all others that begin with it. */
-async function pageOfKey(reader: PairReader, key: string): Promise<PairPage> {
-  const { pairs, index } = await reader.page({ keyPrefix: key, limit: 1 });
-  return { pairs: pairs.filter((pair) => pair.key === key), next: null, index };
+async function pageOfKey(pairs: NodePairs, key: string): Promise<PairPage> {
+  const { results, index } = await pairs.getMany([key]);
+  const [pair = null] = results;
+  if (pair instanceof RequestError) throw pair;
+  return { pairs: pair === null ? [] : [pair], next: null, index };
 }
 
 function respond(
   exchange: HttpExchange,
-  { node: { pairs }, readBytes }: RouteContext,
-  read: (pairs: PairReader) => Promise<object>,
+  { node, readBytes }: RouteContext,
+  read: (pairs: NodePairs) => Promise<object>,
 ): Promise<void> {
+  const { pairs } = node;
   if (pairs === undefined)
     throw new RequestError(
       'BAD_COMMAND',
       'this is a program’s own node, which has no pairs: use another node of the cluster',
     );
-  return respondWithinBudget(exchange, readBytes, async () =>
-    found(new JsonText().add(JSON.stringify(await read(pairs)))),
-  );
+  return respondWithinBudget(exchange, readBytes, async () => {
+    const body = new JsonText().add(JSON.stringify(await read(pairs)));
+    return { status: 200, headers: Object.assign(roleHeader(node), FOUND), body };
+  });
 }

@@ -1,4 +1,4 @@
-import type { Pair, PairPage, PairPageOptions, PairReader } from '../../api';
+import type { NodePairs, Pair, PairPage, PairPageOptions, PairsOfKeys } from '../../api';
 import { RecentMap } from '../../collections/RecentMap';
 import { entryPairs, keyBytes, type Entry } from '../../entry/Entry';
 import { invariant, RequestError } from '../../errors';
@@ -27,8 +27,17 @@ interface Selection {
   readonly index: number;
 }
 
+/** The first keys of a read of many, before their values are read. */
+interface Located {
+  /** For each key where its pair is, null if it has none, or its refusal. */
+  readonly found: (PairLocation | null | RequestError)[];
+  readonly locations: readonly PairLocation[];
+  readonly bytes: number;
+  readonly index: number;
+}
+
 /** Linearizable reads of pairs. The index of this node locates them, and their values are read from its log. */
-export class PairReads implements PairReader {
+export class PairReads implements NodePairs {
   /** Bytes of entries that were read since a read last waited for a turn of the event loop. */
   private readBytes = 0;
   /** The pairs that were read last, by the numbers of their puts. A committed put never changes. */
@@ -50,6 +59,25 @@ export class PairReads implements PairReader {
         return location === undefined ? null : this.pairAt(location);
       }),
     );
+  }
+
+  getMany(keys: readonly string[]): Promise<PairsOfKeys> {
+    const names = keys.map(nameOrRefusal);
+    return this.slots.withinReadLimit(async () => {
+      for (;;) {
+        const { found, locations, bytes, index } = await this.whenComplete(() => this.locate(names));
+        const read = (): Promise<Pair[]> => this.pairsAt(locations);
+        const isShort = locations.length <= 1 || bytes <= PAIR_TURN_BYTES_MAX;
+        const pairs = (await (isShort ? read() : this.slots.withinPageLimit(read))).values();
+        const results: PairsOfKeys['results'][number][] = [];
+        for (const each of found) {
+          const result = each === null || each instanceof RequestError ? each : pairs.next().value;
+          if (result === undefined) break;
+          results.push(result);
+        }
+        if (results.length > 0 || keys.length === 0) return { results, index };
+      }
+    });
   }
 
   async page(options: PairPageOptions = {}): Promise<PairPage> {
@@ -90,6 +118,23 @@ export class PairReads implements PairReader {
       'BUSY',
       'this node is still reading its pairs from the log: try again, here or at another node',
     );
+  }
+
+  private locate(names: readonly (string | RequestError)[]): Located {
+    const { pairs, localLog } = this.log;
+    const found: Located['found'] = [];
+    const locations: PairLocation[] = [];
+    let bytes = 0;
+    for (const name of names) {
+      const location = typeof name === 'string' ? pairs.index.get(name) : undefined;
+      if (location !== undefined) {
+        if (locations.length > 0 && bytes + location.bytes > LIST_BYTES_MAX) break;
+        bytes += location.bytes;
+        locations.push(location);
+      }
+      found.push(typeof name === 'string' ? (location ?? null) : name);
+    }
+    return { found, locations, bytes, index: localLog.logNumberAt(pairs.indexedTo) };
   }
 
   private select(prefix: string, after: string, limit: number): Selection {
@@ -145,6 +190,15 @@ export class PairReads implements PairReader {
   private async turn(): Promise<void> {
     await this.logs.turn();
     this.readBytes = 0;
+  }
+}
+
+function nameOrRefusal(key: string): string | RequestError {
+  try {
+    return nameOf(keyBytes(key));
+  } catch (thrown) {
+    if (thrown instanceof RequestError) return thrown;
+    throw thrown;
   }
 }
 
