@@ -39,18 +39,21 @@ import { BusyNodes } from './nodes/BusyNodes';
 import { Endpoints } from './nodes/Endpoints';
 import { NodeRequests } from './nodes/NodeRequests';
 import type { Codec, Pairs } from './pairContract';
+import { GetQueue } from './pairs/GetQueue';
 import { PairClient } from './pairs/PairClient';
 import { historyIn } from './reads/LogPages';
 import { followLogs, readPage, scanLogs } from './reads/readers';
 import { transportOf } from './transports/TransportChoice';
 
 /**
- * The key of a client's only private member. A subclass may have members of any name, so this one has none. A field with `#`
+ * The keys of a client's private members. A subclass may have members of any name, so these have none. A field with `#`
  * would fail in a client that is wrapped in a Proxy.
  *
  * @internal
  */
 export const CALLS = Symbol('calls');
+/** @internal */
+export const GETS = Symbol('gets');
 
 declare global {
   /** The library of ES2022 lacks this symbol. The declaration merges with those of later libraries, and of Node.js. */
@@ -82,6 +85,8 @@ const busyNodes = new BusyNodes();
 export class LogClient {
   /** @internal */
   private readonly [CALLS]: ClientCalls;
+  /** @internal */
+  private readonly [GETS]: GetQueue;
 
   /** @throws RequestError BAD_ARGUMENT */
   constructor(options: ConnectArguments);
@@ -113,6 +118,7 @@ export class LogClient {
       session,
       isStrict: requests !== undefined,
     });
+    this[GETS] = new GetQueue(this[CALLS]);
   }
 
   /**
@@ -261,7 +267,7 @@ export class LogClient {
   kv(prefix?: string): Pairs;
   kv<Value>(prefix: string, codec: Codec<Value>): Pairs<Value>;
   kv(prefix = '', codec?: Codec<unknown>): Pairs<unknown> {
-    return new PairClient(this[CALLS], prefix, codec);
+    return new PairClient(this[CALLS], this[GETS], prefix, codec);
   }
 
   /**

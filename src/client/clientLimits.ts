@@ -87,6 +87,22 @@ export const CLIENT_ANSWER_LENGTH_MAX = 8 * 1024 * 1024;
 export const CLIENT_BATCH_LOGS_MAX = 4096;
 export const CLIENT_BATCH_LENGTH_MAX = 512 * 1024;
 
+/**
+ * Requests for gets that are in flight at once, at a node that lets gets share one. Further gets wait, and share the next. With four,
+ * that wait is a small part of a round trip, and one slow answer holds up no other get.
+ */
+export const CLIENT_GET_REQUESTS_MAX = 4;
+
+/** Characters of the keys in one such request; at least one key. With their escapes they stay below the 1 MiB that proxies allow. */
+export const CLIENT_GET_KEYS_LENGTH_MAX = 64 * 1024;
+
+/**
+ * After such a request has failed, this many gets are sent alone. The number doubles with each failure in a row. So a failover costs
+ * few requests, and so does a proxy that never passes one.
+ */
+export const CLIENT_GETS_ALONE_MIN = 16;
+export const CLIENT_GETS_ALONE_MAX = 65_536;
+
 /** How long a source is read without a turn of the event loop, ms. A request takes several turns. */
 export const CLIENT_READ_SOURCE_MS = 10;
 

@@ -11,10 +11,10 @@ import type {
 import { LogClient } from '../../client';
 import { contentOf } from '../../client/answers/answers';
 import type { Shape } from '../../client/answers/shapes';
-import { CALLS } from '../../client/LogClient';
+import { CALLS, GETS } from '../../client/LogClient';
 import { Deadline } from '../../client/nodes/Deadline';
 import type { RequestContent } from '../../client/nodes/NodeRequests';
-import { PairPages, readPair } from '../../client/pairs/PairPages';
+import { PairPages } from '../../client/pairs/PairPages';
 import { REMOTE_DEADLINE_MS, REMOTE_RETRY_MS_MAX, TRIM_ANSWER_MS_MAX } from '../../limits';
 import type { ClusterStatus, CommandContext } from '../commands/Command';
 import { isMembers, isStatus } from './memberShapes';
@@ -64,7 +64,7 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
   };
 
   readonly pairs: PairReader = {
-    get: (key) => readPair(this.client[CALLS], key, { signal: this.signal }),
+    get: (key) => this.client[GETS].get(key, { signal: this.signal }),
     page: ({ keyPrefix, after, limit } = {}) =>
       new PairPages(this.client[CALLS], { keyPrefix }, { signal: this.signal }).read(after, limit),
   };

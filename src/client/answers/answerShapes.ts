@@ -2,6 +2,7 @@
 import type { LogEntry, LogHistory, LogPage, NodeInfo, PeerInfo, Trimmed } from '../contract';
 import type { Pair } from '../pairContract';
 import {
+  either,
   flag,
   listOf,
   nullable,
@@ -30,6 +31,11 @@ export interface PairPageAnswer {
   readonly pairs: readonly PairAnswer[];
   readonly next: string | null;
   readonly index: number;
+}
+
+/** For each of the first keys of a read: its pair, null, or its refusal. */
+interface PairResultsAnswer {
+  readonly results: readonly (PairAnswer | null | { readonly error: object })[];
 }
 
 const ENTRY: FieldShapes<LogEntry> = {
@@ -73,6 +79,13 @@ const isPair = objectOf<PairAnswer>({ key: text, value: text, index: whole, crea
 export const isPairPage = objectOf<PairPageAnswer>(
   { pairs: listOf(isPair), next: nullable(text), index: whole },
   ['pairs', 'next', 'index'],
+);
+
+const isRefusedKey = objectOf<{ error: object }>({ error: objectOf<object>({}) }, ['error']);
+
+export const isPairResults = objectOf<PairResultsAnswer>(
+  { results: listOf(nullable(either(isPair, isRefusedKey))) },
+  ['results'],
 );
 
 export const isTrimmed = objectOf<Trimmed>({ floor: whole }, ['floor']);

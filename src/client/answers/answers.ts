@@ -30,6 +30,8 @@ export interface NodeAnswer {
   readonly text: string;
   /** The since that the node sent. */
   readonly since: string | null;
+  /** The keys that the node takes in one read; 0: it makes no such offer. */
+  readonly readKeysMax?: number;
   /** The node's address, for messages. */
   readonly url: string;
   /** true: it is for the shell, which prints all fields. So none may be missing. */
@@ -47,7 +49,14 @@ export function answerOf(url: string, head: AnswerHead, text: string): NodeAnswe
   }
   // The head of a long poll with keep-alives leaves before its result is known. An error has its true status in its body.
   const late = head.header('mokka-keep-alive') === null ? null : /^\s*\{"type":.*?"status":(\d+)/.exec(text);
-  return { status: Number(late?.[1] ?? head.status), text, since: head.header('mokka-since'), url };
+  const readKeysMax = Number(head.header('mokka-read-keys'));
+  return {
+    status: Number(late?.[1] ?? head.status),
+    text,
+    since: head.header('mokka-since'),
+    readKeysMax,
+    url,
+  };
 }
 
 /** Retry-After has seconds, or a date by the server's clock. */

@@ -26,6 +26,10 @@ export function nullable<T>(shape: Shape<T>): Shape<T | null> {
   return (value, isStrict): value is T | null => value === null || shape(value, isStrict);
 }
 
+export function either<One, Other>(one: Shape<One>, other: Shape<Other>): Shape<One | Other> {
+  return (value, isStrict): value is One | Other => one(value, isStrict) || other(value, isStrict);
+}
+
 export function listOf<T>(shape: Shape<T>): Shape<readonly T[]> {
   return (value, isStrict): value is T[] =>
     Array.isArray(value) && value.every((each) => shape(each, isStrict));

@@ -70,6 +70,12 @@ export function askedKeyOf(given: unknown): string {
   return jsonText(given) ?? ownText(given) ?? textOf('key', given);
 }
 
+/** Checks a key that is read. @throws RequestError BAD_ARGUMENT */
+export function checkKey(key: string): void {
+  if (key === '' || /\p{Surrogate}/u.test(key))
+    throw badArgument('a key must not be empty or contain half a surrogate pair');
+}
+
 function jsonText(given: unknown): string | null {
   if (typeof given === 'string') return given;
   if (given instanceof String) return String(given);

@@ -39,7 +39,8 @@ export class ClientCalls {
   readonly appends: AppendQueue;
   readonly deadline: number;
   readonly isStrict: boolean;
-  private readonly slots: RequestSlots;
+  /** One for each request in flight, but for appends, streams and long polls. */
+  readonly slots: RequestSlots;
   private readonly pollStarts = new RequestSlots(CLIENT_POLL_STARTS_MAX);
   private lastSequence = 0;
   /** Calls of `append` and `appendMany` without a result. The latter limits its own logs. */
@@ -206,17 +207,20 @@ export class ClientCalls {
     return this.request({ path }, options, (answer) => contentOf(answer, shape));
   }
 
+  /** @param spentMs the part of the deadline that has passed already */
   async request<T>(
     content: RequestContent,
     { deadline: given = this.deadline, signal }: RequestOptions,
     read: (answer: NodeAnswer) => T,
+    spentMs = 0,
   ): Promise<T> {
     const { waitMs = 0 } = content;
     const ms = msOf(given) + waitMs;
     const deadline = new Deadline(ms, signal, this.gone);
+    if (spentMs > 0) deadline.restart(spentMs);
     // A long poll has a slot only for its start, or idle readers would hold up other calls. Nodes limit their number, as that of streams.
     let slots: RequestSlots | null = waitMs > 0 ? this.pollStarts : this.slots;
-    await slots.take(ms, signal);
+    await slots.take(ms - spentMs, signal);
     const release = (): void => {
       slots?.end();
       slots = null;

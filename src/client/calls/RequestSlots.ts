@@ -7,10 +7,14 @@ export class RequestSlots {
   private inFlight = 0;
   private readonly waiting = new Set<() => void>();
 
-  constructor(private readonly max: number) {}
+  constructor(readonly max: number) {}
 
   get isIdle(): boolean {
     return this.inFlight === 0;
+  }
+
+  get isFull(): boolean {
+    return this.inFlight >= this.max;
   }
 
   /**
@@ -20,7 +24,7 @@ export class RequestSlots {
    */
   async take(ms: number, signal: AbortSignal | undefined): Promise<void> {
     signal?.throwIfAborted();
-    if (this.inFlight < this.max) {
+    if (!this.isFull) {
       this.inFlight++;
       return;
     }
@@ -52,12 +56,20 @@ export class RequestSlots {
       };
       const late = (): void => {
         leave();
-        reject(new RequestError('BUSY', `no request in flight finished within ${ms} ms; nothing was sent`));
+        reject(noTurnWithin(ms));
       };
       const cancels = [onTimeout(ms, late), onAbort(signal, abort)];
       this.waiting.add(go);
     });
   }
+}
+
+/** The error of a call whose deadline has passed while all slots were taken. */
+export function noTurnWithin(ms: number): RequestError {
+  return new RequestError(
+    'BUSY',
+    `no request in flight finished within ${Math.round(ms)} ms; nothing was sent`,
+  );
 }
 
 /** The error of a call beyond CLIENT_WAITING_MAX. */

@@ -5,7 +5,8 @@ import type { LogEntry, RequestOptions } from '../contract';
 import type { Codec, Pair, PairChange, Pairs, PutOptions } from '../pairContract';
 import { interruptible } from '../reads/readers';
 import { describeCause } from '../transports/Transport';
-import { PairPages, readPair } from './PairPages';
+import type { GetQueue } from './GetQueue';
+import { PairPages } from './PairPages';
 import { PairWatch } from './PairWatch';
 
 type Changes = AsyncGenerator<PairChange<unknown>, void, undefined>;
@@ -15,6 +16,7 @@ export class PairClient implements Pairs<unknown> {
   /** @throws RequestError BAD_ARGUMENT */
   constructor(
     private readonly calls: ClientCalls,
+    private readonly gets: GetQueue,
     private readonly prefix: string,
     private readonly codec: Codec<unknown> | undefined,
   ) {
@@ -35,7 +37,7 @@ export class PairClient implements Pairs<unknown> {
 
   async get(key: string, options: RequestOptions = {}): Promise<Pair<unknown> | null> {
     this.calls.check('get', options);
-    const pair = await readPair(this.calls, this.wholeKey(key), options);
+    const pair = await this.gets.get(this.wholeKey(key), options);
     return pair && this.decode(pair);
   }
 

@@ -1,5 +1,5 @@
 import { contentOf, noAnswer } from '../answers/answers';
-import { isPairPage, type PairAnswer, type PairPageAnswer } from '../answers/answerShapes';
+import { isPairPage, type PairPageAnswer } from '../answers/answerShapes';
 import { explainPairRefusal } from '../answers/explainPairRefusal';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError } from '../clientErrors';
@@ -8,10 +8,7 @@ import type { KeyOptions, RequestOptions } from '../contract';
 import { KeyFilter } from '../reads/KeyFilter';
 import { LogPages } from '../reads/LogPages';
 
-/**
- * The pages of pairs of one call. They all come from the same cluster. Keys are sent in the query: in a path, `fetch` and proxies
- * would change keys like `..` and `a//b`.
- */
+/** The pages of pairs of one call. They all come from the same cluster. */
 export class PairPages {
   /** The logs of the same keys and cluster. */
   readonly logs: LogPages;
@@ -44,13 +41,4 @@ export class PairPages {
       throw thrown instanceof RequestError ? explainPairRefusal(thrown) : thrown;
     }
   }
-}
-
-/** Reads the pair of a whole key; null if there is none. */
-export async function readPair(
-  calls: ClientCalls,
-  key: string,
-  options: RequestOptions,
-): Promise<PairAnswer | null> {
-  return (await new PairPages(calls, { key }, options).read()).pairs[0] ?? null;
 }

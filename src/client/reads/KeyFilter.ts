@@ -1,4 +1,4 @@
-import { askedKeyOf } from '../arguments/checkArguments';
+import { askedKeyOf, checkKey } from '../arguments/checkArguments';
 import { badArgument, RequestError } from '../clientErrors';
 import type { KeyOptions, LogEntry } from '../contract';
 
@@ -20,8 +20,7 @@ export class KeyFilter {
       throw badArgument('give a key or a keyPrefix, not both');
     this.isPrefix = key === undefined;
     this.text = this.isPrefix && keyPrefix === undefined ? '' : askedKeyOf(this.isPrefix ? keyPrefix : key);
-    if ((!this.isPrefix && this.text === '') || /\p{Surrogate}/u.test(this.text))
-      throw badArgument('a key must not be empty or contain half a surrogate pair');
+    if (!this.isPrefix || this.text !== '') checkKey(this.text);
     const name = this.isPrefix ? 'keyPrefix' : 'key';
     this.query = this.text === '' ? '' : `&${name}=${encodeURIComponent(this.text)}`;
   }

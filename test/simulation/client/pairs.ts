@@ -8,7 +8,7 @@ import { codesOf, storing } from './writers';
 const PREFIX = 'pair/';
 const KEYS = ['1', '2', '3', '4', '5'];
 
-export const PAIR_ACTIVITIES: readonly Activity[] = [writeAtOnce, get, watch];
+export const PAIR_ACTIVITIES: readonly Activity[] = [writeAtOnce, getAtOnce, watch];
 
 /** So a few pairs fill several pages. */
 export function shortenPages(): Undo {
@@ -37,6 +37,17 @@ function write(program: Program): Promise<boolean> {
   return program.call(`put ${key} ${tag}`, options, expected, () =>
     storing(program, tag, client.kv(PREFIX).put(key, tag, options)),
   );
+}
+
+/** Waves of gets. Later ones begin while the requests of earlier ones are in flight. */
+async function getAtOnce(program: Program): Promise<void> {
+  const { random, process } = program;
+  const calls: Promise<boolean>[] = [];
+  for (let waves = random.between(1, 6); waves > 0; waves--) {
+    for (let gets = random.pick([1, 2, 6]); gets > 0; gets--) calls.push(get(program));
+    await process.sleep(random.between(0, program.world.profile.roundTrip));
+  }
+  await Promise.all(calls);
 }
 
 function get(program: Program): Promise<boolean> {

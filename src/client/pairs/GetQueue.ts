@@ -1,0 +1,232 @@
+import { unreachable, type NodeAnswer } from '../answers/answers';
+import type { PairAnswer } from '../answers/answerShapes';
+import { explainPairRefusal } from '../answers/explainPairRefusal';
+import { checkKey, msOf } from '../arguments/checkArguments';
+import type { ClientCalls } from '../calls/ClientCalls';
+import { noTurnWithin, tooManyWait } from '../calls/RequestSlots';
+import { RequestError } from '../clientErrors';
+import {
+  CLIENT_GET_KEYS_LENGTH_MAX,
+  CLIENT_GET_REQUESTS_MAX,
+  CLIENT_GETS_ALONE_MAX,
+  CLIENT_GETS_ALONE_MIN,
+  CLIENT_WAITING_MAX,
+} from '../clientLimits';
+import type { RequestOptions } from '../contract';
+import { finalError } from '../nodes/Deadline';
+import type { HttpRequest } from '../transports/HttpRequest';
+import { WaitingCalls, type WaitingCall } from '../WaitingCalls';
+import { ENDED } from '../waits';
+import { pairIn, requestForKey, requestForKeys, resultsIn, type KeyResult } from './pairRequests';
+
+/** It needs no token, and its answer names the node's role. */
+const ROLE_PROBE = { path: '/readyz?quorum', isShared: true };
+
+/** A call of `get`, until it has its result or a request of its own. */
+interface Get extends WaitingCall {
+  readonly key: string;
+  /** null while it waits for one. */
+  batch: Batch | null;
+  readonly resolve: (pair: PairAnswer | null) => void;
+  readonly reject: (reason: unknown) => void;
+}
+
+/** One request for many keys, and the gets that wait for it. */
+interface Batch {
+  readonly gets: Get[];
+  /** Each key is sent once. This has its position in the request. */
+  readonly positions: Map<string, number>;
+  /** How many of the gets have not ended. Without any, the request is given up. */
+  waiting: number;
+  readonly ending: AbortController;
+  isSent: boolean;
+}
+
+/**
+ * Sends the gets of one client. At a node that offers it, concurrent ones share a request. A batch is complete before its request
+ * is sent, so a quorum confirms each result after its call began.
+ *
+ * A batch is not retried. If it fails, the next gets are sent alone, with the retries and errors of any read. So they also pass a
+ * proxy that refuses the request, and a balancer that leads to a node of 0.5.0.
+ */
+export class GetQueue {
+  private readonly waiting = new WaitingCalls<Get>({
+    late: (get) => this.settle(get, this.lateError(get)),
+    aborted: (get) => {
+      if (this.end(get)) get.reject(get.signal?.reason);
+    },
+  });
+  /** Those without a batch, in order. */
+  private readonly unsent = new Set<Get>();
+  private requestsInFlight = 0;
+  private isGathering = false;
+  /** The keys that one request may have at each node, by its last answer. */
+  private readonly offers = new Map<string, number>();
+  /** How many gets are still to be sent alone, and how many after the next failure of a batch. */
+  private aloneLeft = 0;
+  private aloneNext = CLIENT_GETS_ALONE_MIN;
+  /** Ends the search for the leader; null: there was none since the queue was last idle. */
+  private searching: AbortController | null = null;
+
+  constructor(private readonly calls: ClientCalls) {}
+
+  /** The pair of a whole key; null if there is none. @throws RequestError; the signal's reason. */
+  get(key: string, { deadline = this.calls.deadline, signal }: RequestOptions): Promise<PairAnswer | null> {
+    return new Promise((resolve, reject) => {
+      checkKey(key);
+      signal?.throwIfAborted();
+      if (this.waiting.count >= this.calls.slots.max + CLIENT_WAITING_MAX) throw tooManyWait();
+      const endsAt = performance.now() + msOf(deadline);
+      const get = {
+        key,
+        deadline,
+        endsAt,
+        signal: signal ?? undefined,
+        hasEnded: false,
+        batch: null,
+        resolve,
+        reject,
+      };
+      this.waiting.add(get);
+      this.unsent.add(get);
+      if (!this.isGathering) void this.sendNext();
+    });
+  }
+
+  private async sendNext(): Promise<void> {
+    const { calls, unsent } = this;
+    this.isGathering = true;
+    await this.waiting.gather(Infinity);
+    this.isGathering = false;
+    for (const first of unsent) {
+      const keysMax = this.aloneLeft > 0 ? 0 : this.offerAt(calls.requests.endpoints.current);
+      if (
+        this.requestsInFlight >= Math.min(keysMax > 0 ? CLIENT_GET_REQUESTS_MAX : Infinity, calls.slots.max)
+      )
+        break;
+      if (keysMax > 0) this.searchLeader();
+      this.requestsInFlight++;
+      const sent =
+        keysMax > 0 && unsent.size > 1 ? this.sendBatch(this.nextBatch(keysMax)) : this.sendAlone(first);
+      void sent.then(this.requestEnded);
+    }
+    if (this.requestsInFlight > 0) return;
+    this.searching?.abort(ENDED);
+    this.searching = null;
+  }
+
+  private readonly requestEnded = (): void => {
+    this.requestsInFlight--;
+    if (!this.isGathering) void this.sendNext();
+  };
+
+  /** 0 if the node has made no offer, or has failed since: that resets its role. */
+  private offerAt(node: string): number {
+    return this.calls.requests.endpoints.stateOf(node).role === null ? 0 : (this.offers.get(node) ?? 0);
+  }
+
+  private noteOffer(answer: NodeAnswer): NodeAnswer {
+    if (answer.status === 200) this.offers.set(answer.url, answer.readKeysMax ?? 0);
+    return answer;
+  }
+
+  /** A follower must wait for the leader's answer, and for the entries that it names. */
+  private searchLeader(): void {
+    const { leaderSearch } = this.calls.requests;
+    if (leaderSearch.isDue)
+      void leaderSearch.run(ROLE_PROBE, (this.searching ??= new AbortController()).signal);
+  }
+
+  private sendAlone(get: Get): Promise<void> {
+    const { key, deadline, endsAt, resolve, reject } = get;
+    this.end(get);
+    if (this.aloneLeft > 0) this.aloneLeft--;
+    const read = (answer: NodeAnswer): PairAnswer | null => pairIn(this.noteOffer(answer), key);
+    const spentMs = endsAt === Infinity ? 0 : performance.now() - (endsAt - msOf(deadline));
+    return this.calls
+      .request(requestForKey(key), get as RequestOptions, read, spentMs)
+      .then(resolve, (thrown: unknown) =>
+        reject(thrown instanceof RequestError ? explainPairRefusal(thrown) : thrown),
+      );
+  }
+
+  private nextBatch(keysMax: number): Batch {
+    const batch: Batch = {
+      gets: [],
+      positions: new Map(),
+      waiting: 0,
+      ending: new AbortController(),
+      isSent: false,
+    };
+    const { gets, positions } = batch;
+    let length = 0;
+    for (const get of this.unsent) {
+      if (!positions.has(get.key)) {
+        length += get.key.length;
+        if (positions.size >= keysMax || (length > CLIENT_GET_KEYS_LENGTH_MAX && gets.length > 0)) break;
+        positions.set(get.key, positions.size);
+      }
+      this.unsent.delete(get);
+      get.batch = batch;
+      batch.waiting = gets.push(get);
+    }
+    return batch;
+  }
+
+  /** The gets that have no result afterwards wait for another request. */
+  private async sendBatch(batch: Batch): Promise<void> {
+    const results = await this.resultsOf(batch).catch(() => []);
+    if (results.length > 0) this.aloneNext = CLIENT_GETS_ALONE_MIN;
+    else if (batch.waiting > 0) {
+      this.aloneLeft = this.aloneNext;
+      this.aloneNext = Math.min(2 * this.aloneNext, CLIENT_GETS_ALONE_MAX);
+    }
+    for (const get of batch.gets) {
+      get.batch = null;
+      const result = results[batch.positions.get(get.key) ?? Infinity];
+      if (result !== undefined) this.settle(get, result);
+      else if (!get.hasEnded) this.unsent.add(get);
+    }
+  }
+
+  /** Has no result if the failover leads to a node without an offer. @throws RequestError or Fault */
+  private async resultsOf(batch: Batch): Promise<KeyResult[]> {
+    const { requests, slots } = this.calls;
+    const { signal } = batch.ending;
+    const keys = [...batch.positions.keys()];
+    const content = requestForKeys(keys);
+    const attempt = async (request: HttpRequest): Promise<KeyResult[]> => {
+      if (this.offerAt(request.node) > 0)
+        return resultsIn(this.noteOffer(await requests.answerTo(request, content)), keys);
+      request.close();
+      return [];
+    };
+    await slots.take(Infinity, signal);
+    batch.isSent = true;
+    const work = { times: requests.times, length: content.body?.length ?? 0, attempt };
+    return requests.failOver(requests.newRequest(signal), work).finally(() => slots.end());
+  }
+
+  private settle(get: Get, result: KeyResult): void {
+    if (!this.end(get)) return;
+    if (result instanceof RequestError) get.reject(result);
+    else get.resolve(result);
+  }
+
+  /** Returns false if it had ended before. */
+  private end(get: Get): boolean {
+    if (!this.waiting.end(get)) return false;
+    if (get.batch === null) this.unsent.delete(get);
+    else if (--get.batch.waiting === 0) get.batch.ending.abort(ENDED);
+    return true;
+  }
+
+  private lateError({ batch, deadline }: Get): RequestError {
+    const { requests, slots } = this.calls;
+    const { endpoints } = requests;
+    if (batch?.isSent !== true && slots.isFull) return noTurnWithin(deadline);
+    return endpoints.explain(
+      finalError(unreachable(endpoints.current, 'no answer came'), undefined, deadline),
+    );
+  }
+}

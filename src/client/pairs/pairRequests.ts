@@ -1,0 +1,44 @@
+/** The requests that get pairs by their keys, and their answers. */
+import { contentOf, noAnswer, reportedError, type NodeAnswer } from '../answers/answers';
+import { isPairPage, isPairResults, type PairAnswer } from '../answers/answerShapes';
+import type { RequestError } from '../clientErrors';
+import { PAGE_LOGS_MAX } from '../clientLimits';
+import type { RequestContent } from '../nodes/NodeRequests';
+
+/** The pair of a key, null if it has none, or why a node refuses the key. */
+export type KeyResult = PairAnswer | null | RequestError;
+
+const JSON_BODY = { 'content-type': 'application/json' };
+
+/**
+ * The request for one key, which all nodes with pairs know. The key is in the query: in a path, `fetch` and proxies would change keys
+ * like `..` and `a//b`.
+ */
+export function requestForKey(key: string): RequestContent {
+  return { path: `/v1/kv?limit=${PAGE_LOGS_MAX}&key=${encodeURIComponent(key)}` };
+}
+
+/** Reads the answer to {@link requestForKey}. @throws RequestError or Fault */
+export function pairIn(answer: NodeAnswer, key: string): PairAnswer | null {
+  const { pairs, next } = contentOf(answer, isPairPage);
+  // A proxy may have dropped the query.
+  if (pairs.some((pair) => pair.key !== key) || (next !== null && pairs.length === 0)) throw noAnswer(answer);
+  return pairs[0] ?? null;
+}
+
+/** The request for many keys. Only a node that has offered it knows it. */
+export function requestForKeys(keys: readonly string[]): RequestContent {
+  return { path: '/v1/read', method: 'POST', headers: JSON_BODY, body: JSON.stringify({ keys }) };
+}
+
+/** Reads the answer to {@link requestForKeys}: the results of the first keys, and at least one. @throws RequestError or Fault */
+export function resultsIn(answer: NodeAnswer, keys: readonly string[]): KeyResult[] {
+  const { results } = contentOf(answer, isPairResults);
+  if (results.length === 0 || results.length > keys.length) throw noAnswer(answer);
+  return results.map((result, at) => {
+    if (result === null || ('key' in result && result.key === keys[at])) return result;
+    const refusal = 'error' in result ? reportedError(result.error, 'message') : null;
+    if (refusal === null) throw noAnswer(answer);
+    return refusal;
+  });
+}
