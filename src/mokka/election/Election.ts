@@ -246,10 +246,12 @@ export class Election {
     return true;
   }
 
-  private answerHeartbeat({ publicKey, data }: PacketOf<typeof PacketType.HEARTBEAT>): void {
+  private answerHeartbeat({ publicKey, term, data }: PacketOf<typeof PacketType.HEARTBEAT>): void {
     const { incarnation } = this.parts;
+    // Each term numbers its rounds from 1, and the sender of an old heartbeat may lead this term too.
+    const round = term < this.node.term ? 0 : data.round;
     const voter = this.ballot.mayVote;
-    this.node.send(publicKey, PacketType.HEARD, { round: data.round, incarnation, voter, knowsPauses: true });
+    this.node.send(publicKey, PacketType.HEARD, { round, incarnation, voter, knowsPauses: true });
   }
 
   private answerHello(packet: PacketOf<typeof PacketType.HELLO>): void {

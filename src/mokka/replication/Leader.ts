@@ -412,10 +412,10 @@ export class Leader {
     if (progress !== undefined) progress.readersAt = now;
   }
 
-  /** Reads at a follower wait for the present commitIndex. */
+  /** Reads at a follower wait for the present commitIndex, as a push waits for its entry. */
   readsWait(peer: string): void {
-    const progress = this.progress.get(peer);
-    if (progress !== undefined) progress.lateSentAt = -Infinity;
+    this.progress.get(peer)?.usersWaitFor(this.log.commitIndex);
+    this.sendCommits();
   }
 
   /** Sends a follower receipts of trimmed entries, from an index on. */

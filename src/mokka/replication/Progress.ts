@@ -42,7 +42,7 @@ export class Progress {
   sentCommitIndex = 0;
   /** The commitIndex of the last `commit` message. It does not count as known, because no answer shows that it arrived. */
   noticedCommitIndex = 0;
-  /** Index of the last entry that a push of the follower's users waits for. */
+  /** Index of the last entry that a push or a read of the follower's users waits for. */
   waitedForIndex = 0;
   /** When a tick last found that the follower lacks committed entries or commitIndex, and served it, monotonic ms. */
   lateSentAt = -Infinity;
@@ -127,7 +127,7 @@ export class Progress {
     this.sentCommitIndex = commitIndex;
   }
 
-  /** A push of the follower's users waits for the entry at this index. */
+  /** A push or a read of the follower's users waits for the entry at this index. */
   usersWaitFor(index: number): void {
     this.waitedForIndex = Math.max(this.waitedForIndex, index);
   }

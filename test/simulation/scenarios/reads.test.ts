@@ -1,3 +1,4 @@
+import { QUIET_NETWORK } from '../simulator/SimulatedNetwork';
 import { story, type Scenario } from './Scenario';
 
 /**
@@ -80,3 +81,22 @@ test('a distant follower that reads have turned to is left after the next heartb
     while (it.cluster.now - thawedAt < 60_000) readMs();
     expect(Math.max(...Array.from({ length: 100 }, readMs))).toBeLessThan(6);
   }));
+
+test.each([3, 5])('with %i members, a read at a follower that lacks the last log waits for no tick', (size) =>
+  story(
+    size,
+    (it) => {
+      const leader = it.leader();
+      const times: number[] = [];
+      for (let count = 0; count < 5; count++)
+        for (const follower of it.followers()) {
+          const index = it.push(leader);
+          const askedAt = it.cluster.now;
+          expect(it.get(follower, index)).toBe(`v${index}`);
+          times.push((it.cluster.now - askedAt) / 1000);
+        }
+      expect(Math.max(...times)).toBeLessThan(2);
+    },
+    { network: { ...QUIET_NETWORK, delayMin: 100, delayMax: 200 } },
+  ),
+);

@@ -235,9 +235,9 @@ describe('a heartbeat', () => {
     expect(node.sent).toEqual([]);
   });
 
-  test('of an earlier term is answered, with this node’s term', () => {
+  test('of an earlier term is answered with this node’s term, and not with its round', () => {
     expect(heartbeat('z', 3, 'of z')).toBe(false);
-    expect(node.last(PacketType.HEARD)?.to).toBe('z');
+    expect(node.last(PacketType.HEARD)).toMatchObject({ to: 'z', data: { round: 0 } });
   });
 
   test('of a second leader, or with another leader’s proof, is a fault of its sender', () => {
@@ -255,6 +255,38 @@ describe('a leader', () => {
   beforeEach(() => {
     node.peers = ['a', 'b', 'y', 'z'];
     node.become('leader', 4, 'm');
+  });
+
+  test.each([
+    [4, true],
+    [3, false],
+    [5, false],
+    [undefined, false],
+  ])('of term 4 counts a follower that asks as a voter in term %s: %s', (votesInTerm, counts) => {
+    const done = jest.fn();
+    election.confirmLeadership(done, { peer: 'a', votesInTerm });
+    election.roundAnswered('b', {
+      type: 'inTerm',
+      term: 4,
+      round: 2,
+      incarnation: '1'.repeat(16),
+      voter: true,
+    });
+    expect(done.mock.calls).toEqual(counts ? [[true]] : []);
+  });
+
+  test('counts no answer to a round of an earlier term', () => {
+    const done = jest.fn();
+    election.confirmLeadership(done);
+    for (const peer of node.peers)
+      election.roundAnswered(peer, {
+        type: 'inTerm',
+        term: 3,
+        round: 2,
+        incarnation: '1'.repeat(16),
+        voter: true,
+      });
+    expect(done).not.toHaveBeenCalled();
   });
 
   test('sends a heartbeat to all at once, and then one each heartbeat', () => {
