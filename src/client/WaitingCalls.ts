@@ -31,11 +31,6 @@ export class WaitingCalls<Call extends WaitingCall> {
 
   constructor(private readonly interruptions: Interruptions<Call>) {}
 
-  /** No deadline is earlier than this, monotonic ms. */
-  get firstEndsAt(): number {
-    return this.timerAt;
-  }
-
   add(call: Call): void {
     this.calls.push(call);
     this.count++;

@@ -15,12 +15,11 @@ export const CLIENT_IDLE_MS = 20_000;
 /** A process that was stopped past a time limit gets as long again to read what has arrived, but at most this time, ms. */
 export const CLIENT_WAKE_MS_MAX = 1_000;
 
-/**
- * Pause before the next try, ms. It is random. Its maximum starts with the first value and doubles with each failure,
- * up to the second.
- */
+/** The pause before the next try is random. Its maximum starts with this time, ms, and doubles with each failure. */
 export const CLIENT_PAUSE_MS = 50;
-export const CLIENT_PAUSE_MS_MAX = 1_000;
+
+/** The longest pause before a try or a probe, ms. So a client sends a few a second during an outage, and soon sees its end. */
+export const CLIENT_PAUSE_MS_MAX = 500;
 
 /** The longest pause for a Retry-After, ms. Proxies count requests by the minute at most, and a wrong date must not stop a client. */
 export const CLIENT_RETRY_AFTER_MS_MAX = 60_000;
@@ -34,24 +33,20 @@ export const CLIENT_BUSY_MS = 500;
 /** A late request waits at most this long for a busy node, ms, because its connection may be lost. A thousand clients start in this time. */
 export const CLIENT_BUSY_WAIT_MS_MAX = 3_000;
 
-/** A late answer of a node that can serve counts as lost after this much more time, ms. A node's search for keys takes less. */
+/** An answer that is overdue by this time, ms, counts as lost, even if its node seems healthy. A node's search for keys takes less. */
 export const CLIENT_LOST_MS = 1_000;
 
 /** Tries of one request that are open at once: the first, one that may only be slow too, and the newest. */
 export const CLIENT_OPEN_TRIES_MAX = 3;
 
-/** The pause between two probes grows by this factor, up to this time, ms. So a client sends two a second during an outage. */
+/** The pause between two probes grows by this factor. Doubling would notice the end of an election later. */
 export const CLIENT_SEARCH_PAUSE_GROWTH = 1.25;
-export const CLIENT_SEARCH_PAUSE_MS_MAX = 500;
 
-/** The time limit of such a probe, ms: 1.5 s at the node, and a new connection over a long distance. */
-export const CLIENT_SEARCH_PROBE_MS = 4_000;
+/** The time limit of a probe, ms: 1.5 s at the node, and a new connection over a long distance. */
+export const CLIENT_PROBE_MS = 4_000;
 
 /** Characters that the slowest link carries in a ms: 128 kbit/s. A body gets that much time before it is sent again. */
 export const CLIENT_SLOWEST_LENGTH_PER_MS = 16;
-
-/** A body that was answered in this time, ms, shows that the link is faster. Twice that body would not count as lost. */
-export const CLIENT_QUICK_BODY_MS = 500;
 
 /** The longest silence of a healthy stream, ms. It counts for nodes before 0.5.0, which name no time. */
 export const CLIENT_KEEP_ALIVE_MS_MAX = 15_000;
@@ -125,21 +120,11 @@ export const CLIENT_BATCH_LOGS_AFTER_REFUSAL = 16;
  */
 export const CLIENT_GATHER_STEPS = 16;
 
-/** While appends go to a follower, the roles of the other endpoints are requested this often, ms. The time doubles while no leader is found. */
+/** While requests go to a follower, the other endpoints are probed for the leader this often, ms. */
 export const CLIENT_FIND_LEADER_MS = 2_000;
-export const CLIENT_FIND_LEADER_MS_MAX = 32_000;
-
-/** Equal probes of one process share a request if they begin within this time, ms: much less than an answer needs to be late. */
-export const CLIENT_SHARE_MS = 50;
 
 /** Idle connections of a process to one node: as many as the node keeps. With Node's 256, a thousand clients would keep reconnecting. */
 export const CLIENT_IDLE_CONNECTIONS_MAX = 1100;
-
-/** The time limit of a request that no call waits for, ms. */
-export const CLIENT_PROBE_MS = 1_000;
-
-/** The same for the requests that choose between `node:http` and `fetch`, ms. Through a distant proxy they take five round trips. */
-export const CLIENT_CHOICE_PROBE_MS = 3_000;
 
 /** A stream of appends ends when the log has grown by this many logs. After twice as many, a node must search for each push. */
 export const CLIENT_STREAM_LOG_GROWTH_MAX = 65_536;

@@ -5,7 +5,7 @@ import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL } from '../clien
 import { finalError, pauseAfter } from '../nodes/Deadline';
 import type { Endpoints } from '../nodes/Endpoints';
 import { WaitingCalls } from '../WaitingCalls';
-import { wait, waitAtMost } from '../waits';
+import { wait } from '../waits';
 import type { Append } from './Append';
 import { LinesRefused, type Outcome } from './appendRequests';
 import type { AppendSender } from './AppendSender';
@@ -45,7 +45,6 @@ export class AppendQueue {
   /** The tries that have failed in a row, and the error of the last. */
   private faults = 0;
   private lastError: RequestError | null = null;
-  private lastBatchMs = 0;
   private batchLogs = CLIENT_BATCH_LOGS_MAX;
 
   constructor(
@@ -86,20 +85,12 @@ export class AppendQueue {
       await this.waiting.gather(this.batchLogs);
       if (this.waiting.count === 0) break;
       if (this.ending.signal.aborted) this.ending = new AbortController();
-      const { signal } = this.ending;
-      const probe = this.sender.prepare();
-      await (probe === null ? this.sendFirst(signal) : waitAtMost(probe, this.probeWaitMs, signal));
+      await this.sendFirst(this.ending.signal);
     }
     this.sender.pause();
     this.faults = 0;
     this.lastError = null;
     this.isRunning = false;
-  }
-
-  /** A probe that takes much longer than the last request may get no answer at all. Most of a deadline is left for the tries. */
-  private get probeWaitMs(): number {
-    const leftMs = this.waiting.firstEndsAt - performance.now();
-    return Math.max(0, Math.min(2 * this.lastBatchMs, leftMs / 4));
   }
 
   /** Makes one request for the first appends, and handles its outcome. */
@@ -112,9 +103,7 @@ export class AppendQueue {
     for (const append of renewed) append.since = recentSince ?? undefined;
     const sendsThem = recentSince !== null || renewed.length === 0;
     const batch = (this.current = { node, appends, waiting: appends.length, sendsThem });
-    const sentAt = performance.now();
     const outcome = await this.send(batch, signal);
-    this.lastBatchMs = performance.now() - sentAt;
     this.current = null;
     const fault = this.settle(batch, outcome);
     if (fault === null || outcome.results.length > 0) this.faults = 0;

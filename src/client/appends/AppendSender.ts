@@ -4,7 +4,7 @@ import { CLIENT_SINCE_MS } from '../clientLimits';
 import { AnswerTimes, slowestMs } from '../nodes/AnswerTimes';
 import type { NodeRequests } from '../nodes/NodeRequests';
 import type { HttpRequest } from '../transports/HttpRequest';
-import { ENDED, inBackground, NOTHING } from '../waits';
+import { ENDED, inBackground, NOTHING, waitAtMost } from '../waits';
 import {
   linesOf,
   maySkipConflicts,
@@ -31,7 +31,7 @@ export class AppendSender {
   private isPaused = false;
   private cancelClose = NOTHING;
   private isClosed = false;
-  /** Whether no node has offered it a stream yet. */
+  /** Whether it has not fetched a `since` yet. */
   private isNew = true;
   /** Ends the search for the leader; null: there was none since the last pause. */
   private searching: AbortController | null = null;
@@ -44,36 +44,36 @@ export class AppendSender {
     this.batchLength = new BatchLength(requests.idle);
   }
 
-  /**
-   * Call it before each batch. At a node that offers streams, a new client looks for the leader. A batch that waits for that saves
-   * requests and a connection, which count when many clients start together.
-   *
-   * @returns the end of that search; null: there is nothing to wait for
-   */
-  prepare(): Promise<void> | null {
-    const { endpoints, leaderSearch } = this.requests;
-    this.isPaused = false;
-    // Later, a change of the leader may have outdated the role, and the search would wait for a frozen node.
-    if (!this.isNew || endpoints.stateOf(endpoints.current).keepOpenMs === 0) return null;
-    this.isNew = false;
-    return leaderSearch.isDue ? this.findLeader() : null;
-  }
-
-  /** The `since` for first tries at the current node; null if {@link fetchSince} must get one. */
+  /** Ends a pause. Returns the `since` for first tries at the current node; null if {@link fetchSince} must get one. */
   since(): string | null {
     const { endpoints } = this.requests;
+    this.isPaused = false;
     if (this.stream?.request.node !== endpoints.current || !this.stream.isFresh) this.closeStream();
     return this.stream?.since ?? endpoints.recentSince;
   }
 
-  /** @throws RequestError or Fault */
+  /**
+   * A new client at a follower then waits a moment to find the leader. That saves a connection, which counts when many clients start
+   * together. Later the role may be out of date, and the search would wait for a frozen node.
+   *
+   * @throws RequestError or Fault
+   */
   async fetchSince(signal: AbortSignal): Promise<void> {
     const { requests } = this;
-    const attempt = async (request: HttpRequest): Promise<void> => {
+    const attempt = async (request: HttpRequest): Promise<number> => {
+      const sentAt = performance.now();
       sinceIn(await requests.answerTo(request, NO_APPENDS));
       requests.endpoints.prefer(request.node);
+      return performance.now() - sentAt;
     };
-    await requests.failOver(requests.newRequest(signal), { times: requests.times, length: 0, attempt });
+    const ms = await requests.failOver(requests.newRequest(signal), {
+      times: requests.times,
+      length: 0,
+      attempt,
+    });
+    const waits = this.isNew && this.offersStream(requests.endpoints.current) && requests.leaderSearch.isDue;
+    this.isNew = false;
+    if (waits) await waitAtMost(this.findLeader(), 2 * ms, signal);
   }
 
   /**
@@ -130,11 +130,13 @@ export class AppendSender {
     if (this.stream !== null) return this.stream.request;
     const { requests } = this;
     const request = requests.newRequest(signal);
-    const isOffered =
-      this.knowsPrefer(request.node) && requests.endpoints.stateOf(request.node).keepOpenMs > 0;
     // Later appends take the stream's `since` for a fresh one, so it must not be a caller's.
     const { recentSince } = requests.endpoints;
-    if (isOffered && recentSince !== null && performance.now() - this.storedAt < CLIENT_SINCE_MS)
+    if (
+      this.offersStream(request.node) &&
+      recentSince !== null &&
+      performance.now() - this.storedAt < CLIENT_SINCE_MS
+    )
       this.stream = new AppendStream(requests, request, recentSince);
     return request;
   }
@@ -161,9 +163,13 @@ export class AppendSender {
     return this.requests.endpoints.stateOf(node).role !== null;
   }
 
+  private offersStream(node: string): boolean {
+    return this.knowsPrefer(node) && this.requests.endpoints.stateOf(node).keepOpenMs > 0;
+  }
+
   private closeStream(): void {
     this.cancelClose();
-    this.stream?.close(this.times.lingerMs);
+    this.stream?.close();
     this.stream = null;
   }
 

@@ -1,5 +1,10 @@
 import { answerOf } from '../answers/answers';
-import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_SINCE_MS, CLIENT_STREAM_LOG_GROWTH_MAX } from '../clientLimits';
+import {
+  CLIENT_ANSWER_LENGTH_MAX,
+  CLIENT_LATE_MS,
+  CLIENT_SINCE_MS,
+  CLIENT_STREAM_LOG_GROWTH_MAX,
+} from '../clientLimits';
 import type { LogEntry } from '../contract';
 import type { NodeRequests } from '../nodes/NodeRequests';
 import type { HttpRequest } from '../transports/HttpRequest';
@@ -52,12 +57,12 @@ export class AppendStream {
     return outcome;
   }
 
-  /** Ends the request. Its connection is kept for the next one, if the node answers within `ms`. */
-  close(ms: number): void {
+  /** Ends the request. Its connection is kept for the next one, unless the end of the answer is late. */
+  close(): void {
     const { request } = this;
     const close = (): void => request.close();
     request.write(null);
-    request.readAll(() => ms).then(close, close);
+    request.readAll(() => CLIENT_LATE_MS).then(close, close);
   }
 
   private stored({ index, term }: LogEntry): void {

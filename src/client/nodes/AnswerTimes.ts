@@ -1,10 +1,9 @@
-import { CLIENT_LATE_MS, CLIENT_QUICK_BODY_MS, CLIENT_SLOWEST_LENGTH_PER_MS } from '../clientLimits';
+import { CLIENT_LATE_MS, CLIENT_LOST_MS, CLIENT_SLOWEST_LENGTH_PER_MS } from '../clientLimits';
 
 /** Learns how long the answers to one kind of request take, so that a slow cluster does not count as a dead one. */
 export class AnswerTimes {
   private usualMs = 0;
-  private quickestMs: number | null = null;
-  /** Characters of a body that the link has carried quickly. */
+  /** Characters of a body that the link carries before its answer would count as lost. */
   private carried = 0;
 
   /** An answer is late after this time. */
@@ -12,22 +11,17 @@ export class AnswerTimes {
     return CLIENT_LATE_MS + 2 * Math.round(this.usualMs);
   }
 
-  /** How long to wait for an answer that no call needs. An earlier outage does not prolong this. */
-  get lingerMs(): number {
-    return CLIENT_LATE_MS + Math.round(this.quickestMs ?? 0);
-  }
-
-  /** How much longer a body may take, ms. A link may carry a short burst faster than a long one, so it is trusted with twice as much. */
+  /** How much longer a body may take, ms. */
   extraMs(length: number): number {
-    return slowestMs(Math.max(0, length - 2 * this.carried));
+    return slowestMs(Math.max(0, length - this.carried));
   }
 
   /** @param msMax a longer time may be that of an outage, and counts as this one */
   took(ms: number, msMax: number, length: number): void {
     this.usualMs = (this.usualMs + Math.min(ms, msMax)) / 2;
-    this.quickestMs = Math.min(ms, this.quickestMs ?? ms);
-    if (ms <= CLIENT_QUICK_BODY_MS) this.carried = Math.max(this.carried, length);
-    else this.carried = Math.min(this.carried, (length * CLIENT_QUICK_BODY_MS) / ms);
+    // A link may carry a short burst faster than a long one, so it is trusted with at most twice as much.
+    if (2 * ms <= CLIENT_LOST_MS) this.carried = Math.max(this.carried, 2 * length);
+    else this.carried = Math.min(this.carried, (length * CLIENT_LOST_MS) / ms);
   }
 }
 

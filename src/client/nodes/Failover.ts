@@ -3,11 +3,11 @@ import {
   CLIENT_BUSY_WAIT_MS_MAX,
   CLIENT_LOST_MS,
   CLIENT_OPEN_TRIES_MAX,
-  CLIENT_SEARCH_PAUSE_MS_MAX,
+  CLIENT_PAUSE_MS_MAX,
 } from '../clientLimits';
 import type { HttpRequest } from '../transports/HttpRequest';
 import { ENDED, NOTHING, onTimeout, wait } from '../waits';
-import { slowestMs, type AnswerTimes } from './AnswerTimes';
+import type { AnswerTimes } from './AnswerTimes';
 import type { BusyNodes } from './BusyNodes';
 import { pauseAfter } from './Deadline';
 import type { Endpoints } from './Endpoints';
@@ -126,20 +126,17 @@ export class Failover<T> {
     this.begin(late.another(node));
   }
 
+  /** A node without an open try is taken as soon as it passes a probe. While only those with one pass, the patience runs out first. */
   private async nextNode(late: HttpRequest, signal: AbortSignal): Promise<string> {
     const { times, length, waitMs = 0 } = this.work;
     const { lateMs } = times;
-    const bodyMs = (this.count === 1 ? times.extraMs(length) : slowestMs(length)) + slowestMs(late.received);
-    // A probe below may show that keep-alives are due.
+    const patience = (CLIENT_LOST_MS + lateMs) * 2 ** Math.max(0, this.count - 2) + times.extraMs(length);
+    // A long poll without keep-alives is silent on purpose. A probe below may show that they are due.
     const silentMs = (): number => (this.endpoints.stateOf(late.node).keepsAlive === true ? 0 : waitMs);
-    const patience = (CLIENT_LOST_MS + lateMs) * 2 ** Math.max(0, this.count - 2) + bodyMs;
-    // A probe may wait behind a long body. The node of a further try has just passed one, so it is more likely slow than dead.
-    const isSlowLikely = this.count > 1 && this.endpoints.urls.length > 1;
-    const aloneMs = lateMs + (isSlowLikely ? CLIENT_LOST_MS : Math.min(bodyMs, CLIENT_LOST_MS));
-    for (let left = patience; left + silentMs() > 0 && !signal.aborted; left -= CLIENT_SEARCH_PAUSE_MS_MAX) {
-      const node = await this.search.find(late.node, aloneMs, signal);
+    for (let left = patience; left + silentMs() > 0 && !signal.aborted; left -= CLIENT_PAUSE_MS_MAX) {
+      const node = await this.search.find(late.node, lateMs, signal);
       if (this.open.every((request) => request.node !== node)) return node;
-      await wait(Math.min(Math.max(0, left + silentMs()), CLIENT_SEARCH_PAUSE_MS_MAX), signal);
+      await wait(Math.min(Math.max(0, left + silentMs()), CLIENT_PAUSE_MS_MAX), signal);
     }
     // Behind a balancer, a probe proves only its own connection. So each try needs its own probe.
     const next = this.endpoints.after(late.node);

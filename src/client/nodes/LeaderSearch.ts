@@ -1,10 +1,9 @@
-import { CLIENT_FIND_LEADER_MS, CLIENT_FIND_LEADER_MS_MAX, CLIENT_PROBE_MS } from '../clientLimits';
+import { CLIENT_FIND_LEADER_MS, CLIENT_LOST_MS } from '../clientLimits';
 import type { NodeRequests, RequestContent } from './NodeRequests';
 
 /** Moves a client from a follower to the leader, if that is among its endpoints. There a request takes one step less. */
 export class LeaderSearch {
   private nextAt = -Infinity;
-  private pauseMs = CLIENT_FIND_LEADER_MS;
 
   constructor(private readonly requests: NodeRequests) {}
 
@@ -23,18 +22,16 @@ export class LeaderSearch {
   run(probe: RequestContent, signal: AbortSignal): Promise<void> {
     const { requests } = this;
     const { endpoints } = requests;
-    this.nextAt = performance.now() + this.pauseMs;
-    this.pauseMs = Math.min(2 * this.pauseMs, CLIENT_FIND_LEADER_MS_MAX);
+    this.nextAt = performance.now() + CLIENT_FIND_LEADER_MS;
     return new Promise((resolve) => {
       const send = async (node: string): Promise<void> => {
         const { status } = await requests.answerTo(
           requests.newRequest(signal, node),
           probe,
-          () => CLIENT_PROBE_MS,
+          () => CLIENT_LOST_MS,
         );
         if (status !== 200 || endpoints.stateOf(node).role !== 'leader') return;
         endpoints.prefer(node);
-        this.pauseMs = CLIENT_FIND_LEADER_MS;
         resolve();
       };
       const others = endpoints.urls.filter((url) => url !== endpoints.current);

@@ -1,6 +1,6 @@
 import { answerOf, type NodeAnswer, type AnswerHead } from '../answers/answers';
 import { RequestError, type RequestErrorCode } from '../clientErrors';
-import { CLIENT_SEARCH_PROBE_MS } from '../clientLimits';
+import { CLIENT_PROBE_MS } from '../clientLimits';
 import { HttpRequest } from '../transports/HttpRequest';
 import type { OutgoingRequest, Transport } from '../transports/Transport';
 import { AnswerTimes } from './AnswerTimes';
@@ -162,13 +162,13 @@ export class NodeRequests {
       const head = await this.send(
         request,
         { path, isShared: this.endpoints.urls.length > 1 },
-        CLIENT_SEARCH_PROBE_MS,
+        CLIENT_PROBE_MS,
       );
       const { status } = head;
       // Only releases with keep-alives name their role here. A long poll shows later whether a proxy holds them back.
       if (head.header('mokka-role') !== null) this.endpoints.stateOf(node).keepsAlive ??= true;
       // The next try takes this connection, so behind a balancer it reaches the same node.
-      if (status < 500) await request.readAll(() => CLIENT_SEARCH_PROBE_MS);
+      if (status < 500) await request.readAll(() => CLIENT_PROBE_MS);
       return status;
     };
     try {

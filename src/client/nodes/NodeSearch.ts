@@ -1,4 +1,4 @@
-import { CLIENT_SEARCH_PAUSE_GROWTH, CLIENT_SEARCH_PAUSE_MS_MAX } from '../clientLimits';
+import { CLIENT_PAUSE_MS_MAX, CLIENT_SEARCH_PAUSE_GROWTH } from '../clientLimits';
 import { ENDED, onAbort, wait } from '../waits';
 import type { Endpoints } from './Endpoints';
 
@@ -62,7 +62,7 @@ export class NodeSearch {
         if (passes) for (const end of waiting) end(node);
       });
       await wait(pause, signal);
-      pause = Math.min(CLIENT_SEARCH_PAUSE_MS_MAX, CLIENT_SEARCH_PAUSE_GROWTH * pause);
+      pause = Math.min(CLIENT_PAUSE_MS_MAX, CLIENT_SEARCH_PAUSE_GROWTH * pause);
     }
   }
 }

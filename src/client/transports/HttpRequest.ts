@@ -1,15 +1,13 @@
 import { unreachable, type AnswerHead } from '../answers/answers';
 import { Fault } from '../clientErrors';
-import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_KEEP_ALIVE_MS_MAX } from '../clientLimits';
+import { CLIENT_ANSWER_LENGTH_MAX } from '../clientLimits';
 import { NOTHING, onAbort, onTimeout, type Cancel } from '../waits';
 import { NotSent, reasonOf, type OutgoingRequest, type Transfer, type Transport } from './Transport';
 
 /** One request to one node. Each wait has a time limit, ends with the signal, and fails with a Fault. */
 export class HttpRequest {
-  /** null until it has come. Only this class sets it, and the next two. */
+  /** null until it has come. Only this class sets it, and the next field. */
   head: AnswerHead | null = null;
-  /** The characters that {@link readAll} has got. */
-  received = 0;
   /** The time limit that a wait has reached; 0: none has. */
   timedOutMs = 0;
   /** How long a healthy node may pause between two pieces of this answer, ms. */
@@ -49,7 +47,7 @@ export class HttpRequest {
     this.isBodyOpen = request.staysOpen;
     this.head = await this.within(ms, () => (this.transfer = this.transport(this.node + path, request)).head);
     const promised = Number(this.head.header('mokka-keep-alive'));
-    this.quietMs = promised > 0 ? Math.min(promised, CLIENT_KEEP_ALIVE_MS_MAX) : 0;
+    this.quietMs = promised > 0 ? promised : 0;
     return this.head;
   }
 
@@ -85,7 +83,6 @@ export class HttpRequest {
     let text = '';
     for (let piece = await this.read(ms()); piece !== null; piece = await this.read(ms())) {
       text += piece;
-      this.received = text.length;
       if (text.length > CLIENT_ANSWER_LENGTH_MAX)
         throw this.faultOf('the response is too long to come from a node');
     }

@@ -1,11 +1,11 @@
-import { CLIENT_SHARE_MS } from '../clientLimits';
+import { CLIENT_LATE_MS } from '../clientLimits';
 import type { OutgoingRequest, Transfer, Transport } from './Transport';
 
 /**
  * Lets the clients of a process share their probes. They start together, and find a node late together. With a request and a
  * connection for each, a thousand clients would be busy for seconds.
  *
- * A probe joins an equal one that has just begun, and has no answer yet. So no client gets an old answer, and no retry joins the
+ * A probe joins an equal one that has no answer yet, and is not late. So no client gets an old answer, and no retry joins the
  * request that it replaces.
  */
 export class SharedRequests {
@@ -16,7 +16,7 @@ export class SharedRequests {
     const { joinable } = this;
     const name = JSON.stringify([url, request]);
     const known = joinable.get(name);
-    if (known !== undefined && performance.now() - known.begunAt < CLIENT_SHARE_MS) return known.join();
+    if (known !== undefined && performance.now() - known.begunAt < CLIENT_LATE_MS) return known.join();
     const begun = new SharedRequest(transport(url, request), () => {
       if (joinable.get(name) === begun) joinable.delete(name);
     });

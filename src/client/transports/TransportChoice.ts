@@ -1,6 +1,6 @@
 import { parse, type AnswerHead } from '../answers/answers';
 import { isEntry, isHistory, isInfo, isPage, isTrimmed } from '../answers/answerShapes';
-import { CLIENT_CHOICE_PROBE_MS, CLIENT_PROBE_MS } from '../clientLimits';
+import { CLIENT_LOST_MS, CLIENT_PROBE_MS } from '../clientLimits';
 import { wait } from '../waits';
 import { fetchTransport } from './fetchTransport';
 import { HttpRequest } from './HttpRequest';
@@ -54,7 +54,7 @@ class TransportChoice {
     if (node === '') return transfer;
     const probe = (): void => void this.probe(url.slice(node.length), request);
     // A firewall may drop direct connections in silence.
-    const timer = setTimeout(probe, CLIENT_PROBE_MS);
+    const timer = setTimeout(probe, CLIENT_LOST_MS);
     const stopWaiting = (): boolean => {
       clearTimeout(timer);
       return this.waiting.delete(transfer);
@@ -108,7 +108,7 @@ class TransportChoice {
     const answered = (): void => void (this.chosen ??= this.direct);
     await Promise.race([
       this.askAll(this.direct, '/livez', LIVEZ, answered),
-      wait(CLIENT_PROBE_MS, this.probing?.signal),
+      wait(CLIENT_LOST_MS, this.probing?.signal),
     ]);
     return this.chosen === null;
   }
@@ -129,7 +129,7 @@ class TransportChoice {
     const ask = async (url: string): Promise<boolean> => {
       const exchange = new HttpRequest(transport, url, this.probing?.signal);
       try {
-        await check(await exchange.open(path, request, CLIENT_CHOICE_PROBE_MS), exchange);
+        await check(await exchange.open(path, request, CLIENT_PROBE_MS), exchange);
         return true;
       } finally {
         exchange.close();
@@ -144,7 +144,7 @@ async function isOfNode(head: AnswerHead, exchange: HttpRequest): Promise<boolea
   const challenge = head.header('www-authenticate') ?? '';
   if (challenge.includes('realm="mokka-cluster"') || head.header('mokka-since') !== null) return true;
   if (head.status >= 300) return false;
-  const text = ((await exchange.read(CLIENT_PROBE_MS)) ?? '').trim();
+  const text = ((await exchange.read(CLIENT_LOST_MS)) ?? '').trim();
   const content = parse(text) ?? parse(text.split('\n', 1).join());
   return [isEntry, isPage, isHistory, isInfo, isTrimmed].some((shape) => shape(content, false));
 }

@@ -1,5 +1,5 @@
 import type { AnswerHead } from '../../../src/client/answers/answers';
-import { CLIENT_SHARE_MS } from '../../../src/client/clientLimits';
+import { CLIENT_LATE_MS } from '../../../src/client/clientLimits';
 import { SharedRequests } from '../../../src/client/transports/SharedRequests';
 import type { OutgoingRequest } from '../../../src/client/transports/Transport';
 
@@ -58,7 +58,7 @@ test('a probe joins no request that is answered, aborted or old', async () => {
   await head;
   send().abort();
   send();
-  now += CLIENT_SHARE_MS;
+  now += CLIENT_LATE_MS;
   send();
   expect(sent).toHaveLength(4);
 });

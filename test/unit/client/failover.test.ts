@@ -127,8 +127,8 @@ describe('a bad node', () => {
     expect(await within(5, call(log))).toMatchObject({ index: 1 });
   });
 
-  test('is left by a long value within 2 s', async () => {
-    expect(await within(2000, clientOf({ a: cutOff, b: healthy }).append('key', MiB))).toMatchObject({
+  test('is left by a long value within 0.5 s', async () => {
+    expect(await within(500, clientOf({ a: cutOff, b: healthy }).append('key', MiB))).toMatchObject({
       index: 1,
     });
   });
@@ -446,10 +446,10 @@ describe('the search for the leader', () => {
     expect(jest.getTimerCount()).toBe(0);
   });
 
-  test('doubles its pause while it finds none', async () => {
+  test('is repeated every 2 s while it finds none', async () => {
     const log = clientOf({ a: follower, b: follower });
     for (let count = 0; count < 20; count++) await within(1000, log.append('key', 'value'));
-    expect(searches()).toHaveLength(4);
+    expect(searches()).toHaveLength(10);
   });
 });
 
@@ -516,12 +516,9 @@ describe('a new client at a node that offers streams', () => {
     ]);
   });
 
-  test.each([
-    ['twice the time of its last request', 60_000, 40],
-    ['a quarter of the time that is left', 30, 25],
-  ])('waits for a silent leader no longer than %s', async (_, deadline, ms) => {
-    const log = clientOf({ a: offering('follower'), b: frozen }, { deadline });
-    expect(await within(ms, log.append('key', 'value'))).toMatchObject({ index: 1 });
+  test('waits for a silent leader no longer than twice the time of its first request', async () => {
+    const log = clientOf({ a: offering('follower'), b: frozen });
+    expect(await within(40, log.append('key', 'value'))).toMatchObject({ index: 1 });
     expect(appends()).toEqual([['a', false]]);
   });
 
