@@ -275,6 +275,7 @@ export class LogClient {
    * when each earlier `append` and `appendMany` has its result. It never rejects, and may be called again.
    */
   close(): Promise<void> {
+    this[GETS].close();
     return this[CALLS].close();
   }
 

@@ -88,8 +88,8 @@ export const CLIENT_BATCH_LENGTH_MAX = 512 * 1024;
  */
 export const CLIENT_GET_REQUESTS_MAX = 4;
 
-/** Characters of the keys in one such request; at least one key. With their escapes they stay below the 1 MiB that proxies allow. */
-export const CLIENT_GET_KEYS_LENGTH_MAX = 64 * 1024;
+/** Characters of the keys in one such request; at least one key. In UTF-8 they stay below the 64 KiB that nodes allow a line. */
+export const CLIENT_GET_KEYS_LENGTH_MAX = 16 * 1024;
 
 /**
  * After such a request has failed, this many gets are sent alone. The number doubles with each failure in a row. So a failover costs

@@ -19,6 +19,8 @@ import {
   HTTP_HEAD_MS,
   HTTP_IDLE_MS,
   HTTP_KEEP_OPEN_CHANGES_MAX,
+  HTTP_KEEP_OPEN_READS_MAX,
+  HTTP_OPEN_READS_MAX,
   HTTP_POLL_MS,
   HTTP_REQUESTS_MAX,
   HTTPS_HANDSHAKES_MAX,
@@ -34,7 +36,7 @@ import { problemAnswer, StatusError } from './answers/problemAnswer';
 import { Connections } from './Connections';
 import { RequestTurns } from './RequestTurns';
 import { allowedBy, RouteTable, type RouteMatch } from './RouteTable';
-import { refuseUnsupported } from './requests/requestBody';
+import { hasLines, refuseUnsupported } from './requests/requestBody';
 import type { RouteContext, Route } from './contract/Route';
 import { type Certificate, TLS_VERSION_MIN } from './Certificate';
 
@@ -60,6 +62,7 @@ export class HttpServer {
   private readonly active = {
     changes: new ActiveRequests(HTTP_CHANGES_MAX),
     reads: new ActiveRequests(HTTP_REQUESTS_MAX),
+    openReads: new ActiveRequests(HTTP_OPEN_READS_MAX),
     /** ReaderSlots limits these. */
     live: new ActiveRequests(Infinity),
     withoutToken: new ActiveRequests(HTTP_REQUESTS_MAX),
@@ -79,8 +82,11 @@ export class HttpServer {
     this.authorizer = new Authorizer(options.tokens);
     options.tokens.onChange = () => this.authorizer.checkAgain(this.requests);
     this.server = this.createServer((incoming, outgoing) => this.receive(incoming, outgoing));
-    const { live, changes } = this.active;
-    this.connections = new Connections(this.server, () => HTTP_CONNECTIONS_MAX + live.size + changes.size);
+    const { live, changes, openReads } = this.active;
+    this.connections = new Connections(
+      this.server,
+      () => HTTP_CONNECTIONS_MAX + live.size + changes.size + openReads.size,
+    );
     this.connections.watch(options.tls === null ? 'connection' : 'secureConnection');
     this.server.on('connection', () => this.turns.accepted());
     refuseMalformed(this.server, this.connections);
@@ -211,15 +217,20 @@ export class HttpServer {
     const isLive = route.isLive?.(exchange.query) === true;
     const kind = isLive ? this.active.live : this.kindOf(route, exchange.incoming);
     this.begin({ exchange, scope: route.scope }, kind);
-    exchange.mayStayOpen = this.active.changes.size <= HTTP_KEEP_OPEN_CHANGES_MAX;
+    const { changes, openReads } = this.active;
+    exchange.mayStayOpen =
+      kind === changes
+        ? changes.size <= HTTP_KEEP_OPEN_CHANGES_MAX
+        : openReads.size <= HTTP_KEEP_OPEN_READS_MAX;
     if (isLive) this.readers.take(exchange);
     return route.serve(exchange, this.context);
   }
 
-  private kindOf({ scope }: RouteMatch['route'], { method }: HttpExchange['incoming']): ActiveRequests {
-    const { changes, reads, withoutToken } = this.active;
+  private kindOf({ scope }: RouteMatch['route'], incoming: HttpExchange['incoming']): ActiveRequests {
+    const { changes, reads, openReads, withoutToken } = this.active;
     if (scope === null) return withoutToken;
-    return scope === 'read' || method === 'GET' || method === 'HEAD' ? reads : changes;
+    if (incoming.method === 'GET' || incoming.method === 'HEAD') return reads;
+    return scope !== 'read' ? changes : hasLines(incoming) ? openReads : reads;
   }
 
   /** Counts a request until its answer is sent, or its client is gone. @throws RequestError BUSY, NODE_UNREACHABLE */

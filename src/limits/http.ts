@@ -23,6 +23,13 @@ export const HTTP_KEEP_OPEN_MS = 10_000;
 export const HTTP_KEEP_OPEN_CHANGES_MAX = 1536;
 
 /**
+ * Requests of reads that stay open, and their number at which that offer ends. They have their own slots, since they are mostly idle.
+ * Each holds two times HTTP_BYTES_OWN at most. With the other reads they stay below KEY_READS_MAX.
+ */
+export const HTTP_OPEN_READS_MAX = 512;
+export const HTTP_KEEP_OPEN_READS_MAX = 384;
+
+/**
  * Unanswered requests of one connection; their answers must be sent in order. One more closes the connection. Otherwise
  * one client that reads nothing could take all slots.
  */
@@ -151,7 +158,7 @@ export const HTTP_HEAD_BYTES_MAX = 16 * KiB;
 export const LOG_TEXT_LENGTH_MAX = 4096;
 
 /**
- * Connections at once, without those of changes, streams and long polls. One more closes the connection that has been idle for
+ * Connections at once, without those of changes, open reads, streams and long polls. One more closes the connection that has been idle for
  * longest. A thousand idle ones take about 20 MB, and over TLS three times as much.
  */
 export const HTTP_CONNECTIONS_MAX = 1100;

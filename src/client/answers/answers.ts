@@ -30,8 +30,7 @@ export interface NodeAnswer {
   readonly text: string;
   /** The since that the node sent. */
   readonly since: string | null;
-  /** The keys that the node takes in one read; 0: it makes no such offer. */
-  readonly readKeysMax?: number;
+  readonly head?: AnswerHead;
   /** The node's address, for messages. */
   readonly url: string;
   /** true: it is for the shell, which prints all fields. So none may be missing. */
@@ -49,12 +48,11 @@ export function answerOf(url: string, head: AnswerHead, text: string): NodeAnswe
   }
   // The head of a long poll with keep-alives leaves before its result is known. An error has its true status in its body.
   const late = head.header('mokka-keep-alive') === null ? null : /^\s*\{"type":.*?"status":(\d+)/.exec(text);
-  const readKeysMax = Number(head.header('mokka-read-keys'));
   return {
     status: Number(late?.[1] ?? head.status),
     text,
     since: head.header('mokka-since'),
-    readKeysMax,
+    head,
     url,
   };
 }

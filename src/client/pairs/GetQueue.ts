@@ -14,13 +14,10 @@ import {
 } from '../clientLimits';
 import type { RequestOptions } from '../contract';
 import { finalError } from '../nodes/Deadline';
-import type { HttpRequest } from '../transports/HttpRequest';
 import { WaitingCalls, type WaitingCall } from '../WaitingCalls';
 import { ENDED } from '../waits';
-import { pairIn, requestForKey, requestForKeys, resultsIn, type KeyResult } from './pairRequests';
-
-/** It needs no token, and its answer names the node's role. */
-const ROLE_PROBE = { path: '/readyz?quorum', isShared: true };
+import { GetSender, type Lane } from './GetSender';
+import { pairIn, requestForKey, type KeyResult } from './pairRequests';
 
 /** A call of `get`, until it has its result or a request of its own. */
 interface Get extends WaitingCall {
@@ -38,7 +35,7 @@ interface Batch {
   readonly positions: Map<string, number>;
   /** How many of the gets have not ended. Without any, the request is given up. */
   waiting: number;
-  readonly ending: AbortController;
+  readonly lane: Lane;
   isSent: boolean;
 }
 
@@ -60,15 +57,14 @@ export class GetQueue {
   private readonly unsent = new Set<Get>();
   private requestsInFlight = 0;
   private isGathering = false;
-  /** The keys that one request may have at each node, by its last answer. */
-  private readonly offers = new Map<string, number>();
   /** How many gets are still to be sent alone, and how many after the next failure of a batch. */
   private aloneLeft = 0;
   private aloneNext = CLIENT_GETS_ALONE_MIN;
-  /** Ends the search for the leader; null: there was none since the queue was last idle. */
-  private searching: AbortController | null = null;
+  private readonly sender: GetSender;
 
-  constructor(private readonly calls: ClientCalls) {}
+  constructor(private readonly calls: ClientCalls) {
+    this.sender = new GetSender(calls.requests);
+  }
 
   /** The pair of a whole key; null if there is none. @throws RequestError; the signal's reason. */
   get(key: string, { deadline = this.calls.deadline, signal }: RequestOptions): Promise<PairAnswer | null> {
@@ -93,26 +89,26 @@ export class GetQueue {
     });
   }
 
+  /** The client is closed. Gets go on, but no request stays open for later ones. */
+  close(): void {
+    this.sender.close();
+  }
+
   private async sendNext(): Promise<void> {
-    const { calls, unsent } = this;
+    const { sender, unsent } = this;
     this.isGathering = true;
     await this.waiting.gather(Infinity);
     this.isGathering = false;
     for (const first of unsent) {
-      const keysMax = this.aloneLeft > 0 ? 0 : this.offerAt(calls.requests.endpoints.current);
-      if (
-        this.requestsInFlight >= Math.min(keysMax > 0 ? CLIENT_GET_REQUESTS_MAX : Infinity, calls.slots.max)
-      )
-        break;
-      if (keysMax > 0) this.searchLeader();
+      const keysMax = this.aloneLeft > 0 ? 0 : sender.keysMax;
+      const requestsMax = Math.min(keysMax > 0 ? CLIENT_GET_REQUESTS_MAX : Infinity, this.calls.slots.max);
+      if (this.requestsInFlight >= requestsMax) break;
       this.requestsInFlight++;
-      const sent =
-        keysMax > 0 && unsent.size > 1 ? this.sendBatch(this.nextBatch(keysMax)) : this.sendAlone(first);
+      const lane = keysMax > 0 ? sender.laneFor(unsent.size) : null;
+      const sent = lane === null ? this.sendAlone(first) : this.sendBatch(this.nextBatch(keysMax, lane));
       void sent.then(this.requestEnded);
     }
-    if (this.requestsInFlight > 0) return;
-    this.searching?.abort(ENDED);
-    this.searching = null;
+    if (this.requestsInFlight === 0) sender.pause();
   }
 
   private readonly requestEnded = (): void => {
@@ -120,28 +116,14 @@ export class GetQueue {
     if (!this.isGathering) void this.sendNext();
   };
 
-  /** 0 if the node has made no offer, or has failed since: that resets its role. */
-  private offerAt(node: string): number {
-    return this.calls.requests.endpoints.stateOf(node).role === null ? 0 : (this.offers.get(node) ?? 0);
-  }
-
-  private noteOffer(answer: NodeAnswer): NodeAnswer {
-    if (answer.status === 200) this.offers.set(answer.url, answer.readKeysMax ?? 0);
-    return answer;
-  }
-
-  /** A follower must wait for the leader's answer, and for the entries that it names. */
-  private searchLeader(): void {
-    const { leaderSearch } = this.calls.requests;
-    if (leaderSearch.isDue)
-      void leaderSearch.run(ROLE_PROBE, (this.searching ??= new AbortController()).signal);
-  }
-
   private sendAlone(get: Get): Promise<void> {
     const { key, deadline, endsAt, resolve, reject } = get;
     this.end(get);
     if (this.aloneLeft > 0) this.aloneLeft--;
-    const read = (answer: NodeAnswer): PairAnswer | null => pairIn(this.noteOffer(answer), key);
+    const read = (answer: NodeAnswer): PairAnswer | null => {
+      this.sender.answered(answer);
+      return pairIn(answer, key);
+    };
     const spentMs = endsAt === Infinity ? 0 : performance.now() - (endsAt - msOf(deadline));
     return this.calls
       .request(requestForKey(key), get as RequestOptions, read, spentMs)
@@ -150,14 +132,8 @@ export class GetQueue {
       );
   }
 
-  private nextBatch(keysMax: number): Batch {
-    const batch: Batch = {
-      gets: [],
-      positions: new Map(),
-      waiting: 0,
-      ending: new AbortController(),
-      isSent: false,
-    };
+  private nextBatch(keysMax: number, lane: Lane): Batch {
+    const batch: Batch = { gets: [], positions: new Map(), waiting: 0, lane, isSent: false };
     const { gets, positions } = batch;
     let length = 0;
     for (const get of this.unsent) {
@@ -175,7 +151,7 @@ export class GetQueue {
 
   /** The gets that have no result afterwards wait for another request. */
   private async sendBatch(batch: Batch): Promise<void> {
-    const results = await this.resultsOf(batch).catch(() => []);
+    const results = await this.resultsOf(batch);
     if (results.length > 0) this.aloneNext = CLIENT_GETS_ALONE_MIN;
     else if (batch.waiting > 0) {
       this.aloneLeft = this.aloneNext;
@@ -189,22 +165,18 @@ export class GetQueue {
     }
   }
 
-  /** Has no result if the failover leads to a node without an offer. @throws RequestError or Fault */
   private async resultsOf(batch: Batch): Promise<KeyResult[]> {
-    const { requests, slots } = this.calls;
-    const { signal } = batch.ending;
-    const keys = [...batch.positions.keys()];
-    const content = requestForKeys(keys);
-    const attempt = async (request: HttpRequest): Promise<KeyResult[]> => {
-      if (this.offerAt(request.node) > 0)
-        return resultsIn(this.noteOffer(await requests.answerTo(request, content)), keys);
-      request.close();
+    const { sender, calls } = this;
+    try {
+      await calls.slots.take(Infinity, batch.lane.ending.signal);
+      batch.isSent = true;
+      return await sender.send([...batch.positions.keys()], batch.lane);
+    } catch {
       return [];
-    };
-    await slots.take(Infinity, signal);
-    batch.isSent = true;
-    const work = { times: requests.times, length: content.body?.length ?? 0, attempt };
-    return requests.failOver(requests.newRequest(signal), work).finally(() => slots.end());
+    } finally {
+      if (batch.isSent) calls.slots.end();
+      sender.release(batch.lane);
+    }
   }
 
   private settle(get: Get, result: KeyResult): void {
@@ -217,7 +189,7 @@ export class GetQueue {
   private end(get: Get): boolean {
     if (!this.waiting.end(get)) return false;
     if (get.batch === null) this.unsent.delete(get);
-    else if (--get.batch.waiting === 0) get.batch.ending.abort(ENDED);
+    else if (--get.batch.waiting === 0) get.batch.lane.ending.abort(ENDED);
     return true;
   }
 

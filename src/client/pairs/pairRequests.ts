@@ -8,7 +8,7 @@ import type { RequestContent } from '../nodes/NodeRequests';
 /** The pair of a key, null if it has none, or why a node refuses the key. */
 export type KeyResult = PairAnswer | null | RequestError;
 
-const JSON_BODY = { 'content-type': 'application/json' };
+const READ = { path: '/v1/read', method: 'POST' } as const;
 
 /**
  * The request for one key, which all nodes with pairs know. The key is in the query: in a path, `fetch` and proxies would change keys
@@ -27,9 +27,12 @@ export function pairIn(answer: NodeAnswer, key: string): PairAnswer | null {
 }
 
 /** The request for many keys. Only a node that has offered it knows it. */
-export function requestForKeys(keys: readonly string[]): RequestContent {
-  return { path: '/v1/read', method: 'POST', headers: JSON_BODY, body: JSON.stringify({ keys }) };
+export function requestForKeys(body: string): RequestContent {
+  return { ...READ, headers: { 'content-type': 'application/json' }, body };
 }
+
+/** The same as a request that stays open. Each line is such a body, and gets a line as its answer. */
+export const READ_LINES: RequestContent = { ...READ, headers: { 'content-type': 'application/x-ndjson' } };
 
 /** Reads the answer to {@link requestForKeys}: the results of the first keys, and at least one. @throws RequestError or Fault */
 export function resultsIn(answer: NodeAnswer, keys: readonly string[]): KeyResult[] {

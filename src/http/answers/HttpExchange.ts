@@ -19,7 +19,7 @@ const ENDED = new Error('the request has ended');
 export class HttpExchange {
   /** Whether the request had a token that allows it. */
   isAuthorized = false;
-  /** Whether the server has slots for requests that stay open between appends. */
+  /** Whether the server has slots for requests of its kind that stay open. */
   mayStayOpen = false;
   /**
    * Called by {@link probeClient}, if set. It is needed when the answer has begun, or when nothing may be sent before the

@@ -1,7 +1,7 @@
-import { Socket } from 'node:net';
-import { HTTP_DIRECT_CHUNK_LENGTH_MAX, HTTP_UNREAD_STEP_BYTES } from '../../limits/http';
+import { HTTP_UNREAD_STEP_BYTES } from '../../limits/http';
 import type { MemoryBudget, Release } from '../answers/MemoryBudget';
 import type { Outgoing } from '../answers/messages';
+import { writeLines } from './writeLines';
 
 /**
  * The answers of one request that its client has not read yet. Some clients send everything before they read. So there
@@ -31,7 +31,8 @@ export class UnreadAnswers {
 
   /** Sends answers. `release` is called when they have memory of their own, or are read. */
   send(text: string, release: Release): void {
-    this.write(text);
+    writeLines(this.outgoing, text, !this.hasWritten);
+    this.hasWritten = true;
     this.answered.push(release);
     this.mayGrow();
   }
@@ -45,25 +46,6 @@ export class UnreadAnswers {
     }
     releaseAll(this.answered);
     return true;
-  }
-
-  private write(text: string): void {
-    const { outgoing } = this;
-    const { socket } = outgoing;
-    const isShortChunk =
-      outgoing.chunkedEncoding === true && text !== '' && text.length <= HTTP_DIRECT_CHUNK_LENGTH_MAX;
-    // Node.js would make four writes of a chunk. It gets the first one, which may need the head, and all that must wait for a drain.
-    if (
-      isShortChunk &&
-      this.hasWritten &&
-      outgoing.writableLength === 0 &&
-      socket instanceof Socket &&
-      socket.writable
-    )
-      socket.write(`${Buffer.byteLength(text).toString(16)}\r\n${text}\r\n`);
-    // Until the client reads it, a string would be in memory twice: as text, and as the bytes to send.
-    else outgoing.write(outgoing.writableNeedDrain ? Buffer.from(text) : text);
-    this.hasWritten = true;
   }
 
   private async takeStep(): Promise<void> {

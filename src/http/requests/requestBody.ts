@@ -5,13 +5,21 @@ import { RequestError, toError } from '../../errors';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, JSON_PARTS_MAX } from '../../limits/http';
 import type { MemoryBudget, Release } from '../answers/MemoryBudget';
 import type { HttpExchange } from '../answers/HttpExchange';
-import { JSON_TYPE, tagsOf } from '../answers/jsonAnswer';
+import { JSON_TYPE, NDJSON_TYPE, tagsOf } from '../answers/jsonAnswer';
 import { StatusError } from '../answers/problemAnswer';
 import type { Incoming } from '../answers/messages';
 
 /** The media type in a header, without its parameters; '' if there is none. */
 export function mediaType(header: string | undefined): string {
   return header?.split(';', 1)[0]?.trim().toLowerCase() ?? '';
+}
+
+/** The media types under which clients send NDJSON. */
+const NDJSON_TYPES = [NDJSON_TYPE, 'application/ndjson', 'application/jsonl'];
+
+/** Whether the body of a request is NDJSON. */
+export function hasLines({ headers }: Incoming): boolean {
+  return NDJSON_TYPES.includes(mediaType(headers['content-type']));
 }
 
 /**

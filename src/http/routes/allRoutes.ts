@@ -8,7 +8,8 @@ import { liveRoute, readyRoute } from './probeRoutes';
 import { pageFileRoute, pageRoute } from './pageRoutes';
 import { keyHistoryRoute, keyRoute } from './keyRoutes';
 import { memberRoutes } from './memberRoutes';
-import { pairRoutes } from './pairRoutes';
+import { pairReadRoutes } from './pairReadRoutes';
+import { pairWriteRoutes } from './pairWriteRoutes';
 import { entryRoute, logRoute } from './readRoutes';
 import { infoRoute, metricsRoute, statusRoute } from './stateRoutes';
 import { appendRoute, trimRoute } from './writeRoutes';
@@ -36,7 +37,8 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
     entryRoute,
     keyRoute,
     keyHistoryRoute,
-    ...pairRoutes,
+    ...pairReadRoutes,
+    ...pairWriteRoutes,
     trimRoute,
     ...memberRoutes,
     infoRoute,

@@ -1,7 +1,6 @@
 import type { z } from 'zod';
 import type { PushOptions } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import { HTTP_KEEP_OPEN_MS } from '../../limits/http';
 import { etagOf, jsonAnswer, JSON_TYPE, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { StatusError } from '../answers/problemAnswer';
@@ -29,12 +28,10 @@ import {
   refuseIgnored,
   withoutRepeats,
 } from '../requests/pushHeaders';
-import { mediaType, parseBody, readBody, requireJson } from '../requests/requestBody';
+import { hasLines, parseBody, readBody, requireJson } from '../requests/requestBody';
+import { keepOpenHeader } from './keepOpenHeader';
 import { putIfPresent } from './putIfPresent';
 import { roleHeader } from './roleHeader';
-
-/** The media types under which clients send NDJSON. */
-const NDJSON_TYPES = [NDJSON_TYPE, 'application/ndjson', 'application/jsonl'];
 
 /**
  * The headers that the lines of an ordered request may share. Earlier releases refuse them. So a client that sends them never
@@ -124,8 +121,7 @@ export const trimRoute: Route = {
 async function append(exchange: HttpExchange, context: RouteContext): Promise<void> {
   const { incoming } = exchange;
   refuseIgnored(incoming, exchange.query);
-  if (NDJSON_TYPES.includes(mediaType(incoming.headers['content-type'])))
-    return appendLines(exchange, context);
+  if (hasLines(incoming)) return appendLines(exchange, context);
   requireJson(exchange, 'a log', `, or one log per line with ${NDJSON_TYPE}`);
   return appendOne(exchange, context, (body) => parseBody(body, appendSchema));
 }
@@ -191,12 +187,9 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
 }
 
 function headersOf(
-  { mayStayOpen, incoming }: HttpExchange,
+  exchange: HttpExchange,
   node: RouteContext['node'],
   preferences: Preferences,
 ): Readonly<Record<string, string>> {
-  const offer = mayStayOpen && {
-    'mokka-keep-open': `${HTTP_KEEP_OPEN_MS}; port=${incoming.socket.remotePort ?? 0}`,
-  };
-  return Object.assign(roleHeader(node), appliedHeader(preferences), offer);
+  return Object.assign(roleHeader(node), appliedHeader(preferences), keepOpenHeader(exchange));
 }

@@ -120,14 +120,14 @@ test('gets that come one by one share the next request when the limit of request
   expect(nodes.keys.at(-1)).toBe('456');
 });
 
-test('a request has no more keys than the node takes, and keys of 64 KiB at most', async () => {
+test('a request has no more keys than the node takes, and keys of 16 KiB at most', async () => {
   const pairs = await nodes.client();
   await valuesOf(pairs, numbers(2500));
   await valuesOf(
     pairs,
-    numbers(100).map((key) => key.padEnd(1024, '.')),
+    numbers(20).map((key) => key.padEnd(1024, '.')),
   );
-  expect(nodes.sent.map(({ keys }) => keys.length)).toEqual([1000, 1000, 500, 64, 36]);
+  expect(nodes.sent.map(({ keys }) => keys.length)).toEqual([1000, 1000, 500, 16, 4]);
 });
 
 test('with underWay 1, a batch waits for another read, and is BUSY at its deadline', async () => {

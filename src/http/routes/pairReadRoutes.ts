@@ -1,44 +1,34 @@
+import { z } from 'zod';
 import type { NodePairs, PairPage } from '../../api';
 import { RequestError } from '../../errors';
 import { LIST_ENTRIES_MAX } from '../../limits';
 import { HTTP_PAGE_DEFAULT } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
-import { JSON_TYPE, NOT_STORED, tagsOf } from '../answers/jsonAnswer';
+import { JSON_TYPE, NDJSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
 import type { Route, RouteContext } from '../contract/Route';
 import {
   noQuerySchema,
   pairKeysSchema,
   pairPageSchema,
-  pairPathSchema,
   pairQuerySchema,
   pairResultsSchema,
   pairSchema,
-  putSchema,
 } from '../contract/schemas';
+import { NdjsonReads } from '../lines/NdjsonReads';
 import { keyOptionsIn, requireEncoded } from '../requests/keyOptions';
-import { refuseIgnored } from '../requests/pushHeaders';
-import { checked, parseBody, readBody, requireJson } from '../requests/requestBody';
+import { ONE_PAIR, pairKeyIn } from '../requests/pairPath';
+import { checked, hasLines, parseBody, readBody, requireJson } from '../requests/requestBody';
+import { keepOpenHeader } from './keepOpenHeader';
 import { roleHeader } from './roleHeader';
-import { appendOne, STORED, WRITE_HEADERS } from './writeRoutes';
 
-const ONE_PAIR = {
-  path: '/v1/kv/{key}',
-  takesSlashes: true,
-  pathSchema: pairPathSchema,
-  querySchema: noQuerySchema,
-};
+const FOUND = { ...NOT_STORED, 'content-type': JSON_TYPE };
 
-const WRITE = {
-  ...ONE_PAIR,
-  scope: 'append',
-  headers: { ...WRITE_HEADERS, Prefer: 'return=minimal: the answer has no `log`' },
-  answers: { 201: STORED },
-} as const;
-
-const FOUND = { ...NOT_STORED, 'content-type': JSON_TYPE, 'mokka-read-keys': String(LIST_ENTRIES_MAX) };
+const keysSchema = z.compile(pairKeysSchema);
 
 const READ_HEADERS = {
+  'Mokka-Keep-Open':
+    'for how many ms a request of lines to /v1/read should stay open, and the port that the request came from; left out when the node has few free slots',
   'Mokka-Read-Keys': 'the node has POST /v1/read, which takes this many keys',
   'Mokka-Role': 'leader or follower; the leader has a read confirmed soonest',
 };
@@ -75,7 +65,7 @@ const getRoute: Route = {
   summary: 'The pair of a key. A quorum confirms it, and also a 404 with the code NOT_FOUND.',
   answers: { 200: { description: 'The pair', headers: READ_HEADERS, content: { [JSON_TYPE]: pairSchema } } },
   serve: (exchange, context) => {
-    const key = keyIn(exchange);
+    const key = pairKeyIn(exchange);
     return respond(exchange, context, async (pairs) => {
       const pair = await pairs.get(key);
       if (pair === null) throw new RequestError('NOT_FOUND', 'there is no pair with this key');
@@ -92,78 +82,51 @@ const readRoute: Route = {
   scope: 'read',
   summary: 'The pairs of many keys, as of one index, and confirmed by a quorum.',
   querySchema: noQuerySchema,
-  body: { [JSON_TYPE]: pairKeysSchema },
+  body: { [JSON_TYPE]: pairKeysSchema, [NDJSON_TYPE]: pairKeysSchema },
   answers: {
     200: {
-      description: 'A result for each key',
+      description:
+        'A result for each key. With NDJSON: one such line for each line, or a problem, which ends the answer',
       headers: READ_HEADERS,
-      content: { [JSON_TYPE]: pairResultsSchema },
+      content: { [JSON_TYPE]: pairResultsSchema, [NDJSON_TYPE]: pairResultsSchema },
     },
   },
   serve: async (exchange, context) => {
+    if (hasLines(exchange.incoming)) return readLines(exchange, context);
     requireJson(exchange, '{"keys":["a","b"]}');
-    const body = await readBody(exchange, context.bytes);
-    const { keys } = parseBody(body, pairKeysSchema, `send at most ${LIST_ENTRIES_MAX} keys`);
-    return respond(exchange, context, async (pairs) => {
-      const { results, index } = await pairs.getMany(keys);
-      return {
-        results: results.map((each) =>
-          each instanceof RequestError ? { error: { code: each.code, message: each.message } } : each,
-        ),
-        next: results.length < keys.length ? results.length : null,
-        index,
-      };
-    });
+    const keys = keysIn(await readBody(exchange, context.bytes));
+    return respond(exchange, context, (pairs) => resultsOf(pairs, keys));
   },
 };
 
-/** `PUT /v1/kv/config/flags`. */
-const putRoute: Route = {
-  ...WRITE,
-  method: 'put',
-  operationId: 'putPair',
-  summary: 'Appends a log that sets the value of a key. The pair stays when that log is trimmed.',
-  headers: { ...WRITE.headers, 'If-Match': '*: store only if the pair exists' },
-  body: { [JSON_TYPE]: putSchema },
-  serve: (exchange, context) => {
-    const key = keyIn(exchange);
-    refuseIgnored(exchange.incoming, exchange.query);
-    requireJson(exchange, '{"value":"…"}');
-    const needsPair = tagsOf(exchange.incoming.headers['if-match']).includes('*');
-    return appendOne(
-      exchange,
-      context,
-      (body) => ({ key, ...parseBody(body, putSchema), kv: 'put' }),
-      needsPair,
+/** Reads pairs. */
+export const pairReadRoutes: readonly Route[] = [listRoute, getRoute, readRoute];
+
+/** Some proxies damage a body of known length whose answer has begun. Such a body gains nothing from lines. */
+function readLines(exchange: HttpExchange, { node, readBytes }: RouteContext): Promise<void> {
+  const pairs = pairsOf(node);
+  if (exchange.incoming.headers['content-length'] !== undefined)
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      `lines are for a request that stays open, without Content-Length: send all keys in one object, as ${JSON_TYPE}`,
     );
-  },
-};
+  const reads = new NdjsonReads(exchange, readBytes, (line) => resultsOf(pairs, keysIn(line)));
+  return reads.run(offersOf(exchange, node));
+}
 
-/** `DELETE /v1/kv/config/flags`. */
-const deleteRoute: Route = {
-  ...WRITE,
-  method: 'delete',
-  operationId: 'deletePair',
-  summary: 'Appends a log that deletes the pair of a key. A missing pair is no error.',
-  serve: (exchange, context) => {
-    const key = keyIn(exchange);
-    refuseIgnored(exchange.incoming, exchange.query);
-    return appendOne(exchange, context, (body) => {
-      if (['', '{}'].includes(body.trim())) return { key, value: '', kv: 'delete' };
-      throw new RequestError(
-        'BAD_ARGUMENT',
-        'a delete takes no body, and nothing was stored: send a condition as the header Mokka-If-Index',
-      );
-    });
-  },
-};
+function keysIn(json: string): string[] {
+  return parseBody(json, keysSchema, `send at most ${LIST_ENTRIES_MAX} keys`).keys;
+}
 
-/** Reads, puts and deletes pairs. */
-export const pairRoutes: readonly Route[] = [listRoute, getRoute, readRoute, putRoute, deleteRoute];
-
-function keyIn({ incoming, path }: HttpExchange): string {
-  requireEncoded(incoming.url);
-  return checked(path, pairPathSchema).key;
+async function resultsOf(pairs: NodePairs, keys: readonly string[]): Promise<object> {
+  const { results, index } = await pairs.getMany(keys);
+  return {
+    results: results.map((each) =>
+      each instanceof RequestError ? { error: { code: each.code, message: each.message } } : each,
+    ),
+    next: results.length < keys.length ? results.length : null,
+    index,
+  };
 }
 
 async function pageOfKey(pairs: NodePairs, key: string): Promise<PairPage> {
@@ -178,14 +141,23 @@ function respond(
   { node, readBytes }: RouteContext,
   read: (pairs: NodePairs) => Promise<object>,
 ): Promise<void> {
-  const { pairs } = node;
-  if (pairs === undefined)
-    throw new RequestError(
-      'BAD_COMMAND',
-      'this is a program’s own node, which has no pairs: use another node of the cluster',
-    );
+  const pairs = pairsOf(node);
   return respondWithinBudget(exchange, readBytes, async () => {
     const body = new JsonText().add(JSON.stringify(await read(pairs)));
-    return { status: 200, headers: Object.assign(roleHeader(node), FOUND), body };
+    return { status: 200, headers: Object.assign(offersOf(exchange, node), FOUND), body };
   });
+}
+
+function offersOf(exchange: HttpExchange, node: RouteContext['node']): Record<string, string> {
+  return Object.assign(roleHeader(node), keepOpenHeader(exchange), {
+    'mokka-read-keys': String(LIST_ENTRIES_MAX),
+  });
+}
+
+function pairsOf({ pairs }: RouteContext['node']): NodePairs {
+  if (pairs !== undefined) return pairs;
+  throw new RequestError(
+    'BAD_COMMAND',
+    'this is a program’s own node, which has no pairs: use another node of the cluster',
+  );
 }

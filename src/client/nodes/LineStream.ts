@@ -1,0 +1,82 @@
+import { answerOf, type AnswerHead, type NodeAnswer } from '../answers/answers';
+import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_SINCE_MS } from '../clientLimits';
+import type { HttpRequest } from '../transports/HttpRequest';
+import { inBackground, NOTHING } from '../waits';
+import type { AnswerTimes } from './AnswerTimes';
+import type { NodeRequests, RequestContent } from './NodeRequests';
+
+/**
+ * A request that stays open, and takes one batch of lines after the other. For a single call, a new request costs a third of the whole
+ * time or more.
+ */
+export class LineStream {
+  private readonly openedAt = performance.now();
+  private answeredAt = this.openedAt;
+  private cancelClose = NOTHING;
+
+  /** @param content all of the request but its body */
+  constructor(
+    private readonly requests: NodeRequests,
+    readonly request: HttpRequest,
+    private readonly content: RequestContent,
+    private readonly times: AnswerTimes,
+  ) {}
+
+  /**
+   * Whether it may take another batch. Between two batches, a node sends something only to end the stream.
+   *
+   * @param keepOpenMs the node's latest offer
+   */
+  isFresh(keepOpenMs: number): boolean {
+    const { request } = this;
+    const now = performance.now();
+    const isOld = now - this.openedAt >= keepOpenMs || now - this.answeredAt >= CLIENT_SINCE_MS;
+    return !isOld && !request.isReadable && request.node === this.requests.endpoints.current;
+  }
+
+  /** Sends lines, and reads as many, or up to the end of the answer. @throws Fault */
+  async send(body: string, count: number, ms: number): Promise<NodeAnswer> {
+    const { request } = this;
+    this.cancelClose();
+    this.cancelClose = NOTHING;
+    if (request.head !== null) request.write(body);
+    const head =
+      request.head ?? (await this.requests.begin(request, { ...this.content, body, staysOpen: true }, ms));
+    let text = '';
+    for (let lines = 0; lines < count && text.length <= CLIENT_ANSWER_LENGTH_MAX;) {
+      const piece = await request.read(ms);
+      if (piece === null) break;
+      for (let at = piece.indexOf('\n'); at >= 0; at = piece.indexOf('\n', at + 1)) lines++;
+      text += piece;
+    }
+    this.answeredAt = performance.now();
+    return answerOf(request.node, head, text);
+  }
+
+  /** No batch follows at once. The request stays open for a moment, but does not keep the process alive. */
+  pause(): void {
+    this.request.unref();
+    this.cancelClose();
+    this.cancelClose = inBackground(CLIENT_SINCE_MS, () => this.close());
+  }
+
+  /** Ends the request. Its connection is kept for the next one, if the node answers soon. It may be called again. */
+  close(): void {
+    const { request, times } = this;
+    if (this.answeredAt === -Infinity) return;
+    this.answeredAt = -Infinity;
+    this.cancelClose();
+    const close = (): void => request.close();
+    request.write(null);
+    request.readAll(() => times.lingerMs).then(close, close);
+  }
+}
+
+/**
+ * For how long a node offers to keep a request open, ms; 0: not at all. Its offer is for the connection that it sees. If that comes
+ * from another port, it is a proxy's. A proxy may have only a few connections to the node, and idle requests would block them.
+ */
+export function keepOpenMsOf(head: AnswerHead): number {
+  const [, ms = 0, port] = /^(\d+); port=(\d+)/.exec(head.header('mokka-keep-open') ?? '') ?? [];
+  return Number(port) === head.localPort ? Number(ms) : 0;
+}

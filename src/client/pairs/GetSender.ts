@@ -1,0 +1,143 @@
+import type { AnswerHead, NodeAnswer } from '../answers/answers';
+import { CLIENT_SINCE_MS } from '../clientLimits';
+import { keepOpenMsOf, LineStream } from '../nodes/LineStream';
+import type { NodeRequests } from '../nodes/NodeRequests';
+import type { HttpRequest } from '../transports/HttpRequest';
+import { ENDED } from '../waits';
+import { READ_LINES, requestForKeys, resultsIn, type KeyResult } from './pairRequests';
+
+/** It needs no token, and its answer names the node's role. */
+const ROLE_PROBE = { path: '/readyz?quorum', isShared: true };
+
+/** What a node has offered in the head of its last answer to a get. */
+interface Offer {
+  readonly head: AnswerHead;
+  /** The keys that one request may have; 0: the node does not know that request. */
+  readonly keysMax: number;
+  readonly keepOpenMs: number;
+}
+
+/** The way of one batch to a node. */
+export interface Lane {
+  /** Gives the batch up. */
+  readonly ending: AbortController;
+  /** null: the batch gets a request of its own. */
+  readonly stream: LineStream | null;
+}
+
+/**
+ * Sends batches of gets in the cheapest way that a node offers. Batches that follow each other closely share a LineStream, as long
+ * as they do not overlap. Meanwhile it looks for the leader among the endpoints.
+ */
+export class GetSender {
+  private readonly offers = new Map<string, Offer>();
+  /** When the last answer came, monotonic ms. */
+  private answeredAt = -Infinity;
+  /** The lane with the stream, and whether a batch has it. */
+  private open: Lane | null = null;
+  private isOpenTaken = false;
+  private isClosed = false;
+  /** Ends the search for the leader; null: there was none since the last pause. */
+  private searching: AbortController | null = null;
+
+  constructor(private readonly requests: NodeRequests) {}
+
+  /** The keys that one request to the current node may have; 0: gets must be sent alone. */
+  get keysMax(): number {
+    return this.offerAt(this.requests.endpoints.current)?.keysMax ?? 0;
+  }
+
+  /** Notes the offer in an answer to a get. */
+  answered({ url, status, head }: NodeAnswer): void {
+    if (status !== 200 || head === undefined) return;
+    this.answeredAt = performance.now();
+    if (this.offers.get(url)?.head === head) return;
+    const keysMax = Number(head.header('mokka-read-keys'));
+    this.offers.set(url, { head, keysMax: keysMax > 0 ? keysMax : 0, keepOpenMs: keepOpenMsOf(head) });
+  }
+
+  /** The lane for a batch of this many gets, until {@link release}; null if a single get is cheaper alone. */
+  laneFor(count: number): Lane | null {
+    this.searchLeader();
+    return this.takeStream() ?? (count > 1 ? { ending: new AbortController(), stream: null } : null);
+  }
+
+  release(lane: Lane): void {
+    if (lane === this.open) this.isOpenTaken = false;
+  }
+
+  /**
+   * Sends keys to the current node, and to others if that is late. Returns the results of the first keys. It has none if the failover
+   * has led to a node without an offer.
+   *
+   * @throws RequestError or Fault
+   */
+  send(keys: readonly string[], { ending, stream }: Lane): Promise<KeyResult[]> {
+    const { requests } = this;
+    const body = `${JSON.stringify({ keys })}\n`;
+    const attempt = async (request: HttpRequest): Promise<KeyResult[]> => {
+      if (!this.offerAt(request.node)?.keysMax) {
+        request.close();
+        return [];
+      }
+      const answer = await (request === stream?.request
+        ? stream.send(body, 1, requests.idle)
+        : requests.answerTo(request, requestForKeys(body)));
+      this.answered(answer);
+      return resultsIn(answer, keys);
+    };
+    const first = stream?.request ?? requests.newRequest(ending.signal);
+    return requests.failOver(first, { times: requests.times, length: body.length, attempt });
+  }
+
+  /** No get is in flight, and none follows at once. Nothing keeps the process alive. */
+  pause(): void {
+    this.searching?.abort(ENDED);
+    this.searching = null;
+    this.closeStaleStream();
+    this.open?.stream?.pause();
+  }
+
+  /** The client is closed. Its stream ends after the last batch. */
+  close(): void {
+    this.isClosed = true;
+    if (!this.isOpenTaken) this.closeStaleStream();
+  }
+
+  /** A follower must wait for the leader's confirmation, and then for the entries that it names. */
+  private searchLeader(): void {
+    const { leaderSearch } = this.requests;
+    if (leaderSearch.isDue)
+      void leaderSearch.run(ROLE_PROBE, (this.searching ??= new AbortController()).signal);
+  }
+
+  /** null if a batch has the stream, or none is due. */
+  private takeStream(): Lane | null {
+    if (this.isOpenTaken) return null;
+    const { requests } = this;
+    this.closeStaleStream();
+    if (this.open === null && this.keepOpenMs > 0 && performance.now() - this.answeredAt < CLIENT_SINCE_MS) {
+      const ending = new AbortController();
+      const stream = new LineStream(requests, requests.newRequest(ending.signal), READ_LINES, requests.times);
+      this.open = { ending, stream };
+    }
+    this.isOpenTaken = this.open !== null;
+    return this.open;
+  }
+
+  /** A failure of the node resets its role, and so ends its offer. */
+  private offerAt(node: string): Offer | undefined {
+    return this.requests.endpoints.stateOf(node).role === null ? undefined : this.offers.get(node);
+  }
+
+  private get keepOpenMs(): number {
+    return this.isClosed ? 0 : (this.offerAt(this.requests.endpoints.current)?.keepOpenMs ?? 0);
+  }
+
+  private closeStaleStream(): void {
+    const stream = this.open?.stream;
+    if (stream?.isFresh(this.keepOpenMs) !== false) return;
+    stream.close();
+    this.open = null;
+  }
+}

@@ -1,0 +1,21 @@
+import { Socket } from 'node:net';
+import { HTTP_DIRECT_CHUNK_LENGTH_MAX } from '../../limits/http';
+import type { Outgoing } from '../answers/messages';
+
+/** Writes a piece of an answer that is sent little by little. */
+export function writeLines(outgoing: Outgoing, text: string, isFirst: boolean): void {
+  const { socket } = outgoing;
+  const isShortChunk =
+    outgoing.chunkedEncoding === true && text !== '' && text.length <= HTTP_DIRECT_CHUNK_LENGTH_MAX;
+  // Node.js would make four writes of a chunk. It gets the first one, which may need the head, and all that must wait for a drain.
+  if (
+    isShortChunk &&
+    !isFirst &&
+    outgoing.writableLength === 0 &&
+    socket instanceof Socket &&
+    socket.writable
+  )
+    socket.write(`${Buffer.byteLength(text).toString(16)}\r\n${text}\r\n`);
+  // Until the client reads it, a string would be in memory twice: as text, and as the bytes to send.
+  else outgoing.write(outgoing.writableNeedDrain ? Buffer.from(text) : text);
+}

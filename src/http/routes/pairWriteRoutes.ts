@@ -1,0 +1,59 @@
+import { RequestError } from '../../errors';
+import { JSON_TYPE, tagsOf } from '../answers/jsonAnswer';
+import type { Route } from '../contract/Route';
+import { putSchema } from '../contract/schemas';
+import { ONE_PAIR, pairKeyIn } from '../requests/pairPath';
+import { refuseIgnored } from '../requests/pushHeaders';
+import { parseBody, requireJson } from '../requests/requestBody';
+import { appendOne, STORED, WRITE_HEADERS } from './writeRoutes';
+
+const WRITE = {
+  ...ONE_PAIR,
+  scope: 'append',
+  headers: { ...WRITE_HEADERS, Prefer: 'return=minimal: the answer has no `log`' },
+  answers: { 201: STORED },
+} as const;
+
+/** `PUT /v1/kv/config/flags`. */
+const putRoute: Route = {
+  ...WRITE,
+  method: 'put',
+  operationId: 'putPair',
+  summary: 'Appends a log that sets the value of a key. The pair stays when that log is trimmed.',
+  headers: { ...WRITE.headers, 'If-Match': '*: store only if the pair exists' },
+  body: { [JSON_TYPE]: putSchema },
+  serve: (exchange, context) => {
+    const key = pairKeyIn(exchange);
+    refuseIgnored(exchange.incoming, exchange.query);
+    requireJson(exchange, '{"value":"…"}');
+    const needsPair = tagsOf(exchange.incoming.headers['if-match']).includes('*');
+    return appendOne(
+      exchange,
+      context,
+      (body) => ({ key, ...parseBody(body, putSchema), kv: 'put' }),
+      needsPair,
+    );
+  },
+};
+
+/** `DELETE /v1/kv/config/flags`. */
+const deleteRoute: Route = {
+  ...WRITE,
+  method: 'delete',
+  operationId: 'deletePair',
+  summary: 'Appends a log that deletes the pair of a key. A missing pair is no error.',
+  serve: (exchange, context) => {
+    const key = pairKeyIn(exchange);
+    refuseIgnored(exchange.incoming, exchange.query);
+    return appendOne(exchange, context, (body) => {
+      if (['', '{}'].includes(body.trim())) return { key, value: '', kv: 'delete' };
+      throw new RequestError(
+        'BAD_ARGUMENT',
+        'a delete takes no body, and nothing was stored: send a condition as the header Mokka-If-Index',
+      );
+    });
+  },
+};
+
+/** Puts and deletes pairs. */
+export const pairWriteRoutes: readonly Route[] = [putRoute, deleteRoute];
