@@ -6,6 +6,7 @@ import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 const PUT = { method: 'PUT', body: '{"value":""}' };
 const DELETE = { method: 'DELETE' };
+const READ = { method: 'POST', body: '{"keys":[]}' };
 
 describe('a node with pairs', () => {
   let node: ServedNode;
@@ -107,10 +108,16 @@ describe('a program’s own node', () => {
     ['DELETE', '/v1/kv/a', 'append', 'read', 'CHANGE_REFUSED'],
     ['GET', '/v1/kv/a', 'read', 'append', 'BAD_COMMAND'],
     ['GET', '/v1/kv', 'read', 'append', 'BAD_COMMAND'],
+    ['POST', '/v1/read', 'read', 'append', 'BAD_COMMAND'],
   ])('admits %s %s with the scope %s, not %s, and answers %s', async (method, path, scope, other, code) => {
     const send = async (token: string): Promise<unknown> => {
       const headers = { authorization: `Bearer token-of-${token}`, 'content-type': 'application/json' };
-      return (await opened.fetch(path, { ...(method === 'PUT' ? PUT : { method }), headers })).json();
+      return (
+        await opened.fetch(path, {
+          ...(method === 'PUT' ? PUT : method === 'POST' ? READ : { method }),
+          headers,
+        })
+      ).json();
     };
     expect([await send(scope), await send(other)]).toMatchObject([{ code }, { code: 'FORBIDDEN' }]);
   });

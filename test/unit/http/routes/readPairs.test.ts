@@ -1,5 +1,5 @@
-import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
-import { errorOf } from '../../support/fakes/clientFixture';
+import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
+import { errorOf } from '../../../support/fakes/clientFixture';
 
 const LONG = 400_000;
 
