@@ -210,7 +210,10 @@ export class ClientCalls {
   /** @param spentMs the part of the deadline that has passed already */
   async request<T>(
     content: RequestContent,
-    { deadline: given = this.deadline, signal }: RequestOptions,
+    {
+      deadline: given = this.deadline,
+      signal,
+    }: { readonly deadline?: number; readonly signal?: AbortSignal | undefined },
     read: (answer: NodeAnswer) => T,
     spentMs = 0,
   ): Promise<T> {

@@ -13,6 +13,7 @@ export class LineStream {
   private readonly openedAt = performance.now();
   private answeredAt = this.openedAt;
   private cancelClose = NOTHING;
+  private isClosed = false;
 
   /** @param content all of the request but its body */
   constructor(
@@ -31,14 +32,14 @@ export class LineStream {
     const { request } = this;
     const now = performance.now();
     const isOld = now - this.openedAt >= keepOpenMs || now - this.answeredAt >= CLIENT_SINCE_MS;
-    return !isOld && !request.isReadable && request.node === this.requests.endpoints.current;
+    return (
+      !isOld && !this.isClosed && !request.isReadable && request.node === this.requests.endpoints.current
+    );
   }
 
   /** Sends lines, and reads as many, or up to the end of the answer. @throws Fault */
   async send(body: string, count: number, ms: number): Promise<NodeAnswer> {
     const { request } = this;
-    this.cancelClose();
-    this.cancelClose = NOTHING;
     if (request.head !== null) request.write(body);
     const head =
       request.head ?? (await this.requests.begin(request, { ...this.content, body, staysOpen: true }, ms));
@@ -60,11 +61,17 @@ export class LineStream {
     this.cancelClose = inBackground(CLIENT_SINCE_MS, () => this.close());
   }
 
+  /** A batch will follow. */
+  resume(): void {
+    this.cancelClose();
+    this.cancelClose = NOTHING;
+  }
+
   /** Ends the request. Its connection is kept for the next one, if the node answers soon. It may be called again. */
   close(): void {
     const { request, times } = this;
-    if (this.answeredAt === -Infinity) return;
-    this.answeredAt = -Infinity;
+    if (this.isClosed) return;
+    this.isClosed = true;
     this.cancelClose();
     const close = (): void => request.close();
     request.write(null);

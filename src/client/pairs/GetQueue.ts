@@ -126,7 +126,7 @@ export class GetQueue {
     };
     const spentMs = endsAt === Infinity ? 0 : performance.now() - (endsAt - msOf(deadline));
     return this.calls
-      .request(requestForKey(key), get as RequestOptions, read, spentMs)
+      .request(requestForKey(key), get, read, spentMs)
       .then(resolve, (thrown: unknown) =>
         reject(thrown instanceof RequestError ? explainPairRefusal(thrown) : thrown),
       );

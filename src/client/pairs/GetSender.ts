@@ -121,6 +121,7 @@ export class GetSender {
       const stream = new LineStream(requests, requests.newRequest(ending.signal), READ_LINES, requests.times);
       this.open = { ending, stream };
     }
+    this.open?.stream?.resume();
     this.isOpenTaken = this.open !== null;
     return this.open;
   }
