@@ -52,7 +52,7 @@ export class LogPages {
       if (page.next > to)
         return { logs: page.logs.filter(({ index }) => index <= to), next: to + 1, upToDate: true };
       left = endsAt - performance.now();
-      if (page.logs.length > 0 || left <= TIMER_ERROR_MS) return page;
+      if (page.logs.length > 0 || left <= 0) return page;
       next = page.next;
     }
   }
@@ -102,13 +102,10 @@ export class LogPages {
   }
 }
 
-/** The node's timer may end a little early by the client's clock. That is no reason to wait for another second. */
-const TIMER_ERROR_MS = 50;
-
 /** A request that may wait at the node. Each try reads its fields anew, and so waits only for the time that is left. */
 function pageRequest(path: string, seconds: number): RequestContent {
-  const endsAt = performance.now() + 1000 * seconds - TIMER_ERROR_MS;
-  const secondsLeft = (): number => Math.max(0, Math.ceil((endsAt - performance.now()) / 1000));
+  const begunAt = performance.now();
+  const secondsLeft = (): number => Math.max(0, seconds - Math.floor((performance.now() - begunAt) / 1000));
   return {
     get path() {
       const left = secondsLeft();

@@ -6,7 +6,7 @@ import { NotSent, reasonOf, type OutgoingRequest, type Transfer, type Transport 
 
 /** One request to one node. Each wait has a time limit, ends with the signal, and fails with a Fault. */
 export class HttpRequest {
-  /** null until it has come. Only this class sets it, and the next field. */
+  /** null until it has come. Only this class sets it, and `timedOutMs`. */
   head: AnswerHead | null = null;
   /** The time limit that a wait has reached; 0: none has. */
   timedOutMs = 0;
