@@ -1,8 +1,7 @@
 import { answerOf, type AnswerHead, type NodeAnswer } from '../answers/answers';
-import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_SINCE_MS } from '../clientLimits';
+import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_LATE_MS, CLIENT_SINCE_MS } from '../clientLimits';
 import type { HttpRequest } from '../transports/HttpRequest';
 import { inBackground, NOTHING } from '../waits';
-import type { AnswerTimes } from './AnswerTimes';
 import type { NodeRequests, RequestContent } from './NodeRequests';
 
 /**
@@ -20,7 +19,6 @@ export class LineStream {
     private readonly requests: NodeRequests,
     readonly request: HttpRequest,
     private readonly content: RequestContent,
-    private readonly times: AnswerTimes,
   ) {}
 
   /**
@@ -69,13 +67,13 @@ export class LineStream {
 
   /** Ends the request. Its connection is kept for the next one, if the node answers soon. It may be called again. */
   close(): void {
-    const { request, times } = this;
+    const { request } = this;
     if (this.isClosed) return;
     this.isClosed = true;
     this.cancelClose();
     const close = (): void => request.close();
     request.write(null);
-    request.readAll(() => times.lingerMs).then(close, close);
+    request.readAll(() => CLIENT_LATE_MS).then(close, close);
   }
 }
 

@@ -118,7 +118,7 @@ export class GetSender {
     this.closeStaleStream();
     if (this.open === null && this.keepOpenMs > 0 && performance.now() - this.answeredAt < CLIENT_SINCE_MS) {
       const ending = new AbortController();
-      const stream = new LineStream(requests, requests.newRequest(ending.signal), READ_LINES, requests.times);
+      const stream = new LineStream(requests, requests.newRequest(ending.signal), READ_LINES);
       this.open = { ending, stream };
     }
     this.open?.stream?.resume();
