@@ -77,7 +77,7 @@ export class PacketMaker {
         return this.answer(term);
       case 4:
         return random.perMille(500)
-          ? { type: 'confirm', id: random.below(1000) }
+          ? { type: 'confirm', id: random.below(1000), votesInTerm: random.pick([undefined, term]) }
           : { type: 'askLags', id: random.below(1000) };
       case 5:
         return {
@@ -94,6 +94,16 @@ export class PacketMaker {
         return { type: 'trim', logNumber: random.pick([view.lastIndex + 1_000_000, ENTRY_NUMBER_MAX]) };
       case 9:
         return { type: 'trimRefused', logNumber: this.index() };
+      case 10:
+        return random.perMille(500)
+          ? { type: 'askTerm', term, round: this.index() }
+          : {
+              type: 'inTerm',
+              term,
+              round: this.index(),
+              incarnation: this.incarnation(),
+              voter: random.perMille(700),
+            };
       default:
         return {
           type: 'appended',
