@@ -44,10 +44,11 @@ export const askerCountsForOthers: Plant = {
   onStart(mokka) {
     plantInContacts(mokka, (contact) => {
       const confirm = contact.confirm.bind(contact);
-      contact.confirm = (done, asker = null) => {
-        const known = contact['peers'].get(asker ?? '');
-        if (asker !== null && known !== undefined)
-          contact.heard(asker, { ...known, round: contact['lastRound'] }, known.heardAt);
+      contact.confirm = (done, asker) => {
+        const peer = asker ?? '';
+        const known = contact['peers'].get(peer);
+        if (known !== undefined)
+          contact.heard(peer, { ...known, round: contact['lastRound'] }, known.heardAt);
         return confirm(done, asker);
       };
     });
