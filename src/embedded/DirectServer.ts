@@ -74,7 +74,8 @@ export class DirectServer {
     const { route, path, query } = this.table.find(incoming.method, incoming.url);
     const exchange = new HttpExchange(incoming, outgoing, path, query, node);
     exchange.isAuthorized = true;
-    exchange.mayStayOpen = true;
+    // A single member answers a line of reads without a turn of the event loop. A loop of gets would hold up the node's timers.
+    exchange.mayStayOpen = route.scope !== 'read';
     try {
       if (route.isLive?.(query) === true) this.admitReader(exchange);
       await route.serve(exchange, this.context);

@@ -57,6 +57,15 @@ export function answerOf(url: string, head: AnswerHead, text: string): NodeAnswe
   };
 }
 
+/**
+ * For how long a node offers to keep a request open, ms; 0: not at all. Its offer is for the connection that it sees. If that comes
+ * from another port, it is a proxy's. A proxy may have only a few connections to the node, and idle requests would block them.
+ */
+export function keepOpenMsOf(head: AnswerHead): number {
+  const [, ms = 0, port] = /^(\d+); port=(\d+)/.exec(head.header('mokka-keep-open') ?? '') ?? [];
+  return Number(port) === head.localPort ? Number(ms) : 0;
+}
+
 /** Retry-After has seconds, or a date by the server's clock. */
 function retryAfterOf(head: AnswerHead): number {
   const text = head.header('retry-after')?.trim() ?? '';

@@ -4,7 +4,7 @@ import { CLIENT_SINCE_MS } from '../clientLimits';
 import { AnswerTimes, slowestMs } from '../nodes/AnswerTimes';
 import type { NodeRequests } from '../nodes/NodeRequests';
 import type { HttpRequest } from '../transports/HttpRequest';
-import { ENDED, inBackground, NOTHING, waitAtMost } from '../waits';
+import { ENDED, waitAtMost } from '../waits';
 import {
   linesOf,
   maySkipConflicts,
@@ -29,7 +29,6 @@ export class AppendSender {
   /** When the last batch was stored whole, monotonic ms; -Infinity: it was not. */
   private storedAt = -Infinity;
   private isPaused = false;
-  private cancelClose = NOTHING;
   private isClosed = false;
   /** Whether it has not fetched a `since` yet. */
   private isNew = true;
@@ -48,7 +47,8 @@ export class AppendSender {
   since(): string | null {
     const { endpoints } = this.requests;
     this.isPaused = false;
-    if (this.stream?.request.node !== endpoints.current || !this.stream.isFresh) this.closeStream();
+    if (!this.hasFreshStream) this.closeStream();
+    this.stream?.resume();
     return this.stream?.since ?? endpoints.recentSince;
   }
 
@@ -110,13 +110,8 @@ export class AppendSender {
     this.isPaused = true;
     this.searching?.abort(ENDED);
     this.searching = null;
-    if (this.isClosed || this.stream?.isFresh === false) this.closeStream();
-    if (this.stream === null) return;
-    this.stream.request.unref();
-    this.cancelClose();
-    this.cancelClose = inBackground(CLIENT_SINCE_MS, () => {
-      if (this.isPaused) this.closeStream();
-    });
+    if (this.isClosed || !this.hasFreshStream) this.closeStream();
+    this.stream?.pause();
   }
 
   /** The client is closed. Its stream ends after the last batch. */
@@ -145,7 +140,7 @@ export class AppendSender {
     const { requests, stream } = this;
     const knowsPrefer = this.knowsPrefer(request.node);
     const session = await this.session();
-    if (stream?.request === request) return await stream.send(logs, session, ms);
+    if (stream?.request === request) return await stream.append(logs, session, ms);
     const [first] = logs;
     // Only a second try brings a batch to a node that may keep no order.
     if (first !== undefined && (logs.length === 1 || !knowsPrefer)) {
@@ -167,8 +162,12 @@ export class AppendSender {
     return this.knowsPrefer(node) && this.requests.endpoints.stateOf(node).keepOpenMs > 0;
   }
 
+  private get hasFreshStream(): boolean {
+    const { endpoints } = this.requests;
+    return this.stream?.isFresh(endpoints.stateOf(endpoints.current).keepOpenMs) === true;
+  }
+
   private closeStream(): void {
-    this.cancelClose();
     this.stream?.close();
     this.stream = null;
   }

@@ -1,4 +1,4 @@
-import { answerOf, type AnswerHead, type NodeAnswer } from '../answers/answers';
+import { answerOf, type NodeAnswer } from '../answers/answers';
 import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_LATE_MS, CLIENT_SINCE_MS } from '../clientLimits';
 import type { HttpRequest } from '../transports/HttpRequest';
 import { inBackground, NOTHING } from '../waits';
@@ -14,11 +14,9 @@ export class LineStream {
   private cancelClose = NOTHING;
   private isClosed = false;
 
-  /** @param content all of the request but its body */
   constructor(
     private readonly requests: NodeRequests,
     readonly request: HttpRequest,
-    private readonly content: RequestContent,
   ) {}
 
   /**
@@ -35,12 +33,15 @@ export class LineStream {
     );
   }
 
-  /** Sends lines, and reads as many, or up to the end of the answer. @throws Fault */
-  async send(body: string, count: number, ms: number): Promise<NodeAnswer> {
+  /**
+   * Sends the lines in a request's body, and reads as many, or up to the end of the answer. Of later requests only the body is sent.
+   *
+   * @throws Fault
+   */
+  async send(content: RequestContent, count: number, ms: number): Promise<NodeAnswer> {
     const { request } = this;
-    if (request.head !== null) request.write(body);
-    const head =
-      request.head ?? (await this.requests.begin(request, { ...this.content, body, staysOpen: true }, ms));
+    if (request.head !== null) request.write(content.body ?? '');
+    const head = request.head ?? (await this.requests.begin(request, content, ms));
     let text = '';
     for (let lines = 0; lines < count && text.length <= CLIENT_ANSWER_LENGTH_MAX;) {
       const piece = await request.read(ms);
@@ -75,13 +76,4 @@ export class LineStream {
     request.write(null);
     request.readAll(() => CLIENT_LATE_MS).then(close, close);
   }
-}
-
-/**
- * For how long a node offers to keep a request open, ms; 0: not at all. Its offer is for the connection that it sees. If that comes
- * from another port, it is a proxy's. A proxy may have only a few connections to the node, and idle requests would block them.
- */
-export function keepOpenMsOf(head: AnswerHead): number {
-  const [, ms = 0, port] = /^(\d+); port=(\d+)/.exec(head.header('mokka-keep-open') ?? '') ?? [];
-  return Number(port) === head.localPort ? Number(ms) : 0;
 }

@@ -1,4 +1,4 @@
-import { answerOf, type NodeAnswer, type AnswerHead } from '../answers/answers';
+import { answerOf, keepOpenMsOf, type NodeAnswer, type AnswerHead } from '../answers/answers';
 import { RequestError, type RequestErrorCode } from '../clientErrors';
 import { CLIENT_PROBE_MS } from '../clientLimits';
 import { HttpRequest } from '../transports/HttpRequest';
@@ -117,14 +117,15 @@ export class NodeRequests {
 
   /** Sends a request of a call, and resolves with the head of its answer. @throws Fault */
   async begin(request: HttpRequest, content: RequestContent, ms: number): Promise<AnswerHead> {
-    const { method, waitMs = 0 } = content;
+    const { path, method, waitMs = 0 } = content;
     const sentAt = performance.now();
     const head = await this.send(request, content, ms);
     const state = this.endpoints.stateOf(request.node);
     const now = performance.now();
     // An answer to GET may come from a cache, and its since is as old as that answer.
     const since = method === 'POST' ? head.header('mokka-since') : null;
-    if (since !== null) Object.assign(state, { since, sinceAt: now, keepOpenMs: keepOpenMsOf(head) });
+    if (since !== null) Object.assign(state, { since, sinceAt: now });
+    if (since !== null && path === '/v1/log') state.keepOpenMs = keepOpenMsOf(head);
     // A proxy may hold keep-alives back until the answer is whole.
     if (waitMs > 0) state.keepsAlive = request.quietMs > 0 && now - sentAt < waitMs;
     return head;
@@ -182,13 +183,4 @@ export class NodeRequests {
       request.close();
     }
   }
-}
-
-/**
- * A node's offer is for the connection that it sees. If that comes from another port, it is a proxy's. A proxy may have only a few
- * connections to the node, and idle requests would block them.
- */
-function keepOpenMsOf(head: AnswerHead): number {
-  const [, ms = 0, port] = /^(\d+); port=(\d+)/.exec(head.header('mokka-keep-open') ?? '') ?? [];
-  return Number(port) === head.localPort ? Number(ms) : 0;
 }

@@ -1,10 +1,10 @@
-import type { AnswerHead, NodeAnswer } from '../answers/answers';
+import { keepOpenMsOf, type AnswerHead, type NodeAnswer } from '../answers/answers';
 import { CLIENT_SINCE_MS } from '../clientLimits';
-import { keepOpenMsOf, LineStream } from '../nodes/LineStream';
+import { LineStream } from '../nodes/LineStream';
 import type { NodeRequests } from '../nodes/NodeRequests';
 import type { HttpRequest } from '../transports/HttpRequest';
 import { ENDED } from '../waits';
-import { READ_LINES, requestForKeys, resultsIn, type KeyResult } from './pairRequests';
+import { requestForKeys, resultsIn, type KeyResult } from './pairRequests';
 
 /** It needs no token, and its answer names the node's role. */
 const ROLE_PROBE = { path: '/readyz?quorum', isShared: true };
@@ -81,8 +81,8 @@ export class GetSender {
         return [];
       }
       const answer = await (request === stream?.request
-        ? stream.send(body, 1, requests.idle)
-        : requests.answerTo(request, requestForKeys(body)));
+        ? stream.send(requestForKeys(body, true), 1, requests.idle)
+        : requests.answerTo(request, requestForKeys(body, false)));
       this.answered(answer);
       return resultsIn(answer, keys);
     };
@@ -118,7 +118,7 @@ export class GetSender {
     this.closeStaleStream();
     if (this.open === null && this.keepOpenMs > 0 && performance.now() - this.answeredAt < CLIENT_SINCE_MS) {
       const ending = new AbortController();
-      const stream = new LineStream(requests, requests.newRequest(ending.signal), READ_LINES);
+      const stream = new LineStream(requests, requests.newRequest(ending.signal));
       this.open = { ending, stream };
     }
     this.open?.stream?.resume();

@@ -8,7 +8,8 @@ import type { RequestContent } from '../nodes/NodeRequests';
 /** The pair of a key, null if it has none, or why a node refuses the key. */
 export type KeyResult = PairAnswer | null | RequestError;
 
-const READ = { path: '/v1/read', method: 'POST' } as const;
+const JSON_BODY = { 'content-type': 'application/json' };
+const NDJSON_BODY = { 'content-type': 'application/x-ndjson' };
 
 /**
  * The request for one key, which all nodes with pairs know. The key is in the query: in a path, `fetch` and proxies would change keys
@@ -26,13 +27,10 @@ export function pairIn(answer: NodeAnswer, key: string): PairAnswer | null {
   return pairs[0] ?? null;
 }
 
-/** The request for many keys. Only a node that has offered it knows it. */
-export function requestForKeys(body: string): RequestContent {
-  return { ...READ, headers: { 'content-type': 'application/json' }, body };
+/** The request for many keys. Only a node that has offered it knows it. If it stays open, its body is the first of several lines. */
+export function requestForKeys(body: string, staysOpen: boolean): RequestContent {
+  return { path: '/v1/read', method: 'POST', headers: staysOpen ? NDJSON_BODY : JSON_BODY, body, staysOpen };
 }
-
-/** The same as a request that stays open. Each line is such a body, and gets a line as its answer. */
-export const READ_LINES: RequestContent = { ...READ, headers: { 'content-type': 'application/x-ndjson' } };
 
 /** Reads the answer to {@link requestForKeys}: the results of the first keys, and at least one. @throws RequestError or Fault */
 export function resultsIn(answer: NodeAnswer, keys: readonly string[]): KeyResult[] {

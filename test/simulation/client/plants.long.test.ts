@@ -16,6 +16,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'quiet-stream-ended': 6,
   'long-body-is-late': 9,
   'reread-drops-deletions': 11,
+  'get-joins-sent-batch': 18,
 };
 
 async function failureOf(seed: number, plant: ClientPlant | null = null): Promise<string | null> {

@@ -3,6 +3,7 @@ import { randomSession } from '../../../src/client/arguments/sessions';
 import { BusyNodes } from '../../../src/client/nodes/BusyNodes';
 import { NodeRequests } from '../../../src/client/nodes/NodeRequests';
 import { NodeSearch } from '../../../src/client/nodes/NodeSearch';
+import { GetQueue } from '../../../src/client/pairs/GetQueue';
 import { PairWatch } from '../../../src/client/pairs/PairWatch';
 import { LogStream } from '../../../src/client/reads/LogStream';
 import { HttpRequest } from '../../../src/client/transports/HttpRequest';
@@ -124,6 +125,23 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
     story: 'A watch that reads the pairs again reports only those that are present.',
     rule: 'Pairs',
     plant: () => wrap(PairWatch.prototype, 'missingIn', () => []),
+  },
+  {
+    name: 'get-joins-sent-batch',
+    story: 'A get takes its result from a batch with its key that is already in flight.',
+    rule: 'Pairs',
+    plant: () =>
+      wrap(GetQueue.prototype, 'get', (get, queue, key, options) => {
+        const result = get(key, options);
+        const [first, ...later] = queue['waiting'].list().filter((each) => each.key === key);
+        const own = later.at(-1);
+        if (own !== undefined && first?.batch?.isSent === true && queue['unsent'].delete(own)) {
+          own.batch = first.batch;
+          own.batch.gets.push(own);
+          own.batch.waiting++;
+        }
+        return result;
+      }),
   },
 ];
 

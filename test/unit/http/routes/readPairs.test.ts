@@ -105,6 +105,15 @@ test.each([
   ]);
 });
 
+test('a loop of gets by node.log lets the event loop turn', async () => {
+  let turns = 0;
+  for (let count = 0; count < 20; count++) {
+    setImmediate(() => turns++);
+    await node.log.kv().get('first');
+  }
+  expect(turns).toBe(20);
+});
+
 test('a node offers reads of many keys, so that a client sends 200 gets in one request', async () => {
   const paths: string[] = [];
   const counting: typeof fetch = (url, init) => {
