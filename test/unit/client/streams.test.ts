@@ -168,17 +168,19 @@ withStreams('a stream of appends', () => {
       const unref = jest.spyOn(NodeTransfer.prototype, 'unref');
       const close = jest.spyOn(AppendStream.prototype, 'close');
       const timers = jest.spyOn(globalThis, 'setTimeout');
+      const cleared = jest.spyOn(globalThis, 'clearTimeout');
       const pause = async () => {
         timers.mockClear();
         await new Promise(setImmediate);
-        return timers.mock.calls.find(([, ms]) => ms === CLIENT_SINCE_MS)?.[0];
+        const at = timers.mock.calls.findIndex(([, ms]) => ms === CLIENT_SINCE_MS);
+        return { fire: timers.mock.calls[at]?.[0], timer: timers.mock.results[at]?.value as unknown };
       };
-      const firstTimer = await pause();
+      const first = await pause();
       expect(unref).toHaveBeenCalledTimes(1);
       await log.append('k', 'a');
-      firstTimer?.();
+      expect(cleared.mock.calls.some(([timer]) => timer === first.timer)).toBe(true);
       expect(close).not.toHaveBeenCalled();
-      (await pause())?.();
+      (await pause()).fire?.();
       expect(close).toHaveBeenCalledTimes(1);
     });
   });
