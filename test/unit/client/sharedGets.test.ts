@@ -21,7 +21,7 @@ class Nodes {
   serve = (request: Sent): void => request.answer();
 
   readonly fetch: typeof fetch = (input, init) => {
-    const { origin: node, pathname, searchParams } = new URL(input as string);
+    const { origin: node, pathname, searchParams } = new URL(input);
     const headers = {
       'mokka-role': node === this.leader ? 'leader' : 'follower',
       ...(this.offering.has(node) && { 'mokka-read-keys': '1000' }),
@@ -130,6 +130,13 @@ test('a request has no more keys than the node takes, and keys of 16 KiB at most
   expect(nodes.sent.map(({ keys }) => keys.length)).toEqual([1000, 1000, 500, 16, 4]);
 });
 
+test('a key of more than 16 KiB has a request of its own, and holds up no other get', async () => {
+  const pairs = await nodes.client();
+  await valuesOf(pairs, ['l'.repeat(20_000), 'a', 'b']);
+  expect(nodes.sent.map(({ keys }) => keys.length)).toEqual([1, 2]);
+  expect(nodes.keys[1]).toBe('ab');
+});
+
 test('with underWay 1, a batch waits for another read, and is BUSY at its deadline', async () => {
   const log = connect({ endpoints: A, fetch: nodes.fetch, underWay: 1, deadline: 100 });
   await log.kv().get('first');
@@ -139,6 +146,29 @@ test('with underWay 1, a batch waits for another read, and is BUSY at its deadli
   await jest.advanceTimersByTimeAsync(100);
   expect(await errors).toMatchObject([{ code: 'BUSY' }, { code: 'BUSY' }]);
   expect(nodes.keys).toEqual(['first', '']);
+  // The batch never had the slot, so its end must not free it.
+  void log.kv().get('c', { deadline: Infinity });
+  await settled();
+  expect(nodes.keys).toEqual(['first', '']);
+});
+
+test('with underWay 1, a batch that was sent and has no answer at its deadline is not BUSY', async () => {
+  const pairs = await nodes.client({ underWay: 1, deadline: 100 });
+  nodes.hold();
+  const errors = Promise.all(['a', 'b'].map((key) => errorOf(pairs.get(key))));
+  await jest.advanceTimersByTimeAsync(100);
+  expect(await errors).toMatchObject([{ code: 'NODE_UNREACHABLE' }, { code: 'NODE_UNREACHABLE' }]);
+});
+
+test('a get that is aborted before its batch is complete is not sent', async () => {
+  const pairs = await nodes.client();
+  const stop = new AbortController();
+  const values = valuesOf(pairs, ['a', 'b']);
+  const aborted = pairs.get('c', { signal: stop.signal });
+  stop.abort('enough');
+  await expect(aborted).rejects.toBe('enough');
+  await values;
+  expect(nodes.keys).toEqual(['ab']);
 });
 
 test('one get beyond the limit of waiting calls is BUSY', async () => {
@@ -225,6 +255,15 @@ test.each<[string, () => Response]>([
   for (let round = 0; round < 50; round++) expect(await valuesOf(pairs, numbers(10))).toEqual(numbers(10));
   // Between them, 16, 32, 64, 128 and 256 gets were sent alone.
   expect(nodes.sent.filter(({ isBatch }) => isBatch)).toHaveLength(6);
+});
+
+test('a lone get does not return the pair of another key', async () => {
+  const pairs = await nodes.client({ deadline: 100 });
+  nodes.serve = ({ answer }) => answer(Response.json({ pairs: [pairOf('other')], next: null, index: 1 }));
+  jest.spyOn(Math, 'random').mockReturnValue(0.99);
+  const error = errorOf(pairs.get('a'));
+  await jest.advanceTimersByTimeAsync(200);
+  expect(await error).toMatchObject({ code: 'NODE_UNREACHABLE' });
 });
 
 test('after rare refusals, gets soon share requests again each time', async () => {

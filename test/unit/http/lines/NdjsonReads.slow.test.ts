@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline';
 import { openHttp, startNode } from '../../../../src';
 import { formatTokenFile, hashToken } from '../../../../src/http/access/tokenFile';
 import { HTTP_KEEP_OPEN_READS_MAX, HTTP_OPEN_READS_MAX } from '../../../../src/limits/http';
+import { PairReads } from '../../../../src/mokka/requests/PairReads';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 import { until } from '../../../support/until';
 
@@ -33,6 +34,7 @@ beforeEach(async () => {
   await node.log.kv().put('a', '1');
 });
 afterEach(async () => {
+  jest.restoreAllMocks();
   for (const body of bodies.splice(0)) body.destroy();
   await http.stop(0);
   await node.stop();
@@ -66,6 +68,13 @@ test('each line is read when it comes, also in pieces, with CRLF, or without an 
   expect([await next(), await next()]).toEqual([{ results: [], next: null, index: 2 }, null]);
 });
 
+test('lines that were sent together are all answered, also when each answer must wait for the reader', async () => {
+  await node.log.kv().put('long', 'l'.repeat(200_000));
+  const { next } = await open(lineFor('long').repeat(3) + lineFor('a'));
+  for (let count = 0; count < 3; count++) await next();
+  expect(await next()).toMatchObject({ results: [{ key: 'a' }] });
+});
+
 test.each([
   ['no JSON', '{\n', 'BAD_ARGUMENT'],
   ['no UTF-8', Buffer.from('{"keys":["\xe9"]}\n', 'latin1'), 'BAD_ARGUMENT'],
@@ -95,6 +104,18 @@ test('the answer ends with the refusal when its token is removed', async () => {
   await next();
   writeToken('another');
   expect([await next(), await next()]).toMatchObject([{ code: 'UNAUTHENTICATED' }, null]);
+});
+
+test('a read whose token is removed while it waits gets the refusal, and no pair', async () => {
+  const [idle, reading] = [await open(), await open()];
+  await Promise.all([idle.next(), reading.next()]);
+  jest.spyOn(PairReads.prototype, 'getMany').mockImplementationOnce(async () => {
+    writeToken('another');
+    await idle.next();
+    return { results: [null], index: 1 };
+  });
+  reading.body.write(lineFor('a'));
+  expect(await reading.next()).toMatchObject({ code: 'UNAUTHENTICATED' });
 });
 
 test('an idle request does not hold up the stop of its server', async () => {

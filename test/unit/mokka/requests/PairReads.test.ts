@@ -11,6 +11,7 @@ function started(value = 'v', limits: Partial<LogLimits> = {}) {
   const log = bus.log('b');
   log.follow(1, 'a');
   const [onConfirm, onTurn] = [jest.fn(), jest.fn(() => log.pairs.step())];
+  const onPageSlot = jest.fn();
   const reads = new PairReads(
     {
       confirmed: () => Promise.resolve().then(onConfirm),
@@ -18,9 +19,9 @@ function started(value = 'v', limits: Partial<LogLimits> = {}) {
       readNow: (read) => read(),
     },
     log,
-    { withinReadLimit: (read) => read(), withinPageLimit: (read) => read() },
+    { withinReadLimit: (read) => read(), withinPageLimit: (read) => (onPageSlot(), read()) },
   );
-  return { bus, reads, onConfirm, onTurn };
+  return { bus, reads, onConfirm, onTurn, onPageSlot };
 }
 
 test('a get sees a put that is committed while it waits for the confirmation', async () => {
@@ -70,4 +71,43 @@ test('a page ends before a holder that is trimmed meanwhile, and the next page h
     pairs: [{ index: 2 }, { index: 3 }],
     next: null,
   });
+});
+
+test('a read of many keys sees a put that is committed while it waits for the confirmation', async () => {
+  const { bus, reads, onConfirm } = started();
+  bus.run();
+  onConfirm.mockImplementationOnce(() => bus.fill('put', 1, 'new'));
+  expect(await reads.getMany(['k0'])).toMatchObject({ results: [{ value: 'new' }], index: 4 });
+});
+
+test('a read of many keys ends before a holder that is trimmed between two turns, and keeps its index', async () => {
+  const { bus, reads, onTurn } = started('v'.repeat(PAIR_TURN_BYTES_MAX));
+  bus.run();
+  bus.write('put', 'late', 'v');
+  bus.run();
+  onTurn.mockImplementationOnce(() => {
+    bus.leader('a').proposeTrim(3);
+    bus.fill('put', 1, 'new');
+  });
+  const { results, index } = await reads.getMany(['k0', 'missing', 'k1', 'missing', 'late']);
+  expect([results, index]).toMatchObject([[{ key: 'k0', index: 1 }, null], 4]);
+});
+
+test('a read of many keys begins again if its first holder is trimmed while it waits for a slot', async () => {
+  const { bus, reads, onPageSlot } = started('v'.repeat(PAIR_TURN_BYTES_MAX));
+  bus.run();
+  onPageSlot.mockImplementationOnce(() => {
+    bus.leader('a').proposeTrim(3);
+    bus.run();
+  });
+  const { results } = await reads.getMany(['k0', 'k1']);
+  expect(results).toMatchObject([{ index: 1 }, { index: 2 }]);
+  expect(onPageSlot).toHaveBeenCalledTimes(2);
+});
+
+test('a read of one long pair, or of several short ones, does not wait for the slot of a page', async () => {
+  const [long, short] = [started('v'.repeat(PAIR_TURN_BYTES_MAX)), started()];
+  await long.reads.getMany(['k0', 'missing']);
+  await short.reads.getMany(['k0', 'k1', 'k2']);
+  expect([long.onPageSlot.mock.calls, short.onPageSlot.mock.calls]).toEqual([[], []]);
 });
