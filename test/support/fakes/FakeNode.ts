@@ -21,6 +21,10 @@ export class FakeNode {
   probes = 0;
   /** null: probes get no answer. By default they fail, so that a busy machine causes no second try. */
   probeStatus: number | null = 503;
+  /** Gets each probe before its answer. */
+  onProbe: (answer: ServerResponse) => void = () => undefined;
+  /** Named in each answer; null: none is. */
+  role: string | null = null;
 
   private constructor(
     private readonly server: Server,
@@ -36,12 +40,14 @@ export class FakeNode {
       let body = '';
       request.setEncoding('utf8').on('data', (text: string) => (body += text));
       request.on('end', () => {
+        if (node.role !== null) answer.setHeader('mokka-role', node.role);
         if (request.method === 'POST' && body === '') {
           answer.writeHead(200, { 'mokka-since': 'mark-1' }).end();
           return;
         }
         if (request.url === PROBE) {
           node.probes++;
+          node.onProbe(answer);
           if (node.probeStatus !== null) answer.writeHead(node.probeStatus).end();
           return;
         }
