@@ -88,7 +88,7 @@ export const CLIENT_BATCH_LENGTH_MAX = 512 * 1024;
  */
 export const CLIENT_GET_REQUESTS_MAX = 4;
 
-/** Characters of the keys in one such request; at least one key. In UTF-8 they stay below the 64 KiB that nodes allow a line. */
+/** Characters of the keys in one such request; at least one key. Without control characters they stay below the 64 KiB that nodes allow a line. */
 export const CLIENT_GET_KEYS_LENGTH_MAX = 16 * 1024;
 
 /**

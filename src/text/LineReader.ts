@@ -103,12 +103,14 @@ export class LineReader {
     const length = this.partialBytes;
     this.partial = Buffer.alloc(0);
     this.partialBytes = 0;
-    return length > this.keptMax ? refuseLength(bytes, 0, bytes.length) : this.decode(bytes, 0, length);
+    return length > this.keptMax
+      ? refuseLength(bytes, 0, bytes.length, this.lineMax)
+      : this.decode(bytes, 0, length);
   }
 
   private decode(bytes: Buffer, start: number, feed: number): InputLine {
     const end = feed > start && bytes[feed - 1] === CARRIAGE_RETURN ? feed - 1 : feed;
-    if (end - start > this.lineMax) return refuseLength(bytes, start, end);
+    if (end - start > this.lineMax) return refuseLength(bytes, start, end, this.lineMax);
     const line = bytes.toString('utf8', start, end);
     // Decoding replaces bytes that are not UTF-8 by U+FFFD. Only a line with that character is checked again.
     if (line.includes('\uFFFD') && !isUtf8(bytes.subarray(start, end)))
@@ -123,12 +125,9 @@ export class LineReader {
   }
 }
 
-function refuseLength(bytes: Buffer, start: number, end: number): RefusedLine {
+function refuseLength(bytes: Buffer, start: number, end: number, lineMax: number): RefusedLine {
   return new RefusedLine(
     bytes.toString('utf8', start, Math.min(end, start + HEAD_BYTES)),
-    new RequestError(
-      'TOO_LARGE',
-      `the line is longer than ${LINE_BYTES_MAX} bytes; the whole line was ignored`,
-    ),
+    new RequestError('TOO_LARGE', `the line is longer than ${lineMax} bytes; the whole line was ignored`),
   );
 }

@@ -185,7 +185,8 @@ function warnOnce(subject: string, message: string): void {
 }
 
 function isSignal(value: unknown): boolean {
-  return typeof (value as Partial<AbortSignal>).addEventListener === 'function';
+  const signal = value as Partial<AbortSignal>;
+  return typeof signal.addEventListener === 'function' && typeof signal.removeEventListener === 'function';
 }
 
 /** `cond && { … }` may be false, 0 or ''. `map` passes a number to a function like `get`, where it cannot have a meaning. */

@@ -16,7 +16,7 @@ import type { RequestOptions } from '../contract';
 import { finalError } from '../nodes/Deadline';
 import { WaitingCalls, type WaitingCall } from '../WaitingCalls';
 import { ENDED } from '../waits';
-import { GetSender, type Lane } from './GetSender';
+import { GetSender, ownLane, type Lane } from './GetSender';
 import { pairIn, requestForKey, type KeyResult } from './pairRequests';
 
 /** A call of `get`, until it has its result or a request of its own. */
@@ -85,7 +85,7 @@ export class GetQueue {
       };
       this.waiting.add(get);
       this.unsent.add(get);
-      if (!this.isGathering) void this.sendNext();
+      this.sendSoon();
     });
   }
 
@@ -93,6 +93,10 @@ export class GetQueue {
   close(): void {
     this.sender.close();
   }
+
+  private readonly sendSoon = (): void => {
+    if (!this.isGathering) void this.sendNext();
+  };
 
   private async sendNext(): Promise<void> {
     const { sender, unsent } = this;
@@ -105,7 +109,7 @@ export class GetQueue {
       if (this.requestsInFlight >= requestsMax) break;
       this.requestsInFlight++;
       const lane = keysMax > 0 ? sender.laneFor(unsent.size) : null;
-      const sent = lane === null ? this.sendAlone(first) : this.sendBatch(this.nextBatch(keysMax, lane));
+      const sent = lane === null ? this.sendAlone(first) : this.sendBatch(takeBatch(unsent, keysMax, lane));
       void sent.then(this.requestEnded);
     }
     if (this.requestsInFlight === 0) sender.pause();
@@ -113,7 +117,7 @@ export class GetQueue {
 
   private readonly requestEnded = (): void => {
     this.requestsInFlight--;
-    if (!this.isGathering) void this.sendNext();
+    this.sendSoon();
   };
 
   private sendAlone(get: Get): Promise<void> {
@@ -132,28 +136,13 @@ export class GetQueue {
       );
   }
 
-  private nextBatch(keysMax: number, lane: Lane): Batch {
-    const batch: Batch = { gets: [], positions: new Map(), waiting: 0, lane, isSent: false };
-    const { gets, positions } = batch;
-    let length = 0;
-    for (const get of this.unsent) {
-      if (!positions.has(get.key)) {
-        length += get.key.length;
-        if (positions.size >= keysMax || (length > CLIENT_GET_KEYS_LENGTH_MAX && gets.length > 0)) break;
-        positions.set(get.key, positions.size);
-      }
-      this.unsent.delete(get);
-      get.batch = batch;
-      batch.waiting = gets.push(get);
-    }
-    return batch;
-  }
-
-  /** The gets that have no result afterwards wait for another request. */
+  /** The gets that have no result afterwards are sent again. */
   private async sendBatch(batch: Batch): Promise<void> {
     const results = await this.resultsOf(batch);
+    const rest = results.length > 0 ? new Set<Get>() : this.unsent;
     if (results.length > 0) this.aloneNext = CLIENT_GETS_ALONE_MIN;
-    else if (batch.waiting > 0) {
+    // Batches that fail together count as one failure.
+    else if (this.aloneLeft === 0) {
       this.aloneLeft = this.aloneNext;
       this.aloneNext = Math.min(2 * this.aloneNext, CLIENT_GETS_ALONE_MAX);
     }
@@ -161,8 +150,11 @@ export class GetQueue {
       get.batch = null;
       const result = results[batch.positions.get(get.key) ?? Infinity];
       if (result !== undefined) this.settle(get, result);
-      else if (!get.hasEnded) this.unsent.add(get);
+      else if (!get.hasEnded) rest.add(get);
     }
+    // Long values have ended the answer early. In one batch after the other, each of their answers would take a round trip.
+    while (results.length > 0 && rest.size > 0)
+      void this.sendBatch(takeBatch(rest, results.length, ownLane())).then(this.sendSoon);
   }
 
   private async resultsOf(batch: Batch): Promise<KeyResult[]> {
@@ -201,4 +193,22 @@ export class GetQueue {
       finalError(unreachable(endpoints.current, 'no answer came'), undefined, deadline),
     );
   }
+}
+
+/** Moves the first gets of a set into a new batch. */
+function takeBatch(from: Set<Get>, keysMax: number, lane: Lane): Batch {
+  const batch: Batch = { gets: [], positions: new Map(), waiting: 0, lane, isSent: false };
+  const { gets, positions } = batch;
+  let length = 0;
+  for (const get of from) {
+    if (!positions.has(get.key)) {
+      length += get.key.length;
+      if (positions.size >= keysMax || (length > CLIENT_GET_KEYS_LENGTH_MAX && gets.length > 0)) break;
+      positions.set(get.key, positions.size);
+    }
+    from.delete(get);
+    get.batch = batch;
+    batch.waiting = gets.push(get);
+  }
+  return batch;
 }

@@ -25,6 +25,11 @@ export interface Lane {
   readonly stream: LineStream | null;
 }
 
+/** The lane of a batch with a request of its own. */
+export function ownLane(): Lane {
+  return { ending: new AbortController(), stream: null };
+}
+
 /**
  * Sends batches of gets in the cheapest way that a node offers. Batches that follow each other closely share a LineStream, as long
  * as they do not overlap. Meanwhile it looks for the leader among the endpoints.
@@ -59,7 +64,7 @@ export class GetSender {
   /** The lane for a batch of this many gets, until {@link release}; null if a single get is cheaper alone. */
   laneFor(count: number): Lane | null {
     this.searchLeader();
-    return this.takeStream() ?? (count > 1 ? { ending: new AbortController(), stream: null } : null);
+    return this.takeStream() ?? (count > 1 ? ownLane() : null);
   }
 
   release(lane: Lane): void {

@@ -168,7 +168,7 @@ test('the late answer to an aborted get never reaches the next get of its key', 
   await pass();
   expect(sent).toMatchObject([{ batches: ['a'], state: 'aborted' }, { batches: ['a'] }]);
   sent[0]?.answer();
-  sent[1]?.send('{"results":[null],"next":null,"index":2}\n');
+  for (const piece of ['{"pairs":[],"next":null,"index":2}', null]) sent[1]?.send(piece);
   expect(await next).toBeUndefined();
 });
 

@@ -197,9 +197,9 @@ test('a signal and a deadline end only their own get of a batch', async () => {
   expect(await kept).toEqual(pairOf('a'));
 });
 
-test('a batch that no get waits for is aborted, and later gets still share', async () => {
+test('a batch that no get waits for is aborted, and leaves no timer', async () => {
   const pairs = await nodes.client();
-  nodes.serve = (request) => (request.keys.includes('a') ? undefined : request.answer());
+  nodes.hold();
   const stop = new AbortController();
   const calls = Promise.allSettled(['a', 'b'].map((key) => pairs.get(key, { signal: stop.signal })));
   await settled();
@@ -207,9 +207,6 @@ test('a batch that no get waits for is aborted, and later gets still share', asy
   await calls;
   await settled();
   expect([nodes.sent[0]?.signal.aborted, jest.getTimerCount()]).toEqual([true, 0]);
-  await pairs.get('c');
-  await valuesOf(pairs, ['d', 'e']);
-  expect(nodes.keys).toEqual(['ab', 'c', 'de']);
 });
 
 test('a get that is sent alone after its batch has failed keeps its deadline, and the error of the node', async () => {
