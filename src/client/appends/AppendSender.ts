@@ -173,6 +173,6 @@ export class AppendSender {
   }
 
   private findLeader(): Promise<void> {
-    return this.requests.leaderSearch.run(NO_APPENDS, (this.searching ??= new AbortController()).signal);
+    return this.requests.findLeader(NO_APPENDS, (this.searching ??= new AbortController()).signal);
   }
 }

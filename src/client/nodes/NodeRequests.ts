@@ -1,6 +1,6 @@
 import { answerOf, keepOpenMsOf, type NodeAnswer, type AnswerHead } from '../answers/answers';
 import { RequestError, type RequestErrorCode } from '../clientErrors';
-import { CLIENT_PROBE_MS } from '../clientLimits';
+import { CLIENT_LOST_MS, CLIENT_PROBE_MS } from '../clientLimits';
 import { HttpRequest } from '../transports/HttpRequest';
 import type { OutgoingRequest, Transport } from '../transports/Transport';
 import { AnswerTimes } from './AnswerTimes';
@@ -39,7 +39,7 @@ export interface RequestContent {
 export class NodeRequests {
   /** The times of all requests but appends, which wait for disks. */
   readonly times = new AnswerTimes();
-  readonly leaderSearch = new LeaderSearch(this);
+  readonly leaderSearch: LeaderSearch;
   private readonly authorization: Readonly<Record<string, string>>;
   private readonly search: NodeSearch;
 
@@ -52,6 +52,7 @@ export class NodeRequests {
     private readonly busy = new BusyNodes(),
   ) {
     this.authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
+    this.leaderSearch = new LeaderSearch(endpoints);
     this.search = new NodeSearch(endpoints, (node, signal) => this.canServe(node, signal));
   }
 
@@ -90,6 +91,13 @@ export class NodeRequests {
   /** Does the work with this request, and at other nodes if it is late. @throws RequestError or Fault */
   failOver<T>(first: HttpRequest, work: Work<T>): Promise<T> {
     return new Failover(this.endpoints, this.search, this.busy, work).run(first);
+  }
+
+  /** See {@link LeaderSearch.run}. */
+  findLeader(probe: RequestContent, signal: AbortSignal): Promise<void> {
+    return this.leaderSearch.run((node) =>
+      this.answerTo(this.newRequest(signal, node), probe, () => CLIENT_LOST_MS),
+    );
   }
 
   newRequest(signal: AbortSignal | undefined, node = this.endpoints.current): HttpRequest {

@@ -111,9 +111,9 @@ export class GetSender {
 
   /** A follower must wait for the leader's confirmation, and then for the entries that it names. */
   private searchLeader(): void {
-    const { leaderSearch } = this.requests;
-    if (leaderSearch.isDue)
-      void leaderSearch.run(ROLE_PROBE, (this.searching ??= new AbortController()).signal);
+    const { requests } = this;
+    if (requests.leaderSearch.isDue)
+      void requests.findLeader(ROLE_PROBE, (this.searching ??= new AbortController()).signal);
   }
 
   /** null if a batch has the stream, or none is due. */
