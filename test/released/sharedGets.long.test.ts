@@ -26,7 +26,7 @@ afterAll(() => http.cluster.end());
 async function getThrough(nodeFor: (path: string) => number): Promise<Set<number>> {
   const statuses = new Set<number>();
   const balancer: typeof fetch = async (url, init) => {
-    const { pathname, search } = new URL(url as string);
+    const { pathname, search } = new URL(url);
     const answer = await http.fetch(nodeFor(pathname), pathname + search, init);
     if (pathname === '/v1/read') statuses.add(answer.status);
     return answer;
