@@ -77,7 +77,7 @@ export class PacketMaker {
         return this.answer(term);
       case 4:
         return random.perMille(500)
-          ? { type: 'confirm', id: random.below(1000), votesInTerm: random.pick([undefined, term]) }
+          ? { type: 'confirm', id: random.below(1000), votesInTerm: random.perMille(500) ? term : undefined }
           : { type: 'askLags', id: random.below(1000) };
       case 5:
         return {

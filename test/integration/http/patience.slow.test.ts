@@ -279,7 +279,7 @@ describe('within five minutes', () => {
 
   test('a read is repeated after a Retry-After of a day', async () => {
     const node = await fake(
-      inOrder((answer) => answer.writeHead(429, { 'retry-after': String(86_400) }).end(), found),
+      inOrder((answer) => answer.writeHead(429, { 'retry-after': '86400' }).end(), found),
     );
     expect(await outcomeOf(() => clientOf([node], ENDLESS).latest('key'))).toEqual(entry(1));
   });
