@@ -308,10 +308,19 @@ export interface StoredHistory extends Omit<LogHistory, 'logs'> {
 export interface PageFollowOptions extends FollowOptions {
   /** The caller has already called {@link StoredLogs.takePlace}. Otherwise a slot is taken while the generator runs. */
   readonly hasPlace?: boolean;
-  /** Called when logs of other keys were skipped: all selected logs before `next` have been yielded. */
+  /**
+   * Called when logs of other keys were skipped: all selected logs before `next` have been yielded. While the reader waits, that
+   * happens only now and then, before `onTrim`, and when the wait ends.
+   */
   readonly onSkip?: (next: number) => void;
   /** Called when the log was trimmed up to this index, before the trim is answered. */
   readonly onTrim?: (floor: number) => void;
+}
+
+/** Followed pages of at least one log. */
+export interface StoredPages extends AsyncGenerator<readonly Entry[], void, undefined> {
+  /** Calls `onSkip` now, if logs were skipped while the reader waits. */
+  reportSkipped?(): void;
 }
 
 /**
@@ -323,8 +332,7 @@ export interface StoredLogs {
   page(options?: PageOptions): Promise<StoredPage>;
   latest(key: string): Promise<Entry | null>;
   history(key: string, options?: HistoryOptions): Promise<StoredHistory>;
-  /** Yields pages of at least one log. */
-  follow(options?: PageFollowOptions): AsyncGenerator<readonly Entry[], void, undefined>;
+  follow(options?: PageFollowOptions): StoredPages;
   /**
    * Reserves one of the slots for readers that follow, for a caller that ends one `follow` and begins the next.
    * Returns a function that releases the slot; call it once.

@@ -48,6 +48,19 @@ export const FOLLOW_TURN_PAGES_MAX = 64;
 export const FOLLOW_SHARED_PAGES_MAX = 16;
 export const FOLLOW_SHARED_BYTES_MAX = 128 * KiB;
 
+/** Logs that one step looks up among the keys and prefixes of readers, and their bytes: about a ms of work, also from the disk. */
+export const LOOKUP_STEP_ENTRIES_MAX = 4096;
+export const LOOKUP_STEP_BYTES_MAX = 1024 * KiB;
+
+/** Each time this many logs were looked up, one waiting reader gets its position. Sending it takes as long as a few batched puts. */
+export const LOOKUPS_A_POSITION = 100;
+
+/**
+ * Ranges of matching logs that are kept for one key or prefix, of 50 bytes each. A reader that is further behind also reads the logs
+ * between the older ones.
+ */
+export const MATCHED_RANGES_MAX = 32;
+
 /**
  * Steps that a search for a key makes in one turn of the event loop, so that heartbeats are sent in between. A step
  * looks into one part of the log and takes some 20 µs. Reading a long log counts as one step for each KEY_STEP_BYTES.

@@ -1,4 +1,4 @@
-import type { KeyOptions } from '../../api';
+import type { KeyOptions, StoredPages } from '../../api';
 import { RecentValues } from '../../collections/RecentValues';
 import type { Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
@@ -84,7 +84,8 @@ export class FollowStream {
   private checksWithoutLeader = 0;
   /** Index of a log that the reader has seen, until it is known to be in this log. 0: there is nothing to check. */
   private seen = 0;
-  /** Index of the next log to read. */
+  private pages: StoredPages | null = null;
+  /** Index of the next log to read. During a wait it is only as new as the last {@link updateNext}. */
   private next = 1;
   /** The index from which the reader would continue. It is lower than `next` after skipped logs. */
   private readersNext = 1;
@@ -143,6 +144,7 @@ export class FollowStream {
       onSkip: this.skipped,
       onTrim: this.trimmed,
     });
+    this.pages = pages;
     try {
       for (let page = await this.begin(pages.next()); page.done !== true; page = await pages.next()) {
         if (signal.aborted || !this.send(page.value)) break;
@@ -164,6 +166,10 @@ export class FollowStream {
   private readonly trimmed = (floor: number): void => {
     if (this.readersNext <= floor) this.sendPosition();
   };
+
+  private updateNext(): void {
+    this.pages?.reportSkipped?.();
+  }
 
   /** Sends the position if logs were skipped since the reader last got one. Returns whether it did. */
   private sendPosition(): boolean {
@@ -262,6 +268,7 @@ export class FollowStream {
   /** A node that gets no new logs still sends those that it has. */
   private readonly keepAliveDue = (isServing: boolean): void => {
     if (!this.takesComments) return;
+    this.updateNext();
     const isQuiet = this.next === this.keptAliveAt;
     this.keptAliveAt = this.next;
     if (isQuiet && !isServing) refuseReader(this.exchange);
@@ -283,6 +290,7 @@ export class FollowStream {
       .getState()
       .getInfo()
       .catch(() => null);
+    this.updateNext();
     if (!isQuiet()) return;
     this.checksWithoutLeader = info?.leader === null ? this.checksWithoutLeader + 1 : 0;
     if (this.checksWithoutLeader >= FOLLOW_CHECKS_WITHOUT_LEADER_MAX) this.exchange.end();

@@ -15,7 +15,7 @@ import { hasKeyPrefix, keyBytes, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { checkIndex, checkLimit, checkObject } from './checkRead';
 import type { KeyFilter, Selected } from './keyFilter';
-import type { FollowedLogs } from './Subscriptions';
+import type { FollowedLogs } from './FollowedPages';
 
 /** The committed logs of a node, with the parts that a search needs. */
 export interface SearchedLogs extends FollowedLogs {
@@ -29,8 +29,6 @@ export interface SearchedLogs extends FollowedLogs {
   turn(): Promise<void>;
   /** The last trimmed entry. */
   readonly floor: LogPoint;
-  /** How many committed logs this node knows. */
-  readonly committedLogNumber: number;
   /** Raft's index of the log with this number. If there is none, the index after the last committed entry. */
   entryIndexOf(logNumber: number): number;
   /** A step of a search among committed logs: see {@link LogStore.lastOfKey}. @throws RequestError */

@@ -188,6 +188,12 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
     return this.parts.log.localLog.committedLogNumber;
   }
 
+  /** Raft's index up to which a trim can overtake no waiting reader. */
+  get lookedUpTo(): number {
+    const { pendingFrom } = this.subscriptions;
+    return pendingFrom === null ? Infinity : this.parts.log.localLog.indexOfCommitted(pendingFrom) - 1;
+  }
+
   entryIndexOf(logNumber: number): number {
     return this.readNow(() => this.parts.log.localLog.indexOfCommitted(logNumber));
   }

@@ -1,50 +1,96 @@
 import { setMaxListeners } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestError } from '../../errors';
-import {
-  FOLLOWERS_MAX,
-  FOLLOW_PAGE_BYTES_MAX,
-  FOLLOW_PAGE_ENTRIES_MAX,
-  FOLLOW_SHARED_BYTES_MAX,
-  FOLLOW_SHARED_PAGES_MAX,
-  FOLLOW_TURN_BYTES_MAX,
-  FOLLOW_TURN_PAGES_MAX,
-} from '../../limits';
-import type { FollowOptions, PageFollowOptions } from '../../api';
+import { FOLLOWERS_MAX, LOOKUPS_A_POSITION } from '../../limits';
+import type { FollowOptions, PageFollowOptions, StoredPages } from '../../api';
 import { DecodedEntries } from '../../entry/DecodedEntries';
-import { hasKeyPrefix, type Entry, type LogEntry } from '../../entry/Entry';
-import { Deque } from '../../collections/Deque';
-import { RecentValues } from '../../collections/RecentValues';
+import type { Entry, LogEntry } from '../../entry/Entry';
 import { badArgument } from '../pushes/checkPush';
 import { checkIndex, checkObject } from './checkRead';
-import { keyFilterOf, type KeyFilter, type Selected } from './keyFilter';
+import { FilterIndex, type Matches } from './FilterIndex';
+import { FollowedPages, type FollowedLogs } from './FollowedPages';
+import { keyFilterOf } from './keyFilter';
+import { WaitingReaders, type WaitingReader } from './WaitingReaders';
 
 /** One reader that follows. */
-interface Subscriber {
-  /** It was ended by `return`. */
-  ended: boolean;
-  /** While it waits: the number of the log that it waits for. */
-  waitsFor: number;
-  wake: () => void;
-}
+class Subscriber implements WaitingReader {
+  next = 1;
+  /** Null if it selects all logs. */
+  matches: Matches | null = null;
+  private hasReturned = false;
+  /** Null while it is awake. */
+  private endWait: (() => void) | null = null;
 
-const AWAKE = (): void => undefined;
+  constructor(
+    readonly options: PageFollowOptions,
+    private readonly index: FilterIndex,
+  ) {}
+
+  get hasEnded(): boolean {
+    return this.hasReturned || this.options.signal?.aborted === true;
+  }
+
+  /** The logs before this one are not selected. */
+  skipTo(next: number): void {
+    if (next <= this.next) return;
+    this.next = next;
+    this.options.onSkip?.(next);
+  }
+
+  /** Skips the logs that the index knows to be of other keys. */
+  skipKnown(): void {
+    if (this.matches !== null) this.skipTo(this.index.skip(this.matches, this.next));
+  }
+
+  /** A commit does not move the readers that it does not wake. This brings such a reader's position up to date. */
+  reportSkipped(): void {
+    if (this.endWait !== null) this.skipKnown();
+  }
+
+  waitAmong(waiting: WaitingReaders): Promise<void> {
+    return new Promise((resolve) => {
+      this.endWait = () => {
+        waiting.delete(this);
+        resolve();
+      };
+      waiting.add(this);
+    });
+  }
+
+  wake(): void {
+    this.reportSkipped();
+    this.endWait?.();
+    this.endWait = null;
+  }
+
+  end(): void {
+    this.hasReturned = true;
+    this.wake();
+  }
+}
 
 /**
  * Readers that follow the log: they read it from some log on, and then each log as it comes. A reader takes one page at a
- * time, when it asks for the next log. So a reader that stops costs one page, and the log waits for nobody.
+ * time, when it asks for the next log. So a reader that stops costs one page, and the log waits for nobody. A reader with a key
+ * or a prefix is woken only for its own logs: see {@link FilterIndex}.
  */
 export class Subscriptions {
   private readonly decoded = new DecodedEntries();
-  private readonly waiting = new Set<Subscriber>();
-  private readonly trimListeners = new Map<Subscriber, (floor: number) => void>();
+  private readonly running = new Set<Subscriber>();
+  private readonly waitingForAll = new WaitingReaders();
+  private readonly index: FilterIndex;
+  private readonly pages: FollowedPages;
+  /** The readers that have not got their position in this round. */
+  private readonly round = new Set<Subscriber>();
+  /** Logs that were looked up, and have not yet earned a reader its position. */
+  private lookups = 0;
   private floor = 0;
   private subscribers = 0;
   private lastTurn = Promise.resolve();
-  private readonly pages: FollowedPages;
 
   constructor(logs: FollowedLogs) {
     this.pages = new FollowedPages(logs);
+    this.index = new FilterIndex(logs, (count) => this.reportPositions(count));
   }
 
   /** How many there are. */
@@ -52,16 +98,22 @@ export class Subscriptions {
     return this.subscribers;
   }
 
+  /** See {@link FilterIndex.pendingFrom}. A trim of such logs would end readers that have missed nothing. */
+  get pendingFrom(): number | null {
+    return this.index.pendingFrom;
+  }
+
   /** See {@link LogReader.follow}. */
   follow(options: FollowOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
-    const subscriber: Subscriber = { ended: false, waitsFor: 0, wake: AWAKE };
-    return interruptible(this.logsOf(options, subscriber), subscriber);
+    const subscriber = new Subscriber(options, this.index);
+    return interruptible(this.logsOf(subscriber), subscriber);
   }
 
   /** See {@link StoredLogs.follow}. */
-  followPages(options: PageFollowOptions = {}): AsyncGenerator<readonly Entry[], void, undefined> {
-    const subscriber: Subscriber = { ended: false, waitsFor: 0, wake: AWAKE };
-    return interruptible(this.pagesOf(options, subscriber), subscriber);
+  followPages(options: PageFollowOptions = {}): StoredPages {
+    const subscriber = new Subscriber(options, this.index);
+    const pages = interruptible(this.pagesOf(subscriber), subscriber);
+    return Object.assign(pages, { reportSkipped: () => subscriber.reportSkipped() });
   }
 
   /** See {@link StoredLogs.takePlace}. */
@@ -77,83 +129,99 @@ export class Subscriptions {
 
   /** The log with this number and all before it are committed. */
   committedTo(logNumber: number): void {
-    for (const subscriber of this.waiting) if (subscriber.waitsFor <= logNumber) subscriber.wake();
+    this.waitingForAll.wakeFor(logNumber);
+    this.index.step();
   }
 
   /** Called every few ms, with the number of the last trimmed log. */
   trimmedTo(floor: number): void {
     if (floor === this.floor) return;
     this.floor = floor;
-    for (const listener of this.trimListeners.values()) listener(floor);
+    for (const subscriber of this.running) {
+      subscriber.reportSkipped();
+      subscriber.options.onTrim?.(floor);
+    }
   }
 
   /** No more logs come: the node has stopped, or histories differ. Each reader gets the reason when it reads. */
   readAgain(): void {
-    this.committedTo(Infinity);
+    for (const subscriber of this.running) subscriber.wake();
   }
 
-  private async *logsOf(
-    options: FollowOptions,
-    subscriber: Subscriber,
-  ): AsyncGenerator<LogEntry, void, undefined> {
-    for await (const page of this.pagesOf(options, subscriber))
-      for (const entry of page) {
-        yield this.decoded.logOf(entry);
-        if (hasEnded(options, subscriber)) return;
-      }
-  }
-
-  private async *pagesOf(
-    options: PageFollowOptions,
-    subscriber: Subscriber,
-  ): AsyncGenerator<readonly Entry[], void, undefined> {
-    checkObject(options);
-    const { from = 1, signal, hasPlace = false, onSkip, onTrim } = options;
-    checkIndex('from', from);
-    checkSignal(signal);
-    const filter = keyFilterOf(options);
-    const leave = hasPlace ? null : this.reserve();
-    const wake = (): void => subscriber.wake();
-    if (signal !== undefined) setMaxListeners(0, signal);
-    signal?.addEventListener('abort', wake);
-    if (onTrim !== undefined) this.trimListeners.set(subscriber, onTrim);
-    try {
-      let next = from;
-      for (;;) {
-        const turn = this.pages.turn();
-        if (turn !== null) await turn;
-        if (hasEnded(options, subscriber)) {
-          this.pages.pass();
-          return;
-        }
-        const { entries, next: after } = this.pages.select(next, filter);
-        if (after === next) await this.committed(next, subscriber);
-        if (entries.length > 0) yield entries;
-        const afterYielded = (entries.at(-1)?.logNumber ?? next - 1) + 1;
-        next = after;
-        if (after === afterYielded) continue;
-        onSkip?.(after);
-        // No slow reader limits a scan, so it takes one step in a turn.
-        await nextTurn();
-      }
-    } finally {
-      signal?.removeEventListener('abort', wake);
-      this.trimListeners.delete(subscriber);
-      leave?.();
+  /** Gives the readers their positions in turn. So the cost of a log does not depend on their number. */
+  private reportPositions(lookups: number): void {
+    for (this.lookups += lookups; this.lookups >= LOOKUPS_A_POSITION; this.lookups -= LOOKUPS_A_POSITION) {
+      if (this.round.size === 0) for (const subscriber of this.running) this.round.add(subscriber);
+      const [subscriber] = this.round;
+      if (subscriber === undefined) continue;
+      this.round.delete(subscriber);
+      subscriber.reportSkipped();
     }
   }
 
-  /** Resolves when the log with this number is committed, or the subscriber is woken for another reason. */
-  private committed(logNumber: number, subscriber: Subscriber): Promise<void> {
-    return new Promise((resolve) => {
-      subscriber.waitsFor = logNumber;
-      subscriber.wake = () => {
-        this.waiting.delete(subscriber);
-        subscriber.wake = AWAKE;
-        resolve();
-      };
-      this.waiting.add(subscriber);
-    });
+  private async *logsOf(subscriber: Subscriber): AsyncGenerator<LogEntry, void, undefined> {
+    for await (const page of this.pagesOf(subscriber))
+      for (const entry of page) {
+        yield this.decoded.logOf(entry);
+        if (subscriber.hasEnded) return;
+      }
+  }
+
+  private async *pagesOf(subscriber: Subscriber): AsyncGenerator<readonly Entry[], void, undefined> {
+    const leave = this.join(subscriber);
+    const { matches } = subscriber;
+    try {
+      for (let isFirst = true; ; isFirst = false) {
+        const turn = this.pages.turn();
+        if (turn !== null) await turn;
+        if (subscriber.hasEnded) {
+          this.pages.pass();
+          return;
+        }
+        // A trimmed `from` is refused, whatever the index knows from other readers.
+        if (!isFirst) subscriber.skipKnown();
+        const { entries, next } = this.pages.select(subscriber.next, matches?.filter ?? null);
+        const last = entries.at(-1);
+        if (last !== undefined) {
+          yield entries;
+          subscriber.next = last.logNumber + 1;
+        }
+        const hasScanned = next > subscriber.next;
+        subscriber.skipTo(next);
+        // It waits only in the turn of a read. Otherwise it could miss `readAgain`.
+        if (last === undefined && (!hasScanned || matches?.firstFrom(next) === null))
+          await subscriber.waitAmong(matches?.waiting ?? this.waitingForAll);
+        // No slow reader limits a scan, so it takes one step in a turn.
+        else if (hasScanned) await nextTurn();
+      }
+    } finally {
+      leave();
+    }
+  }
+
+  /** Checks a subscriber's options, and adds it. Returns a function that removes it. @throws RequestError */
+  private join(subscriber: Subscriber): () => void {
+    const { options } = subscriber;
+    checkObject(options);
+    const { from = 1, signal, hasPlace = false } = options;
+    checkIndex('from', from);
+    checkSignal(signal);
+    const filter = keyFilterOf(options);
+    const release = hasPlace ? null : this.reserve();
+    const matches = filter === null ? null : this.index.join(filter);
+    subscriber.next = from;
+    subscriber.matches = matches;
+    this.running.add(subscriber);
+    const wake = (): void => subscriber.wake();
+    if (signal !== undefined) setMaxListeners(0, signal);
+    signal?.addEventListener('abort', wake);
+    return () => {
+      signal?.removeEventListener('abort', wake);
+      this.running.delete(subscriber);
+      this.round.delete(subscriber);
+      if (matches !== null) this.index.leave(matches);
+      release?.();
+    };
   }
 
   /** Resolves in a turn of the event loop in which no other request reads a page. */
@@ -170,110 +238,13 @@ function interruptible<T>(
 ): AsyncGenerator<T, void, undefined> {
   const end = generator.return.bind(generator);
   generator.return = (value) => {
-    subscriber.ended = true;
-    subscriber.wake();
+    subscriber.end();
     return end(value);
   };
   return generator;
 }
 
-function hasEnded({ signal }: FollowOptions, { ended }: Subscriber): boolean {
-  return ended || signal?.aborted === true;
-}
-
 function checkSignal(signal: unknown): void {
   if (signal !== undefined && !(signal instanceof AbortSignal))
     throw badArgument('signal must be an AbortSignal', signal);
-}
-
-/** The committed logs of a node, as far as reads may return them. */
-export interface FollowedLogs {
-  /**
-   * Returns the logs from this number on: as many as the limits allow, but at least one if this node knows one.
-   *
-   * @throws RequestError NODE_UNREACHABLE, HISTORIES_DIFFER
-   */
-  readFrom(logNumber: number, maxBytes: number, maxCount: number): Entry[];
-  /**
-   * One step of a search for the logs of a key from this number on. `next` is the same number only if this node knows no
-   * such log yet. The errors are those of {@link readFrom}.
-   */
-  readOfKey(key: Buffer, logNumber: number): Selected;
-}
-
-/**
- * Reads pages for the readers that follow the log. Readers at the same position get the same array, so that HTTP encodes it
- * once for all. In a turn of the event loop only some pages are returned, so that adds and heartbeats go on. Other readers wait,
- * in the order in which they came.
- */
-export class FollowedPages {
-  /** The pages that were read last, by the number of their first log. */
-  private readonly shared = new RecentValues<number, readonly Entry[]>(
-    FOLLOW_SHARED_PAGES_MAX,
-    FOLLOW_SHARED_BYTES_MAX,
-  );
-  private bytesLeft = FOLLOW_TURN_BYTES_MAX;
-  private isRefillDue = false;
-  private readonly waiting = new Deque<() => void>();
-
-  constructor(private readonly logs: FollowedLogs) {}
-
-  /** Null if the caller may read now; else resolves when it may. Then it must call {@link select} or {@link pass}. */
-  turn(): Promise<void> | null {
-    if (this.waiting.length === 0 && this.bytesLeft > 0) return null;
-    return new Promise((resolve) => this.waiting.push(resolve));
-  }
-
-  /** Returns the next selected logs from this one on. `next` is `from` if there is no such log yet. */
-  select(from: number, filter: KeyFilter | null): Selected {
-    try {
-      if (filter?.isPrefix === false) return this.search(filter.bytes, from);
-      const page = this.read(from);
-      const entries = filter === null ? page : page.filter((entry) => hasKeyPrefix(entry, filter.bytes));
-      return { entries, next: from + page.length };
-    } finally {
-      this.pass();
-    }
-  }
-
-  /** Lets the next reader go on. */
-  pass(): void {
-    if (this.bytesLeft > 0) this.waiting.shift()?.();
-  }
-
-  private read(from: number): readonly Entry[] {
-    const known = this.shared.get(from);
-    // A known page is returned only if its logs may still be read.
-    const read = this.logs.readFrom(from, FOLLOW_PAGE_BYTES_MAX, known ? 1 : FOLLOW_PAGE_ENTRIES_MAX);
-    if (read.length === 0) return read;
-    const cost = costOf(known ?? read);
-    if (known === undefined) this.shared.add(from, read, cost);
-    this.spend(cost);
-    return known ?? read;
-  }
-
-  private search(key: Buffer, from: number): Selected {
-    const found = this.logs.readOfKey(key, from);
-    // Logs that are far apart are read from the disk one by one, which takes as long as a page each.
-    if (found.next > from) this.spend(costOf(found.entries) + found.entries.length * FOLLOW_PAGE_BYTES_MAX);
-    return found;
-  }
-
-  private spend(bytes: number): void {
-    this.bytesLeft -= bytes;
-    if (this.isRefillDue) return;
-    this.isRefillDue = true;
-    setImmediate(() => {
-      this.isRefillDue = false;
-      this.bytesLeft = FOLLOW_TURN_BYTES_MAX;
-      this.pass();
-    });
-  }
-}
-
-/** The bytes that a page counts as. To send even a short one takes time. */
-function costOf(page: readonly Entry[]): number {
-  let bytes = 0;
-  for (const entry of page) bytes += entry.bytes.length;
-  return Math.max(bytes, FOLLOW_TURN_BYTES_MAX / FOLLOW_TURN_PAGES_MAX);
 }

@@ -12,6 +12,7 @@ import type {
   PushOptions,
   StoredHistory,
   StoredPage,
+  StoredPages,
   Trimmed,
 } from '../../../src/api';
 import type { HttpSettings } from '../../../src/config/HttpSettings';
@@ -30,6 +31,7 @@ import { type Scope, formatTokenFile, hashToken } from '../../../src/http/access
 import type { HttpNode } from '../../../src/http/contract/Route';
 import { openHttp, type HttpOptions, type OpenHttp } from '../../../src/http/openHttp';
 import { FOLLOWERS_MAX } from '../../../src/limits';
+import type { FollowedLogs } from '../../../src/mokka/requests/FollowedPages';
 import { keyFilterOf } from '../../../src/mokka/requests/keyFilter';
 import { Subscriptions } from '../../../src/mokka/requests/Subscriptions';
 import { CALM_INFO } from './calmInfo';
@@ -65,7 +67,8 @@ export class FakeHttpNode implements HttpNode {
   /** The `from` of each page. */
   readonly pagesFrom: number[] = [];
   private readonly known = new Map<string, LogEntry>();
-  private readonly followers = new Subscriptions({
+  private readonly followed = {
+    committedLogNumber: 0 as number,
     readFrom: (index, maxBytes, count) => {
       this.checkFloor(index);
       let bytes = 0;
@@ -77,7 +80,8 @@ export class FakeHttpNode implements HttpNode {
       const step = this.stored.slice(index - 1, index - 1 + STEP_LOGS);
       return { entries: step.filter((entry) => hasKey(entry, key)), next: index + step.length };
     },
-  });
+  } satisfies FollowedLogs;
+  private readonly followers = new Subscriptions(this.followed);
 
   /** Returns the index as the floor, and trims nothing. */
   readonly trim = (index: number): Promise<Trimmed> => Promise.resolve({ floor: index });
@@ -115,6 +119,7 @@ export class FakeHttpNode implements HttpNode {
     const entry = buildEntry(header, payload, this.stored.at(-1) ?? null);
     this.stored.push(entry);
     this.logApi.since = `mark-${index}`;
+    this.followed.committedLogNumber = index;
     this.followers.committedTo(index);
     return toLogEntry(entry);
   }
@@ -181,7 +186,7 @@ export class FakeHttpNode implements HttpNode {
       const next = entries.length < all.length ? (entries.at(-1)?.logNumber ?? null) : null;
       return Promise.resolve({ entries, next, ...(this.floor > 0 && { floor: this.floor }) });
     },
-    follow: (options?: PageFollowOptions): AsyncGenerator<readonly Entry[], void, undefined> => {
+    follow: (options?: PageFollowOptions): StoredPages => {
       this.follows++;
       return this.followers.followPages(
         this.ignoresKeys ? { ...options, key: undefined, keyPrefix: undefined } : options,

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { FOLLOW_PAGE_BYTES_MAX, FOLLOW_TURN_BYTES_MAX, FOLLOW_TURN_PAGES_MAX } from '../../../../src/limits';
-import { FollowedPages } from '../../../../src/mokka/requests/Subscriptions';
+import { FollowedPages } from '../../../../src/mokka/requests/FollowedPages';
 import { buildLog, logs } from '../../../support/storage/logFixture';
 
 const PAGE = buildLog(logs(1));

@@ -9,7 +9,8 @@ import {
   FOLLOWERS_MAX,
 } from '../../../../src/limits';
 import { buildEntry, encodePayload, toLogEntry, type Entry } from '../../../../src/entry/Entry';
-import { type FollowedLogs, Subscriptions } from '../../../../src/mokka/requests/Subscriptions';
+import type { FollowedLogs } from '../../../../src/mokka/requests/FollowedPages';
+import { Subscriptions } from '../../../../src/mokka/requests/Subscriptions';
 
 /** A log of so many entries, that counts what is read of it. */
 class CountedLogs implements FollowedLogs {
@@ -18,6 +19,10 @@ class CountedLogs implements FollowedLogs {
   returned = 0;
   stopped = false;
   readonly readOfKey = jest.fn();
+
+  get committedLogNumber(): number {
+    return this.last;
+  }
 
   readFrom(index: number, _maxBytes: number, maxCount: number): Entry[] {
     if (this.stopped) throw new RequestError('NODE_UNREACHABLE', 'this node has stopped');
@@ -177,10 +182,10 @@ test('return ends a waiting subscriber at once, and frees its slot', async () =>
   const next = following.next();
   await nextTurn();
   await nextTurn();
-  expect(followers['waiting'].size).toBe(1);
+  expect(followers['waitingForAll']['readers'].size).toBe(1);
   await following.return();
   expect(await next).toEqual({ done: true, value: undefined });
-  expect([followers['waiting'].size, followers['count']]).toEqual([0, 0]);
+  expect([followers['waitingForAll']['readers'].size, followers['count']]).toEqual([0, 0]);
 });
 
 test('a woken subscriber leaves the waiting ones, and an ended one leaves no listener on its signal', async () => {
@@ -193,7 +198,7 @@ test('a woken subscriber leaves the waiting ones, and an ended one leaves no lis
     await nextTurn();
     commit(1);
     expect(await next).toEqual({ done: false, value: toLogEntry(logOf(index)) });
-    expect(followers['waiting'].size).toBe(0);
+    expect(followers['waitingForAll']['readers'].size).toBe(0);
     expect(getEventListeners(signal, 'abort')).toHaveLength(1);
   }
   await following.return();

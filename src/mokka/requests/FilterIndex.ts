@@ -1,0 +1,143 @@
+import { Deque } from '../../collections/Deque';
+import { PrefixMap } from '../../collections/PrefixMap';
+import { KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
+import { RequestError } from '../../errors';
+import { LOOKUP_STEP_BYTES_MAX, LOOKUP_STEP_ENTRIES_MAX, MATCHED_RANGES_MAX } from '../../limits';
+import { FlushTurn } from '../FlushTurn';
+import { nameOf } from '../pairs/PairIndex';
+import type { FollowedLogs } from './FollowedPages';
+import type { KeyFilter } from './keyFilter';
+import { WaitingReaders } from './WaitingReaders';
+
+/** Log numbers, with both ends. */
+interface Range {
+  first: number;
+  last: number;
+}
+
+/** What the index knows of one key or prefix. All its readers share it. */
+export class Matches {
+  readerCount = 0;
+  readonly waiting = new WaitingReaders();
+  /** Each matching log that was looked up is in one of these. They are in order, and may have other logs too. */
+  private readonly ranges = new Deque<Range>();
+
+  /** @param unknownTo the logs up to this number were not looked up for this filter */
+  constructor(
+    readonly filter: KeyFilter,
+    unknownTo: number,
+  ) {
+    this.add(0, unknownTo);
+  }
+
+  /** These logs match, or may match. They come after all that were added. */
+  add(first: number, last: number): void {
+    const { ranges } = this;
+    const newest = ranges.at(ranges.length - 1);
+    if (newest?.last === first - 1) newest.last = last;
+    else ranges.push({ first, last });
+    if (ranges.length > MATCHED_RANGES_MAX) this.joinOldest();
+    this.waiting.wakeFor(last);
+  }
+
+  /** The number of the first log from this one on that may match; null if none of those that were looked up does. */
+  firstFrom(logNumber: number): number | null {
+    let found: number | null = null;
+    for (let at = this.ranges.length - 1; at >= 0; at--) {
+      const range = this.ranges.at(at);
+      if (range === undefined || range.last < logNumber) break;
+      found = Math.max(range.first, logNumber);
+    }
+    return found;
+  }
+
+  private joinOldest(): void {
+    const [oldest, second] = [this.ranges.shift(), this.ranges.at(0)];
+    if (oldest !== undefined && second !== undefined) second.first = oldest.first;
+  }
+}
+
+/**
+ * The keys and prefixes that readers follow. Each committed log is looked up here once, and wakes only the readers that it matches.
+ * Readers skip all other logs without reading them. Without such readers, nothing is looked up.
+ */
+export class FilterIndex {
+  private readonly all = new Set<Matches>();
+  private readonly keys = new Map<string, Matches>();
+  private readonly prefixes = new PrefixMap<Matches>();
+  private next = 1;
+  private readonly steps = new FlushTurn(() => this.step());
+
+  /** @param onStep called with the count of logs that a step has looked up */
+  constructor(
+    private readonly logs: Pick<FollowedLogs, 'readFrom' | 'committedLogNumber'>,
+    private readonly onStep: (count: number) => void,
+  ) {}
+
+  /** The number of the first committed log that is still to be looked up; null if there is none. */
+  get pendingFrom(): number | null {
+    return this.all.size > 0 && this.next <= this.logs.committedLogNumber ? this.next : null;
+  }
+
+  /** Adds a reader of a filter, until {@link leave} is called with the result. */
+  join(filter: KeyFilter): Matches {
+    if (this.all.size === 0) this.next = this.logs.committedLogNumber + 1;
+    const [byName, name] = this.placeOf(filter);
+    const matches = byName.get(name) ?? new Matches(filter, this.next - 1);
+    byName.set(name, matches);
+    this.all.add(matches);
+    matches.readerCount++;
+    return matches;
+  }
+
+  leave(matches: Matches): void {
+    if (--matches.readerCount > 0) return;
+    const [byName, name] = this.placeOf(matches.filter);
+    byName.delete(name);
+    this.all.delete(matches);
+  }
+
+  /** Where a reader at this log can go on without missing a match. */
+  skip(matches: Matches, logNumber: number): number {
+    return matches.firstFrom(logNumber) ?? Math.max(logNumber, this.next);
+  }
+
+  /** Looks up some of the newly committed logs. Steps in later turns of the event loop do the rest. */
+  step(): void {
+    const from = this.pendingFrom;
+    if (from === null) return;
+    const entries = this.read(from);
+    for (const entry of entries) this.lookUp(entry);
+    if (entries.length === 0) this.giveUp();
+    this.onStep(entries.length);
+    if (this.pendingFrom !== null) this.steps.schedule();
+  }
+
+  /** Returns none if they cannot be read. */
+  private read(from: number): Entry[] {
+    try {
+      return this.logs.readFrom(from, LOOKUP_STEP_BYTES_MAX, LOOKUP_STEP_ENTRIES_MAX);
+    } catch (thrown) {
+      if (thrown instanceof RequestError) return [];
+      throw thrown;
+    }
+  }
+
+  private lookUp({ bytes, logNumber }: Entry): void {
+    const name = bytes.toString('latin1', KEY_AT, keyEnd(bytes));
+    this.keys.get(name)?.add(logNumber, logNumber);
+    this.prefixes.forPrefixesOf(name, (matches) => matches.add(logNumber, logNumber));
+    this.next = logNumber + 1;
+  }
+
+  /** Logs that cannot be read may match any filter. So each reader tries them, and gets the reason. */
+  private giveUp(): void {
+    const last = this.logs.committedLogNumber;
+    for (const matches of this.all) matches.add(this.next, last);
+    this.next = last + 1;
+  }
+
+  private placeOf({ bytes, isPrefix }: KeyFilter): [Map<string, Matches> | PrefixMap<Matches>, string] {
+    return [isPrefix ? this.prefixes : this.keys, nameOf(bytes)];
+  }
+}

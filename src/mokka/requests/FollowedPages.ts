@@ -1,0 +1,106 @@
+import { Deque } from '../../collections/Deque';
+import { RecentValues } from '../../collections/RecentValues';
+import { hasKeyPrefix, type Entry } from '../../entry/Entry';
+import {
+  FOLLOW_PAGE_BYTES_MAX,
+  FOLLOW_PAGE_ENTRIES_MAX,
+  FOLLOW_SHARED_BYTES_MAX,
+  FOLLOW_SHARED_PAGES_MAX,
+  FOLLOW_TURN_BYTES_MAX,
+  FOLLOW_TURN_PAGES_MAX,
+} from '../../limits';
+import type { KeyFilter, Selected } from './keyFilter';
+
+/** The committed logs of a node, as far as reads may return them. */
+export interface FollowedLogs {
+  /** How many committed logs this node knows. */
+  readonly committedLogNumber: number;
+  /**
+   * Returns the logs from this number on: as many as the limits allow, but at least one if this node knows one.
+   *
+   * @throws RequestError NODE_UNREACHABLE, HISTORIES_DIFFER
+   */
+  readFrom(logNumber: number, maxBytes: number, maxCount: number): Entry[];
+  /**
+   * One step of a search for the logs of a key from this number on. `next` is the same number only if this node knows no
+   * such log yet. The errors are those of {@link readFrom}.
+   */
+  readOfKey(key: Buffer, logNumber: number): Selected;
+}
+
+/**
+ * Reads pages for the readers that follow the log. Readers at the same position get the same array, so that HTTP encodes it
+ * once for all. In a turn of the event loop only some pages are returned, so that adds and heartbeats go on. Other readers wait,
+ * in the order in which they came.
+ */
+export class FollowedPages {
+  /** The pages that were read last, by the number of their first log. */
+  private readonly shared = new RecentValues<number, readonly Entry[]>(
+    FOLLOW_SHARED_PAGES_MAX,
+    FOLLOW_SHARED_BYTES_MAX,
+  );
+  private bytesLeft = FOLLOW_TURN_BYTES_MAX;
+  private isRefillDue = false;
+  private readonly waiting = new Deque<() => void>();
+
+  constructor(private readonly logs: Pick<FollowedLogs, 'readFrom' | 'readOfKey'>) {}
+
+  /** Null if the caller may read now; else resolves when it may. Then it must call {@link select} or {@link pass}. */
+  turn(): Promise<void> | null {
+    if (this.waiting.length === 0 && this.bytesLeft > 0) return null;
+    return new Promise((resolve) => this.waiting.push(resolve));
+  }
+
+  /** Returns the next selected logs from this one on. `next` is `from` if there is no such log yet. */
+  select(from: number, filter: KeyFilter | null): Selected {
+    try {
+      if (filter?.isPrefix === false) return this.search(filter.bytes, from);
+      const page = this.read(from);
+      const entries = filter === null ? page : page.filter((entry) => hasKeyPrefix(entry, filter.bytes));
+      return { entries, next: from + page.length };
+    } finally {
+      this.pass();
+    }
+  }
+
+  /** Lets the next reader go on. */
+  pass(): void {
+    if (this.bytesLeft > 0) this.waiting.shift()?.();
+  }
+
+  private read(from: number): readonly Entry[] {
+    const known = this.shared.get(from);
+    // A known page is returned only if its logs may still be read.
+    const read = this.logs.readFrom(from, FOLLOW_PAGE_BYTES_MAX, known ? 1 : FOLLOW_PAGE_ENTRIES_MAX);
+    if (read.length === 0) return read;
+    const cost = costOf(known ?? read);
+    if (known === undefined) this.shared.add(from, read, cost);
+    this.spend(cost);
+    return known ?? read;
+  }
+
+  private search(key: Buffer, from: number): Selected {
+    const found = this.logs.readOfKey(key, from);
+    // Logs that are far apart are read from the disk one by one, which takes as long as a page each.
+    if (found.next > from) this.spend(costOf(found.entries) + found.entries.length * FOLLOW_PAGE_BYTES_MAX);
+    return found;
+  }
+
+  private spend(bytes: number): void {
+    this.bytesLeft -= bytes;
+    if (this.isRefillDue) return;
+    this.isRefillDue = true;
+    setImmediate(() => {
+      this.isRefillDue = false;
+      this.bytesLeft = FOLLOW_TURN_BYTES_MAX;
+      this.pass();
+    });
+  }
+}
+
+/** The bytes that a page counts as. To send even a short one takes time. */
+function costOf(page: readonly Entry[]): number {
+  let bytes = 0;
+  for (const entry of page) bytes += entry.bytes.length;
+  return Math.max(bytes, FOLLOW_TURN_BYTES_MAX / FOLLOW_TURN_PAGES_MAX);
+}
