@@ -331,7 +331,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     // In a step of its own: a heartbeat of this one would leave only after the write.
     if (this.replicatedLog.isCommitIndexDue(now))
       setImmediate(() => this.step(() => this.replicatedLog.saveCommitIndex(now)));
-    const { searchedTo } = this.logApi;
+    const searchedTo = Math.min(this.logApi.searchedTo, this.nodeReads.lookedUpTo);
     if (this.replicatedLog.hasTrim(searchedTo))
       setImmediate(() => this.step(() => this.replicatedLog.trim(searchedTo)));
     if (this.store.identity !== this.knownIdentity) {
