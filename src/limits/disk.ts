@@ -29,6 +29,15 @@ export const RESTORE_STEP_BYTES = 4 * MiB;
 /** How often a node that converts its data logs its progress, ms: often enough that nobody thinks it hangs. */
 export const CONVERSION_LOG_MS = 5000;
 
+/** A sync that takes this long, ms, is slow. A local SSD needs a fraction of it, and a disk behind a network a multiple. */
+export const SLOW_SYNC_MS = 1;
+
+/**
+ * Syncs move to another thread when this many more of them were slow than quick, and back in the same way. So a few slow syncs of
+ * a fast disk start no thread.
+ */
+export const SLOW_SYNCS_LEAD = 8;
+
 /**
  * A write to disk that takes longer than this, ms, counts as hanging. Elections wait no longer for it, and the
  * watcher of the disk reports it.

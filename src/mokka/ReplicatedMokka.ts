@@ -509,7 +509,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.logApi.leaderChanged();
   }
 
-  /** The store reported an append after its call had returned. The store that users run never does. */
+  /** The store reported an append after its call had returned. */
   private saved(failure: StartError | null): void {
     if (failure !== null) throw failure;
     this.replicatedLog.saved();

@@ -7,7 +7,7 @@ import { PacketModel } from 'mokka/dist/consensus/models/PacketModel';
 import type { ChangedCluster, MemberProgram } from '../api';
 import { DurationCounts } from '../collections/DurationCounts';
 import { InvariantError, StartError, toError } from '../errors';
-import { MEMBERS_MAX } from '../limits';
+import { MEMBERS_MAX, SLEEP_MS_MAX } from '../limits';
 import type { LogStore } from '../storage/LogStore';
 import { runningRelease } from '../system/packageVersion';
 import { ObservedStore, type WriteKind } from '../storage/ObservedStore';
@@ -16,6 +16,7 @@ import { PROTOCOL_VERSION } from '../transport/hello';
 import type { Outbox } from './context';
 import { Election } from './election/Election';
 import type { ElectionLogger, ElectionTiming } from './election/ElectionNode';
+import { LateAppends } from './election/LateAppends';
 import { MemberReports } from './election/MemberReports';
 import { WriteTimes } from './election/WriteTimes';
 import { Members, quorumOf, SavedRegisters } from './members/Members';
@@ -67,7 +68,7 @@ export abstract class SafeElection extends Mokka {
   protected readonly store: LogStore;
   protected readonly log: ElectionLogger;
   protected readonly writeTimes: WriteTimes;
-  /** Appends to the store: each is on disk when it ends. */
+  /** The times of appends to the store, until they are on disk. */
   protected readonly writes = new DurationCounts();
   protected readonly memberReports = new MemberReports();
   protected readonly election: Election;
@@ -83,6 +84,7 @@ export abstract class SafeElection extends Mokka {
   protected readonly incarnation = randomBytes(8).toString('hex');
   /** The program of this node, for the other members and for people. */
   private readonly program: MemberProgram = { version: runningRelease() };
+  private readonly lateAppends: LateAppends;
   private readonly slowDiskLog = new SlowDiskLog((fields, message) => this.log.warn(fields, message));
   /** @internal */
   protected readonly nodeTicks: Ticks;
@@ -104,7 +106,10 @@ export abstract class SafeElection extends Mokka {
   constructor(settings: ElectionSettings) {
     const { address, privateKey, heartbeat, electionTimeout, store, logger } = settings;
     const writeTimes = new WriteTimes(QUICK_WRITE_SHARE * electionTimeout);
-    const observed = new ObservedStore(store, (kind, write) => this.timeWrite(kind, write));
+    const observed = new ObservedStore(store, {
+      call: (kind, write) => this.timeCall(kind, write),
+      told: () => this.wrote('append', this.lateAppends.told(performance.now())),
+    });
     super({
       address,
       privateKey,
@@ -117,6 +122,7 @@ export abstract class SafeElection extends Mokka {
     this.store = observed;
     this.log = logger;
     this.writeTimes = writeTimes;
+    this.lateAppends = new LateAppends(SLEEP_MS_MAX + heartbeat);
     this.timing = { heartbeat, electionTimeout };
     this.nodeTicks = new Ticks(heartbeat / TICKS_PER_HEARTBEAT, performance, () => {
       this.step(() => this.onTick(performance.now()));
@@ -142,6 +148,7 @@ export abstract class SafeElection extends Mokka {
       members,
       saved: this.savedRegisters,
       writeTimes,
+      lateAppends: this.lateAppends,
       timing: this.timing,
       clock: performance,
       wakeTicks: () => this.nodeTicks.wake(),
@@ -325,6 +332,7 @@ export abstract class SafeElection extends Mokka {
   protected onTick(now: number): void {
     // An idle node makes no call that would report it.
     if (this.store.failedWrite) throw this.store.failedWrite;
+    this.lateAppends.tick(now);
     this.election.tick(now);
   }
 
@@ -441,14 +449,20 @@ export abstract class SafeElection extends Mokka {
       this.followerHeard(from, packet.data.incarnation);
   }
 
-  /** Measures a write to disk. Its duration does not count as silence of the other members. */
-  private timeWrite(kind: WriteKind, write: () => void): void {
+  /** Measures a call that writes. The node hears nothing meanwhile, so that time does not count as silence of the other members. */
+  private timeCall(kind: WriteKind, write: () => boolean): void {
     const from = performance.now();
-    write();
+    const isLate = write();
     const now = performance.now();
-    const writeMs = now - from;
+    this.election.wrote(now - from);
+    if (isLate) this.lateAppends.returned(now - from, now);
+    else this.wrote(kind, now - from);
+  }
+
+  /** A write is on disk after this time. */
+  private wrote(kind: WriteKind, writeMs: number): void {
+    const now = performance.now();
     if (kind === 'append') this.writes.took(writeMs);
-    this.election.wrote(writeMs);
     // The other kinds create files. That takes several times as long, and no election waits for it.
     if (kind !== 'append' && kind !== 'hardState') return;
     this.writeTimes.measured(writeMs, now);

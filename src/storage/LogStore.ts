@@ -165,7 +165,7 @@ export interface LogStore {
    * list only saves commitIndex. The caller must have checked the hashes.
    *
    * The entries can be read at once. `told` is called when they are on disk: during this call, or in a later turn of
-   * the event loop. The order is that of the calls. After a close it is not called.
+   * the event loop. The order is that of the calls. After a close it is not called. Without `told` they are on disk on return.
    */
   append(entries: readonly Entry[], commitIndex: number, told?: Told): void;
 

@@ -21,8 +21,13 @@ import type { MemberRegister } from './MemberRegister';
 export type WriteKind =
   'membership' | 'identity' | 'level' | 'members' | 'hardState' | 'append' | 'seal' | 'trim' | 'close';
 
-/** Runs `write` once. The observer can measure how long it takes, and notice when it never ends. */
-export type WriteObserver = (kind: WriteKind, write: () => void) => void;
+/** Can measure how long writes take, and notice when one never ends. */
+export interface WriteObserver {
+  /** Runs `write` once. That returns true for a late append: one that the store will report after the call. */
+  call(kind: WriteKind, write: () => boolean): void;
+  /** The store has reported the oldest late append. */
+  told(): void;
+}
 
 /** Passes each write of a store through an observer. Everything else is unchanged. */
 export class ObservedStore implements LogStore {
@@ -33,10 +38,11 @@ export class ObservedStore implements LogStore {
 
   constructor(
     private readonly store: LogStore,
-    private readonly observe: WriteObserver,
+    private readonly observer: WriteObserver,
   ) {
     if (store.setMemberRegister !== undefined)
-      this.setMemberRegister = (register) => observe('members', () => store.setMemberRegister?.(register));
+      this.setMemberRegister = (register) =>
+        this.observe('members', () => store.setMemberRegister?.(register));
   }
 
   get place(): string {
@@ -136,7 +142,20 @@ export class ObservedStore implements LogStore {
   }
 
   append(entries: readonly Entry[], commitIndex: number, told?: Told): void {
-    this.observe('append', () => this.store.append(entries, commitIndex, told));
+    if (told === undefined) {
+      this.observe('append', () => this.store.append(entries, commitIndex));
+      return;
+    }
+    const append = { isTold: false, hasReturned: false };
+    this.observer.call('append', () => {
+      this.store.append(entries, commitIndex, (failure) => {
+        if (append.hasReturned && !append.isTold) this.observer.told();
+        append.isTold = true;
+        told(failure);
+      });
+      append.hasReturned = true;
+      return !append.isTold;
+    });
   }
 
   seal(): void {
@@ -181,5 +200,12 @@ export class ObservedStore implements LogStore {
 
   close(): void {
     this.observe('close', () => this.store.close());
+  }
+
+  private observe(kind: WriteKind, write: () => void): void {
+    this.observer.call(kind, () => {
+      write();
+      return false;
+    });
   }
 }

@@ -25,6 +25,18 @@ export interface StoreFile extends ReadableFile {
   sync(): void;
   /** Syncs on another thread. `done` is called in a later turn of the event loop, even after a close. */
   syncLater(done: (error: Error | null) => void): void;
+  /**
+   * Begins a sync that a caller may have to wait for, at most one on a disk at a time. If the disk prefers to sync during the call,
+   * this returns null, and `done` is not called. Otherwise `done` is called in a later turn of the event loop, even after a
+   * wait or a close. If left out, each sync is in its call.
+   */
+  beginSync?(done: (error: Error | null) => void): RunningSync | null;
+}
+
+/** A sync on another thread. */
+export interface RunningSync {
+  /** Returns when the sync has ended, or throws its error. Call this at most once, and not after `done`. */
+  wait(): void;
 }
 
 /**

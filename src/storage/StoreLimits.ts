@@ -16,6 +16,12 @@ export const JOURNAL_BYTES = 1.5 * MiB;
 export const JOURNAL_FILES_MAX = 8;
 
 /**
+ * Bytes of appended entries that may wait for the journal's sync. Above this an append waits too. That is four times what a leader
+ * sends a follower without an answer, and a disk behind a network writes it in a fraction of a second.
+ */
+export const UNSYNCED_BYTES_MAX = 16 * MiB;
+
+/**
  * A segment is closed when its entries have this size, bytes. So a long log has few files, and a start reads little
  * of the open segment.
  */
@@ -110,4 +116,4 @@ export const STORE_LIMITS = {
   SEGMENT_WRITE_BYTES,
 };
 
-export type StoreLimits = Readonly<typeof STORE_LIMITS>;
+export type StoreLimits = Readonly<typeof STORE_LIMITS> & { readonly UNSYNCED_BYTES_MAX?: number };

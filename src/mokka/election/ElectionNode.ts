@@ -2,6 +2,7 @@ import type { LogStore } from '../../storage/LogStore';
 import type { Clock, Outbox } from '../context';
 import type { Members, SavedRegisters } from '../members/Members';
 import type { ElectionPacket, PacketData } from '../messages/ElectionPacket';
+import type { LateAppends } from './LateAppends';
 import type { WriteTimes } from './WriteTimes';
 
 /** A node's part in its term (Raft, 5.1). */
@@ -62,6 +63,7 @@ export interface ElectionParts {
   readonly members: Members;
   readonly saved: SavedRegisters;
   readonly writeTimes: WriteTimes;
+  readonly lateAppends: Pick<LateAppends, 'silentMs'>;
   readonly timing: ElectionTiming;
   readonly clock: Clock;
   /** Ends the time without ticks that `Election.sleep` has allowed. */

@@ -1,3 +1,4 @@
+import { SLOW_WRITE_MS_MAX } from '../../limits/disk';
 import { IDLE_AFTER_MS } from '../../limits/election';
 import { PacketType, type PacketOf } from '../messages/ElectionPacket';
 import type { InTermMessage } from '../messages/LogMessage';
@@ -44,6 +45,12 @@ export class Leadership {
     const { node, logger } = this.parts;
     if (this.hasLostQuorum(now)) {
       logger.warn({ event: 'quorum_lost', term: node.term }, 'stepping down: lost contact with the quorum');
+      node.becomeFollower(node.term);
+    } else if (this.hasHangingDisk(now)) {
+      logger.warn(
+        { event: 'leader_disk_hangs', term: node.term },
+        'stepping down: a sync to disk does not end',
+      );
       node.becomeFollower(node.term);
     } else if (now >= this.heartbeatDueAt) this.sendHeartbeats(now);
     else this.askAllIfOverdue(now);
@@ -109,6 +116,16 @@ export class Leadership {
     const { node, timing } = this.parts;
     if (timing.electionTimeout < PAUSE_TIMEOUT_HEARTBEATS_MIN * timing.heartbeat) return false;
     return now - this.logEnd.at >= IDLE_AFTER_MS && node.peers.every((peer) => this.mayWait.has(peer));
+  }
+
+  /**
+   * A leader goes on while another thread waits for its disk, and its followers can commit without it. So it is in no hurry. But its
+   * next vote or trim would stop it, and each commit needs all followers of a quorum.
+   */
+  private hasHangingDisk(now: number): boolean {
+    const { lateAppends, writeTimes, timing, members } = this.parts;
+    const overdueMs = lateAppends.silentMs(now) - Math.max(SLOW_WRITE_MS_MAX, timing.electionTimeout);
+    return overdueMs > 0 && overdueMs > WRITES_IN_A_ROW * writeTimes.ofSelf(now) && members.quorum > 1;
   }
 
   private hasLostQuorum(now: number): boolean {

@@ -82,10 +82,12 @@ export class LocalLog {
   private unseenTo: number;
   /** Counts replacements. A save callback from before a replacement must not mark the new entries as saved. */
   private replacements = 0;
+  /** The number of appends that the store has not reported yet. */
+  private untold = 0;
 
   /**
    * @param onSaved called when entries are on disk, or cannot be written, if the store reports that after the call that
-   * appends them has returned. The store that users run reports it during that call, so onSaved is not called there.
+   * appends them has returned. The store that users run does that on a slow disk.
    */
   constructor(
     private readonly store: LogStore,
@@ -391,11 +393,18 @@ export class LocalLog {
 
   /**
    * Saves commitIndex if the store has a lower one, so that a restarted node can read the entries that it knew to be
-   * committed. Staged entries save it later, with themselves. Also seals the last write.
+   * committed. Staged entries save it later, with themselves. Also seals the last write, unless that would wait for the disk.
    */
   saveCommitIndex(): void {
     if (this.staged.length === 0 && this.store.commitIndex < this.commitIndex)
-      this.store.append([], this.commitIndex);
+      this.write([], this.commitIndex);
+    if (this.untold === 0) this.store.seal();
+  }
+
+  /** Puts the staged entries and commitIndex on disk, and seals them. It waits for the disk. */
+  saveAll(): void {
+    this.save(this.lastIndex);
+    if (this.store.commitIndex < this.commitIndex) this.store.append([], this.commitIndex);
     this.store.seal();
   }
 
@@ -550,13 +559,16 @@ export class LocalLog {
       this.pushes.addOlder(index, receipts?.at(index)?.push ?? null);
   }
 
-  /** Gives entries to the store, at least one. Raises {@link savedIndex} when the store reports them to be on disk. */
+  /** Gives entries to the store. Raises {@link savedIndex} when the store reports them to be on disk. */
   private write(entries: readonly Entry[], commitIndex: number): void {
     const { replacements } = this;
-    const index = entries.at(-1)?.index ?? 0;
+    const last = entries.at(-1);
     let hasReturned = false;
+    this.untold++;
     this.store.append(entries, commitIndex, (failure) => {
-      if (failure === null && replacements === this.replacements) this.savedIndex = index;
+      this.untold--;
+      if (failure === null && replacements === this.replacements)
+        this.savedIndex = last?.index ?? this.savedIndex;
       if (hasReturned) this.onSaved(failure);
     });
     hasReturned = true;

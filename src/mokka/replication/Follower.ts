@@ -174,7 +174,7 @@ export class Follower {
     if (this.agreedLeader !== null) this.divergence = null;
     this.learnCommitIndex(message.commitIndex);
     if (floor === null) this.trimAsLeader(message);
-    // The store that users run has them on disk now. With one that reports it later, `saved` answers.
+    // A fast disk has them now. After a later sync, `saved` answers.
     if (acceptedTo <= this.log.savedIndex) this.answer(from, true, acceptedTo);
     else this.owesAnswer = true;
   }

@@ -296,10 +296,9 @@ export class ReplicatedLog {
     this.localLog.saveCommitIndex();
   }
 
-  /** Saves everything that is not on disk yet: staged entries and commitIndex. */
+  /** See {@link LocalLog.saveAll}. */
   saveAll(): void {
-    this.localLog.save(this.localLog.lastIndex);
-    this.localLog.saveCommitIndex();
+    this.localLog.saveAll();
   }
 
   /**

@@ -12,12 +12,15 @@ import {
 import { join } from 'node:path';
 import { toError } from '../../errors';
 import { syncDirectory, syncOpenDirectory } from '../../system/files';
-import type { StoreDisk, StoreFile } from '../StoreDisk';
+import type { RunningSync, StoreDisk, StoreFile } from '../StoreDisk';
 import { FILE_MODE, isMissing, makeDirectory, readWhole, writeWhole } from './durableFile';
+import { JournalSyncs } from './JournalSyncs';
 import { SpareDescriptors } from './SpareDescriptors';
 
 /** The files of a store in a directory of the file system. */
 export class DirectoryDisk implements StoreDisk {
+  private readonly journalSyncs = new JournalSyncs();
+
   constructor(
     readonly place: string,
     private readonly spares = new SpareDescriptors(),
@@ -84,10 +87,15 @@ export class DirectoryDisk implements StoreDisk {
     });
   }
 
+  /** Ends the thread that {@link StoreFile.beginSync} may have started. */
+  close(): void {
+    this.journalSyncs.close();
+  }
+
   private openFile(name: string, flags: string): StoreFile {
     const path = join(this.place, name);
     const descriptor = this.spares.use(() => openSync(path, flags, FILE_MODE));
-    return new DirectoryFile(path, descriptor, this.spares);
+    return new DirectoryFile(path, descriptor, this.spares, this.journalSyncs);
   }
 }
 
@@ -99,6 +107,7 @@ class DirectoryFile implements StoreFile {
     readonly path: string,
     private readonly descriptor: number,
     private readonly spares: SpareDescriptors,
+    private readonly journalSyncs: JournalSyncs,
   ) {}
 
   get size(): number {
@@ -123,11 +132,13 @@ class DirectoryFile implements StoreFile {
 
   syncLater(done: (error: Error | null) => void): void {
     this.syncs++;
-    fdatasync(this.descriptor, (error) => {
-      this.syncs--;
-      if (this.closed) this.closeUnused();
-      done(error);
-    });
+    fdatasync(this.descriptor, (error) => this.syncEnded(error, done));
+  }
+
+  beginSync(done: (error: Error | null) => void): RunningSync | null {
+    const running = this.journalSyncs.begin(this.descriptor, (error) => this.syncEnded(error, done));
+    if (running !== null) this.syncs++;
+    return running;
   }
 
   close(): void {
@@ -135,6 +146,12 @@ class DirectoryFile implements StoreFile {
     if (this.closed) return;
     this.closed = true;
     this.closeUnused();
+  }
+
+  private syncEnded(error: Error | null, done: (error: Error | null) => void): void {
+    this.syncs--;
+    if (this.closed) this.closeUnused();
+    done(error);
   }
 
   /**

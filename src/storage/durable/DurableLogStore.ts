@@ -16,6 +16,7 @@ import { makeDirectory } from '../directory/durableFile';
 import type { Marked, StoreOwner } from '../directory/MarkerFile';
 import { convertEarlier, type ConversionListener } from '../earlier/convertEarlier';
 import { entryRoomOf, type JournalState } from '../journal/Journal';
+import { UnsyncedAppends, type AppendingStore } from '../journal/UnsyncedAppends';
 import type { HardState, LogPart, LogStore, PairSupport, Room, Space, Told } from '../LogStore';
 import type { MemberRegister } from '../MemberRegister';
 import { KeptReceipts } from '../receipts/KeptReceipts';
@@ -63,14 +64,17 @@ export interface DurableLogStoreOptions extends StoreOwner {
 const NO_LOCK = { release: (): void => undefined };
 
 /**
- * The LogStore that users run. Changes are written to the journal, and are on disk when the call returns. Committed
- * entries are later written to segments, some at a time, which are synced on another thread. When the segments have
+ * The LogStore that users run. Changes are written to the journal, and are on disk when the call returns. On a slow disk,
+ * an append with `told` returns earlier ({@link UnsyncedAppends}). Committed entries are later written to segments, some at a time, which are synced on another thread. When the segments have
  * all entries of a journal file, that file can be reused.
  *
  * The directory contains the marker ({@link MarkerFile}), the journal files, the folder of segments, and the socket
  * of the {@link DirectoryLock}.
  */
 export class DurableLogStore implements LogStore {
+  private readonly unsynced: UnsyncedAppends;
+  /** The commitIndex in the journal's last synced record. Only entries up to it may reach segments. */
+  private syncedCommitIndex: number;
   private readonly entries: CheckedEntries;
   private readonly keys: KeySearch;
   private readonly checkpoint: CheckpointFile;
@@ -96,6 +100,13 @@ export class DurableLogStore implements LogStore {
     private readonly storeRoom: StoreRoom,
   ) {
     this.syncBytes = limits.SEGMENT_SYNC_BYTES * (0.75 + randomBytes(1).readUInt8() / 512);
+    this.syncedCommitIndex = loaded.commitIndex;
+    const appending: AppendingStore = {
+      makeRoom: (entries) => this.makeRoom(entries),
+      synced: (commitIndex) => this.synced(commitIndex),
+      inBackground: (error, work) => this.inBackground(error, work),
+    };
+    this.unsynced = new UnsyncedAppends(parts.journal, appending, limits);
     this.entries = new CheckedEntries(parts.segments, loaded.tail, loaded);
     this.keys = new KeySearch(parts.segments, this.entries, loaded);
     this.checkpoint = new CheckpointFile(disk, {
@@ -129,14 +140,16 @@ export class DurableLogStore implements LogStore {
           freeBytes: () => freeBytes(directory),
           listener: conversion,
         });
-        if (room === undefined) return DurableLogStore.openOn(disk, owner, lock, STORE_LIMITS, archive);
-        releaseReserveIfFull(directory);
         let monitor: DiskSpaceMonitor | null = null;
         const release = (): void => {
           monitor?.stop();
+          disk.close();
           spares.release();
           lock.release();
         };
+        if (room === undefined)
+          return DurableLogStore.openOn(disk, owner, { release }, STORE_LIMITS, archive);
+        releaseReserveIfFull(directory);
         const storeRoom = new StoreRoom(room.bytesMax);
         const store = DurableLogStore.openOn(disk, owner, { release }, STORE_LIMITS, archive, storeRoom);
         spares.setAside(SPARE_DESCRIPTORS);
@@ -250,7 +263,7 @@ export class DurableLogStore implements LogStore {
   }
 
   setMembership(membership: Membership): void {
-    this.checkUsable();
+    this.finishAppends();
     checkMembership(this, membership);
     this.writing(() => {
       if (this.membership === 'none') this.beginData();
@@ -259,7 +272,7 @@ export class DurableLogStore implements LogStore {
   }
 
   setIdentity(identity: string): void {
-    this.checkUsable();
+    this.finishAppends();
     checkIdentity(this, identity);
     if (identity === this.identity) return;
     this.mark({ identity, restored: null });
@@ -268,25 +281,25 @@ export class DurableLogStore implements LogStore {
 
   /** Saves that the log is that of a backup. Only while the cluster's identity is not known. */
   setRestored(restored: RestoredEnd): void {
-    this.checkUsable();
+    this.finishAppends();
     checkRestored(this);
     this.mark({ restored });
   }
 
   setLevel(level: number): void {
-    this.checkUsable();
+    this.finishAppends();
     checkLevel(this, level);
     this.mark({ level });
   }
 
   setMemberRegister(memberRegister: MemberRegister): void {
-    this.checkUsable();
+    this.finishAppends();
     checkMemberRegister(this, memberRegister);
     this.mark({ memberRegister });
   }
 
   saveHardState(hardState: HardState): void {
-    this.checkUsable();
+    this.finishAppends();
     checkHardState(this, hardState);
     this.writing(() => this.parts.journal.saveHardState({ ...this.state, hardState }));
     this.loaded.hardState = hardState;
@@ -295,30 +308,27 @@ export class DurableLogStore implements LogStore {
   append(entries: readonly Entry[], commitIndex: number, told?: Told): void {
     this.checkUsable();
     checkAppend(this, entries, commitIndex);
-    if (entries.length === 0 && commitIndex === this.commitIndex) {
-      told?.(null);
-      return;
-    }
-    const pieces = this.piecesOf(entries);
+    const pieces = entries.length === 0 && commitIndex === this.commitIndex ? [] : this.piecesOf(entries);
     for (const [at, piece] of pieces.entries()) {
       // A crash between two pieces leaves the first entries, and the old commitIndex.
       const committed = at === pieces.length - 1 ? commitIndex : this.commitIndex;
-      this.writing(() => this.appendPiece(piece, committed));
       this.remember(piece, committed);
+      this.unsynced.add(piece, committed);
     }
-    if (this.loaded.tail.committedBytes >= this.limits.SEGMENT_WRITE_BYTES) this.writeCommittedSoon();
-    told?.(null);
+    this.writing(() => (told === undefined ? this.unsynced.finish() : this.unsynced.begin()));
+    this.writeCommittedSoon();
+    if (told !== undefined) this.unsynced.tellWhenSynced(told);
   }
 
   seal(): void {
-    this.checkUsable();
+    this.finishAppends();
     if (this.room !== 'some') this.freeSpace();
     this.writing(() => this.parts.journal.seal(this.state));
-    this.receipts.writeAgain((error) => this.receiptsSaved(error));
+    this.writeReceiptsAgain();
   }
 
   trimTo(floor: LogPoint): void {
-    this.checkUsable();
+    this.finishAppends();
     checkTrim(this, floor);
     this.writing(() => this.parts.journal.saveFloor({ ...this.state, floor }));
     this.loaded.floor = floor;
@@ -328,7 +338,7 @@ export class DurableLogStore implements LogStore {
   }
 
   beginAt(floor: LogPoint, entries: readonly Entry[], receipts: Receipts | null = null): void {
-    this.checkUsable();
+    this.finishAppends();
     checkBegin(this, floor, entries);
     const [first = [], ...rest] = this.piecesOf(entries);
     const { journal, segments } = this.parts;
@@ -349,6 +359,7 @@ export class DurableLogStore implements LogStore {
     empties.trimTo(floor);
     tail.beginAt(floor.index);
     this.remember(first, floor.index);
+    this.synced(floor.index);
     for (const piece of rest) this.append(piece, floor.index);
   }
 
@@ -415,8 +426,15 @@ export class DurableLogStore implements LogStore {
       this.closeParts();
     } finally {
       this.closed = true;
+      this.unsynced.close();
       this.lock.release();
     }
+  }
+
+  /** Every write but an append begins with this, so that the disk has the writes in the order of their calls. */
+  private finishAppends(): void {
+    this.checkUsable();
+    this.writing(() => this.unsynced.finish());
   }
 
   /** Changes the marker on disk. */
@@ -428,8 +446,8 @@ export class DurableLogStore implements LogStore {
   }
 
   private get state(): JournalState {
-    const { hardState, commitIndex, floor } = this.loaded;
-    return { hardState, commitIndex, floor, stored: this.parts.segments.stored };
+    const { hardState, floor } = this.loaded;
+    return { hardState, commitIndex: this.syncedCommitIndex, floor, stored: this.parts.segments.stored };
   }
 
   /**
@@ -450,7 +468,7 @@ export class DurableLogStore implements LogStore {
     if (!journal.hasBegun) journal.begin(this.state);
   }
 
-  private appendPiece(entries: readonly Entry[], commitIndex: number): void {
+  private makeRoom(entries: readonly Entry[]): JournalState {
     const { journal, segments } = this.parts;
     if (!journal.hasRoomFor(entries)) {
       this.awaitsSync = true;
@@ -460,7 +478,12 @@ export class DurableLogStore implements LogStore {
       if (!mayGrow && segments.lastIndex > segments.stored.index) segments.sync();
       journal.rotate(this.state);
     }
-    journal.append(entries, { ...this.state, commitIndex });
+    return this.state;
+  }
+
+  private synced(commitIndex: number): void {
+    this.syncedCommitIndex = commitIndex;
+    this.loaded.tail.commitTo(commitIndex);
   }
 
   /**
@@ -488,11 +511,14 @@ export class DurableLogStore implements LogStore {
 
   /** Writes to a segment when the answer to the present append, for which a leader or a user waits, is on its way. */
   private writeCommittedSoon(): void {
-    if (this.willWriteCommitted) return;
+    if (this.willWriteCommitted || this.loaded.tail.committedBytes < this.limits.SEGMENT_WRITE_BYTES) return;
     this.willWriteCommitted = true;
     this.disk.afterTurn(() => {
       this.willWriteCommitted = false;
-      this.inBackground(null, () => this.writeCommitted());
+      this.inBackground(null, () => {
+        this.writeCommitted();
+        this.writeReceiptsAgain();
+      });
     });
     // A disk may do this at once, and fail.
     this.checkUsable();
@@ -536,6 +562,10 @@ export class DurableLogStore implements LogStore {
     this.receipts.save((error) => this.receiptsSaved(error));
   }
 
+  private writeReceiptsAgain(): void {
+    this.receipts.writeAgain((error) => this.receiptsSaved(error));
+  }
+
   private receiptsSaved(error: Error | null): void {
     this.inBackground(error, () => this.removeTrimmed());
   }
@@ -567,11 +597,11 @@ export class DurableLogStore implements LogStore {
     });
   }
 
-  /** Continues background work, unless its last step ended with an `error`. Never throws: the next call reports a failure. */
-  private inBackground(error: Error | null, next: () => void): void {
-    if (this.closed || this.failure !== null) return;
+  /** Continues background work, unless its last step ended with an `error`. Returns the store's failure, and never throws. */
+  private inBackground(error: Error | null, next: () => void): StartError | null {
+    if (this.closed || this.failure !== null) return this.failure;
     const failure = error ?? errorOf(next);
-    if (failure !== null) this.fail(failure);
+    return failure === null ? this.failure : this.fail(failure);
   }
 
   private remember(entries: readonly Entry[], commitIndex: number): void {
@@ -587,7 +617,6 @@ export class DurableLogStore implements LogStore {
       recentKeys.add(entry);
       if (entry.kind !== EntryKind.Log) empties.append(entry.index);
     }
-    tail.commitTo(commitIndex);
     this.loaded.commitIndex = commitIndex;
   }
 

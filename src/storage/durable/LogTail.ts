@@ -2,7 +2,7 @@ import { invariant } from '../../errors';
 import type { Entry } from '../../entry/Entry';
 
 /**
- * The entries that are in the journal but not yet in segments, in memory: the last committed ones, and all
+ * The entries that are not yet in segments, in memory: the last committed ones, and all
  * uncommitted ones. They have no gaps, and were checked before they were added.
  */
 export class LogTail {
@@ -54,7 +54,7 @@ export class LogTail {
     }
   }
 
-  /** Marks the entries up to an index as committed. */
+  /** The journal has on disk that the entries up to an index are committed. */
   commitTo(index: number): void {
     const count = Math.min(index - this.from + 1, this.list.length);
     for (; this.committed < count; this.committed++)

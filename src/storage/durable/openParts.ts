@@ -91,8 +91,8 @@ function checkMarker(
 }
 
 /**
- * The part of a store's content that is in memory. It is read at the start, and changes only after the same change on
- * disk.
+ * The part of a store's content that is in memory. It is read at the start. Entries and commitIndex change at each
+ * append, and the rest only after the same change on disk.
  */
 export interface Loaded {
   membership: Membership;

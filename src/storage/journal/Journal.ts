@@ -7,7 +7,7 @@ import { damaged } from '../storeErrors';
 import { laterVersion } from '../laterVersion';
 import type { HardState } from '../LogStore';
 import type { StoredExtent } from '../segments/Segment';
-import type { StoreDisk, StoreFile } from '../StoreDisk';
+import type { RunningSync, StoreDisk, StoreFile } from '../StoreDisk';
 import type { StoreLimits } from '../StoreLimits';
 import { JournalFile, type FoundGeneration, type NeededGeneration } from './JournalFile';
 import type { FoundRecord } from './JournalRecord';
@@ -66,7 +66,7 @@ const FILES_MIN = 3;
  * still needed because some of their entries are not in segments. Nothing is copied from one generation to the next.
  * A file is reused when its generation is no longer needed, and a record on disk says so.
  *
- * Only the last record of the last generation may be incomplete after a crash: then its call had not returned. Any
+ * Only the last record of the last generation may be incomplete after a crash: then nobody was told that it is on disk. Any
  * other damage is reported. Even a missing file is noticed, since each generation names the next one.
  */
 export class Journal {
@@ -79,6 +79,8 @@ export class Journal {
   private unclosed: JournalFile | null = null;
   /** Whether the last record has no seal after it. */
   private isOpenEnded = false;
+  /** The state in the last record, while another thread syncs it. Nothing may be written meanwhile. */
+  private syncing: JournalState | null = null;
   private readonly scratch: Buffer;
 
   constructor(
@@ -151,6 +153,32 @@ export class Journal {
     this.currentFile().write('append', entries, state);
     this.noteEntries(entries);
     this.sync(state);
+  }
+
+  /**
+   * As {@link append}, but the sync may run on another thread, see {@link StoreFile.beginSync}. Then call {@link endAppend} after
+   * it, before any other write.
+   */
+  beginAppend(
+    entries: readonly Entry[],
+    state: JournalState,
+    done: (error: Error | null) => void,
+  ): RunningSync | null {
+    const current = this.currentFile();
+    current.write('append', entries, state);
+    this.noteEntries(entries);
+    const running = current.beginSync(done);
+    if (running === null) this.synced(state);
+    else this.syncing = state;
+    return running;
+  }
+
+  /** The sync of {@link beginAppend} has succeeded. */
+  endAppend(): void {
+    const state = this.syncing;
+    invariant(state !== null, () => 'the end of an append that has not begun');
+    this.syncing = null;
+    this.synced(state);
   }
 
   /** Records on disk that the log begins after the state's floor, with these entries, which replace all others. */
@@ -286,10 +314,13 @@ export class Journal {
   }
 
   private sync(state: JournalState): void {
-    const current = this.currentFile();
-    current.sync();
+    this.currentFile().sync();
+    this.synced(state);
+  }
+
+  private synced(state: JournalState): void {
     this.isOpenEnded = true;
-    this.unclosed?.close(current.generation, state);
+    this.unclosed?.close(this.currentFile().generation, state);
     this.unclosed = null;
   }
 
@@ -340,6 +371,7 @@ export class Journal {
 
   private currentFile(): JournalFile {
     invariant(this.current !== null, () => 'a record before the journal has begun');
+    invariant(this.syncing === null, () => 'a record before the last one is synced');
     return this.current;
   }
 }

@@ -6,7 +6,7 @@ import { encodePoint, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
 import { damaged } from '../storeErrors';
 import { readProven, refuseStamped } from '../laterVersion';
 import type { HardState } from '../LogStore';
-import { SECTOR_BYTES, type StoreFile } from '../StoreDisk';
+import { SECTOR_BYTES, type RunningSync, type StoreFile } from '../StoreDisk';
 import {
   decodeRecord,
   encodeRecord,
@@ -233,6 +233,13 @@ export class JournalFile {
 
   sync(): void {
     this.file.sync();
+  }
+
+  /** See {@link StoreFile.beginSync}. */
+  beginSync(done: (error: Error | null) => void): RunningSync | null {
+    if (this.file.beginSync !== undefined) return this.file.beginSync(done);
+    this.file.sync();
+    return null;
   }
 
   release(): void {

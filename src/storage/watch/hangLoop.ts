@@ -5,6 +5,11 @@ import type * as workerThreads from 'node:worker_threads';
 export interface HangLoopData {
   /** Counts the beginnings and ends of the store's writes, so it is odd during a write. */
   readonly calls: Int32Array;
+  /** Count the appends that the store reports after their calls, and those that it has reported. */
+  readonly lateAppends: Int32Array;
+  readonly told: Int32Array;
+  /** Counts the main thread's answers to the worker's messages. */
+  readonly answers: Int32Array;
   readonly directory: string;
   /** The node's INDEX. */
   readonly node: number;
@@ -19,50 +24,54 @@ export interface HangLoopData {
 
 type Load = (name: string) => unknown;
 type Write = (line: string) => void;
+/** Takes the time since its last call, and returns for how long the present write has been waited for; 0 for a new one, or none. */
+type WaitTimer = (passedMs: number) => number;
 type Report = (level: 40 | 50, event: string, msg: string) => void;
 
 /**
  * The code of the worker in watchedStore, as text, so that it needs no file and no TypeScript. The functions below
  * may only use their arguments, because a bundler may rename them. `load` is the worker's `require`.
  */
-export const HANG_LOOP = `(${String(watchCalls)})(require, ${String(openStderr)}, ${String(reporter)});`;
+export const HANG_LOOP = `(${String(watchCalls)})(require, ${String(openStderr)}, ${String(reporter)}, ${String(waitTimer)});`;
 
 /**
  * Runs even if the main thread waits for the disk for ever. Time is measured in timer ticks. So a process that was
  * stopped (Ctrl-Z) during a write is not mistaken for one whose write hangs.
  */
-function watchCalls(load: Load, open: typeof openStderr, reporterOf: typeof reporter): void {
-  const data = (load('node:worker_threads') as typeof workerThreads).workerData as HangLoopData;
-  const { calls, directory, pid, pollMs, slowMs, hungMs } = data;
+function watchCalls(
+  load: Load,
+  open: typeof openStderr,
+  reporterOf: typeof reporter,
+  timerOf: typeof waitTimer,
+): void {
+  const threads = load('node:worker_threads') as typeof workerThreads;
+  const data = threads.workerData as HangLoopData;
+  const { directory, pid, pollMs, slowMs, hungMs } = data;
   const write = open(load);
   const report = reporterOf(data, write);
-  let call = 0;
+  const timer = timerOf(data, () => threads.parentPort?.postMessage(null));
   let waitedMs = 0;
   let since = 0;
   let reported = false;
   let polledAt = performance.now();
   setInterval(() => {
     const now = performance.now();
-    const passedMs = Math.min(now - polledAt, 2 * pollMs);
-    polledAt = now;
-    const current = Atomics.load(calls, 0);
     const waited = `${Math.round(waitedMs / 1000)} s`;
-    if (current % 2 === 0 || current !== call) {
+    waitedMs = timer(Math.min(now - polledAt, 2 * pollMs));
+    polledAt = now;
+    if (waitedMs === 0) {
       if (reported) report(40, 'disk_answers', `a write to ${directory} has ended, after ${waited}`);
       reported = false;
-      waitedMs = 0;
       since = Date.now();
-      call = current;
       return;
     }
-    waitedMs += passedMs;
     if (!reported && waitedMs >= slowMs) {
       reported = true;
       const until = `${hungMs / 1000} s`;
       report(
         50,
         'disk_hangs',
-        `a write to ${directory} has not ended since ${new Date(since).toISOString()}: this node is waiting for its disk and cannot answer; it exits if the write takes ${until}`,
+        `a write to ${directory} has not ended since ${new Date(since).toISOString()}: this node is waiting for its disk, stores nothing and may not answer; it exits if the write takes ${until}`,
       );
     }
     if (waitedMs < hungMs) return;
@@ -71,6 +80,30 @@ function watchCalls(load: Load, open: typeof openStderr, reporterOf: typeof repo
     );
     process.kill(pid, 'SIGKILL');
   }, pollMs);
+}
+
+/**
+ * Times the present call and the oldest late append, and returns the longer time.
+ *
+ * The report of a late append needs the main thread. So its time counts only while that thread is in a call of the store, or answers
+ * `ask`. Otherwise a terminal that blocks the node's output would be mistaken for a disk that hangs.
+ */
+function waitTimer({ calls, lateAppends, told, answers }: HangLoopData, ask: () => void): WaitTimer {
+  let last = { calls: 0, told: 0, answers: 0, isLate: false };
+  let callMs = 0;
+  let lateMs = 0;
+  return (passedMs) => {
+    const reports = Atomics.load(told, 0);
+    const isLate = Atomics.load(lateAppends, 0) !== reports;
+    const now = { calls: Atomics.load(calls, 0), told: reports, answers: Atomics.load(answers, 0), isLate };
+    const isInCall = now.calls % 2 !== 0;
+    callMs = isInCall && now.calls === last.calls ? callMs + passedMs : 0;
+    if (!isLate || !last.isLate || now.told !== last.told) lateMs = 0;
+    else if (isInCall || now.answers !== last.answers) lateMs += passedMs;
+    if (isLate) ask();
+    last = now;
+    return Math.max(callMs, lateMs);
+  };
 }
 
 /** Writes a record like bunyan's. On a terminal it writes a short line, like the node's logger. */

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
-import { Worker } from 'node:worker_threads';
 import { HANG_POLL_MS, HUNG_WRITE_MS_MAX, SLOW_WRITE_MS_MAX } from '../../limits';
+import { sharedNumber, startThread } from '../../system/threads';
 import type { LogStore } from '../LogStore';
 import { ObservedStore } from '../ObservedStore';
 import { HANG_LOOP, type HangLoopData } from './hangLoop';
@@ -12,26 +12,26 @@ export interface WatchedStoreOptions {
   readonly unwatched: (error: Error) => void;
 }
 
-/** Memory limits of the worker, MB. It runs only one small loop. */
-const WORKER_LIMITS = {
-  maxOldGenerationSizeMb: 8,
-  maxYoungGenerationSizeMb: 2,
-  codeRangeSizeMb: 4,
-  stackSizeMb: 1,
-};
-
 /**
- * Watches a store's writes from another thread. A disk that hangs blocks the main thread, which then cannot report
- * it. When a write takes SLOW_WRITE_MS_MAX, the watcher reports it on stderr. After HUNG_WRITE_MS_MAX it writes a
+ * Watches a store's writes from another thread. A disk that hangs may block the main thread, which then cannot report
+ * it. An append counts until the store has reported it. When a write takes SLOW_WRITE_MS_MAX, the watcher reports it on stderr. After HUNG_WRITE_MS_MAX it writes a
  * STORE_FAILED message and ends the process by SIGKILL.
  *
  * Use it only in a process that is a node: a program that wraps its store in this allows it to end the process.
  * Watching ends when the store is closed.
  */
 export function watchedStore(store: LogStore, { node, unwatched }: WatchedStoreOptions): LogStore {
-  const calls = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  const [calls, lateAppends, told, answers] = [
+    sharedNumber(),
+    sharedNumber(),
+    sharedNumber(),
+    sharedNumber(),
+  ];
   const workerData: HangLoopData = {
     calls,
+    lateAppends,
+    told,
+    answers,
     directory: store.place,
     node,
     hostname: hostname(),
@@ -41,22 +41,18 @@ export function watchedStore(store: LogStore, { node, unwatched }: WatchedStoreO
     slowMs: SLOW_WRITE_MS_MAX,
     hungMs: HUNG_WRITE_MS_MAX,
   };
-  const worker = new Worker(HANG_LOOP, {
-    eval: true,
-    workerData,
-    execArgv: [],
-    env: {},
-    resourceLimits: WORKER_LIMITS,
-  });
-  worker.on('error', unwatched);
-  worker.unref();
-  return new ObservedStore(store, (kind, write) => {
-    Atomics.add(calls, 0, 1);
-    try {
-      write();
-    } finally {
+  const worker = startThread(HANG_LOOP, workerData, unwatched);
+  worker.on('message', () => Atomics.add(answers, 0, 1)).unref();
+  return new ObservedStore(store, {
+    call: (kind, write) => {
       Atomics.add(calls, 0, 1);
-      if (kind === 'close') void worker.terminate();
-    }
+      try {
+        if (write()) Atomics.add(lateAppends, 0, 1);
+      } finally {
+        Atomics.add(calls, 0, 1);
+        if (kind === 'close') void worker.terminate();
+      }
+    },
+    told: () => void Atomics.add(told, 0, 1),
   });
 }

@@ -1,12 +1,15 @@
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 import { ObservedStore, type WriteKind } from '../../../src/storage/ObservedStore';
 
-const kinds: WriteKind[] = [];
+const kinds: (WriteKind | 'late' | 'told')[] = [];
 
 function observed(store: MemoryLogStore): ObservedStore {
-  return new ObservedStore(store, (kind, write) => {
-    kinds.push(kind);
-    write();
+  return new ObservedStore(store, {
+    call: (kind, write) => {
+      kinds.push(kind);
+      if (write()) kinds.push('late');
+    },
+    told: () => kinds.push('told'),
   });
 }
 

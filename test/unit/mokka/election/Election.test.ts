@@ -91,6 +91,7 @@ beforeEach(() => {
     store,
     ...electorateOf(node, store),
     writeTimes,
+    lateAppends: { silentMs: () => 0 },
     timing: { heartbeat: HEARTBEAT, electionTimeout: TIMEOUT },
     clock: { now: () => now },
     wakeTicks: silent,

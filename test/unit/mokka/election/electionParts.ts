@@ -84,6 +84,7 @@ export function partsOf(node: ElectionNode, store: MemoryLogStore): ElectionPart
     store,
     ...electorateOf(node, store),
     writeTimes: new WriteTimes(TIMEOUT / 2),
+    lateAppends: { silentMs: () => 0 },
     timing: { heartbeat: HEARTBEAT, electionTimeout: TIMEOUT },
     clock: { now: () => NOW },
     wakeTicks: silent,

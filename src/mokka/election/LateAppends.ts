@@ -1,0 +1,46 @@
+import { Deque } from '../../collections/Deque';
+
+/**
+ * Times the appends that a store reports after their calls have returned. Times are monotonic, in ms.
+ *
+ * The report needs the event loop, so it is also late if the node's program blocks that. Such time must not count against the disk.
+ * So the clock of this class stops when the node's ticks do.
+ */
+export class LateAppends {
+  /** When each waiting append began, by this clock. */
+  private readonly beganAt = new Deque<number>();
+  /** Since when the first of them is the first, by this clock. */
+  private firstSince = 0;
+  private tickedAt = 0;
+  private clockAtTick = 0;
+
+  /** @param tickGapMs the longest time between two ticks of a node that gets to run */
+  constructor(private readonly tickGapMs: number) {}
+
+  tick(now: number): void {
+    this.clockAtTick = this.clock(now);
+    this.tickedAt = now;
+  }
+
+  /** The call of an append has returned after this time. */
+  returned(callMs: number, now: number): void {
+    this.tick(now);
+    if (this.beganAt.length === 0) this.firstSince = this.clockAtTick;
+    this.beganAt.push(this.clockAtTick - callMs);
+  }
+
+  /** The store has reported the first waiting append. Returns how long that took. */
+  told(now: number): number {
+    this.firstSince = this.clock(now);
+    return this.firstSince - (this.beganAt.shift() ?? this.firstSince);
+  }
+
+  /** For how long appends have waited without any report; 0 if none waits. */
+  silentMs(now: number): number {
+    return this.beganAt.length === 0 ? 0 : this.clock(now) - this.firstSince;
+  }
+
+  private clock(now: number): number {
+    return this.clockAtTick + Math.min(now - this.tickedAt, this.tickGapMs);
+  }
+}

@@ -1,0 +1,45 @@
+import { fdatasyncSync } from 'node:fs';
+import { performance } from 'node:perf_hooks';
+import { SLOW_SYNC_MS, SLOW_SYNCS_LEAD } from '../../limits/disk';
+import { errorOf } from '../../system/systemErrors';
+import type { RunningSync } from '../StoreDisk';
+import { SyncThread } from './SyncThread';
+
+/**
+ * Chooses the thread for each sync of appended entries, by the time that the last ones took. On a slow disk they run on a
+ * {@link SyncThread}, so that the node and its program go on meanwhile. On a fast disk they run in the call, because waking two
+ * threads takes about as long as the sync. They also do while there is no such thread.
+ */
+export class JournalSyncs {
+  /** How many more of the last syncs were slow than quick: 0 to SLOW_SYNCS_LEAD. */
+  private lead = 0;
+  private isSlow = false;
+  private thread: SyncThread | null = null;
+  /** One try is enough: a process that cannot have a thread would pay for a try at each sync. */
+  private hasTriedThread = false;
+
+  /** See {@link StoreFile.beginSync}. The file must stay open until `done`. */
+  begin(descriptor: number, done: (error: Error | null) => void): RunningSync | null {
+    if (this.isSlow && !this.hasTriedThread) this.startThread();
+    if (this.isSlow && this.thread?.isReady === true) return this.thread.sync(descriptor, done);
+    const from = performance.now();
+    fdatasyncSync(descriptor);
+    this.measured(performance.now() - from);
+    return null;
+  }
+
+  close(): void {
+    this.thread?.close();
+  }
+
+  private measured(ms: number): void {
+    this.lead = ms >= SLOW_SYNC_MS ? Math.min(this.lead + 1, SLOW_SYNCS_LEAD) : Math.max(this.lead - 1, 0);
+    if (this.lead === SLOW_SYNCS_LEAD) this.isSlow = true;
+    else if (this.lead === 0) this.isSlow = false;
+  }
+
+  private startThread(): void {
+    this.hasTriedThread = true;
+    errorOf(() => (this.thread = new SyncThread((ms) => this.measured(ms))));
+  }
+}

@@ -1,0 +1,46 @@
+import type * as fs from 'node:fs';
+import type * as workerThreads from 'node:worker_threads';
+
+/** The data for the worker. Each array has one number, which both threads see. */
+export interface SyncLoopData {
+  /** The descriptor of the file to sync next. */
+  readonly descriptor: Int32Array;
+  /** The number of syncs that were requested, and of those that have ended. Both may overflow. */
+  readonly requested: Int32Array;
+  readonly ended: Int32Array;
+  /** Set when the worker takes requests. */
+  readonly isReady: Int32Array;
+  readonly results: workerThreads.MessagePort;
+}
+
+/** How long a sync took, ms, or its error. An Error would lose its code on the way between threads. */
+export type SyncResult = number | { readonly code: string | undefined; readonly message: string };
+
+/**
+ * The code of the worker in SyncThread, as text, so that it needs no file and no TypeScript. The function below may only use its
+ * argument, the worker's `require`, because a bundler may rename everything else.
+ */
+export const SYNC_LOOP = `(${String(syncOnRequest)})(require);`;
+
+function syncOnRequest(load: (name: string) => unknown): void {
+  const files = load('node:fs') as typeof fs;
+  const data = (load('node:worker_threads') as typeof workerThreads).workerData as SyncLoopData;
+  const { descriptor, requested, ended, isReady, results } = data;
+  Atomics.store(isReady, 0, 1);
+  for (;;) {
+    const count = Atomics.load(ended, 0);
+    while (Atomics.load(requested, 0) === count) Atomics.wait(requested, 0, count);
+    const from = process.hrtime.bigint();
+    let result: SyncResult;
+    try {
+      files.fdatasyncSync(Atomics.load(descriptor, 0));
+      result = Number(process.hrtime.bigint() - from) / 1e6;
+    } catch (thrown) {
+      const { code, message } = thrown as NodeJS.ErrnoException;
+      result = { code, message };
+    }
+    results.postMessage(result);
+    Atomics.add(ended, 0, 1);
+    Atomics.notify(ended, 0);
+  }
+}

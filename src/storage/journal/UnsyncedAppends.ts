@@ -1,0 +1,164 @@
+import { Deque } from '../../collections/Deque';
+import type { Entry } from '../../entry/Entry';
+import { framedBytes } from '../../entry/entryFrames';
+import type { StartError } from '../../errors';
+import type { Told } from '../LogStore';
+import type { RunningSync } from '../StoreDisk';
+import { UNSYNCED_BYTES_MAX, type StoreLimits } from '../StoreLimits';
+import { entryRoomOf, type Journal, type JournalState } from './Journal';
+
+/** Entries and their commitIndex, which fit into one record. */
+interface Append {
+  readonly entries: readonly Entry[];
+  readonly commitIndex: number;
+  readonly bytes: number;
+}
+
+/** Appends that share a record, and their number. */
+interface Batch extends Append {
+  readonly count: number;
+}
+
+/** The store around the journal. */
+export interface AppendingStore {
+  /** Makes room in the journal for a record of these entries. Returns the state on disk before that record. */
+  makeRoom(entries: readonly Entry[]): JournalState;
+  /** A record with this commitIndex is on disk. */
+  synced(commitIndex: number): void;
+  /** Does the work that follows a sync on another thread, unless the store has failed or is closed. Returns its failure. */
+  inBackground(error: Error | null, work: () => void): StartError | null;
+}
+
+/**
+ * The appends that a store has taken, until they are on disk and their callers are told.
+ *
+ * Recovery allows only the last record of the journal to be incomplete. So a record is written only after the previous one is
+ * synced. Appends that come during a sync wait here, and share the next record.
+ *
+ * Methods throw the system's errors.
+ */
+export class UnsyncedAppends {
+  private readonly unwritten = new Deque<Append>();
+  /** The record that another thread syncs now. */
+  private running: { readonly batch: Batch; readonly sync: RunningSync } | null = null;
+  private bytes = 0;
+  /** The number of appends so far, and of those on disk. */
+  private added = 0;
+  private synced = 0;
+  /** Each waits until that number of appends is on disk. */
+  private readonly untold = new Deque<{ readonly count: number; readonly told: Told }>();
+
+  constructor(
+    private readonly journal: Journal,
+    private readonly store: AppendingStore,
+    private readonly limits: StoreLimits,
+  ) {}
+
+  /** Takes entries that fit into one record. Call {@link begin} or {@link finish} next. */
+  add(entries: readonly Entry[], commitIndex: number): void {
+    const bytes = framedBytes(entries);
+    this.unwritten.push({ entries: [...entries], commitIndex, bytes });
+    this.bytes += bytes;
+    this.added++;
+  }
+
+  /** Begins to write the appends. Waits only while they exceed UNSYNCED_BYTES_MAX, or if the disk syncs in the call. */
+  begin(): void {
+    this.writeUntilSyncRuns();
+    while (this.bytes > (this.limits.UNSYNCED_BYTES_MAX ?? UNSYNCED_BYTES_MAX)) {
+      this.awaitSync();
+      this.writeUntilSyncRuns();
+    }
+  }
+
+  /** Calls `told` when all appends so far are on disk, and after the earlier ones were told. */
+  tellWhenSynced(told: Told): void {
+    if (this.synced === this.added && this.untold.length === 0) told(null);
+    else this.untold.push({ count: this.added, told });
+  }
+
+  /**
+   * Puts all appends on disk. It calls no `told`, because its caller is in the middle of other work. The callback of the running
+   * sync does that later.
+   */
+  finish(): void {
+    this.awaitSync();
+    while (this.unwritten.length > 0) {
+      const batch = this.takeBatch();
+      this.journal.append(batch.entries, this.stateFor(batch));
+      this.batchSynced(batch);
+    }
+  }
+
+  /** Nobody is told any more. */
+  close(): void {
+    this.untold.cut(0);
+  }
+
+  private writeUntilSyncRuns(): void {
+    while (this.running === null && this.unwritten.length > 0) {
+      const batch = this.takeBatch();
+      const done = (error: Error | null): void => this.syncEnded(batch, error);
+      const sync = this.journal.beginAppend(batch.entries, this.stateFor(batch), done);
+      if (sync === null) this.batchSynced(batch);
+      else this.running = { batch, sync };
+    }
+  }
+
+  /** Takes the first appends: as many as fit into a record and follow each other. */
+  private takeBatch(): Batch {
+    const room = entryRoomOf(this.limits.JOURNAL_BYTES);
+    const batch = { entries: new Array<Entry>(), commitIndex: 0, bytes: 0, count: 0 };
+    for (let next = this.unwritten.at(0); next !== undefined; next = this.unwritten.at(0)) {
+      if (batch.count > 0 && (batch.bytes + next.bytes > room || replaces(next.entries, batch.entries)))
+        break;
+      this.unwritten.shift();
+      for (const entry of next.entries) batch.entries.push(entry);
+      batch.commitIndex = next.commitIndex;
+      batch.bytes += next.bytes;
+      batch.count++;
+    }
+    return batch;
+  }
+
+  private stateFor({ entries, commitIndex }: Batch): JournalState {
+    return { ...this.store.makeRoom(entries), commitIndex };
+  }
+
+  private awaitSync(): void {
+    this.running?.sync.wait();
+    this.endSync();
+  }
+
+  private endSync(): void {
+    const { running } = this;
+    if (running === null) return;
+    this.running = null;
+    this.journal.endAppend();
+    this.batchSynced(running.batch);
+  }
+
+  private batchSynced({ commitIndex, bytes, count }: Batch): void {
+    this.bytes -= bytes;
+    this.synced += count;
+    this.store.synced(commitIndex);
+  }
+
+  private syncEnded(batch: Batch, error: Error | null): void {
+    const failure = this.store.inBackground(error, () => {
+      if (this.running?.batch !== batch) return;
+      this.endSync();
+      this.writeUntilSyncRuns();
+    });
+    for (let next = this.untold.at(0); next !== undefined; next = this.untold.at(0)) {
+      if (failure === null && next.count > this.synced) return;
+      this.untold.shift();
+      next.told(failure);
+    }
+  }
+}
+
+/** Whether entries replace some of the earlier ones. */
+function replaces([first]: readonly Entry[], earlier: readonly Entry[]): boolean {
+  return first !== undefined && first.index <= (earlier.at(-1)?.index ?? 0);
+}
