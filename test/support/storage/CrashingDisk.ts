@@ -1,8 +1,21 @@
 import { toError } from '../../../src/errors';
-import { SECTOR_BYTES, type StoreDisk, type StoreFile } from '../../../src/storage/StoreDisk';
+import {
+  SECTOR_BYTES,
+  type RunningSync,
+  type StoreDisk,
+  type StoreFile,
+} from '../../../src/storage/StoreDisk';
+import { errorOf } from '../../../src/system/systemErrors';
+import type { JournalOrder } from './JournalOrder';
 
 /** Draws whole numbers from 0 to below `limit`. */
 export type Draw = (limit: number) => number;
+
+/**
+ * Decides about a sync that a store begins. For a sync in the call it returns null. Otherwise it calls `end` in a later turn, and
+ * returns what happens when the store waits before that.
+ */
+export type SyncChoice = (end: () => void) => { onWait(): void } | null;
 
 /** A write to one sector that no sync has seen. */
 interface PendingSector {
@@ -42,6 +55,13 @@ export class CrashingDisk implements StoreDisk {
   private later: (() => void)[] = [];
   /** Begins a sync beside the thread: `end` ends it. */
   onLater: (end: () => void) => void = (end) => this.later.push(end);
+  chooseSync: SyncChoice = () => null;
+  /** Called when a sync of `beginSync` ends beside the thread; throws to let it fail. */
+  beforeSyncEnd: () => void = () => undefined;
+  /** Whether a sync of `beginSync` runs. */
+  isSyncing = false;
+  /** Checks the writes of the present process; null: nothing does. */
+  order: JournalOrder | null = null;
   /** Whether no file can grow, and none be made. */
   isFull: () => boolean = () => false;
   /** The bytes that all files may take. */
@@ -160,6 +180,8 @@ export class CrashingDisk implements StoreDisk {
   /** The same disk after the process was killed: what was written is still to be read, and not all of it on disk. */
   restart(): this {
     this.later = [];
+    this.isSyncing = false;
+    this.order = null;
     this.beforeChange = () => undefined;
     return this;
   }
@@ -235,14 +257,47 @@ export class CrashingDisk implements StoreDisk {
     done(null);
   }
 
+  /** A sync that ends at a wait, or else just before `done`. Until then a crash may keep any of its sectors. */
+  private beginSync(sync: () => void, done: (error: Error | null) => void): RunningSync | null {
+    if (this.isSyncing) throw new Error('a sync begins while another runs');
+    let result: { readonly error: Error | null } | null = null;
+    const end = (): Error | null => {
+      if (result !== null) return result.error;
+      this.isSyncing = false;
+      result = {
+        error: errorOf(() => {
+          this.beforeSyncEnd();
+          sync();
+        }),
+      };
+      return result.error;
+    };
+    const late = this.chooseSync(() => done(end()));
+    if (late === null) return null;
+    this.isSyncing = true;
+    return {
+      wait: () => {
+        if (result !== null) throw new Error('a wait for a sync whose end is known');
+        late.onWait();
+        const error = end();
+        if (error !== null) throw error;
+      },
+    };
+  }
+
   private fileOf(name: string, content: Content): StoreFile {
     const syncNow = (last = this.lastNumber): void => {
+      this.order?.synced(name);
       if (this.skipsSync(name)) return;
       this.steps.push(() => {
         for (const sector of content.pending)
           if (sector.number <= last) content.onDisk = withSector(content.onDisk, sector);
         content.pending = content.pending.filter(({ number }) => number > last);
       });
+    };
+    const sync = (): void => {
+      this.beforeChange(`sync ${name}`);
+      syncNow();
     };
     return {
       path: `${this.place}/${name}`,
@@ -253,6 +308,7 @@ export class CrashingDisk implements StoreDisk {
       write: (bytes, at, length) => {
         this.beforeChange(`write ${length} at ${at} of ${name}`);
         if (at + length > content.current.length) this.needRoom(at + length - content.current.length);
+        this.order?.written(name, bytes.subarray(0, length));
         const number = ++this.lastNumber;
         const sectors: PendingSector[] = [];
         for (let from = 0; from < length;) {
@@ -272,9 +328,12 @@ export class CrashingDisk implements StoreDisk {
           content.pending = content.pending.filter((sector) => sector.at < size);
         });
       },
-      sync: () => {
-        this.beforeChange(`sync ${name}`);
-        syncNow();
+      sync,
+      beginSync: (done) => {
+        const last = this.lastNumber;
+        const running = this.beginSync(() => syncNow(last), done);
+        if (running === null) sync();
+        return running;
       },
       syncLater: (done) => {
         const last = this.lastNumber;

@@ -6,10 +6,14 @@ import type { HardState } from '../../../../../src/storage/LogStore';
 import { segmentName } from '../../../../../src/storage/segments/Segment';
 import { runs } from '../../../../support/runs';
 import { buildLog, indexesOfKey, someSpecs, type EntrySpec } from '../../../../support/storage/logFixture';
+import { JournalOrder } from '../../../../support/storage/JournalOrder';
 import { openOn, SMALL_STEPS } from '../../../../support/storage/openOn';
 import { CrashingDisk, type Draw } from '../../../../support/storage/CrashingDisk';
 
-/** Crashes of the machine at every write, with any of the sectors that were not synced (Raft, figure 2: what is durable). */
+/**
+ * Crashes of the machine at every write and during syncs beside the thread, with any of the sectors that were not synced (Raft,
+ * figure 2: what is durable).
+ */
 
 /** So small that a run goes through many generations and segments. */
 const LIMITS = {
@@ -18,12 +22,13 @@ const LIMITS = {
   SEGMENT_BYTES: 6000,
   BLOCK_BYTES: 1000,
   ...SMALL_STEPS,
+  UNSYNCED_BYTES_MAX: 12_000,
 };
 const SEED = 20_261_128;
 
 class Killed extends Error {}
 
-/** The content required after a crash: the data of all calls that returned, and perhaps those of the call in flight. */
+/** The content of a store after some call. */
 interface Model {
   floor: LogPoint;
   /** The entries behind the floor. */
@@ -32,13 +37,19 @@ interface Model {
   hardState: HardState;
 }
 
+const chances = fc.array(fc.nat(1000), { minLength: 5, maxLength: 40 });
+
 const step = fc.oneof(
   {
-    weight: 6,
+    weight: 9,
     arbitrary: fc.record({
       kind: fc.constant('append' as const),
       cut: fc.oneof({ weight: 3, arbitrary: fc.constant(0) }, { weight: 1, arbitrary: fc.nat(30) }),
       commit: fc.nat(8),
+      hasTold: fc.oneof(
+        { weight: 5, arbitrary: fc.constant(true) },
+        { weight: 1, arbitrary: fc.constant(false) },
+      ),
       specs: someSpecs(8, [100, 1500]),
     }),
   },
@@ -59,26 +70,27 @@ const step = fc.oneof(
       count: fc.oneof(fc.constant(Infinity), fc.integer({ min: 1, max: 3 })),
     }),
   },
+  { weight: 3, arbitrary: fc.record({ kind: fc.constant('endSync' as const) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('restart' as const) }) },
+  {
+    weight: 1,
+    arbitrary: fc.record({ kind: fc.constantFrom('powerLoss' as const, 'kill' as const), chances }),
+  },
   {
     weight: 2,
     arbitrary: fc.record({
       kind: fc.constant('crash' as const),
       afterChanges: fc.nat(12),
-      chances: fc.array(fc.nat(1000), { minLength: 5, maxLength: 40 }),
+      chances,
     }),
   },
 );
 
 type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never;
 
-function open(disk: CrashingDisk): DurableLogStore {
-  return openOn(disk, LIMITS);
-}
-
-function drawOf(chances: readonly number[]): Draw {
+function drawOf(numbers: readonly number[]): Draw {
   let drawn = 0;
-  return (limit) => ((chances[drawn % chances.length] ?? 0) + Math.floor(drawn++ / chances.length)) % limit;
+  return (limit) => ((numbers[drawn % numbers.length] ?? 0) + Math.floor(drawn++ / numbers.length)) % limit;
 }
 
 function stateOf(store: DurableLogStore): Model {
@@ -106,77 +118,193 @@ function endOf({ floor, log }: Model): number {
 }
 
 /** How far a series of runs came. */
-interface Seen {
-  crashes: number;
-  segments: number;
-  trims: number;
+class Seen {
+  crashes = 0;
+  /** Crashes while appends waited for their reports, and reports of a failure. */
+  untoldCrashes = 0;
+  toldFailures = 0;
+  segments = 0;
+  trims = 0;
 }
 
-/** Goes through the steps; throws where a store has lost acknowledged data. */
-function goThrough(steps: readonly Step[], disk: CrashingDisk, seen: Seen): void {
-  let store = open(disk);
-  store.setMembership('voter');
-  let model = stateOf(store);
-  let armed: Draw | null = null;
-  for (const next of steps) {
-    if (next.kind === 'endLater') disk.endLater(next.count);
-    if (next.kind === 'crash') {
-      armed = drawOf(next.chances);
-      let left = next.afterChanges;
-      disk.beforeChange = () => {
-        if (left-- === 0) throw new Killed();
-      };
-    }
-    const possible = isChange(next) ? outcomesOf(model, next) : [model];
-    const wanted = possible.at(-1) ?? model;
-    try {
-      if (next.kind === 'restart') {
-        store.close();
-        store = open(disk.restart());
-        expect(textOf(stateOf(store))).toBe(textOf(model));
-      }
-      if (next.kind === 'append') store.append(wanted.log.slice(keptOf(model, next)), wanted.committed);
-      if (next.kind === 'vote') store.saveHardState(wanted.hardState);
-      if (wanted.floor.index > model.floor.index) {
-        if (next.kind === 'trim') store.trimTo(wanted.floor);
-        else store.beginAt(wanted.floor, wanted.log);
-        seen.trims++;
-      }
-      model = wanted;
-    } catch (error) {
-      const cause = error instanceof Error ? error.cause : null;
-      if (!(cause instanceof Killed) || armed === null) throw error;
-      seen.crashes++;
-      disk = disk.crash(armed);
-      armed = null;
-      store = open(disk);
-      const found = stateOf(store);
-      expect(possible.map(textOf)).toContain(textOf(found));
-      model = found;
-    }
-    seen.segments = Math.max(seen.segments, disk.names('log').length);
+/** A store that goes through steps. It throws where acknowledged data are lost, or the order of writes or reports is wrong. */
+class Run {
+  private store: DurableLogStore;
+  private model: Model;
+  /** What a crash may leave: the content after the last acknowledged call, and then after each later one. */
+  private possible: Model[];
+  /** The content after each append that is not reported yet. */
+  private untold: Model[] = [];
+  private syncEnds: (() => void)[] = [];
+  private syncs = 0;
+  private armed: Draw | null = null;
+  /** A store would take an exception for an error of its disk. */
+  private readonly violations: string[] = [];
+
+  /** @param lateSyncs which syncs of appends run beside the thread, in turn */
+  constructor(
+    private disk: CrashingDisk,
+    private readonly lateSyncs: readonly boolean[],
+    private readonly seen: Seen,
+  ) {
+    this.store = this.open();
+    this.store.setMembership('voter');
+    this.model = stateOf(this.store);
+    this.possible = [this.model];
   }
-  disk.beforeChange = () => undefined;
-  disk.endLater();
-  for (const kept of [0, 1]) {
-    const crashed = disk.crash(drawOf([kept]));
-    expect(textOf(stateOf(open(crashed)))).toBe(textOf(model));
-    // At most the first segment reaches below the floor.
-    const [, second = 'none'] = crashed.names('log').sort();
-    expect(second > segmentName(model.floor.index + 1) || second === 'none').toBe(true);
+
+  goThrough(steps: readonly Step[]): void {
+    for (const next of steps) {
+      try {
+        this.take(next);
+        if (this.store.failedWrite !== null) throw this.store.failedWrite;
+      } catch (error) {
+        const cause = error instanceof Error ? error.cause : null;
+        if (!(cause instanceof Killed) || this.armed === null) throw error;
+        const crashed = this.disk.crash(this.armed);
+        this.endSyncs();
+        expect(this.untold.length).toBe(0);
+        this.recover(crashed);
+      }
+      expect(this.violations).toEqual([]);
+      this.seen.segments = Math.max(this.seen.segments, this.disk.names('log').length);
+    }
+    this.end();
+  }
+
+  private take(next: Step): void {
+    if (isChange(next)) this.change(next);
+    else if (next.kind === 'endLater') this.disk.endLater(next.count);
+    else if (next.kind === 'endSync') this.syncEnds.shift()?.();
+    else if (next.kind === 'restart') this.restart();
+    else if (next.kind === 'crash') this.arm(next.afterChanges, drawOf(next.chances));
+    else this.recover(next.kind === 'kill' ? this.disk.kill() : this.disk.crash(drawOf(next.chances)));
+  }
+
+  private change(change: Change): void {
+    const { store, model } = this;
+    const outcomes = outcomesOf(model, change);
+    const wanted = outcomes.at(-1) ?? model;
+    const isTrim = change.kind === 'trim' || change.kind === 'begin';
+    if (isTrim && wanted.floor.index === model.floor.index) return;
+    this.possible.push(...outcomes);
+    this.model = wanted;
+    if (isTrim) this.seen.trims++;
+    if (change.kind === 'vote') store.saveHardState(wanted.hardState);
+    else if (change.kind === 'trim') store.trimTo(wanted.floor);
+    else if (change.kind === 'begin') store.beginAt(wanted.floor, wanted.log);
+    else if (!change.hasTold) store.append(wanted.log.slice(keptOf(model, change)), wanted.committed);
+    else {
+      this.appendWithTold(wanted.log.slice(keptOf(model, change)), wanted);
+      return;
+    }
+    this.possible = [wanted];
+  }
+
+  private appendWithTold(entries: readonly Entry[], wanted: Model): void {
+    this.untold.push(wanted);
+    try {
+      this.store.append(entries, wanted.committed, (failure) => {
+        if (this.untold.shift() !== wanted) this.violations.push('a report out of order, or after a close');
+        if (failure !== null) this.seen.toldFailures++;
+        else this.possible = this.possible.slice(Math.max(0, this.possible.indexOf(wanted)));
+      });
+    } catch (error) {
+      this.untold.pop();
+      throw error;
+    }
+  }
+
+  private restart(): void {
+    this.untold = [];
+    this.store.close();
+    this.possible = [this.model];
+    this.endSyncs();
+    this.disk.restart();
+    this.reopen();
+  }
+
+  /** So many changes of the disk and ends of syncs succeed. The next one fails, and the machine crashes. */
+  private arm(changes: number, draw: Draw): void {
+    this.armed = draw;
+    let left = changes;
+    this.disk.beforeChange = this.disk.beforeSyncEnd = () => {
+      if (left-- === 0) throw new Killed();
+    };
+  }
+
+  private recover(crashed: CrashingDisk): void {
+    this.seen.crashes++;
+    if (this.untold.length > 0) this.seen.untoldCrashes++;
+    this.disk = crashed;
+    this.untold = [];
+    this.syncEnds = [];
+    this.reopen();
+  }
+
+  private reopen(): void {
+    this.disarm();
+    this.store = this.open();
+    this.model = stateOf(this.store);
+    expect(this.possible.map(textOf)).toContain(textOf(this.model));
+    this.possible = [this.model];
+  }
+
+  private disarm(): void {
+    this.armed = null;
+    this.disk.beforeChange = this.disk.beforeSyncEnd = () => undefined;
+  }
+
+  private open(): DurableLogStore {
+    this.disk.order = new JournalOrder((message) => this.violations.push(message));
+    this.disk.chooseSync = (end) => {
+      if (this.lateSyncs[this.syncs++ % this.lateSyncs.length] !== true) return null;
+      this.syncEnds.push(end);
+      return { onWait: () => undefined };
+    };
+    return openOn(this.disk, LIMITS);
+  }
+
+  private endSyncs(): void {
+    while (this.syncEnds.length > 0) this.syncEnds.shift()?.();
+  }
+
+  private end(): void {
+    const { disk, model } = this;
+    this.disarm();
+    this.endSyncs();
+    disk.endLater();
+    expect([this.untold.length, this.violations]).toEqual([0, []]);
+    for (const kept of [0, 1]) {
+      const crashed = disk.crash(drawOf([kept]));
+      expect(textOf(stateOf(openOn(crashed, LIMITS)))).toBe(textOf(model));
+      // At most the first segment reaches below the floor.
+      const [, second = 'none'] = crashed.names('log').sort();
+      expect(second > segmentName(model.floor.index + 1) || second === 'none').toBe(true);
+    }
   }
 }
 
 const stepsOfARun = fc.array(step, { minLength: 10, maxLength: 120, size: 'max' });
 const RUNS = runs(1500, 100);
 
-test('a crash at any write loses nothing that a call has acknowledged', () => {
-  const seen = { crashes: 0, segments: 0, trims: 0 };
+/** All syncs in their calls, all beside the thread, or some. */
+const lateSyncsOfARun = fc.oneof(
+  fc.constantFrom([false], [true]),
+  fc.array(fc.boolean(), { minLength: 2, maxLength: 7 }),
+);
+
+test('a crash at any write, or during a sync, loses nothing that was acknowledged', () => {
+  const seen = new Seen();
   fc.assert(
-    fc.property(stepsOfARun, (steps) => goThrough(steps, new CrashingDisk(), seen)),
+    fc.property(stepsOfARun, lateSyncsOfARun, (steps, lateSyncs) =>
+      new Run(new CrashingDisk(), lateSyncs, seen).goThrough(steps),
+    ),
     { numRuns: RUNS, seed: SEED, endOnFailure: true },
   );
   expect(seen.crashes).toBeGreaterThan(100);
+  expect(seen.untoldCrashes).toBeGreaterThan(30);
+  expect(seen.toldFailures).toBeGreaterThan(30);
   expect(seen.segments).toBeGreaterThan(3);
   expect(seen.trims).toBeGreaterThan(100);
 });
@@ -190,10 +318,10 @@ const plants: [string, (name: string) => boolean][] = [
 ];
 
 test.each(plants)('the crash test fails when %s', (_, skips) => {
-  const property = fc.property(stepsOfARun, (steps) => {
+  const property = fc.property(stepsOfARun, lateSyncsOfARun, (steps, lateSyncs) => {
     const disk = new CrashingDisk();
     disk.skipsSync = skips;
-    goThrough(steps, disk, { crashes: 0, segments: 0, trims: 0 });
+    new Run(disk, lateSyncs, new Seen()).goThrough(steps);
   });
   expect(fc.check(property, { numRuns: RUNS, seed: SEED, endOnFailure: true }).failed).toBe(true);
 });
