@@ -37,5 +37,6 @@ export function applyWrite(store: LogStore, write: DiskWrite): void {
 
 /** How often a write waits for the disk. The marker is replaced as a whole, so its content and its name are synced. */
 export function syncsOf({ kind }: DiskWrite): number {
+  if (kind === 'seal') return 0;
   return ['membership', 'identity', 'level', 'members'].includes(kind) ? 2 : 1;
 }

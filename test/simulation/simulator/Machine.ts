@@ -25,7 +25,7 @@ export interface Machine {
   /** Until when the disk hangs, µs. */
   diskHangsUntil: number;
   failsNextWrite: boolean;
-  /** Delays until an append is reported, µs. Each append gets one of them at random. */
+  /** Delays until an append is reported, µs. Each append, or each sync of a journal, gets one of them at random. */
   reportDelays: readonly number[];
   /** What happens as soon as its process has voted; null: nothing. */
   afterVote: (() => void) | null;
@@ -52,7 +52,9 @@ export function newMachine(
   store: SimulatedStore | null,
   syncTimes: Random,
 ): Machine {
-  const hang = (): number => Math.max(0, machine.diskHangsUntil - world.now);
+  // A process that has waited for the disk in this event is ahead of the world.
+  const now = (): number => (machine.process === null ? world.now : Math.round(machine.process.now() * 1000));
+  const hang = (): number => Math.max(0, machine.diskHangsUntil - now());
   const disk = new SimulatedDisk(
     {
       writeTime: () => {

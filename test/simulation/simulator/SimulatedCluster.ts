@@ -459,9 +459,7 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
 
   ended(process: SimulatedProcess, error: Error): void {
     this.trace.add(this.now, 'ended', process.node, 0, () => `node ${process.node} ends: ${error.message}`);
-    process.disk.crash(Math.max(0, process.disk.unsynced.length - 1), (entries) =>
-      this.random.below(entries + 1),
-    );
+    process.disk.crashInLastWrite((entries) => this.random.below(entries + 1));
     this.gone(process);
   }
 
@@ -503,8 +501,11 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
   private newStore(node: number): SimulatedStore | null {
     const { seed, store, plant } = this.settings;
     if (store === null || (plant !== null && plant.onStore === undefined)) return null;
-    return new SimulatedStore(store, new Random(seed, `store of node ${node}`), (opened, files) =>
-      plantIn(opened, () => plant?.onStore?.(opened, files)),
+    return new SimulatedStore(
+      store,
+      new Random(seed, `store of node ${node}`),
+      (opened, files) => plantIn(opened, () => plant?.onStore?.(opened, files)),
+      (message) => this.violated(`node ${node}: ${message}`),
     );
   }
 

@@ -37,13 +37,28 @@ export interface DiskHealth {
   violated(message: string): void;
 }
 
+/** How far the writes to the store that users run had come at some moment of an event. */
+interface Progress {
+  /** See {@link SimulatedStore.steps}. */
+  readonly steps: number;
+  /** How many writes of the journal were begun, and how many had returned or were reported. */
+  readonly begun: number;
+  readonly certain: number;
+}
+
+/** An append that waits for its report. */
+interface Unreported {
+  readonly write: DiskWrite;
+  readonly onDurable: Told;
+}
+
 /**
  * The disk of a node: a MemoryLogStore that outlives processes, and a journal of the writes that a crash may undo.
  * A write counts as done when its call returns, and an append when it is reported. A crash in the middle of an event cuts
  * the journal.
  *
  * With a {@link SimulatedStore} the process has the store that users run. The one in memory is then the model that it
- * must be like after each crash.
+ * must be like after each crash. That store reports its appends itself, when its syncs end.
  */
 export class SimulatedDisk implements LogStore {
   clusterFile: ClusterOfFile | null = null;
@@ -65,9 +80,15 @@ export class SimulatedDisk implements LogStore {
   /** The first write that threw since the last crash. */
   private failed: DiskWrite | null = null;
   /** Appends that are not reported yet, in their order. */
-  private unreported: { readonly write: DiskWrite; readonly onDurable: Told }[] = [];
-  /** Called with each write and the µs that it takes, before it is done. */
-  onWrite: (write: DiskWrite, takes: number) => void = () => undefined;
+  private unreported: Unreported[] = [];
+  /** The write whose call has not returned. */
+  private inCall: DiskWrite | null = null;
+  /** One for each call of {@link onProgress} in this event. */
+  private progress: Progress[] = [];
+  /** Called before each write. */
+  onWrite: (write: DiskWrite) => void = () => undefined;
+  /** Called after each write, with the µs that it took, and before a late report of the store that users run. */
+  onProgress: (takes: number) => void = () => undefined;
   /** Lets the process handle the disk’s report, `after` µs from the process's present time. */
   onReport: (after: number, report: () => void) => void = () => undefined;
 
@@ -161,14 +182,36 @@ export class SimulatedDisk implements LogStore {
     this.write({ kind: 'hardState', hardState });
   }
 
-  append(entries: readonly Entry[], commitIndex: number, onDurable: Told = () => undefined): void {
+  append(entries: readonly Entry[], commitIndex: number, onDurable?: Told): void {
     const write = { kind: 'append', entries: [...entries], commitIndex } as const;
-    const after = this.health.reportDelay();
-    const isLate = after > 0 || this.unreported.length > 0;
+    if (onDurable === undefined) this.write(write);
+    else if (this.durable === null) this.appendInMemory(write, onDurable);
+    else this.appendDurably(write, onDurable);
+  }
+
+  private appendInMemory(write: DiskWrite, onDurable: Told): void {
+    const delay = this.health.reportDelay();
+    const isLate = delay > 0 || this.unreported.length > 0;
     if (isLate) this.unreported.push({ write, onDurable });
     this.write(write);
-    if (isLate) this.onReport(after, () => this.report(write));
+    if (isLate) this.onReport(delay, () => this.report(write));
     else onDurable(null);
+  }
+
+  private appendDurably(write: DiskWrite & { readonly kind: 'append' }, onDurable: Told): void {
+    const append = { write, onDurable };
+    const reportsInCall: (StartError | null)[] = [];
+    const told: Told = (failure) => {
+      if (this.inCall === write) reportsInCall.push(failure);
+      else this.reportedLate(append, failure);
+    };
+    this.unreported.push(append);
+    this.write(write, (store) => {
+      store.append(write.entries, write.commitIndex, told);
+      for (const failure of reportsInCall) this.reported(append, failure);
+    });
+    // The node goes on only when the model has the entries too.
+    for (const failure of reportsInCall) onDurable(failure);
   }
 
   seal(): void {
@@ -234,6 +277,12 @@ export class SimulatedDisk implements LogStore {
     return this.health.syncTime();
   }
 
+  /** The next sync of the journal's appends: the µs that it takes, and whether it runs beside the thread. */
+  nextJournalSync(): { readonly takes: number; readonly isLate: boolean } {
+    const delay = this.health.reportDelay();
+    return { takes: this.health.writeTime() + delay, isLate: delay > 0 };
+  }
+
   close(): void {
     // The disk outlives the process.
   }
@@ -262,29 +311,30 @@ export class SimulatedDisk implements LogStore {
     const { base, saved } = this;
     this.journal = this.journal.slice(this.certain);
     this.certain = 0;
-    if (base !== null && this.journal.length > 0) {
-      const store = MemoryLogStore.from(base);
-      for (const write of saved) applyWrite(store, write);
-      this.base = store.snapshot();
-    } else this.base = null;
+    this.progress = [];
+    if (base === null || this.journal.length === 0) this.base = null;
+    else if (saved.length > 0) this.base = after(base, saved);
     this.durable?.settle();
   }
 
   /**
-   * A crash: of the writes in the journal the first `made` are on disk, and of the next one, if it appends, a part
-   * of its entries. A write that threw ends them: nobody knows what of it is on disk, and none comes after it.
+   * A crash before the last `undone` calls of {@link onProgress}. Of the write that it comes in, a part of the entries may be on
+   * disk. A write that threw is the last one: nobody knows what of it is on disk.
    */
-  crash(made: number, partOfNext: (entries: number) => number): void {
-    const failedAt = this.journal.findIndex((write) => write === this.failed);
-    const kept = failedAt < 0 ? made : Math.min(made, failedAt);
-    if (this.durable !== null) this.crashDurable(this.durable, kept);
+  crash(undone: number, partOfNext: (entries: number) => number): void {
+    if (this.durable !== null) this.crashDurable(this.durable, this.progress.length - undone);
     else if (this.base !== null) {
+      const kept = Math.min(this.journal.length - undone, this.failedAt);
       const inTruth = this.keptInCrash(kept - this.health.undoneOf(this.uncertainOf(kept)));
-      const store = MemoryLogStore.from(this.base);
-      for (const write of this.journal.slice(0, inTruth)) applyWrite(store, write);
-      this.store = MemoryLogStore.from(withPart(store.snapshot(), this.journal[inTruth], partOfNext));
+      const left = after(this.base, this.journal.slice(0, inTruth));
+      this.store = MemoryLogStore.from(withPart(left, this.journal[inTruth], partOfNext));
     }
     this.restart();
+  }
+
+  /** The process has ended by itself. The store that users run says itself which of its writes are in doubt. */
+  crashInLastWrite(partOfNext: (entries: number) => number): void {
+    this.crash(this.durable === null ? Math.min(1, this.journal.length) : 0, partOfNext);
   }
 
   /** The disk is replaced by an empty one; returns what was on it. */
@@ -320,6 +370,40 @@ export class SimulatedDisk implements LogStore {
     }
   }
 
+  /** The store that users run has called a `told` outside the call of its append. */
+  private reportedLate(append: Unreported, failure: StartError | null): void {
+    if (this.inCall !== null)
+      this.health.violated(`a store reports an append during another call, ${this.inCall.kind}`);
+    this.reported(append, failure);
+    this.progressed(0);
+    append.onDurable(failure);
+  }
+
+  private reported(append: Unreported, failure: StartError | null): void {
+    if (this.unreported.shift() !== append)
+      this.health.violated('a store does not report its appends in the order of their calls');
+    if (failure === null) this.certain = Math.max(this.certain, this.journal.indexOf(append.write) + 1);
+  }
+
+  /** The call of a write that is not reported has returned. So it is on disk, with all earlier ones. */
+  private returned({ kind }: DiskWrite): void {
+    if (this.durable?.isSyncing === true)
+      this.health.violated(`a write (${kind}) returns while an earlier append is not on disk`);
+    this.certain = this.journal.length;
+  }
+
+  private progressed(takes: number): void {
+    const { durable, journal, certain } = this;
+    if (durable !== null) this.progress.push({ steps: durable.steps, begun: journal.length, certain });
+    this.onProgress(takes);
+  }
+
+  /** The number of writes in the journal before the first one that threw; Infinity if none did. */
+  private get failedAt(): number {
+    const at = this.journal.findIndex((write) => write === this.failed);
+    return at < 0 ? Infinity : at;
+  }
+
   /** How many of the last of the first `kept` writes in the journal may be undone though their event is over. */
   private uncertainOf(kept: number): number {
     const unreported = this.unreported.map(({ write }) => write);
@@ -327,15 +411,17 @@ export class SimulatedDisk implements LogStore {
     return written.length - 1 - written.findLastIndex((write) => !unreported.includes(write));
   }
 
-  /** What the crash has left takes the model's place, if it may be that. */
-  private crashDurable(durable: SimulatedStore, kept: number): void {
-    const model = MemoryLogStore.from(this.base ?? this.store.snapshot());
-    for (const write of this.journal.slice(0, kept)) applyWrite(model, write);
-    const before = model.snapshot();
+  /** A crash after the first `made` of {@link progress}. What it has left takes the model's place, if it may be that. */
+  private crashDurable(durable: SimulatedStore, made: number): void {
+    const { journal } = this;
+    const last = this.progress[made - 1] ?? { steps: 0, certain: 0 };
+    const next = this.progress[made] ?? { steps: durable.steps, begun: journal.length };
+    const before = after(this.base ?? this.store.snapshot(), journal.slice(0, last.certain));
+    const uncertain = journal.slice(last.certain, Math.min(next.begun, this.failedAt + 1));
     let found: StoreSnapshot | null = null;
     try {
-      durable.crash(kept);
-      found = foundAfterCrash(durable.store, before, this.journal[kept]);
+      durable.crash(last.steps, next.steps);
+      found = foundAfterCrash(durable.store, before, uncertain);
     } catch (thrown) {
       if (!(thrown instanceof StartError)) throw thrown;
       this.health.violated(`after a crash a store cannot be read: ${thrown.message}`);
@@ -350,24 +436,34 @@ export class SimulatedDisk implements LogStore {
     return this.durable?.store ?? this.store;
   }
 
-  private write(write: DiskWrite): void {
+  private write(write: DiskWrite, call = (store: LogStore): void => applyWrite(store, write)): void {
     this.base ??= this.store.snapshot();
     this.journal.push(write);
-    this.onWrite(write, syncsOf(write) * this.health.writeTime());
+    this.onWrite(write);
+    const isReported = this.unreported.at(-1)?.write === write;
     const fails = this.health.failsNext();
+    this.inCall = write;
     try {
-      if (this.durable !== null) this.durable.write((store) => applyWrite(store, write), fails);
+      if (this.durable !== null) this.durable.write(call, fails);
       else if (fails) throw new StartError('STORE_FAILED', 'a simulated write failed');
+      applyWrite(this.store, write);
+      this.logBytes = null;
+      if (!isReported) this.returned(write);
     } catch (thrown) {
       this.failed ??= write;
       throw thrown;
+    } finally {
+      this.inCall = null;
+      // The time of such an append is that of its sync, see nextJournalSync.
+      this.progressed(isReported && this.durable !== null ? 0 : syncsOf(write) * this.health.writeTime());
     }
-    applyWrite(this.store, write);
-    this.logBytes = null;
-    // A store that users run has it on disk, reported or not.
-    const isUntold = this.durable === null && this.unreported.some((each) => each.write === write);
-    if (!isUntold) this.certain = this.journal.length;
   }
+}
+
+function after(snapshot: StoreSnapshot, writes: readonly DiskWrite[]): StoreSnapshot {
+  const store = MemoryLogStore.from(snapshot);
+  for (const write of writes) applyWrite(store, write);
+  return store.snapshot();
 }
 
 function bytesOf(store: LogStore): number {

@@ -6,6 +6,7 @@ import { drainMicrotasks } from './world/microtasks';
 import { SimulatedTimer, type Host } from './world/hostGlobals';
 import { UnfitPlantError } from './Plant';
 import type { Random } from '../../support/Random';
+import type { SyncChoice } from '../../support/storage/CrashingDisk';
 import type { DiskWrite } from './DiskWrite';
 import type { SimulatedDisk } from './SimulatedDisk';
 import type { SimulatedMokka } from './SimulatedMokka';
@@ -19,7 +20,7 @@ type Effect =
       readonly packet: Buffer;
       readonly asker: SimulatedProcess | null;
     }
-  | { readonly kind: 'write'; readonly at: number; readonly write: DiskWrite }
+  | { readonly kind: 'disk'; readonly at: number }
   | { readonly kind: 'answer'; readonly at: number; readonly answer: (at: number) => void };
 
 /** The world as a process needs it. Times are in µs. */
@@ -59,6 +60,8 @@ export class SimulatedProcess implements Host {
   /** Until when the running event lasts: its disk is slow. */
   private busyUntil = 0;
   private localTime = 0;
+  /** When the journal's last sync beside the thread ends. */
+  private syncEndsAt = 0;
   private running = false;
   private effects: Effect[] = [];
   private waiting: (() => void)[] = [];
@@ -77,20 +80,35 @@ export class SimulatedProcess implements Host {
     /** The protocol version of the release that it runs. */
     readonly version: number,
   ) {
-    disk.onWrite = (write, takes) => {
+    disk.onWrite = (write) => {
       this.checkRoom(write);
       this.checkLevel(write);
+    };
+    disk.onProgress = (takes) => {
       this.localTime += takes;
-      this.effects.push({ kind: 'write', at: this.localTime, write });
+      this.effects.push({ kind: 'disk', at: this.localTime });
     };
     disk.onReport = (after, report) => {
       world.at(Math.max(this.localTime, world.now) + after, () => this.handle(report));
     };
-    if (disk.durable !== null)
-      disk.durable.onLater = (end) => {
-        const at = Math.max(this.localTime, world.now) + disk.syncTime();
-        world.at(at, () => this.handle(end));
-      };
+    if (disk.durable === null) return;
+    disk.durable.onLater = (end) => {
+      const at = Math.max(this.localTime, world.now) + disk.syncTime();
+      world.at(at, () => this.handle(end));
+    };
+    disk.durable.chooseSync = (end) => this.beginSync(end);
+  }
+
+  /** The journal syncs appends. The process loses all of that time, none of it, or the rest of it when it waits. */
+  private beginSync(end: () => void): ReturnType<SyncChoice> {
+    const { takes, isLate } = this.disk.nextJournalSync();
+    if (!isLate) {
+      this.localTime += takes;
+      return null;
+    }
+    const endsAt = (this.syncEndsAt = this.localTime + takes);
+    this.world.at(endsAt, () => this.handle(end));
+    return { onWait: () => void (this.localTime = Math.max(this.localTime, endsAt)) };
   }
 
   /**
@@ -224,7 +242,7 @@ export class SimulatedProcess implements Host {
 
   /** Whether it waits for its disk for longer than a second, or for a write that will fail. */
   get isHanging(): boolean {
-    return this.busyUntil > this.world.now + 1_000_000 || this.fatal !== null;
+    return Math.max(this.busyUntil, this.syncEndsAt) > this.world.now + 1_000_000 || this.fatal !== null;
   }
 
   /** The next event that writes or sends is the last one, and only a beginning of it happens. */
@@ -299,11 +317,9 @@ export class SimulatedProcess implements Host {
 
   private cutAt(kept: number, random: Random): void {
     this.alive = false;
-    const writes = this.effects.filter(({ kind }) => kind === 'write').length;
-    const before = this.effects.slice(0, kept);
-    const undone = writes - before.filter(({ kind }) => kind === 'write').length;
-    this.release(before);
-    this.disk.crash(this.disk.unsynced.length - undone, (entries) => random.below(entries + 1));
+    const undone = this.effects.slice(kept).filter(({ kind }) => kind === 'disk').length;
+    this.release(this.effects.slice(0, kept));
+    this.disk.crash(undone, (entries) => random.below(entries + 1));
     this.effects = [];
     this.waiting = [];
   }

@@ -1,4 +1,5 @@
-import { CrashingDisk } from '../../support/storage/CrashingDisk';
+import { CrashingDisk, type SyncChoice } from '../../support/storage/CrashingDisk';
+import { JournalOrder } from '../../support/storage/JournalOrder';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
 import { StoreRoom } from '../../../src/storage/room/StoreRoom';
 import type { StoreLimits } from '../../../src/storage/StoreLimits';
@@ -7,6 +8,9 @@ import { withBytesOf } from './world/hostGlobals';
 
 /** Changes of a disk after which one of them fails that is to fail. */
 const FAILS_WITHIN = 4;
+
+/** Of the failures, one in so many is that of the next sync of the journal beside the thread. */
+const LATE_FAILURE_EVERY = 3;
 
 /** One opening in so many is itself cut off by a crash. */
 const TORN_OPENING_EVERY = 4;
@@ -29,10 +33,9 @@ export type StorePlant = (store: DurableLogStore, files: CrashingDisk) => void;
 export class SimulatedStore {
   private files = new CrashingDisk();
   private opened: DurableLogStore | null = null;
-  /** For each call that writes, how many of the disk's steps were made when it was over. */
-  private ends: number[] = [];
   /** Changes until one fails; negative: none does. */
   private failsAfter = -1;
+  private failsLateSync = false;
   isFull = false;
   /** The size of its disk, and the bytes of other programs' files there. */
   sizeBytes = Infinity;
@@ -41,11 +44,14 @@ export class SimulatedStore {
   hasFailed = false;
   /** Runs the end of a sync beside the thread, some time later. */
   onLater: (end: () => void) => void = () => undefined;
+  /** Decides how the journal syncs a record of appends. */
+  chooseSync: SyncChoice = () => null;
 
   constructor(
     private readonly limits: StoreLimits,
     private readonly random: Random,
     private readonly plant: StorePlant,
+    private readonly violated: (message: string) => void,
   ) {
     this.attach();
   }
@@ -59,12 +65,19 @@ export class SimulatedStore {
   /** A call that writes. @throws StartError STORE_FAILED */
   write(call: (store: DurableLogStore) => void, fails: boolean): void {
     const { store } = this;
-    if (fails) this.failsAfter = this.random.below(FAILS_WITHIN);
-    try {
-      withBytesOf(this.random, () => call(store));
-    } finally {
-      this.ends.push(this.files.unsettled);
-    }
+    if (fails && this.random.below(LATE_FAILURE_EVERY) === 0) this.failsLateSync = true;
+    else if (fails) this.failsAfter = this.random.below(FAILS_WITHIN);
+    withBytesOf(this.random, () => call(store));
+  }
+
+  /** Whether the journal syncs beside the thread now. */
+  get isSyncing(): boolean {
+    return this.files.isSyncing;
+  }
+
+  /** The number of the disk's steps since {@link settle}. */
+  get steps(): number {
+    return this.files.unsettled;
   }
 
   /** Another program fills the disk, except for this many bytes. */
@@ -82,15 +95,12 @@ export class SimulatedStore {
   /** What was done so far happened before any crash. */
   settle(): void {
     this.files.settle();
-    this.ends = [];
   }
 
-  /** A crash somewhere after the first `kept` calls that wrote, and before the end of the next; the store is opened again. */
-  crash(kept: number): void {
+  /** A crash after at least `stepsMin` and at most `stepsMax` of the {@link steps}. The store is opened again. */
+  crash(stepsMin: number, stepsMax: number): void {
     const { random } = this;
-    const first = this.ends[kept - 1] ?? 0;
-    const last = this.ends[kept] ?? this.files.unsettled;
-    this.cut(random.between(first, last));
+    this.cut(random.between(stepsMin, stepsMax));
     if (random.below(TORN_OPENING_EVERY) === 0) {
       this.failsAfter = random.below(TORN_OPENING_CHANGES);
       try {
@@ -109,6 +119,7 @@ export class SimulatedStore {
   heal(): void {
     this.isFull = false;
     this.failsAfter = -1;
+    this.failsLateSync = false;
   }
 
   /** The disk is replaced by an empty one. */
@@ -122,7 +133,6 @@ export class SimulatedStore {
   private cut(steps: number): void {
     const { random } = this;
     this.opened = null;
-    this.ends = [];
     this.failsAfter = -1;
     this.files =
       random.below(KILL_EVERY) === 0
@@ -134,16 +144,24 @@ export class SimulatedStore {
   private attach(): void {
     const { files } = this;
     this.hasFailed = false;
+    this.failsLateSync = false;
     files.onLater = (end) => this.onLater(end);
+    files.chooseSync = (end) => this.chooseSync(end);
+    files.order = new JournalOrder(this.violated);
     files.isFull = () => this.isFull;
     files.bytesMax = () => this.sizeBytes - this.otherBytes;
     const mayFail = (): void => {
-      if (this.failsAfter < 0 || this.failsAfter-- > 0) return;
-      this.hasFailed = true;
-      throw new Error('EIO: a simulated write failed');
+      if (this.failsAfter >= 0 && this.failsAfter-- === 0) this.fail();
     };
     files.beforeChange = mayFail;
     files.beforeLater = mayFail;
+    files.beforeSyncEnd = () => (this.failsLateSync ? this.fail() : mayFail());
+  }
+
+  private fail(): never {
+    this.hasFailed = true;
+    this.failsLateSync = false;
+    throw new Error('EIO: a simulated write failed');
   }
 
   /** Room that is missing is found by the writes of the store that follow. */

@@ -1,7 +1,7 @@
 import { REMEMBERED_PUSHES_MAX, UNCOMMITTED_BYTES_MAX } from '../../../src/limits';
 import type { Retain } from '../../../src/api';
 import type { LogLimits } from '../../../src/mokka/context';
-import type { StoreLimits } from '../../../src/storage/StoreLimits';
+import { UNSYNCED_BYTES_MAX, type StoreLimits } from '../../../src/storage/StoreLimits';
 import type { Fault } from './faults/Fault';
 import { makeFault, type FaultName } from './faults/faults';
 import {
@@ -400,6 +400,7 @@ function storeOf(random: Random): StoreLimits | null {
     SEGMENT_SYNC_BYTES: random.pick([1, 2000, Infinity]),
     SEGMENT_WRITE_BYTES: random.pick([1, 300, 2000, Infinity]),
     CLOSING_PACE: random.pick([1, 3]),
+    UNSYNCED_BYTES_MAX: random.pick([300, 3000, UNSYNCED_BYTES_MAX]),
   };
 }
 

@@ -5,24 +5,32 @@ import { MemoryLogStore, type StoreSnapshot } from '../../../../src/storage/Memo
 import { applyWrite, type DiskWrite } from '../DiskWrite';
 
 /**
- * What a store holds after a crash: what it held before the write that the crash came in, or what that write was to leave,
- * or a beginning of the entries that it brings. Null when it is none of these.
+ * What a store holds after a crash: the state after the first few of the writes that were not certain to be on disk, perhaps with a
+ * beginning of the next one's entries. Null when it is none of these.
  */
 export function foundAfterCrash(
   store: LogStore,
-  before: StoreSnapshot,
-  next: DiskWrite | undefined,
+  certain: StoreSnapshot,
+  uncertain: readonly DiskWrite[],
 ): StoreSnapshot | null {
   const entries = store.read(store.floor.index + 1, Infinity, Infinity);
   const { hardState, membership, identity, level = 0, memberRegister = null, commitIndex, floor } = store;
   const found = { hardState, membership, identity, level, memberRegister, commitIndex, floor, entries };
-  for (const outcome of outcomes(before, next)) if (isSame(found, outcome)) return outcome;
+  for (const outcome of outcomes(certain, uncertain)) if (isSame(found, outcome)) return outcome;
   return null;
 }
 
-function* outcomes(before: StoreSnapshot, next: DiskWrite | undefined): Generator<StoreSnapshot> {
-  yield before;
-  if (next === undefined) return;
+function* outcomes(certain: StoreSnapshot, uncertain: readonly DiskWrite[]): Generator<StoreSnapshot> {
+  const model = MemoryLogStore.from(certain);
+  yield certain;
+  for (const write of uncertain) {
+    yield* partsOf(write, model.snapshot());
+    applyWrite(model, write);
+    yield model.snapshot();
+  }
+}
+
+function* partsOf(next: DiskWrite, before: StoreSnapshot): Generator<StoreSnapshot> {
   if (next.kind === 'append' && next.entries[0] !== undefined) {
     const kept = before.entries.slice(0, next.entries[0].index - 1 - before.floor.index);
     for (let count = 1; count <= next.entries.length; count++)
@@ -33,9 +41,6 @@ function* outcomes(before: StoreSnapshot, next: DiskWrite | undefined): Generato
     for (let count = 1; count < entries.length; count++)
       yield { ...before, floor, commitIndex: floor.index, entries: entries.slice(0, count) };
   }
-  const after = MemoryLogStore.from(before);
-  applyWrite(after, next);
-  yield after.snapshot();
 }
 
 function isSame(one: StoreSnapshot, other: StoreSnapshot): boolean {
