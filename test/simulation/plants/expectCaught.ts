@@ -32,8 +32,8 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'identity-before-commit': 68,
   'rejoining-member-votes': 6,
   'skip-segment-sync': 10,
-  'skip-segment-name': 16,
-  'retire-before-sync': 68,
+  'skip-segment-name': 10,
+  'retire-before-sync': 21,
   'extent-before-sync': 10,
   'floor-drops-more': 1391,
   'condition-before-retry': 151,
@@ -61,6 +61,14 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'if-index-before-tail': 30_076,
   'pairs-without-limit': 30_151,
   'checkpoint-loses-pair': 30_012,
+  'told-before-sync': 10,
+  'told-of-queued': 21,
+  'told-out-of-order': 13,
+  'late-failure-ignored': 59,
+  'record-during-sync': 10,
+  'closing-during-sync': 7,
+  'trim-overtakes-appends': 10,
+  'opening-ahead-of-disk': 7,
 };
 
 /** Whether a schedule, or the scenario of a plant, fails with this seed. */

@@ -23,6 +23,7 @@ import { fullAfterNeeded, lateSaveOfReplaced } from './disks';
 import { formedOnAnswersOfDifferentMoments } from './forming';
 import { userDoesNotComeBack } from './groups';
 import { neededFollowerFreezes, pausesAreNoSilence, readAtLateFollower, VERY_LATE } from './idle';
+import { DURABLE, syncOfLeaderHangs } from './lateSyncs';
 import {
   deletedByNextLeader,
   floorBeforeCopies,
@@ -97,6 +98,7 @@ const stories = {
   'repeated-load': { size: 3, limits: { REMEMBERED_PUSHES_MAX: 4 }, play: repeatedLoad },
   'retry-after-start': { size: 3, limits: { REMEMBER_STEP_ENTRIES: 1 }, play: retryAfterStart },
   'told-of-replaced': { size: 3, play: lateSaveOfReplaced },
+  'sync-of-leader-hangs': { size: 3, ...DURABLE, play: syncOfLeaderHangs },
   'older-register': { size: 5, play: olderRegister },
   'wiped-during-replacement': { size: 3, spares: 1, play: wipedDuringReplacement },
   'wiped-founders': { size: 3, spares: 2, play: wipedFounders },
