@@ -32,7 +32,7 @@ export type {
   Trimmed,
 } from './contract';
 export { LogClient } from './LogClient';
-export type { Codec, Pair, PairChange, Pairs, PutOptions } from './pairContract';
+export type { Codec, Pair, PairChange, Pairs, PutOptions, WatchOptions } from './pairContract';
 
 /**
  * Returns a client for the cluster at these endpoints. It sends nothing yet, so a node that is down causes no error

@@ -34,6 +34,12 @@ export interface PutOptions extends Omit<AppendOptions, 'ifLast' | 'ifKeyLast'> 
   readonly ifIndex?: number;
 }
 
+/** Which pairs are watched. */
+export interface WatchOptions extends RequestOptions {
+  /** Only the pair of this key, which is without the prefix. By default, all pairs under the prefix. */
+  readonly key?: string | undefined;
+}
+
 /**
  * The pairs under one prefix. A pair stays until it is put again or deleted, whatever is trimmed. Calls fail with a RequestError,
  * or with their signal's reason. If the codec fails, the code is BAD_ARGUMENT.
@@ -54,5 +60,5 @@ export interface Pairs<Value = string> {
    * Yields each present pair, then `ready`, then each change. If a trim overtakes it, it yields the differences, and `ready` again.
    * It ends as `follow` does, and fails with POSITION_FOREIGN after a restore.
    */
-  watch(options?: RequestOptions): AsyncGenerator<PairChange<Value>, void, undefined>;
+  watch(options?: WatchOptions): AsyncGenerator<PairChange<Value>, void, undefined>;
 }

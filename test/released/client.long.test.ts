@@ -179,6 +179,21 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
     });
 
   if (knowsPairs(nodes))
+    test('today’s watch of a key yields only that pair', async () => {
+      const pairs = connect(undefined, [0, 1, 2], Client).kv('one/');
+      const [, first] = await Promise.all([pairs.put('a2', 'other'), pairs.put('a', '1')]);
+      const watched = pairs.watch({ key: 'a' });
+      const next = async (): Promise<unknown> => (await watched.next()).value;
+      expect([await next(), await next()]).toEqual([
+        { type: 'put', key: 'a', value: '1', index: first.index },
+        { type: 'ready', index: first.index },
+      ]);
+      const [, deleted] = await Promise.all([pairs.put('a2', 'other'), pairs.delete('a')]);
+      expect(await next()).toEqual({ type: 'delete', key: 'a', index: deleted.index });
+      await watched.return();
+    });
+
+  if (knowsPairs(nodes))
     test('puts and deletes are read as ordinary logs', async () => {
       const [log, pairs] = [connect(), connect(undefined, [0], Client).kv('config/')];
       const [put, deleted] = await Promise.all([pairs.put('a', 'value'), pairs.delete('a')]);

@@ -13,10 +13,7 @@ const PAIR_WRITE = {
   foreign: [...CONDITIONS, 'identity'],
   missing: OF_PAIR_WRITES,
 };
-const PAIR_READ = {
-  own: [...REQUEST],
-  foreign: [...KEYS, 'prefix', 'from', 'to', 'after', 'before', 'limit', 'identity'],
-};
+const OF_RANGES = ['keyPrefix', 'prefix', 'from', 'to', 'after', 'before', 'limit', 'identity'];
 
 interface CallOptions {
   readonly own: readonly string[];
@@ -58,8 +55,8 @@ const OPTIONS = {
   },
   put: PAIR_WRITE,
   delete: PAIR_WRITE,
-  list: PAIR_READ,
-  watch: { ...PAIR_READ, missing: OF_READERS },
+  list: { own: [...REQUEST], foreign: ['key', ...OF_RANGES] },
+  watch: { own: [...REQUEST, 'key'], foreign: OF_RANGES, doubtful: ['key'], missing: OF_READERS },
   get: { own: REQUEST, doubtful: ['identity'] },
   latest: { own: REQUEST, foreign: ['before'], doubtful: ['from', 'identity'] },
   history: { own: [...REQUEST, 'limit', 'before'], foreign: ['from'], doubtful: ['identity'] },

@@ -2,7 +2,7 @@ import { textOf, wrongType } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { badArgument, RequestError } from '../clientErrors';
 import type { LogEntry, RequestOptions } from '../contract';
-import type { Codec, Pair, PairChange, Pairs, PutOptions } from '../pairContract';
+import type { Codec, Pair, PairChange, Pairs, PutOptions, WatchOptions } from '../pairContract';
 import { interruptible } from '../reads/readers';
 import { describeCause } from '../transports/Transport';
 import type { GetQueue } from './GetQueue';
@@ -59,19 +59,21 @@ export class PairClient implements Pairs<unknown> {
     } while (after !== null);
   }
 
-  watch(options: RequestOptions = {}): Changes {
+  watch(options: WatchOptions = {}): Changes {
     const stop = new AbortController();
     return interruptible(this.changes(options, stop), stop);
   }
 
-  private async *changes(options: RequestOptions, stop: AbortController): Changes {
+  private async *changes(options: WatchOptions, stop: AbortController): Changes {
     const { calls, prefix } = this;
     calls.check('watch', options);
-    const { deadline = calls.deadline } = options;
+    const { key, deadline = calls.deadline } = options;
+    // For earlier releases: null is no key either.
+    const keys = key == null ? { keyPrefix: prefix } : { key: this.wholeKey(key) };
     const { signal } = stop;
     const unlink = calls.link(stop, options.signal);
     try {
-      for await (const change of new PairWatch(calls, prefix, { deadline, signal }).changes()) {
+      for await (const change of new PairWatch(calls, keys, { deadline, signal }).changes()) {
         if (signal.aborted) break;
         if (change.type === 'put') yield { type: 'put', ...this.decode(change) };
         else yield change.type === 'ready' ? change : { ...change, key: change.key.slice(prefix.length) };

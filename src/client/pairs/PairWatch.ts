@@ -1,7 +1,7 @@
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError, TrimmedError } from '../clientErrors';
 import { PAGE_LOGS_MAX } from '../clientLimits';
-import type { RequestOptions } from '../contract';
+import type { KeyOptions, RequestOptions } from '../contract';
 import { pauseAfter } from '../nodes/Deadline';
 import type { Pair, PairChange } from '../pairContract';
 import { followLogs } from '../reads/readers';
@@ -19,10 +19,10 @@ export class PairWatch {
 
   constructor(
     private readonly calls: ClientCalls,
-    private readonly keyPrefix: string,
+    private readonly keys: KeyOptions,
     private readonly request: Required<RequestOptions>,
   ) {
-    this.pages = new PairPages(calls, { keyPrefix }, request);
+    this.pages = new PairPages(calls, keys, request);
   }
 
   /** Ends without an error when the signal is aborted. */
@@ -59,10 +59,10 @@ export class PairWatch {
   }
 
   private async *changesAfter(last: number): AsyncGenerator<PairChange, void, undefined> {
-    const { keyPrefix, request, pages } = this;
+    const { keys, request, pages } = this;
     const logs = followLogs(this.calls, {
       ...request,
-      keyPrefix,
+      ...keys,
       from: last + 1,
       identity: pages.logs.cluster,
     });

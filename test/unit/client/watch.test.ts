@@ -52,6 +52,57 @@ test('watch yields the pairs, a mark, and then only what changes them', async ()
   await watch.return();
 });
 
+describe('watch with a key', () => {
+  test('yields only that pair, and not those whose keys begin with it', async () => {
+    await pairs.put('a2', '1');
+    const [watch, ofPrefix] = [pairs.watch({ key: 'a' }), node.log.kv(`${prefix}a`).watch()];
+    expect(await upTo('ready', watch)).toBe('a=1 ready');
+    expect(await upTo('ready', ofPrefix)).toBe('=1 2=1 ready');
+    await Promise.all([pairs.put('a2', '2'), pairs.put('b', '2'), pairs.delete('a'), pairs.put('a', '3')]);
+    expect(await upTo('a=3', watch)).toBe('-a a=3');
+    await Promise.all([watch.return(), ofPrefix.return()]);
+  });
+
+  test('is ready without a pair, and yields the differences after a trim', async () => {
+    await pairs.put('e2', '1');
+    const watch = node.log.kv().watch({ key: `${prefix}e` });
+    expect(await upTo('ready', watch)).toBe('ready');
+    await Promise.all([pairs.put('e', '1'), pairs.put('e', '2')]);
+    await node.log.trim((await pairs.put('e2', '2')).index);
+    expect(await upTo('ready', watch)).toBe(`${prefix}e=2 ready`);
+    await watch.return();
+  });
+
+  test.each([undefined, null])('of %p yields all pairs, as in earlier releases', async (key) => {
+    const watch = pairs.watch({ key: key as undefined });
+    expect(await upTo('ready', watch)).toBe('a=1 b=1 c=1 d=1 ready');
+    await watch.return();
+  });
+
+  test.each([
+    ['is empty', '', 'BAD_ARGUMENT', /must not be empty/],
+    ['is a number', 7, 'BAD_ARGUMENT', /must be a string, not the number 7/],
+    ['is a list', ['a'], 'BAD_ARGUMENT', /must be a string/],
+    ['has half a surrogate pair', '\ud800', 'BAD_ARGUMENT', /surrogate/],
+    ['is too long', 'k'.repeat(1025), 'TOO_LARGE', /1024/],
+  ])('that %s is refused', async (_, key, code, message) => {
+    const watch = node.log.kv().watch({ key: key as string });
+    expect(await errorOf(watch.next())).toMatchObject({
+      code,
+      message: expect.stringMatching(message) as string,
+    });
+  });
+
+  test('in a field with a similar name only warns, as that field may be the program’s own', async () => {
+    const warn = jest.spyOn(console, 'warn').mockReturnValue();
+    const watch = pairs.watch({ keys: ['a'] } as object);
+    expect(await upTo('ready', watch)).toBe('a=1 b=1 c=1 d=1 ready');
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('keys is not an option of watch: write key')]]);
+    warn.mockRestore();
+    await watch.return();
+  });
+});
+
 test('a watch that a trim overtakes yields the differences, and goes on', async () => {
   const watch = pairs.watch();
   await upTo('ready', watch);
