@@ -22,6 +22,7 @@ import { measureRestart } from './bench/measures/restart';
 import { measureTransfer } from './bench/measures/transfer';
 import { type BenchOptions, readOptions, USAGE } from './bench/options';
 import { measurePairs } from './bench/pairs/measurePairs';
+import { measureWatches } from './bench/pairs/watches';
 import { panelsOf, plotSvg } from './bench/report/plot';
 import type { Row, Run } from './bench/Run';
 import { RunLife } from './bench/RunLife';
@@ -67,8 +68,9 @@ async function measure(options: BenchOptions, life: RunLife, progress: ProgressL
 
 async function runMeasures(run: Run): Promise<void> {
   const { get, failover, catchUp, restart, readers, grow, http, peers, mode } = run.options;
-  const { keys, import: lines, outbox, embedded, kv } = run.options;
+  const { keys, import: lines, outbox, embedded, kv, watches } = run.options;
   if (kv) await measurePairs(run);
+  if (watches > 0) await measureWatches(run);
   if (embedded) await measureEmbedded(run);
   if (keys > 0) await measureKeys(run);
   if (lines > 0) await measureTransfer(run);
@@ -83,9 +85,20 @@ async function runMeasures(run: Run): Promise<void> {
   if (catchUp > 0) await measureCatchUp(run);
   if (restart > 0) await measureRestart(run);
   if (failover > 0) await measureClientPauses(run);
-  const others = [embedded, http, grow, failover, catchUp, restart, readers, keys, lines, outbox, kv].some(
-    Boolean,
-  );
+  const others = [
+    embedded,
+    http,
+    grow,
+    failover,
+    catchUp,
+    restart,
+    readers,
+    keys,
+    lines,
+    outbox,
+    kv,
+    watches,
+  ].some(Boolean);
   if (peers && !others) await comparePeers(run);
   else if (mode === 'client' && !others) await compareClients(run);
   else if (get || !others) await measureLoads(run);

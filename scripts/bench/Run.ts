@@ -29,6 +29,7 @@ export interface Row {
     | 'readers'
     | 'keys'
     | 'kv'
+    | 'watches'
     | 'import'
     | 'outbox'
     | 'idle';

@@ -4,7 +4,7 @@ import { whyNpmTookOptions } from '../../src/cli/shell/npmOptions';
 import { quote } from '../../src/config/input/faults';
 import { escapeControls } from '../../src/text/escapeControls';
 import { StartError } from '../../src/errors';
-import { KEY_BYTES_MAX, MEMBERS_MAX, VALUE_BYTES_MAX } from '../../src/limits';
+import { FOLLOWERS_MAX, KEY_BYTES_MAX, MEMBERS_MAX, VALUE_BYTES_MAX } from '../../src/limits';
 import { MiB } from '../../src/limits/bytes';
 
 /** How the load reaches the node: by the shipped client over HTTP, as lines over pipes, or by `logApi.push` inside it. */
@@ -35,11 +35,12 @@ export interface BenchOptions {
   readonly get: boolean;
   /** Entries that are there before gets are measured. */
   readonly entries: number;
-  /** 0: not requested. The same holds for the six below. */
+  /** 0: not requested. The same holds for the seven below. */
   readonly failover: number;
   readonly catchUp: number;
   readonly restart: number;
   readonly readers: number;
+  readonly watches: number;
   readonly keys: number;
   readonly import: number;
   readonly outbox: number;
@@ -100,7 +101,7 @@ const PEERS_DIRECTORY = 'data/peers';
 const WITHOUT_CLIENT = ['get', 'failover', 'catch-up', 'restart', 'grow', 'http', 'peers'] as const;
 
 /** The measures that need the client. */
-const WITH_CLIENT = ['readers', 'keys', 'import', 'outbox', 'embedded', 'kv'] as const;
+const WITH_CLIENT = ['readers', 'watches', 'keys', 'import', 'outbox', 'embedded', 'kv'] as const;
 
 export const USAGE = `npm run bench -- [options]
 
@@ -111,6 +112,8 @@ each answer and without, and PostgreSQL with two standbys. A note says how to in
 Other measures:
   --readers N       ms from append at the leader until follow has the log: one reader at the leader and one at a
                     follower, alternating in --rounds N; then the last of N readers of one node, and its memory
+  --watches N       the nodes' CPU for a put beside N idle watches of other prefixes, at the leader and at all nodes,
+                    divided by that in a cluster without any. Idle CPU is subtracted. By default with --inflight 1,256
   --keys N          among N logs, such as 1000000: entries and history of a key with 10 logs; scan of keys with N/40, N/20
                     and N/10 logs; scan of a keyPrefix, and single appends without and with it
   --import N        the commands import and export with N lines, beside appendMany, in --rounds N: rates and peak memory
@@ -169,6 +172,7 @@ const OPTIONS = {
   'catch-up': { type: 'string' },
   restart: { type: 'string' },
   readers: { type: 'string' },
+  watches: { type: 'string' },
   keys: { type: 'string' },
   import: { type: 'string' },
   outbox: { type: 'string' },
@@ -216,6 +220,7 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     catchUp: countOf('catch-up', values['catch-up'], COUNT_MAX),
     restart: countOf('restart', values.restart, COUNT_MAX),
     readers: countOf('readers', values.readers, READERS_MAX),
+    watches: countOf('watches', values.watches, FOLLOWERS_MAX),
     keys: countOf('keys', values.keys, COUNT_MAX, KEYS_LOGS_MIN),
     import: countOf('import', values.import, COUNT_MAX),
     outbox: countOf('outbox', values.outbox, COUNT_MAX),
@@ -276,7 +281,7 @@ function levelsOf(values: Parsed['values']): Pick<BenchOptions, 'inflight' | 'cl
   if (values.clients !== undefined && (other !== undefined || modeOf(values) !== 'client'))
     throw badOption(`--clients is only for the default measure: leave out --${other ?? 'mode'}`);
   const defaults = {
-    inflight: values.embedded || values.kv ? '1,256' : '1,64,256',
+    inflight: values.embedded || values.kv || values.watches !== undefined ? '1,256' : '1,64,256',
     clients: Number(values.value) > FLEET_VALUE_BYTES_MAX ? '1,8,64' : '1,8,64,1000',
   };
   const given = (values.inflight ?? values.clients) === undefined ? defaults : values;

@@ -132,6 +132,13 @@ describe('npm run bench', () => {
     ]);
   });
 
+  test('measures puts beside idle watches, at the leader and at all nodes, with --watches 3', async () => {
+    const { status, stdout } = await bench(...TINY, ...ONE_NODE_ONCE, '--inflight', '1', '--watches', '3');
+    expect(status).toBe(0);
+    const row = { measure: 'watches', watches: 3, inflight: 1, rate_ratio: expect.any(Number) as number };
+    expect(rowsOf(stdout)).toMatchObject(['leader', 'all nodes'].map((at) => ({ ...row, at })));
+  });
+
   test('measures reads by key and by prefix, and appends beside scans, with --keys 1000', async () => {
     const { status, stdout } = await bench(...TINY, ...ONE_NODE_ONCE, '--seconds', '0.1', '--keys', '1000');
     expect(status).toBe(0);

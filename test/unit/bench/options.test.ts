@@ -112,6 +112,8 @@ describe('readOptions', () => {
     ['--readers 1 --size 1', /--readers needs --size 2 or more/],
     ['--readers 1 --mode pipe', /--readers uses the client/],
     ['--readers 1 --failover 1', /--readers uses the client/],
+    ['--watches 10001', /--watches must be a whole number from 1 to 10000/],
+    ['--watches 1 --mode pipe', /--watches uses the client/],
     ['--keys 399', /--keys must be a whole number from 400 to/],
     ['--import 1 --mode pipe', /--import uses the client/],
     ['--embedded --mode pipe', /--embedded uses the client/],
