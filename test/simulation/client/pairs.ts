@@ -6,7 +6,8 @@ import { wrap, type Undo } from './wrap';
 import { codesOf, storing } from './writers';
 
 const PREFIX = 'pair/';
-const KEYS = ['1', '2', '3', '4', '5'];
+/** One begins with another, which a watch of that other key must not yield. */
+const KEYS = ['1', '12', '3', '4', '5'];
 
 export const PAIR_ACTIVITIES: readonly Activity[] = [writeAtOnce, getAtOnce, watch];
 
@@ -63,9 +64,10 @@ function get(program: Program): Promise<boolean> {
 /** Watches until the round is over. It pauses at some marks, so that a trim can overtake it. */
 function watch(program: Program): Promise<boolean> {
   const { random, process, roundSignal: signal } = program;
-  const checks = new WatchChecks(program, PREFIX);
+  const key = random.perMille(300) ? '1' : undefined;
+  const checks = new WatchChecks(program, PREFIX, key);
   const read = async (): Promise<void> => {
-    for await (const change of program.client.kv(PREFIX).watch(program.closes ? {} : { signal })) {
+    for await (const change of program.client.kv(PREFIX).watch(program.closes ? { key } : { key, signal })) {
       checks.got(change);
       if (change.type !== 'ready') continue;
       program.follows++;
@@ -75,7 +77,7 @@ function watch(program: Program): Promise<boolean> {
     }
     if (!signal.aborted) process.violated('No end: a watch ends by itself');
   };
-  return program.call('watch', {}, { within: Infinity }, () =>
+  return program.call(`watch ${key ?? 'all'}`, {}, { within: Infinity }, () =>
     program.world.times.during(read, checks.inTime),
   );
 }

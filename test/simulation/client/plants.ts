@@ -8,10 +8,11 @@ import { PairWatch } from '../../../src/client/pairs/PairWatch';
 import { LogStream } from '../../../src/client/reads/LogStream';
 import { HttpRequest } from '../../../src/client/transports/HttpRequest';
 import { KeepAlives } from '../../../src/http/answers/KeepAlives';
+import { FilterIndex } from '../../../src/mokka/requests/FilterIndex';
 import { plantField } from '../plants/inside';
 import { wrap, type Undo } from './wrap';
 
-/** A known mistake, put into the client or the routes from outside. */
+/** A known mistake, put into the client, the routes or their reads from outside. */
 export interface ClientPlant {
   readonly name: string;
   readonly story: string;
@@ -64,6 +65,13 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
       }),
   },
   {
+    name: 'match-forgotten',
+    story: 'A reader that a log of its key has woken skips that log too.',
+    rule: 'Every log',
+    plant: () =>
+      wrap(FilterIndex.prototype, 'skip', (_skip, index, _matches, from) => Math.max(from, index['next'])),
+  },
+  {
     name: 'stays-at-late-node',
     story: 'The search for a node that can serve returns the current one.',
     rule: 'In time',
@@ -90,6 +98,12 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
     story: 'A healthy node ends a stream that has no new logs.',
     rule: 'No end',
     plant: () => claimServing(false),
+  },
+  {
+    name: 'quiet-reader-stays-behind',
+    story: 'A reader that no log wakes keeps its old position, so a trim overtakes it.',
+    rule: 'No end',
+    plant: () => wrap(FilterIndex.prototype, 'skip', (_skip, _index, _matches, from) => from),
   },
   {
     name: 'long-body-is-late',

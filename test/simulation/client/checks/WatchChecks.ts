@@ -15,6 +15,8 @@ export class WatchChecks {
   constructor(
     private readonly program: Program,
     private readonly prefix: string,
+    /** The only key that it watches, without the prefix. */
+    private readonly key: string | undefined,
   ) {
     this.waitsSince = program.process.now();
     this.reached = program.world.logs.last;
@@ -52,7 +54,9 @@ export class WatchChecks {
   };
 
   private hasPairsOf(index: number): boolean {
-    return isDeepStrictEqual(this.pairs, this.program.world.logs.pairsAt(index));
+    const all = [...this.program.world.logs.pairsAt(index)];
+    const watched = all.filter(([key]) => this.key === undefined || key === this.prefix + this.key);
+    return isDeepStrictEqual(this.pairs, new Map(watched));
   }
 
   private violated(words: string): void {
