@@ -28,6 +28,8 @@ export class GroupCommit {
   constructor(
     private readonly clock: Clock,
     private readonly flushes: FlushRequests,
+    /** Whether the disk still syncs a flush that has returned. */
+    private readonly isSyncing: () => boolean,
   ) {}
 
   /** @param pending the pushes of this node without an answer, with those of this commit */
@@ -49,7 +51,8 @@ export class GroupCommit {
     else this.restLeft = this.rest = Math.min(2 * this.rest + 1, GROUP_REST_FLUSHES_MAX);
     this.endWait();
     flush();
-    this.flushMs = this.clock.now() - now;
+    // Only a slow disk syncs that late.
+    this.flushMs = this.isSyncing() ? GROUP_WAIT_MS_MAX : this.clock.now() - now;
   }
 
   /** The node flushes for another reason, or stops. */

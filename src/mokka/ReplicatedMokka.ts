@@ -105,7 +105,11 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   /** The parts that get each tick, in this order. */
   private readonly timed: readonly { tick(now: number): void }[];
   private readonly flushes = new FlushTurn(() => this.flushOrWait());
-  private readonly groupCommit = new GroupCommit(performance, this.flushes);
+  private readonly groupCommit = new GroupCommit(
+    performance,
+    this.flushes,
+    () => this.replicatedLog.localLog.isSaving,
+  );
   private readonly earlyTicks: EarlyTicks;
   private readonly keySearches = new FlushTurn(() => this.step(this.searchKeys));
   private readonly pairSteps = new FlushTurn(() => this.step(() => this.replicatedLog.pairs.step()));

@@ -145,6 +145,11 @@ export class LocalLog {
     return this.store.last?.index ?? 0;
   }
 
+  /** Whether the store has yet to report an append. */
+  get isSaving(): boolean {
+    return this.untold > 0;
+  }
+
   /** Which entries this node's disk has room for. */
   get room(): Room {
     return this.store.room;
@@ -398,7 +403,7 @@ export class LocalLog {
   saveCommitIndex(): void {
     if (this.staged.length === 0 && this.store.commitIndex < this.commitIndex)
       this.write([], this.commitIndex);
-    if (this.untold === 0) this.store.seal();
+    if (!this.isSaving) this.store.seal();
   }
 
   /** Puts the staged entries and commitIndex on disk, and seals them. It waits for the disk. */

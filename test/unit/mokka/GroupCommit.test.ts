@@ -3,6 +3,7 @@ import { GroupCommit } from '../../../src/mokka/GroupCommit';
 
 let group: GroupCommit;
 let now: number;
+let isSyncing: boolean;
 const schedule = jest.fn();
 
 /** Whether a flush of this many pushes is made now. It takes `ms`. */
@@ -26,7 +27,8 @@ beforeEach(() => {
   jest.useFakeTimers();
   schedule.mockClear();
   now = 0;
-  group = new GroupCommit({ now: () => now }, { schedule });
+  isSyncing = false;
+  group = new GroupCommit({ now: () => now }, { schedule }, () => isSyncing);
   flushes(1);
 });
 afterEach(() => jest.useRealTimers());
@@ -51,6 +53,14 @@ test.each([
   expect(flushes(1)).toBe(false);
   now += 0.125;
   expect(flushes(2)).toBe(true);
+});
+
+test('after a short flush whose sync still runs, a push waits as on any slow disk', () => {
+  isSyncing = true;
+  flushes(1, 0.125);
+  group.committed(8);
+  now += GROUP_WAIT_MS_MAX - 0.125;
+  expect(flushes(1)).toBe(false);
 });
 
 test('a wait ends by its timer if no push comes, even with another commit', () => {
