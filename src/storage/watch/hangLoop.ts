@@ -1,8 +1,8 @@
 import type * as fs from 'node:fs';
 import type * as workerThreads from 'node:worker_threads';
 
-/** The data for the worker. Times are in ms. */
-export interface HangLoopData {
+/** Numbers that the main thread writes and the worker reads. */
+export interface WriteCounts {
   /** Counts the beginnings and ends of the store's writes, so it is odd during a write. */
   readonly calls: Int32Array;
   /** Count the appends that the store reports after their calls, and those that it has reported. */
@@ -10,6 +10,10 @@ export interface HangLoopData {
   readonly told: Int32Array;
   /** Counts the main thread's answers to the worker's messages. */
   readonly answers: Int32Array;
+}
+
+/** The data for the worker. Times are in ms. */
+export interface HangLoopData extends WriteCounts {
   readonly directory: string;
   /** The node's INDEX. */
   readonly node: number;
@@ -88,7 +92,7 @@ function watchCalls(
  * The report of a late append needs the main thread. So its time counts only while that thread is in a call of the store, or answers
  * `ask`. Otherwise a terminal that blocks the node's output would be mistaken for a disk that hangs.
  */
-function waitTimer({ calls, lateAppends, told, answers }: HangLoopData, ask: () => void): WaitTimer {
+export function waitTimer({ calls, lateAppends, told, answers }: WriteCounts, ask: () => void): WaitTimer {
   let last = { calls: 0, told: 0, answers: 0, isLate: false };
   let callMs = 0;
   let lateMs = 0;

@@ -3,7 +3,7 @@ import { HANG_POLL_MS, HUNG_WRITE_MS_MAX, SLOW_WRITE_MS_MAX } from '../../limits
 import { sharedNumber, startThread } from '../../system/threads';
 import type { LogStore } from '../LogStore';
 import { ObservedStore } from '../ObservedStore';
-import { HANG_LOOP, type HangLoopData } from './hangLoop';
+import { HANG_LOOP, type HangLoopData, type WriteCounts } from './hangLoop';
 
 export interface WatchedStoreOptions {
   /** The node's INDEX, for the records. */
@@ -21,17 +21,15 @@ export interface WatchedStoreOptions {
  * Watching ends when the store is closed.
  */
 export function watchedStore(store: LogStore, { node, unwatched }: WatchedStoreOptions): LogStore {
-  const [calls, lateAppends, told, answers] = [
-    sharedNumber(),
-    sharedNumber(),
-    sharedNumber(),
-    sharedNumber(),
-  ];
+  const counts: WriteCounts = {
+    calls: sharedNumber(),
+    lateAppends: sharedNumber(),
+    told: sharedNumber(),
+    answers: sharedNumber(),
+  };
+  const { calls, lateAppends, told, answers } = counts;
   const workerData: HangLoopData = {
-    calls,
-    lateAppends,
-    told,
-    answers,
+    ...counts,
     directory: store.place,
     node,
     hostname: hostname(),

@@ -1,12 +1,13 @@
 import { HANG_POLL_MS, HUNG_WRITE_MS_MAX } from '../../../src/limits';
 import type { NodeInfo } from '../../../src/api';
+import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { Cluster } from '../../support/cluster/Cluster';
 import { injectInto, unless, whyNoTrace } from '../../support/processes/disturbances';
 import { type NodeProcess } from '../../support/cluster/NodeProcess';
 import { until } from '../../support/until';
-import { runToEnd } from '../../support/processes/StartedProgram';
+import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
 
-/** A disk that hangs in a sync, and with it the node's main thread, on real processes. */
+/** A disk that hangs in a sync, on real processes. If it was fast before, the node's main thread hangs with it. */
 jest.setTimeout(180_000);
 
 /** Longer than a node waits for its disk. */
@@ -48,6 +49,16 @@ function record(node: NodeProcess, event: string): Promise<{ time: string; direc
       ? undefined
       : (JSON.parse(found) as { time: string; directory: string; msg: string });
   });
+}
+
+/** Adds logs on a slow disk until the node syncs its journal on another thread. It stays there for its next syncs. */
+async function moveSyncsToThread(node: NodeProcess): Promise<void> {
+  const slow = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:delay_exit=5000'];
+  const tracer = new StartedProgram(['strace', '-f', '-y', '-p', String(node.pid), ...slow]);
+  const ofThread = new RegExp(`^\\[pid +(?!${node.pid}\\])\\d+\\] fdatasync.*journal`, 'm');
+  while (!ofThread.test(tracer.stderr)) await node.addLog('slow', 'disk');
+  tracer.child.kill('SIGTERM');
+  await tracer.ended;
 }
 
 const tracing = unless(whyNoTrace());
@@ -97,6 +108,31 @@ tracing(
     expect((await again.info()).index).toBe(index);
   },
 );
+
+tracing('a leader whose sync hangs on another thread commits without it, steps down, and exits', async () => {
+  cluster = await Cluster.started();
+  const victim = await cluster.leader();
+  await moveSyncsToThread(victim);
+  const others = cluster.running.filter((node) => node !== victim);
+  stopping.push(await injectInto(victim.pid, HANGS));
+  const { index } = await victim.addLog('hung', 'line');
+  await record(victim, 'leader_disk_hangs');
+  await record(victim, 'disk_hangs');
+  const next = await cluster.leader(others);
+  expect((await next.getLog(index)).log.key).toBe('hung');
+  await until(WITHIN_MS, 'its last words', () => /^STORE_FAILED.* 20 s/m.test(victim.lastWords) || undefined);
+});
+
+tracing('a lone node whose sync fails on another thread acknowledges nothing, and ends', async () => {
+  cluster = await Cluster.createWithOwnKeys({}, undefined, [generateKeyPair()]);
+  cluster.start(0);
+  const victim = await cluster.leader();
+  await moveSyncsToThread(victim);
+  stopping.push(await injectInto(victim.pid, 'fdatasync:error=EIO'));
+  await expect(victim.addLog('never', 'synced')).rejects.toThrow();
+  expect((await victim.exited).code).not.toBe(0);
+  expect(victim.lastWords).toMatch(/^STORE_FAILED: cannot write to .*EIO/m);
+});
 
 tracing(
   'a node whose disk hangs for a few seconds logs the hang and the recovery, and keeps running',

@@ -47,3 +47,15 @@ test('a store that cannot save the level keeps no pairs', () => {
   Object.defineProperty(store, 'setLevel', { value: undefined });
   expect(observed(store).pairs).toBeUndefined();
 });
+
+test('an append that the store reports after its call is late until then, and no other is', () => {
+  const told = jest.fn();
+  observed(store).append([], 0, told);
+  observed(store).append([], 0);
+  expect(kinds.splice(0)).toEqual(['append', 'append']);
+  const append = jest.spyOn(store, 'append').mockImplementation(() => undefined);
+  observed(store).append([], 0, told);
+  expect([kinds, told.mock.calls.length]).toEqual([['append', 'late'], 1]);
+  append.mock.calls[0]?.[2]?.(null);
+  expect([kinds, told.mock.calls.length]).toEqual([['append', 'late', 'told'], 2]);
+});

@@ -112,3 +112,30 @@ test.each([
   expect(node.sent.at(-1)?.data).toEqual({ round: 2, pauseMs });
   expect(leadership.tickDueAt).toBe(NOW + idleMs + HEARTBEAT + (pauseMs ?? 0));
 });
+
+describe('a leader whose sync has not ended', () => {
+  /** Whether it steps down after this time without a report. */
+  function stepsDown(
+    silentMs: number,
+    { electionTimeout = 200, writeMs = 0, peers = node.peers } = {},
+  ): boolean {
+    const leader = Object.assign(new StandInNode(new MemoryLogStore()), { peers });
+    const parts = partsOf(leader, new MemoryLogStore());
+    parts.writeTimes.measured(writeMs, NOW);
+    const timing = { heartbeat: HEARTBEAT, electionTimeout };
+    new Leadership({ ...parts, timing, lateAppends: { silentMs: () => silentMs } }, NOW).tick(NOW);
+    return leader.followed.length > 0;
+  }
+
+  test.each([
+    ['two seconds', 2000, {}],
+    ['an election timeout, if that is longer', 5000, { electionTimeout: 5000 }],
+    ['three more writes, if its disk is always slow', 6500, { writeMs: 1500 }],
+  ])('steps down after %s', (_, ms, cluster) => {
+    expect([stepsDown(ms, cluster), stepsDown(ms + 1, cluster)]).toEqual([false, true]);
+  });
+
+  test('goes on if it is the only member', () => {
+    expect(stepsDown(60_000, { peers: [] })).toBe(false);
+  });
+});

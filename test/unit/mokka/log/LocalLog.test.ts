@@ -37,6 +37,25 @@ function filled(count: number, committed: number, store = votingStore()): LocalL
   return log;
 }
 
+test('saveCommitIndex does not wait for a slow disk, and seals only after its report; saveAll waits', () => {
+  const store = votingStore();
+  const log = filled(3, 2, store);
+  const seal = jest.spyOn(store, 'seal');
+  const save = store.append.bind(store);
+  const append = jest.spyOn(store, 'append').mockImplementation((entries, index) => save(entries, index));
+  log.saveCommitIndex();
+  log.saveCommitIndex();
+  expect([append.mock.calls, seal.mock.calls.length]).toEqual([[[[], 2, expect.any(Function)]], 0]);
+  append.mock.calls[0]?.[2]?.(null);
+  log.saveCommitIndex();
+  expect([log.savedIndex, seal.mock.calls.length]).toEqual([3, 1]);
+  stage(log);
+  log.save(4);
+  log.commitTo(4);
+  log.saveAll();
+  expect([append.mock.lastCall, seal.mock.calls.length]).toEqual([[[], 4], 2]);
+});
+
 test('saveCommitIndex seals the last write, whether or not more is to be saved', () => {
   const store = votingStore();
   const log = filled(3, 3, store);
