@@ -19,6 +19,7 @@ import { measureLoads } from './bench/measures/loads';
 import { measureOutbox } from './bench/measures/outbox';
 import { measureReaders } from './bench/measures/readers';
 import { measureRestart } from './bench/measures/restart';
+import { measureSlowDisk } from './bench/measures/slowDisk';
 import { measureTransfer } from './bench/measures/transfer';
 import { type BenchOptions, readOptions, USAGE } from './bench/options';
 import { measurePairs } from './bench/pairs/measurePairs';
@@ -68,9 +69,10 @@ async function measure(options: BenchOptions, life: RunLife, progress: ProgressL
 
 async function runMeasures(run: Run): Promise<void> {
   const { get, failover, catchUp, restart, readers, grow, http, peers, mode } = run.options;
-  const { keys, import: lines, outbox, embedded, kv, watches } = run.options;
+  const { keys, import: lines, outbox, embedded, kv, watches, slowDisk } = run.options;
   if (kv) await measurePairs(run);
   if (watches > 0) await measureWatches(run);
+  if (slowDisk > 0) await measureSlowDisk(run);
   if (embedded) await measureEmbedded(run);
   if (keys > 0) await measureKeys(run);
   if (lines > 0) await measureTransfer(run);
@@ -85,20 +87,8 @@ async function runMeasures(run: Run): Promise<void> {
   if (catchUp > 0) await measureCatchUp(run);
   if (restart > 0) await measureRestart(run);
   if (failover > 0) await measureClientPauses(run);
-  const others = [
-    embedded,
-    http,
-    grow,
-    failover,
-    catchUp,
-    restart,
-    readers,
-    keys,
-    lines,
-    outbox,
-    kv,
-    watches,
-  ].some(Boolean);
+  const counts = [failover, catchUp, restart, readers, keys, lines, outbox, watches, slowDisk];
+  const others = [embedded, http, grow, kv, ...counts].some(Boolean);
   if (peers && !others) await comparePeers(run);
   else if (mode === 'client' && !others) await compareClients(run);
   else if (get || !others) await measureLoads(run);

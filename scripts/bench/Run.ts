@@ -30,6 +30,7 @@ export interface Row {
     | 'keys'
     | 'kv'
     | 'watches'
+    | 'slow disk'
     | 'import'
     | 'outbox'
     | 'idle';

@@ -35,12 +35,13 @@ export interface BenchOptions {
   readonly get: boolean;
   /** Entries that are there before gets are measured. */
   readonly entries: number;
-  /** 0: not requested. The same holds for the seven below. */
+  /** 0: not requested. The same holds for the eight below. */
   readonly failover: number;
   readonly catchUp: number;
   readonly restart: number;
   readonly readers: number;
   readonly watches: number;
+  readonly slowDisk: number;
   readonly keys: number;
   readonly import: number;
   readonly outbox: number;
@@ -85,6 +86,10 @@ const INFLIGHT_MAX = 65_536;
 const SECONDS_MAX = 3600;
 const ROUNDS_MAX = 100;
 
+/** A timer of 1 ms cannot tell a shorter pause from its own gaps. With longer syncs a cluster needs longer timeouts. */
+const SLOW_DISK_MS_MIN = 2;
+const SLOW_DISK_MS_MAX = 100;
+
 /** With longer values, a thousand clients would only wait for a node's memory. */
 const FLEET_VALUE_BYTES_MAX = 4096;
 
@@ -101,7 +106,16 @@ const PEERS_DIRECTORY = 'data/peers';
 const WITHOUT_CLIENT = ['get', 'failover', 'catch-up', 'restart', 'grow', 'http', 'peers'] as const;
 
 /** The measures that need the client. */
-const WITH_CLIENT = ['readers', 'watches', 'keys', 'import', 'outbox', 'embedded', 'kv'] as const;
+const WITH_CLIENT = [
+  'readers',
+  'watches',
+  'slow-disk',
+  'keys',
+  'import',
+  'outbox',
+  'embedded',
+  'kv',
+] as const;
 
 export const USAGE = `npm run bench -- [options]
 
@@ -114,6 +128,9 @@ Other measures:
                     follower, alternating in --rounds N; then the last of N readers of one node, and its memory
   --watches N       the nodes' CPU for a put beside N idle watches of other prefixes, at the leader and at all nodes,
                     divided by that in a cluster without any. Idle CPU is subtracted. By default with --inflight 1,256
+  --slow-disk MS    every sync takes MS longer, by strace: appends of node.log, and the share of the time in which its
+                    program stands still for MS or more; then single gets, alone and while 8 clients append.
+                    By default with --inflight 1,8,64
   --keys N          among N logs, such as 1000000: entries and history of a key with 10 logs; scan of keys with N/40, N/20
                     and N/10 logs; scan of a keyPrefix, and single appends without and with it
   --import N        the commands import and export with N lines, beside appendMany, in --rounds N: rates and peak memory
@@ -173,6 +190,7 @@ const OPTIONS = {
   restart: { type: 'string' },
   readers: { type: 'string' },
   watches: { type: 'string' },
+  'slow-disk': { type: 'string' },
   keys: { type: 'string' },
   import: { type: 'string' },
   outbox: { type: 'string' },
@@ -221,6 +239,7 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     restart: countOf('restart', values.restart, COUNT_MAX),
     readers: countOf('readers', values.readers, READERS_MAX),
     watches: countOf('watches', values.watches, FOLLOWERS_MAX),
+    slowDisk: countOf('slow-disk', values['slow-disk'], SLOW_DISK_MS_MAX, SLOW_DISK_MS_MIN),
     keys: countOf('keys', values.keys, COUNT_MAX, KEYS_LOGS_MIN),
     import: countOf('import', values.import, COUNT_MAX),
     outbox: countOf('outbox', values.outbox, COUNT_MAX),
@@ -281,13 +300,18 @@ function levelsOf(values: Parsed['values']): Pick<BenchOptions, 'inflight' | 'cl
   if (values.clients !== undefined && (other !== undefined || modeOf(values) !== 'client'))
     throw badOption(`--clients is only for the default measure: leave out --${other ?? 'mode'}`);
   const defaults = {
-    inflight: values.embedded || values.kv || values.watches !== undefined ? '1,256' : '1,64,256',
+    inflight: defaultInflight(values),
     clients: Number(values.value) > FLEET_VALUE_BYTES_MAX ? '1,8,64' : '1,8,64,1000',
   };
   const given = (values.inflight ?? values.clients) === undefined ? defaults : values;
   const listOf = (name: keyof typeof defaults, max: number): number[] =>
     given[name]?.split(',').map((text) => wholeNumber(name, text, 1, max)) ?? [];
   return { inflight: listOf('inflight', INFLIGHT_MAX), clients: listOf('clients', READERS_MAX) };
+}
+
+function defaultInflight(values: Parsed['values']): string {
+  if (values['slow-disk'] !== undefined) return '1,8,64';
+  return values.embedded || values.kv || values.watches !== undefined ? '1,256' : '1,64,256';
 }
 
 function modeOf(values: Parsed['values']): Mode {
@@ -308,7 +332,7 @@ function checkTogether(options: BenchOptions): void {
   if (size < 2 && restart > 0) throw badOption('--restart needs --size 2 or more');
   if (size < 2 && readers > 0) throw badOption('--readers needs --size 2 or more: one reads at a follower');
   if (size < 2 && embedded) throw badOption('--embedded needs --size 2 or more: a follower appends too');
-  const measure = WITH_CLIENT.find((name) => Number(options[name]) > 0);
+  const measure = WITH_CLIENT.find((name) => Number(options[name === 'slow-disk' ? 'slowDisk' : name]) > 0);
   if (measure !== undefined && mode !== 'client')
     throw badOption(`--${measure} uses the client: leave out --mode and the other measures`);
   if (mode === 'library' && peers)

@@ -1,6 +1,7 @@
 import { closedLoop, Window } from '../load/Window';
 import { PROGRESS_MS, type Load, type LoadResult, type OnProgress } from '../load/load';
 import { Payloads } from '../load/requests';
+import { Stalls } from '../load/Stalls';
 import { rounded } from '../report/percentiles';
 import { until } from '../until';
 import type { Client } from './Client';
@@ -22,12 +23,14 @@ export class ClientLoad {
 
   /** @throws Error when an append fails, or the system then holds more or fewer logs than it has acknowledged. */
   async run(load: Load, onProgress: OnProgress): Promise<LoadResult> {
-    const { clients = 1, pauseMs } = load;
+    const { clients = 1, pauseMs, stallMs, length } = load;
     while (this.#clients.length < clients) this.#clients.push(await this.open());
     const payloads = new Payloads(load.keyBytes, load.valueBytes);
     const first = this.#acknowledged;
     const [startedAt, cpuAtStart] = [performance.now(), process.cpuUsage()];
-    const window = new Window(load.length, startedAt);
+    const window = new Window(length, startedAt);
+    const stalls =
+      stallMs === undefined ? null : new Stalls(stallMs, 'warmupMs' in length ? length.warmupMs : 0);
     const timer = setInterval(() => onProgress(window.progress), PROGRESS_MS);
     const acknowledged = await closedLoop(
       window,
@@ -36,11 +39,12 @@ export class ClientLoad {
         this.#client(place % clients).append(payloads.key(first + number), payloads.value(first + number)),
       pauseMs,
     ).finally(() => clearInterval(timer));
+    const stalled_percent = stalls?.end();
     const { user, system } = process.cpuUsage(cpuAtStart);
     const cores = (user + system) / MICROSECONDS_PER_MS / (performance.now() - startedAt);
     this.#acknowledged += acknowledged;
     await this.#checkCount();
-    return { ...window.result(), client_cores: rounded(cores, 2), sample: [] };
+    return { ...window.result(), client_cores: rounded(cores, 2), stalled_percent, sample: [] };
   }
 
   #client(at: number): Client {

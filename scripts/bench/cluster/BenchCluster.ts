@@ -27,6 +27,8 @@ export interface ClusterShape {
   readonly http?: boolean;
   /** `settings.retain`; all logs are kept where it is left out. */
   readonly retain?: Retain | undefined;
+  /** Each sync of its nodes takes this much longer, ms. */
+  readonly syncDelayMs?: number;
 }
 
 /** A cluster of real nodes with keys, ports and data of its own. */
@@ -83,7 +85,8 @@ export class BenchCluster {
   startNode(index: number): BenchNode {
     const { directory, clusterFile } = this;
     const httpPort = this.httpPorts[index] ?? null;
-    const options = { index, clusterFile, dataDirectory: directory, mode: this.shape.mode, httpPort };
+    const { mode, syncDelayMs } = this.shape;
+    const options = { index, clusterFile, dataDirectory: directory, mode, httpPort, syncDelayMs };
     return (this.#nodes[index] = new BenchNode(options, this.life));
   }
 

@@ -32,6 +32,15 @@ export interface BenchNodeOptions {
   readonly mode: NodeMode;
   /** Where it serves HTTP; null: nowhere. */
   readonly httpPort: number | null;
+  /** Each of its syncs takes this much longer, ms. */
+  readonly syncDelayMs?: number | undefined;
+}
+
+/** A command that delays the syncs of the program after it. With -D the program keeps its process id. */
+function delayingSyncs(ms: number): string[] {
+  const calls = 'fsync,fdatasync';
+  const options = ['-D', '-f', '-qq', '--seccomp-bpf', '-o', '/dev/null', '-e', `trace=${calls}`];
+  return ['strace', ...options, '-e', `inject=${calls}:delay_exit=${1000 * ms}`];
 }
 
 const answerSchema = z.union([
@@ -69,8 +78,10 @@ export class BenchNode {
     readonly options: BenchNodeOptions,
     life: RunLife,
   ) {
-    const { index, clusterFile, dataDirectory, mode, httpPort } = options;
-    this.process = spawn(process.execPath, PROGRAM_OF_MODE[mode], {
+    const { index, clusterFile, dataDirectory, mode, httpPort, syncDelayMs } = options;
+    const before = syncDelayMs === undefined ? [] : delayingSyncs(syncDelayMs);
+    const [command = '', ...args] = [...before, process.execPath, ...PROGRAM_OF_MODE[mode]];
+    this.process = spawn(command, args, {
       cwd: ROOT,
       env: {
         ...process.env,

@@ -14,6 +14,7 @@ export const loadSchema: z.ZodType<Load> = z.object({
   entries: count,
   clients: count.optional(),
   pauseMs: count.optional(),
+  stallMs: count.optional(),
 });
 
 const resultSchema: z.ZodType<LoadResult> = z.object({
@@ -24,6 +25,7 @@ const resultSchema: z.ZodType<LoadResult> = z.object({
   p99_ms: z.number().nullable(),
   max_ms: z.number().nullable(),
   client_cores: z.number().nullable(),
+  stalled_percent: z.number().optional(),
   sample: z.array(z.object({ index: count, hash: z.string(), key: z.string() })),
 });
 

@@ -15,6 +15,8 @@ export interface Load {
   /** Only for ClientLoad: the clients that share the requests in flight, and the mean pause after each answer, ms. */
   readonly clients?: number | undefined;
   readonly pauseMs?: number | undefined;
+  /** Only for ClientLoad: measures the pauses of its process from this length on, ms. */
+  readonly stallMs?: number | undefined;
 }
 
 /** An entry that was acknowledged or read, to be compared with what other nodes hold. */
@@ -28,6 +30,8 @@ export interface SampledEntry {
 export interface LoadResult extends WindowResult {
   /** The part of one core that this process, the client, used; null where the load ran inside the node. */
   readonly client_cores: number | null;
+  /** The share of the time in the pauses of {@link Load.stallMs}. */
+  readonly stalled_percent?: number | undefined;
   readonly sample: readonly SampledEntry[];
 }
 

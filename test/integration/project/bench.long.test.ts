@@ -2,7 +2,7 @@ import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 
 import path from 'node:path';
 import { serverPath } from '../../../scripts/bench/peers/installed';
 import { runningProcesses } from '../../../scripts/transcripts/processes';
-import { unless } from '../../support/processes/disturbances';
+import { unless, whyNoTrace } from '../../support/processes/disturbances';
 import { until } from '../../support/until';
 import { BY_TS_NODE, QUICK_START } from '../../support/processes/programs';
 import { StartedProgram, type Ending } from '../../support/processes/StartedProgram';
@@ -130,6 +130,18 @@ describe('npm run bench', () => {
       { measure: 'readers', node: 'leader', readers: 3, rss_mb },
       { measure: 'ratio', of: 'reader at a follower', rounds: 1 },
     ]);
+  });
+
+  unless(whyNoTrace())('measures a program and gets on a slow disk with --slow-disk 20', async () => {
+    const { status, stdout } = await bench(...TINY, ...ONE_NODE_ONCE, '--inflight', '1', '--slow-disk', '20');
+    expect(status).toBe(0);
+    const rows = rowsOf(stdout);
+    expect(rows).toMatchObject([
+      { measure: 'slow disk', call: 'node.log.append', stalled_percent: expect.any(Number) as number },
+      { call: 'get alone', p50_ms: expect.any(Number) as number },
+      { call: 'get while 8 clients append', p50_ms: expect.any(Number) as number },
+    ]);
+    expect(rows[0]?.['p50_ms']).toBeGreaterThanOrEqual(20);
   });
 
   test('measures puts beside idle watches, at the leader and at all nodes, with --watches 3', async () => {

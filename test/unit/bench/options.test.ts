@@ -113,6 +113,8 @@ describe('readOptions', () => {
     ['--readers 1 --mode pipe', /--readers uses the client/],
     ['--readers 1 --failover 1', /--readers uses the client/],
     ['--watches 10001', /--watches must be a whole number from 1 to 10000/],
+    ['--slow-disk 1', /--slow-disk must be a whole number from 2 to 100/],
+    ['--slow-disk 5 --mode pipe', /--slow-disk uses the client/],
     ['--watches 1 --mode pipe', /--watches uses the client/],
     ['--keys 399', /--keys must be a whole number from 400 to/],
     ['--import 1 --mode pipe', /--import uses the client/],
