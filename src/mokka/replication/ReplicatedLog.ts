@@ -186,13 +186,22 @@ export class ReplicatedLog {
 
   /**
    * Whether this node leads, and the limits of {@link LocalLog.hasCapacity} allow another push. Pushes also wait while the
-   * leader prepares for its first put, and while short disks have enough in flight.
+   * leader prepares for its first put, while short disks have enough in flight, and while the disks sync the last flush.
    */
   get hasCapacity(): boolean {
     const { leading, localLog } = this;
     if (leading === null || this.handsOver || !localLog.hasCapacity || leading.pairs.isPreparing)
       return false;
-    return leading.room.allowsInFlight(localLog.uncommittedBytes);
+    return !this.awaitsSync && leading.room.allowsInFlight(localLog.uncommittedBytes);
+  }
+
+  /**
+   * Whether this leader's disk still syncs its last entries, and they are not committed. Further entries could only wait in the
+   * stores, so they go in one flush afterwards. That saves messages. If followers commit first, their disks are free.
+   */
+  private get awaitsSync(): boolean {
+    const { savedIndex, commitIndex, writtenIndex } = this.localLog;
+    return savedIndex < writtenIndex && commitIndex < writtenIndex;
   }
 
   /**

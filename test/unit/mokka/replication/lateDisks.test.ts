@@ -64,6 +64,19 @@ const answersOf = (bus: LogBus, name: string): number[] =>
     from === name && message.type === 'appended' && message.success ? [message.matchIndex] : [],
   );
 
+test.each(['its disk has them', 'its followers have committed them'])(
+  'a leader whose last entries are being synced takes pushes again when %s',
+  (when) => {
+    const { bus, stores } = clusterOf('a');
+    bus.propose('a', 1);
+    bus.log('a').flush(0);
+    expect(bus.log('a').hasCapacity).toBe(false);
+    if (when === 'its disk has them') storeOf(stores, 'a').report();
+    else bus.settle('a');
+    expect(bus.log('a').hasCapacity).toBe(true);
+  },
+);
+
 test('a leader counts its own entries once they are on its disk', () => {
   const { bus, stores } = clusterOf('a');
   bus.isolate('c');
