@@ -31,6 +31,7 @@ test.each([
   ['trims by age after a leader whose clock was seconds ahead', 2_198_676_908],
   ['checks a new leader whose store has failed unnoticed', 3_100_001_385],
   ['waits for new members whose limits let them copy one entry for each sync', 771_140_143],
+  ['keeps its leader while a follower is cut off, and appends wait for syncs', 50_126],
 ])('a schedule %s', async (_what, seed) => {
   const schedule = { seed, size: null, plant: null, only: null, words: false };
   expect((await runSchedule(schedule)).failure).toBeNull();

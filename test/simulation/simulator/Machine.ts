@@ -42,6 +42,9 @@ const SYNC_TIMES = [1000, 20_000, 300_000, 3_000_000];
 /** Of a disk that reports some appends later than in their calls: see {@link Machine.reportDelays}. */
 export const LATE_REPORT_DELAYS: readonly number[] = [0, 0, 0, 200, 5000, 60_000, 400_000];
 
+/** The same where no election may happen. Other writes of the store that users run wait for its syncs, and so block a leader. */
+export const SHORT_REPORT_DELAYS: readonly number[] = [0, 200, 5000];
+
 /** Where the simulated wall clocks start: a day in 2025, ms since 1970. */
 export const WALL_START = 1_750_000_000_000;
 

@@ -9,7 +9,7 @@ import { ListClients } from './clients/ListClients';
 import { PairClients } from './pairs/PairClients';
 import { playRestored } from './pairs/playRestored';
 import { settlePairs } from './pairs/settlePairs';
-import { LATE_REPORT_DELAYS, WALL_START } from './Machine';
+import { LATE_REPORT_DELAYS, SHORT_REPORT_DELAYS, WALL_START } from './Machine';
 import { DISTANT_PACE, errorsOf, planOf, type SchedulePlan } from './plan';
 import type { Plant } from './Plant';
 import { Random } from '../../support/Random';
@@ -156,7 +156,9 @@ class Schedule {
   private prepare(): void {
     const { plan, cluster, options } = this;
     plan.wallOffsets.forEach((offset, node) => (cluster.machine(node).wallOffset += offset));
-    for (const machine of cluster.machines) machine.reportDelays = LATE_REPORT_DELAYS;
+    const isShort = plan.kind === 'isolation' && plan.settings.store !== null;
+    for (const machine of cluster.machines)
+      machine.reportDelays = isShort ? SHORT_REPORT_DELAYS : LATE_REPORT_DELAYS;
     plan.starts.forEach((at, node) => cluster.at(at, () => cluster.start(node)));
     if (plan.settings.rolls) {
       const random = new Random(options.seed, 'uses');
