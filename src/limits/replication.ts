@@ -80,6 +80,9 @@ export const DIVERGENCE_PROBE_MS = 1_000;
 export const READERS_REPORT_MS = 400;
 export const READERS_REPORT_VALID_MS = 1_000;
 
+/** A new key or prefix of readers is reported this long after the last report, ms. With 10,000 of them, a report has 40 KB. */
+export const NEW_FILTERS_REPORT_MS = 50;
+
 /** A flush waits for a group of at most this many pushes. More gain nothing: while one part is synced, the other is sent. */
 export const GROUP_PUSHES_MAX = 16;
 

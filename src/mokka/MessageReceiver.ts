@@ -6,6 +6,7 @@ import type { PushIntake } from './pushes/LeaderPushes';
 import type { LogApi } from './pushes/LogApi';
 import type { ReplicatedLog } from './replication/ReplicatedLog';
 import type { ConfirmedReads } from './requests/ConfirmedReads';
+import type { ReaderReports } from './requests/ReaderReports';
 import type { TrimRequests } from './requests/TrimRequests';
 import type { LagRequests } from './status/LagRequests';
 import type { NodeView } from './status/NodeView';
@@ -16,6 +17,7 @@ interface MessageReceiverParts extends NodeContext {
   readonly intake: PushIntake;
   readonly logApi: LogApi;
   readonly reads: ConfirmedReads;
+  readonly readerReports: ReaderReports;
   readonly trims: TrimRequests;
   readonly memberRequests: MemberRequests;
   readonly lagRequests: LagRequests;
@@ -66,6 +68,9 @@ export class MessageReceiver {
         break;
       case 'inTerm':
         election.roundAnswered(from, message);
+        break;
+      case 'filters':
+        this.parts.readerReports.receive(from, message);
         break;
       case 'askLags':
         if (log.leads) outbox.send(from, { type: 'lags', id: message.id, lags: view.lags });

@@ -104,6 +104,8 @@ export class PacketMaker {
               incarnation: this.incarnation(),
               voter: random.perMille(700),
             };
+      case 11:
+        return { type: 'filters', hashes: Buffer.alloc(4 * random.below(3), random.below(256)) };
       default:
         return {
           type: 'appended',

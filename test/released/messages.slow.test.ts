@@ -286,6 +286,7 @@ const SAMPLES: { readonly [Type in keyof Messages]: Samples<Messages[Type]> } = 
       [{ type: 'confirm', id: 9 }, '93 06 09 c0'],
     ],
   },
+  filters: { 11: [[{ type: 'filters', hashes: Buffer.from('e40c292c', 'hex') }, '92 17 c404 e40c292c']] },
   askTerm: { 11: [[{ type: 'askTerm', term: 7, round: 300 }, '93 15 07 cd012c']] },
   inTerm: {
     11: [

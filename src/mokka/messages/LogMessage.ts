@@ -23,6 +23,7 @@ type RequestMessage =
   | ConfirmedMessage
   | AskTermMessage
   | InTermMessage
+  | FiltersMessage
   | AskLagsMessage
   | LagsMessage
   | TrimMessage
@@ -126,6 +127,15 @@ export interface ReadersMessage {
   readonly type: 'readers';
   readonly term: number;
 }
+
+/** All readers of this follower have a key or a prefix. It wants matching entries at once. Since protocol 11. */
+export interface FiltersMessage {
+  readonly type: 'filters';
+  /** One for each key or prefix, as `requests/filterHashes` makes them. */
+  readonly hashes: Buffer;
+}
+
+export const FILTER_HASH_BYTES = 4;
 
 /** Pushes by a follower's users, forwarded to the leader. */
 export interface ForwardMessage {

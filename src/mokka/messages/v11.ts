@@ -1,16 +1,28 @@
 /**
  * Protocol version 11, the latest. A forwarded push has its serial, and the answer repeats it. A follower reports the space on its
- * disk, and a leader that the copies of a trim do not fit. A read is confirmed without heartbeats.
+ * disk, and a leader that the copies of a trim do not fit. A read is confirmed without heartbeats. A follower reports the
+ * keys and prefixes of its readers.
  */
 import { z } from 'zod';
 import { ProtocolError } from '../../errors';
-import { entryNumber, incarnation, messageCodec, number, type Codecs, type MessageCodec } from './fields';
+import { FOLLOWERS_MAX } from '../../limits';
 import {
+  bytes,
+  entryNumber,
+  incarnation,
+  messageCodec,
+  number,
+  type Codecs,
+  type MessageCodec,
+} from './fields';
+import {
+  FILTER_HASH_BYTES,
   isWholeNumber,
   type AnswersMessage,
   type AppendedMessage,
   type AskTermMessage,
   type ConfirmMessage,
+  type FiltersMessage,
   type ForwardInOrderMessage,
   type ForwardMessage,
   type InTermMessage,
@@ -131,6 +143,19 @@ const inTerm = messageCodec({
   }),
 });
 
+const FILTERS = 23;
+
+const filterHashes = bytes.refine(
+  ({ length }) => length % FILTER_HASH_BYTES === 0 && length <= FILTER_HASH_BYTES * FOLLOWERS_MAX,
+);
+
+const filters = messageCodec({
+  tag: FILTERS,
+  schema: z.tuple([z.literal(FILTERS), filterHashes]),
+  toWire: (message: FiltersMessage) => [FILTERS, message.hashes],
+  fromWire: (wire) => ({ type: 'filters', hashes: wire[1] }),
+});
+
 export const VERSION_11 = {
   ...VERSION_10,
   forward,
@@ -141,4 +166,5 @@ export const VERSION_11 = {
   confirm,
   askTerm,
   inTerm,
+  filters,
 } satisfies Codecs;

@@ -15,6 +15,13 @@ interface Range {
   last: number;
 }
 
+/** The keys and prefixes that have readers. */
+export interface FollowedFilters {
+  /** Rises with each key or prefix that gets its first reader. */
+  readonly additions: number;
+  list(): KeyFilter[];
+}
+
 /** What the index knows of one key or prefix. All its readers share it. */
 export class Matches {
   readerCount = 0;
@@ -61,7 +68,8 @@ export class Matches {
  * The keys and prefixes that readers follow. Each committed log is looked up here once, and wakes only the readers that it matches.
  * Readers skip all other logs without reading them. Without such readers, nothing is looked up.
  */
-export class FilterIndex {
+export class FilterIndex implements FollowedFilters {
+  additions = 0;
   private readonly all = new Set<Matches>();
   private readonly keys = new Map<string, Matches>();
   private readonly prefixes = new PrefixMap<Matches>();
@@ -79,6 +87,10 @@ export class FilterIndex {
     return this.all.size > 0 && this.next <= this.logs.committedLogNumber ? this.next : null;
   }
 
+  list(): KeyFilter[] {
+    return Array.from(this.all, ({ filter }) => filter);
+  }
+
   /** Adds a reader of a filter, until {@link leave} is called with the result. */
   join(filter: KeyFilter): Matches {
     if (this.all.size === 0) this.next = this.logs.committedLogNumber + 1;
@@ -86,7 +98,7 @@ export class FilterIndex {
     const matches = byName.get(name) ?? new Matches(filter, this.next - 1);
     byName.set(name, matches);
     this.all.add(matches);
-    matches.readerCount++;
+    if (matches.readerCount++ === 0) this.additions++;
     return matches;
   }
 

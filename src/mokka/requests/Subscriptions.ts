@@ -7,7 +7,7 @@ import { DecodedEntries } from '../../entry/DecodedEntries';
 import type { Entry, LogEntry } from '../../entry/Entry';
 import { badArgument } from '../pushes/checkPush';
 import { checkIndex, checkObject } from './checkRead';
-import { FilterIndex, type Matches } from './FilterIndex';
+import { FilterIndex, type FollowedFilters, type Matches } from './FilterIndex';
 import { FollowedPages, type FollowedLogs } from './FollowedPages';
 import { keyFilterOf } from './keyFilter';
 import { WaitingReaders, type WaitingReader } from './WaitingReaders';
@@ -86,6 +86,8 @@ export class Subscriptions {
   private lookups = 0;
   private floor = 0;
   private subscribers = 0;
+  /** Running readers with a key or a prefix. */
+  private filtered = 0;
   private lastTurn = Promise.resolve();
 
   constructor(logs: FollowedLogs) {
@@ -96,6 +98,11 @@ export class Subscriptions {
   /** How many there are. */
   get count(): number {
     return this.subscribers;
+  }
+
+  /** The keys and prefixes of the running readers; null unless there are such readers, and no others. */
+  get filters(): FollowedFilters | null {
+    return this.filtered > 0 && this.filtered === this.running.size ? this.index : null;
   }
 
   /** See {@link FilterIndex.pendingFrom}. A trim of such logs would end readers that have missed nothing. */
@@ -212,6 +219,7 @@ export class Subscriptions {
     subscriber.next = from;
     subscriber.matches = matches;
     this.running.add(subscriber);
+    if (matches !== null) this.filtered++;
     const wake = (): void => subscriber.wake();
     if (signal !== undefined) setMaxListeners(0, signal);
     signal?.addEventListener('abort', wake);
@@ -219,8 +227,10 @@ export class Subscriptions {
       signal?.removeEventListener('abort', wake);
       this.running.delete(subscriber);
       this.round.delete(subscriber);
-      if (matches !== null) this.index.leave(matches);
       release?.();
+      if (matches === null) return;
+      this.filtered--;
+      this.index.leave(matches);
     };
   }
 

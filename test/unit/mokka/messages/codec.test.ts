@@ -148,6 +148,10 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
     id: number,
     votesInTerm: fc.option(entryNumber, { nil: undefined }),
   }),
+  fc.record({
+    type: fc.constant('filters' as const),
+    hashes: fc.nat(9).map((count) => Buffer.alloc(4 * count, 7)),
+  }),
   fc.record({ type: fc.constant('askTerm' as const), term: entryNumber, round: number }),
   fc.record({
     type: fc.constant('inTerm' as const),

@@ -1,0 +1,74 @@
+import { EntryKind } from '../../entry/Entry';
+import { NEW_FILTERS_REPORT_MS, READERS_REPORT_MS, READERS_REPORT_VALID_MS } from '../../limits/replication';
+import type { NodeContext } from '../context';
+import type { FiltersMessage } from '../messages/LogMessage';
+import type { ReplicatedLog } from '../replication/ReplicatedLog';
+import { decodeFilters, encodeFilters, maySelect } from './filterHashes';
+import type { FollowedFilters } from './FilterIndex';
+import type { Subscriptions } from './Subscriptions';
+
+/** The last report of this node's filters. */
+interface SentReport {
+  readonly term: number;
+  /** Monotonic ms. */
+  readonly at: number;
+  /** See {@link FollowedFilters.additions}. */
+  readonly additions: number;
+}
+
+/**
+ * Tells the leader which logs the readers of a follower wait for. A follower with readers gets entries and commitIndex at once, which
+ * costs each put a sync and messages. If all its readers have a key or a prefix, it reports these. Then it counts as a follower with
+ * readers only from a matching log on, and for as long as a report is valid. A lost report delays a log, as for any other follower.
+ */
+export class ReaderReports {
+  private sent: SentReport | null = null;
+  /** On a leader: the last report of each follower, and when it came. */
+  private readonly received = new Map<string, { readonly hashes: Set<number>; readonly at: number }>();
+
+  constructor(
+    private readonly context: Pick<NodeContext, 'clock' | 'outbox'>,
+    private readonly log: Pick<ReplicatedLog, 'term' | 'leader' | 'leading' | 'localLog' | 'reportReaders'>,
+    private readonly readers: Pick<Subscriptions, 'count' | 'filters'>,
+  ) {}
+
+  tick(now: number): void {
+    const { log, readers, received } = this;
+    for (const [peer, { at }] of received) if (now - at > READERS_REPORT_VALID_MS) received.delete(peer);
+    if (readers.count === 0 || log.leader === null) return;
+    const { filters } = readers;
+    // For earlier releases: their leaders know no filters.
+    if (filters === null || !this.context.outbox.supports(log.leader, 'filters')) log.reportReaders(now);
+    else this.reportFilters(log.leader, filters, now);
+  }
+
+  receive(from: string, { hashes }: FiltersMessage): void {
+    if (this.log.leading === null) return;
+    this.received.set(from, { hashes: decodeFilters(hashes), at: this.context.clock.now() });
+  }
+
+  /** On a leader: looks for the followers' filters in the staged entries. Call it before these are sent. */
+  matchStaged(): void {
+    for (const [peer, { hashes }] of this.received)
+      if (this.hasStaged(hashes)) this.log.leading?.hasReaders(peer, this.context.clock.now());
+  }
+
+  private hasStaged(hashes: ReadonlySet<number>): boolean {
+    const { localLog } = this.log;
+    for (let index = localLog.writtenIndex + 1; index <= localLog.lastIndex; index++) {
+      const entry = localLog.entryAt(index);
+      if (entry?.kind === EntryKind.Log && maySelect(hashes, entry)) return true;
+    }
+    return false;
+  }
+
+  private reportFilters(leader: string, filters: FollowedFilters, now: number): void {
+    const { sent } = this;
+    const { term } = this.log;
+    const { additions } = filters;
+    const pause = sent?.additions === additions ? READERS_REPORT_MS : NEW_FILTERS_REPORT_MS;
+    if (sent?.term === term && now - sent.at < pause) return;
+    this.sent = { term, at: now, additions };
+    this.context.outbox.send(leader, { type: 'filters', hashes: encodeFilters(filters.list()) });
+  }
+}

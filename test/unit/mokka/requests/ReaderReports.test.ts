@@ -1,0 +1,71 @@
+import fc from 'fast-check';
+import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
+import { NEW_FILTERS_REPORT_MS, READERS_REPORT_MS } from '../../../../src/limits/replication';
+import { decodeFilters, encodeFilters, maySelect } from '../../../../src/mokka/requests/filterHashes';
+import { ReaderReports } from '../../../../src/mokka/requests/ReaderReports';
+import { ownSeed } from '../../../support/ownSeed';
+import { LogBus } from '../replication/LogBus';
+
+const filterOf = (text: string, isPrefix: boolean) => ({ bytes: Buffer.from(text), isPrefix });
+
+function logOf(key: string): Entry {
+  const payload = encodePayload({ session: '00000000000000aa', nonce: 1 }, key, 'value');
+  return buildEntry({ index: 1, term: 1, logNumber: 1, createdAt: 0 }, payload, null);
+}
+
+describe('the hashes of filters', () => {
+  test('are FNV-1a, which nodes of other releases compute too', () => {
+    const hashes = encodeFilters([filterOf('a', true), filterOf('foobar', true), filterOf('a', false)]);
+    expect(hashes.toString('hex')).toBe('e40c292c' + 'bf9cf968' + '2b233d44');
+  });
+
+  test('select each log of their key or prefix, however long', () => {
+    const text = fc.string({ unit: fc.constantFrom('a', 'é'), minLength: 1, maxLength: 150, size: 'max' });
+    fc.assert(
+      fc.property(text, text, (start, rest) => {
+        const ofPrefix = decodeFilters(encodeFilters([filterOf(start, true)]));
+        const ofKey = decodeFilters(encodeFilters([filterOf(start, false)]));
+        return (
+          [start, start + rest].every((key) => maySelect(ofPrefix, logOf(key))) &&
+          maySelect(ofKey, logOf(start))
+        );
+      }),
+      { seed: ownSeed() },
+    );
+  });
+
+  test.each(['config2', 'confi', 'user/', 'user/17/name'])('do not select the log of %s', (key) => {
+    const hashes = decodeFilters(encodeFilters([filterOf('config', false), filterOf('user/1/', true)]));
+    expect(maySelect(hashes, logOf(key))).toBe(false);
+  });
+});
+
+describe('a follower whose readers all have filters', () => {
+  function follower(knowsFilters: boolean) {
+    const bus = new LogBus(['a', 'b', 'c']);
+    bus.elect('a', 1);
+    const sent: string[] = [];
+    const outbox = { send: (to: string) => sent.push(`${to} ${bus.now}`), supports: () => knowsFilters };
+    const filters = { additions: 1, list: () => [filterOf('rare', false)] };
+    const reports = new ReaderReports({ clock: performance, outbox }, bus.log('c'), { count: 1, filters });
+    const tickAfter = (ms: number): void => reports.tick((bus.now += ms));
+    return { bus, sent, filters, tickAfter };
+  }
+
+  test('reports them once in each period, sooner after a new one, and at once to a new leader', () => {
+    const { bus, sent, filters, tickAfter } = follower(true);
+    for (const ms of [0, READERS_REPORT_MS - 1, 1]) tickAfter(ms);
+    filters.additions++;
+    for (const ms of [NEW_FILTERS_REPORT_MS - 1, 1]) tickAfter(ms);
+    bus.elect('b', 2);
+    tickAfter(0);
+    const last = READERS_REPORT_MS + NEW_FILTERS_REPORT_MS;
+    expect(sent).toEqual(['a 0', `a ${READERS_REPORT_MS}`, `a ${last}`, `b ${last}`]);
+  });
+
+  test('reports only that it has readers to a leader of an earlier release', () => {
+    const { bus, sent, tickAfter } = follower(false);
+    tickAfter(0);
+    expect([sent, bus.sent.at(-1)?.message.type]).toEqual([[], 'readers']);
+  });
+});
