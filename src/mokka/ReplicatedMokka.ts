@@ -39,6 +39,7 @@ import { LogApi } from './pushes/LogApi';
 import { ReplicatedLog } from './replication/ReplicatedLog';
 import { ConfirmedReads } from './requests/ConfirmedReads';
 import { NodeReads } from './requests/NodeReads';
+import { ReaderReports } from './requests/ReaderReports';
 import { RequestGate } from './requests/RequestGate';
 import { TrimRequests } from './requests/TrimRequests';
 import { Retention } from './Retention';
@@ -100,6 +101,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly clockJumps: ClockJumps;
   private readonly lagRequests: LagRequests;
   private readonly nodeReads: NodeReads;
+  private readonly readerReports: ReaderReports;
   private readonly trims: TrimRequests;
   private readonly receiver: MessageReceiver;
   /** The parts that get each tick, in this order. */
@@ -168,7 +170,12 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const handover = (this.handover = this.newHandover());
     const trims = (this.trims = new TrimRequests(context, log, gate));
     const memberRequests = (this.memberRequests = this.newMemberRequests(context));
-    const requests = { logApi, reads, lagRequests, trims, memberRequests };
+    const readerReports = (this.readerReports = new ReaderReports(
+      context,
+      log,
+      this.nodeReads.subscriptions,
+    ));
+    const requests = { logApi, reads, lagRequests, trims, memberRequests, readerReports };
     this.receiver = new MessageReceiver({ ...context, ...requests, log, election, intake, view });
 
     const { retain } = settings;
@@ -330,7 +337,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     super.onTick(now);
     for (const part of this.timed) part.tick(now);
     this.nodeReads.subscriptions.trimmedTo(this.nodeReads.floor.logNumber);
-    if (this.nodeReads.subscriptions.count > 0) this.replicatedLog.reportReaders(now);
+    this.readerReports.tick(now);
     if (this.replicatedLog.sharedIndex !== null) this.nodeReads.subscriptions.readAgain();
     // In a step of its own: a heartbeat of this one would leave only after the write.
     if (this.replicatedLog.isCommitIndexDue(now))
@@ -592,6 +599,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.intake.step(performance.now());
     logApi.forward();
     if (replicatedLog.searchesKeys) this.keySearches.schedule();
+    this.readerReports.matchStaged();
     if (replicatedLog.needsFlush) replicatedLog.flush(performance.now());
     leaderAnswers.send();
     this.nodeTicks.wake();

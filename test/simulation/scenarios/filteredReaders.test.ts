@@ -1,0 +1,49 @@
+import type { KeyOptions } from '../../../src/api';
+import { READERS_REPORT_VALID_MS } from '../../../src/limits/replication';
+import { story, type Scenario } from './Scenario';
+
+/** Begins a reader of new logs at each follower, and waits until the leader knows of them. */
+function followAtFollowers(it: Scenario, keys: KeyOptions): void {
+  for (const node of it.followers())
+    it.cluster
+      .processAt(node)
+      ?.mokka.storedLogs.follow({ from: 1000, ...keys })
+      .next()
+      // It ends with its node.
+      .catch(() => null);
+  it.wait(200);
+}
+
+/** How many followers the leader tells at once that a put is committed. */
+function commitMessagesOf(it: Scenario, key: string): number {
+  const told = new Set<number>();
+  it.intercept((_from, to, words) => {
+    if (words.startsWith('commit ')) told.add(to);
+    return null;
+  });
+  it.expectAnswered(it.beginPut(it.leader(), key));
+  it.wait(100);
+  return told.size;
+}
+
+test.each([{ key: 'user/1/name' }, { keyPrefix: 'user/1/' }])(
+  'followers whose readers have %j are served at once only for a matching put, and a while after it',
+  (keys) =>
+    story(3, (it) => {
+      it.expectAnswered(it.beginPut(it.leader(), 'first'));
+      followAtFollowers(it, keys);
+      expect(commitMessagesOf(it, 'user/17/name')).toBe(0);
+      expect(commitMessagesOf(it, 'user/1/name')).toBe(2);
+      it.wait(READERS_REPORT_VALID_MS);
+      expect(commitMessagesOf(it, 'user/17/name')).toBe(0);
+      expect(commitMessagesOf(it, 'user/1/name')).toBe(2);
+    }),
+);
+
+test('followers that also have a reader of all logs are served at once for every put', () =>
+  story(3, (it) => {
+    it.expectAnswered(it.beginPut(it.leader(), 'first'));
+    followAtFollowers(it, { key: 'rare' });
+    followAtFollowers(it, {});
+    expect(commitMessagesOf(it, 'other')).toBe(2);
+  }));
