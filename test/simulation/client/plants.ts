@@ -67,7 +67,7 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
   {
     name: 'match-forgotten',
     story: 'A reader that a log of its key has woken skips that log too.',
-    rule: 'Every log',
+    rule: 'In time',
     plant: () =>
       wrap(FilterIndex.prototype, 'skip', (_skip, index, _matches, from) => Math.max(from, index['next'])),
   },
