@@ -33,10 +33,11 @@ export class SyncThread {
       isReady: sharedNumber(),
       results: port2,
     };
+    this.worker = startThread(SYNC_LOOP, this.data, (error) => this.failed(error), [port2]);
+    this.worker.on('exit', () => this.failed(new Error('the thread for syncs has ended')));
     this.results = port1;
     this.results.on('message', (result: SyncResult) => this.endInTurn(this.errorIn(result)));
     this.results.unref();
-    this.worker = startThread(SYNC_LOOP, this.data, (error) => this.failed(error), [port2]);
   }
 
   /** Whether it takes a sync. It needs some ms to start, and may never. */

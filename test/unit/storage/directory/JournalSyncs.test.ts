@@ -107,6 +107,11 @@ describe('a thread for syncs', () => {
     expect(reports).toEqual(['ok', 'failed']);
   });
 
+  test('takes no more syncs when its program has ended it', async () => {
+    await thread['worker'].terminate();
+    expect(thread.isReady).toBe(false);
+  });
+
   test('reports a sync that runs at its close, and then ends', async () => {
     const exit = new Promise((resolve) => thread['worker'].once('exit', resolve));
     const result = ended(file);
