@@ -114,7 +114,9 @@ tracing('a leader whose sync hangs on another thread commits without it, steps d
   const victim = await cluster.leader();
   await moveSyncsToThread(victim);
   const others = cluster.running.filter((node) => node !== victim);
-  stopping.push(await injectInto(victim.pid, HANGS));
+  const release = await injectInto(victim.pid, HANGS);
+  // After SIGTERM, strace would wait for the dead main thread, and never release the one that it delays.
+  stopping.push(() => release('SIGKILL'));
   const { index } = await victim.addLog('hung', 'line');
   await record(victim, 'leader_disk_hangs');
   await record(victim, 'disk_hangs');

@@ -61,12 +61,12 @@ export function fillUp(file: string): void {
  * Injects into a process's system calls what strace's `inject` names, until the returned function is called; resolves
  * once it does.
  */
-export async function injectInto(pid: number, injection: string): Promise<() => void> {
+export async function injectInto(pid: number, injection: string): Promise<(signal?: NodeJS.Signals) => void> {
   const command = ['strace', '-f', '-o', '/dev/null', '-p', String(pid), '-e', `inject=${injection}`];
   const tracer = new StartedProgram(command);
   const hasAttached = (): true | undefined => (/ attached/.test(tracer.stderr) ? true : undefined);
   await until(ATTACHED_WITHIN_MS, 'strace has attached', hasAttached);
-  return () => tracer.child.kill('SIGTERM');
+  return (signal = 'SIGTERM') => tracer.child.kill(signal);
 }
 
 /** A command that runs a program and delays each of its syncs by `ms`, from the first one on. */
