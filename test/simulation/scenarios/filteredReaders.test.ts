@@ -1,13 +1,13 @@
-import type { KeyOptions } from '../../../src/api';
+import type { PageFollowOptions } from '../../../src/api';
 import { READERS_REPORT_VALID_MS } from '../../../src/limits/replication';
 import { story, type Scenario } from './Scenario';
 
-/** Begins a reader of new logs at each follower, and waits until the leader knows of them. */
-function followAtFollowers(it: Scenario, keys: KeyOptions): void {
+/** Begins a reader at each follower, by default far ahead, and waits until the leader knows of them. */
+function followAtFollowers(it: Scenario, options: PageFollowOptions): void {
   for (const node of it.followers())
     it.cluster
       .processAt(node)
-      ?.mokka.storedLogs.follow({ from: 1000, ...keys })
+      ?.mokka.storedLogs.follow({ from: 1000, ...options })
       .next()
       // It ends with its node.
       .catch(() => null);
@@ -46,4 +46,14 @@ test('followers that also have a reader of all logs are served at once for every
     followAtFollowers(it, { key: 'rare' });
     followAtFollowers(it, {});
     expect(commitMessagesOf(it, 'other')).toBe(2);
+  }));
+
+test('followers whose readers are quiet get the logs that are trimmed at once, so no reader is overtaken', () =>
+  story(3, (it) => {
+    const positions: number[] = [];
+    followAtFollowers(it, { key: 'rare', from: 1, onSkip: (next) => positions.push(next) });
+    for (let count = 0; count < 5; count++) it.push(it.leader());
+    it.trim(it.leader(), 5);
+    it.wait(200);
+    expect(positions).toEqual([6, 6]);
   }));
