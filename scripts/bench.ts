@@ -68,27 +68,28 @@ async function measure(options: BenchOptions, life: RunLife, progress: ProgressL
 }
 
 async function runMeasures(run: Run): Promise<void> {
-  const { get, failover, catchUp, restart, readers, grow, http, peers, mode } = run.options;
-  const { keys, import: lines, outbox, embedded, kv, watches, slowDisk } = run.options;
-  if (kv) await measurePairs(run);
-  if (watches > 0) await measureWatches(run);
-  if (slowDisk > 0) await measureSlowDisk(run);
-  if (embedded) await measureEmbedded(run);
-  if (keys > 0) await measureKeys(run);
-  if (lines > 0) await measureTransfer(run);
-  if (outbox > 0) await measureOutbox(run);
-  if (http) await measureHttp(run);
-  if (readers > 0) await measureReaders(run);
-  if (grow) await measureGrow(run);
-  if (failover > 0) {
-    await measureFailover(run);
-    if (peers) await compareFailover(run);
-  }
-  if (catchUp > 0) await measureCatchUp(run);
-  if (restart > 0) await measureRestart(run);
-  if (failover > 0) await measureClientPauses(run);
-  const counts = [failover, catchUp, restart, readers, keys, lines, outbox, watches, slowDisk];
-  const others = [embedded, http, grow, kv, ...counts].some(Boolean);
+  const { options } = run;
+  const { get, failover, peers, mode } = options;
+  const measures: readonly [option: number | boolean, measure: (run: Run) => Promise<void>][] = [
+    [options.kv, measurePairs],
+    [options.watches, measureWatches],
+    [options.slowDisk, measureSlowDisk],
+    [options.embedded, measureEmbedded],
+    [options.keys, measureKeys],
+    [options.import, measureTransfer],
+    [options.outbox, measureOutbox],
+    [options.http, measureHttp],
+    [options.readers, measureReaders],
+    [options.grow, measureGrow],
+    [failover, measureFailover],
+    [peers && failover, compareFailover],
+    [options.catchUp, measureCatchUp],
+    [options.restart, measureRestart],
+    [failover, measureClientPauses],
+  ];
+  const named = measures.filter(([option]) => Boolean(option));
+  for (const [, measureNamed] of named) await measureNamed(run);
+  const others = named.length > 0;
   if (peers && !others) await comparePeers(run);
   else if (mode === 'client' && !others) await compareClients(run);
   else if (get || !others) await measureLoads(run);
