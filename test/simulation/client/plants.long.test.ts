@@ -14,6 +14,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'node-stays-busy': 320,
   'cut-node-keeps-streams': 40,
   'quiet-stream-ended': 6,
+  'quiet-reader-stays-behind': 216,
   'long-body-is-late': 9,
   'reread-drops-deletions': 11,
   'get-joins-sent-batch': 18,

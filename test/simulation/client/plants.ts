@@ -9,6 +9,7 @@ import { LogStream } from '../../../src/client/reads/LogStream';
 import { HttpRequest } from '../../../src/client/transports/HttpRequest';
 import { KeepAlives } from '../../../src/http/answers/KeepAlives';
 import { FilterIndex } from '../../../src/mokka/requests/FilterIndex';
+import { Subscriptions } from '../../../src/mokka/requests/Subscriptions';
 import { plantField } from '../plants/inside';
 import { wrap, type Undo } from './wrap';
 
@@ -101,9 +102,18 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
   },
   {
     name: 'quiet-reader-stays-behind',
-    story: 'A reader that no log wakes keeps its old position, so a trim overtakes it.',
+    story: 'A reader that no log wakes keeps its old position, and reads from there after a trim.',
     rule: 'No end',
-    plant: () => wrap(FilterIndex.prototype, 'skip', (_skip, _index, _matches, from) => from),
+    plant: () => {
+      const undos = [
+        wrap(FilterIndex.prototype, 'skip', (_skip, _index, _matches, from) => from),
+        wrap(Subscriptions.prototype, 'trimmedTo', (trimmedTo, subscriptions, floor) => {
+          if (floor !== subscriptions['floor']) subscriptions.readAgain();
+          trimmedTo(floor);
+        }),
+      ];
+      return () => undos.forEach((undo) => undo());
+    },
   },
   {
     name: 'long-body-is-late',
