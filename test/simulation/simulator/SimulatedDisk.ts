@@ -382,14 +382,14 @@ export class SimulatedDisk implements LogStore {
   private reported(append: Unreported, failure: StartError | null): void {
     if (this.unreported.shift() !== append)
       this.health.violated('a store does not report its appends in the order of their calls');
-    if (failure === null) this.certain = Math.max(this.certain, this.journal.indexOf(append.write) + 1);
+    if (failure === null) this.acknowledged(append.write);
   }
 
-  /** The call of a write that is not reported has returned. So it is on disk, with all earlier ones. */
-  private returned({ kind }: DiskWrite): void {
-    if (this.durable?.isSyncing === true)
-      this.health.violated(`a write (${kind}) returns while an earlier append is not on disk`);
-    this.certain = this.journal.length;
+  /** The store says that a write is on disk, with all earlier ones. So only a later one may have a sync that runs. */
+  private acknowledged(write: DiskWrite): void {
+    if (write === this.journal.at(-1) && this.durable?.isSyncing === true)
+      this.health.violated(`a store acknowledges its last write (${write.kind}) while its journal syncs`);
+    this.certain = Math.max(this.certain, this.journal.indexOf(write) + 1);
   }
 
   private progressed(takes: number): void {
@@ -448,7 +448,7 @@ export class SimulatedDisk implements LogStore {
       else if (fails) throw new StartError('STORE_FAILED', 'a simulated write failed');
       applyWrite(this.store, write);
       this.logBytes = null;
-      if (!isReported) this.returned(write);
+      if (!isReported) this.acknowledged(write);
     } catch (thrown) {
       this.failed ??= write;
       throw thrown;
