@@ -16,10 +16,9 @@ export function lateSaveOfReplaced(it: Scenario): boolean {
   it.intercept((from, to, words) =>
     from === leader && to === other && words.startsWith('append') ? [] : null,
   );
-  for (let count = 0; count < 5; count++) {
-    it.beginPush(leader);
-    it.wait(5);
-  }
+  // In one flush, because later pushes would wait for the leader's disk.
+  for (let count = 0; count < 5; count++) it.beginPush(leader);
+  it.wait(25);
   it.cut([late]);
   // Its own disk has not reported them either, so that they may be gone.
   it.crash(leader);
