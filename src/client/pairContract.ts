@@ -60,5 +60,5 @@ export interface Pairs<Value = string> {
    * Yields each present pair, then `ready`, then each change. If a trim overtakes it, it yields the differences, and `ready` again.
    * It ends as `follow` does, and fails with POSITION_FOREIGN after a restore.
    */
-  watch(options?: WatchOptions): AsyncGenerator<PairChange<Value>, void, undefined>;
+  watch(options?: RequestOptions | WatchOptions): AsyncGenerator<PairChange<Value>, void, undefined>;
 }

@@ -3,7 +3,6 @@ import { PrefixMap } from '../../collections/PrefixMap';
 import { KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
 import { LOOKUP_STEP_BYTES_MAX, LOOKUP_STEP_ENTRIES_MAX, MATCHED_RANGES_MAX } from '../../limits';
-import { FlushTurn } from '../FlushTurn';
 import { nameOf } from '../pairs/PairIndex';
 import type { FollowedLogs } from './FollowedPages';
 import type { KeyFilter } from './keyFilter';
@@ -74,7 +73,7 @@ export class FilterIndex implements FollowedFilters {
   private readonly keys = new Map<string, Matches>();
   private readonly prefixes = new PrefixMap<Matches>();
   private next = 1;
-  private readonly steps = new FlushTurn(() => this.step());
+  private isStepDue = false;
 
   /** @param onStep called with the count of logs that a step has looked up */
   constructor(
@@ -122,7 +121,16 @@ export class FilterIndex implements FollowedFilters {
     for (const entry of entries) this.lookUp(entry);
     if (entries.length === 0) this.giveUp();
     this.onStep(entries.length);
-    if (this.pendingFrom !== null) this.steps.schedule();
+    if (this.pendingFrom !== null) this.scheduleStep();
+  }
+
+  private scheduleStep(): void {
+    if (this.isStepDue) return;
+    this.isStepDue = true;
+    setImmediate(() => {
+      this.isStepDue = false;
+      this.step();
+    });
   }
 
   /** Returns none if they cannot be read. */

@@ -46,7 +46,11 @@ test('a trim waits for logs that are still looked up, and does not end a quiet r
   const joins = jest.spyOn(FilterIndex.prototype, 'join');
   const stream = node.log.follow({ key: 'rare' });
   const first = stream.next();
-  const index = await until(60_000, 'the reader waits', () => joins.mock.contexts[0]);
+  const index = await until(
+    60_000,
+    'the reader waits',
+    () => joins.mock.contexts[0] as FilterIndex | undefined,
+  );
   // Only a tick takes a step now, and only once all is committed. Each log needs a step.
   const step = index.step.bind(index);
   jest.spyOn(FilterIndex.prototype, 'step').mockReturnValue();

@@ -178,7 +178,7 @@ describe('a quiet reader', () => {
     ]) {
       node.commit(others(2));
       await node.settled();
-      await cause();
+      await Promise.resolve(cause());
       positions.push(reader.position);
     }
     expect([positions, reader.error]).toEqual([[3, 5, 7], null]);
