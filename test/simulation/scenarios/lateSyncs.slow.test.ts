@@ -50,6 +50,19 @@ test('a read is answered before the syncs of an earlier push have ended', () =>
     DURABLE,
   ));
 
+test('a node measures a write until the end of its sync', () =>
+  story(
+    1,
+    (it) => {
+      syncLate(it, 900);
+      const totalMs = (): number => it.cluster.processAt(0)?.mokka.vitals().writes.totalMs ?? NaN;
+      const before = totalMs();
+      it.push(0);
+      expect(totalMs() - before).toBeGreaterThanOrEqual(900);
+    },
+    DURABLE,
+  ));
+
 test('a follower whose sync hangs causes no election, and catches up afterwards', () =>
   story(
     3,

@@ -59,3 +59,10 @@ test('an append that the store reports after its call is late until then, and no
   append.mock.calls[0]?.[2]?.(null);
   expect([kinds, told.mock.calls.length]).toEqual([['append', 'late', 'told'], 2]);
 });
+
+test('a late append that a store reports twice is counted once', () => {
+  const append = jest.spyOn(store, 'append').mockImplementation(() => undefined);
+  observed(store).append([], 0, () => undefined);
+  for (let count = 0; count < 2; count++) append.mock.calls[0]?.[2]?.(null);
+  expect(kinds).toEqual(['append', 'late', 'told']);
+});

@@ -56,6 +56,14 @@ test('saveCommitIndex does not wait for a slow disk, and seals only after its re
   expect([append.mock.lastCall, seal.mock.calls.length]).toEqual([[[], 4], 2]);
 });
 
+test('saveAll saves the staged entries too', () => {
+  const store = votingStore();
+  const log = filled(3, 3, store);
+  stage(log);
+  log.saveAll();
+  expect([store.last?.index, store.commitIndex]).toEqual([4, 3]);
+});
+
 test('saveCommitIndex seals the last write, whether or not more is to be saved', () => {
   const store = votingStore();
   const log = filled(3, 3, store);

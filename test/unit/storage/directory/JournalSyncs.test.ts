@@ -112,6 +112,24 @@ describe('a thread for syncs', () => {
     expect(thread.isReady).toBe(false);
   });
 
+  test('fails a sync that runs when the thread dies', async () => {
+    // The thread does not see the request, so it cannot end the sync first.
+    jest.spyOn(Atomics, 'add').mockReturnValueOnce(0 as never);
+    const result = jest.fn();
+    thread.sync(file, result);
+    await thread['worker'].terminate();
+    expect(result.mock.calls).toEqual([[new Error('the thread for syncs has ended')]]);
+  });
+
+  test('keeps the process alive only during a sync', async () => {
+    const port = thread['results'] as unknown as { hasRef(): boolean };
+    const before = port.hasRef();
+    const result = ended(file);
+    const during = port.hasRef();
+    await result;
+    expect([before, during, port.hasRef()]).toEqual([false, true, false]);
+  });
+
   test('reports a sync that runs at its close, and then ends', async () => {
     const exit = new Promise((resolve) => thread['worker'].once('exit', resolve));
     const result = ended(file);

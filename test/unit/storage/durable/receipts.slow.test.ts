@@ -207,6 +207,18 @@ test('on a full disk a trim still frees space, and its receipts are written when
   expectReceipts(openOn(disk.copy(), LIMITS));
 });
 
+test('receipts that found no room are written under steady appends, without a seal', () => {
+  const disk = FILLED.copy();
+  const store = openOn(disk, LIMITS);
+  disk.isFull = () => true;
+  store.trimTo(at(30));
+  disk.endLater();
+  disk.isFull = () => false;
+  for (const entry of buildLog(logs(2, 1, 700), store.last)) store.append([entry], entry.index);
+  disk.endLater();
+  expectReceipts(openOn(disk.copy(), LIMITS));
+});
+
 test('writing receipts late does not stop the removal of segments that were trimmed on a full disk', () => {
   const disk = FILLED.copy();
   const store = openOn(disk, LIMITS);

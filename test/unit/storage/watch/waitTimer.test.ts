@@ -54,3 +54,8 @@ test('the time of a late append stands still while something else blocks the mai
   isMainThreadFree = false;
   expect(poll(1000)).toBe(0);
 });
+
+test('the main thread is not woken while no append is late', () => {
+  poll(5);
+  expect(counts.answers[0]).toBe(0);
+});
