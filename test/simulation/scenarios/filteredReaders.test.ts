@@ -1,6 +1,9 @@
 import type { PageFollowOptions } from '../../../src/api';
 import { READERS_REPORT_VALID_MS } from '../../../src/limits/replication';
+import { FilterIndex } from '../../../src/mokka/requests/FilterIndex';
 import { story, type Scenario } from './Scenario';
+
+afterEach(() => jest.restoreAllMocks());
 
 /** Begins a reader at each follower, by default far ahead, and waits until the leader knows of them. */
 function followAtFollowers(it: Scenario, options: PageFollowOptions): void {
@@ -56,4 +59,21 @@ test('followers whose readers are quiet get the logs that are trimmed at once, s
     it.trim(it.leader(), 5);
     it.wait(200);
     expect(positions).toEqual([6, 6]);
+  }));
+
+test('a node trims no log that it has yet to look up for its readers', () =>
+  story(3, (it) => {
+    const floors: number[] = [];
+    followAtFollowers(it, { key: 'rare', from: 1, onTrim: (floor) => floors.push(floor) });
+    it.pushMany(it.leader(), 2);
+    it.wait(200);
+    const step = jest.spyOn(FilterIndex.prototype, 'step').mockReturnValue();
+    it.pushMany(it.leader(), 3);
+    it.trim(it.leader(), 5);
+    it.wait(1000);
+    expect(floors).not.toContain(5);
+    step.mockRestore();
+    it.push(it.leader());
+    it.wait(1000);
+    expect(floors.slice(-2)).toEqual([5, 5]);
   }));

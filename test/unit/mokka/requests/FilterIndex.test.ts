@@ -3,7 +3,13 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { PageFollowOptions, StoredPages } from '../../../../src/api';
 import { buildEntry, encodePayload, hasKey, type Entry } from '../../../../src/entry/Entry';
 import { RequestError, TrimmedError } from '../../../../src/errors';
-import { LOOKUP_STEP_ENTRIES_MAX, LOOKUPS_A_POSITION, MATCHED_RANGES_MAX } from '../../../../src/limits';
+import {
+  LOOKUP_STEP_BYTES_MAX,
+  LOOKUP_STEP_ENTRIES_MAX,
+  LOOKUPS_A_POSITION,
+  MATCHED_RANGES_MAX,
+} from '../../../../src/limits';
+import { Matches } from '../../../../src/mokka/requests/FilterIndex';
 import type { FollowedLogs } from '../../../../src/mokka/requests/FollowedPages';
 import type { Selected } from '../../../../src/mokka/requests/keyFilter';
 import { Subscriptions } from '../../../../src/mokka/requests/Subscriptions';
@@ -152,6 +158,22 @@ describe('the work of commits', () => {
     expect(node.readLogs).toBe(node.keys.length + 1);
   });
 
+  test('goes on with one step in a turn, however many commits have left logs to look up', async () => {
+    const node = new ModelNode(1);
+    await idleReaders(node, 1);
+    for (let count = 0; count < 3; count++) node.commit(others(5));
+    await nextTurn();
+    expect(node.reads).toBe(3 + 1);
+  });
+
+  test('is limited in bytes too, since logs may be long', async () => {
+    const node = new ModelNode();
+    await idleReaders(node, 1);
+    const readFrom = jest.spyOn(node, 'readFrom');
+    node.commit(['other']);
+    expect(readFrom.mock.calls).toEqual([[1, LOOKUP_STEP_BYTES_MAX, LOOKUP_STEP_ENTRIES_MAX]]);
+  });
+
   test('is one read each again after all readers had a match, although logs come in every turn', async () => {
     const node = new ModelNode(20);
     const readers = await idleReaders(node, 300);
@@ -164,6 +186,25 @@ describe('the work of commits', () => {
     expect(readers.map(({ got }) => got)).toEqual(readers.map((_, user) => [user + 1]));
     expect(node.reads).toBe(10);
   });
+});
+
+test('the matches of a filter are kept in few ranges, of which the oldest covers all earlier matches', () => {
+  const matches = new Matches({ bytes: Buffer.from('rare'), isPrefix: false }, 0);
+  for (let count = 1; count <= MATCHED_RANGES_MAX + 1; count++) matches.add(10 * count, 10 * count);
+  expect([10, 11, 21].map((from) => matches.firstFrom(from))).toEqual([10, 11, 30]);
+});
+
+test('the filters to report are those of the running readers, and none while one reads all logs', async () => {
+  const node = new ModelNode();
+  const readers = [{ key: 'a' }, { key: 'a' }, { keyPrefix: 'b' }, {}].map((keys) => new Reader(node, keys));
+  const reported = [];
+  for (const { pages } of readers.reverse()) {
+    const { filters } = node.subscriptions;
+    reported.push(filters && [filters.additions, ...filters.list().map(({ bytes }) => String(bytes))]);
+    await pages.return();
+  }
+  expect(reported).toEqual([null, [2, 'a', 'b'], [2, 'a'], [2, 'a']]);
+  expect(node.subscriptions.filters).toBeNull();
 });
 
 describe('a quiet reader', () => {
@@ -182,6 +223,27 @@ describe('a quiet reader', () => {
       positions.push(reader.position);
     }
     expect([positions, reader.error]).toEqual([[3, 5, 7], null]);
+  });
+
+  test('gets its position in turn with the others, one for each 100 logs', async () => {
+    const node = new ModelNode();
+    const readers = await idleReaders(node, 3);
+    node.commit(others(100));
+    await readers[1]?.pages.return();
+    node.commit(others(100));
+    node.commit(others(100));
+    expect(readers.map(({ position }) => position)).toEqual([301, 101, 201]);
+  });
+
+  test('that is ahead of the log gets its match, although another reader of its key was woken before', async () => {
+    const node = new ModelNode();
+    const [first, ahead] = [new Reader(node, { key: 'rare' }), new Reader(node, { key: 'rare', from: 2 })];
+    await node.settled();
+    node.commit(['rare']);
+    await first.pages.return();
+    node.commit(['rare']);
+    await node.settled();
+    expect(ahead.got).toEqual([2]);
   });
 
   test('gets a burst of more matches than the index keeps, long after its position was trimmed', async () => {

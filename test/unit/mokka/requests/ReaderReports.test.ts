@@ -1,6 +1,10 @@
 import fc from 'fast-check';
 import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
-import { NEW_FILTERS_REPORT_MS, READERS_REPORT_MS } from '../../../../src/limits/replication';
+import {
+  NEW_FILTERS_REPORT_MS,
+  READERS_REPORT_MS,
+  READERS_REPORT_VALID_MS,
+} from '../../../../src/limits/replication';
 import { decodeFilters, encodeFilters, maySelect } from '../../../../src/mokka/requests/filterHashes';
 import { ReaderReports } from '../../../../src/mokka/requests/ReaderReports';
 import { ownSeed } from '../../../support/ownSeed';
@@ -17,6 +21,11 @@ describe('the hashes of filters', () => {
   test('are FNV-1a, which nodes of other releases compute too', () => {
     const hashes = encodeFilters([filterOf('a', true), filterOf('foobar', true), filterOf('a', false)]);
     expect(hashes.toString('hex')).toBe('e40c292c' + 'bf9cf968' + '2b233d44');
+  });
+
+  test('cover the first 128 bytes of a key, as those of other releases do', () => {
+    const hashOf = (bytes: number) => encodeFilters([filterOf('a'.repeat(bytes), true)]);
+    expect([127, 129].map((bytes) => hashOf(bytes).equals(hashOf(128)))).toEqual([false, true]);
   });
 
   test('select each log of their key or prefix, however long', () => {
@@ -61,11 +70,37 @@ describe('a follower whose readers all have filters', () => {
     tickAfter(0);
     const last = READERS_REPORT_MS + NEW_FILTERS_REPORT_MS;
     expect(sent).toEqual(['a 0', `a ${READERS_REPORT_MS}`, `a ${last}`, `b ${last}`]);
+    expect(NEW_FILTERS_REPORT_MS).toBeLessThan(READERS_REPORT_MS / 2);
   });
 
   test('reports only that it has readers to a leader of an earlier release', () => {
     const { bus, sent, tickAfter } = follower(false);
     tickAfter(0);
     expect([sent, bus.sent.at(-1)?.message.type]).toEqual([[], 'readers']);
+  });
+});
+
+describe('a leader with the filters of a follower', () => {
+  /** Whether the follower counts as one with readers, when logs of these keys are staged this long after its report. */
+  function hasReaders(keys: readonly string[], afterMs = 0): boolean {
+    const bus = new LogBus(['a', 'b', 'c']);
+    bus.elect('a', 1);
+    const context = { clock: { now: () => bus.now }, outbox: { send: jest.fn(), supports: () => true } };
+    const reports = new ReaderReports(context, bus.log('a'), { count: 0, filters: null });
+    const noted = jest.spyOn(bus.leader('a'), 'hasReaders');
+    reports.receive('c', { type: 'filters', hashes: encodeFilters([filterOf('rare', false)]) });
+    reports.tick((bus.now += afterMs));
+    for (const [nonce, key] of keys.entries()) bus.propose('a', nonce, 'value', null, null, { key });
+    reports.matchStaged();
+    return noted.mock.calls.length > 0;
+  }
+
+  test('finds a matching log anywhere in a flush', () => {
+    expect([hasReaders(['x', 'rare', 'y']), hasReaders(['x', 'y'])]).toEqual([true, false]);
+  });
+
+  test('forgets them when no report renews them', () => {
+    const times = [READERS_REPORT_VALID_MS, READERS_REPORT_VALID_MS + 1];
+    expect(times.map((ms) => hasReaders(['rare'], ms))).toEqual([true, false]);
   });
 });
