@@ -93,6 +93,7 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
  * Waiting users. A follower finds the entry of its user's push in its own log, once it knows that the entry is committed.
  * So the leader sends commitIndex at once to a follower whose user waits, in a `commit` message. Other followers learn it
  * with their next append. A follower that reports live readers waits for every entry: it gets entries and commitIndex at once.
+ * If its readers have keys or prefixes, `ReaderReports` makes that report for it when a new entry matches.
  *
  * The floor. Trimmed entries are never sent again. A follower that lacks some of them gets the floor and the entries
  * after it. Its log then begins at that floor.
