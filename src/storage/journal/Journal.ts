@@ -148,6 +148,14 @@ export class Journal {
     return this.currentFile().hasRoomFor(entries);
   }
 
+  /**
+   * Whether these entries need the next generation, and {@link rotate} would first write and sync a record about spare files. An
+   * empty append does the same.
+   */
+  needsRecordBefore(entries: readonly Entry[]): boolean {
+    return this.hasUnrecordedSpares && !this.hasRoomFor(entries) && this.hasRoomFor([]);
+  }
+
   /** Writes entries and commitIndex to disk. */
   append(entries: readonly Entry[], state: JournalState): void {
     this.currentFile().write('append', entries, state);
@@ -329,7 +337,7 @@ export class Journal {
    * reused or removed.
    */
   private recordSpares(current: JournalFile, state: JournalState): void {
-    if (this.spare.some(({ knownAt }) => current.records <= knownAt)) {
+    if (this.hasUnrecordedSpares) {
       current.writeHardState(state.hardState, state);
       current.sync();
     }
@@ -338,6 +346,11 @@ export class Journal {
       removed?.file.release();
       if (removed !== undefined) this.disk.remove(removed.file.name);
     }
+  }
+
+  private get hasUnrecordedSpares(): boolean {
+    const { records } = this.currentFile();
+    return this.spare.some(({ knownAt }) => records <= knownAt);
   }
 
   private firstSpare(): JournalFile {

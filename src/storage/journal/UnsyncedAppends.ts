@@ -7,15 +7,12 @@ import type { RunningSync } from '../StoreDisk';
 import { UNSYNCED_BYTES_MAX, type StoreLimits } from '../StoreLimits';
 import { entryRoomOf, type Journal, type JournalState } from './Journal';
 
-/** Entries and their commitIndex, which fit into one record. */
-interface Append {
+/** The entries of some appends, which fit into one record, and the commitIndex of the last one. */
+interface Batch {
   readonly entries: readonly Entry[];
   readonly commitIndex: number;
   readonly bytes: number;
-}
-
-/** Appends that share a record, and their number. */
-interface Batch extends Append {
+  /** The number of appends. */
   readonly count: number;
 }
 
@@ -38,7 +35,7 @@ export interface AppendingStore {
  * Methods throw the system's errors.
  */
 export class UnsyncedAppends {
-  private readonly unwritten = new Deque<Append>();
+  private readonly unwritten = new Deque<Batch>();
   /** The record that another thread syncs now. */
   private running: { readonly batch: Batch; readonly sync: RunningSync } | null = null;
   private bytes = 0;
@@ -57,7 +54,7 @@ export class UnsyncedAppends {
   /** Takes entries that fit into one record. Call {@link begin} or {@link finish} next. */
   add(entries: readonly Entry[], commitIndex: number): void {
     const bytes = framedBytes(entries);
-    this.unwritten.push({ entries: [...entries], commitIndex, bytes });
+    this.unwritten.push({ entries: [...entries], commitIndex, bytes, count: 1 });
     this.bytes += bytes;
     this.added++;
   }
@@ -97,12 +94,20 @@ export class UnsyncedAppends {
 
   private writeUntilSyncRuns(): void {
     while (this.running === null && this.unwritten.length > 0) {
-      const batch = this.takeBatch();
+      const batch = this.takeBatchWithoutWait();
       const done = (error: Error | null): void => this.syncEnded(batch, error);
       const sync = this.journal.beginAppend(batch.entries, this.stateFor(batch), done);
       if (sync === null) this.batchSynced(batch);
       else this.running = { batch, sync };
     }
+  }
+
+  /** As {@link takeBatch}, but if the journal would wait for a record of its own first, that record is an empty batch. */
+  private takeBatchWithoutWait(): Batch {
+    const batch = this.takeBatch();
+    if (!this.journal.needsRecordBefore(batch.entries)) return batch;
+    this.unwritten.insert(0, batch);
+    return { entries: [], commitIndex: this.store.makeRoom([]).commitIndex, bytes: 0, count: 0 };
   }
 
   /** Takes the first appends: as many as fit into a record and follow each other. */
@@ -116,7 +121,7 @@ export class UnsyncedAppends {
       for (const entry of next.entries) batch.entries.push(entry);
       batch.commitIndex = next.commitIndex;
       batch.bytes += next.bytes;
-      batch.count++;
+      batch.count += next.count;
     }
     return batch;
   }
@@ -150,10 +155,19 @@ export class UnsyncedAppends {
       this.endSync();
       this.writeUntilSyncRuns();
     });
-    for (let next = this.untold.at(0); next !== undefined; next = this.untold.at(0)) {
-      if (failure === null && next.count > this.synced) return;
-      this.untold.shift();
-      next.told(failure);
+    this.tell(failure);
+  }
+
+  /** Tells the appends that are on disk, or all of them of a failure. A `told` that throws does not keep the others from it. */
+  private tell(failure: StartError | null): void {
+    const isDue = (): boolean => {
+      const next = this.untold.at(0);
+      return next !== undefined && (failure !== null || next.count <= this.synced);
+    };
+    try {
+      while (isDue()) this.untold.shift()?.told(failure);
+    } finally {
+      if (isDue()) this.tell(failure);
     }
   }
 }

@@ -208,3 +208,31 @@ describe('an append waits for the disk', () => {
     expect(() => append(entries.slice(fitting, fitting + 1))).toThrow('I/O error');
   });
 });
+
+test('appends that take a file of the journal each wait for no sync, once it has enough files', () => {
+  open({ ...LIMITS, SEGMENT_SYNC_BYTES: 1000, SEGMENT_WRITE_BYTES: 1000 });
+  const appendLarge = (): void => {
+    append(next(40_000), store.last?.index ?? 0);
+    endSyncs();
+    disk.endLater();
+  };
+  for (let count = 0; count < 5; count++) appendLarge();
+  const changes: string[] = [];
+  disk.beforeChange = (what) => changes.push(what);
+  for (let count = 0; count < 10; count++) appendLarge();
+  expect([changes.filter((what) => what.startsWith('sync journal')), told.length]).toEqual([[], 15]);
+  expect(
+    openOn(
+      disk.crash(() => 0),
+      LIMITS,
+    ).last?.index,
+  ).toBe(15);
+});
+
+test('a told that throws does not keep later appends of its record from being told', () => {
+  append();
+  store.append(next(), 0, fail);
+  append();
+  expect(endSyncs).toThrow('I/O error');
+  expect(told).toEqual([1, 3]);
+});
