@@ -39,6 +39,12 @@ export const SLOW_SYNC_MS = 1;
 export const SLOW_SYNCS_LEAD = 8;
 
 /**
+ * Slow syncs between two tries to start that thread. It fails while the process has no free file descriptors. A try costs as much as
+ * a few syncs.
+ */
+export const THREAD_RETRY_SYNCS = 100;
+
+/**
  * A write to disk that takes longer than this, ms, counts as hanging. Elections wait no longer for it, and the
  * watcher of the disk reports it.
  */

@@ -1,6 +1,6 @@
 import { fdatasyncSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
-import { SLOW_SYNC_MS, SLOW_SYNCS_LEAD } from '../../limits/disk';
+import { SLOW_SYNC_MS, SLOW_SYNCS_LEAD, THREAD_RETRY_SYNCS } from '../../limits/disk';
 import { errorOf } from '../../system/systemErrors';
 import type { RunningSync } from '../StoreDisk';
 import { SyncThread } from './SyncThread';
@@ -15,12 +15,12 @@ export class JournalSyncs {
   private lead = 0;
   private isSlow = false;
   private thread: SyncThread | null = null;
-  /** One try is enough: a process that cannot have a thread would pay for a try at each sync. */
-  private hasTriedThread = false;
+  /** Slow syncs without a thread until the next try to start one. */
+  private syncsUntilTry = 0;
 
   /** See {@link StoreFile.beginSync}. The file must stay open until `done`. */
   begin(descriptor: number, done: (error: Error | null) => void): RunningSync | null {
-    if (this.isSlow && !this.hasTriedThread) this.startThread();
+    if (this.isSlow && this.thread?.hasEnded !== false && this.syncsUntilTry-- === 0) this.startThread();
     if (this.isSlow && this.thread?.isReady === true) return this.thread.sync(descriptor, done);
     const from = performance.now();
     fdatasyncSync(descriptor);
@@ -39,7 +39,7 @@ export class JournalSyncs {
   }
 
   private startThread(): void {
-    this.hasTriedThread = true;
+    this.syncsUntilTry = THREAD_RETRY_SYNCS;
     errorOf(() => (this.thread = new SyncThread((ms) => this.measured(ms))));
   }
 }

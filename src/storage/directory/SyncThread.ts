@@ -18,7 +18,8 @@ export class SyncThread {
   private readonly worker: Worker;
   /** The callback of the running sync; null: none runs. */
   private done: Done | null = null;
-  private isClosed = false;
+  /** Whether it was closed, could not start, or has died. Only this class sets it. */
+  hasEnded = false;
 
   /**
    * @param measured gets the time of each sync, ms
@@ -42,7 +43,7 @@ export class SyncThread {
 
   /** Whether it takes a sync. It needs some ms to start, and may never. */
   get isReady(): boolean {
-    return Atomics.load(this.data.isReady, 0) === 1 && !this.isClosed;
+    return Atomics.load(this.data.isReady, 0) === 1 && !this.hasEnded;
   }
 
   /** See {@link StoreFile.beginSync}. The file must stay open until `done`. */
@@ -58,7 +59,7 @@ export class SyncThread {
 
   /** Ends the thread, after the running sync. */
   close(): void {
-    this.isClosed = true;
+    this.hasEnded = true;
     if (this.done !== null) return;
     this.results.close();
     void this.worker.terminate();
@@ -85,7 +86,7 @@ export class SyncThread {
     invariant(done !== null, () => 'the end of a sync that does not run');
     this.done = null;
     this.results.unref();
-    if (this.isClosed) this.close();
+    if (this.hasEnded) this.close();
     return done;
   }
 

@@ -63,12 +63,19 @@ describe('the syncs of a journal', () => {
     expect(sync(NETWORK_MS, 20)).not.toContain('t');
   });
 
-  test('stay in the call, after one try, in a process that may have no threads', () => {
-    threads.mockImplementation(() => {
-      throw new Error('Access to this API has been restricted');
+  test('stay in the call while no thread can be started, and try that again after a hundred', () => {
+    threads.mockImplementationOnce(() => {
+      throw new Error('EMFILE');
     });
-    expect(sync(NETWORK_MS, 20)).not.toContain('t');
-    expect(threads).toHaveBeenCalledTimes(1);
+    expect(sync(NETWORK_MS, 120)).toBe('c'.repeat(109) + 't'.repeat(11));
+    expect(threads).toHaveBeenCalledTimes(2);
+  });
+
+  test('get a new thread if theirs has ended', () => {
+    sync(NETWORK_MS, 9);
+    syncs['thread']?.close();
+    sync(NETWORK_MS, 200);
+    expect(threads).toHaveBeenCalledTimes(2);
   });
 });
 
