@@ -39,6 +39,7 @@ export class SyncThread {
     this.results = port1;
     this.results.on('message', (result: SyncResult) => this.endInTurn(this.errorIn(result)));
     this.results.unref();
+    process.on('exit', this.awaitEnd);
   }
 
   /** Whether it takes a sync. It needs some ms to start, and may never. */
@@ -61,14 +62,20 @@ export class SyncThread {
   close(): void {
     this.hasEnded = true;
     if (this.done !== null) return;
+    process.off('exit', this.awaitEnd);
     this.results.close();
     void this.worker.terminate();
   }
 
-  private wait(): void {
+  /** A process that exits waits for the running sync anyway. It does so here, while the watcher of the disk can still end it. */
+  private readonly awaitEnd = (): void => {
     const { requested, ended } = this.data;
     for (let count = Atomics.load(ended, 0); count !== requested[0]; count = Atomics.load(ended, 0))
       Atomics.wait(ended, 0, count);
+  };
+
+  private wait(): void {
+    this.awaitEnd();
     const received = receiveMessageOnPort(this.results);
     invariant(received !== undefined, () => 'a wait for a sync that does not run');
     const error = this.errorIn(received.message as SyncResult);

@@ -41,6 +41,15 @@ export function watchedStore(store: LogStore, { node, unwatched }: WatchedStoreO
   };
   const worker = startThread(HANG_LOOP, workerData, unwatched);
   worker.on('message', () => Atomics.add(answers, 0, 1)).unref();
+  // An exit waits for the running sync, as a call would.
+  const exiting = (): void => {
+    if (lateAppends[0] !== told[0]) Atomics.or(calls, 0, 1);
+  };
+  process.prependListener('exit', exiting);
+  const stop = (): void => {
+    process.off('exit', exiting);
+    void worker.terminate();
+  };
   return new ObservedStore(store, {
     call: (kind, write) => {
       Atomics.add(calls, 0, 1);
@@ -48,7 +57,7 @@ export function watchedStore(store: LogStore, { node, unwatched }: WatchedStoreO
         if (write()) Atomics.add(lateAppends, 0, 1);
       } finally {
         Atomics.add(calls, 0, 1);
-        if (kind === 'close') void worker.terminate();
+        if (kind === 'close') stop();
       }
     },
     told: () => void Atomics.add(told, 0, 1),
