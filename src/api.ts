@@ -68,6 +68,8 @@ export interface NodeInfo extends MemberProgram {
    * One short text: why nothing can be committed now, or what this node lacks, and what to do. null when all is well.
    */
   readonly problem: string | null;
+  /** True while a sync of this node has not ended for 2 s; else absent. The node then counts as neither live nor ready. */
+  readonly diskHangs?: boolean;
 }
 
 /** One of the other members, as this node sees it. */

@@ -6,7 +6,7 @@ import { NODE_OPTION, nodeNumber } from '../cli/shell/chosenNode';
 import { defineProgram } from '../cli/shell/Program';
 import { readConfig } from '../config/ClusterConfig';
 import type { HttpSettings } from '../config/HttpSettings';
-import { readyChecks } from '../http/routes/probeRoutes';
+import { isLive, readyChecks } from '../http/routes/probeRoutes';
 import { httpHealth, healthText, type Health } from '../cli/local/httpHealth';
 
 const USAGE = `npx mokka-cluster health [--live] [--node N] [--json]
@@ -51,8 +51,9 @@ async function checkOverSocket(dataDirectory: string, live: boolean): Promise<He
   const client = await NodeClient.connect(dataDirectory);
   try {
     const [info, status] = await Promise.all([client.send('info'), client.send('status')]);
-    if (live) return { ok: info.ok, checks: [{ name: 'answers', ok: info.ok }], problem: null };
     const nodeInfo = info.ok ? (info.result as NodeInfo) : null;
+    const answers = { name: 'answers', ok: isLive(nodeInfo) };
+    if (live) return { ok: answers.ok, checks: [answers], problem: null };
     const checks = readyChecks(
       nodeInfo,
       status.ok ? (status.result as { members: readonly MemberStatus[] }).members : null,

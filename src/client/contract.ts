@@ -93,6 +93,8 @@ export interface NodeInfo extends MemberProgram {
   readonly peers: readonly PeerInfo[];
   /** Why nothing can be committed, or what the node lacks; null when all is well. */
   readonly problem: string | null;
+  /** True while a sync of the node has not ended for 2 s; else absent. */
+  readonly diskHangs?: boolean;
 }
 
 /** Another member, as the node sees it. */

@@ -7,7 +7,7 @@ import { PacketModel } from 'mokka/dist/consensus/models/PacketModel';
 import type { ChangedCluster, MemberProgram } from '../api';
 import { DurationCounts } from '../collections/DurationCounts';
 import { InvariantError, StartError, toError } from '../errors';
-import { MEMBERS_MAX, SLEEP_MS_MAX } from '../limits';
+import { MEMBERS_MAX, SLEEP_MS_MAX, SLOW_WRITE_MS_MAX } from '../limits';
 import type { LogStore } from '../storage/LogStore';
 import { runningRelease } from '../system/packageVersion';
 import { ObservedStore, type WriteKind } from '../storage/ObservedStore';
@@ -280,6 +280,7 @@ export abstract class SafeElection extends Mokka {
       nonVoters: this.memberReports.nonVoters(now),
       heardAt: (member) => this.memberReports.heardAt(member),
       slowestWrites: others !== null && others.ms > ownWrites.ms ? others : ownWrites,
+      diskHangs: this.lateAppends.silentMs(now) > SLOW_WRITE_MS_MAX,
       programOf: (member) =>
         member === this.publicKey ? this.program : this.memberReports.programOf(member),
     };
@@ -333,6 +334,7 @@ export abstract class SafeElection extends Mokka {
     // An idle node makes no call that would report it.
     if (this.store.failedWrite) throw this.store.failedWrite;
     this.lateAppends.tick(now);
+    this.slowDiskLog.waits(this.store.place, this.lateAppends.silentMs(now));
     this.election.tick(now);
   }
 

@@ -118,6 +118,7 @@ export const isInfo = objectOf<NodeInfo>(
     pairBytes: optional(whole),
     peers: listOf(isPeer),
     problem: nullable(text),
+    diskHangs: optional(flag),
     version: optional(nullable(text)),
   },
   ['committedIndex'],

@@ -246,6 +246,10 @@ export const infoSchema = z.object({
     .string()
     .nullable()
     .describe('why nothing can be committed, or what this node lacks; null: all is well'),
+  diskHangs: z
+    .boolean()
+    .optional()
+    .describe('true while a sync of this node has not ended for 2 s; else absent'),
   ...program,
 });
 

@@ -9,7 +9,7 @@ import { livenessSchema, noQuerySchema, readinessSchema, readyQuerySchema } from
 import { checked } from '../requests/requestBody';
 import { roleHeader } from './roleHeader';
 
-/** `GET /livez`: the process answers and can read its store. A lost quorum is no reason to restart it. */
+/** `GET /livez`: the process answers, can read its store, and its disk does not hang. A lost quorum is no reason to restart it. */
 export const liveRoute: Route = {
   method: 'get',
   path: '/livez',
@@ -22,10 +22,15 @@ export const liveRoute: Route = {
     503: { description: 'The node is not live', content: { [JSON_TYPE]: livenessSchema } },
   },
   serve: async (exchange, { node }) => {
-    const live = (await inTime(node.getDb().getState().getInfo())) !== null;
+    const live = isLive(await inTime(node.getDb().getState().getInfo()));
     sendResult(exchange, live, { status: live ? 'live' : 'not live' });
   },
 };
+
+/** @param info null: the node did not return it */
+export function isLive(info: NodeInfo | null): boolean {
+  return info !== null && info.diskHangs !== true;
+}
 
 /** One of the conditions for a ready node. */
 export interface Check {
@@ -88,7 +93,7 @@ export function readyChecks(info: NodeInfo | null, members: readonly MemberStatu
   const own = members?.find(({ node }) => node === info?.node);
   const behind = own?.behind ?? null;
   return [
-    { name: 'answers', ok: info !== null && members !== null },
+    { name: 'answers', ok: isLive(info) && members !== null },
     { name: 'leader known', ok: info !== null && info.leader !== null },
     { name: 'member', ok: info?.membership === 'voter' && own !== undefined },
     { name: 'log up to date', ok: behind !== null && behind < READY_BEHIND_ENTRIES },

@@ -15,6 +15,7 @@ import {
   describeClocks,
   describePairLimits,
   describeProblem,
+  hangingDisk,
   describeRoom,
   FILE_OLDER,
   SECOND_CLUSTER,
@@ -79,6 +80,8 @@ export interface ElectionView {
   readonly heardAt: (member: string) => number;
   /** The member whose writes to disk take the longest, and how long, ms; 0 where they are quick. */
   readonly slowestWrites: { readonly member: string; readonly ms: number };
+  /** Whether a sync on another thread has not ended for SLOW_WRITE_MS_MAX. */
+  readonly diskHangs: boolean;
   /** The program that a member last reported; null: it was not heard since this node started. */
   readonly programOf: (member: string) => MemberProgram | null;
 }
@@ -159,7 +162,7 @@ export class NodeView {
   info(): NodeInfo {
     const { self, store } = this.options;
     const { localLog } = this.options.replicatedLog;
-    const { term, leader, state } = this.options.election();
+    const { term, leader, state, diskHangs } = this.options.election();
     const { pairs } = this.options.replicatedLog;
     const lastLog = this.lastLog();
     // If the last log is trimmed, only the floor is left of it. The floor does not have the log's date.
@@ -181,7 +184,7 @@ export class NodeView {
       level: store.level ?? 0,
       ...(pairs.isUsed ? { pairs: pairs.index.count, pairBytes: pairs.index.bytes } : {}),
       peers: this.peers.map((publicKey) => this.peerInfo(publicKey)),
-      problem: this.problem(),
+      ...(diskHangs ? { problem: hangingDisk(store.place), diskHangs } : { problem: this.problem() }),
       ...this.programOf(self),
     };
   }

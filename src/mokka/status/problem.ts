@@ -111,6 +111,11 @@ export function describeProblem(facts: Facts): string | null {
   return `${cause} This node listens on ${unreachedAt}, as ${LISTEN_VARIABLES} says (listenAddress in a program), and no member is connected there. Forward ${address} to it, or set MOKKA_LISTEN_ADDRESS=${address.replace('tcp://', '')}, which takes precedence.`;
 }
 
+/** It goes before all other causes, since it may be theirs. */
+export function hangingDisk(place: string): string {
+  return `A write to ${place} does not end, so this node stores nothing. Check its disk.`;
+}
+
 function firstCause(facts: Facts): string | null {
   const causes = facts.hasLeader ? ALWAYS : [...ALWAYS, ...WITHOUT_LEADER];
   for (const cause of causes) {

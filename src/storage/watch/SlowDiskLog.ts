@@ -1,4 +1,4 @@
-import { SLOW_DISK_LOG_MS } from '../../limits';
+import { SLOW_DISK_LOG_MS, SLOW_WRITE_MS_MAX } from '../../limits';
 
 /** A write that took too long for the configured timeouts. Times are in ms. */
 export interface SlowDisk {
@@ -9,11 +9,23 @@ export interface SlowDisk {
   readonly electionTimeout: number;
 }
 
-/** Logs writes that take longer than an election timeout, at most once in SLOW_DISK_LOG_MS. */
+/** Logs writes that take longer than an election timeout, at most once in SLOW_DISK_LOG_MS, and each sync that hangs. */
 export class SlowDiskLog {
   private loggedAt = -Infinity;
+  private hangs = false;
 
   constructor(private readonly warn: (fields: object, message: string) => void) {}
+
+  /** Appends have waited for this time without any report. A node inside a program has no watcher that would log that. */
+  waits(place: string, ms: number): void {
+    const hangs = ms > SLOW_WRITE_MS_MAX;
+    if (hangs && !this.hangs)
+      this.warn(
+        { event: 'sync_hangs', directory: place },
+        `a sync in ${place} has not ended for ${Math.round(ms)} ms: check the disk`,
+      );
+    this.hangs = hangs;
+  }
 
   wrote(disk: SlowDisk, now: number): void {
     const { place, heartbeat, electionTimeout } = disk;

@@ -4,6 +4,7 @@ import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { Cluster } from '../../support/cluster/Cluster';
 import { injectInto, unless, whyNoTrace } from '../../support/processes/disturbances';
 import { type NodeProcess } from '../../support/cluster/NodeProcess';
+import { freePort } from '../../support/ports';
 import { until } from '../../support/until';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
 
@@ -124,6 +125,33 @@ tracing('a leader whose sync hangs on another thread commits without it, steps d
   expect((await next.getLog(index)).log.key).toBe('hung');
   await until(WITHIN_MS, 'its last words', () => /^STORE_FAILED.* 20 s/m.test(victim.lastWords) || undefined);
 });
+
+tracing(
+  'a lone node whose sync hangs on another thread is not live, and ends even during its exit',
+  async () => {
+    const port = await freePort();
+    cluster = await Cluster.createWithOwnKeys({}, { http: { port } }, [generateKeyPair()]);
+    cluster.start(0);
+    const victim = await cluster.leader();
+    const probes = () =>
+      Promise.all(
+        ['livez', 'readyz'].map(async (path) => (await fetch(`http://127.0.0.1:${port}/${path}`)).status),
+      );
+    await moveSyncsToThread(victim);
+    expect(await probes()).toEqual([200, 200]);
+    const release = await injectInto(victim.pid, HANGS);
+    stopping.push(() => release('SIGKILL'));
+    victim.command('add_log hung line').catch(() => undefined);
+    await record(victim, 'sync_hangs');
+    expect(await probes()).toEqual([503, 503]);
+    expect(await (await fetch(`http://127.0.0.1:${port}/readyz?verbose`)).text()).toContain('does not end');
+    // A second signal makes a node exit at once.
+    await until(WITHIN_MS, 'its last words', () => {
+      victim.signalGroup('SIGTERM');
+      return /^STORE_FAILED.* 20 s/m.test(victim.lastWords) || undefined;
+    });
+  },
+);
 
 tracing('a lone node whose sync fails on another thread acknowledges nothing, and ends', async () => {
   cluster = await Cluster.createWithOwnKeys({}, undefined, [generateKeyPair()]);
