@@ -29,14 +29,17 @@ export const RESTORE_STEP_BYTES = 4 * MiB;
 /** How often a node that converts its data logs its progress, ms: often enough that nobody thinks it hangs. */
 export const CONVERSION_LOG_MS = 5000;
 
-/** A sync that takes this long, ms, is slow. A local SSD needs a fraction of it, and a disk behind a network a multiple. */
-export const SLOW_SYNC_MS = 1;
+/**
+ * A sync that takes this long, ms, is slow. The way to another thread and back adds a tenth of that. A local disk on a busy machine
+ * often needs 1 ms, and a disk behind a network several.
+ */
+export const SLOW_SYNC_MS = 2;
 
 /**
- * Syncs move to another thread when this many more of them were slow than quick, and back in the same way. So a few slow syncs of
- * a fast disk start no thread.
+ * Syncs move to another thread when this many more of them were slow than quick, and back in the same way. With half as many, a fast
+ * disk under full load started the thread.
  */
-export const SLOW_SYNCS_LEAD = 8;
+export const SLOW_SYNCS_LEAD = 16;
 
 /**
  * Slow syncs between two tries to start that thread. It fails while the process has no free file descriptors. A try costs as much as

@@ -8,7 +8,7 @@ import { SyncThread } from './SyncThread';
 /**
  * Chooses the thread for each sync of appended entries, by the time that the last ones took. On a slow disk they run on a
  * {@link SyncThread}, so that the node and its program go on meanwhile. On a fast disk they run in the call, because waking two
- * threads takes about as long as the sync. They also do while there is no such thread.
+ * threads would slow them down. They also do while there is no such thread.
  */
 export class JournalSyncs {
   /** How many more of the last syncs were slow than quick: 0 to SLOW_SYNCS_LEAD. */

@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../../support/temporaryFolder';
 import { until } from '../../../support/until';
 
 const WITHIN_MS = 30_000;
-const [SSD_MS, NETWORK_MS] = [0.5, 1.5];
+const [SSD_MS, NETWORK_MS] = [1.5, 2.5];
 
 let file: number;
 
@@ -46,14 +46,14 @@ describe('the syncs of a journal', () => {
   afterEach(() => syncs.close());
 
   test('of a fast disk start no thread, even if some in a row are very slow', () => {
-    for (let round = 0; round < 10; round++) expect(sync(500, 7) + sync(SSD_MS, 7)).not.toContain('t');
+    for (let round = 0; round < 10; round++) expect(sync(500, 15) + sync(SSD_MS, 15)).not.toContain('t');
     expect(threads).not.toHaveBeenCalled();
   });
 
   test('move to one thread while the disk is slow, and back when it is fast', () => {
     for (let round = 0; round < 2; round++) {
-      expect(sync(NETWORK_MS, 100)).toBe('c'.repeat(8) + 't'.repeat(92));
-      expect(sync(SSD_MS, 100)).toBe('t'.repeat(8) + 'c'.repeat(92));
+      expect(sync(NETWORK_MS, 100)).toBe('c'.repeat(16) + 't'.repeat(84));
+      expect(sync(SSD_MS, 100)).toBe('t'.repeat(16) + 'c'.repeat(84));
     }
     expect(threads).toHaveBeenCalledTimes(1);
   });
@@ -67,12 +67,12 @@ describe('the syncs of a journal', () => {
     threads.mockImplementationOnce(() => {
       throw new Error('EMFILE');
     });
-    expect(sync(NETWORK_MS, 120)).toBe('c'.repeat(109) + 't'.repeat(11));
+    expect(sync(NETWORK_MS, 120)).toBe('c'.repeat(117) + 't'.repeat(3));
     expect(threads).toHaveBeenCalledTimes(2);
   });
 
   test('get a new thread if theirs has ended', () => {
-    sync(NETWORK_MS, 9);
+    sync(NETWORK_MS, 17);
     syncs['thread']?.close();
     sync(NETWORK_MS, 200);
     expect(threads).toHaveBeenCalledTimes(2);
