@@ -30,7 +30,7 @@ export const RESTORE_STEP_BYTES = 4 * MiB;
 export const CONVERSION_LOG_MS = 5000;
 
 /**
- * A sync that takes this long, ms, is slow. The way to another thread and back adds a tenth of that. A local disk on a busy machine
+ * A sync that takes this long, ms, is slow. The way to another thread and back adds up to a tenth of that. A local disk on a busy machine
  * often needs 1 ms, and a disk behind a network several.
  */
 export const SLOW_SYNC_MS = 2;

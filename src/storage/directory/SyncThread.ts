@@ -2,7 +2,7 @@ import { MessageChannel, receiveMessageOnPort, type MessagePort, type Worker } f
 import { invariant } from '../../errors';
 import { sharedNumber, startThread } from '../../system/threads';
 import type { RunningSync } from '../StoreDisk';
-import { SYNC_LOOP, type SyncLoopData, type SyncResult } from './syncLoop';
+import { SYNC_LOOP, type SyncError, type SyncLoopData } from './syncLoop';
 
 type Done = (error: Error | null) => void;
 
@@ -10,11 +10,12 @@ type Done = (error: Error | null) => void;
  * A thread that syncs one file at a time. Node's thread pool cannot do that for the journal: the program around a node may fill
  * the pool, and a synchronous call cannot wait for it.
  *
- * It keeps the process alive only during a sync.
+ * The threads talk through shared memory, which takes half as long as messages. It keeps the process alive only during a sync.
  */
 export class SyncThread {
   private readonly data: SyncLoopData;
-  private readonly results: MessagePort;
+  /** It is referenced during a sync, since a wait for shared memory does not keep a process alive. */
+  private readonly errors: MessagePort;
   private readonly worker: Worker;
   /** The callback of the running sync; null: none runs. */
   private done: Done | null = null;
@@ -32,13 +33,12 @@ export class SyncThread {
       requested: sharedNumber(),
       ended: sharedNumber(),
       isReady: sharedNumber(),
-      results: port2,
+      took: sharedNumber(),
+      errors: port2,
     };
     this.worker = startThread(SYNC_LOOP, this.data, (error) => this.failed(error), [port2]);
     this.worker.on('exit', () => this.failed(new Error('the thread for syncs has ended')));
-    this.results = port1;
-    this.results.on('message', (result: SyncResult) => this.endInTurn(this.errorIn(result)));
-    this.results.unref();
+    this.errors = port1;
     process.on('exit', this.awaitEnd);
   }
 
@@ -51,7 +51,8 @@ export class SyncThread {
   sync(descriptor: number, done: Done): RunningSync {
     invariant(this.isReady && this.done === null, () => 'a sync for a thread that is not free');
     this.done = done;
-    this.results.ref();
+    this.errors.ref();
+    void this.reportEnd(Atomics.load(this.data.ended, 0));
     Atomics.store(this.data.descriptor, 0, descriptor);
     Atomics.add(this.data.requested, 0, 1);
     Atomics.notify(this.data.requested, 0);
@@ -63,7 +64,7 @@ export class SyncThread {
     this.hasEnded = true;
     if (this.done !== null) return;
     process.off('exit', this.awaitEnd);
-    this.results.close();
+    this.errors.close();
     void this.worker.terminate();
   }
 
@@ -76,14 +77,18 @@ export class SyncThread {
 
   private wait(): void {
     this.awaitEnd();
-    const received = receiveMessageOnPort(this.results);
-    invariant(received !== undefined, () => 'a wait for a sync that does not run');
-    const error = this.errorIn(received.message as SyncResult);
+    const error = this.takeResult();
     setImmediate(this.end(), error);
     if (error !== null) throw error;
   }
 
-  private endInTurn(error: Error | null): void {
+  /** Calls `done` after the sync that follows this number of ended ones, unless a call has waited for it. */
+  private async reportEnd(count: number): Promise<void> {
+    const { requested, ended } = this.data;
+    // The signal of the previous sync may come late.
+    while (Atomics.load(ended, 0) === count) await Atomics.waitAsync(ended, 0, count).value;
+    if (this.done === null || requested[0] !== ((count + 1) | 0)) return;
+    const error = this.takeResult();
     this.end()(error);
   }
 
@@ -92,20 +97,25 @@ export class SyncThread {
     const { done } = this;
     invariant(done !== null, () => 'the end of a sync that does not run');
     this.done = null;
-    this.results.unref();
+    this.errors.unref();
     if (this.hasEnded) this.close();
     return done;
   }
 
-  private errorIn(result: SyncResult): Error | null {
-    if (typeof result !== 'number') return Object.assign(new Error(result.message), { code: result.code });
-    this.measured(result);
-    return null;
+  /** Returns the error of the sync that has ended, or null. */
+  private takeResult(): Error | null {
+    const microseconds = Atomics.load(this.data.took, 0);
+    if (microseconds >= 0) {
+      this.measured(microseconds / 1000);
+      return null;
+    }
+    const { code, message } = receiveMessageOnPort(this.errors)?.message as SyncError;
+    return Object.assign(new Error(message), { code });
   }
 
   /** The thread could not start, or has died. Nobody knows whether its last sync has ended. */
   private failed(error: Error): void {
     this.close();
-    if (this.done !== null) this.endInTurn(error);
+    if (this.done !== null) this.end()(error);
   }
 }

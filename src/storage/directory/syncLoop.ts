@@ -10,11 +10,13 @@ export interface SyncLoopData {
   readonly ended: Int32Array;
   /** Set when the worker takes requests. */
   readonly isReady: Int32Array;
-  readonly results: workerThreads.MessagePort;
+  /** How long the last sync took, µs; -1 if it has failed. Then its error is in `errors`. */
+  readonly took: Int32Array;
+  readonly errors: workerThreads.MessagePort;
 }
 
-/** How long a sync took, ms, or its error. An Error would lose its code on the way between threads. */
-export type SyncResult = number | { readonly code: string | undefined; readonly message: string };
+/** An Error would lose its code on the way between threads. */
+export type SyncError = Pick<NodeJS.ErrnoException, 'code' | 'message'>;
 
 /**
  * The code of the worker in SyncThread, as text, so that it needs no file and no TypeScript. The function below may only use its
@@ -25,21 +27,20 @@ export const SYNC_LOOP = `(${String(syncOnRequest)})(require);`;
 function syncOnRequest(load: (name: string) => unknown): void {
   const files = load('node:fs') as typeof fs;
   const data = (load('node:worker_threads') as typeof workerThreads).workerData as SyncLoopData;
-  const { descriptor, requested, ended, isReady, results } = data;
+  const { descriptor, requested, ended, isReady, took, errors } = data;
   Atomics.store(isReady, 0, 1);
   for (;;) {
     const count = Atomics.load(ended, 0);
     while (Atomics.load(requested, 0) === count) Atomics.wait(requested, 0, count);
     const from = process.hrtime.bigint();
-    let result: SyncResult;
     try {
       files.fdatasyncSync(Atomics.load(descriptor, 0));
-      result = Number(process.hrtime.bigint() - from) / 1e6;
+      Atomics.store(took, 0, Math.min(Number(process.hrtime.bigint() - from) / 1000, 2 ** 31 - 1));
     } catch (thrown) {
-      const { code, message } = thrown as NodeJS.ErrnoException;
-      result = { code, message };
+      const { code, message } = thrown as SyncError;
+      errors.postMessage({ code, message });
+      Atomics.store(took, 0, -1);
     }
-    results.postMessage(result);
     Atomics.add(ended, 0, 1);
     Atomics.notify(ended, 0);
   }

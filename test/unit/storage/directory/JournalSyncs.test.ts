@@ -129,7 +129,7 @@ describe('a thread for syncs', () => {
   });
 
   test('keeps the process alive only during a sync', async () => {
-    const port = thread['results'] as unknown as { hasRef(): boolean };
+    const port = thread['errors'] as unknown as { hasRef(): boolean };
     const before = port.hasRef();
     const result = ended(file);
     const during = port.hasRef();
