@@ -24,20 +24,20 @@ interface Cost {
 
 /**
  * Puts beside `--watches` idle watches of other prefixes: at the leader, and then spread over all nodes. A second cluster has no
- * watches, and the two take turns.
+ * watches, and the two take turns. Both are new for each place, so that V8 has had the same time for them.
  */
 export async function measureWatches(run: Run): Promise<void> {
-  const [alone, watched] = [await servedCluster(run), await servedCluster(run)];
-  const { cluster } = watched;
-  const places = { leader: [await cluster.leader()], 'all nodes': cluster.running };
-  for (const [at, nodes] of Object.entries(places)) {
+  for (const at of ['leader', 'all nodes']) {
+    const [alone, watched] = [await servedCluster(run), await servedCluster(run)];
+    const { cluster } = watched;
     run.progress.show(`${run.options.watches} watches begin at ${at}`);
+    const nodes = at === 'leader' ? [await cluster.leader()] : cluster.running;
     const ports = nodes.map(({ index }) => cluster.httpPortOf(index));
     const end = await startWatches(run, watched, ports);
     for (const inflight of run.options.inflight) await compare(run, { alone, watched }, at, inflight);
     await end();
+    await Promise.all([alone.cluster.end(), cluster.end()]);
   }
-  await Promise.all([alone.cluster.end(), cluster.end()]);
 }
 
 /** Resolves when all watches are ready, with a function that ends them. Their own process keeps them from delaying the writer. */
