@@ -24,6 +24,7 @@ export type FileSettings = Partial<ClusterSettings> & {
   readonly retain?: Retain;
   readonly storeBytesMax?: number;
   readonly archive?: string;
+  readonly http?: { readonly port: number };
 };
 
 /** Settings with which no leadership ends but by what a test does, however busy the machine is. */
