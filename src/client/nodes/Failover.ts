@@ -58,7 +58,8 @@ export class Failover<T> {
     });
   }
 
-  private begin(request: HttpRequest): void {
+  /** @param extraMs how much longer than usual its first sign of life may take */
+  private begin(request: HttpRequest, extraMs = 0): void {
     const { work, open } = this;
     const [number, begunAt, { lateMs }] = [++this.count, performance.now(), work.times];
     open.push(request);
@@ -68,7 +69,7 @@ export class Failover<T> {
     // alive until a full collection, which costs an append half as much CPU again.
     const watch = (): void => this.watch(request, request.quietMs);
     request.onProgress = watch;
-    watch();
+    this.watch(request, request.quietMs + extraMs);
     work.attempt(request).then(
       (result) => {
         if (!this.remove(request)) return;
@@ -120,10 +121,12 @@ export class Failover<T> {
   }
 
   private async tryElsewhere(late: HttpRequest, signal: AbortSignal): Promise<void> {
+    const from = performance.now();
     const node = await this.nextNode(late, signal);
     if (signal.aborted) return;
     this.endpoints.prefer(node);
-    this.begin(late.another(node));
+    // After a slow search, the whole cluster may be slow. A third node would then only get the same request again.
+    this.begin(late.another(node), Math.min(performance.now() - from, CLIENT_LOST_MS));
   }
 
   /** A node without an open try is taken as soon as it passes a probe. While only those with one pass, the patience runs out first. */

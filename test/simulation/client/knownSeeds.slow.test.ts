@@ -3,6 +3,7 @@ import { runClientSchedule } from './ClientSchedule';
 test.each([
   ['after an outage, the end of a stream on a silent connection does not wait longer', 3710070344],
   ['a stream that a proxy has refused does not stay open', 255189261],
+  ['on slow disks, a batch whose second try follows a slow search goes to no third node', 152974417],
   ['puts and watches keep their rules through single faults', 11],
   ['puts and watches keep their rules in a storm', 14],
 ])('%s', async (_, seed) => {
