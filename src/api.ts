@@ -1,7 +1,7 @@
 import type { Receipts } from './entry/Receipts';
 import type { Entry, LogEntry, PairWrite } from './entry/Entry';
 import type { LogPoint } from './entry/LogPoint';
-import type { RequestError } from './errors';
+import type { RequestError, TrimmedError } from './errors';
 
 /**
  * Whether a node counts in its cluster (docs/architecture.md, Words):
@@ -176,6 +176,71 @@ export interface PushMarks {
   readonly since: string | null;
 }
 
+/** @internal One write of a transaction. The value of a delete is empty. */
+export interface TransactionLog {
+  readonly key: string;
+  readonly value: string;
+  readonly kv?: PairWrite | undefined;
+}
+
+/**
+ * @internal A condition of a transaction. Once the log has reached its index, it stays false when it is false.
+ * - `ifIndex`: the key's pair has this index, above 0.
+ * - `ifNoLogAfter`: the key has no log after this index, and the log is not trimmed past it.
+ */
+export type Condition =
+  | { readonly key: string; readonly ifIndex: number }
+  | { readonly key: string; readonly ifNoLogAfter: number };
+
+/** @internal Conditions that must all hold at one moment. */
+export interface Conditions {
+  readonly conditions: readonly Condition[];
+  /** The cluster whose indexes they name. Any other refuses them with POSITION_FOREIGN. */
+  readonly identity?: string | undefined;
+}
+
+/** @internal Logs that are stored with consecutive indexes if all conditions hold, and otherwise not at all. */
+export interface Transaction extends Conditions {
+  /** At least one. */
+  readonly logs: readonly TransactionLog[];
+}
+
+/** @internal A transaction is named and retried as a push is. */
+export interface TransactionOptions extends Pick<PushOptions, 'session' | 'since' | 'deadline'> {
+  readonly nonce?: number | undefined;
+}
+
+/** @internal Stores transactions. */
+export interface TransactionApi {
+  /**
+   * Resolves with the committed logs.
+   *
+   * @throws RequestError as {@link PushApi.push}. CONDITION_FAILED is a TransactionRefusedError. Also POSITION_FOREIGN, and
+   * CHANGE_REFUSED while a member cannot keep transactions.
+   */
+  transact(transaction: Transaction, options?: TransactionOptions): Promise<LogEntry[]>;
+}
+
+/** @internal The result of a search for the last log of a key. */
+export interface LatestLog {
+  /** null: the key has no log. An error: it has none after the floor. */
+  readonly found: Entry | TrimmedError | null;
+  /** The result is as of the log with this index. No log that was committed before the call is later. */
+  readonly index: number;
+}
+
+/** @internal Transactions, and the reads that only they need. */
+export interface NodeTransactions extends TransactionApi {
+  /**
+   * A linearizable read. Resolves with the index of a log after which all conditions held.
+   *
+   * @throws RequestError CONDITION_FAILED (a TransactionRefusedError), POSITION_FOREIGN, and those of {@link PairReader}
+   */
+  check(conditions: Conditions): Promise<{ readonly index: number }>;
+  /** As `latest` of {@link Db}, but TRIMMED is a result. */
+  latest(key: string): Promise<LatestLog>;
+}
+
 /** @internal Pushes in order. */
 export interface OrderedPushes {
   /**
@@ -184,7 +249,7 @@ export interface OrderedPushes {
    *
    * @param skipsConflicts later pushes go on after one whose condition a committed log has passed
    */
-  sequence(skipsConflicts?: boolean): PushApi;
+  sequence(skipsConflicts?: boolean): PushApi & TransactionApi;
 }
 
 /** `getDb()` of the tutorial. */
@@ -406,6 +471,8 @@ export interface CommittedRange {
   readonly identity: string | null;
   /** Set once the cluster has the level of pairs. */
   readonly hasPairs?: true;
+  /** Set once it has the level of transactions. */
+  readonly hasTransactions?: true;
 }
 
 /** The committed log in its stored form, with the leaders' empty entries. Backups copy it. */
@@ -544,6 +611,8 @@ export interface ServedNode extends ClusterNode {
   readonly memberApi?: MemberApi;
   /** @internal Missing in a program's own node: it has no pairs, and would store a put as a plain append. */
   readonly pairs?: NodePairs;
+  /** @internal Missing in a program's own node. */
+  readonly transactions?: NodeTransactions;
   /** @internal Missing in a program's own node: it does not apply `Prefer: ordered`. */
   readonly orderedApi?: OrderedPushes & { readonly leads: boolean };
 }

@@ -59,6 +59,32 @@ export class ConditionFailedError extends RequestError {
   }
 }
 
+/** The condition that a transaction failed by. */
+export interface UnmetCondition {
+  /** Its position among the transaction's conditions, from 0. */
+  readonly condition: number;
+  readonly key: string;
+  /** Whether the log has reached the index of each condition. Then no try of the transaction is ever stored. */
+  readonly final: boolean;
+}
+
+/**
+ * CONDITION_FAILED of a transaction. `lastIndex` is the pair's index or 0, a later log of the key, or a floor above the condition's
+ * index. If the refusal is not final, it is the last log.
+ */
+export class TransactionRefusedError extends ConditionFailedError implements UnmetCondition {
+  readonly condition: number;
+  readonly key: string;
+  readonly final: boolean;
+
+  constructor(unmet: UnmetCondition, lastIndex: number, message: string) {
+    super(lastIndex, message);
+    this.condition = unmet.condition;
+    this.key = unmet.key;
+    this.final = unmet.final;
+  }
+}
+
 /** UNKNOWN_OUTCOME of a put or delete: its `ifIndex` failed, but another try is in flight. A retry cannot find out more. */
 export class PairInDoubtError extends RequestError {
   /** @param lastIndex index of the pair when the condition was checked, 0 when there was none */
@@ -76,6 +102,7 @@ export class PairInDoubtError extends RequestError {
  * For earlier releases: TRIMMED does not count, because a leader of 0.4.0 or before may still store such a push.
  */
 export function isConflict(failure: unknown, wanted: number | undefined): boolean {
+  if (failure instanceof TransactionRefusedError) return failure.final;
   return wanted !== undefined && failure instanceof ConditionFailedError && failure.lastIndex > wanted;
 }
 
@@ -122,8 +149,14 @@ export function isFromClient(thrown: unknown): boolean {
   return inherits(thrown, client.RequestError);
 }
 
-/** The number that programs get with an error's code and message: `lastIndex` or `floor`, if the error has one. */
-export function errorNumbers(error: Error): { readonly lastIndex?: number; readonly floor?: number } {
+/** The fields that programs get with an error's code and message, if the error has any. */
+export function errorNumbers(
+  error: Error,
+): { readonly lastIndex?: number; readonly floor?: number } & Partial<UnmetCondition> {
+  if (error instanceof TransactionRefusedError) {
+    const { lastIndex, condition, key, final } = error;
+    return { lastIndex, condition, key, final };
+  }
   if (error instanceof ConditionFailedError || error instanceof PairInDoubtError)
     return { lastIndex: error.lastIndex };
   return error instanceof TrimmedError ? { floor: error.floor } : {};

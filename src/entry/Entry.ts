@@ -49,6 +49,21 @@ export interface LogEntry {
   readonly log: { readonly key: string; readonly value: { readonly value: string; readonly nonce: number } };
   /** Only in a log that puts or deletes a pair. The value of a delete is empty. */
   readonly kv?: PairWrite;
+  /** Only in a log of a transaction: the indexes of its first and last log. */
+  readonly transaction?: TransactionRange;
+}
+
+/** The logs of a transaction. */
+export interface TransactionRange {
+  readonly first: number;
+  readonly last: number;
+}
+
+/** Where a log is among those of its transaction. */
+export interface RunPosition {
+  /** 0, 1, 2, … */
+  readonly position: number;
+  readonly count: number;
 }
 
 /** Identifies a push. A retry has the same id (Raft dissertation, 6.3). */
@@ -61,9 +76,13 @@ export interface PushId {
 
 const HEADER_BYTES = 25;
 const PAYLOAD_HEADER_BYTES = 22;
-/** The offset in a payload of the byte that selects one of PAIR_WRITES. */
-const PAIR_WRITE_AT = 18;
+/** The offset of a payload's kind. Its lowest two bits select one of PAIR_WRITES, and the next one is IN_RUN. */
+const KIND_AT = 18;
 const PAIR_WRITES = [null, 'put', 'delete'] as const;
+const PAIR_WRITE_BITS = 3;
+const IN_RUN = 4;
+/** The end of a payload with IN_RUN: its position, and that of its transaction's last log. */
+export const RUN_POSITION_BYTES = 2;
 const INDEX_AT = 1;
 const TERM_AT = 7;
 const LOG_NUMBER_AT = 13;
@@ -76,6 +95,9 @@ export const ENTRY_NUMBER_MAX = 2 ** (8 * NUMBER_BYTES) - 1;
 export const ENTRY_BYTES_MIN = HEADER_BYTES + HASH_BYTES;
 export const ENTRY_BYTES_MAX =
   HEADER_BYTES + PAYLOAD_HEADER_BYTES + KEY_BYTES_MAX + VALUE_BYTES_MAX + HASH_BYTES;
+
+/** The bytes of a transaction's entry without its key and value. */
+export const RUN_ENTRY_BYTES_OWN = ENTRY_BYTES_MIN + PAYLOAD_HEADER_BYTES + RUN_POSITION_BYTES;
 
 /** The largest payload of a push, bytes. */
 export const PAYLOAD_BYTES_MAX = PAYLOAD_HEADER_BYTES + KEY_BYTES_MAX + VALUE_BYTES_MAX;
@@ -135,6 +157,8 @@ function isBroken(text: string): boolean {
  * Encodes a push, for messages and for its entry: session (8 bytes), nonce (8, a double), length of the key (2), kind (1: 0 for a
  * plain append, 1 a put, 2 a delete), length of the value (3), key, value, both in UTF-8.
  *
+ * A log of a transaction has 4 added to its kind. After its value come its position (1) and that of the last log (1).
+ *
  * @param bytes the result of {@link payloadBytes}, if the push is checked already
  * @throws RequestError as {@link payloadBytes}.
  */
@@ -144,17 +168,19 @@ export function encodePayload(
   value: string,
   bytes = payloadBytes(id, key, value),
   kv: PairWrite | null = null,
+  run: RunPosition | null = null,
 ): Buffer {
   // Text with one byte a character is ASCII. Written as latin1, it takes half the time.
   const isAscii = bytes === PAYLOAD_HEADER_BYTES + key.length + value.length;
   const keyBytes = isAscii ? key.length : Buffer.byteLength(key);
   const valueAt = PAYLOAD_HEADER_BYTES + keyBytes;
-  const payload = Buffer.allocUnsafe(bytes);
+  const payload = Buffer.allocUnsafe(run === null ? bytes : bytes + RUN_POSITION_BYTES);
   writeSession(id.session, payload, 0);
   payload.writeDoubleBE(id.nonce, 8);
   payload.writeUInt16BE(keyBytes, 16);
   payload.writeUInt32BE(bytes - valueAt, 18);
-  if (kv !== null) payload[PAIR_WRITE_AT] = PAIR_WRITES.indexOf(kv);
+  payload[KIND_AT] = (kv === null ? 0 : PAIR_WRITES.indexOf(kv)) | (run === null ? 0 : IN_RUN);
+  if (run !== null) payload.set([run.position, run.count - 1], bytes);
   const encoding = isAscii ? 'latin1' : 'utf8';
   payload.write(key, PAYLOAD_HEADER_BYTES, encoding);
   payload.write(value, valueAt, encoding);
@@ -165,14 +191,32 @@ function checkPayload(bytes: Buffer, start: number, end: number): void {
   if (end - start < PAYLOAD_HEADER_BYTES) throw new MalformedEntryError('a payload is cut short');
   const nonce = bytes.readDoubleBE(start + 8);
   const keyBytes = bytes.readUInt16BE(start + 16);
-  const valueBytes = readHalf(bytes, start + PAIR_WRITE_AT + 1);
-  if ((bytes[start + PAIR_WRITE_AT] ?? 0) >= PAIR_WRITES.length)
+  const valueBytes = readHalf(bytes, start + KIND_AT + 1);
+  const runBytes = runBytesOf(bytes, start);
+  if (((bytes[start + KIND_AT] ?? 0) & ~IN_RUN) >= PAIR_WRITES.length)
     throw new MalformedEntryError('a payload is of no known kind');
   if (!Number.isSafeInteger(nonce) || nonce < 0) throw new MalformedEntryError('a nonce is out of range');
   if (keyBytes === 0 || keyBytes > KEY_BYTES_MAX || valueBytes > VALUE_BYTES_MAX)
     throw new MalformedEntryError(`a key of ${keyBytes} or a value of ${valueBytes} bytes is out of range`);
-  if (end - start !== PAYLOAD_HEADER_BYTES + keyBytes + valueBytes)
+  if (end - start !== PAYLOAD_HEADER_BYTES + keyBytes + valueBytes + runBytes)
     throw new MalformedEntryError('a payload is not as long as it says');
+  const run = readRun(bytes, start, end);
+  if (run !== null && run.position >= run.count)
+    throw new MalformedEntryError('a log is after the end of its transaction');
+}
+
+/** The number of bytes after the value of the payload at an offset. */
+function runBytesOf(bytes: Buffer, start: number): number {
+  return ((bytes[start + KIND_AT] ?? 0) & IN_RUN) === 0 ? 0 : RUN_POSITION_BYTES;
+}
+
+function readRun(bytes: Buffer, start: number, end: number): RunPosition | null {
+  if (runBytesOf(bytes, start) === 0) return null;
+  return { position: bytes[end - 2] ?? 0, count: (bytes[end - 1] ?? 0) + 1 };
+}
+
+function readPairWrite(bytes: Buffer, start: number): PairWrite | null {
+  return PAIR_WRITES[(bytes[start + KIND_AT] ?? 0) & PAIR_WRITE_BITS] ?? null;
 }
 
 /**
@@ -192,12 +236,17 @@ export function payloadKey(payload: Buffer): Buffer {
 
 /** Whether a push's payload is a put or a delete; null for a plain append. */
 export function payloadPairWrite(payload: Buffer): PairWrite | null {
-  return PAIR_WRITES[payload[PAIR_WRITE_AT] ?? 0] ?? null;
+  return readPairWrite(payload, 0);
+}
+
+/** Where a payload is in its transaction; null if it is of none. */
+export function payloadRun(payload: Buffer): RunPosition | null {
+  return readRun(payload, 0, payload.length);
 }
 
 /** The bytes of the key and the value in a push's payload. */
 export function payloadPairBytes(payload: Buffer): number {
-  return payload.length - PAYLOAD_HEADER_BYTES;
+  return payload.length - PAYLOAD_HEADER_BYTES - runBytesOf(payload, 0);
 }
 
 /** Bytes of a session, which has two hex digits a byte. */
@@ -313,7 +362,20 @@ function contentOf(bytes: Buffer): Buffer {
 
 /** Whether an entry is a put or a delete; null for any other. */
 export function entryPairWrite({ kind, bytes }: Entry): PairWrite | null {
-  return kind === EntryKind.Log ? (PAIR_WRITES[bytes[HEADER_BYTES + PAIR_WRITE_AT] ?? 0] ?? null) : null;
+  return kind === EntryKind.Log ? readPairWrite(bytes, HEADER_BYTES) : null;
+}
+
+/** Where an entry is in its transaction; null if it is of none. Releases before 0.6.0 cannot read such entries. */
+export function runOf({ kind, bytes }: Entry): RunPosition | null {
+  return kind === EntryKind.Log ? readRun(bytes, HEADER_BYTES, bytes.length - HASH_BYTES) : null;
+}
+
+/** The numbers of the first and last log of an entry's transaction; null if it is of none. */
+export function entryTransaction(entry: Entry): TransactionRange | null {
+  const run = runOf(entry);
+  if (run === null) return null;
+  const first = entry.logNumber - run.position;
+  return { first, last: first + run.count - 1 };
 }
 
 /** Whether an entry is a put, a delete or a copy. Releases before 0.5.0 cannot read these. */
@@ -327,7 +389,7 @@ export function entryPairs(entry: Entry, only?: number): StoredPair[] {
   if (kind === EntryKind.Copy) return decodeCopy(contentOf(bytes), only);
   if (entryPairWrite(entry) !== 'put') return [];
   const valueAt = keyEnd(bytes);
-  const value = bytes.subarray(valueAt, bytes.length - HASH_BYTES);
+  const value = bytes.subarray(valueAt, valueEnd(bytes));
   return [{ key: bytes.subarray(KEY_AT, valueAt), value, logNumber, createdAt }];
 }
 
@@ -358,9 +420,9 @@ export function entryIdentity(entry: Entry): string | null {
   return entry.bytes.toString('hex', HEADER_BYTES, HEADER_BYTES + IDENTITY_BYTES);
 }
 
-/** The id of the push that made a log; null for an entry of another kind. */
+/** The id of the push that made a log; null for an entry of another kind. A transaction is known by its first log alone. */
 export function entryPushId(entry: Entry): PushId | null {
-  if (entry.kind !== EntryKind.Log) return null;
+  if (entry.kind !== EntryKind.Log || (runOf(entry)?.position ?? 0) > 0) return null;
   return {
     session: readSession(entry.bytes, HEADER_BYTES),
     nonce: entry.bytes.readDoubleBE(HEADER_BYTES + 8),
@@ -381,6 +443,11 @@ export function keyEnd(bytes: Buffer): number {
   return KEY_AT + ((bytes[HEADER_BYTES + 16] ?? 0) << 8) + (bytes[HEADER_BYTES + 17] ?? 0);
 }
 
+/** Offset after the value in the bytes of a log. */
+export function valueEnd(bytes: Buffer): number {
+  return bytes.length - HASH_BYTES - runBytesOf(bytes, HEADER_BYTES);
+}
+
 /** Whether an entry is a log of this key, UTF-8. */
 export function hasKey({ kind, bytes }: Entry, key: Buffer): boolean {
   return kind === EntryKind.Log && key.equals(bytes.subarray(KEY_AT, keyEnd(bytes)));
@@ -397,7 +464,7 @@ export function logParts({ bytes }: Entry): { key: string; value: Buffer } {
   const valueAt = keyEnd(bytes);
   return {
     key: bytes.toString('utf8', KEY_AT, valueAt),
-    value: bytes.subarray(valueAt, bytes.length - HASH_BYTES),
+    value: bytes.subarray(valueAt, valueEnd(bytes)),
   };
 }
 
@@ -413,12 +480,14 @@ export function toLogEntry(entry: Entry): LogEntry {
     log: {
       key: bytes.toString('utf8', KEY_AT, valueAt),
       value: {
-        value: bytes.toString('utf8', valueAt, bytes.length - HASH_BYTES),
+        value: bytes.toString('utf8', valueAt, valueEnd(bytes)),
         nonce: bytes.readDoubleBE(HEADER_BYTES + 8),
       },
     },
   };
-  return withPairWrite(log, entryPairWrite(entry));
+  const transaction = entryTransaction(entry);
+  const marked = withPairWrite(log, entryPairWrite(entry));
+  return transaction === null ? marked : Object.assign(marked, { transaction });
 }
 
 /** Adds the field of a put or a delete to a new log. */

@@ -15,7 +15,7 @@ import { MalformedEntryError } from '../errors';
  * and answers it.
  */
 export interface Receipt extends PushedEntry {
-  /** The push that made the entry; null: the entry is not a log. */
+  /** The push that made the entry; null: it has no `entryPushId`. */
   readonly push: PushId | null;
 }
 

@@ -6,6 +6,7 @@
 export * from './config';
 export * from './log';
 export * from './pairs';
+export * from './transactions';
 export * from './replication';
 export * from './pushes';
 export * from './reads';

@@ -10,6 +10,9 @@ import type { MemberRegister } from './MemberRegister';
 /** The level of a cluster that has pairs. A store saves it before its first put, delete or copy. */
 export const PAIRS_LEVEL = 2;
 
+/** The level of a cluster that has transactions. A store saves it before their first entry. */
+export const TRANSACTIONS_LEVEL = 3;
+
 /** The state that a node must never lose (Raft, figure 2: persistent state). */
 export interface HardState {
   /** The highest term that the node has seen. It never decreases. */
@@ -117,6 +120,11 @@ export interface LogStore {
    * 1 as logs. If left out, the cluster refuses puts and deletes.
    */
   readonly pairs?: PairSupport | undefined;
+  /**
+   * Set by a store that can keep transactions: it has {@link pairs}, and after a crash it has all or none of the entries that one
+   * `append` or `beginAt` got of a transaction. If left out, the cluster refuses transactions.
+   */
+  readonly keepsRuns?: boolean | undefined;
   /** @internal The cluster.json with which `openStore` opened the store; null for the demo cluster. It is not saved. */
   readonly clusterFile?: ClusterOfFile | null;
   /** The commitIndex saved with the last append, which may be too low. 0 at first. */

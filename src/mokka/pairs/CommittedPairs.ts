@@ -1,5 +1,12 @@
-import { EntryKind, entryPairs, entryPairWrite, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
-import { HASH_BYTES } from '../../entry/LogPoint';
+import {
+  EntryKind,
+  entryPairs,
+  entryPairWrite,
+  KEY_AT,
+  keyEnd,
+  valueEnd,
+  type Entry,
+} from '../../entry/Entry';
 import { PAIR_STEP_BYTES } from '../../limits/pairs';
 import { PAIRS_LEVEL, type LogStore } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
@@ -120,7 +127,7 @@ export class CommittedPairs {
     const { index: holder, logNumber, bytes } = entry;
     const name = bytes.toString('latin1', KEY_AT, keyEnd(bytes));
     if (write === 'delete') this.index.delete(name);
-    else this.index.set(name, { holder, logNumber, bytes: bytes.length - KEY_AT - HASH_BYTES });
+    else this.index.set(name, { holder, logNumber, bytes: valueEnd(bytes) - KEY_AT });
   }
 
   private applyCopy(entry: Entry): void {

@@ -1,0 +1,29 @@
+/** A run: the consecutive entries of one transaction. No log, message or journal record ends inside a run. */
+import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../limits/transactions';
+import { RUN_ENTRY_BYTES_OWN, runOf, type Entry } from './Entry';
+import { LENGTH_BYTES } from './entryFrames';
+
+/** The largest run, with the length before each entry, bytes. */
+export const RUN_BYTES_MAX =
+  TRANSACTION_BYTES_MAX + TRANSACTION_LOGS_MAX * (LENGTH_BYTES + RUN_ENTRY_BYTES_OWN);
+
+/** The index of the last entry of this entry's run. An entry outside a run gives its own. */
+export function runEnd(entry: Entry): number {
+  const run = runOf(entry);
+  return run === null ? entry.index : entry.index + run.count - 1 - run.position;
+}
+
+/** Whether a log may end with this entry: it is in no run, or the last of its run. */
+export function endsRun(entry: Entry): boolean {
+  return runEnd(entry) === entry.index;
+}
+
+/** Whether the entry before this one is of the same run. */
+export function continuesRun(entry: Entry): boolean {
+  return (runOf(entry)?.position ?? 0) > 0;
+}
+
+/** The number of consecutive entries that remain without a run that lacks its end. */
+export function wholeLength(entries: readonly Entry[]): number {
+  return entries.findLastIndex(endsRun) + 1;
+}
