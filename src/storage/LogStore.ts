@@ -122,7 +122,8 @@ export interface LogStore {
   readonly pairs?: PairSupport | undefined;
   /**
    * Set by a store that can keep transactions: it has {@link pairs}, and after a crash it has all or none of the entries that one
-   * `append` or `beginAt` got of a transaction. If left out, the cluster refuses transactions.
+   * `append` or `beginAt` got of a transaction. If left out, the cluster refuses transactions. A wrapper may pass this on only if
+   * it passes on each of these calls in one piece.
    */
   readonly keepsRuns?: boolean | undefined;
   /** @internal The cluster.json with which `openStore` opened the store; null for the demo cluster. It is not saved. */
@@ -191,7 +192,8 @@ export interface LogStore {
 
   /**
    * Replaces the whole log: it then begins after a floor, with these entries, at least one. The floor must be above
-   * all committed entries of the store. Its index is saved as commitIndex.
+   * all committed entries of the store. Its index is saved as commitIndex. If it is inside a transaction, the index of that
+   * transaction's last entry may be saved instead.
    *
    * @param receipts of the entries up to the floor, as far as they are known
    */

@@ -17,6 +17,7 @@ import {
   checkMemberRegister,
   checkMembership,
   checkTrim,
+  commitIndexAfter,
   lastIndex,
 } from './storeRules';
 
@@ -45,6 +46,9 @@ export class MemoryLogStore implements LogStore {
   readonly place = 'memory';
   readonly archiveProblem = null;
   readonly pairs: PairSupport = {};
+  /** A subclass with its own `append` or `beginAt` may save a part of a run. So it must set this itself. */
+  readonly keepsRuns: boolean =
+    this.append === MemoryLogStore.prototype.append && this.beginAt === MemoryLogStore.prototype.beginAt;
   /** Tests and simulators set this to simulate the disk. */
   room: Room = 'some';
   isExhausted = false;
@@ -183,7 +187,7 @@ export class MemoryLogStore implements LogStore {
     this.entries.length = 0;
     this.empties.cutFrom(1);
     this.empties.trimTo(floor);
-    this.state = { ...this.state, floor, commitIndex: floor.index, receipts };
+    this.state = { ...this.state, floor, commitIndex: commitIndexAfter(floor, entries), receipts };
     this.add(entries);
   }
 

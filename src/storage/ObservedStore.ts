@@ -73,6 +73,10 @@ export class ObservedStore implements LogStore {
     return this.store.setLevel === undefined ? undefined : this.store.pairs;
   }
 
+  get keepsRuns(): boolean {
+    return this.pairs !== undefined && this.store.keepsRuns === true;
+  }
+
   get memberRegister(): MemberRegister | null {
     return this.store.memberRegister ?? null;
   }

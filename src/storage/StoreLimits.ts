@@ -5,7 +5,7 @@ const MiB = 1024 * KiB;
 
 /**
  * The length of each file of the journal, bytes. Each is read and checked at a start, which takes some 10 ms. The
- * largest entry fits after the longest opening, so a record never needs a file of its own.
+ * largest entry or run fits after the longest opening, so a record never needs a file of its own.
  */
 export const JOURNAL_BYTES = 1.5 * MiB;
 

@@ -37,6 +37,9 @@ export const STAMP_BYTES = STAMP.length + RELEASE_BYTES;
 /** The first release that reads puts, deletes and copies. */
 export const PAIRS_RELEASE = '0.5.0';
 
+/** The first release that reads runs of entries. */
+export const TRANSACTIONS_RELEASE = '0.6.0';
+
 const release = z.string().regex(/^\d+\.\d+\.\d+$/);
 const needing = z.looseObject({ needs: release });
 

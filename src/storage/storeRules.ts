@@ -1,8 +1,9 @@
 import { invariant } from '../errors';
-import { EntryKind, entryHash, followsHash, type Entry } from '../entry/Entry';
+import { EntryKind, entryHash, followsHash, runOf, type Entry } from '../entry/Entry';
 import { GENESIS, type LogPoint } from '../entry/LogPoint';
+import { continuesRun, endsRun, runEnd } from '../entry/run';
 import type { Membership } from '../api';
-import type { HardState, LogStore } from './LogStore';
+import { TRANSACTIONS_LEVEL, type HardState, type LogStore } from './LogStore';
 import { compareRegisters, NO_REGISTER, REGISTER_LEVEL, type MemberRegister } from './MemberRegister';
 
 /**
@@ -62,6 +63,7 @@ export function checkHardState(store: LogStore, next: HardState): void {
 
 /**
  * Checks an append: no gaps in indexes and log numbers, terms in order, no committed entry removed (Raft 5.3, 5.4).
+ * Neither the entries nor commitIndex end inside a run.
  */
 export function checkAppend(store: LogStore, entries: readonly Entry[], commitIndex: number): void {
   checkMarked(store);
@@ -78,6 +80,10 @@ export function checkAppend(store: LogStore, entries: readonly Entry[], commitIn
     Number.isSafeInteger(commitIndex) && commitIndex >= committed && commitIndex <= last,
     () => `commitIndex from ${committed} to ${commitIndex}; last ${last}`,
   );
+  checkRuns(store, entries);
+  if (commitIndex === committed || (store.level ?? 0) < TRANSACTIONS_LEVEL) return;
+  const lastCommitted = commitIndex < first ? store.entryAt(commitIndex) : entries[commitIndex - first];
+  invariant(!lastCommitted || endsRun(lastCommitted), () => `commitIndex ${commitIndex} is inside a run`);
 }
 
 /** Checks a trim: the floor is a committed entry of the log, and above the previous floor. */
@@ -105,6 +111,13 @@ export function checkBegin(store: LogStore, floor: LogPoint, entries: readonly E
     () => `begin at ${floor.index} with ${entries.length} entries; committed ${commitIndex}`,
   );
   checkOrder(entries, floor);
+  checkRuns(store, entries);
+}
+
+/** The commitIndex of a log that begins with these entries. A floor is committed, and so is the rest of its run. */
+export function commitIndexAfter(floor: LogPoint, entries: readonly Entry[]): number {
+  const [first] = entries;
+  return first !== undefined && continuesRun(first) ? runEnd(first) : floor.index;
 }
 
 /** The point before the entry at index + 1; null when the log does not reach it. */
@@ -122,7 +135,18 @@ export function orderFault(entry: Entry, previous: LogPoint | null): string | nu
   if (entry.term < term) return `term ${entry.term} follows ${term}`;
   if (entry.logNumber !== logNumber + (entry.kind === EntryKind.Log ? 1 : 0))
     return `index ${entry.logNumber} follows ${logNumber}`;
-  return null;
+  // A floor does not say whether it is inside a run.
+  return previous !== null && isEntry(previous) ? runFault(entry, previous) : null;
+}
+
+function isEntry(point: LogPoint): point is Entry {
+  return 'kind' in point;
+}
+
+function runFault(entry: Entry, previous: Entry): string | null {
+  if (endsRun(previous)) return continuesRun(entry) ? 'a transaction lacks its beginning' : null;
+  const isNext = continuesRun(entry) && runEnd(entry) === runEnd(previous) && entry.term === previous.term;
+  return isNext ? null : 'a transaction lacks its end';
 }
 
 /** As {@link orderFault}, and also checks the hash. */
@@ -152,6 +176,17 @@ function checkOrder(entries: readonly Entry[], after: LogPoint | null): void {
     invariant(fault === null, () => String(fault));
     previous = entry;
   }
+}
+
+/** The level comes first, so that earlier releases refuse the store before they meet a run. */
+function checkRuns({ level = 0 }: LogStore, entries: readonly Entry[]): void {
+  const last = entries.at(-1);
+  if (last === undefined) return;
+  invariant(endsRun(last), () => `entries end at ${last.index}, inside a run`);
+  invariant(
+    level >= TRANSACTIONS_LEVEL || entries.every((entry) => runOf(entry) === null),
+    () => `a run at level ${level}`,
+  );
 }
 
 function checkMarked(store: LogStore): void {

@@ -4,7 +4,7 @@ import { RequestError } from '../../errors';
 import type { CommittedLog } from '../../api';
 import { entryHash } from '../../entry/Entry';
 import { encodePoint, HASH_BYTES, IDENTITY_BYTES, POINT_BYTES } from '../../entry/LogPoint';
-import { PAIRS_RELEASE } from '../../storage/laterVersion';
+import { PAIRS_RELEASE, TRANSACTIONS_RELEASE } from '../../storage/laterVersion';
 import type { Command } from './Command';
 
 /**
@@ -14,10 +14,12 @@ export const HEAD = 'backup_head';
 export const PAGE = 'backup_page';
 export const RECEIPTS = 'backup_receipts';
 export const UNCONFIRMED = 'unconfirmed';
-/** With this ending of its line, HEAD says that the program can write a backup with pairs. */
-export const WITH_PAIRS = 'pairs';
+/** With each of these words in its line, HEAD says that the program can write a backup with that feature. The oldest is first. */
+export const FEATURE_WORDS = ['pairs', 'transactions'] as const;
 /** With this ending of its name, each command works on the node's whole log. */
 export const OF_ALL = '_all';
+
+const HEAD_WORDS: readonly string[] = [UNCONFIRMED, ...FEATURE_WORDS];
 
 const hexOf = (bytes: number): z.ZodString => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`));
 /** The results of the commands. */
@@ -30,6 +32,7 @@ export const headSchema = z.strictObject({
   floor: hexOf(POINT_BYTES),
   identity: hexOf(IDENTITY_BYTES).nullable(),
   hasPairs: z.literal(true).exactOptional(),
+  hasTransactions: z.literal(true).exactOptional(),
 });
 export const pageSchema = z.strictObject({ entries: z.string() });
 /** The bytes of {@link Receipts}, in base64; null: none are kept. */
@@ -52,16 +55,12 @@ function commandsOf(log: CommittedLog, clusterId: string, whyEmpty: string): rea
   const head = {
     name: HEAD,
     parse: parseHead,
-    run: async (_context, { confirmed, knowsPairs }) => {
+    run: async (_context, { confirmed, words }) => {
       const range = await log.head(confirmed);
       if (range === null) throw new RequestError('NOT_FOUND', whyEmpty);
-      const { floor, last, identity, hasPairs } = range;
-      // For earlier releases: their programs would report a put as a bug.
-      if (hasPairs === true && !knowsPairs)
-        throw new RequestError(
-          'BAD_ARGUMENT',
-          `this cluster has pairs: take the backup with mokka-cluster ${PAIRS_RELEASE}, or a newer one`,
-        );
+      const { floor, last, identity, hasPairs, hasTransactions } = range;
+      if (hasTransactions === true) requireFeature(words, 'transactions', TRANSACTIONS_RELEASE);
+      if (hasPairs === true) requireFeature(words, 'pairs', PAIRS_RELEASE);
       return {
         entries: last.index - floor.index,
         logs: last.logNumber - floor.logNumber,
@@ -70,9 +69,10 @@ function commandsOf(log: CommittedLog, clusterId: string, whyEmpty: string): rea
         floor: encodePoint(floor).toString('hex'),
         identity,
         ...(hasPairs && { hasPairs }),
+        ...(hasTransactions && { hasTransactions }),
       };
     },
-    ...internal(`${HEAD} [${UNCONFIRMED}] [${WITH_PAIRS}]`),
+    ...internal(`${HEAD} ${HEAD_WORDS.map((word) => `[${word}]`).join(' ')}`),
   } satisfies Command<ReturnType<typeof parseHead>, z.infer<typeof headSchema>>;
   const page = {
     name: PAGE,
@@ -91,16 +91,29 @@ function commandsOf(log: CommittedLog, clusterId: string, whyEmpty: string): rea
   return [head, page, receipts];
 }
 
+/** For earlier releases: their programs would report an entry of a later feature as a bug. */
+function requireFeature(
+  words: readonly string[],
+  feature: (typeof FEATURE_WORDS)[number],
+  release: string,
+): void {
+  if (words.includes(feature)) return;
+  throw new RequestError(
+    'BAD_ARGUMENT',
+    `this cluster has ${feature}: take the backup with mokka-cluster ${release}, or a newer one`,
+  );
+}
+
 function internal(usage: string): Pick<Command, 'usage' | 'summary' | 'effect' | 'internal' | 'render'> {
   const render = (result: unknown): string => JSON.stringify(result);
   return { usage, summary: 'for mokka-cluster backup', effect: 'read', internal: true, render };
 }
 
-function parseHead(text: string): { confirmed: boolean; knowsPairs: boolean } {
+function parseHead(text: string): { confirmed: boolean; words: readonly string[] } {
   const words = text === '' ? [] : text.split(' ');
-  if (words.every((word) => word === UNCONFIRMED || word === WITH_PAIRS))
-    return { confirmed: !words.includes(UNCONFIRMED), knowsPairs: words.includes(WITH_PAIRS) };
-  throw new RequestError('BAD_ARGUMENT', `${HEAD} takes no argument except ${UNCONFIRMED} and ${WITH_PAIRS}`);
+  if (words.every((word) => HEAD_WORDS.includes(word)))
+    return { confirmed: !words.includes(UNCONFIRMED), words };
+  throw new RequestError('BAD_ARGUMENT', `${HEAD} takes no argument except ${HEAD_WORDS.join(', ')}`);
 }
 
 function parsePosition(name: string, text: string): number {

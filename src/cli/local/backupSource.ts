@@ -5,6 +5,7 @@ import { decodeEntries } from '../../entry/entryFrames';
 import { decodePoint } from '../../entry/LogPoint';
 import { Receipts } from '../../entry/Receipts';
 import {
+  FEATURE_WORDS,
   HEAD,
   headSchema,
   OF_ALL,
@@ -13,7 +14,6 @@ import {
   RECEIPTS,
   receiptsSchema,
   UNCONFIRMED,
-  WITH_PAIRS,
 } from '../commands/backupCommands';
 import type { NodeClient } from './NodeClient';
 
@@ -32,9 +32,8 @@ export function backupSourceOf(client: NodeClient, extent: BackupExtent): Backup
     mayChange: extent === 'all',
     head: async () => {
       const line = extent === 'confirmed' ? HEAD : `${HEAD}${ending} ${UNCONFIRMED}`;
-      const answer = await client.request(`${line} ${WITH_PAIRS}`).catch((error: unknown) => {
-        // For earlier releases: their nodes do not know that word, and some lack the commands for the whole log.
-        if (error instanceof RequestError && error.code === 'BAD_ARGUMENT') return client.request(line);
+      const answer = await requestHead(client, line, FEATURE_WORDS).catch((error: unknown) => {
+        // For earlier releases: some lack the commands for the whole log.
         if (extent !== 'all' || !isUnknownCommand(error)) throw error;
         throw new RequestError(
           'BAD_COMMAND',
@@ -54,6 +53,17 @@ export function backupSourceOf(client: NodeClient, extent: BackupExtent): Backup
       return decodeEntries(Buffer.from(entries, 'base64'));
     },
   };
+}
+
+/** For earlier releases: their nodes refuse the words of later features. So each further try leaves out the newest. */
+async function requestHead(client: NodeClient, line: string, features: readonly string[]): Promise<unknown> {
+  try {
+    return await client.request([line, ...features].join(' '));
+  } catch (error) {
+    if (features.length === 0 || !(error instanceof RequestError) || error.code !== 'BAD_ARGUMENT')
+      throw error;
+    return requestHead(client, line, features.slice(0, -1));
+  }
 }
 
 /** For earlier releases: nodes of 0.2.0 have no receipts, and do not know the command. */

@@ -1,5 +1,5 @@
 import { FileError, MalformedEntryError } from '../../errors';
-import { PAIRS_RELEASE, RELEASE_BYTES, releaseIn, writtenLater } from '../laterVersion';
+import { PAIRS_RELEASE, RELEASE_BYTES, releaseIn, TRANSACTIONS_RELEASE, writtenLater } from '../laterVersion';
 import { RECEIPTS_MAX } from '../StoreLimits';
 import {
   decodePoint,
@@ -28,13 +28,14 @@ import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
  * | 32 | head hash: the hash of the last entry, which covers all entries before it |
  * | 50 | from version 2 on: the floor, after which the entries begin ({@link encodePoint}) |
  * | 16 | from version 2 on: the identity of the cluster that was backed up; zeros: its node did not know it |
- * | 4 | from version 3 on: length of the next field, which may be 0 in version 4 |
+ * | 4 | from version 3 on: length of the next field, which may be 0 from version 4 on |
  * | … | from version 3 on: receipts of trimmed entries, up to the floor ({@link Receipts}) |
  * | … | each entry after the floor: its length (4 bytes), then its bytes as in the store |
  * | 32 | sha256 over all bytes before |
  *
  * A file of version 1 begins with the log's first entry, which contains the identity. Version 3 is only written when
- * there are receipts, and version 4 for a cluster with pairs. So release 0.2.0 can restore all other backups.
+ * there are receipts, version 4 for a cluster with pairs, and version 5 for one with transactions. So release 0.2.0 can restore
+ * all other backups.
  *
  * A file of a later version begins with the same three fields as version 3. It ends with the same checksum, which
  * distinguishes it from a damaged file.
@@ -55,12 +56,15 @@ export interface BackupHead {
   readonly receipts?: Receipts;
   /** Set if the cluster has the level of pairs. */
   readonly hasPairs?: true;
+  /** Set if it has the level of transactions, which includes that of pairs. */
+  readonly hasTransactions?: true;
 }
 
 /** The latest version of the format above. Files of later versions are refused. */
-export const BACKUP_FORMAT = 4;
+export const BACKUP_FORMAT = 5;
 
-/** The versions that added pairs and receipts. */
+/** The versions that added transactions, pairs and receipts. */
+const FORMAT_OF_TRANSACTIONS = 5;
 const FORMAT_OF_PAIRS = 4;
 const FORMAT_OF_RECEIPTS = 3;
 
@@ -116,13 +120,13 @@ export function lastLogOf({ floor, logs }: Pick<BackupHead, 'floor' | 'logs'>): 
 }
 
 export function encodeHead(head: BackupHead): Buffer {
-  const { hasPairs = false } = head;
   const receipts = head.receipts?.bytes ?? Buffer.alloc(0);
   const plain = encodePlainHead(head);
-  if (receipts.length === 0 && !hasPairs) return plain;
-  plain.writeUInt16BE(hasPairs ? FORMAT_OF_PAIRS : FORMAT_OF_RECEIPTS, FORMAT_AT);
+  const { format, needs } = namingFormatOf(head);
+  if (receipts.length === 0 && format === FORMAT_OF_RECEIPTS) return plain;
+  plain.writeUInt16BE(format, FORMAT_AT);
   const release = Buffer.alloc(RELEASE_BYTES);
-  release.write(hasPairs ? PAIRS_RELEASE : RELEASE_OF_RECEIPTS, 'latin1');
+  release.write(needs, 'latin1');
   const length = Buffer.alloc(LENGTH_BYTES);
   length.writeUInt32BE(receipts.length);
   return Buffer.concat([
@@ -132,6 +136,13 @@ export function encodeHead(head: BackupHead): Buffer {
     length,
     receipts,
   ]);
+}
+
+/** The lowest version for this head among those that name a release, and that release. */
+function namingFormatOf({ hasPairs, hasTransactions }: BackupHead): { format: number; needs: string } {
+  if (hasTransactions === true) return { format: FORMAT_OF_TRANSACTIONS, needs: TRANSACTIONS_RELEASE };
+  if (hasPairs === true) return { format: FORMAT_OF_PAIRS, needs: PAIRS_RELEASE };
+  return { format: FORMAT_OF_RECEIPTS, needs: RELEASE_OF_RECEIPTS };
 }
 
 function encodePlainHead({ entries, logs, clusterId, headHash, floor, identity }: BackupHead): Buffer {
@@ -172,11 +183,13 @@ export function decodeHead(file: HeadSource): BackupHead {
   if (format === FORMAT_OF_WHOLE_LOGS) return { ...head, floor: GENESIS, identity: null };
   const beginning = decodeBeginning(file);
   if (format < FORMAT_OF_RECEIPTS) return { ...head, ...beginning };
-  const hasPairs = format === FORMAT_OF_PAIRS;
+  const hasPairs = format >= FORMAT_OF_PAIRS;
+  const hasTransactions = format >= FORMAT_OF_TRANSACTIONS;
+  const features = { ...(hasPairs && { hasPairs }), ...(hasTransactions && { hasTransactions }) };
   const length = takeWhole(file, LENGTH_BYTES).readUInt32BE();
-  if (hasPairs && length === 0) return { ...head, ...beginning, hasPairs };
+  if (hasPairs && length === 0) return { ...head, ...beginning, ...features };
   const receipts = decodeReceipts(file, length, beginning.floor);
-  return { ...head, ...beginning, receipts, ...(hasPairs && { hasPairs }) };
+  return { ...head, ...beginning, receipts, ...features };
 }
 
 /** Reads the version of a backup, and refuses files that this release cannot read. */

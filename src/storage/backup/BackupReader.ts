@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
-import { entryHash, parseEntry, type Entry } from '../../entry/Entry';
+import { entryHash, parseEntry, runOf, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { MalformedEntryError, FileError, toError } from '../../errors';
 import { LENGTH_BYTES, readEntryLength } from '../../entry/entryFrames';
+import { continuesRun, endsRun } from '../../entry/run';
 import { PairCheck } from '../PairCheck';
 import { chainFault } from '../storeRules';
 import {
@@ -39,8 +40,8 @@ export class BackupReader {
   }
 
   /**
-   * Returns all entries, in pages of at most `maxBytes` (at least one entry). The last page is only returned after
-   * the head hash and the checksum were found correct. Call this once.
+   * Returns all entries, in pages of at most `maxBytes` (at least one entry). A page never ends inside a run, so it
+   * may be longer by that run. The last page is only returned after the head hash and the checksum were found correct. Call this once.
    *
    * @throws FileError BACKUP_DAMAGED, FILE_FAILED
    */
@@ -52,7 +53,7 @@ export class BackupReader {
     let bytes = 0;
     for (let index = floor.index + 1; index <= last; index++) {
       const entry = this.next(index, previous);
-      if (page.length > 0 && bytes + entry.bytes.length > maxBytes) {
+      if (page.length > 0 && bytes + entry.bytes.length > maxBytes && !continuesRun(entry)) {
         yield page;
         page = [];
         bytes = 0;
@@ -74,13 +75,19 @@ export class BackupReader {
     try {
       const length = readEntryLength(this.file.take(LENGTH_BYTES), 0);
       const entry = parseEntry(this.file.take(length));
-      const fault = chainFault(entry, previous);
+      const fault = chainFault(entry, previous) ?? this.runFault(entry);
       if (fault !== null) throw new MalformedEntryError(fault);
       return entry;
     } catch (error) {
       if (!(error instanceof MalformedEntryError)) throw error;
       throw damagedBackup(this.file.path, `is damaged at position ${index}: ${error.message}`, error);
     }
+  }
+
+  private runFault(entry: Entry): string | null {
+    if (runOf(entry) === null) return null;
+    if (this.head.hasTransactions !== true) return 'its format has no transactions';
+    return entry.index === lastIndexOf(this.head) && !endsRun(entry) ? 'a transaction lacks its end' : null;
   }
 
   private checkEnd(last: LogPoint): void {

@@ -15,6 +15,7 @@ import { BACKUP_ROOM_BYTES_MIN } from '../../limits';
 import { FILE_MODE, writeWhole } from '../directory/durableFile';
 import { syncDirectory } from '../../system/files';
 import { entryHash, type Entry } from '../../entry/Entry';
+import { endsRun } from '../../entry/run';
 import { encodeHead, lastIndexOf, type BackupHead } from './BackupHead';
 import { encodeEntries } from '../../entry/entryFrames';
 
@@ -74,6 +75,7 @@ export class BackupWriter {
       head !== null && last?.index === lastIndexOf(head) && entryHash(last).toString('hex') === head.headHash,
       () => `a backup of ${String(head?.entries)} entries ends at ${String(last?.index)}`,
     );
+    invariant(endsRun(last), () => `a backup ends at ${last.index}, inside a run`);
     this.put(this.hash.copy().digest());
     attempt(partial, () => fsyncSync(file));
     refuseExisting(path);

@@ -6,7 +6,7 @@ import { RESTORE_STEP_BYTES } from '../../limits';
 import { restoredEnd } from '../../entry/RestoredEnd';
 import { DurableLogStore } from '../durable/DurableLogStore';
 import type { StoreOwner } from '../directory/MarkerFile';
-import { PAIRS_LEVEL } from '../LogStore';
+import { PAIRS_LEVEL, TRANSACTIONS_LEVEL } from '../LogStore';
 import { REGISTER_LEVEL, type MemberRegister, type RegisteredMember } from '../MemberRegister';
 import type { CheckedPairs } from '../PairCheck';
 import { asStoreFailed } from '../storeErrors';
@@ -83,6 +83,7 @@ async function fill(
     const { head } = reader;
     const { floor, entries, receipts } = head;
     store.setRestored(restoredEnd(lastIndexOf(head), head.headHash));
+    if (head.hasTransactions === true) store.setLevel(TRANSACTIONS_LEVEL);
     let restored = 0;
     for (const page of reader.pages(RESTORE_STEP_BYTES)) {
       // Below this level a node would not index the pairs, and a trim would lose them.

@@ -5,8 +5,8 @@ import { invariant, StartError } from '../../errors';
 import type { RestoredEnd } from '../../entry/RestoredEnd';
 import { isDemoCluster } from '../../config/members/demoCluster';
 import { damaged } from '../storeErrors';
-import { PAIRS_RELEASE, readProven } from '../laterVersion';
-import { PAIRS_LEVEL, type LogStore } from '../LogStore';
+import { PAIRS_RELEASE, readProven, TRANSACTIONS_RELEASE } from '../laterVersion';
+import { PAIRS_LEVEL, TRANSACTIONS_LEVEL, type LogStore } from '../LogStore';
 import { memberRegister, type MemberRegister } from '../MemberRegister';
 import type { StoreDisk } from '../StoreDisk';
 import { replaceFile } from './durableFile';
@@ -29,6 +29,9 @@ const LEVEL_RELEASE = '0.3.0';
 
 /** The same fields, from {@link PAIRS_LEVEL} on. Releases 0.2.0 to 0.4.0 refuse it before they meet a put. */
 const PAIRS_FORMAT = 8;
+
+/** The same fields, from {@link TRANSACTIONS_LEVEL} on. */
+const TRANSACTIONS_FORMAT = 9;
 
 /** The name of the marker in a data directory. */
 export const MARKER_NAME = 'marker.json';
@@ -56,7 +59,7 @@ const fields = {
 const marker = z.discriminatedUnion('format', [
   z.strictObject({ format: z.literal(STORE_FORMAT), ...fields, checksum: z.string() }),
   z.strictObject({
-    format: z.literal([LEVEL_FORMAT, PAIRS_FORMAT]),
+    format: z.literal([LEVEL_FORMAT, PAIRS_FORMAT, TRANSACTIONS_FORMAT]),
     needs: z.string(),
     ...fields,
     restored: z
@@ -140,9 +143,7 @@ export class MarkerFile {
       level === 0 && restored === null
         ? { format: STORE_FORMAT, ...fields }
         : {
-            ...(level < PAIRS_LEVEL
-              ? { format: LEVEL_FORMAT, needs: LEVEL_RELEASE }
-              : { format: PAIRS_FORMAT, needs: PAIRS_RELEASE }),
+            ...formatAt(level),
             ...fields,
             ...(restored === null ? {} : { restored }),
             level,
@@ -150,6 +151,12 @@ export class MarkerFile {
           };
     replaceFile(this.disk, MARKER_NAME, asText({ ...content, checksum: checksumOf(content) }));
   }
+}
+
+function formatAt(level: number): { format: number; needs: string } {
+  if (level >= TRANSACTIONS_LEVEL) return { format: TRANSACTIONS_FORMAT, needs: TRANSACTIONS_RELEASE };
+  if (level >= PAIRS_LEVEL) return { format: PAIRS_FORMAT, needs: PAIRS_RELEASE };
+  return { format: LEVEL_FORMAT, needs: LEVEL_RELEASE };
 }
 
 /**

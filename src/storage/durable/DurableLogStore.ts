@@ -4,7 +4,6 @@ import type { ClusterOfFile } from '../../config/members/clusterFingerprint';
 import { invariant, type StartError } from '../../errors';
 import { EntryKind, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
-import { splitEntries } from '../../entry/entryFrames';
 import type { Receipts } from '../../entry/Receipts';
 import type { RestoredEnd } from '../../entry/RestoredEnd';
 import type { Membership } from '../../api';
@@ -16,6 +15,7 @@ import { makeDirectory } from '../directory/durableFile';
 import type { Marked, StoreOwner } from '../directory/MarkerFile';
 import { convertEarlier, type ConversionListener } from '../earlier/convertEarlier';
 import { entryRoomOf, type JournalState } from '../journal/Journal';
+import { recordPieces } from '../journal/recordPieces';
 import { UnsyncedAppends, type AppendingStore } from '../journal/UnsyncedAppends';
 import type { HardState, LogPart, LogStore, PairSupport, Room, Space, Told } from '../LogStore';
 import type { MemberRegister } from '../MemberRegister';
@@ -37,6 +37,7 @@ import {
   checkMembership,
   checkRestored,
   checkTrim,
+  commitIndexAfter,
   lastIndex,
 } from '../storeRules';
 import { asStoreFailed, writeFailed } from '../storeErrors';
@@ -80,6 +81,7 @@ export class DurableLogStore implements LogStore {
   private readonly checkpoint: CheckpointFile;
   readonly receipts: KeptReceipts;
   readonly pairs: PairSupport;
+  readonly keepsRuns = true;
   /** @internal */
   clusterFile: ClusterOfFile | null = null;
   private failure: StartError | null = null;
@@ -341,6 +343,7 @@ export class DurableLogStore implements LogStore {
     this.finishAppends();
     checkBegin(this, floor, entries);
     const [first = [], ...rest] = this.piecesOf(entries);
+    const commitIndex = commitIndexAfter(floor, first);
     const { journal, segments } = this.parts;
     this.writing(() => {
       if (segments.isArchived) this.writeCommitted();
@@ -349,7 +352,7 @@ export class DurableLogStore implements LogStore {
       journal.rotate(this.state);
       this.storeRoom.trimmed(segments.bytes);
       segments.beginAt(floor.index);
-      journal.beginAt(first, { ...this.state, floor, commitIndex: floor.index });
+      journal.beginAt(first, { ...this.state, floor, commitIndex });
       this.removeTrimmed();
     });
     const { empties, tail } = this.loaded;
@@ -358,9 +361,9 @@ export class DurableLogStore implements LogStore {
     empties.cutFrom(1);
     empties.trimTo(floor);
     tail.beginAt(floor.index);
-    this.remember(first, floor.index);
-    this.synced(floor.index);
-    for (const piece of rest) this.append(piece, floor.index);
+    this.remember(first, commitIndex);
+    this.synced(commitIndex);
+    for (const piece of rest) this.append(piece, commitIndex);
   }
 
   trimmable(): readonly LogPart[] {
@@ -504,9 +507,8 @@ export class DurableLogStore implements LogStore {
     if (segments.lastBelow(this.floor.index) > 0) this.trimSegments(this.floor);
   }
 
-  /** Splits entries into pieces that fit into one record each. Without entries, the result is one empty piece. */
   private piecesOf(entries: readonly Entry[]): (readonly Entry[])[] {
-    return splitEntries(entries, entryRoomOf(this.limits.JOURNAL_BYTES));
+    return recordPieces(entries, entryRoomOf(this.limits.JOURNAL_BYTES));
   }
 
   /** Writes to a segment when the answer to the present append, for which a leader or a user waits, is on its way. */

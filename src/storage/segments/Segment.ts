@@ -1,11 +1,11 @@
 import { invariant, MalformedEntryError } from '../../errors';
-import { EntryKind, entryHashHex, isPairEntry, parseEntry, type Entry } from '../../entry/Entry';
+import { EntryKind, entryHashHex, isPairEntry, parseEntry, runOf, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { encodeEntries, LENGTH_BYTES, readEntryLength, entryBounds } from '../../entry/entryFrames';
 import { countLeading } from '../countLeading';
 import { keyPagesBytes, type KeyPagesInfo } from '../keys/KeyPages';
 import type { RecentKeys } from '../keys/RecentKeys';
-import { PAIRS_RELEASE, refuseStamped, STAMP_BYTES } from '../laterVersion';
+import { PAIRS_RELEASE, refuseStamped, STAMP_BYTES, TRANSACTIONS_RELEASE } from '../laterVersion';
 import { knownFault } from '../storeRules';
 import { damagedSegment } from '../storeErrors';
 import type { ReadableFile, StoreFile } from '../StoreDisk';
@@ -191,7 +191,8 @@ export class Segment {
       content.blockStarts.push(content.bytes);
     }
     if (entry.kind !== EntryKind.Log) content.empties.push(content.last);
-    if (isPairEntry(entry)) content.needs = PAIRS_RELEASE;
+    if (runOf(entry) !== null) content.needs = TRANSACTIONS_RELEASE;
+    else if (isPairEntry(entry)) content.needs ??= PAIRS_RELEASE;
     content.bytes = end;
   }
 

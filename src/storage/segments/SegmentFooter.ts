@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { HASH_BYTES } from '../../entry/LogPoint';
-import { PAIRS_RELEASE, readProven } from '../laterVersion';
+import { PAIRS_RELEASE, readProven, TRANSACTIONS_RELEASE } from '../laterVersion';
 
 const count = z.number().int().nonnegative();
 const footerSchema = z.strictObject({
@@ -23,8 +23,8 @@ const footerSchema = z.strictObject({
   keySeed: z.string(),
   keyCount: count,
   keyFirsts: z.array(count),
-  /** Only if the segment has a put, a delete or a copy. */
-  needs: z.literal(PAIRS_RELEASE).optional(),
+  /** Only if the segment has a put, a delete, a copy or an entry of a run. */
+  needs: z.literal([PAIRS_RELEASE, TRANSACTIONS_RELEASE]).optional(),
 });
 
 /** The footer of a closed segment, which describes its entries. */

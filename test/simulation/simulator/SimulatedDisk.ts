@@ -3,6 +3,7 @@ import { StartError } from '../../../src/errors';
 import type { Entry } from '../../../src/entry/Entry';
 import type { LogPoint } from '../../../src/entry/LogPoint';
 import type { RestoredEnd } from '../../../src/entry/RestoredEnd';
+import { wholeLength } from '../../../src/entry/run';
 import type { Membership } from '../../../src/api';
 import { firstOfKey } from '../../../src/storage/firstOfKey';
 import type {
@@ -64,6 +65,7 @@ export class SimulatedDisk implements LogStore {
   clusterFile: ClusterOfFile | null = null;
   readonly place = 'a simulated disk';
   readonly archiveProblem = null;
+  readonly keepsRuns = true;
   /** The room for its logs, bytes. */
   logBytesMax = Infinity;
   private givenRoom: Room = 'some';
@@ -478,7 +480,7 @@ function withPart(
 ): StoreSnapshot {
   const first = write?.kind === 'append' ? write.entries[0] : undefined;
   if (write?.kind !== 'append' || first === undefined) return snapshot;
-  const part = partOf(write.entries.length);
+  const part = wholeLength(write.entries.slice(0, partOf(write.entries.length)));
   if (part === 0) return snapshot;
   const entries = [
     ...snapshot.entries.slice(0, first.index - 1 - snapshot.floor.index),

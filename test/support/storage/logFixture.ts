@@ -1,6 +1,12 @@
 import fc from 'fast-check';
 import { KEY_BYTES_MAX } from '../../../src/limits';
-import { buildEntry, encodePayload, type Entry } from '../../../src/entry/Entry';
+import {
+  buildEntry,
+  encodePayload,
+  type Entry,
+  type PairWrite,
+  type RunPosition,
+} from '../../../src/entry/Entry';
 import type { LogPoint } from '../../../src/entry/LogPoint';
 import { firstOfKey } from '../../../src/storage/firstOfKey';
 import type { LogStore } from '../../../src/storage/LogStore';
@@ -11,19 +17,21 @@ export interface EntrySpec {
   readonly empty?: boolean;
   readonly key?: string;
   readonly valueBytes?: number;
+  readonly kv?: PairWrite;
+  readonly run?: RunPosition;
 }
 
 /** The entries of these specs, chained to `after` (null: the log's start). */
 export function buildLog(specs: readonly EntrySpec[], after: LogPoint | null = null): Entry[] {
   const entries: Entry[] = [];
   let previous: LogPoint | null = after;
-  for (const { term, empty = false, key = 'key', valueBytes = 5 } of specs) {
+  for (const { term, empty = false, key = 'key', valueBytes = 5, kv, run } of specs) {
     const index = (previous?.index ?? 0) + 1;
     const logNumber = (previous?.logNumber ?? 0) + (empty ? 0 : 1);
     const id = { session: '00000000000000aa', nonce: index };
     const entry = buildEntry(
       { index, term, logNumber, createdAt: 1_700_000_000_000 + index },
-      empty ? null : encodePayload(id, key, 'v'.repeat(valueBytes)),
+      empty ? null : encodePayload(id, key, 'v'.repeat(valueBytes), undefined, kv, run),
       previous,
     );
     entries.push(entry);
@@ -35,6 +43,11 @@ export function buildLog(specs: readonly EntrySpec[], after: LogPoint | null = n
 /** So many logs of one term. */
 export function logs(count: number, term = 1, valueBytes = 5): EntrySpec[] {
   return Array.from({ length: count }, () => ({ term, valueBytes }));
+}
+
+/** The logs of one transaction. */
+export function runSpecs(count: number, term = 1, valueBytes = 5): EntrySpec[] {
+  return logs(count, term, valueBytes).map((spec, position) => ({ ...spec, run: { position, count } }));
 }
 
 /** Some keys, the odd ones among them: of one byte, of a NUL, of many bytes a character, of the longest. */

@@ -48,6 +48,12 @@ test('a store that cannot save the level keeps no pairs', () => {
   expect(observed(store).pairs).toBeUndefined();
 });
 
+test('runs are kept if the store says so and can keep pairs', () => {
+  const without = (name: string) => Object.defineProperty(new MemoryLogStore(), name, { value: undefined });
+  const stores = [store, without('keepsRuns'), without('pairs'), without('setLevel')];
+  expect(stores.map((each) => observed(each).keepsRuns)).toEqual([true, false, false, false]);
+});
+
 test('an append that the store reports after its call is late until then, and no other is', () => {
   const told = jest.fn();
   observed(store).append([], 0, told);

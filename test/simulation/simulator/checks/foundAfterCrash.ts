@@ -1,12 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Entry } from '../../../../src/entry/Entry';
+import { endsRun } from '../../../../src/entry/run';
 import type { LogStore } from '../../../../src/storage/LogStore';
 import { MemoryLogStore, type StoreSnapshot } from '../../../../src/storage/MemoryLogStore';
+import { commitIndexAfter } from '../../../../src/storage/storeRules';
 import { applyWrite, type DiskWrite } from '../DiskWrite';
 
 /**
  * What a store holds after a crash: the state after the first few of the writes that were not certain to be on disk, perhaps with a
- * beginning of the next one's entries. Null when it is none of these.
+ * beginning of the next one's entries that does not end inside a run. Null when it is none of these.
  */
 export function foundAfterCrash(
   store: LogStore,
@@ -33,14 +35,17 @@ function* outcomes(certain: StoreSnapshot, uncertain: readonly DiskWrite[]): Gen
 function* partsOf(next: DiskWrite, before: StoreSnapshot): Generator<StoreSnapshot> {
   if (next.kind === 'append' && next.entries[0] !== undefined) {
     const kept = before.entries.slice(0, next.entries[0].index - 1 - before.floor.index);
-    for (let count = 1; count <= next.entries.length; count++)
-      yield { ...before, entries: [...kept, ...next.entries.slice(0, count)] };
+    for (const part of beginningsOf(next.entries)) yield { ...before, entries: [...kept, ...part] };
   }
   if (next.kind === 'begin') {
     const { floor, entries } = next;
-    for (let count = 1; count < entries.length; count++)
-      yield { ...before, floor, commitIndex: floor.index, entries: entries.slice(0, count) };
+    for (const part of beginningsOf(entries).slice(0, -1))
+      yield { ...before, floor, commitIndex: commitIndexAfter(floor, part), entries: part };
   }
+}
+
+function beginningsOf(entries: readonly Entry[]): Entry[][] {
+  return entries.flatMap((entry, at) => (endsRun(entry) ? [entries.slice(0, at + 1)] : []));
 }
 
 function isSame(one: StoreSnapshot, other: StoreSnapshot): boolean {

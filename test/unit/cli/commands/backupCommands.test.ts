@@ -99,6 +99,21 @@ test.each(['backup_page', 'backup_page 0', 'backup_page 1 2', 'backup_page x', '
   },
 );
 
+test('a head with transactions is given to today’s program, and earlier programs are told the release', async () => {
+  const plain = logOf(entries);
+  const features = { hasPairs: true, hasTransactions: true } as const;
+  const head: CommittedLog['head'] = async (confirmed) => {
+    const range = await plain.head(confirmed);
+    return range && { ...range, ...features };
+  };
+  const client = clientOf({ ...plain, head });
+  expect(await backupSourceOf(client, 'confirmed').head()).toEqual({ ...headOf(entries), ...features });
+  for (const line of ['backup_head', 'backup_head pairs'])
+    await expect(client.request(line)).rejects.toThrow(
+      'has transactions: take the backup with mokka-cluster 0.6.0',
+    );
+});
+
 test('no prompt has these commands, and no list shows them', async () => {
   expect(() => findCommand('backup_head')).toThrow(/there is no command/);
   const client = clientOf(logOf(entries));
