@@ -27,11 +27,11 @@ import { limitsFor, type LogLimits, type NodeContext } from './context';
 import { EarlyTicks, FlushTurn } from './FlushTurn';
 import { GroupCommit } from './GroupCommit';
 import { ClusterLevel } from './members/ClusterLevel';
+import { FeatureLevels } from './members/FeatureLevels';
 import { MessageReceiver } from './MessageReceiver';
 import { decodeLogMessage } from './messages/codec';
 import { isElectionPacket, type ElectionPacket, type SenderState } from './messages/ElectionPacket';
 import { leaveUncaught } from './NodeEvents';
-import { PairLevel } from './pairs/PairLevel';
 import { AddCounts } from './pushes/AddCounts';
 import { AnsweredLogs } from './pushes/AnsweredLogs';
 import { LeaderAnswers, PushIntake } from './pushes/LeaderPushes';
@@ -143,7 +143,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.index = this.joined.numberOf(this.publicKey);
     this.knownIdentity = settings.store.identity;
     this.clusterLevel = this.newLevel();
-    const pairLevel = this.newPairLevel();
+    const features = this.newFeatureLevels();
     const clocks = (this.clocks = new MemberClocks(this.publicKey, clock, wallClock));
     this.clockJumps = new ClockJumps(clocks, clock, wallClock, limits.CLOCK_JUMP_REST_MS, () =>
       this.readClocks(),
@@ -151,13 +151,13 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const lagRequests = (this.lagRequests = new LagRequests(context));
 
     // Not to be confused with `this.log`, which writes log records for people.
-    const log = (this.replicatedLog = this.newLog(limits, pairLevel));
+    const log = (this.replicatedLog = this.newLog(limits, features));
     this.emittedLogNumber = log.localLog.committedLogNumber;
     const gate = (this.gate = new RequestGate(log, this.electorate));
 
     const answered = (this.answered = new AnsweredLogs(log.localLog, clock));
     const session = randomBytes(8).toString('hex');
-    const pushParts = { ...context, log, gate, answered, counts: this.adds, wallClock, pairLevel };
+    const pushParts = { ...context, log, gate, answered, counts: this.adds, wallClock, features };
     const logApi = (this.logApi = new LogApi(session, pushParts));
     this.leaderAnswers = new LeaderAnswers(context, log, election, logApi);
     const intake = (this.intake = new PushIntake(log, logApi, this.leaderAnswers, limits));
@@ -376,7 +376,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     for (const peer of this.electorate.peers) this.greet(peer);
   }
 
-  private newLog(limits: LogLimits, pairLevel: PairLevel): ReplicatedLog {
+  private newLog(limits: LogLimits, features: FeatureLevels): ReplicatedLog {
     const { store, incarnation, outbox, savedRegisters } = this;
     return new ReplicatedLog({
       limits,
@@ -388,7 +388,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       onCommit: () => this.committed(),
       onJoin: () => this.clusterLevel.joined(),
       savedRegisters,
-      pairLevel,
+      features,
       onSaved: (failure) => this.step(() => this.saved(failure)),
     });
   }
@@ -423,8 +423,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     });
   }
 
-  private newPairLevel(): PairLevel {
-    return new PairLevel({
+  private newFeatureLevels(): FeatureLevels {
+    return new FeatureLevels({
       self: this.publicKey,
       store: this.store,
       level: this.clusterLevel,

@@ -19,6 +19,7 @@ import type { ElectionLogger, ElectionTiming } from './election/ElectionNode';
 import { LateAppends } from './election/LateAppends';
 import { MemberReports } from './election/MemberReports';
 import { WriteTimes } from './election/WriteTimes';
+import { PAIRS, storeLevel } from './members/ClusterLevel';
 import { Members, quorumOf, SavedRegisters } from './members/Members';
 import type { MemberRegister } from '../storage/MemberRegister';
 import { encodeLogMessage, knowsMessage } from './messages/codec';
@@ -299,6 +300,7 @@ export abstract class SafeElection extends Mokka {
       members: memberRegister ? [memberRegister.term, memberRegister.version] : undefined,
       savesNoMembers: this.electorate.canChange ? undefined : true,
       keepsNoPairs: this.store.pairs === undefined ? true : undefined,
+      keepsNoRuns: storeLevel(this.store) === PAIRS.level ? true : undefined,
     };
   }
 

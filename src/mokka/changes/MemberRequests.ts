@@ -19,7 +19,7 @@ import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegis
 import type { NodeContext } from '../context';
 import type { Members } from '../members/Members';
 import type { ChangeMembersMessage, MembersChangedMessage } from '../messages/LogMessage';
-import type { Gate } from '../pushes/LogApi';
+import type { Gate } from '../pushes/NewPushes';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { NodeReads } from '../requests/NodeReads';
 import type { JoinedMembers } from './JoinedMembers';

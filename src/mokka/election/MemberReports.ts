@@ -1,5 +1,6 @@
 import type { MemberProgram } from '../../api';
 import { MEMBER_REPORT_MS } from '../../limits/reads';
+import { PAIRS } from '../members/ClusterLevel';
 import type { SenderState } from '../messages/ElectionPacket';
 
 /** For earlier releases: those that do not report their version, by their version of the protocol. Each speaks another one. */
@@ -12,7 +13,10 @@ const SILENT_RELEASES: ReadonlyMap<number | null, string> = new Map([[7, '0.2.0'
 export class MemberReports {
   private readonly votes = new Map<string, { readonly at: number; readonly mayVote: boolean }>();
   private readonly programs = new Map<string, MemberProgram>();
-  private readonly stores = new Map<string, Pick<SenderState, 'savesNoMembers' | 'keepsNoPairs'>>();
+  private readonly stores = new Map<
+    string,
+    Pick<SenderState, 'savesNoMembers' | 'keepsNoPairs' | 'keepsNoRuns'>
+  >();
   private leader: { readonly at: number; readonly publicKey: string; readonly heardBy: string } | null = null;
 
   /** A member reported whether it may vote. */
@@ -23,11 +27,11 @@ export class MemberReports {
   /** A member described itself, on a link with this version of the protocol; null: the link is gone. */
   program(
     member: string,
-    { version, savesNoMembers, keepsNoPairs }: SenderState,
+    { version, savesNoMembers, keepsNoPairs, keepsNoRuns }: SenderState,
     protocolVersion: number | null,
   ): void {
     this.programs.set(member, { version: version ?? SILENT_RELEASES.get(protocolVersion) ?? null });
-    this.stores.set(member, { savesNoMembers, keepsNoPairs });
+    this.stores.set(member, { savesNoMembers, keepsNoPairs, keepsNoRuns });
   }
 
   /** Whether a member last reported that its store cannot save a register of members. */
@@ -35,9 +39,11 @@ export class MemberReports {
     return this.stores.get(member)?.savesNoMembers === true;
   }
 
-  /** Whether a member last reported that its store cannot keep pairs. */
-  keepsNoPairs(member: string): boolean {
-    return this.stores.get(member)?.keepsNoPairs === true;
+  /** The highest level whose entries a member's store can keep, by its last report. */
+  storeLevelOf(member: string): number {
+    const store = this.stores.get(member);
+    if (store?.keepsNoPairs === true) return PAIRS.level - 1;
+    return store?.keepsNoRuns === true ? PAIRS.level : Infinity;
   }
 
   /** The program that a member last reported; null: it was not heard since this node started. */

@@ -21,12 +21,12 @@ import { encodeTrim } from '../../entry/trim';
 import { firstOfKey } from '../../storage/firstOfKey';
 import type { LogStore, Room, Space, Told } from '../../storage/LogStore';
 import { chainFault } from '../../storage/storeRules';
-import { Deque } from '../../collections/Deque';
 import type { LogLimits } from '../context';
 import { PAIRS, saveLevel } from '../members/ClusterLevel';
 import { PendingTrims } from './PendingTrims';
 import { RecentEntries } from './RecentEntries';
 import { RememberedPushes } from './RememberedPushes';
+import { UncommittedBytes } from './UncommittedBytes';
 import { WatchedKeys } from './WatchedKeys';
 
 const NO_SPACE: Space = { freeBytes: 0, keptBytes: 0, isFreeing: false };
@@ -112,6 +112,11 @@ export class LocalLog {
   /** The cluster's identity, 32 hex digits; null until the node knows it. */
   get identity(): string | null {
     return this.store.identity;
+  }
+
+  /** The cluster's level, as this node has saved it. */
+  get level(): number {
+    return this.store.level ?? 0;
   }
 
   /** The last trimmed entry. The log begins after it. */
@@ -285,7 +290,7 @@ export class LocalLog {
       const entry = this.entryAt(this.unseenTo);
       invariant(entry !== null, () => `no entry at ${this.unseenTo}, last is ${this.lastIndex}`);
       this.trims.addOlder(entry);
-      this.unseenTo = (entry.kind === EntryKind.Log ? firstOfRun(this.store, entry) : entry.index) - 1;
+      this.unseenTo = (entry.kind === EntryKind.Log ? firstOfLogs(this.store, entry) : entry.index) - 1;
     }
     return this.unseenTo <= this.floor.index;
   }
@@ -622,7 +627,7 @@ function follow(entries: readonly Entry[], after: LogPoint | null): boolean {
 }
 
 /** Returns the lowest index from which all entries up to this log are logs. It bisects, and reads no entry. */
-function firstOfRun(store: LogStore, { index, logNumber }: Entry): number {
+function firstOfLogs(store: LogStore, { index, logNumber }: Entry): number {
   const othersBefore = index - logNumber;
   let [low, high] = [store.floor.logNumber + 1, logNumber];
   while (low < high) {
@@ -631,34 +636,4 @@ function firstOfRun(store: LogStore, { index, logNumber }: Entry): number {
     else low = middle + 1;
   }
   return low + othersBefore;
-}
-
-/** Counts the bytes of the entries that a leader has made and that are not committed yet. */
-class UncommittedBytes {
-  /** The size of each such entry, in order. */
-  private readonly sizes = new Deque<number>();
-  /** The index of the first such entry. */
-  private first = 1;
-  private sum = 0;
-
-  get bytes(): number {
-    return this.sum;
-  }
-
-  /** Adds the leader's next entry. */
-  add(index: number, bytes: number): void {
-    if (this.sizes.length === 0) this.first = index;
-    this.sizes.push(bytes);
-    this.sum += bytes;
-  }
-
-  /** Entries up to this index are committed. */
-  commitTo(index: number): void {
-    for (; this.sizes.length > 0 && this.first <= index; this.first++) this.sum -= this.sizes.shift() ?? 0;
-  }
-
-  /** The leader that made the entries no longer leads. */
-  clear(): void {
-    this.commitTo(Infinity);
-  }
 }

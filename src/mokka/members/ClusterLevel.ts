@@ -2,7 +2,7 @@ import { REGISTER_LEVEL } from '../../storage/MemberRegister';
 import { PROTOCOL_VERSION_LOWEST } from '../../transport/hello';
 import type { NodeInfo } from '../../api';
 import { StartError } from '../../errors';
-import { PAIRS_LEVEL, type LogStore } from '../../storage/LogStore';
+import { PAIRS_LEVEL, TRANSACTIONS_LEVEL, type LogStore } from '../../storage/LogStore';
 import { PacketType, type ElectionPacket } from '../messages/ElectionPacket';
 import { hasQuorum, type Report, type Voters } from './Members';
 
@@ -22,8 +22,30 @@ export const CHANGING_MEMBERS: Feature = {
   protocolVersion: 8,
 };
 
+/** A feature with entries of a new kind, which a program's own store may be unable to keep. */
+export interface StoredFeature extends Feature {
+  /** The first release that has it. */
+  readonly release: string;
+  readonly storeAdvice: string;
+}
+
 /** Puts, deletes and copies. */
-export const PAIRS: Feature = { name: 'pairs', level: PAIRS_LEVEL, protocolVersion: 10 };
+export const PAIRS: StoredFeature = {
+  name: 'pairs',
+  level: PAIRS_LEVEL,
+  protocolVersion: 10,
+  release: '0.5.0',
+  storeAdvice: 'a program’s own LogStore needs pairs, level and setLevel (docs/library.md)',
+};
+
+/** Runs of entries. Their level includes that of pairs. */
+export const TRANSACTIONS: StoredFeature = {
+  name: 'transactions',
+  level: TRANSACTIONS_LEVEL,
+  protocolVersion: 11,
+  release: '0.6.0',
+  storeAdvice: 'a program’s own LogStore needs keepsRuns, pairs, level and setLevel (docs/library.md)',
+};
 
 /**
  * All features that need a level, the lowest level first. Until one is used, the cluster stays at level 0, and release 0.2.0
@@ -32,7 +54,7 @@ export const PAIRS: Feature = { name: 'pairs', level: PAIRS_LEVEL, protocolVersi
  * An upgrade alone changes nothing that an earlier release could not read. So every node can go back. That ends with the
  * first use of a feature that is listed here: {@link ClusterLevel} then raises the cluster's level for good.
  */
-export const FEATURES: readonly Feature[] = [CHANGING_MEMBERS, PAIRS];
+export const FEATURES: readonly Feature[] = [CHANGING_MEMBERS, PAIRS, TRANSACTIONS];
 
 /** The highest level that this release knows. */
 export function highestLevel(): number {
@@ -45,12 +67,19 @@ export function lowestVersionAt(level: number): number {
   return used?.protocolVersion ?? PROTOCOL_VERSION_LOWEST;
 }
 
-/** @throws StartError DATA_FOREIGN when the level has pairs, and the store cannot keep them */
+/** The highest level whose entries a store can keep. */
+export function storeLevel({ pairs, keepsRuns }: Pick<LogStore, 'pairs' | 'keepsRuns'>): number {
+  if (pairs === undefined) return PAIRS.level - 1;
+  return keepsRuns === true ? TRANSACTIONS.level : PAIRS.level;
+}
+
+/** @throws StartError DATA_FOREIGN when the store cannot keep the entries of this level */
 export function saveLevel(store: LogStore, level: number): void {
-  if (level >= PAIRS.level && store.pairs === undefined)
+  const { name, storeAdvice } = level > PAIRS.level ? TRANSACTIONS : PAIRS;
+  if (level > storeLevel(store))
     throw new StartError(
       'DATA_FOREIGN',
-      `the cluster has pairs, and the store in ${store.place} cannot keep them: a program’s own LogStore needs pairs, level and setLevel (docs/library.md)`,
+      `the cluster has ${name}, and the store in ${store.place} cannot keep them: ${storeAdvice}`,
     );
   store.setLevel?.(level);
 }

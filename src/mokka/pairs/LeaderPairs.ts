@@ -1,9 +1,7 @@
 import { payloadKey, payloadPairBytes, payloadPairWrite, type Entry } from '../../entry/Entry';
-import { PAIR_WAIT_ENTRIES_MAX } from '../../limits/pairs';
 import type { LogLimits } from '../context';
 import type { CommittedPairs } from './CommittedPairs';
 import { nameOf, type PairLocation } from './PairIndex';
-import type { PairLevel } from './PairLevel';
 
 /** A put or delete of this leader. A delete has the log number 0, and no bytes. */
 type Write = PairLocation;
@@ -17,46 +15,17 @@ export class LeaderPairs {
   private older = new Map<string, Write>();
   private lastOlder = 0;
   private size: { count: number; bytes: number } | null = null;
-  private level: 'unknown' | 'asked' | 'saved' = 'unknown';
-  private isWanted = false;
 
   /** @param firstIndex that of the leader's first entry */
   constructor(
     private readonly committed: CommittedPairs,
     private readonly firstIndex: number,
-    private readonly pairLevel: Pick<PairLevel, 'obstacle' | 'raise'>,
     private readonly limits: LogLimits,
   ) {}
 
   /** Whether all entries of earlier leaders are indexed. */
   get isKnown(): boolean {
     return this.committed.indexedTo >= this.firstIndex;
-  }
-
-  /** Whether the leader may append puts and deletes. */
-  get takesWrites(): boolean {
-    return this.level === 'saved' && this.isKnown;
-  }
-
-  /** Whether a put or delete waits, and will be taken in a moment. */
-  get isPreparing(): boolean {
-    if (!this.isWanted || this.takesWrites) return false;
-    return this.committed.unread <= PAIR_WAIT_ENTRIES_MAX && this.pairLevel.obstacle === null;
-  }
-
-  /** A put or delete waits. Raises the cluster's level, if a quorum is not known to have it. That waits until the push can be checked. */
-  prepare(): void {
-    this.isWanted = true;
-    if (this.level !== 'unknown' || !this.isKnown || this.pairLevel.obstacle !== null) return;
-    this.level = 'asked';
-    this.pairLevel.raise((isSaved) => {
-      this.level = isSaved ? 'saved' : 'unknown';
-    });
-  }
-
-  /** Called every few ms. A put or delete that still waits then calls {@link prepare} again. */
-  tick(): void {
-    this.isWanted = false;
   }
 
   /** The index of the pair that a push names, as users see it; 0 if there is none. */

@@ -1,11 +1,12 @@
 /** The leader's work for the pushes of all nodes: PushIntake proposes them to the log, and LeaderAnswers answers them. */
 import { FORWARD_BYTES_WAITING_MAX, SEQUENCES_MAX } from '../../limits/pushes';
-import { payloadId, payloadPairWrite, type PushId } from '../../entry/Entry';
+import { payloadId, type PushId } from '../../entry/Entry';
 import { Deque } from '../../collections/Deque';
 import { RecentMap } from '../../collections/RecentMap';
 import type { LogLimits, NodeContext } from '../context';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import { isFailedCondition, type Leader, type Proposal, type ProposalResult } from '../replication/Leader';
+import type { Leader } from '../replication/Leader';
+import { isFailedCondition, type Proposal, type ProposalResult } from '../replication/Proposal';
 import {
   type ForwardedPush,
   type OfCall,
@@ -17,7 +18,6 @@ import {
   type AnswersMessage,
 } from '../messages/LogMessage';
 import type { ReadableLog } from '../log/LocalLog';
-import { ANY_PAIR } from './checkPush';
 
 /** A push that waits for the leader's log. */
 interface WaitingPush extends Proposal, OfCall {
@@ -114,19 +114,10 @@ export class PushIntake {
   private propose(push: WaitingPush, pusher: string | null): void {
     const { order } = push;
     if (this.isDropped(push)) return;
-    const result = this.resultOf(push, pusher);
+    const result = this.log.propose(push, pusher);
     if (order !== null && typeof result !== 'string' && !isFailedCondition(result))
       this.positions.appended(order);
     this.answers.proposed(pusher, push, result);
-  }
-
-  /** A write that requires any pair learns the pair's index from its refusal. It is proposed with that index in the same step. */
-  private resultOf(push: Proposal, pusher: string | null): ProposalResult {
-    const result = this.log.propose(push, pusher);
-    if (push.ifKeyLast !== ANY_PAIR || payloadPairWrite(push.payload) === null) return result;
-    if (typeof result === 'string' || !isFailedCondition(result) || result.lastLogNumber === 0) return result;
-    const { id, since, ifLast, payload } = push;
-    return this.log.propose({ id, since, ifLast, payload, ifKeyLast: result.lastLogNumber }, pusher);
   }
 }
 

@@ -5,34 +5,33 @@ import {
   entryHasPayload,
   entryHashHex,
   entryPushId,
-  payloadBytes,
   withPairWrite,
   type Entry,
   type LogEntry,
-  type PushId,
 } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
 import type { PushApi, PushMarks, PushOptions } from '../../api';
-import type { Clock, LogLimits, NodeContext } from '../context';
+import type { LogLimits, NodeContext } from '../context';
 import type { ReadableLog } from '../log/LocalLog';
-import type { PairLevel } from '../pairs/PairLevel';
+import type { StoredFeature } from '../members/ClusterLevel';
+import type { FeatureLevels } from '../members/FeatureLevels';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { AnswersMessage, CommittedPush, PushAnswer, RefusedAnswer } from '../messages/LogMessage';
 import type { AddCounts } from './AddCounts';
 import type { AnsweredLogs } from './AnsweredLogs';
-import { ANY_PAIR, checkPush, formatSince, parseSince, type Since } from './checkPush';
+import { formatSince } from './checkPush';
 import { ContinuingSequence } from './ContinuingSequence';
 import {
   PendingPush,
   PushSequence,
   type PushAnswers,
+  type PushContent,
   PendingPushes,
   PushDeadlines,
   OutgoingPushes,
   UnansweredPushes,
 } from './PendingPushes';
 import {
-  clusterUnknown,
   conditionFailed,
   earlierFailed,
   foreignSince,
@@ -52,26 +51,13 @@ import {
   tooManyWait,
 } from './pushErrors';
 import type { PushSource } from './LeaderPushes';
+import { NewPushes, type NewPushesParts } from './NewPushes';
 import { OldPushes } from './OldPushes';
-
-/** Says whether a node takes requests. */
-export interface Gate {
-  /** Whether the node has not been connected yet. */
-  readonly isNotYetOpen: boolean;
-  /** Why the node takes no requests now; null if it takes them. */
-  refusal(): RequestError | null;
-}
 
 /** The part of the replicated log that LogApi uses. */
 export type PushLog = Pick<
   ReplicatedLog,
-  | 'leads'
-  | 'agreedLeader'
-  | 'agreesWithLeader'
-  | 'takesPushes'
-  | 'clusterCommitIndex'
-  | 'canPropose'
-  | 'prefetchKey'
+  'leads' | 'agreedLeader' | 'agreesWithLeader' | 'takesPushes' | 'clusterCommitIndex' | 'prefetchKey'
 > & {
   readonly localLog: Pick<
     ReadableLog,
@@ -80,15 +66,12 @@ export type PushLog = Pick<
 };
 
 /** The parts of a node that LogApi works with. */
-export interface LogApiParts extends NodeContext {
+export interface LogApiParts extends NodeContext, NewPushesParts {
   readonly log: PushLog;
-  readonly gate: Gate;
   /** Is called with the number of each log that a push is answered with. */
   readonly answered: Pick<AnsweredLogs, 'answered'>;
   readonly counts: AddCounts;
-  readonly pairLevel: Pick<PairLevel, 'obstacle'>;
-  /** For the nonces of pushes whose caller gave none. */
-  readonly wallClock: Clock;
+  readonly features: Pick<FeatureLevels, 'obstacleTo'>;
 }
 
 /** The part of a committed entry that an answer has. The pusher knows the rest. */
@@ -110,6 +93,7 @@ interface CommittedFields extends Omit<CommittedPush, 'hash'> {
  */
 export class LogApi implements PushApi, PushMarks, PushSource {
   private readonly limits: LogLimits;
+  private readonly newPushes: NewPushes;
   private readonly pending: PendingPushes;
   private readonly unsent: OutgoingPushes;
   private readonly deadlines: PushDeadlines;
@@ -120,7 +104,6 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   /** Estimated memory of the pushes that wait, bytes. */
   private waitingBytes = 0;
   private lastSerial: number;
-  private lastNonce = 0;
   private lastSequence: number;
   /** When {@link tick} next checks the pushes, monotonic ms. */
   private checkAt = 0;
@@ -140,11 +123,12 @@ export class LogApi implements PushApi, PushMarks, PushSource {
 
   /** @param session the node's own session: 16 hex digits, random at each start */
   constructor(
-    private readonly session: string,
+    session: string,
     private readonly parts: LogApiParts,
   ) {
     this.limits = parts.limits;
     this.deadlines = new PushDeadlines(parts.limits.PUSH_RETRY_MS);
+    this.newPushes = new NewPushes(session, parts);
     this.pending = new PendingPushes(session);
     this.unsent = new OutgoingPushes(parts.limits);
     const seed = Number.parseInt(session.slice(0, 8), 16);
@@ -187,8 +171,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     return new Promise((resolve, reject) => {
       try {
         if (sequence?.hasFailed === true) throw earlierFailed(false);
-        checkPush(key, value, options);
-        this.accept(key, value, options, { resolve, reject, sequence, position });
+        this.accept(this.newPushes.ofPush(key, value, options), { resolve, reject, sequence, position });
       } catch (thrown) {
         sequence?.fail(position);
         const error = toError(thrown);
@@ -214,12 +197,11 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   /** On the leader: the next push for its log, which counts as sent now. See {@link PushSource}. */
-  nextProposal(now: number, isReady?: (push: PendingPush) => boolean): PendingPush | null {
+  nextProposal(now: number, isReady: (push: PendingPush) => boolean): PendingPush | null {
     if (!this.endDue(now)) return null;
     const push = this.unsent.nextProposal();
-    const { log } = this.parts;
-    if (push === undefined || !(isReady?.(push) ?? log.canPropose(push))) return null;
-    this.unsent.sent(push, now, log.clusterCommitIndex);
+    if (push === undefined || !isReady(push)) return null;
+    this.unsent.sent(push, now, this.parts.log.clusterCommitIndex);
     return push;
   }
 
@@ -337,60 +319,22 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     return this.unsent.length;
   }
 
-  private accept(
-    key: string,
-    { value, nonce }: { value: string; nonce?: number },
-    options: PushOptions,
-    answer: PushAnswers,
-  ): void {
-    const { session, deadline = null, since, kv = null } = options;
-    // The caller's session is used only together with the caller's nonce. Nodes choose nonces independently. So in a
-    // session that is used on several nodes, two pushes could get the same id.
-    const named = session !== undefined && nonce !== undefined;
-    const id: PushId = {
-      session: named ? session : this.session,
-      nonce: nonce ?? this.nextNonce(),
-    };
-    const bytes = payloadBytes(id, key, value);
-    if (nonce !== undefined && !named) this.lastNonce = Math.max(this.lastNonce, nonce);
-    const { gate } = this.parts;
-    // A push that is made before `connect` waits for it.
-    const refusal = gate.isNotYetOpen ? null : gate.refusal();
-    if (refusal !== null) throw refusal;
-    const from = since === undefined ? null : parseSince(since);
-    const isForeign = from !== null && this.isForeign(from);
-    if (isForeign && !named) throw foreignSince();
-    const { ifLast, ifKeyLast } = conditionOf(options);
-    const same = this.pending.find(id);
+  private accept(content: PushContent, answer: PushAnswers): void {
+    const same = this.pending.find(content.id);
     if (same !== undefined) {
-      this.join(
-        same,
-        { key, value, kv },
-        hasCondition(same, ifLast, ifKeyLast) ? answer : ofOtherCondition(answer),
-      );
+      this.join(same, content, answer);
       return;
     }
-    this.countCaller(bytes);
-    const acceptedAt = this.parts.clock.now();
-    const push = new PendingPush(
-      { id, key, value, kv, bytes, named, isForeign, ifLast, ifKeyLast, deadline, acceptedAt },
-      ++this.lastSerial,
-      PushDeadlines.dueAt(acceptedAt, deadline),
-      named ? (from?.index ?? null) : null,
-      answer,
-    );
-    this.begin(push);
+    this.countCaller(content.bytes);
+    const now = this.parts.clock.now();
+    this.begin(new PendingPush(content, ++this.lastSerial, now, answer));
   }
 
   /** A call repeats a push that still waits, and gets its answer too. */
-  private join(
-    push: PendingPush,
-    { key, value, kv }: Pick<PendingPush, 'key' | 'value' | 'kv'>,
-    answer: PushAnswers,
-  ): void {
-    if (push.key !== key || push.value !== value || push.kv !== kv) throw refusalError('NONCE_REUSED');
+  private join(push: PendingPush, content: PushContent, answer: PushAnswers): void {
+    if (!push.hasLogsOf(content)) throw refusalError('NONCE_REUSED');
     this.countCaller(0);
-    push.answers.push(answer);
+    push.answers.push(push.hasConditionsOf(content) ? answer : ofOtherCondition(answer));
     answer.sequence?.add(push);
   }
 
@@ -424,12 +368,6 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.parts.log.prefetchKey({ ifKeyLast, payload: encodePayload(id, key, '') });
   }
 
-  private isForeign({ identity }: Since): boolean {
-    const known = this.parts.log.localLog.identity;
-    if (known === null) throw clusterUnknown();
-    return identity !== known;
-  }
-
   private refuseMore(): NonNullable<typeof this.busy> {
     if (this.busy !== null) return this.busy;
     const error = tooManyWait();
@@ -449,17 +387,12 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     return sentAt < this.lastAnsweredSentAt || now - this.answeredAt >= PUSH_RETRY_MS;
   }
 
-  private nextNonce(): number {
-    this.lastNonce = Math.max(this.parts.wallClock.now(), this.lastNonce + 1);
-    return this.lastNonce;
-  }
-
-  /** Ends all puts and deletes if a member cannot keep pairs. So a leader of an earlier release never gets one. */
-  private endUnsupported(): void {
-    const { obstacle } = this.parts.pairLevel;
+  /** Ends the pushes that use a feature which a member lacks. So a leader of an earlier release never gets one. */
+  private endUnsupported(feature: StoredFeature): void {
+    const obstacle = this.parts.features.obstacleTo(feature);
     if (obstacle === null) return;
     for (const push of this.pending.list()) {
-      if (push.kv === null || push.ended) continue;
+      if (push.feature !== feature || push.ended) continue;
       if (push.attempts > 0) this.unanswered.add(push.id);
       this.reject(push, this.unanswered.has(push.id) ? neverAnswered() : obstacle);
     }
@@ -470,7 +403,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
    * these were all.
    */
   private endDue(now: number): boolean {
-    if (this.pending.pairWrites > 0) this.endUnsupported();
+    if (this.pending.features.size > 0)
+      for (const feature of this.pending.features.keys()) this.endUnsupported(feature);
     if (this.deadlines.next(now) === undefined) return true;
     const sent = once(neverAnswered);
     const unsent = once(() => this.unsentError());
@@ -647,22 +581,6 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.waitingBytes -= callers * PUSH_BYTES_OWN + push.bytes;
     this.busy = null;
   }
-}
-
-/** `ifIndex` travels as `ifKeyLast`: see ForwardedPush. */
-function conditionOf(options: PushOptions): Pick<PendingPush, 'ifLast' | 'ifKeyLast'> {
-  const { ifLast = null, ifKeyLast = null, kv } = options;
-  return { ifLast, ifKeyLast: kv === undefined ? ifKeyLast : requiredPair(options) };
-}
-
-/** A caller's own index never stands for any pair. */
-function requiredPair({ ifIndex, ifPresent }: PushOptions): number | null {
-  if (ifPresent === true) return ANY_PAIR;
-  return ifIndex === undefined ? null : Math.min(ifIndex, ANY_PAIR - 1);
-}
-
-function hasCondition(push: PendingPush, ifLast: number | null, ifKeyLast: number | null): boolean {
-  return push.ifLast === ifLast && push.ifKeyLast === ifKeyLast;
 }
 
 /** A call joins a push with another condition. It shares a success. But a failure of that condition says nothing about its own. */

@@ -10,8 +10,9 @@ import {
   UNANSWERED_PUSHES_MAX,
 } from '../../limits/pushes';
 import { UNCOMMITTED_BYTES_MAX } from '../../limits/log';
+import { PAIRS, type StoredFeature } from '../members/ClusterLevel';
 import type { PushOrder, ForwardInOrderMessage, ForwardMessage, ForwardedPush } from '../messages/LogMessage';
-import type { Proposal } from '../replication/Leader';
+import type { Proposal } from '../replication/Proposal';
 import type { LogLimits } from '../context';
 
 /** Settles the promise of one call of `push`. */
@@ -33,6 +34,8 @@ export interface PushContent {
   readonly bytes: number;
   /** Whether the caller gave both session and nonce. Then the push may be a retry of an earlier call. */
   readonly named: boolean;
+  /** The index in the `since` of a named push. */
+  readonly since: number | null;
   /** Whether the caller's `since` is of another cluster. Then the push is searched for, and never sent. */
   readonly isForeign: boolean;
   /** See ForwardedPush. */
@@ -41,8 +44,6 @@ export interface PushContent {
   readonly ifKeyLast: number | null;
   /** See PushOptions, ms; null if the caller gave none. */
   readonly deadline: number | null;
-  /** Monotonic ms. */
-  readonly acceptedAt: number;
 }
 
 /**
@@ -61,7 +62,10 @@ export class PendingPush implements Proposal {
   readonly ifLast: number | null;
   readonly ifKeyLast: number | null;
   readonly deadline: number | null;
-  readonly acceptedAt: number;
+  /** When its deadline is checked, monotonic ms. It must not change while the push is in a list. */
+  dueAt: number;
+  /** See ForwardedPush. If the push is not `named`, this is null until the first try. */
+  since: number | null;
   readonly answers: PushAnswers[];
   /** Those of its first call. */
   readonly sequence: PushSequence | null;
@@ -86,10 +90,8 @@ export class PendingPush implements Proposal {
     content: PushContent,
     /** See OfCall. It rises by one with each push of this process, and pushes are sent in this order. */
     readonly serial: number,
-    /** When its deadline is checked, monotonic ms. It must not change while the push is in a list. */
-    public dueAt: number,
-    /** See ForwardedPush. If the push is not `named`, this is null until the first try. */
-    public since: number | null,
+    /** Monotonic ms. */
+    readonly acceptedAt: number,
     answer: PushAnswers,
   ) {
     this.id = content.id;
@@ -102,10 +104,25 @@ export class PendingPush implements Proposal {
     this.ifLast = content.ifLast;
     this.ifKeyLast = content.ifKeyLast;
     this.deadline = content.deadline;
-    this.acceptedAt = content.acceptedAt;
+    this.dueAt = PushDeadlines.dueAt(acceptedAt, content.deadline);
+    this.since = content.since;
     this.answers = [answer];
     this.sequence = answer.sequence;
     this.position = answer.position;
+  }
+
+  /** As `featureOf`, without encoding the push. */
+  get feature(): StoredFeature | null {
+    return this.kv === null ? null : PAIRS;
+  }
+
+  /** Whether a call with the same id would store the same. */
+  hasLogsOf({ key, value, kv }: PushContent): boolean {
+    return this.key === key && this.value === value && this.kv === kv;
+  }
+
+  hasConditionsOf({ ifLast, ifKeyLast }: PushContent): boolean {
+    return this.ifLast === ifLast && this.ifKeyLast === ifKeyLast;
   }
 
   /** Its position in its sequence; null if it has none. */
@@ -241,8 +258,8 @@ export class PendingPushes {
   private readonly sessions: Map<string, SortedList<PendingPush>>;
   /** The number of pushes in all sessions. */
   count = 0;
-  /** The number of puts and deletes among them. */
-  pairWrites = 0;
+  /** The features that they use, each with the number of its pushes. */
+  readonly features = new Map<StoredFeature, number>();
 
   constructor(private readonly ownSession: string) {
     this.sessions = new Map([[ownSession, byNonce()]]);
@@ -259,7 +276,7 @@ export class PendingPushes {
     if (pushes === undefined) this.sessions.set(session, (pushes = byNonce()));
     pushes.add(push);
     this.count++;
-    if (push.kv !== null) this.pairWrites++;
+    this.countFeature(push, 1);
   }
 
   /** Removes a push. */
@@ -268,13 +285,20 @@ export class PendingPushes {
     const pushes = this.sessions.get(session);
     if (pushes?.delete(push) !== true) return;
     this.count--;
-    if (push.kv !== null) this.pairWrites--;
+    this.countFeature(push, -1);
     if (session !== this.ownSession && pushes.length === 0) this.sessions.delete(session);
   }
 
   /** Returns all pushes. Those of one session are in the order of their nonces. */
   list(): PendingPush[] {
     return [...this.sessions.values()].flatMap((pushes) => pushes.list());
+  }
+
+  private countFeature({ feature }: PendingPush, change: 1 | -1): void {
+    if (feature === null) return;
+    const count = (this.features.get(feature) ?? 0) + change;
+    if (count === 0) this.features.delete(feature);
+    else this.features.set(feature, count);
   }
 }
 

@@ -1,12 +1,9 @@
 /** Checks and parses the arguments of `push`. */
 import { conversionAdvice } from '../../client/arguments/checkArguments';
-import { ENTRY_NUMBER_MAX, SESSION } from '../../entry/Entry';
+import { SESSION } from '../../entry/Entry';
 import { IDENTITY_BYTES } from '../../entry/LogPoint';
 import { RequestError } from '../../errors';
 import { isEntryNumber } from '../messages/LogMessage';
-
-/** The `ifIndex` that stands for `ifPresent`. No pair ever has this index. */
-export const ANY_PAIR = ENTRY_NUMBER_MAX;
 
 /**
  * Checks the types of the arguments of `push`, for programs in plain JavaScript or with casts. Their contents are

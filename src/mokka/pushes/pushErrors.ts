@@ -1,7 +1,7 @@
 import { ConditionFailedError, PairInDoubtError, RequestError, TrimmedError } from '../../errors';
 import { MiB } from '../../limits/bytes';
 import { PAIR_BYTES_MAX, PAIRS_MAX } from '../../limits/pairs';
-import { ANY_PAIR } from './checkPush';
+import { ANY_PAIR } from '../replication/Proposal';
 
 /** The pushes that wait on this node are too many or too large. */
 export function tooManyWait(): RequestError {

@@ -1,20 +1,21 @@
 import { invariant, ProtocolError } from '../../errors';
 import { FLUSH_BYTES_MAX } from '../../limits/log';
 import { APPEND_BYTES_MAX, CATCH_UP_FACTOR, READERS_REPORT_VALID_MS } from '../../limits/replication';
-import { LENGTH_BYTES } from '../../entry/entryFrames';
-import { ENTRY_BYTES_MIN, entryHash, payloadPairWrite, type Entry, type PushId } from '../../entry/Entry';
-import type { PushedEntry } from '../../entry/LogPoint';
+import { entryHash, payloadPairWrite, type Entry } from '../../entry/Entry';
 import type { LogStore } from '../../storage/LogStore';
-import type { AppendedMessage, Refusal } from '../messages/LogMessage';
+import type { AppendedMessage } from '../messages/LogMessage';
 import type { Outbox, Clock } from '../context';
 import type { LocalLog } from '../log/LocalLog';
+import type { FeatureLevels } from '../members/FeatureLevels';
 import { counts, quorumValue, type SavedRegisters, type Voters } from '../members/Members';
 import type { CommittedPairs } from '../pairs/CommittedPairs';
+import { LeaderLevel } from '../pairs/LeaderLevel';
 import { LeaderPairs } from '../pairs/LeaderPairs';
 import { PairCopies } from '../pairs/PairCopies';
-import type { PairLevel } from '../pairs/PairLevel';
 import { Progress } from './Progress';
-import { QuorumRoom, spareOf } from './QuorumRoom';
+import { featureOf, type Proposal, type ProposalResult } from './Proposal';
+import { PushChecks } from './PushChecks';
+import { QuorumRoom } from './QuorumRoom';
 
 export interface LeaderOptions {
   readonly outbox: Outbox;
@@ -24,57 +25,13 @@ export interface LeaderOptions {
   readonly onCommit: () => void;
   readonly savedRegisters: Pick<SavedRegisters, 'mayReadmit'>;
   readonly store: LogStore;
-  readonly pairLevel: Pick<PairLevel, 'obstacle' | 'raise'>;
+  readonly features: Pick<FeatureLevels, 'obstacleTo' | 'raise'>;
 }
 
 /** The members of the cluster, as its leader counts them. */
 export interface ReplicationMembers extends Voters {
   /** Public keys of the other members, whether they vote or not. */
   readonly peers: readonly string[];
-}
-
-/** A push that is to become an entry. */
-export interface Proposal {
-  readonly id: PushId;
-  /** See ForwardedPush. */
-  readonly since: number | null;
-  /** See ForwardedPush. */
-  readonly ifLast: number | null;
-  /** See ForwardedPush. */
-  readonly ifKeyLast: number | null;
-  readonly payload: Buffer;
-}
-
-/**
- * The last log, of all or of the push's key, is not the one that the push requires. This result is final, and may be
- * answered, once the entry at `checkedAtIndex` is committed. With `needsQuorum`, a quorum must also have confirmed after that
- * commit that the leader still leads.
- */
-export interface FailedCondition {
-  /**
-   * The number of the last log, of all or of the push's key, depending on the condition. 0 if there is none; the
-   * floor's log number if that log is trimmed.
-   */
-  readonly lastLogNumber: number;
-  /** The key has no log after the floor, and it is not known which was its last one before. */
-  readonly isTrimmed?: true;
-  /**
-   * The last entry when the condition was checked. Until it is committed, the next leader may have another entry at
-   * this index.
-   */
-  readonly checkedAtIndex: number;
-  /**
-   * A leader that was replaced without knowing it lacks the entries that the next one committed. The required log may
-   * be among them.
-   */
-  readonly needsQuorum?: true;
-}
-
-/** The result of a proposal: the push's entry, which may be trimmed already, or the reason why it has none. */
-export type ProposalResult = PushedEntry | Refusal | 'PAIRS_FULL' | FailedCondition;
-
-export function isFailedCondition(result: PushedEntry | FailedCondition): result is FailedCondition {
-  return 'checkedAtIndex' in result;
 }
 
 /**
@@ -114,6 +71,8 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
  */
 export class Leader {
   readonly pairs: LeaderPairs;
+  readonly level: LeaderLevel;
+  readonly checks: PushChecks;
   readonly copies: PairCopies;
   readonly room: QuorumRoom;
   private readonly outbox: Outbox;
@@ -147,7 +106,7 @@ export class Leader {
     private readonly members: ReplicationMembers,
     private readonly log: LocalLog,
     private readonly committed: CommittedPairs,
-    { outbox, wallClock, onCommit, savedRegisters, store, pairLevel }: LeaderOptions,
+    { outbox, wallClock, onCommit, savedRegisters, store, features }: LeaderOptions,
   ) {
     this.outbox = outbox;
     this.wallClock = wallClock;
@@ -157,7 +116,9 @@ export class Leader {
     this.membersChanged();
     this.sendableTo = this.lastTickIndex = log.lastIndex;
     this.firstIndex = this.neededIndex = this.log.stage(term, wallClock.now(), null).index;
-    this.pairs = new LeaderPairs(committed, this.firstIndex, pairLevel, log.limits);
+    this.pairs = new LeaderPairs(committed, this.firstIndex, log.limits);
+    this.level = new LeaderLevel(features, this.pairs, committed);
+    this.checks = new PushChecks(log, this.pairs, this.level, this.room);
     this.copies = new PairCopies({
       log,
       store,
@@ -243,8 +204,8 @@ export class Leader {
 
   /**
    * Takes a push: makes an entry of it, finds the entry that it already has, or refuses it. If the push already has an
-   * entry, its condition is not checked again, so the retry of a success succeeds too. If the condition is on the
-   * push's key, the key's last log and all trims must be known: see `ReplicatedLog.canPropose`.
+   * entry, its condition is not checked again, so the retry of a success succeeds too. Call
+   * {@link PushChecks.isReadyFor} first, in the same step.
    *
    * @param pusher the follower whose user made the push; null: a user of the leader.
    */
@@ -252,28 +213,15 @@ export class Leader {
     const { log } = this;
     if (push.ifKeyLast !== null) log.watchedKeys.checked(push.payload);
     const found = log.pushes.find(push.id);
-    const refused = found === undefined ? this.refusalOf(push) : null;
+    const refused = found === undefined ? this.checks.refusalOf(push) : null;
     if (refused !== null) return refused;
-    if (found === undefined && !this.pairs.takesWrites && payloadPairWrite(push.payload) !== null)
-      return 'NO_LEADER';
+    const feature = found === undefined ? featureOf(push) : null;
+    if (feature !== null && !this.level.allows(feature)) return 'NO_LEADER';
     const entry = found === undefined ? this.stagePush(push) : log.answerTo(push.payload, found);
     if (entry === null) return 'NONCE_REUSED';
     if (pusher !== null && entry.index > log.commitIndex)
       this.progress.get(pusher)?.usersWaitFor(entry.index);
     return entry;
-  }
-
-  /**
-   * Whether a put or delete can be proposed now. If not, the leader prepares for it. That raises the cluster's level for good, so it
-   * is left out for a push that will store nothing.
-   */
-  isReadyFor(push: Proposal): boolean {
-    const { log, pairs } = this;
-    if (pairs.takesWrites) return true;
-    const isFirst = pairs.isKnown && !this.committed.isUsed;
-    if (isFirst && (log.pushes.find(push.id) !== undefined || this.refusalOf(push) !== null)) return true;
-    pairs.prepare();
-    return !pairs.isPreparing;
   }
 
   private stagePush(push: Proposal): Entry {
@@ -283,78 +231,6 @@ export class Leader {
       this.neededIndex = entry.index;
     this.copies.pushed(entry.bytes.length);
     return entry;
-  }
-
-  /** Returns why a push that is not in the log must not become an entry; null if it may. */
-  private refusalOf({
-    id,
-    since,
-    ifLast,
-    ifKeyLast,
-    payload,
-  }: Proposal): Exclude<ProposalResult, PushedEntry> | null {
-    const { log } = this;
-    // While older pushes are still read back from the store, the answer is NO_LEADER: the pusher tries again, and by
-    // then they may be known.
-    if (!log.pushes.wouldKnow(id, since)) return log.remembersAll ? 'STALE_NONCE' : 'NO_LEADER';
-    if (ifLast !== null && ifLast !== log.lastLogNumber)
-      return this.failedCondition(ifLast, log.lastLogNumber);
-    const write = payloadPairWrite(payload);
-    if (write !== null && !this.pairs.isKnown) return 'NO_LEADER';
-    if (ifKeyLast !== null) {
-      const failed =
-        write === null ? this.failedByKey(ifKeyLast, payload) : this.failedByPair(ifKeyLast, payload);
-      if (failed !== null) return failed;
-    }
-    if (write === 'put' && !this.pairs.fits(payload)) return 'PAIRS_FULL';
-    const { fullness } = this.room;
-    if (fullness === null) return null;
-    if (fullness === 'leader') return 'NO_LEADER';
-    return write === 'delete' && this.takesDelete(payload) ? null : 'STORE_FULL';
-  }
-
-  /**
-   * Whether a full cluster takes a delete. No trim frees the space of a present pair, so deletes may use the reserve. When that is
-   * gone, a delete must leave the space for the next trim. It is taken if it spares that trim as many bytes as it needs itself. It
-   * is also taken while the log is almost empty, because a trim would not help then.
-   */
-  private takesDelete(payload: Buffer): boolean {
-    const { log, room } = this;
-    if (log.room !== 'none' && room.hasQuorumWithRoom) return true;
-    const bytes = LENGTH_BYTES + ENTRY_BYTES_MIN + payload.length;
-    const pending = log.uncommittedBytes + bytes;
-    if (this.pairs.keptBytesOf(payload) >= bytes)
-      return room.hasSpace(({ freeBytes }) => pending <= freeBytes);
-    const isAlmostEmpty = log.lastLogNumber - log.floor.logNumber < log.limits.DELETES_AFTER_TRIM;
-    return (
-      isAlmostEmpty &&
-      room.hasSpace((space) => pending <= (space.isFreeing ? space.freeBytes : spareOf(space)))
-    );
-  }
-
-  /** Checks `ifIndex`. If the push requires that there is no pair, the next leader may have deleted it. */
-  private failedByPair(wanted: number, payload: Buffer): FailedCondition | null {
-    const present = this.pairs.logNumberOf(payload);
-    if (present === wanted) return null;
-    const failed = this.failedCondition(wanted, present);
-    return wanted === 0 ? { ...failed, needsQuorum: true } : failed;
-  }
-
-  /**
-   * Checks the condition that a log is the last one of the push's key. Returns null if it is. For a key without a log after the
-   * floor, the push must name the floor.
-   *
-   * A trim counts from its entry on, even if this node has not carried it out. Otherwise a later leader with an older floor would
-   * store a push that this one has refused.
-   */
-  private failedByKey(wanted: number, payload: Buffer): FailedCondition | null {
-    const { log } = this;
-    const last = log.watchedKeys.lastOf(payload);
-    invariant(last !== null, () => 'a push is judged by a key whose last log is not known');
-    const floor = log.comingFloor;
-    if (last === 'trimmed' || (floor > 0 && last <= floor))
-      return wanted === floor ? null : this.trimmedCondition(floor);
-    return last === wanted ? null : this.failedCondition(wanted, last);
   }
 
   /**
@@ -461,7 +337,7 @@ export class Leader {
   get needsTicks(): boolean {
     for (const progress of this.progress.values())
       if (progress.state !== 'waiting' && progress.sentCommitIndex < this.log.lastIndex) return true;
-    return this.madeInLastTick > 0 || this.copies.isTrimming || this.pairs.isPreparing;
+    return this.madeInLastTick > 0 || this.copies.isTrimming || this.level.isPreparing;
   }
 
   /**
@@ -470,7 +346,7 @@ export class Leader {
    */
   tick(now: number): void {
     const { APPEND_RESEND_MS } = this.log.limits;
-    this.pairs.tick();
+    this.level.tick();
     const isCommitOverdue = this.log.commitIndex < this.lastTickIndex;
     this.madeInLastTick = this.log.lastIndex - this.lastTickIndex;
     this.lastTickIndex = this.log.lastIndex;
@@ -495,23 +371,6 @@ export class Leader {
       this.sendAppend(peer, progress, [], now);
     }
     this.sendCommits();
-  }
-
-  /**
-   * If the last log is later than the required one, that stays true. If it is earlier, the next leader may have
-   * appended the required log, so a quorum must confirm that this node still leads. No entry is appended to find out,
-   * because refusals would then fill the disks.
-   */
-  private failedCondition(wanted: number, lastLogNumber: number): FailedCondition {
-    const checkedAtIndex = this.log.lastIndex;
-    return lastLogNumber < wanted
-      ? { lastLogNumber, checkedAtIndex, needsQuorum: true }
-      : { lastLogNumber, checkedAtIndex };
-  }
-
-  /** The key has no log after the floor. But the next leader may have appended one. */
-  private trimmedCondition(lastLogNumber: number): FailedCondition {
-    return { lastLogNumber, isTrimmed: true, checkedAtIndex: this.log.lastIndex, needsQuorum: true };
   }
 
   private stageEmpty(): number {

@@ -7,13 +7,8 @@ import type { LogLimits } from '../context';
 import { type Divergence, Follower, type FollowerOptions } from './Follower';
 import { LocalLog } from '../log/LocalLog';
 import { CommittedPairs } from '../pairs/CommittedPairs';
-import {
-  Leader,
-  type LeaderOptions,
-  type Proposal,
-  type ProposalResult,
-  type ReplicationMembers,
-} from './Leader';
+import { Leader, type LeaderOptions, type ReplicationMembers } from './Leader';
+import type { Proposal, ProposalResult } from './Proposal';
 import type { QuorumRoom } from './QuorumRoom';
 
 export interface ReplicatedLogOptions extends LeaderOptions, FollowerOptions {
@@ -186,11 +181,11 @@ export class ReplicatedLog {
 
   /**
    * Whether this node leads, and the limits of {@link LocalLog.hasCapacity} allow another push. Pushes also wait while the
-   * leader prepares for its first put, while short disks have enough in flight, and while the disks sync the last flush.
+   * leader prepares for the first use of a feature, while short disks have enough in flight, and while the disks sync the last flush.
    */
   get hasCapacity(): boolean {
     const { leading, localLog } = this;
-    if (leading === null || this.handsOver || !localLog.hasCapacity || leading.pairs.isPreparing)
+    if (leading === null || this.handsOver || !localLog.hasCapacity || leading.level.isPreparing)
       return false;
     return !this.awaitsSync && leading.room.allowsInFlight(localLog.uncommittedBytes);
   }
@@ -204,16 +199,9 @@ export class ReplicatedLog {
     return savedIndex < writtenIndex && commitIndex < writtenIndex;
   }
 
-  /**
-   * Whether the next push of a node can be proposed. If it has a condition on its key, the key's last log must be
-   * known. If it is not, {@link searchKeys} looks for it. All trims must be known too, and each call searches further for them.
-   */
+  /** Whether the next push of a node can be proposed: see `PushChecks.isReadyFor`. */
   canPropose(push: Proposal): boolean {
-    const { ifKeyLast, payload } = push;
-    if (this.leading === null) return true;
-    if (payloadPairWrite(payload) !== null) return this.leading.isReadyFor(push);
-    if (ifKeyLast === null) return true;
-    return this.localLog.watchKey(payload, true) && this.localLog.findOlderTrims();
+    return this.leading?.checks.isReadyFor(push) ?? true;
   }
 
   /**

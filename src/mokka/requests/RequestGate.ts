@@ -1,7 +1,7 @@
 import { RequestError } from '../../errors';
 import type { Members } from '../members/Members';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import type { Gate } from '../pushes/LogApi';
+import type { Gate } from '../pushes/NewPushes';
 
 /**
  * Whether this node takes requests: from `connect` on until it stops, and only as far as its log and those that it needs

@@ -6,7 +6,7 @@ import type { NodeContext } from '../context';
 import { spaceAdvice } from '../pairs/spaceAdvice';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { TrimFailedMessage, TrimMessage, TrimRefusedMessage } from '../messages/LogMessage';
-import type { Gate } from '../pushes/LogApi';
+import type { Gate } from '../pushes/NewPushes';
 
 /** Why a leader does not trim. */
 type TrimRefusal = TrimRefusedMessage | TrimFailedMessage;

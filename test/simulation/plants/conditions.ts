@@ -1,4 +1,4 @@
-import { isFailedCondition } from '../../../src/mokka/replication/Leader';
+import { isFailedCondition } from '../../../src/mokka/replication/Proposal';
 import type { Plant } from '../simulator/Plant';
 import { localLogOf, plantInLeaders } from './inside';
 
@@ -25,7 +25,7 @@ export const conditionOfOldLeader: Plant = {
   scenario: 'judged-by-an-old-leader',
   onStart(mokka) {
     plantInLeaders(mokka, (replication) => {
-      replication['failedCondition'] = () => {
+      replication.checks['failedCondition'] = () => {
         const { lastLogNumber, commitIndex } = localLogOf(mokka);
         return { lastLogNumber, checkedAtIndex: commitIndex };
       };
@@ -42,7 +42,7 @@ export const conditionBeforeRetry: Plant = {
       replication.propose = (push, pusher) =>
         push.ifLast === null || push.ifLast === localLogOf(mokka).lastLogNumber
           ? propose(push, pusher)
-          : replication['failedCondition'](push.ifLast, localLogOf(mokka).lastLogNumber);
+          : replication.checks['failedCondition'](push.ifLast, localLogOf(mokka).lastLogNumber);
     });
   },
 };

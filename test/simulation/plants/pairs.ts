@@ -90,11 +90,11 @@ export const pairOfOldLeader: Plant = {
   story: 'A leader that was replaced refuses `ifIndex: 0` by a pair that the next leader has deleted.',
   scenario: 'deleted-by-next-leader',
   onStart(mokka) {
-    plantInLeaders(mokka, (leader) => {
-      const failedByPair = leader['failedByPair'].bind(leader);
-      leader['failedByPair'] = (wanted, payload) => {
+    plantInLeaders(mokka, ({ checks }) => {
+      const failedByPair = checks['failedByPair'].bind(checks);
+      checks['failedByPair'] = (wanted, payload) => {
         const failed = failedByPair(wanted, payload);
-        return failed && leader['failedCondition'](wanted, failed.lastLogNumber);
+        return failed && checks['failedCondition'](wanted, failed.lastLogNumber);
       };
     });
   },

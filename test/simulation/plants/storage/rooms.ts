@@ -73,7 +73,7 @@ export const noDeletesWithoutRoom: Plant = {
   onStore: () => undefined,
   onStart(mokka) {
     plantInLeaders(mokka, (leader) => {
-      leader['takesDelete'] = () => localLogOf(mokka).room !== 'none' && leader.room.hasQuorumWithRoom;
+      leader.checks['takesDelete'] = () => localLogOf(mokka).room !== 'none' && leader.room.hasQuorumWithRoom;
     });
   },
 };

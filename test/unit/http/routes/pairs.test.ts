@@ -1,6 +1,6 @@
 import { pairPageSchema, pairSchema } from '../../../../src/http/contract/schemas';
 import { IF_PRESENT_TRIES_MAX } from '../../../../src/limits';
-import { ANY_PAIR } from '../../../../src/mokka/pushes/checkPush';
+import { ANY_PAIR } from '../../../../src/mokka/replication/Proposal';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 

@@ -33,7 +33,7 @@ export function follower(
   leader: string | null = 'leader',
   limits = LOG_LIMITS,
   knowsOrder = true,
-  pairLevel: LogApiParts['pairLevel'] = { obstacle: null },
+  features: LogApiParts['features'] = { obstacleTo: () => null },
 ): {
   api: LogApi;
   sent: LogMessage[];
@@ -62,7 +62,6 @@ export function follower(
     get clusterCommitIndex() {
       return clusterCommitIndex;
     },
-    canPropose: () => true,
     prefetchKey: () => undefined,
     localLog: {
       identity: IDENTITY,
@@ -80,7 +79,7 @@ export function follower(
   };
   const counts = new AddCounts();
   const api: LogApi = new LogApi(SESSION, {
-    pairLevel,
+    features,
     limits,
     log,
     gate: { isNotYetOpen: false, refusal: () => null },

@@ -3,7 +3,7 @@ import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Ent
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { PUSH_RETRY_MS } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
-import type { Proposal, ProposalResult } from '../../../../src/mokka/replication/Leader';
+import type { Proposal, ProposalResult } from '../../../../src/mokka/replication/Proposal';
 import { LeaderAnswers, PushIntake } from '../../../../src/mokka/pushes/LeaderPushes';
 import { LogApi } from '../../../../src/mokka/pushes/LogApi';
 import { contextWith } from '../contextWith';
@@ -53,7 +53,7 @@ class Leader {
   };
   private now = 0;
   readonly api = new LogApi(SESSION, {
-    pairLevel: { obstacle: null },
+    features: { obstacleTo: () => null },
     ...contextWith({ clock: { now: () => this.now } }),
     log: this.log,
     gate: { isNotYetOpen: false, refusal: () => null },

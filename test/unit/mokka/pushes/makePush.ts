@@ -1,26 +1,26 @@
-import { PendingPush, type PushContent, PushDeadlines } from '../../../../src/mokka/pushes/PendingPushes';
+import { PendingPush, type PushContent } from '../../../../src/mokka/pushes/PendingPushes';
 
 const CONTENT: PushContent = {
   id: { session: '00000000000000aa', nonce: 1 },
-  ...{
-    key: 'k',
-    value: 'v',
-    bytes: 100,
-    kv: null,
-    named: false,
-    isForeign: false,
-    ifLast: null,
-    ifKeyLast: null,
-  },
-  ...{ deadline: null, acceptedAt: 0 },
+  key: 'k',
+  value: 'v',
+  bytes: 100,
+  kv: null,
+  named: false,
+  since: null,
+  isForeign: false,
+  ifLast: null,
+  ifKeyLast: null,
+  deadline: null,
 };
 
 /** A push as LogApi makes it, of which a test says what matters. */
-export function makePush(content: Partial<PushContent>, place = 1): PendingPush {
-  const push = { ...CONTENT, ...content };
-  const dueAt = PushDeadlines.dueAt(push.acceptedAt, push.deadline);
+export function makePush(
+  { acceptedAt = 0, ...content }: Partial<PushContent> & { acceptedAt?: number },
+  place = 1,
+): PendingPush {
   const silent = (): void => undefined;
-  return new PendingPush(push, place, dueAt, null, {
+  return new PendingPush({ ...CONTENT, ...content }, place, acceptedAt, {
     resolve: silent,
     reject: silent,
     sequence: null,

@@ -43,7 +43,7 @@ test.each([
 
 test('if a member cannot keep pairs, a sent put is in doubt, and a new one is refused', async () => {
   const level = { obstacle: null as RequestError | null };
-  const { api, sent } = follower('leader', LOG_LIMITS, true, level);
+  const { api, sent } = follower('leader', LOG_LIMITS, true, { obstacleTo: () => level.obstacle });
   const first = put(api);
   level.obstacle = new RequestError('CHANGE_REFUSED', 'node 1 cannot keep pairs');
   api.leaderChanged();

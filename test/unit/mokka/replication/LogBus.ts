@@ -2,15 +2,11 @@ import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
 import type { LogMessage, ReplicationMessage } from '../../../../src/mokka/messages/LogMessage';
 import { decodeLogMessage, encodeLogMessage, knowsMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
-import {
-  isFailedCondition,
-  type FailedCondition,
-  type Leader,
-} from '../../../../src/mokka/replication/Leader';
+import { isFailedCondition, type FailedCondition } from '../../../../src/mokka/replication/Proposal';
+import type { Leader } from '../../../../src/mokka/replication/Leader';
 import { ReplicatedLog } from '../../../../src/mokka/replication/ReplicatedLog';
 import { encodePayload, entryHash } from '../../../../src/entry/Entry';
 import { GENESIS_HASH, type PushedEntry } from '../../../../src/entry/LogPoint';
-import { PAIRS_LEVEL } from '../../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { votersOf } from './votersOf';
 
@@ -54,10 +50,10 @@ export class LogBus {
     this.logs.set(
       name,
       new ReplicatedLog({
-        pairLevel: {
-          obstacle: null,
-          raise: (done) => {
-            store.setLevel(PAIRS_LEVEL);
+        features: {
+          obstacleTo: () => null,
+          raise: ({ level }, done) => {
+            store.setLevel(Math.max(level, store.level));
             done(true);
           },
         },

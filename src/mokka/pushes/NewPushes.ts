@@ -1,0 +1,75 @@
+import type { PushOptions } from '../../api';
+import { payloadBytes, type PushId } from '../../entry/Entry';
+import type { RequestError } from '../../errors';
+import type { Clock } from '../context';
+import type { ReadableLog } from '../log/LocalLog';
+import { ANY_PAIR } from '../replication/Proposal';
+import { checkPush, parseSince } from './checkPush';
+import type { PushContent } from './PendingPushes';
+import { clusterUnknown, foreignSince } from './pushErrors';
+
+/** Says whether a node takes requests. */
+export interface Gate {
+  /** Whether the node has not been connected yet. */
+  readonly isNotYetOpen: boolean;
+  /** Why the node takes no requests now; null if it takes them. */
+  refusal(): RequestError | null;
+}
+
+export interface NewPushesParts {
+  readonly log: { readonly localLog: Pick<ReadableLog, 'identity'> };
+  readonly gate: Gate;
+  /** For the nonces of pushes whose caller gave none. */
+  readonly wallClock: Clock;
+}
+
+/** Checks the arguments of calls, and names their pushes. */
+export class NewPushes {
+  private lastNonce = 0;
+
+  /** @param session the node's own */
+  constructor(
+    private readonly session: string,
+    private readonly parts: NewPushesParts,
+  ) {}
+
+  /** @throws RequestError */
+  ofPush(key: string, given: { value: string; nonce?: number }, options: PushOptions): PushContent {
+    checkPush(key, given, options);
+    const { value, nonce } = given;
+    const { session, deadline = null, kv = null, ifLast = null } = options;
+    // The caller's session is used only together with the caller's nonce. Nodes choose nonces independently. So in a
+    // session that is used on several nodes, two pushes could get the same id.
+    const named = session !== undefined && nonce !== undefined;
+    const id: PushId = { session: named ? session : this.session, nonce: nonce ?? this.nextNonce() };
+    const bytes = payloadBytes(id, key, value);
+    if (nonce !== undefined && !named) this.lastNonce = Math.max(this.lastNonce, nonce);
+    const { gate } = this.parts;
+    // A push that is made before `connect` waits for it.
+    const refusal = gate.isNotYetOpen ? null : gate.refusal();
+    if (refusal !== null) throw refusal;
+    const from = options.since === undefined ? null : parseSince(options.since);
+    const isForeign = from !== null && from.identity !== this.identity;
+    if (isForeign && !named) throw foreignSince();
+    const since = named ? (from?.index ?? null) : null;
+    const ifKeyLast = kv === null ? (options.ifKeyLast ?? null) : requiredPair(options);
+    return { id, key, value, kv, bytes, named, since, isForeign, ifLast, ifKeyLast, deadline };
+  }
+
+  private get identity(): string {
+    const { identity } = this.parts.log.localLog;
+    if (identity === null) throw clusterUnknown();
+    return identity;
+  }
+
+  private nextNonce(): number {
+    this.lastNonce = Math.max(this.parts.wallClock.now(), this.lastNonce + 1);
+    return this.lastNonce;
+  }
+}
+
+/** `ifIndex` travels as `ifKeyLast`: see ForwardedPush. A caller's own index never stands for any pair. */
+function requiredPair({ ifIndex, ifPresent }: PushOptions): number | null {
+  if (ifPresent === true) return ANY_PAIR;
+  return ifIndex === undefined ? null : Math.min(ifIndex, ANY_PAIR - 1);
+}

@@ -1,0 +1,57 @@
+/** A push as a leader takes it, and what may come of it. */
+import { ENTRY_NUMBER_MAX, payloadPairWrite, type PushId } from '../../entry/Entry';
+import type { PushedEntry } from '../../entry/LogPoint';
+import { PAIRS, type StoredFeature } from '../members/ClusterLevel';
+import type { Refusal } from '../messages/LogMessage';
+
+/** The `ifIndex` that stands for `ifPresent`. No pair ever has this index. */
+export const ANY_PAIR = ENTRY_NUMBER_MAX;
+
+/** A push that is to become an entry. */
+export interface Proposal {
+  readonly id: PushId;
+  /** See ForwardedPush. */
+  readonly since: number | null;
+  /** See ForwardedPush. */
+  readonly ifLast: number | null;
+  /** See ForwardedPush. */
+  readonly ifKeyLast: number | null;
+  readonly payload: Buffer;
+}
+
+/**
+ * The last log, of all or of the push's key, is not the one that the push requires. This result is final, and may be
+ * answered, once the entry at `checkedAtIndex` is committed. With `needsQuorum`, a quorum must also have confirmed after that
+ * commit that the leader still leads.
+ */
+export interface FailedCondition {
+  /**
+   * The number of the last log, of all or of the push's key, depending on the condition. 0 if there is none; the
+   * floor's log number if that log is trimmed.
+   */
+  readonly lastLogNumber: number;
+  /** The key has no log after the floor, and it is not known which was its last one before. */
+  readonly isTrimmed?: true;
+  /**
+   * The last entry when the condition was checked. Until it is committed, the next leader may have another entry at
+   * this index.
+   */
+  readonly checkedAtIndex: number;
+  /**
+   * A leader that was replaced without knowing it lacks the entries that the next one committed. The required log may
+   * be among them.
+   */
+  readonly needsQuorum?: true;
+}
+
+/** The result of a proposal: the push's entry, which may be trimmed already, or the reason why it has none. */
+export type ProposalResult = PushedEntry | Refusal | 'PAIRS_FULL' | FailedCondition;
+
+export function isFailedCondition(result: PushedEntry | FailedCondition): result is FailedCondition {
+  return 'checkedAtIndex' in result;
+}
+
+/** The feature that a push uses; null for a plain append. */
+export function featureOf({ payload }: Proposal): StoredFeature | null {
+  return payloadPairWrite(payload) === null ? null : PAIRS;
+}

@@ -1,0 +1,125 @@
+import { ENTRY_BYTES_MIN, payloadPairWrite } from '../../entry/Entry';
+import { LENGTH_BYTES } from '../../entry/entryFrames';
+import type { PushedEntry } from '../../entry/LogPoint';
+import { invariant } from '../../errors';
+import type { LocalLog } from '../log/LocalLog';
+import type { LeaderLevel } from '../pairs/LeaderLevel';
+import type { LeaderPairs } from '../pairs/LeaderPairs';
+import { ANY_PAIR, featureOf, type FailedCondition, type Proposal, type ProposalResult } from './Proposal';
+import { spareOf, type QuorumRoom } from './QuorumRoom';
+
+/** On a leader, for one term: decides whether a push may become the next entry (docs/consensus.md, Conditions). */
+export class PushChecks {
+  constructor(
+    private readonly log: LocalLog,
+    private readonly pairs: LeaderPairs,
+    private readonly level: LeaderLevel,
+    private readonly room: QuorumRoom,
+  ) {}
+
+  /**
+   * Whether all is known that the checks of a push need. If not, the leader prepares for it. A condition on a key needs the key's
+   * last log, which `WatchedKeys` searches. It also needs all trims, and each call searches further for them.
+   */
+  isReadyFor(push: Proposal): boolean {
+    const { log, level } = this;
+    const feature = featureOf(push);
+    if (feature === null)
+      return push.ifKeyLast === null || (log.watchKey(push.payload, true) && log.findOlderTrims());
+    if (level.allows(feature)) return true;
+    // The level rises for good, so it is not raised for a push that will store nothing.
+    const isFirst = this.pairs.isKnown && log.level < feature.level;
+    if (isFirst && (log.pushes.find(push.id) !== undefined || this.refusalOf(push) !== null)) return true;
+    level.prepare(feature);
+    return !level.isPreparing;
+  }
+
+  /** Returns why a push that is not in the log must not become an entry; null if it may. */
+  refusalOf({
+    id,
+    since,
+    ifLast,
+    ifKeyLast,
+    payload,
+  }: Proposal): Exclude<ProposalResult, PushedEntry> | null {
+    const { log } = this;
+    // While older pushes are still read back from the store, the answer is NO_LEADER: the pusher tries again, and by
+    // then they may be known.
+    if (!log.pushes.wouldKnow(id, since)) return log.remembersAll ? 'STALE_NONCE' : 'NO_LEADER';
+    if (ifLast !== null && ifLast !== log.lastLogNumber)
+      return this.failedCondition(ifLast, log.lastLogNumber);
+    const write = payloadPairWrite(payload);
+    if (write !== null && !this.pairs.isKnown) return 'NO_LEADER';
+    if (ifKeyLast !== null) {
+      const failed =
+        write === null ? this.failedByKey(ifKeyLast, payload) : this.failedByPair(ifKeyLast, payload);
+      if (failed !== null) return failed;
+    }
+    if (write === 'put' && !this.pairs.fits(payload)) return 'PAIRS_FULL';
+    const { fullness } = this.room;
+    if (fullness === null) return null;
+    if (fullness === 'leader') return 'NO_LEADER';
+    return write === 'delete' && this.takesDelete(payload) ? null : 'STORE_FULL';
+  }
+
+  /**
+   * Whether a full cluster takes a delete. No trim frees the space of a present pair, so deletes may use the reserve. When that is
+   * gone, a delete must leave the space for the next trim. It is taken if it spares that trim as many bytes as it needs itself. It
+   * is also taken while the log is almost empty, because a trim would not help then.
+   */
+  private takesDelete(payload: Buffer): boolean {
+    const { log, room } = this;
+    if (log.room !== 'none' && room.hasQuorumWithRoom) return true;
+    const bytes = LENGTH_BYTES + ENTRY_BYTES_MIN + payload.length;
+    const pending = log.uncommittedBytes + bytes;
+    if (this.pairs.keptBytesOf(payload) >= bytes)
+      return room.hasSpace(({ freeBytes }) => pending <= freeBytes);
+    const isAlmostEmpty = log.lastLogNumber - log.floor.logNumber < log.limits.DELETES_AFTER_TRIM;
+    return (
+      isAlmostEmpty &&
+      room.hasSpace((space) => pending <= (space.isFreeing ? space.freeBytes : spareOf(space)))
+    );
+  }
+
+  /** Checks `ifIndex`. If the push requires that there is no pair, the next leader may have deleted it. */
+  private failedByPair(wanted: number, payload: Buffer): FailedCondition | null {
+    const present = this.pairs.logNumberOf(payload);
+    if (present === wanted || (wanted === ANY_PAIR && present > 0)) return null;
+    const failed = this.failedCondition(wanted, present);
+    return wanted === 0 ? { ...failed, needsQuorum: true } : failed;
+  }
+
+  /**
+   * Checks the condition that a log is the last one of the push's key. Returns null if it is. For a key without a log after the
+   * floor, the push must name the floor.
+   *
+   * A trim counts from its entry on, even if this node has not carried it out. Otherwise a later leader with an older floor would
+   * store a push that this one has refused.
+   */
+  private failedByKey(wanted: number, payload: Buffer): FailedCondition | null {
+    const { log } = this;
+    const last = log.watchedKeys.lastOf(payload);
+    invariant(last !== null, () => 'a push is judged by a key whose last log is not known');
+    const floor = log.comingFloor;
+    if (last === 'trimmed' || (floor > 0 && last <= floor))
+      return wanted === floor ? null : this.trimmedCondition(floor);
+    return last === wanted ? null : this.failedCondition(wanted, last);
+  }
+
+  /**
+   * If the last log is later than the required one, that stays true. If it is earlier, the next leader may have
+   * appended the required log, so a quorum must confirm that this node still leads. No entry is appended to find out,
+   * because refusals would then fill the disks.
+   */
+  private failedCondition(wanted: number, lastLogNumber: number): FailedCondition {
+    const checkedAtIndex = this.log.lastIndex;
+    return lastLogNumber < wanted
+      ? { lastLogNumber, checkedAtIndex, needsQuorum: true }
+      : { lastLogNumber, checkedAtIndex };
+  }
+
+  /** The key has no log after the floor. But the next leader may have appended one. */
+  private trimmedCondition(lastLogNumber: number): FailedCondition {
+    return { lastLogNumber, isTrimmed: true, checkedAtIndex: this.log.lastIndex, needsQuorum: true };
+  }
+}
