@@ -1,6 +1,7 @@
 /** A run: the consecutive entries of one transaction. No log, message or journal record ends inside a run. */
+import { MalformedEntryError } from '../errors';
 import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../limits/transactions';
-import { RUN_ENTRY_BYTES_OWN, runOf, type Entry } from './Entry';
+import { payloadId, payloadPairBytes, payloadRun, RUN_ENTRY_BYTES_OWN, runOf, type Entry } from './Entry';
 import { LENGTH_BYTES } from './entryFrames';
 
 /** The largest run, with the length before each entry, bytes. */
@@ -26,4 +27,18 @@ export function continuesRun(entry: Entry): boolean {
 /** The number of consecutive entries that remain without a run that lacks its end. */
 export function wholeLength(entries: readonly Entry[]): number {
   return entries.findLastIndex(endsRun) + 1;
+}
+
+/** @throws MalformedEntryError when the payloads are not those of one transaction within the limits. */
+export function checkRun(payloads: readonly Buffer[]): void {
+  let bytes = 0;
+  for (const [position, payload] of payloads.entries()) {
+    payloadId(payload);
+    const run = payloadRun(payload);
+    if (run?.position !== position || run.count !== payloads.length)
+      throw new MalformedEntryError('the logs of a transaction do not match their positions');
+    bytes += payloadPairBytes(payload);
+  }
+  if (bytes > TRANSACTION_BYTES_MAX)
+    throw new MalformedEntryError(`a transaction of ${bytes} bytes is too long`);
 }

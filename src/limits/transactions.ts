@@ -13,3 +13,6 @@ export const TRANSACTION_CONDITIONS_MAX = 256;
  * as the largest log is.
  */
 export const TRANSACTION_BYTES_MAX = MiB;
+
+/** Conditions that a leader checks in one flush. One may take 20 µs, and refused transactions fill no flush. */
+export const FLUSH_CONDITIONS_MAX = 2 * TRANSACTION_CONDITIONS_MAX;

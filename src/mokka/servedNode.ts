@@ -1,4 +1,4 @@
-import type { PushApi, PushOptions, ServedNode } from '../api';
+import type { PushApi, PushOptions, ServedNode, TransactionApi } from '../api';
 import { PUSH_DEADLINE_MS } from '../limits/pushes';
 import type { MemberRequests } from './changes/MemberRequests';
 import type { LogApi } from './pushes/LogApi';
@@ -27,14 +27,23 @@ export function servedNode(
       get leads() {
         return log.leads;
       },
-      sequence: (skipsConflicts) => ({ push: withDeadline(logApi.sequence(skipsConflicts)) }),
+      sequence: (skipsConflicts) => {
+        const sequence = logApi.sequence(skipsConflicts);
+        return { push: withDeadline(sequence), transact: transactWithDeadline(sequence) };
+      },
     },
     storedLogs: reads.storedLogs,
     getDb: () => reads.servedDb,
     trim: (index) => trims.trim(index),
     memberApi,
     pairs: reads.pairs,
+    transactions: { ...reads.ofTransactions, transact: transactWithDeadline(logApi) },
   };
+}
+
+function transactWithDeadline(api: TransactionApi): TransactionApi['transact'] {
+  return (transaction, options = {}) =>
+    api.transact(transaction, { ...options, deadline: options.deadline ?? PUSH_DEADLINE_MS });
 }
 
 function withDeadline(api: PushApi): PushApi['push'] {

@@ -11,18 +11,21 @@ import {
   entryPushId,
   EntryKind,
   isPairEntry,
+  runOf,
   type Entry,
   type PushId,
 } from '../../entry/Entry';
 import { decodePoint, encodePoint, type LogPoint, type PushedEntry } from '../../entry/LogPoint';
 import type { Receipts } from '../../entry/Receipts';
 import { restoredIdentity } from '../../entry/RestoredEnd';
+import { continuesRun, endsRun, runEnd, wholeLength } from '../../entry/run';
 import { encodeTrim } from '../../entry/trim';
 import { firstOfKey } from '../../storage/firstOfKey';
 import type { LogStore, Room, Space, Told } from '../../storage/LogStore';
 import { chainFault } from '../../storage/storeRules';
 import type { LogLimits } from '../context';
-import { PAIRS, saveLevel } from '../members/ClusterLevel';
+import { PAIRS, saveLevel, TRANSACTIONS } from '../members/ClusterLevel';
+import type { PushedTransaction } from '../messages/LogMessage';
 import { PendingTrims } from './PendingTrims';
 import { RecentEntries } from './RecentEntries';
 import { RememberedPushes } from './RememberedPushes';
@@ -36,6 +39,12 @@ const AMPLE_SPACE: Space = { ...NO_SPACE, freeBytes: AMPLE_SPACE_BYTES };
 export interface StagedPush {
   readonly id: PushId;
   readonly payload: Buffer;
+  readonly transaction?: Pick<PushedTransaction, 'later'> | undefined;
+}
+
+/** The payloads of all logs of a push. */
+export function payloadsOf({ payload, transaction }: Omit<StagedPush, 'id'>): Buffer[] {
+  return transaction === undefined ? [payload] : [payload, ...transaction.later];
 }
 
 /** The part of a node's log that everything except replication may use, for reading. */
@@ -52,6 +61,7 @@ export type ReadableLog = Readonly<
     | 'logNumberAt'
     | 'committedLog'
     | 'lastOfKey'
+    | 'answerTo'
     | 'rememberedEntry'
     | 'hasCommitted'
   >
@@ -100,7 +110,7 @@ export class LocalLog {
     this.pushes = new RememberedPushes(limits.REMEMBERED_PUSHES_MAX);
     this.watchedKeys = new WatchedKeys(store);
     this.recent = new RecentEntries(limits);
-    this.commitIndex = store.commitIndex;
+    this.commitIndex = this.runEndAt(store.commitIndex);
     invariant(
       this.commitIndex <= this.lastIndex,
       () => `commitIndex ${this.commitIndex}, last position ${this.lastIndex}`,
@@ -254,6 +264,28 @@ export class LocalLog {
     return this.recent.read(from, maxBytes, maxCount) ?? this.store.read(from, maxBytes, maxCount);
   }
 
+  /** As {@link read}, but the entries do not end inside a run. A first run is returned whole, even beyond the limits. */
+  readRuns(from: number, maxBytes: number, maxCount: number): Entry[] {
+    const entries = this.read(from, maxBytes, maxCount);
+    const [first] = entries;
+    const length = wholeLength(entries);
+    if (first === undefined || length === entries.length) return entries;
+    if (length > 0) return entries.slice(0, length);
+    const count = runEnd(first) - from + 1;
+    while (entries.length < count) {
+      const more = this.read(from + entries.length, Infinity, count - entries.length);
+      invariant(more.length > 0, () => `the run at ${from} has no end`);
+      entries.push(...more);
+    }
+    return entries;
+  }
+
+  /** Returns an index from the floor on, or the end of the run that it is inside. */
+  runEndAt(index: number): number {
+    const next = this.level < TRANSACTIONS.level || index >= this.lastIndex ? null : this.entryAt(index + 1);
+    return next !== null && continuesRun(next) ? runEnd(next) : index;
+  }
+
   /** Whether {@link pushes} has all pushes that it can remember, and older ones need not be read back any more. */
   get remembersAll(): boolean {
     return this.pushes.isComplete;
@@ -297,9 +329,17 @@ export class LocalLog {
 
   /**
    * Returns the entry that a push made, if {@link pushes} found the push's id at this index. Returns null if another
-   * push had that id. If the entry is trimmed, returns its receipt.
+   * push had that id. If the entry is trimmed, returns its receipt. Of a transaction it compares all logs, and returns the first.
    */
-  answerTo(payload: Buffer, index: number): PushedEntry | null {
+  answerTo(push: Omit<StagedPush, 'id'>, index: number): PushedEntry | null {
+    const first = this.entryWith(push.payload, index);
+    // The first payload has the number of logs. So if it matches, the others exist.
+    const differs = (payload: Buffer, at: number): boolean =>
+      this.entryWith(payload, index + 1 + at) === null;
+    return first === null || push.transaction?.later.some(differs) === true ? null : first;
+  }
+
+  private entryWith(payload: Buffer, index: number): PushedEntry | null {
     if (index > this.floor.index) {
       const entry = this.entryAt(index);
       invariant(entry !== null, () => `a remembered push has no entry at ${index}`);
@@ -315,9 +355,9 @@ export class LocalLog {
   }
 
   /** The committed entry or the receipt of a push, if {@link pushes} has it; else null. */
-  rememberedEntry({ id, payload }: StagedPush): PushedEntry | null {
-    const index = this.pushes.find(id);
-    return index === undefined || index > this.commitIndex ? null : this.answerTo(payload, index);
+  rememberedEntry(push: StagedPush): PushedEntry | null {
+    const index = this.pushes.find(push.id);
+    return index === undefined || index > this.commitIndex ? null : this.answerTo(push, index);
   }
 
   /**
@@ -331,7 +371,7 @@ export class LocalLog {
   }
 
   /** Makes a leader's next entry, which is empty if there is no push. It is in the store after {@link save}. */
-  stage(term: number, createdAt: number, push: StagedPush | null): Entry {
+  stage(term: number, createdAt: number, push: Pick<StagedPush, 'id' | 'payload'> | null): Entry {
     const { last, recent } = this;
     const index = this.lastIndex + 1;
     const logNumber = (last?.logNumber ?? 0) + (push === null ? 0 : 1);
@@ -339,7 +379,7 @@ export class LocalLog {
       last === null && push === null
         ? buildFirstEntry({ term, createdAt }, this.drawIdentity(), recent)
         : buildEntry({ index, term, logNumber, createdAt }, push?.payload ?? null, last, recent);
-    this.addStaged(entry, push?.id ?? null);
+    this.addStaged(entry, push === null || continuesRun(entry) ? null : push.id);
     return entry;
   }
 
@@ -376,18 +416,19 @@ export class LocalLog {
   }
 
   /**
-   * Returns the index up to which the first staged entries have at most `maxBytes` together. This includes at least one
-   * entry, if any is staged.
+   * Returns the index up to which the first staged entries have at most `maxBytes` together. It is not inside a run. It
+   * includes at least one entry, if any is staged.
    */
   stagedWithin(maxBytes: number): number {
     let bytes = 0;
-    let count = 0;
+    const { writtenIndex } = this;
+    let to = writtenIndex;
     for (const entry of this.staged) {
       bytes += entry.bytes.length;
-      if (bytes > maxBytes && count > 0) break;
-      count++;
+      if (bytes > maxBytes && to > writtenIndex) break;
+      if (endsRun(entry)) to = entry.index;
     }
-    return this.writtenIndex + count;
+    return to;
   }
 
   /** Gives the staged entries up to an index to the store. {@link savedIndex} shows which of them are on disk. */
@@ -458,7 +499,7 @@ export class LocalLog {
 
   /**
    * Replaces the whole log by a leader's entries after the leader's floor, and puts them on disk. The floor must be
-   * above all entries that are known to be committed here. From then on all entries up to it count as committed.
+   * above all entries that are known to be committed here. From then on all entries up to it count as committed, and the rest of its run.
    *
    * @returns false, with nothing changed, if their hashes do not continue from the floor, or a trim among them names an
    * entry that this log will not have. Such a trim could not be carried out.
@@ -480,6 +521,7 @@ export class LocalLog {
     this.recent.shrink(this.writtenIndex);
     this.commitIndex = floor.index;
     this.committedLogNumber = floor.logNumber;
+    this.commitTo(this.runEndAt(floor.index));
     return true;
   }
 
@@ -521,14 +563,14 @@ export class LocalLog {
     if (this.store.receipts === undefined) this.pushes.restart(this.lastIndex + 1, this.firstRemembered);
   }
 
-  /** Raises commitIndex; returns whether it rose. */
+  /** Raises commitIndex, inside a run to its end. Returns whether it rose. */
   commitTo(index: number): boolean {
     if (index <= this.commitIndex) return false;
     const entry = this.entryAt(index);
     invariant(entry !== null, () => `commit of position ${index}, last is ${this.lastIndex}`);
-    this.commitIndex = index;
-    this.uncommitted.commitTo(index);
-    this.committedLogNumber = entry.logNumber;
+    this.commitIndex = runEnd(entry);
+    this.uncommitted.commitTo(this.commitIndex);
+    this.committedLogNumber = entry.logNumber + this.commitIndex - index;
     if (this.store.identity === null) this.learnIdentity();
     return true;
   }
@@ -597,8 +639,9 @@ export class LocalLog {
   /** Remembers a leader's entries, and returns them as they are kept in memory. */
   private keep(entries: readonly Entry[]): readonly Entry[] {
     // They may come before the heartbeat that has the level.
-    if ((this.store.level ?? 0) < PAIRS.level && entries.some(isPairEntry))
-      saveLevel(this.store, PAIRS.level);
+    if (this.level < TRANSACTIONS.level && entries.some((entry) => runOf(entry) !== null))
+      saveLevel(this.store, TRANSACTIONS.level);
+    if (this.level < PAIRS.level && entries.some(isPairEntry)) saveLevel(this.store, PAIRS.level);
     for (const entry of entries) {
       this.pushes.add(entry.index, entryPushId(entry));
       this.trims.add(entry);

@@ -282,7 +282,38 @@ export interface ForwardedPush extends OfCall {
    * For a put or a delete this is its `ifIndex`, and only the put of the present pair counts.
    */
   readonly ifKeyLast: number | null;
+  /** Of a transaction: that of its first log. */
   readonly payload: Buffer;
+  /** Since protocol 11. A transaction has no other conditions. */
+  readonly transaction?: PushedTransaction | undefined;
+}
+
+/** What a transaction has beside its first log. */
+export interface PushedTransaction {
+  /** The payloads of its other logs. */
+  readonly later: readonly Buffer[];
+  readonly conditions: readonly KeyCondition[];
+}
+
+/** A condition of a transaction: the key's pair has this number, or the key has no log after this number. */
+export interface KeyCondition {
+  readonly key: Buffer;
+  readonly ofPair: boolean;
+  readonly logNumber: number;
+}
+
+/**
+ * Why a condition does not hold:
+ * - `changed`: the key has another pair, or a later log.
+ * - `trimmed`: the floor has passed its number.
+ * - `unreached`: the log has not reached its number. Only this reason can end.
+ */
+export const UNMET_REASONS = ['changed', 'trimmed', 'unreached'] as const;
+
+/** The condition that a transaction fails by. */
+export interface Unmet {
+  readonly position: number;
+  readonly reason: (typeof UNMET_REASONS)[number];
 }
 
 /** The position of a push in a PushSequence. */
@@ -310,6 +341,8 @@ export type Refusal =
 /** The push is committed as this entry. */
 export interface CommittedAnswer extends PushId, OfCall {
   readonly committed: CommittedPush;
+  /** Only for a transaction: the index of that first entry. The pusher derives the other entries from it. */
+  readonly runIndex?: number | undefined;
 }
 
 /** The leader did not take the push. */
@@ -327,6 +360,8 @@ export interface RefusedAnswer extends PushId, OfCall {
   readonly lastLogNumber: number | null;
   /** With STORE_FULL: the cause is a limit of pairs, and not a full disk. Since protocol 10. */
   readonly atPairLimit?: true;
+  /** With CONDITION_FAILED of a transaction. `lastLogNumber` is then as in TransactionRefusedError. */
+  readonly unmet?: Unmet | undefined;
 }
 
 export type PushAnswer = CommittedAnswer | RefusedAnswer;

@@ -1,7 +1,7 @@
 /**
  * Protocol version 11, the latest. A forwarded push has its serial, and the answer repeats it. A follower reports the space on its
  * disk, and a leader that the copies of a trim do not fit. A read is confirmed without heartbeats. A follower reports the
- * keys and prefixes of its readers.
+ * keys and prefixes of its readers. A push may be a transaction.
  */
 import { z } from 'zod';
 import { ProtocolError } from '../../errors';
@@ -30,6 +30,7 @@ import {
   type TrimFailedMessage,
 } from './LogMessage';
 import { VERSION_10 } from './v10';
+import { withAnsweredTransactions, withPushedTransactions } from './v11Transactions';
 
 /** In the answer to a push that came over a link of an earlier version. No call has this serial. */
 const NO_SERIAL = 0;
@@ -62,9 +63,11 @@ function withSerials<Message extends ForwardMessage | ForwardInOrderMessage | An
   };
 }
 
-const forward = withSerials(VERSION_10.forward, ({ pushes }) => pushes);
-const forwardInOrder = withSerials(VERSION_10.forwardInOrder, ({ pushes }) => pushes);
-const answers = withSerials(VERSION_10.answers, ({ committed, refused }) => [...committed, ...refused]);
+const forward = withPushedTransactions(withSerials(VERSION_10.forward, ({ pushes }) => pushes));
+const forwardInOrder = withPushedTransactions(withSerials(VERSION_10.forwardInOrder, ({ pushes }) => pushes));
+const answers = withAnsweredTransactions(
+  withSerials(VERSION_10.answers, ({ committed, refused }) => [...committed, ...refused]),
+);
 
 const spaceSchema = z.tuple([number, number, z.boolean()]);
 

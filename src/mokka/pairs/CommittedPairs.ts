@@ -15,7 +15,7 @@ import { nameOf, PairIndex } from './PairIndex';
 
 /**
  * The pairs of this node: the result of its committed entries from the floor to `indexedTo` (docs/consensus.md, Pairs). Entries are
- * indexed in steps, so that a node with a long log serves other requests meanwhile. Only this class sets its fields.
+ * indexed in steps, so that a node with a long log serves other requests meanwhile. No step ends inside a run. Only this class sets its fields.
  */
 export class CommittedPairs {
   index = new PairIndex();
@@ -113,7 +113,7 @@ export class CommittedPairs {
     const { log } = this;
     const count = Math.min(log.limits.PAIR_STEP_ENTRIES, log.commitIndex - this.indexedTo);
     if (count <= 0) return;
-    for (const entry of log.read(this.indexedTo + 1, PAIR_STEP_BYTES, count)) {
+    for (const entry of log.readRuns(this.indexedTo + 1, PAIR_STEP_BYTES, count)) {
       if (entry.kind === EntryKind.Copy) this.applyCopy(entry);
       else this.applyWrite(entry);
       this.indexedTo = entry.index;

@@ -28,9 +28,9 @@ export class LeaderPairs {
     return this.committed.indexedTo >= this.firstIndex;
   }
 
-  /** The index of the pair that a push names, as users see it; 0 if there is none. */
-  logNumberOf(payload: Buffer): number {
-    return this.pairOf(nameOf(payloadKey(payload))).logNumber;
+  /** The index of a key's pair, as users see it; 0 if there is none. */
+  logNumberOf(key: Buffer): number {
+    return this.pairOf(nameOf(key)).logNumber;
   }
 
   /** The index of the last put, delete or committed copy of a key. */
@@ -54,7 +54,21 @@ export class LeaderPairs {
     return replaced.logNumber > 0 && after - replaced.bytes <= PAIR_BYTES_MAX;
   }
 
-  /** The leader has made the entry of a push. */
+  /** Whether the pairs stay within their limits after all logs of a transaction. */
+  allFit(payloads: readonly Buffer[]): boolean {
+    const lastWrites = new Map<string, Buffer>();
+    for (const payload of payloads)
+      if (payloadPairWrite(payload) !== null) lastWrites.set(nameOf(payloadKey(payload)), payload);
+    let { count, bytes } = this.presentSize;
+    for (const [name, payload] of lastWrites) {
+      const [before, isPut] = [this.pairOf(name), payloadPairWrite(payload) === 'put'];
+      count += Number(isPut) - Math.sign(before.logNumber);
+      bytes += (isPut ? payloadPairBytes(payload) : 0) - before.bytes;
+    }
+    return count <= this.limits.PAIRS_MAX && bytes <= this.limits.PAIR_BYTES_MAX;
+  }
+
+  /** The leader has made the entry of a payload. */
   staged({ index: holder, logNumber }: Entry, payload: Buffer): void {
     const kind = payloadPairWrite(payload);
     if (kind === null) return;

@@ -1,4 +1,11 @@
-import type { OrderedPushes, PushApi, PushOptions } from '../../api';
+import type {
+  OrderedPushes,
+  PushApi,
+  PushOptions,
+  Transaction,
+  TransactionApi,
+  TransactionOptions,
+} from '../../api';
 import { passableIndex } from '../../client/appends/isPassed';
 import { Deque } from '../../collections/Deque';
 import type { LogEntry } from '../../entry/Entry';
@@ -6,15 +13,21 @@ import { isConflict, toError } from '../../errors';
 import { PUSHES_AFTER_CONFLICT } from '../../limits/pushes';
 import { earlierFailed } from './pushErrors';
 
-/** One call of `push`. */
+type Api = PushApi & TransactionApi;
+type Stored = LogEntry | LogEntry[];
+
+/** One call of `push` or `transact`. */
 interface Call {
-  readonly key: string;
-  readonly value: Parameters<PushApi['push']>[1];
-  readonly options: PushOptions;
-  readonly resolve: (entry: LogEntry) => void;
+  /** Tries it once more. */
+  readonly send: (api: Api) => Promise<Stored>;
+  /** Gives the caller the result of the last try. */
+  readonly resolve: () => void;
   readonly reject: (error: Error) => void;
+  /** Those of a push. A transaction has neither. */
+  readonly key: string | null;
+  readonly options: PushOptions;
   /** That of its try in the present sequence; null while there is none. */
-  result: LogEntry | Error | null;
+  result: Stored | Error | null;
 }
 
 /**
@@ -23,8 +36,8 @@ interface Call {
  *
  * A conflict ends a PushSequence as each failure does. The later pushes then begin a new one, so a leader needs no rule for this.
  */
-export class ContinuingSequence implements PushApi {
-  private sequence: PushApi;
+export class ContinuingSequence implements Api {
+  private sequence: Api;
   /** The calls without an answer. The first `tried` of them are in the sequence. */
   private calls = new Deque<Call>();
   private tried = 0;
@@ -32,14 +45,28 @@ export class ContinuingSequence implements PushApi {
   private triedMax = Infinity;
   private hasFailed = false;
 
-  constructor(private readonly api: PushApi & OrderedPushes) {
+  constructor(private readonly api: Api & OrderedPushes) {
     this.sequence = api.sequence();
   }
 
-  push(key: string, value: Call['value'], options: PushOptions = {}): Promise<LogEntry> {
+  push(key: string, value: Parameters<PushApi['push']>[1], options: PushOptions = {}): Promise<LogEntry> {
+    return this.add((api) => api.push(key, value, options), key, options);
+  }
+
+  transact(transaction: Transaction, options?: TransactionOptions): Promise<LogEntry[]> {
+    return this.add((api) => api.transact(transaction, options), null, {});
+  }
+
+  private add<Result extends Stored>(
+    tryAt: (api: Api) => Promise<Result>,
+    key: string | null,
+    options: PushOptions,
+  ): Promise<Result> {
     if (this.hasFailed) return Promise.reject(earlierFailed(false));
     return new Promise((resolve, reject) => {
-      this.calls.push({ key, value, options, resolve, reject, result: null });
+      let last: Promise<Result>;
+      const send = (api: Api): Promise<Result> => (last = tryAt(api));
+      this.calls.push({ send, resolve: () => resolve(last), reject, key, options, result: null });
       this.tryMore();
     });
   }
@@ -91,6 +118,7 @@ export class ContinuingSequence implements PushApi {
 
   /** Whether the log that has passed the condition of `refused` has passed that of a later call. */
   private isPassedToo({ key, options }: Call, refused: Call): boolean {
+    if (refused.key === null) return false;
     const isSameKey = key === refused.key && refused.options.ifKeyLast !== undefined;
     return isConflict(refused.result, options.ifLast ?? (isSameKey ? options.ifKeyLast : undefined));
   }
@@ -112,11 +140,11 @@ export class ContinuingSequence implements PushApi {
   }
 }
 
-function resultOf(api: PushApi, { key, value, options }: Call): Promise<LogEntry | Error> {
-  return api.push(key, value, options).catch(toError);
+function resultOf(api: Api, { send }: Call): Promise<Stored | Error> {
+  return send(api).catch(toError);
 }
 
-function answer({ resolve, reject }: Call, result: LogEntry | Error): void {
+function answer({ resolve, reject }: Call, result: Stored | Error): void {
   if (result instanceof Error) reject(result);
-  else resolve(result);
+  else resolve();
 }

@@ -1,6 +1,9 @@
 /** The leader's work for the pushes of all nodes: PushIntake proposes them to the log, and LeaderAnswers answers them. */
 import { FORWARD_BYTES_WAITING_MAX, SEQUENCES_MAX } from '../../limits/pushes';
-import { payloadId, type PushId } from '../../entry/Entry';
+import { FLUSH_CONDITIONS_MAX } from '../../limits/transactions';
+import { payloadId, payloadRun, type PushId } from '../../entry/Entry';
+import type { PushedEntry } from '../../entry/LogPoint';
+import { checkRun } from '../../entry/run';
 import { Deque } from '../../collections/Deque';
 import { RecentMap } from '../../collections/RecentMap';
 import type { LogLimits, NodeContext } from '../context';
@@ -17,7 +20,8 @@ import {
   type RefusedAnswer,
   type AnswersMessage,
 } from '../messages/LogMessage';
-import type { ReadableLog } from '../log/LocalLog';
+import { payloadsOf, type ReadableLog } from '../log/LocalLog';
+import { pushBytes } from './transactions';
 
 /** A push that waits for the leader's log. */
 interface WaitingPush extends Proposal, OfCall {
@@ -66,32 +70,32 @@ export class PushIntake {
    * Takes a push of a peer. The next flush calls {@link step}, which proposes it. If too many wait already, the push is
    * dropped, and the peer sends it again.
    *
-   * @throws MalformedEntryError when the payload is malformed.
+   * @throws MalformedEntryError when a payload is malformed.
    */
-  take(
-    peer: string,
-    { serial, since, ifLast, ifKeyLast, payload }: ForwardedPush,
-    order: PushOrder | null = null,
-  ): void {
+  take(peer: string, push: ForwardedPush, order: PushOrder | null = null): void {
+    const { serial, since, ifLast, ifKeyLast, payload, transaction } = push;
     const id = payloadId(payload);
+    if (transaction !== undefined || payloadRun(payload) !== null) checkRun(payloadsOf(push));
     let queue = this.forwarded.get(peer);
     if (queue === undefined) {
       queue = new ForwardedQueue(this.log, this.limits);
       this.forwarded.set(peer, queue);
       this.sources.push({ pusher: peer, pushes: queue });
     }
-    queue.add({ id, serial, since, ifLast, ifKeyLast, payload, order });
+    queue.add({ id, serial, since, ifLast, ifKeyLast, payload, transaction, order });
   }
 
   /** Proposes as many pushes as the log's limits allow. Each flush calls this. */
   step(now: number): void {
     const { sources, log } = this;
-    for (let empty = 0; empty < sources.length && log.hasCapacity; this.turn++) {
+    let conditionsLeft = FLUSH_CONDITIONS_MAX;
+    for (let empty = 0; empty < sources.length && conditionsLeft > 0 && log.hasCapacity; this.turn++) {
       const source = sources[this.turn % sources.length];
       const push = source?.pushes.nextProposal(now, this.isReady) ?? null;
       if (source === undefined || push === null) empty++;
       else {
         empty = 0;
+        conditionsLeft -= push.transaction?.conditions.length ?? 0;
         this.propose(push, source.pusher);
       }
     }
@@ -132,7 +136,7 @@ class ForwardedQueue implements PushSource {
   ) {}
 
   add(push: WaitingPush): void {
-    const bytes = this.bytes + push.payload.length;
+    const bytes = this.bytes + pushBytes(push);
     if (this.pushes.length >= this.limits.FORWARDS_WAITING_MAX || bytes > FORWARD_BYTES_WAITING_MAX) return;
     this.bytes = bytes;
     this.pushes.push(push);
@@ -143,7 +147,7 @@ class ForwardedQueue implements PushSource {
     const push = this.pushes.at(0);
     if (push === undefined || !isReady(push)) return null;
     this.pushes.shift();
-    this.bytes -= push.payload.length;
+    this.bytes -= pushBytes(push);
     return push;
   }
 
@@ -204,6 +208,7 @@ interface Uncommitted {
   readonly index: number;
   readonly pusher: Pusher;
   readonly call: PushId & OfCall;
+  readonly isRun: boolean;
   /** The answer to send if the push's condition failed; null if the entry is the push's own. */
   readonly refusal: FinalRefusal | null;
 }
@@ -238,23 +243,28 @@ export class LeaderAnswers {
   ) {}
 
   /** A push was proposed to the log, with this result. */
-  proposed(pusher: Pusher, { id, serial, since }: Proposal & OfCall, result: ProposalResult): void {
+  proposed(
+    pusher: Pusher,
+    { id, serial, since, transaction }: Proposal & OfCall,
+    result: ProposalResult,
+  ): void {
     const call = { session: id.session, nonce: id.nonce, serial };
+    const isRun = transaction !== undefined;
     if (result === 'PAIRS_FULL')
       this.answer(pusher, { ...call, refused: 'STORE_FULL', since, lastLogNumber: null, atPairLimit: true });
     else if (typeof result === 'string')
       this.answer(pusher, { ...call, refused: result, since, lastLogNumber: null });
     else if (isFailedCondition(result)) {
-      const { lastLogNumber, isTrimmed, checkedAtIndex, needsQuorum = false } = result;
+      const { lastLogNumber, isTrimmed, unmet, checkedAtIndex, needsQuorum = false } = result;
       const refused = isTrimmed === true ? 'TRIMMED' : 'CONDITION_FAILED';
-      const refusal = { answer: { ...call, refused, since, lastLogNumber }, needsQuorum } as const;
+      const refusal = { answer: { ...call, refused, since, lastLogNumber, unmet }, needsQuorum } as const;
       if (checkedAtIndex <= this.log.localLog.commitIndex) this.refuse(pusher, refusal);
-      else this.answerLater({ index: checkedAtIndex, pusher, call, refusal });
+      else this.answerLater({ index: checkedAtIndex, pusher, call, isRun, refusal });
     } else if (result.index <= this.log.localLog.commitIndex)
       // The push is a retry.
-      this.answer(pusher, { ...call, committed: committedPush(result) });
+      this.answer(pusher, storedAs(result, call, isRun));
     // The leader's own LogApi always finds the entry in the log.
-    else if (pusher !== null) this.answerLater({ index: result.index, pusher, call, refusal: null });
+    else if (pusher !== null) this.answerLater({ index: result.index, pusher, call, isRun, refusal: null });
   }
 
   /** commitIndex rose. */
@@ -264,14 +274,14 @@ export class LeaderAnswers {
       const first = this.uncommitted.at(0);
       if (first === undefined || first.index > localLog.commitIndex) return;
       this.uncommitted.shift();
-      const { index, pusher, call, refusal } = first;
+      const { index, pusher, call, isRun, refusal } = first;
       if (refusal !== null) {
         this.refuse(pusher, refusal);
         continue;
       }
       const findsEntry = pusher === null || this.log.leading?.wasSent(pusher, index) === true;
       const entry = findsEntry ? null : localLog.entryAt(index);
-      if (entry !== null) this.answer(pusher, { ...call, committed: committedPush(entry) });
+      if (entry !== null) this.answer(pusher, storedAs(entry, call, isRun));
     }
   }
 
@@ -326,6 +336,10 @@ export class LeaderAnswers {
     if (answers === undefined) this.answers.set(pusher, [answer]);
     else answers.push(answer);
   }
+}
+
+function storedAs(entry: PushedEntry, call: PushId & OfCall, isRun: boolean): CommittedAnswer {
+  return { ...call, committed: committedPush(entry), runIndex: isRun ? entry.index : undefined };
 }
 
 function byOutcome(answers: readonly PushAnswer[]): {

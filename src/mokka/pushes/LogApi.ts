@@ -1,22 +1,21 @@
 import { ConditionFailedError, RequestError, toError, TrimmedError } from '../../errors';
 import { PUSH_BYTES_OWN, PUSH_CHECK_MS, PUSH_CHECK_STEP, WATCHED_KEYS_MAX } from '../../limits/pushes';
-import {
-  encodePayload,
-  entryHasPayload,
-  entryHashHex,
-  entryPushId,
-  withPairWrite,
-  type Entry,
-  type LogEntry,
-} from '../../entry/Entry';
+import { encodePayload, entryHasPayload, entryPushId, type Entry, type LogEntry } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
-import type { PushApi, PushMarks, PushOptions } from '../../api';
+import type {
+  PushApi,
+  PushMarks,
+  PushOptions,
+  Transaction,
+  TransactionApi,
+  TransactionOptions,
+} from '../../api';
 import type { LogLimits, NodeContext } from '../context';
 import type { ReadableLog } from '../log/LocalLog';
 import type { StoredFeature } from '../members/ClusterLevel';
 import type { FeatureLevels } from '../members/FeatureLevels';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import type { AnswersMessage, CommittedPush, PushAnswer, RefusedAnswer } from '../messages/LogMessage';
+import type { AnswersMessage, PushAnswer, RefusedAnswer } from '../messages/LogMessage';
 import type { AddCounts } from './AddCounts';
 import type { AnsweredLogs } from './AnsweredLogs';
 import { formatSince } from './checkPush';
@@ -32,17 +31,14 @@ import {
   UnansweredPushes,
 } from './PendingPushes';
 import {
-  conditionFailed,
+  conditionError,
   earlierFailed,
   foreignSince,
   forgottenPush,
-  keyTrimmed,
   neverAnswered,
   neverConnected,
   neverSent,
   otherConditionFailed,
-  pairDiffers,
-  conditionInDoubt,
   refusalError,
   storeFull,
   staleSince,
@@ -51,6 +47,7 @@ import {
   tooManyWait,
 } from './pushErrors';
 import type { PushSource } from './LeaderPushes';
+import { logsOf } from './logsOf';
 import { NewPushes, type NewPushesParts } from './NewPushes';
 import { OldPushes } from './OldPushes';
 
@@ -61,7 +58,14 @@ export type PushLog = Pick<
 > & {
   readonly localLog: Pick<
     ReadableLog,
-    'commitIndex' | 'entryAt' | 'floor' | 'identity' | 'lastOfKey' | 'hasCommitted' | 'rememberedEntry'
+    | 'commitIndex'
+    | 'entryAt'
+    | 'floor'
+    | 'identity'
+    | 'lastOfKey'
+    | 'hasCommitted'
+    | 'answerTo'
+    | 'rememberedEntry'
   >;
 };
 
@@ -72,12 +76,6 @@ export interface LogApiParts extends NodeContext, NewPushesParts {
   readonly answered: Pick<AnsweredLogs, 'answered'>;
   readonly counts: AddCounts;
   readonly features: Pick<FeatureLevels, 'obstacleTo'>;
-}
-
-/** The part of a committed entry that an answer has. The pusher knows the rest. */
-interface CommittedFields extends Omit<CommittedPush, 'hash'> {
-  /** Hex digits. */
-  readonly hash: string;
 }
 
 /**
@@ -142,22 +140,32 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   push(key: string, value: { value: string; nonce?: number }, options: PushOptions = {}): Promise<LogEntry> {
-    return this.pushIn(null, key, value, options);
+    return this.call(null, () => this.newPushes.ofPush(key, value, options), firstLog);
+  }
+
+  /** @internal */
+  transact(transaction: Transaction, options: TransactionOptions = {}): Promise<LogEntry[]> {
+    return this.call(null, () => this.newPushes.ofTransaction(transaction, options), allLogs);
   }
 
   /** @internal See {@link OrderedPushes.sequence}. */
-  sequence(skipsConflicts = false): PushApi {
+  sequence(skipsConflicts = false): PushApi & TransactionApi {
     if (skipsConflicts) return new ContinuingSequence(this);
+    const { newPushes } = this;
     const sequence = new PushSequence(++this.lastSequence);
-    return { push: (key, value, options = {}) => this.pushIn(sequence, key, value, options) };
+    return {
+      push: (key, value, options = {}) =>
+        this.call(sequence, () => newPushes.ofPush(key, value, options), firstLog),
+      transact: (given, options = {}) =>
+        this.call(sequence, () => newPushes.ofTransaction(given, options), allLogs),
+    };
   }
 
-  private pushIn(
+  private call<Result>(
     sequence: PushSequence | null,
-    key: string,
-    value: { value: string; nonce?: number },
-    options: PushOptions,
-  ): Promise<LogEntry> {
+    contentOf: () => PushContent,
+    resolving: (resolve: (result: Result) => void) => PushAnswers['resolve'],
+  ): Promise<Result> {
     const position = sequence?.end ?? 0;
     // This check comes first, so that it costs next to nothing to refuse a program that pushes without end. `then()`
     // returns a promise that is rejected a little later, when the caller has added a handler. For a promise that is
@@ -171,7 +179,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     return new Promise((resolve, reject) => {
       try {
         if (sequence?.hasFailed === true) throw earlierFailed(false);
-        this.accept(this.newPushes.ofPush(key, value, options), { resolve, reject, sequence, position });
+        this.accept(contentOf(), { resolve: resolving(resolve), reject, sequence, position });
       } catch (thrown) {
         sequence?.fail(position);
         const error = toError(thrown);
@@ -219,14 +227,14 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     for (const answer of message.committed) {
       const push = this.pushOf(answer);
       if (push === undefined) continue;
-      const { hash, ...committed } = answer.committed;
-      this.answer(push, { ...committed, hash: hash.toString('hex') }, now);
+      // Only the logs of a transaction need Raft's index.
+      const { committed, runIndex = 0 } = answer;
+      this.answer(push, { ...committed, index: runIndex, bytes: committed.hash }, now);
     }
     for (const answer of message.refused) {
       const push = this.pushOf(answer);
       if (push?.since !== answer.since) continue;
-      const { refused, lastLogNumber } = answer;
-      if (lastLogNumber !== null) this.rejectByCondition(push, lastLogNumber, refused === 'TRIMMED');
+      if (answer.lastLogNumber !== null) this.rejectByCondition(push, answer);
       else this.refuse(push, answer, message.commitIndex);
     }
   }
@@ -471,27 +479,15 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     }
     const { log, clock } = this.parts;
     const receipt = log.localLog.rememberedEntry(push);
-    if (receipt !== null) this.answerWith(push, receipt, clock.now());
+    if (receipt !== null) this.answer(push, receipt, clock.now());
     else if (push.isForeign) this.reject(push, foreignSince());
     else if (!push.named || (push.attempts > 0 && push.mayStore)) this.reject(push, forgottenPush());
     else this.reject(push, staleSince());
   }
 
-  /**
-   * Rejects a push because the last log, of all or of its key, is not the required one. `isTrimmed`: the key has no
-   * log after the floor, and earlier ones are trimmed.
-   */
-  private rejectByCondition(push: PendingPush, lastLogNumber: number, isTrimmed: boolean): void {
-    const { ifLast, ifKeyLast } = push;
-    const wanted = ifLast ?? ifKeyLast;
-    if (push.ended || wanted === null) return;
-    // Another try may still be appended, once the log has grown to the required number. If the refusal names that very number,
-    // it is the answer to an earlier call with another condition.
-    const mayBeStored = lastLogNumber <= wanted && this.hasOtherTry(push);
-    const failed = { wanted, lastLogNumber, ofKey: ifKeyLast !== null };
-    if (push.kv !== null) this.reject(push, pairDiffers(wanted, lastLogNumber, this.hasOtherTry(push)));
-    else if (isTrimmed) this.reject(push, keyTrimmed(lastLogNumber, mayBeStored));
-    else this.reject(push, (mayBeStored ? conditionInDoubt : conditionFailed)(failed));
+  private rejectByCondition(push: PendingPush, answer: RefusedAnswer): void {
+    const error = conditionError(push, answer, this.hasOtherTry(push));
+    if (error !== null) this.reject(push, error);
   }
 
   /** The waiting push that an answer is for. A late answer may be for an earlier call with the same id, and another value. */
@@ -543,28 +539,26 @@ export class LogApi implements PushApi, PushMarks, PushSource {
 
   /** An entry with this push's id is committed. */
   private committedAs(push: PendingPush, entry: Entry, now: number): void {
-    if (entryHasPayload(entry, push.payload)) this.answerWith(push, entry, now);
+    const isSame =
+      push.transaction === undefined
+        ? entryHasPayload(entry, push.payload)
+        : this.parts.log.localLog.answerTo(push, entry.index) !== null;
+    if (isSame) this.answer(push, entry, now);
     else this.reject(push, refusalError('NONCE_REUSED'));
   }
 
-  private answerWith(push: PendingPush, entry: PushedEntry, now: number): void {
-    const { logNumber, term, createdAt } = entry;
-    this.answer(push, { logNumber, term, createdAt, hash: entryHashHex(entry) }, now);
-  }
-
-  private answer(push: PendingPush, committed: CommittedFields, now: number): void {
+  /** @param entry that of the push's first log */
+  private answer(push: PendingPush, entry: PushedEntry, now: number): void {
     if (push.inFlight) this.lastAnsweredSentAt = Math.max(this.lastAnsweredSentAt, push.sentAt);
     this.wasAnswered = true;
     this.end(push);
     push.isCommitted = true;
-    const { logNumber, term, hash, createdAt } = committed;
-    this.parts.answered.answered(logNumber);
-    const log = { key: push.key, value: { value: push.value, nonce: push.id.nonce } };
-    const answer = withPairWrite({ index: logNumber, term, hash, createdAt, log }, push.kv);
+    const logs = logsOf(push, entry);
+    this.parts.answered.answered(entry.logNumber + logs.length - 1);
     const tookMs = now - push.acceptedAt;
     for (const { resolve, sequence, position } of push.answers) {
       this.parts.counts.committed.took(tookMs);
-      resolve(answer);
+      resolve(logs);
       this.unsent.release(sequence?.advance(), 'sequence');
       if (push.rank === null) this.unsent.release(sequence?.beside(position, 1), 'sequence');
     }
@@ -581,6 +575,14 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.waitingBytes -= callers * PUSH_BYTES_OWN + push.bytes;
     this.busy = null;
   }
+}
+
+function firstLog(resolve: (log: LogEntry) => void): PushAnswers['resolve'] {
+  return (logs) => resolve(logs[0]);
+}
+
+function allLogs(resolve: (logs: LogEntry[]) => void): PushAnswers['resolve'] {
+  return resolve;
 }
 
 /** A call joins a push with another condition. It shares a success. But a failure of that condition says nothing about its own. */

@@ -1,5 +1,5 @@
-import type { PushOptions } from '../../api';
-import { payloadBytes, type PushId } from '../../entry/Entry';
+import type { PushOptions, Transaction, TransactionOptions } from '../../api';
+import { payloadBytes, payloadKey, type PushId } from '../../entry/Entry';
 import type { RequestError } from '../../errors';
 import type { Clock } from '../context';
 import type { ReadableLog } from '../log/LocalLog';
@@ -7,6 +7,7 @@ import { ANY_PAIR } from '../replication/Proposal';
 import { checkPush, parseSince } from './checkPush';
 import type { PushContent } from './PendingPushes';
 import { clusterUnknown, foreignSince } from './pushErrors';
+import { encodeTransaction, pushBytes, requireIdentity } from './transactions';
 
 /** Says whether a node takes requests. */
 export interface Gate {
@@ -37,12 +38,44 @@ export class NewPushes {
   ofPush(key: string, given: { value: string; nonce?: number }, options: PushOptions): PushContent {
     checkPush(key, given, options);
     const { value, nonce } = given;
-    const { session, deadline = null, kv = null, ifLast = null } = options;
-    // The caller's session is used only together with the caller's nonce. Nodes choose nonces independently. So in a
-    // session that is used on several nodes, two pushes could get the same id.
-    const named = session !== undefined && nonce !== undefined;
-    const id: PushId = { session: named ? session : this.session, nonce: nonce ?? this.nextNonce() };
+    const { deadline = null, kv = null, ifLast = null } = options;
+    const id = this.idOf(options.session, nonce);
     const bytes = payloadBytes(id, key, value);
+    const { named, since, isForeign } = this.admit(options, nonce);
+    const ifKeyLast = kv === null ? (options.ifKeyLast ?? null) : requiredPair(options);
+    return { id, key, value, kv, bytes, named, since, isForeign, ifLast, ifKeyLast, deadline };
+  }
+
+  /** Its key is that of its first log, by which a late retry is searched. @throws RequestError */
+  ofTransaction(given: Transaction, options: TransactionOptions): PushContent {
+    const { nonce, deadline = null } = options;
+    checkPush('', { value: '', nonce }, options);
+    const id = this.idOf(options.session, nonce);
+    const transaction = encodeTransaction(id, given);
+    if (given.identity !== undefined) requireIdentity(given.identity, this.identity);
+    const { named, since, isForeign } = this.admit(options, nonce);
+    const key = payloadKey(transaction.payload).toString();
+    const bytes = pushBytes({ payload: transaction.payload, transaction });
+    const noSingleLog = { value: '', kv: null, ifLast: null, ifKeyLast: null };
+    return { id, key, bytes, named, since, isForeign, deadline, transaction, ...noSingleLog };
+  }
+
+  /**
+   * The caller's session is used only together with the caller's nonce. Nodes choose nonces independently. So in a session that is
+   * used on several nodes, two pushes could get the same id.
+   */
+  private idOf(session: string | undefined, nonce: number | undefined): PushId {
+    return nonce === undefined
+      ? { session: this.session, nonce: this.nextNonce() }
+      : { session: session ?? this.session, nonce };
+  }
+
+  /** The last checks of a push whose content is well-formed. */
+  private admit(
+    options: Pick<PushOptions, 'session' | 'since'>,
+    nonce: number | undefined,
+  ): Pick<PushContent, 'named' | 'since' | 'isForeign'> {
+    const named = options.session !== undefined && nonce !== undefined;
     if (nonce !== undefined && !named) this.lastNonce = Math.max(this.lastNonce, nonce);
     const { gate } = this.parts;
     // A push that is made before `connect` waits for it.
@@ -51,9 +84,7 @@ export class NewPushes {
     const from = options.since === undefined ? null : parseSince(options.since);
     const isForeign = from !== null && from.identity !== this.identity;
     if (isForeign && !named) throw foreignSince();
-    const since = named ? (from?.index ?? null) : null;
-    const ifKeyLast = kv === null ? (options.ifKeyLast ?? null) : requiredPair(options);
-    return { id, key, value, kv, bytes, named, since, isForeign, ifLast, ifKeyLast, deadline };
+    return { named, since: named ? (from?.index ?? null) : null, isForeign };
   }
 
   private get identity(): string {

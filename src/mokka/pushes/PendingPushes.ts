@@ -1,4 +1,5 @@
 /** The pushes of this node's users from their call to their answer: by id, in the order of sending, and by deadline. */
+import { isDeepStrictEqual } from 'node:util';
 import { Deque } from '../../collections/Deque';
 import { RecentMap } from '../../collections/RecentMap';
 import { encodePayload, type LogEntry, type PairWrite, type PushId } from '../../entry/Entry';
@@ -10,14 +11,16 @@ import {
   UNANSWERED_PUSHES_MAX,
 } from '../../limits/pushes';
 import { UNCOMMITTED_BYTES_MAX } from '../../limits/log';
-import { PAIRS, type StoredFeature } from '../members/ClusterLevel';
+import { PAIRS, TRANSACTIONS, type StoredFeature } from '../members/ClusterLevel';
 import type { PushOrder, ForwardInOrderMessage, ForwardMessage, ForwardedPush } from '../messages/LogMessage';
 import type { Proposal } from '../replication/Proposal';
 import type { LogLimits } from '../context';
+import type { OwnTransaction } from './transactions';
 
-/** Settles the promise of one call of `push`. */
+/** Settles the promise of one call. */
 export interface PushAnswers {
-  readonly resolve: (entry: LogEntry) => void;
+  /** Gets the log of a push, or all logs of a transaction. */
+  readonly resolve: (logs: [LogEntry, ...LogEntry[]]) => void;
   readonly reject: (error: Error) => void;
   /** The sequence that the call belongs to, if any, and the call's position there. */
   readonly sequence: PushSequence | null;
@@ -30,7 +33,9 @@ export interface PushContent {
   readonly key: string;
   readonly value: string;
   readonly kv: PairWrite | null;
-  /** Length of the payload, bytes. */
+  /** Set for a transaction. It has no value, `kv` or conditions beside this. */
+  readonly transaction?: OwnTransaction | undefined;
+  /** See `pushBytes`. */
   readonly bytes: number;
   /** Whether the caller gave both session and nonce. Then the push may be a retry of an earlier call. */
   readonly named: boolean;
@@ -56,6 +61,7 @@ export class PendingPush implements Proposal {
   readonly key: string;
   readonly value: string;
   readonly kv: PairWrite | null;
+  readonly transaction: OwnTransaction | undefined;
   readonly bytes: number;
   readonly named: boolean;
   readonly isForeign: boolean;
@@ -83,7 +89,7 @@ export class PendingPush implements Proposal {
   /** Whether its callers have their answer. */
   ended = false;
   isCommitted = false;
-  private encoded: Buffer | null = null;
+  private encoded: Buffer | null;
   private wasSentInTime = false;
 
   constructor(
@@ -98,6 +104,8 @@ export class PendingPush implements Proposal {
     this.key = content.key;
     this.value = content.value;
     this.kv = content.kv;
+    this.transaction = content.transaction;
+    this.encoded = content.transaction?.payload ?? null;
     this.bytes = content.bytes;
     this.named = content.named;
     this.isForeign = content.isForeign;
@@ -113,15 +121,20 @@ export class PendingPush implements Proposal {
 
   /** As `featureOf`, without encoding the push. */
   get feature(): StoredFeature | null {
+    if (this.transaction !== undefined) return TRANSACTIONS;
     return this.kv === null ? null : PAIRS;
   }
 
   /** Whether a call with the same id would store the same. */
-  hasLogsOf({ key, value, kv }: PushContent): boolean {
+  hasLogsOf({ key, value, kv, transaction }: PushContent): boolean {
+    const own = this.transaction;
+    if (!isDeepStrictEqual([own?.payload, own?.later], [transaction?.payload, transaction?.later]))
+      return false;
     return this.key === key && this.value === value && this.kv === kv;
   }
 
-  hasConditionsOf({ ifLast, ifKeyLast }: PushContent): boolean {
+  hasConditionsOf({ ifLast, ifKeyLast, transaction }: PushContent): boolean {
+    if (!isDeepStrictEqual(this.transaction?.conditions, transaction?.conditions)) return false;
     return this.ifLast === ifLast && this.ifKeyLast === ifKeyLast;
   }
 
@@ -435,6 +448,7 @@ export class OutgoingPushes {
         ifLast: push.ifLast,
         ifKeyLast: push.ifKeyLast,
         payload: push.payload,
+        transaction: push.transaction,
       });
     }
     return first === null ? { type: 'forward', pushes } : { type: 'forwardInOrder', first, pushes };

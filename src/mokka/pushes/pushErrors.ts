@@ -1,7 +1,10 @@
 import { ConditionFailedError, PairInDoubtError, RequestError, TrimmedError } from '../../errors';
 import { MiB } from '../../limits/bytes';
 import { PAIR_BYTES_MAX, PAIRS_MAX } from '../../limits/pairs';
+import type { RefusedAnswer } from '../messages/LogMessage';
 import { ANY_PAIR } from '../replication/Proposal';
+import type { PushContent } from './PendingPushes';
+import { conditionUnmet } from './transactions';
 
 /** The pushes that wait on this node are too many or too large. */
 export function tooManyWait(): RequestError {
@@ -105,6 +108,33 @@ export function clusterUnknown(): RequestError {
   );
 }
 
+/**
+ * The error of a push whose condition the leader has refused. null: the answer does not fit the push.
+ *
+ * @param hasOtherTry whether a try other than the refused one may be in flight
+ */
+export function conditionError(
+  { ifLast, ifKeyLast, kv, transaction }: PushContent,
+  { refused, lastLogNumber, unmet }: RefusedAnswer,
+  hasOtherTry: boolean,
+): RequestError | null {
+  if (lastLogNumber === null) return null;
+  const condition = unmet && transaction?.conditions[unmet.position];
+  if (unmet && condition) return conditionUnmet(condition, { ...unmet, lastLogNumber }, hasOtherTry);
+  const wanted = ifLast ?? ifKeyLast;
+  if (wanted === null) return null;
+  if (kv !== null) return pairDiffers(wanted, lastLogNumber, hasOtherTry);
+  // Another try may still be appended, once the log has grown to the required number. If the refusal names that very number,
+  // it is the answer to an earlier call with another condition.
+  const mayBeStored = lastLogNumber <= wanted && hasOtherTry;
+  if (refused === 'TRIMMED') return keyTrimmed(lastLogNumber, mayBeStored);
+  return (mayBeStored ? conditionInDoubt : conditionFailed)({
+    wanted,
+    lastLogNumber,
+    ofKey: ifKeyLast !== null,
+  });
+}
+
 /** A condition that failed. */
 interface Unfulfilled {
   /** The required number of the last log. */
@@ -116,7 +146,7 @@ interface Unfulfilled {
 }
 
 /** The last log, of all or of the push's key, is not the required one. */
-export function conditionFailed({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
+function conditionFailed({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
   if (lastLogNumber === 0)
     return new ConditionFailedError(
       0,
@@ -130,7 +160,7 @@ export function conditionFailed({ wanted, lastLogNumber, ofKey }: Unfulfilled): 
 }
 
 /** Like {@link conditionFailed}, but an earlier try of the push may still be on its way to a former leader. */
-export function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
+function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled): RequestError {
   const log = ofKey ? 'log of this key' : 'log';
   const found = lastLogNumber === 0 ? `there was no ${log}` : `the last ${log} was ${lastLogNumber}`;
   return new RequestError(
@@ -143,7 +173,7 @@ export function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled):
  * The pair's index is not the one in `ifIndex`. Only a later put shows that no try is ever stored, and only if a pair is required:
  * after a delete, 0 holds again.
  */
-export function pairDiffers(wanted: number, present: number, hasOtherTry: boolean): RequestError {
+function pairDiffers(wanted: number, present: number, hasOtherTry: boolean): RequestError {
   const found = present === 0 ? 'there is no such pair' : `the pair has the index ${present}`;
   const expected = wanted === 0 ? 'no pair' : wanted === ANY_PAIR ? 'one' : `the index ${wanted}`;
   const what = `${found}, but the condition expects ${expected}`;
@@ -171,7 +201,7 @@ export function otherConditionFailed(): RequestError {
  * The key has no log after the floor, and it is not known which was its last one before. `mayBeStored`: an earlier try
  * may still be on its way to a former leader.
  */
-export function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
+function keyTrimmed(floor: number, mayBeStored: boolean): RequestError {
   const what = `the condition cannot be checked: the log was trimmed up to ${floor}, and this key has no later log`;
   return mayBeStored
     ? new RequestError(

@@ -5,6 +5,7 @@ import { entryHash, EntryKind, type Entry } from '../../entry/Entry';
 import { framedBytes } from '../../entry/entryFrames';
 import type { LogPoint } from '../../entry/LogPoint';
 import { Receipts } from '../../entry/Receipts';
+import { wholeLength } from '../../entry/run';
 import type { LogStore, Room, Space } from '../../storage/LogStore';
 import type { AppendMessage, LeaderMessage, ReadmitMessage } from '../messages/LogMessage';
 import type { Outbox } from '../context';
@@ -151,6 +152,8 @@ export class Follower {
   }
 
   private append(from: string, message: AppendMessage): void {
+    if (wholeLength(message.entries) < message.entries.length)
+      throw new ProtocolError('an append ends inside a transaction');
     this.lastEpoch = message.epoch;
     const matchIndex = message.previousIndex + message.entries.length;
     const differsAt = this.committedDifference(message);

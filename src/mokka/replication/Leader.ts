@@ -1,7 +1,7 @@
 import { invariant, ProtocolError } from '../../errors';
 import { FLUSH_BYTES_MAX } from '../../limits/log';
 import { APPEND_BYTES_MAX, CATCH_UP_FACTOR, READERS_REPORT_VALID_MS } from '../../limits/replication';
-import { entryHash, payloadPairWrite, type Entry } from '../../entry/Entry';
+import { entryHash, payloadPairWrite, type Entry, type PushId } from '../../entry/Entry';
 import type { LogStore } from '../../storage/LogStore';
 import type { AppendedMessage } from '../messages/LogMessage';
 import type { Outbox, Clock } from '../context';
@@ -217,18 +217,25 @@ export class Leader {
     if (refused !== null) return refused;
     const feature = found === undefined ? featureOf(push) : null;
     if (feature !== null && !this.level.allows(feature)) return 'NO_LEADER';
-    const entry = found === undefined ? this.stagePush(push) : log.answerTo(push.payload, found);
+    const entry = found === undefined ? this.stagePush(push) : log.answerTo(push, found);
     if (entry === null) return 'NONCE_REUSED';
     if (pusher !== null && entry.index > log.commitIndex)
       this.progress.get(pusher)?.usersWaitFor(entry.index);
     return entry;
   }
 
-  private stagePush(push: Proposal): Entry {
-    const entry = this.log.stage(this.term, (this.proposedAt ??= this.wallClock.now()), push);
-    this.pairs.staged(entry, push.payload);
-    if (payloadPairWrite(push.payload) === 'delete' && this.room.fullness !== null)
+  /** Returns the entry of the push's first log. */
+  private stagePush({ id, payload, transaction }: Proposal): Entry {
+    const entry = this.stageLog(id, payload);
+    if (transaction !== undefined) for (const later of transaction.later) this.stageLog(id, later);
+    else if (payloadPairWrite(payload) === 'delete' && this.room.fullness !== null)
       this.neededIndex = entry.index;
+    return entry;
+  }
+
+  private stageLog(id: PushId, payload: Buffer): Entry {
+    const entry = this.log.stage(this.term, (this.proposedAt ??= this.wallClock.now()), { id, payload });
+    this.pairs.staged(entry, payload);
     this.copies.pushed(entry.bytes.length);
     return entry;
   }
@@ -395,8 +402,8 @@ export class Leader {
   private neededTo({ matchIndex }: Progress): number {
     const { floor, commitIndex } = this.log;
     if (commitIndex < this.neededIndex && !this.room.hasQuorumWithRoom) return this.neededIndex;
-    // A log cannot trim its last entry, so the follower needs one more.
-    return floor.index > 0 && matchIndex === floor.index ? floor.index + 1 : 0;
+    // A log cannot trim its last entry, so the follower needs one more, with its run.
+    return floor.index > 0 && matchIndex === floor.index ? this.log.runEndAt(floor.index + 1) : 0;
   }
 
   /**
@@ -460,7 +467,7 @@ export class Leader {
       const index = progress.room === 'none' ? this.neededTo(progress) : 0;
       if (index >= progress.nextIndex) this.outbox.send(peer, { type: 'needed', term: this.term, index });
       const fromDisk = !this.log.isRecent(progress.nextIndex);
-      const entries = this.log.read(progress.nextIndex, APPEND_BYTES_MAX, count);
+      const entries = this.log.readRuns(progress.nextIndex, APPEND_BYTES_MAX, count);
       this.sendAppend(peer, progress, entries, now);
       // The next append is sent in another step, because a long read would delay heartbeats and commits.
       if (fromDisk) return;

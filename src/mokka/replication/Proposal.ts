@@ -1,8 +1,8 @@
 /** A push as a leader takes it, and what may come of it. */
 import { ENTRY_NUMBER_MAX, payloadPairWrite, type PushId } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
-import { PAIRS, type StoredFeature } from '../members/ClusterLevel';
-import type { Refusal } from '../messages/LogMessage';
+import { PAIRS, TRANSACTIONS, type StoredFeature } from '../members/ClusterLevel';
+import type { PushedTransaction, Refusal, Unmet } from '../messages/LogMessage';
 
 /** The `ifIndex` that stands for `ifPresent`. No pair ever has this index. */
 export const ANY_PAIR = ENTRY_NUMBER_MAX;
@@ -17,6 +17,8 @@ export interface Proposal {
   /** See ForwardedPush. */
   readonly ifKeyLast: number | null;
   readonly payload: Buffer;
+  /** See ForwardedPush. */
+  readonly transaction?: PushedTransaction | undefined;
 }
 
 /**
@@ -32,6 +34,8 @@ export interface FailedCondition {
   readonly lastLogNumber: number;
   /** The key has no log after the floor, and it is not known which was its last one before. */
   readonly isTrimmed?: true;
+  /** Set for a transaction. `lastLogNumber` is then as in TransactionRefusedError. */
+  readonly unmet?: Unmet;
   /**
    * The last entry when the condition was checked. Until it is committed, the next leader may have another entry at
    * this index.
@@ -52,6 +56,7 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
 }
 
 /** The feature that a push uses; null for a plain append. */
-export function featureOf({ payload }: Proposal): StoredFeature | null {
+export function featureOf({ payload, transaction }: Proposal): StoredFeature | null {
+  if (transaction !== undefined) return TRANSACTIONS;
   return payloadPairWrite(payload) === null ? null : PAIRS;
 }

@@ -1,21 +1,26 @@
-import { ENTRY_BYTES_MIN, payloadPairWrite } from '../../entry/Entry';
+import { ENTRY_BYTES_MIN, payloadKey, payloadPairWrite } from '../../entry/Entry';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
 import type { PushedEntry } from '../../entry/LogPoint';
 import { invariant } from '../../errors';
-import type { LocalLog } from '../log/LocalLog';
+import { payloadsOf, type LocalLog } from '../log/LocalLog';
 import type { LeaderLevel } from '../pairs/LeaderLevel';
 import type { LeaderPairs } from '../pairs/LeaderPairs';
+import { LeaderConditions } from './LeaderConditions';
 import { ANY_PAIR, featureOf, type FailedCondition, type Proposal, type ProposalResult } from './Proposal';
 import { spareOf, type QuorumRoom } from './QuorumRoom';
 
 /** On a leader, for one term: decides whether a push may become the next entry (docs/consensus.md, Conditions). */
 export class PushChecks {
+  private readonly conditions: LeaderConditions;
+
   constructor(
     private readonly log: LocalLog,
     private readonly pairs: LeaderPairs,
     private readonly level: LeaderLevel,
     private readonly room: QuorumRoom,
-  ) {}
+  ) {
+    this.conditions = new LeaderConditions(log, pairs);
+  }
 
   /**
    * Whether all is known that the checks of a push need. If not, the leader prepares for it. A condition on a key needs the key's
@@ -26,6 +31,7 @@ export class PushChecks {
     const feature = featureOf(push);
     if (feature === null)
       return push.ifKeyLast === null || (log.watchKey(push.payload, true) && log.findOlderTrims());
+    if (push.transaction !== undefined && !this.conditions.search(push.transaction)) return false;
     if (level.allows(feature)) return true;
     // The level rises for good, so it is not raised for a push that will store nothing.
     const isFirst = this.pairs.isKnown && log.level < feature.level;
@@ -35,31 +41,32 @@ export class PushChecks {
   }
 
   /** Returns why a push that is not in the log must not become an entry; null if it may. */
-  refusalOf({
-    id,
-    since,
-    ifLast,
-    ifKeyLast,
-    payload,
-  }: Proposal): Exclude<ProposalResult, PushedEntry> | null {
-    const { log } = this;
+  refusalOf(push: Proposal): Exclude<ProposalResult, PushedEntry> | null {
+    const { log, pairs } = this;
+    const { id, since, ifLast, payload, transaction } = push;
     // While older pushes are still read back from the store, the answer is NO_LEADER: the pusher tries again, and by
     // then they may be known.
     if (!log.pushes.wouldKnow(id, since)) return log.remembersAll ? 'STALE_NONCE' : 'NO_LEADER';
     if (ifLast !== null && ifLast !== log.lastLogNumber)
       return this.failedCondition(ifLast, log.lastLogNumber);
-    const write = payloadPairWrite(payload);
-    if (write !== null && !this.pairs.isKnown) return 'NO_LEADER';
-    if (ifKeyLast !== null) {
-      const failed =
-        write === null ? this.failedByKey(ifKeyLast, payload) : this.failedByPair(ifKeyLast, payload);
-      if (failed !== null) return failed;
-    }
-    if (write === 'put' && !this.pairs.fits(payload)) return 'PAIRS_FULL';
+    if (featureOf(push) !== null && !pairs.isKnown) return 'NO_LEADER';
+    const failed = this.failedByKeys(push);
+    if (failed !== null) return failed;
+    const write = transaction === undefined ? payloadPairWrite(payload) : null;
+    if (write === 'put' && !pairs.fits(payload)) return 'PAIRS_FULL';
+    if (transaction !== undefined && !pairs.allFit(payloadsOf(push))) return 'PAIRS_FULL';
     const { fullness } = this.room;
     if (fullness === null) return null;
     if (fullness === 'leader') return 'NO_LEADER';
     return write === 'delete' && this.takesDelete(payload) ? null : 'STORE_FULL';
+  }
+
+  private failedByKeys({ ifKeyLast, payload, transaction }: Proposal): FailedCondition | null {
+    if (transaction !== undefined) return this.conditions.failedBy(transaction);
+    if (ifKeyLast === null) return null;
+    return payloadPairWrite(payload) === null
+      ? this.failedByKey(ifKeyLast, payload)
+      : this.failedByPair(ifKeyLast, payload);
   }
 
   /**
@@ -83,7 +90,7 @@ export class PushChecks {
 
   /** Checks `ifIndex`. If the push requires that there is no pair, the next leader may have deleted it. */
   private failedByPair(wanted: number, payload: Buffer): FailedCondition | null {
-    const present = this.pairs.logNumberOf(payload);
+    const present = this.pairs.logNumberOf(payloadKey(payload));
     if (present === wanted || (wanted === ANY_PAIR && present > 0)) return null;
     const failed = this.failedCondition(wanted, present);
     return wanted === 0 ? { ...failed, needsQuorum: true } : failed;

@@ -10,7 +10,7 @@ import {
   SCAN_TURN_BYTES_MAX,
   SCAN_TURN_ENTRIES_MAX,
 } from '../../limits';
-import type { HistoryOptions, StoredHistory, StoredPage } from '../../api';
+import type { HistoryOptions, LatestLog, StoredHistory, StoredPage } from '../../api';
 import { hasKeyPrefix, keyBytes, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { checkIndex, checkLimit, checkObject } from './checkRead';
@@ -33,6 +33,12 @@ export interface SearchedLogs extends FollowedLogs {
   entryIndexOf(logNumber: number): number;
   /** A step of a search among committed logs: see {@link LogStore.lastOfKey}. @throws RequestError */
   lastOfKey(key: Buffer, below: number): Entry | number;
+}
+
+/** The result of a search, and the number of the last committed log when it began. */
+interface Searched {
+  readonly found: StoredHistory;
+  readonly index: number;
 }
 
 /** Where a page begins, and when it ends. */
@@ -62,6 +68,16 @@ export class KeyReads {
     return entries[0] ?? null;
   }
 
+  /** See {@link NodeTransactions.latest}. */
+  async latestAsOf(key: string): Promise<LatestLog> {
+    const bytes = keyBytes(key);
+    return this.withinReadLimit(async () => {
+      await this.logs.confirmed();
+      const { found, index } = await this.lastLogs(bytes, Infinity, 1);
+      return { found: found.entries[0] ?? this.trimmedOf(undefined), index };
+    });
+  }
+
   /**
    * The last logs of a key, the latest first: those that are not trimmed.
    *
@@ -77,8 +93,8 @@ export class KeyReads {
     return this.withinReadLimit(async () => {
       // All logs before a known committed log are known too.
       if (before === undefined || before > this.logs.committedLogNumber) await this.logs.confirmed();
-      const search = (): Promise<StoredHistory> => this.lastLogs(bytes, before ?? Infinity, limit);
-      const found = await (limit === 1 ? search() : this.withinPageLimit(search));
+      const search = (): Promise<Searched> => this.lastLogs(bytes, before ?? Infinity, limit);
+      const { found } = await (limit === 1 ? search() : this.withinPageLimit(search));
       const trimmed = found.entries.length === 0 ? this.trimmedOf(before) : null;
       if (trimmed !== null) throw trimmed;
       return found;
@@ -165,12 +181,12 @@ export class KeyReads {
    * Searches again when a trim removed the result of a search while it ran, because the key may have a newer log. The second
    * search covers only entries that came meanwhile.
    */
-  private async lastLogs(key: Buffer, before: number, limit: number): Promise<StoredHistory> {
+  private async lastLogs(key: Buffer, before: number, limit: number): Promise<Searched> {
     for (let from = 0; ;) {
-      const { floor } = this.logs;
+      const { floor, committedLogNumber: index } = this.logs;
       const below = this.logs.entryIndexOf(before);
       const found = await this.search(key, from, below, limit);
-      if (found.entries.length > 0 || this.logs.floor.index === floor.index) return found;
+      if (found.entries.length > 0 || this.logs.floor.index === floor.index) return { found, index };
       from = below;
     }
   }

@@ -13,11 +13,13 @@ import type {
   CommittedRange,
   Db,
   LogPage,
+  NodeTransactions,
   PageOptions,
   StoredLogs,
   StoredPage,
 } from '../../api';
 import { checkIndex, checkLimit, checkObject, noNumber } from './checkRead';
+import { ConditionReads } from './ConditionReads';
 import { Subscriptions } from './Subscriptions';
 import { KeyReads, type SearchedLogs } from './KeyReads';
 import { keyFilterOf, searchForwards, type Selected } from './keyFilter';
@@ -25,6 +27,7 @@ import { PairReads, type ConfirmedLogs } from './PairReads';
 import type { ConfirmedReads } from './ConfirmedReads';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { AnsweredLogs } from '../pushes/AnsweredLogs';
+import { TRANSACTIONS } from '../members/ClusterLevel';
 import type { FlushRequests } from '../context';
 import type { RequestGate } from './RequestGate';
 import type { LagRequests, KnownLags } from '../status/LagRequests';
@@ -49,6 +52,7 @@ const STOPPED =
 /** All reads of a node: `getDb()` of the tutorial, its logs in order, and the log as it is stored. */
 export class NodeReads implements SearchedLogs, ConfirmedLogs {
   readonly pairs: PairReads;
+  readonly ofTransactions: Pick<NodeTransactions, 'check' | 'latest'>;
   readonly subscriptions = new Subscriptions(this);
   private readonly byKey = new KeyReads(this);
   private lastWasLong = false;
@@ -120,6 +124,11 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
 
   constructor(private readonly parts: NodeReadsParts) {
     this.pairs = new PairReads(this, parts.log, this.byKey);
+    const conditions = new ConditionReads(this, parts.log, this.pairs, this.byKey);
+    this.ofTransactions = {
+      check: (given) => conditions.check(given),
+      latest: (key) => this.byKey.latestAsOf(key),
+    };
   }
 
   private logUpTo(end: 'commitIndex' | 'writtenIndex'): CommittedLog {
@@ -127,7 +136,15 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
       const { localLog, pairs } = this.parts.log;
       const { floor, identity } = localLog;
       const last = localLog.entryAt(localLog[end]);
-      return last === null ? null : { floor, last, identity, ...(pairs.isUsed ? { hasPairs: true } : {}) };
+      if (last === null) return null;
+      const hasTransactions = localLog.level >= TRANSACTIONS.level;
+      return {
+        floor,
+        last,
+        identity,
+        ...(pairs.isUsed && { hasPairs: true }),
+        ...(hasTransactions && { hasTransactions }),
+      };
     };
     return {
       head: (confirmed) => (confirmed ? this.pairs.whenComplete(head) : this.reading(head)),

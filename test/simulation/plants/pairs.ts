@@ -1,4 +1,3 @@
-import { payloadKey } from '../../../src/entry/Entry';
 import { nameOf } from '../../../src/mokka/pairs/PairIndex';
 import type { Plant } from '../simulator/Plant';
 import type { SimulatedMokka } from '../simulator/SimulatedMokka';
@@ -69,8 +68,7 @@ export const ifIndexBeforeTail: Plant = {
   needsPairs: true,
   onStart(mokka) {
     plantInLeaders(mokka, ({ pairs }) => {
-      pairs.logNumberOf = (payload) =>
-        pairs['committed'].index.get(nameOf(payloadKey(payload)))?.logNumber ?? 0;
+      pairs.logNumberOf = (key) => pairs['committed'].index.get(nameOf(key))?.logNumber ?? 0;
     });
   },
 };

@@ -117,8 +117,11 @@ describe('a trim', () => {
     expect([3, 4].map((number) => log.committedLog(number)?.index)).toEqual([undefined, 5]);
     const push = { session: SESSION, nonce: 2 };
     expect(log.pushes.find(push)).toBe(2);
-    expect(log.answerTo(encodePayload(push, 'key', 'value'), 2)).toMatchObject({ index: 2, logNumber: 1 });
-    expect(log.answerTo(encodePayload(push, 'key', 'another'), 2)).toBeNull();
+    expect(log.answerTo({ payload: encodePayload(push, 'key', 'value') }, 2)).toMatchObject({
+      index: 2,
+      logNumber: 1,
+    });
+    expect(log.answerTo({ payload: encodePayload(push, 'key', 'another') }, 2)).toBeNull();
     expect(log.hasTrim(Infinity)).toBe(false);
   });
 

@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises';
-import type { PushApi, PushOptions } from '../../../../src/api';
+import type { PushApi, PushOptions, TransactionApi } from '../../../../src/api';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import { ConditionFailedError, RequestError, TrimmedError } from '../../../../src/errors';
 import { PUSHES_AFTER_CONFLICT } from '../../../../src/limits';
@@ -11,7 +11,8 @@ const BUSY = new RequestError('BUSY', 'no');
 /** Pushes that end when the test says so. A try is named by its value, and the number of its sequence or `alone`. */
 function begun() {
   const tries = new Map<string, (error: Error | null) => void>();
-  const apiOf = (name: string): PushApi => ({
+  const apiOf = (name: string): PushApi & TransactionApi => ({
+    transact: async ({ logs }) => [await apiOf(name).push('', { value: logs[0]?.value ?? '' })],
     push: (_key, { value }) =>
       new Promise((resolve, reject) =>
         tries.set(`${value} ${name}`, (error) => (error === null ? resolve({} as LogEntry) : reject(error))),

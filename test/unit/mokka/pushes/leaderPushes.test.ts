@@ -48,6 +48,7 @@ class Leader {
       entryAt: (index: number): Entry => buildEntry({ index, ...HEADER }, null, null),
       lastOfKey: () => 1,
       hasCommitted: () => false,
+      answerTo: () => null,
       rememberedEntry: () => null,
     },
   };

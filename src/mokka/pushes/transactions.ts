@@ -1,0 +1,112 @@
+/** A transaction as a push: its arguments, its bytes and its refusals. */
+import type { Condition, Transaction, TransactionLog } from '../../api';
+import { encodePayload, keyBytes, payloadBytes, payloadPairBytes, type PushId } from '../../entry/Entry';
+import { RequestError, TransactionRefusedError } from '../../errors';
+import {
+  TRANSACTION_BYTES_MAX,
+  TRANSACTION_CONDITIONS_MAX,
+  TRANSACTION_LOGS_MAX,
+} from '../../limits/transactions';
+import type { UnmetAt } from '../log/ConditionSearch';
+import {
+  isEntryNumber,
+  type ForwardedPush,
+  type KeyCondition,
+  type PushedTransaction,
+} from '../messages/LogMessage';
+import { badArgument, checkPush } from './checkPush';
+
+/** A transaction at the node of its caller. */
+export interface OwnTransaction extends PushedTransaction {
+  readonly logs: readonly TransactionLog[];
+  /** The payload of its first log. */
+  readonly payload: Buffer;
+}
+
+/** The bytes of a condition in a message, without its key. */
+const CONDITION_BYTES_OWN = 13;
+
+/** The bytes of a push in a message. */
+export function pushBytes({ payload, transaction }: Pick<ForwardedPush, 'payload' | 'transaction'>): number {
+  let bytes = payload.length;
+  if (transaction === undefined) return bytes;
+  for (const { length } of transaction.later) bytes += length;
+  for (const { key } of transaction.conditions) bytes += CONDITION_BYTES_OWN + key.length;
+  return bytes;
+}
+
+/** @throws RequestError BAD_ARGUMENT, TOO_LARGE */
+export function encodeTransaction(id: PushId, { logs, conditions }: Transaction): OwnTransaction {
+  checkSize(logs.length, TRANSACTION_LOGS_MAX, 'logs');
+  const keyConditions = encodeConditions(conditions);
+  let bytes = keyConditions.reduce((sum, { key }) => sum + key.length, 0);
+  const [payload, ...later] = logs.map(({ key, value, kv }, position) => {
+    checkPush(key, { value }, { kv });
+    const run = { position, count: logs.length };
+    const encoded = encodePayload(id, key, value, payloadBytes(id, key, value), kv, run);
+    bytes += payloadPairBytes(encoded);
+    return encoded;
+  });
+  checkSize(bytes, TRANSACTION_BYTES_MAX, 'bytes of keys and values');
+  if (payload === undefined) throw new RequestError('BAD_ARGUMENT', 'a transaction needs at least one log');
+  return { logs, payload, later, conditions: keyConditions };
+}
+
+/** @throws RequestError BAD_ARGUMENT, TOO_LARGE */
+export function encodeConditions(conditions: readonly Condition[]): KeyCondition[] {
+  checkSize(conditions.length, TRANSACTION_CONDITIONS_MAX, 'conditions');
+  return conditions.map((condition) => {
+    const ofPair = 'ifIndex' in condition;
+    const logNumber = ofPair ? condition.ifIndex : condition.ifNoLogAfter;
+    if (ofPair && logNumber === 0)
+      throw new RequestError(
+        'BAD_ARGUMENT',
+        'a transaction takes no ifIndex of 0: for a missing pair, give ifNoLogAfter with the index as of which it was read',
+      );
+    if (!isEntryNumber(logNumber)) throw badArgument('a condition needs the index of a log', logNumber);
+    return { key: keyBytes(condition.key), ofPair, logNumber };
+  });
+}
+
+function checkSize(size: number, max: number, unit: string): void {
+  if (size > max)
+    throw new RequestError(
+      'TOO_LARGE',
+      `the transaction has ${size} ${unit}, and at most ${max} are allowed; nothing was stored: split it`,
+    );
+}
+
+/** @param hasOtherTry whether another try may be in flight. It can be stored only if the refusal is not final */
+export function conditionUnmet(
+  { key: bytes, ofPair, logNumber }: KeyCondition,
+  { position, reason, lastLogNumber }: UnmetAt,
+  hasOtherTry = false,
+): RequestError {
+  const key = bytes.toString();
+  const final = reason !== 'unreached';
+  const pair = lastLogNumber === 0 ? 'there is no such pair' : `the pair has the index ${lastLogNumber}`;
+  const found = {
+    changed: ofPair
+      ? `${pair}, not ${logNumber}`
+      : `the key has the log ${lastLogNumber}, after ${logNumber}`,
+    trimmed: `the log was trimmed up to ${lastLogNumber}, past ${logNumber}`,
+    unreached: `it names the log ${logNumber}, but the last one is ${lastLogNumber}`,
+  }[reason];
+  const what = `condition ${position} (key ${JSON.stringify(key)}) failed: ${found}`;
+  if (!final && hasOtherTry)
+    return new RequestError(
+      'UNKNOWN_OUTCOME',
+      `${what}; an earlier try may still be stored when the log has grown: check the log before you try again`,
+    );
+  const message = `${what}; nothing was stored: read again, and send a new transaction`;
+  return new TransactionRefusedError({ condition: position, key, final }, lastLogNumber, message);
+}
+
+/** @throws RequestError POSITION_FOREIGN when the conditions name another cluster */
+export function requireIdentity(given: string, own: string): void {
+  if (given !== own)
+    throw new RequestError(
+      'POSITION_FOREIGN',
+      `the conditions were read in the cluster ${given}, and this one is ${own}: its data were restored from a backup, or removed; read again`,
+    );
+}
