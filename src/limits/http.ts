@@ -4,6 +4,7 @@
  */
 
 import { KiB, MiB } from './bytes';
+import { TRANSACTION_BYTES_MAX } from './transactions';
 
 /**
  * Reads in progress at once, and as many requests that need no token. One more is refused (BUSY). A prompt may have the same number
@@ -39,8 +40,14 @@ export const HTTP_PIPELINED_MAX = 32;
 export const HTTP_BODY_BYTES_MAX = 2 * MiB;
 
 /**
- * Fields, items and brackets in one body or line. A valid one has at most eight fields, or a thousand keys. Parsed, each takes up to a hundred times
- * its length in memory.
+ * The same for a transaction, which cannot be split. JSON may escape each of its bytes with six. The rest is for the names of its
+ * fields, and for indentation.
+ */
+export const HTTP_TRANSACTION_BYTES_MAX = 6 * TRANSACTION_BYTES_MAX + 256 * KiB;
+
+/**
+ * Fields, items and brackets in one body or line. The largest transaction has 1,800, and a read a thousand. Parsed, each takes up to a
+ * hundred times its length in memory.
  */
 export const JSON_PARTS_MAX = 4096;
 

@@ -65,9 +65,9 @@ function beforeValue(entry: LogEntry): string {
   return `{"index":${indexes.of(entry.index)}${beforeHash}${entry.hash}${afterHash}${escaped(entry.log.key)}","value":{"value":"`;
 }
 
-function afterValue({ log: { value }, kv }: LogEntry): string {
-  const end = kv === undefined ? '}}}' : `}},"kv":"${kv}"}`;
-  return `","nonce":${nonces.of(value.nonce)}${end}`;
+function afterValue({ log: { value }, kv, transaction }: LogEntry): string {
+  const end = transaction === undefined ? '}' : `,"transaction":${JSON.stringify(transaction)}}`;
+  return `","nonce":${nonces.of(value.nonce)}${kv === undefined ? '}}' : `}},"kv":"${kv}"`}${end}`;
 }
 
 /** Caches the texts around the last log's hash. Most logs have the same term and date as the one before. */

@@ -4,7 +4,7 @@ import { StatusError } from '../answers/problemAnswer';
 import { CORS_MAX_AGE_S } from '../../limits/http';
 
 const SHOWN_HEADERS =
-  'ETag, Location, Mokka-Keep-Alive, Mokka-Keep-Open, Mokka-Read-Keys, Mokka-Role, Mokka-Since, Preference-Applied, Retry-After';
+  'ETag, Location, Mokka-As-Of, Mokka-Keep-Alive, Mokka-Keep-Open, Mokka-Read-Keys, Mokka-Role, Mokka-Since, Preference-Applied, Retry-After';
 
 /** The methods and headers that a page of another origin may use (CORS). */
 export interface Allowed {

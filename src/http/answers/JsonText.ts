@@ -1,11 +1,14 @@
 import {
+  ENTRY_BYTES_MIN,
   entryHashHex,
   entryPairWrite,
-  entryPushId,
+  entryTransaction,
   logParts,
+  payloadId,
   toLogEntry,
   type Entry,
 } from '../../entry/Entry';
+import { HASH_BYTES } from '../../entry/LogPoint';
 import { HTTP_BYTES_OWN, LOG_TEXT_LENGTH_MAX } from '../../limits/http';
 
 const ASCII_CONTROLS_END = 0x20;
@@ -52,6 +55,11 @@ class EscapedBytes {
   }
 }
 
+/** Unlike a push id, each log of a transaction has one. */
+function nonceOf({ bytes }: Entry): number {
+  return payloadId(bytes.subarray(ENTRY_BYTES_MIN - HASH_BYTES, -HASH_BYTES)).nonce;
+}
+
 /** JSON to be sent, in pieces. Its length is known before it is built, so that memory can be reserved first. */
 export class JsonText {
   private readonly pieces: (string | EscapedBytes)[] = [];
@@ -83,8 +91,11 @@ export class JsonText {
     this.endPiece();
     this.pieces.push(escaped);
     this.bytes += escaped.length;
-    const kv = entryPairWrite(entry);
-    return this.add(`","nonce":${entryPushId(entry)?.nonce ?? 0}}}${kv === null ? '' : `,"kv":"${kv}"`}}`);
+    const [kv, transaction] = [entryPairWrite(entry), entryTransaction(entry)];
+    this.add(`","nonce":${nonceOf(entry)}}}`);
+    if (kv !== null) this.add(`,"kv":"${kv}"`);
+    if (transaction !== null) this.add(`,"transaction":${JSON.stringify(transaction)}`);
+    return this.add('}');
   }
 
   /**

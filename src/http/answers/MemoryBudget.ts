@@ -16,9 +16,15 @@ interface Waiting {
 export class MemoryBudget {
   private held = 0;
   private readonly waiting = new Set<Waiting>();
+  private extraBudget: MemoryBudget | null = null;
 
   /** `max`: tests set a small one. */
   constructor(private readonly max = HTTP_BYTES_MAX) {}
+
+  /** A smaller budget for requests that hold memory of this one, and need more. If they waited here, they could wait for each other. */
+  get extra(): MemoryBudget {
+    return (this.extraBudget ??= new MemoryBudget(this.max / 2));
+  }
 
   get isHalfUsed(): boolean {
     return 2 * this.held > this.max;

@@ -1,4 +1,10 @@
-import { errorNumbers, RequestError, toError, type RequestErrorCode } from '../../errors';
+import {
+  errorNumbers,
+  RequestError,
+  toError,
+  type RequestErrorCode,
+  type UnmetCondition,
+} from '../../errors';
 import { HTTP_DETAIL_LENGTH_MAX, RETRY_AFTER_S } from '../../limits/http';
 import type { JsonText } from './JsonText';
 
@@ -35,7 +41,7 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   ],
   TOO_LARGE: [
     413,
-    'The key is over 1 KiB, the value over 1 MiB, or the body or line over 2 MiB; nothing was stored',
+    'The key is over 1 KiB, the value over 1 MiB, the body or line over 2 MiB, or a transaction over its limits; nothing was stored',
     'send less; split a long value into several logs',
   ],
   NONCE_REUSED: [
@@ -47,7 +53,7 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   NO_LEADER: [503, 'There is no leader; nothing was stored', 'try again, here or at another node'],
   CHANGE_REFUSED: [
     409,
-    'This change of members or pairs is not possible now; nothing was changed',
+    'This change of members or pairs, or this transaction, is not possible now; nothing was changed',
     'read the detail, which says why and what to do first',
   ],
   BUSY: [503, 'The node has too many requests; nothing was stored', 'try again, here or at another node'],
@@ -70,7 +76,7 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
 };
 
 /** A body of application/problem+json (RFC 9457). */
-export interface Problem {
+export interface Problem extends Partial<UnmetCondition> {
   /** A stable URN that contains the code. It is not an address. */
   readonly type: string;
   readonly title: string;

@@ -3,6 +3,7 @@ import { invariant } from '../../errors';
 import { NDJSON_TYPE, SSE_TYPE } from '../answers/jsonAnswer';
 import type { DocumentedAnswer, Route } from './Route';
 import * as schemas from './schemas';
+import * as transactions from './transactionSchemas';
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -19,6 +20,14 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   AnswerLine: schemas.answerLineSchema,
   MinimalLogEntry: schemas.minimalEntrySchema,
   MinimalAnswerLine: schemas.minimalLineSchema,
+  NewTransaction: transactions.transactionSchema,
+  NewTransactionLine: transactions.transactionLineSchema,
+  TransactionLogs: transactions.committedSchema,
+  TransactionAnswerLine: transactions.committedLineSchema,
+  MinimalTransactionLogs: transactions.minimalCommittedSchema,
+  MinimalTransactionAnswerLine: transactions.minimalCommittedLineSchema,
+  Conditions: transactions.checkSchema,
+  Checked: transactions.checkedSchema,
   Pair: schemas.pairSchema,
   PairPage: schemas.pairPageSchema,
   PairKeys: schemas.pairKeysSchema,

@@ -28,12 +28,21 @@ export const entrySchema = z
       }),
     }),
     kv: pairWrite.describe('only if the log puts or deletes the pair of its key'),
+    transaction: z
+      .object({ first: index, last: index })
+      .optional()
+      .describe('only in a log of a transaction: the indexes of its first and last log'),
   })
   .describe('A committed log. It never changes.');
 
 export const minimalEntrySchema = entrySchema
   .partial({ log: true })
   .describe('A committed log. With Prefer: return=minimal it has no `log`.');
+
+/** Only the index is left of a held answer whose log is trimmed. */
+export const heldEntrySchema = entrySchema.partial().required({ index: true });
+
+export const identitySchema = z.string().regex(/^[0-9a-f]{32}$/, 'must be 32 hex digits, as in /v1/info');
 
 export const pageSchema = z
   .object({
@@ -149,27 +158,47 @@ export const putSchema = z
   })
   .describe('The new value of a pair.');
 
+/** The fields that name the append or transaction of a line. */
+export const NAME_FIELDS = {
+  idempotencyKey: z
+    .string()
+    .refine((key) => !/\p{Surrogate}/u.test(key), 'has half a surrogate pair, which UTF-8 cannot encode')
+    .optional()
+    .describe('same as the header Idempotency-Key'),
+  session: z.string().optional().describe('16 hex digits; same as the header Mokka-Session'),
+  nonce: z.int().min(0).optional().describe('same as the header Mokka-Nonce'),
+  since: z.string().optional().describe('same as the header Mokka-Since'),
+};
+
 export const appendLineSchema = appendSchema
   .extend({
-    idempotencyKey: z
-      .string()
-      .refine((key) => !/\p{Surrogate}/u.test(key), 'has half a surrogate pair, which UTF-8 cannot encode')
-      .optional()
-      .describe('same as the header Idempotency-Key'),
-    session: z.string().optional().describe('16 hex digits; same as the header Mokka-Session'),
-    nonce: z.int().min(0).optional().describe('same as the header Mokka-Nonce'),
-    since: z.string().optional().describe('same as the header Mokka-Since'),
+    ...NAME_FIELDS,
     ifLast: z.int().min(0).optional().describe('same as the header Mokka-If-Last'),
     ifKeyLast: z.int().min(0).optional().describe('same as the header Mokka-If-Key-Last'),
     ifIndex: z.int().min(0).optional().describe('same as the header Mokka-If-Index'),
   })
   .describe('One line of NDJSON: a log to append, with its options.');
 
-function lineSchemaOf(result: z.ZodType): z.ZodType {
+/** The fields of an error that name the condition that a transaction failed by. */
+const UNMET_CONDITION = {
+  condition: z
+    .int()
+    .optional()
+    .describe('with CONDITION_FAILED of a transaction: the position of the failed condition, from 0'),
+  key: z.string().optional().describe('the key of that condition'),
+  final: z
+    .boolean()
+    .optional()
+    .describe(
+      'true: the log has reached the index of each condition, so no try of the transaction is ever stored',
+    ),
+};
+
+export function lineSchemaOf(command: 'add_log' | 'transaction', result: z.ZodType): z.ZodType {
   return z
     .union([
       z.object({
-        command: z.literal('add_log'),
+        command: z.literal(command),
         ok: z.literal(true),
         result,
         since: z
@@ -178,23 +207,22 @@ function lineSchemaOf(result: z.ZodType): z.ZodType {
           .describe('only if the line named a session; same as the header Mokka-Since'),
       }),
       z.object({
-        command: z.literal('add_log'),
+        command: z.literal(command),
         ok: z.literal(false),
         error: z.object({
           code: z.string(),
           message: z.string(),
           lastIndex: z.int().optional().describe('with CONDITION_FAILED'),
           floor: z.int().optional().describe('with TRIMMED'),
+          ...(command === 'transaction' && UNMET_CONDITION),
         }),
       }),
     ])
     .describe('The result of one line. Results are in the order of the lines.');
 }
 
-export const answerLineSchema = lineSchemaOf(entrySchema);
-
-/** Only the index is left of a held answer whose log is trimmed. */
-export const minimalLineSchema = lineSchemaOf(entrySchema.partial().required({ index: true }));
+export const answerLineSchema = lineSchemaOf('add_log', entrySchema);
+export const minimalLineSchema = lineSchemaOf('add_log', heldEntrySchema);
 
 const level = z
   .int()
@@ -294,6 +322,7 @@ export const problemSchema = z
       .optional()
       .describe('with CONDITION_FAILED: index of the last log, of the key’s last log, or of the pair'),
     floor: z.int().optional().describe('with TRIMMED: index of the last trimmed log'),
+    ...UNMET_CONDITION,
   })
   .describe('An error (RFC 9457).');
 
@@ -370,9 +399,7 @@ export const readQuerySchema = z.strictObject({
     .enum(['sse', 'ndjson'], 'must be sse or ndjson')
     .optional()
     .describe('stream the existing logs and then new ones, until the connection is closed'),
-  identity: z
-    .string()
-    .regex(/^[0-9a-f]{32}$/, 'must be 32 hex digits, as in /v1/info')
+  identity: identitySchema
     .optional()
     .describe(
       'the identity (see /v1/info) of the cluster that the earlier logs were read from; 409 POSITION_FOREIGN if this cluster has another',

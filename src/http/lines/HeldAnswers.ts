@@ -1,6 +1,6 @@
 import type { StoredLogs } from '../../api';
 import { Deque } from '../../collections/Deque';
-import { toLogEntry } from '../../entry/Entry';
+import { toLogEntry, type LogEntry } from '../../entry/Entry';
 import { TrimmedError } from '../../errors';
 import { LIST_ENTRIES_MAX } from '../../limits';
 import { HELD_PART_BYTES, HELD_TEXT_LENGTH_MAX } from '../../limits/earlyAnswers';
@@ -12,7 +12,10 @@ import { LineWindow } from './LineWindow';
 /** Lines that were stored as consecutive logs. */
 interface Range {
   from: number;
+  /** The number of lines. */
   count: number;
+  /** As in {@link LineAnswer}. */
+  readonly size: number | null;
   readonly isNamed: boolean;
 }
 
@@ -61,12 +64,11 @@ export class HeldAnswers {
 
   /** Holds as little of an answer as possible. Returns false if there is no memory even for that. */
   addCompact(answer: LineAnswer): boolean {
-    const { index, isNamed } = answer;
+    const { index, size, isNamed } = answer;
     if (index === null) return this.addTo(this.rest, answer);
     const last = this.isEmpty ? undefined : this.parts.at(this.parts.length - 1);
-    if (last !== undefined && 'from' in last && last.from + last.count === index && last.isNamed === isNamed)
-      last.count++;
-    else if (this.rest.tryAdd(HELD_PART_BYTES)) this.parts.push({ from: index, count: 1, isNamed });
+    if (last !== undefined && 'from' in last && continues(last, answer)) last.count++;
+    else if (this.rest.tryAdd(HELD_PART_BYTES)) this.parts.push({ from: index, count: 1, size, isNamed });
     else return false;
     return true;
   }
@@ -98,21 +100,44 @@ export class HeldAnswers {
 
   private async takeOf(range: Range): Promise<string> {
     const answers = await this.read(range);
-    range.from += answers.length;
+    range.from += answers.length * (range.size ?? 1);
     range.count -= answers.length;
     return answers.join('');
   }
 
   /** The first answers of a range: at least one. */
-  private async read({ from, count, isNamed }: Range): Promise<string[]> {
-    if (from > this.unreadableTo)
-      try {
-        const { entries } = await this.logs.page({ from, limit: Math.min(count, LIST_ENTRIES_MAX) });
-        if (entries.length > 0) return entries.map((entry) => this.answerOf(toLogEntry(entry), isNamed).text);
-      } catch (thrown) {
-        // The lines are stored, whatever keeps the node from reading them.
-        this.unreadableTo = thrown instanceof TrimmedError ? thrown.floor : Infinity;
-      }
-    return [storedAt(from)];
+  private async read({ from, count, size, isNamed }: Range): Promise<string[]> {
+    const logs = await this.readLogs(from, size ?? 1, count * (size ?? 1));
+    const lines = size === null ? logs : groupsOf(size, logs);
+    if (lines.length === 0) return [storedAt(from, size)];
+    return lines.map((stored) => this.answerOf(stored, isNamed).text);
   }
+
+  /** Reads pages until it has `min` logs. It returns fewer if they cannot be read. */
+  private async readLogs(first: number, min: number, max: number): Promise<LogEntry[]> {
+    const logs: LogEntry[] = [];
+    try {
+      while (first > this.unreadableTo && logs.length < min) {
+        const limit = Math.min(max - logs.length, LIST_ENTRIES_MAX);
+        const { entries } = await this.logs.page({ from: first + logs.length, limit });
+        if (entries.length === 0) break;
+        logs.push(...entries.map(toLogEntry));
+      }
+    } catch (thrown) {
+      // The lines are stored, whatever keeps the node from reading them.
+      this.unreadableTo = thrown instanceof TrimmedError ? thrown.floor : Infinity;
+    }
+    return logs;
+  }
+}
+
+/** Whether a line is of the same form as those of a range, and was stored right after them. */
+function continues({ from, count, size, isNamed }: Range, line: LineAnswer): boolean {
+  return line.index === from + count * (size ?? 1) && line.size === size && line.isNamed === isNamed;
+}
+
+/** The whole groups of this size. */
+function groupsOf(size: number, logs: readonly LogEntry[]): LogEntry[][] {
+  const length = Math.floor(logs.length / size);
+  return Array.from({ length }, (_, at) => logs.slice(at * size, (at + 1) * size));
 }

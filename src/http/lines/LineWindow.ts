@@ -41,6 +41,11 @@ export class LineWindow {
     this.used += bytes;
   }
 
+  /** Counts more bytes for a line that is taken already. They must be fewer than a step, which the next line then reserves. */
+  enlarge(bytes: number): void {
+    this.used += bytes;
+  }
+
   /** Lines of this size together are answered. */
   remove(bytes: number): void {
     this.used -= bytes;

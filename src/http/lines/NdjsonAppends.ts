@@ -1,21 +1,41 @@
 import { z } from 'zod';
-import type { PushApi } from '../../api';
+import type { PushApi, TransactionApi } from '../../api';
 import { passableIndex } from '../../client/appends/isPassed';
 import { Deque } from '../../collections/Deque';
 import { isConflict, RequestError } from '../../errors';
 import { ARRIVAL_POLL_MS } from '../../limits/earlyAnswers';
-import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, HTTP_IDLE_MS, NDJSON_LINE_BYTES_OWN } from '../../limits/http';
+import {
+  HTTP_BYTES_OWN,
+  HTTP_IDLE_MS,
+  HTTP_TRANSACTION_BYTES_MAX,
+  NDJSON_LINE_BYTES_OWN,
+} from '../../limits/http';
+import { TRANSACTION_LOGS_MAX } from '../../limits/transactions';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { STREAMED, NDJSON_TYPE } from '../answers/jsonAnswer';
-import type { Release } from '../answers/MemoryBudget';
 import type { RouteContext } from '../contract/Route';
 import { appendLineSchema } from '../contract/schemas';
+import { transactionLineSchema } from '../contract/transactionSchemas';
+import { GrowingBody } from '../requests/GrowingBody';
 import { lineNameOf, markedAs, type Preferences } from '../requests/pushHeaders';
-import { notJson, parseBody } from '../requests/requestBody';
+import { checked, notJson, parseJson } from '../requests/requestBody';
+import {
+  isTransaction,
+  requireTransactions,
+  transactionOf,
+  transactionOptions,
+} from '../requests/transactionBody';
 import { answersEarly, mayLoseBytes, senderOf, type Sender } from './earlyAnswers';
 import { HeldAnswers } from './HeldAnswers';
-import { failed, minimalAnswer, wholeAnswer, type LineAnswer, type StoredAnswer } from './lineAnswers';
+import {
+  failed,
+  minimalAnswer,
+  wholeAnswer,
+  type LineAnswer,
+  type LineCommand,
+  type StoredAnswer,
+} from './lineAnswers';
 import { LinesBody } from './LinesBody';
 import { LineWindow } from './LineWindow';
 import { UnreadAnswers } from './UnreadAnswers';
@@ -23,6 +43,8 @@ import { UnreadAnswers } from './UnreadAnswers';
 /** The settings that all lines of a request share. */
 export interface LinesRequest extends Preferences {
   readonly api: PushApi;
+  /** Missing at a program's own node. */
+  readonly transactions?: TransactionApi | undefined;
   /** See {@link lineNameOf}. */
   readonly session: string | undefined;
   readonly since: string | undefined;
@@ -35,13 +57,16 @@ interface Slot {
   /** Its answer, once there is one. */
   answer: LineAnswer | null;
   /** Its part of the window. */
-  readonly bytes: number;
+  bytes: number;
+  command: LineCommand;
 }
 
 const lineSchema = z.compile(appendLineSchema);
+const transactionSchema = z.compile(transactionLineSchema);
 
-const SKIPPED = failed(
-  new RequestError('BUSY', 'an earlier line of this request failed; this one was not stored: send it again'),
+const SKIPPED = new RequestError(
+  'BUSY',
+  'an earlier line of this request failed; this one was not stored: send it again',
 );
 
 const UNREAD = new RequestError(
@@ -62,18 +87,18 @@ const STALLED = new RequestError(
 );
 
 /**
- * A request in which each line is a log. Lines are pushed as they come, and answered in their order as they are
+ * A request in which each line is a log or a transaction. Lines are pushed as they come, and answered in their order as they are
  * committed. No more lines are read while too many are unanswered, or while there is no memory for answers that the
  * client has not read. If the client still reads nothing, the remaining lines are refused.
  *
  * Answers are held until the body is whole, or until {@link answersEarly} lets them go.
  */
 export class NdjsonAppends {
-  private readonly reader = new LineReader(HTTP_BODY_BYTES_MAX);
+  private readonly reader = new LineReader(HTTP_TRANSACTION_BYTES_MAX);
   private readonly slots = new Deque<Slot>();
   private readonly window: LineWindow;
   /** The reserved memory of a long line that is not complete yet. */
-  private unfinished: Release | null = null;
+  private readonly unfinished: GrowingBody;
   private isSendScheduled = false;
   /** Whether all lines are accepted. */
   private hasAll = false;
@@ -101,6 +126,7 @@ export class NdjsonAppends {
     private readonly request: LinesRequest,
   ) {
     this.window = new LineWindow(context.bytes);
+    this.unfinished = new GrowingBody(context.bytes);
     this.unread = new UnreadAnswers(exchange.outgoing, context.unread, this.wake);
     this.answerOf = request.minimal ? minimalAnswer : wholeAnswer(context.node.logApi);
     this.held = new HeldAnswers(context.unread, context.node.storedLogs, this.answerOf);
@@ -161,9 +187,10 @@ export class NdjsonAppends {
       }
       this.reader.push(chunk);
       await this.takeLines();
-      if (this.reader.unfinishedBytes > HTTP_BYTES_OWN) await this.holdUnfinished();
+      if (this.unfinished.isFull(this.reader.unfinishedBytes))
+        await this.unfinished.grow((budget, bytes) => budget.takeWhile(bytes, () => !this.ended));
     }
-    this.releaseUnfinished();
+    this.unfinished.release();
     // If the request was cut off, its last line may be incomplete.
     if (!incoming.readableEnded) return;
     this.reader.end();
@@ -176,25 +203,12 @@ export class NdjsonAppends {
       const line = this.ended ? null : this.reader.next();
       if (line === null) return;
       // The line reserves its own memory. If it kept this memory meanwhile, several requests could wait for each other.
-      this.releaseUnfinished();
+      this.unfinished.release();
       if (typeof line === 'string' && line.trim() === '') continue;
       const bytes = NDJSON_LINE_BYTES_OWN + (typeof line === 'string' ? line.length : 0);
       if (this.refusesRest) this.refuseRest(UNREAD);
       else if (this.window.tryAdd(bytes) || (await this.addLater(bytes))) this.take(line, bytes);
     }
-  }
-
-  /**
-   * Reserves memory for a long line that is not complete yet, before more of it is read. The line may reach the maximum
-   * length, so this is the memory that it gets.
-   */
-  private async holdUnfinished(): Promise<void> {
-    this.unfinished ??= await this.context.bytes.takeWhile(HTTP_BODY_BYTES_MAX, () => !this.ended);
-  }
-
-  private releaseUnfinished(): void {
-    this.unfinished?.();
-    this.unfinished = null;
   }
 
   private get hasCapacity(): boolean {
@@ -219,26 +233,44 @@ export class NdjsonAppends {
       this.window.remove(bytes);
       return;
     }
-    const slot: Slot = { answer: null, bytes };
+    const slot: Slot = { answer: null, bytes, command: 'add_log' };
     this.slots.push(slot);
-    if (this.skipsRest) {
-      this.answer(slot, SKIPPED);
-      return;
-    }
     try {
       if (line instanceof RefusedLine) throw reasonOf(line);
-      const fields = parseBody(line, lineSchema);
-      const { key, value, kv } = fields;
-      const { nonce, options: named } = lineNameOf(fields, this.request);
-      const options = markedAs(kv, named, this.context.node);
+      const content = parseJson(line);
+      if (isTransaction(content)) slot.command = 'transaction';
+      if (this.skipsRest) throw SKIPPED;
+      if (slot.command === 'transaction') this.transact(slot, content);
+      else this.push(slot, content);
       this.pushed++;
-      this.request.api.push(key, nonce === undefined ? { value } : { value, nonce }, options).then(
-        (entry) => this.answer(slot, this.answerOf(entry, options.session !== undefined)),
-        (thrown: unknown) => this.fail(slot, thrown, passableIndex(options)),
-      );
     } catch (thrown) {
-      this.fail(slot, thrown);
+      this.fail(slot, this.skipsRest ? SKIPPED : thrown);
     }
+  }
+
+  private push(slot: Slot, content: unknown): void {
+    const fields = checked(content, lineSchema);
+    const { key, value, kv } = fields;
+    const { nonce, options: named } = lineNameOf(fields, this.request);
+    const options = markedAs(kv, named, this.context.node);
+    this.request.api.push(key, nonce === undefined ? { value } : { value, nonce }, options).then(
+      (entry) => this.answer(slot, this.answerOf(entry, options.session !== undefined)),
+      (thrown: unknown) => this.fail(slot, thrown, passableIndex(options)),
+    );
+  }
+
+  private transact(slot: Slot, content: unknown): void {
+    const fields = checked(content, transactionSchema);
+    const options = transactionOptions(lineNameOf(fields, this.request));
+    const api = requireTransactions(this.request.transactions);
+    // Each log takes as much memory as a line of its own.
+    const more = NDJSON_LINE_BYTES_OWN * (Math.min(fields.logs.length, TRANSACTION_LOGS_MAX) - 1);
+    this.window.enlarge(more);
+    slot.bytes += more;
+    api.transact(transactionOf(fields), options).then(
+      (logs) => this.answer(slot, this.answerOf(logs, options.session !== undefined)),
+      (thrown: unknown) => this.fail(slot, thrown),
+    );
   }
 
   /** Answers the first refused line. This answer is also for all lines after it. */
@@ -246,7 +278,7 @@ export class NdjsonAppends {
     if (this.refused) return;
     this.refused = true;
     const error = new RequestError(code, `this line and all later ones were not stored: ${message}`);
-    this.slots.push({ answer: failed(error), bytes: 0 });
+    this.slots.push({ answer: failed('add_log', error), bytes: 0, command: 'add_log' });
     this.scheduleSend();
   }
 
@@ -254,7 +286,7 @@ export class NdjsonAppends {
   private fail(slot: Slot, thrown: unknown, wanted?: number): void {
     const { ordered, skipsConflicts } = this.request;
     if (ordered && !(skipsConflicts && isConflict(thrown, wanted))) this.skipsRest = true;
-    this.answer(slot, failed(thrown));
+    this.answer(slot, failed(slot.command, thrown));
   }
 
   private answer(slot: Slot, answer: LineAnswer): void {

@@ -4,42 +4,73 @@ import type { LogEntry } from '../../entry/Entry';
 import { errorNumbers, toError } from '../../errors';
 import { problemOf } from '../answers/problemAnswer';
 
+/** What a line is. One that could not be parsed counts as `add_log`. */
+export type LineCommand = 'add_log' | 'transaction';
+
 export interface LineAnswer {
   readonly text: string;
-  /** The index of its log; null if the line failed. */
+  /** The index of its first log; null if the line failed. */
   readonly index: number | null;
+  /** The number of logs of a stored transaction; null for any other line. */
+  readonly size: number | null;
   /** Whether the line named its push. */
   readonly isNamed: boolean;
 }
 
+/** The log of an append, or the logs of a transaction. */
+type Stored = LogEntry | LogEntry[];
+
 /** Makes the answer to a line that was stored. */
-export type StoredAnswer = (entry: LogEntry, isNamed: boolean) => LineAnswer;
+export type StoredAnswer = (stored: Stored, isNamed: boolean) => LineAnswer;
 
 /** For `Prefer: return=minimal`. */
-export const minimalAnswer: StoredAnswer = ({ index, term, hash, createdAt }, isNamed) => ({
-  text: `{"command":"add_log","ok":true,"result":{"index":${index},"term":${term},"hash":"${hash}","createdAt":${createdAt}}}\n`,
-  index,
-  isNamed,
-});
+export const minimalAnswer: StoredAnswer = (stored, isNamed) => answerTo(stored, isNamed, minimalJson, '');
 
-/** With the whole entry, and a fresh `since` for a named line. */
+function minimalJson({ index, term, hash, createdAt }: LogEntry): string {
+  return `{"index":${index},"term":${term},"hash":"${hash}","createdAt":${createdAt}}`;
+}
+
+/** With whole entries, and a fresh `since` for a named line. */
 export function wholeAnswer(marks: PushMarks): StoredAnswer {
-  return (entry, isNamed) => {
+  const wholeJson = (entry: LogEntry): string => JSON.stringify(entry);
+  return (stored, isNamed) => {
     const since = isNamed ? marks.since : null;
-    const tail = since === null ? '' : `,"since":${JSON.stringify(since)}`;
-    const text = `{"command":"add_log","ok":true,"result":${JSON.stringify(entry)}${tail}}\n`;
-    return { text, index: entry.index, isNamed };
+    return answerTo(stored, isNamed, wholeJson, since === null ? '' : `,"since":${JSON.stringify(since)}`);
   };
 }
 
-/** The text for a stored line of which only the index is still known. */
-export function storedAt(index: number): string {
-  return `{"command":"add_log","ok":true,"result":{"index":${index}}}\n`;
+function answerTo(
+  stored: Stored,
+  isNamed: boolean,
+  json: (entry: LogEntry) => string,
+  tail: string,
+): LineAnswer {
+  if (!Array.isArray(stored))
+    return { text: appendText(json(stored), tail), index: stored.index, size: null, isNamed };
+  const text = transactionText(stored.map(json), tail);
+  return { text, index: stored[0]?.index ?? null, size: stored.length, isNamed };
 }
 
-export function failed(thrown: unknown): LineAnswer {
+/** The text for a stored line of which only the indexes are still known. */
+export function storedAt(first: number, size: number | null = null): string {
+  if (size === null) return appendText(`{"index":${first}}`, '');
+  return transactionText(
+    Array.from({ length: size }, (_, at) => `{"index":${first + at}}`),
+    '',
+  );
+}
+
+function appendText(log: string, tail: string): string {
+  return `{"command":"add_log","ok":true,"result":${log}${tail}}\n`;
+}
+
+function transactionText(logs: readonly string[], tail: string): string {
+  return `{"command":"transaction","ok":true,"result":{"logs":[${logs.join(',')}]}${tail}}\n`;
+}
+
+export function failed(command: LineCommand, thrown: unknown): LineAnswer {
   const error = toError(thrown);
   const { code, detail: message } = problemOf(error);
-  const text = `${JSON.stringify({ command: 'add_log', ok: false, error: { code, message, ...errorNumbers(error) } })}\n`;
-  return { text, index: null, isNamed: false };
+  const text = `${JSON.stringify({ command, ok: false, error: { code, message, ...errorNumbers(error) } })}\n`;
+  return { text, index: null, size: null, isNamed: false };
 }

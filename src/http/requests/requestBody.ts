@@ -3,11 +3,13 @@ import { isUtf8 } from 'node:buffer';
 import type { z } from 'zod';
 import { RequestError, toError } from '../../errors';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, JSON_PARTS_MAX } from '../../limits/http';
-import type { MemoryBudget, Release } from '../answers/MemoryBudget';
+import { TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../limits/transactions';
+import type { MemoryBudget } from '../answers/MemoryBudget';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { JSON_TYPE, NDJSON_TYPE, tagsOf } from '../answers/jsonAnswer';
 import { StatusError } from '../answers/problemAnswer';
 import type { Incoming } from '../answers/messages';
+import { GrowingBody } from './GrowingBody';
 
 /** The media type in a header, without its parameters; '' if there is none. */
 export function mediaType(header: string | undefined): string {
@@ -43,34 +45,38 @@ export function requireJson({ incoming }: HttpExchange, what: string, also = '')
  *
  * @throws RequestError TOO_LARGE, BUSY, or BAD_ARGUMENT when the body is cut short or not UTF-8.
  */
-export async function readBody(exchange: HttpExchange, bytes: MemoryBudget): Promise<string> {
+export async function readBody(
+  exchange: HttpExchange,
+  bytes: MemoryBudget,
+  max = HTTP_BODY_BYTES_MAX,
+): Promise<string> {
   const { incoming } = exchange;
   const header = incoming.headers['content-length'];
   const declared = header === undefined ? null : Number(header);
-  if (declared !== null && declared > HTTP_BODY_BYTES_MAX) throw tooLarge();
+  if (declared !== null && declared > max) throw tooLarge(max);
   if (declared !== null && declared > HTTP_BYTES_OWN) exchange.holdUntilClosed(await bytes.take(declared));
   exchange.sendContinue();
   const chunks: Buffer[] = [];
   let length = 0;
-  let isReserved = declared !== null;
+  const growing = declared === null ? new GrowingBody(bytes) : null;
   await new Promise<void>((resolve, reject) => {
     incoming.on('data', (chunk: Buffer) => {
       length += chunk.length;
-      if (length > HTTP_BODY_BYTES_MAX) {
+      if (length > max) {
         incoming.removeAllListeners('data').resume();
-        reject(tooLarge());
+        reject(tooLarge(max));
         return;
       }
       chunks.push(chunk);
-      if (isReserved || length <= HTTP_BYTES_OWN) return;
-      // The client did not announce the length, so the body may reach the maximum.
-      isReserved = true;
+      if (growing?.isFull(length) !== true) return;
       incoming.pause();
-      const resume = (release: Release): void => {
-        exchange.holdUntilClosed(release);
+      const resume = (): void => {
+        exchange.holdUntilClosed(growing.release);
         incoming.resume();
       };
-      bytes.take(HTTP_BODY_BYTES_MAX).then(resume, (thrown: unknown) => reject(toError(thrown)));
+      growing
+        .grow((budget, more) => budget.take(more))
+        .then(resume, (thrown: unknown) => reject(toError(thrown)));
     });
     incoming.once('end', resolve);
     // An error means that the client is gone, or that it sent malformed HTTP.
@@ -97,29 +103,31 @@ export function notJson(text: string, reason: string): RequestError {
   );
 }
 
-const FLAT_OBJECT =
-  'send one flat object, whose value is a string (encode an object as JSON text, and binary data as base64)';
+const FLAT_OBJECT = `send one flat object, whose value is a string (encode an object as JSON text, and binary data as base64), or a transaction of at most ${TRANSACTION_LOGS_MAX} logs and ${TRANSACTION_CONDITIONS_MAX} conditions`;
+
+/** No string of JSON contains this, since its quotes would be escaped. */
+const FIELD_OF_TRANSACTION = /"(logs|conditions)"\s*:/;
+
+/** Parses JSON and checks it with a schema. @throws RequestError as {@link parseJson} */
+export function parseBody<Schema extends z.ZodType>(text: string, schema: Schema): z.output<Schema> {
+  return checked(parseJson(text), schema);
+}
 
 /**
- * Parses JSON and checks it with a schema.
- *
  * @param advice for JSON with too many parts
- * @throws RequestError BAD_ARGUMENT
+ * @throws RequestError BAD_ARGUMENT; TOO_LARGE if only a transaction may be so long
  */
-export function parseBody<Schema extends z.ZodType>(
-  text: string,
-  schema: Schema,
-  advice = FLAT_OBJECT,
-): z.output<Schema> {
+export function parseJson(text: string, advice = FLAT_OBJECT): unknown {
+  // A character has at most three bytes.
+  const isLong = 3 * text.length > HTTP_BODY_BYTES_MAX && Buffer.byteLength(text) > HTTP_BODY_BYTES_MAX;
+  if (isLong && !FIELD_OF_TRANSACTION.test(text)) throw tooLarge(HTTP_BODY_BYTES_MAX);
   if (hasTooManyParts(text))
     throw notJson(text, `this has more than ${JSON_PARTS_MAX} fields, items or brackets: ${advice}`);
-  let content: unknown;
   try {
-    content = JSON.parse(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text);
+    return JSON.parse(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text);
   } catch (thrown) {
     throw notJson(text, `this is not JSON: ${toError(thrown).message}`);
   }
-  return checked(content, schema);
 }
 
 /** Counts commas and opening brackets outside strings. */
@@ -160,11 +168,8 @@ function decode(body: Buffer): string {
   return text;
 }
 
-function tooLarge(): RequestError {
-  return new RequestError(
-    'TOO_LARGE',
-    `the body is longer than ${HTTP_BODY_BYTES_MAX} bytes; nothing was stored`,
-  );
+function tooLarge(max: number): RequestError {
+  return new RequestError('TOO_LARGE', `the body or line is longer than ${max} bytes; nothing was stored`);
 }
 
 /** Codings of compressed bodies. Other values, such as utf-8, are sent by mistake, with a plain body. */

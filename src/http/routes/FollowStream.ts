@@ -1,6 +1,6 @@
 import type { KeyOptions, StoredPages } from '../../api';
 import { RecentValues } from '../../collections/RecentValues';
-import type { Entry } from '../../entry/Entry';
+import { entryTransaction, type Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
 import {
   FOLLOW_COMMENT_MS,
@@ -89,6 +89,8 @@ export class FollowStream {
   private next = 1;
   /** The index from which the reader would continue. It is lower than `next` after skipped logs. */
   private readersNext = 1;
+  /** The last log of the transaction that the last sent log is of; 0 if it is of none. */
+  private runEnd = 0;
   private keepAlive: KeepAlive | null = null;
   /** `next` at the last fast keep-alive; 0 before the first. */
   private keptAliveAt = 0;
@@ -148,7 +150,7 @@ export class FollowStream {
     try {
       for (let page = await this.begin(pages.next()); page.done !== true; page = await pages.next()) {
         if (signal.aborted || !this.send(page.value)) break;
-        this.next = this.readersNext = (page.value.at(-1)?.logNumber ?? 0) + 1;
+        this.sentTo(page.value.at(-1));
         // The page is dropped while the reader takes its text.
         if (outgoing.writableNeedDrain) break;
       }
@@ -157,9 +159,17 @@ export class FollowStream {
     }
   }
 
+  private sentTo(last: Entry | undefined): void {
+    if (last === undefined) return;
+    this.next = this.readersNext = last.logNumber + 1;
+    this.runEnd = entryTransaction(last)?.last ?? 0;
+  }
+
+  /** A reader may hold back a log of a transaction, until it knows that no other one follows. */
   private readonly skipped = (next: number): void => {
     this.next = next;
-    if (next - this.readersNext >= FOLLOW_SKIPPED_MAX) this.sendPosition();
+    const passesRunEnd = this.readersNext <= this.runEnd && next > this.runEnd;
+    if (passesRunEnd || next - this.readersNext >= FOLLOW_SKIPPED_MAX) this.sendPosition();
   };
 
   /** With its old position, a reader that has missed nothing would get TRIMMED at the next node. */

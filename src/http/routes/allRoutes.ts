@@ -12,7 +12,7 @@ import { pairReadRoutes } from './pairReadRoutes';
 import { pairWriteRoutes } from './pairWriteRoutes';
 import { entryRoute, logRoute } from './readRoutes';
 import { infoRoute, metricsRoute, statusRoute } from './stateRoutes';
-import { appendRoute, trimRoute } from './writeRoutes';
+import { appendRoute, transactionRoute, trimRoute } from './writeRoutes';
 
 /** All routes, including that of the OpenAPI document. */
 export function allRoutes(hasMetrics: boolean): readonly Route[] {
@@ -33,6 +33,7 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
   };
   const routes = [
     appendRoute,
+    transactionRoute,
     logRoute,
     entryRoute,
     keyRoute,

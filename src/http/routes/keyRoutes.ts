@@ -1,9 +1,10 @@
+import type { LatestLog } from '../../api';
 import { RequestError } from '../../errors';
 import { HTTP_PAGE_DEFAULT } from '../../limits/http';
 import { respondWithinBudget } from '../answers/HttpExchange';
 import { NOT_STORED, JSON_TYPE } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
-import type { HttpAnswer } from '../answers/problemAnswer';
+import { problemAnswer, type HttpAnswer } from '../answers/problemAnswer';
 import type { Route } from '../contract/Route';
 import {
   entrySchema,
@@ -12,6 +13,7 @@ import {
   keyPathSchema,
   noQuerySchema,
 } from '../contract/schemas';
+import { AS_OF_HEADER, asOf } from './asOfHeader';
 import { logsJson } from './readRoutes';
 import { checked } from '../requests/requestBody';
 
@@ -24,16 +26,21 @@ export const keyRoute: Route = {
   summary: 'The last log of a key, confirmed by a quorum.',
   pathSchema: keyPathSchema,
   querySchema: noQuerySchema,
-  answers: { 200: { description: 'The log', content: { [JSON_TYPE]: entrySchema } } },
+  answers: { 200: { description: 'The log', headers: AS_OF_HEADER, content: { [JSON_TYPE]: entrySchema } } },
   serve: (exchange, { node, readBytes }) => {
     const { key } = checked(exchange.path, keyPathSchema);
     return respondWithinBudget(exchange, readBytes, async () => {
-      const entry = await node.storedLogs.latest(key);
-      if (entry === null) throw new RequestError('NOT_FOUND', 'there is no log of this key yet');
-      return found(new JsonText().addLog(entry));
+      if (node.transactions === undefined) return latestAnswer(await node.storedLogs.latest(key));
+      const latest = await node.transactions.latest(key);
+      return asOf(latest.index, latestAnswer(latest.found));
     });
   },
 };
+
+function latestAnswer(latest: LatestLog['found']): HttpAnswer {
+  if (latest === null) return problemAnswer(new RequestError('NOT_FOUND', 'there is no log of this key yet'));
+  return latest instanceof RequestError ? problemAnswer(latest) : found(new JsonText().addLog(latest));
+}
 
 /** `GET /v1/keys/super/log`. */
 export const keyHistoryRoute: Route = {

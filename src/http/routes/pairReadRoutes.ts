@@ -2,10 +2,12 @@ import { z } from 'zod';
 import type { NodePairs, PairPage } from '../../api';
 import { RequestError } from '../../errors';
 import { LIST_ENTRIES_MAX } from '../../limits';
-import { HTTP_PAGE_DEFAULT } from '../../limits/http';
+import { HTTP_PAGE_DEFAULT, HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
+import { TRANSACTION_CONDITIONS_MAX } from '../../limits/transactions';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
-import { JSON_TYPE, NDJSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';
+import { jsonAnswer, JSON_TYPE, NDJSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
+import { problemAnswer, type HttpAnswer } from '../answers/problemAnswer';
 import type { Route, RouteContext } from '../contract/Route';
 import {
   noQuerySchema,
@@ -15,16 +17,21 @@ import {
   pairResultsSchema,
   pairSchema,
 } from '../contract/schemas';
+import { checkedSchema, checkSchema } from '../contract/transactionSchemas';
 import { NdjsonReads } from '../lines/NdjsonReads';
 import { keyOptionsIn, requireEncoded } from '../requests/keyOptions';
 import { ONE_PAIR, pairKeyIn } from '../requests/pairPath';
-import { checked, hasLines, parseBody, readBody, requireJson } from '../requests/requestBody';
+import { checked, hasLines, parseJson, readBody, requireJson } from '../requests/requestBody';
+import { conditionsIn, isTransaction, requireTransactions } from '../requests/transactionBody';
+import { AS_OF_HEADER, asOf } from './asOfHeader';
 import { keepOpenHeader } from './keepOpenHeader';
 import { roleHeader } from './roleHeader';
 
 const FOUND = { ...NOT_STORED, 'content-type': JSON_TYPE };
 
 const keysSchema = z.compile(pairKeysSchema);
+
+const FEWER_PARTS = `send at most ${LIST_ENTRIES_MAX} keys, or ${TRANSACTION_CONDITIONS_MAX} conditions`;
 
 const READ_HEADERS = {
   'Mokka-Keep-Open':
@@ -63,13 +70,23 @@ const getRoute: Route = {
   operationId: 'getPair',
   scope: 'read',
   summary: 'The pair of a key. A quorum confirms it, and also a 404 with the code NOT_FOUND.',
-  answers: { 200: { description: 'The pair', headers: READ_HEADERS, content: { [JSON_TYPE]: pairSchema } } },
-  serve: (exchange, context) => {
+  answers: {
+    200: {
+      description: 'The pair',
+      headers: { ...READ_HEADERS, ...AS_OF_HEADER },
+      content: { [JSON_TYPE]: pairSchema },
+    },
+  },
+  serve: (exchange, { node, readBytes }) => {
     const key = pairKeyIn(exchange);
-    return respond(exchange, context, async (pairs) => {
-      const pair = await pairs.get(key);
-      if (pair === null) throw new RequestError('NOT_FOUND', 'there is no pair with this key');
-      return pair;
+    const reader = pairsOf(node);
+    return respondWithinBudget(exchange, readBytes, async () => {
+      const {
+        pairs: [pair],
+        index,
+      } = await pageOfKey(reader, key);
+      if (pair !== undefined) return asOf(index, answerWith(pair, exchange, node));
+      return asOf(index, problemAnswer(new RequestError('NOT_FOUND', 'there is no pair with this key')));
     });
   },
 };
@@ -80,7 +97,8 @@ const readRoute: Route = {
   path: '/v1/read',
   operationId: 'readPairs',
   scope: 'read',
-  summary: 'The pairs of many keys, as of one index, and confirmed by a quorum.',
+  summary:
+    'The pairs of many keys, as of one index, and confirmed by a quorum. A JSON body may also have conditions, as at /v1/check.',
   querySchema: noQuerySchema,
   body: { [JSON_TYPE]: pairKeysSchema, [NDJSON_TYPE]: pairKeysSchema },
   answers: {
@@ -94,13 +112,47 @@ const readRoute: Route = {
   serve: async (exchange, context) => {
     if (hasLines(exchange.incoming)) return readLines(exchange, context);
     requireJson(exchange, '{"keys":["a","b"]}');
-    const keys = keysIn(await readBody(exchange, context.bytes));
+    const content = await readContent(exchange, context);
+    if (isTransaction(content)) return check(exchange, context, content);
+    const { keys } = checked(content, keysSchema);
     return respond(exchange, context, (pairs) => resultsOf(pairs, keys));
   },
 };
 
-/** Reads pairs. */
-export const pairReadRoutes: readonly Route[] = [listRoute, getRoute, readRoute];
+/** `POST /v1/check`: a second path for the checks of `/v1/read`, for the same reason as `/v1/transaction`. */
+const checkRoute: Route = {
+  method: 'post',
+  path: '/v1/check',
+  operationId: 'check',
+  scope: 'read',
+  summary: 'Checks the conditions of a transaction that writes nothing. A quorum confirms the result.',
+  querySchema: noQuerySchema,
+  body: { [JSON_TYPE]: checkSchema },
+  answers: {
+    200: {
+      description: 'All conditions hold',
+      headers: READ_HEADERS,
+      content: { [JSON_TYPE]: checkedSchema },
+    },
+  },
+  serve: async (exchange, context) => {
+    requireJson(exchange, '{"conditions":[…]}');
+    return check(exchange, context, await readContent(exchange, context));
+  },
+};
+
+/** Reads pairs, and checks conditions. */
+export const pairReadRoutes: readonly Route[] = [listRoute, getRoute, readRoute, checkRoute];
+
+async function readContent(exchange: HttpExchange, { bytes }: RouteContext): Promise<unknown> {
+  return parseJson(await readBody(exchange, bytes, HTTP_TRANSACTION_BYTES_MAX), FEWER_PARTS);
+}
+
+async function check(exchange: HttpExchange, { node }: RouteContext, content: unknown): Promise<void> {
+  const { index } = await requireTransactions(node.transactions).check(conditionsIn(content));
+  exchange.throwIfRefused();
+  exchange.answer(jsonAnswer(200, { index }, offersOf(exchange, node)));
+}
 
 /** Some proxies damage a body of known length whose answer has begun. Such a body gains nothing from lines. */
 function readLines(exchange: HttpExchange, { node, readBytes }: RouteContext): Promise<void> {
@@ -114,8 +166,8 @@ function readLines(exchange: HttpExchange, { node, readBytes }: RouteContext): P
   return reads.run(offersOf(exchange, node));
 }
 
-function keysIn(json: string): string[] {
-  return parseBody(json, keysSchema, `send at most ${LIST_ENTRIES_MAX} keys`).keys;
+function keysIn(line: string): string[] {
+  return checked(parseJson(line, FEWER_PARTS), keysSchema).keys;
 }
 
 async function resultsOf(pairs: NodePairs, keys: readonly string[]): Promise<object> {
@@ -142,10 +194,12 @@ function respond(
   read: (pairs: NodePairs) => Promise<object>,
 ): Promise<void> {
   const pairs = pairsOf(node);
-  return respondWithinBudget(exchange, readBytes, async () => {
-    const body = new JsonText().add(JSON.stringify(await read(pairs)));
-    return { status: 200, headers: Object.assign(offersOf(exchange, node), FOUND), body };
-  });
+  return respondWithinBudget(exchange, readBytes, async () => answerWith(await read(pairs), exchange, node));
+}
+
+function answerWith(content: object, exchange: HttpExchange, node: RouteContext['node']): HttpAnswer {
+  const body = new JsonText().add(JSON.stringify(content));
+  return { status: 200, headers: Object.assign(offersOf(exchange, node), FOUND), body };
 }
 
 function offersOf(exchange: HttpExchange, node: RouteContext['node']): Record<string, string> {

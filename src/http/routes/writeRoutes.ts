@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 import type { PushOptions } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
+import { HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
 import { etagOf, jsonAnswer, JSON_TYPE, NDJSON_TYPE } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { StatusError } from '../answers/problemAnswer';
@@ -16,11 +17,20 @@ import {
   trimmedSchema,
   trimSchema,
 } from '../contract/schemas';
+import {
+  committedLineSchema,
+  committedSchema,
+  minimalCommittedLineSchema,
+  minimalCommittedSchema,
+  transactionLineSchema,
+  transactionSchema,
+} from '../contract/transactionSchemas';
 import { NdjsonAppends } from '../lines/NdjsonAppends';
 import {
   appliedHeader,
   preferencesOf,
   type Preferences,
+  type PushName,
   headerOf,
   markedAs,
   PUSH_HEADERS,
@@ -28,7 +38,13 @@ import {
   refuseIgnored,
   withoutRepeats,
 } from '../requests/pushHeaders';
-import { hasLines, parseBody, readBody, requireJson } from '../requests/requestBody';
+import { checked, hasLines, parseBody, parseJson, readBody, requireJson } from '../requests/requestBody';
+import {
+  isTransaction,
+  requireTransactions,
+  transactionIn,
+  transactionOptions,
+} from '../requests/transactionBody';
 import { keepOpenHeader } from './keepOpenHeader';
 import { putIfPresent } from './putIfPresent';
 import { roleHeader } from './roleHeader';
@@ -46,8 +62,7 @@ const APPEND_HEADERS = {
   'Preference-Applied': 'the preferences of the request that the node has applied',
 };
 
-/** The headers that appends share with puts and deletes. */
-export const WRITE_HEADERS = {
+const NAME_HEADERS = {
   'Mokka-Session':
     '16 hex digits that the caller chooses; with Mokka-Nonce, a retried append is stored only once',
   'Mokka-Nonce': 'a whole number that rises with each append of a session',
@@ -55,6 +70,11 @@ export const WRITE_HEADERS = {
     'the Mokka-Since of an earlier response; send the same value with each try of an append, so that even a late retry is never stored twice',
   'Idempotency-Key':
     'a unique text for each append, so that a retry is stored only once; replaces session and nonce. Send Mokka-Since too, or a late retry may be stored twice',
+};
+
+/** The headers that appends share with puts and deletes. */
+export const WRITE_HEADERS = {
+  ...NAME_HEADERS,
   'Mokka-If-Index':
     'for a put or a delete: store only if the pair has this index (0: only if there is no pair)',
 };
@@ -75,7 +95,7 @@ export const appendRoute: Route = {
   operationId: 'append',
   scope: 'append',
   summary:
-    'Appends a log, and responds when it is on the disks of a majority. With NDJSON, appends one log per line, and returns one result per line.',
+    'Appends a log, and responds when it is on the disks of a majority. With NDJSON, appends one log per line, and returns one result per line. A body or line may also be a transaction, as at /v1/transaction.',
   querySchema: noQuerySchema,
   headers: {
     ...WRITE_HEADERS,
@@ -96,7 +116,38 @@ export const appendRoute: Route = {
     },
     201: STORED,
   },
-  serve: append,
+  serve: (exchange, context) => write(exchange, context, isTransaction),
+};
+
+/**
+ * `POST /v1/transaction`: a second path for the transactions of `/v1/log`. For earlier releases, the document describes them only here:
+ * with two kinds of answers at one path, programs with generated types would no longer compile.
+ */
+export const transactionRoute: Route = {
+  method: 'post',
+  path: '/v1/transaction',
+  operationId: 'transact',
+  scope: 'append',
+  summary:
+    'Stores all logs with consecutive indexes if all conditions hold, and otherwise none. With NDJSON, each line is a transaction.',
+  querySchema: noQuerySchema,
+  headers: { ...NAME_HEADERS, Prefer: 'as for POST /v1/log' },
+  body: { [JSON_TYPE]: transactionSchema, [NDJSON_TYPE]: transactionLineSchema },
+  answers: {
+    200: {
+      description: 'With NDJSON: one result per line, in order. A transaction sent as JSON gets 201 instead',
+      headers: APPEND_HEADERS,
+      content: { [NDJSON_TYPE]: committedLineSchema, [JSON_TYPE]: committedSchema },
+      minimalContent: { [NDJSON_TYPE]: minimalCommittedLineSchema, [JSON_TYPE]: minimalCommittedSchema },
+    },
+    201: {
+      description: 'The logs are committed',
+      headers: APPEND_HEADERS,
+      content: { [JSON_TYPE]: committedSchema },
+      minimalContent: { [JSON_TYPE]: minimalCommittedSchema },
+    },
+  },
+  serve: (exchange, context) => write(exchange, context, () => true),
 };
 
 /** `POST /v1/trim`: removes the beginning of the log. */
@@ -118,12 +169,37 @@ export const trimRoute: Route = {
   },
 };
 
-async function append(exchange: HttpExchange, context: RouteContext): Promise<void> {
+/** @param transacts whether a parsed body is read as a transaction */
+async function write(
+  exchange: HttpExchange,
+  context: RouteContext,
+  transacts: (content: unknown) => boolean,
+): Promise<void> {
   const { incoming } = exchange;
   refuseIgnored(incoming, exchange.query);
   if (hasLines(incoming)) return appendLines(exchange, context);
   requireJson(exchange, 'a log', `, or one log per line with ${NDJSON_TYPE}`);
-  return appendOne(exchange, context, (body) => parseBody(body, appendSchema));
+  const name = pushNameOf(withoutRepeats(incoming));
+  const content = parseJson(await readBody(exchange, context.bytes, HTTP_TRANSACTION_BYTES_MAX));
+  if (transacts(content)) return transact(exchange, context, name, content);
+  return store(exchange, context, name, checked(content, appendSchema));
+}
+
+async function transact(
+  exchange: HttpExchange,
+  { node }: RouteContext,
+  name: PushName,
+  content: unknown,
+): Promise<void> {
+  const preferences = preferencesOf(exchange.incoming.headers, false);
+  const [transaction, options] = [transactionIn(content), transactionOptions(name)];
+  refuseQuery(
+    exchange.query,
+    'a transaction takes no query, and nothing was stored: send its conditions in the body',
+  );
+  const stored = await requireTransactions(node.transactions).transact(transaction, options);
+  const logs = preferences.minimal ? stored.map(minimalEntry) : stored;
+  exchange.answer(jsonAnswer(201, { logs }, headersOf(exchange, node, preferences)));
 }
 
 /**
@@ -133,36 +209,46 @@ async function append(exchange: HttpExchange, context: RouteContext): Promise<vo
  */
 export async function appendOne(
   exchange: HttpExchange,
-  { node, bytes }: RouteContext,
+  context: RouteContext,
   logIn: (body: string) => z.output<typeof appendSchema>,
   needsPair = false,
 ): Promise<void> {
-  const { incoming } = exchange;
-  const preferences = preferencesOf(incoming.headers, false);
-  const { nonce, options } = pushNameOf(withoutRepeats(incoming));
-  const { key, value, kv } = logIn(await readBody(exchange, bytes));
-  if (kv !== undefined) refuseQuery(exchange.query);
+  const name = pushNameOf(withoutRepeats(exchange.incoming));
+  return store(exchange, context, name, logIn(await readBody(exchange, context.bytes)), needsPair);
+}
+
+async function store(
+  exchange: HttpExchange,
+  { node }: RouteContext,
+  { nonce, options }: PushName,
+  { key, value, kv }: z.output<typeof appendSchema>,
+  needsPair = false,
+): Promise<void> {
+  const preferences = preferencesOf(exchange.incoming.headers, false);
+  if (kv !== undefined)
+    refuseQuery(
+      exchange.query,
+      'a put or a delete takes no query, and nothing was stored: send a condition as the header Mokka-If-Index, and write a ? in a key as %3F',
+    );
   const push = (given: PushOptions): Promise<LogEntry> =>
     node.logApi.push(key, nonce === undefined ? { value } : { value, nonce }, given);
   const marked = markedAs(kv, options, node);
   const entry = await (needsPair ? putIfPresent(push, marked) : push(marked));
-  const { index, term, hash, createdAt } = entry;
   const headers = {
-    etag: etagOf(hash),
-    location: `/v1/log/${index}`,
+    etag: etagOf(entry.hash),
+    location: `/v1/log/${entry.index}`,
     ...headersOf(exchange, node, preferences),
   };
-  exchange.answer(jsonAnswer(201, preferences.minimal ? { index, term, hash, createdAt } : entry, headers));
+  exchange.answer(jsonAnswer(201, preferences.minimal ? minimalEntry(entry) : entry, headers));
+}
+
+function minimalEntry({ index, term, hash, createdAt }: LogEntry): object {
+  return { index, term, hash, createdAt };
 }
 
 /** A parameter such as `ifIndex` would be ignored. Or it is the rest of a key with a question mark. */
-function refuseQuery(query: HttpExchange['query']): void {
-  if (Object.keys(query).length > 0)
-    throw new StatusError(
-      400,
-      'BAD_ARGUMENT',
-      'a put or a delete takes no query, and nothing was stored: send a condition as the header Mokka-If-Index, and write a ? in a key as %3F',
-    );
+function refuseQuery(query: HttpExchange['query'], message: string): void {
+  if (Object.keys(query).length > 0) throw new StatusError(400, 'BAD_ARGUMENT', message);
 }
 
 function appendLines(exchange: HttpExchange, context: RouteContext): Promise<void> {
@@ -179,9 +265,9 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
       `the header ${found} cannot be used with NDJSON: put idempotencyKey, session, nonce, since, ifIndex, ifLast or ifKeyLast in each line`,
     );
   const [session, since] = SHARED_HEADERS.map((name) => headerOf(headers, name));
-  const api =
-    (preferences.ordered ? node.orderedApi?.sequence(preferences.skipsConflicts) : undefined) ?? node.logApi;
-  const request = { api, session, since, headers: headersOf(exchange, node, preferences) };
+  const sequence = preferences.ordered ? node.orderedApi?.sequence(preferences.skipsConflicts) : undefined;
+  const [api, transactions] = [sequence ?? node.logApi, sequence ?? node.transactions];
+  const request = { api, transactions, session, since, headers: headersOf(exchange, node, preferences) };
   // With a spread, Node.js 20 gives each such object another hidden class, and the code that reads it stays slow.
   return new NdjsonAppends(exchange, context, Object.assign(request, preferences)).run();
 }

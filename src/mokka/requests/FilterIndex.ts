@@ -1,6 +1,6 @@
 import { Deque } from '../../collections/Deque';
 import { PrefixMap } from '../../collections/PrefixMap';
-import { KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
+import { entryTransaction, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
 import { LOOKUP_STEP_BYTES_MAX, LOOKUP_STEP_ENTRIES_MAX, MATCHED_RANGES_MAX } from '../../limits';
 import { nameOf } from '../pairs/PairIndex';
@@ -28,7 +28,7 @@ export class Matches {
   /** Each matching log that was looked up is in one of these. They are in order, and may have other logs too. */
   private readonly ranges = new Deque<Range>();
 
-  /** @param unknownTo the logs up to this number were not looked up for this filter */
+  /** @param unknownTo the logs up to this number may not be looked up for this filter */
   constructor(
     readonly filter: KeyFilter,
     unknownTo: number,
@@ -36,11 +36,11 @@ export class Matches {
     this.add(0, unknownTo);
   }
 
-  /** These logs match, or may match. They come after all that were added. */
+  /** These logs match, or may match. They begin no earlier than any that were added. */
   add(first: number, last: number): void {
     const { ranges } = this;
     const newest = ranges.at(ranges.length - 1);
-    if (newest?.last === first - 1) newest.last = last;
+    if (newest !== undefined && newest.last >= first - 1) newest.last = Math.max(newest.last, last);
     else ranges.push({ first, last });
     if (ranges.length > MATCHED_RANGES_MAX) this.joinOldest();
     this.waiting.wakeFor(last);
@@ -73,6 +73,8 @@ export class FilterIndex implements FollowedFilters {
   private readonly keys = new Map<string, Matches>();
   private readonly prefixes = new PrefixMap<Matches>();
   private next = 1;
+  /** The last log that was looked up, or the end of its transaction. */
+  private runEnd = 0;
   private isStepDue = false;
 
   /** @param onStep called with the count of logs that a step has looked up */
@@ -94,7 +96,7 @@ export class FilterIndex implements FollowedFilters {
   join(filter: KeyFilter): Matches {
     if (this.all.size === 0) this.next = this.logs.committedLogNumber + 1;
     const [byName, name] = this.placeOf(filter);
-    const matches = byName.get(name) ?? new Matches(filter, this.next - 1);
+    const matches = byName.get(name) ?? new Matches(filter, Math.max(this.next - 1, this.runEnd));
     byName.set(name, matches);
     this.all.add(matches);
     if (matches.readerCount++ === 0) this.additions++;
@@ -143,10 +145,14 @@ export class FilterIndex implements FollowedFilters {
     }
   }
 
-  private lookUp({ bytes, logNumber }: Entry): void {
+  /** A match extends to the end of its transaction. So its readers learn at once that they have all their logs of it. */
+  private lookUp(entry: Entry): void {
+    const { bytes, logNumber } = entry;
     const name = bytes.toString('latin1', KEY_AT, keyEnd(bytes));
-    this.keys.get(name)?.add(logNumber, logNumber);
-    this.prefixes.forPrefixesOf(name, (matches) => matches.add(logNumber, logNumber));
+    const last = entryTransaction(entry)?.last ?? logNumber;
+    this.keys.get(name)?.add(logNumber, last);
+    this.prefixes.forPrefixesOf(name, (matches) => matches.add(logNumber, last));
+    this.runEnd = last;
     this.next = logNumber + 1;
   }
 

@@ -1,0 +1,105 @@
+/** The schemas of transactions, and of the check of their conditions. The node's core checks their limits. */
+import { z } from 'zod';
+import {
+  TRANSACTION_BYTES_MAX,
+  TRANSACTION_CONDITIONS_MAX,
+  TRANSACTION_LOGS_MAX,
+} from '../../limits/transactions';
+import {
+  appendSchema,
+  entrySchema,
+  heldEntrySchema,
+  identitySchema,
+  lineSchemaOf,
+  minimalEntrySchema,
+  NAME_FIELDS,
+} from './schemas';
+
+const LOG_EXAMPLE = '{"key":"…","value":"…"}';
+const CONDITION_EXAMPLE = '{"key":"…","ifIndex":17} or {"key":"…","ifNoLogAfter":17}';
+const PAIR_INDEX = 'must be the index of the pair, above 0: for a missing pair, send ifNoLogAfter';
+const READ_INDEX = 'must be a whole number: the index as of which the key was read';
+
+/** An object without other fields. */
+function objectLike<Shape extends z.ZodRawShape>(
+  example: string,
+  shape: Shape,
+): z.ZodObject<Shape, z.core.$strict> {
+  return z.strictObject(shape, {
+    error: (issue) =>
+      issue.code === 'unrecognized_keys'
+        ? `cannot have the field ${issue.keys.join(', ')}: send ${example}`
+        : `must be an object: send ${example}`,
+  });
+}
+
+const logSchema = objectLike(LOG_EXAMPLE, {
+  ...appendSchema.shape,
+  value: appendSchema.shape.value.optional().describe('only a delete may omit it'),
+}).refine(({ value, kv }) => value !== undefined || kv === 'delete', {
+  path: ['value'],
+  error: `is missing: send ${LOG_EXAMPLE}`,
+});
+
+const conditionSchema = objectLike(CONDITION_EXAMPLE, {
+  key: z.string(`must be a string: send ${CONDITION_EXAMPLE}`),
+  ifIndex: z.int(PAIR_INDEX).min(1, PAIR_INDEX).optional().describe('the key’s pair has this index'),
+  ifNoLogAfter: z
+    .int(READ_INDEX)
+    .min(0, READ_INDEX)
+    .optional()
+    .describe('the key has no log after this index, and the log is not trimmed past it'),
+})
+  .refine(
+    ({ ifIndex, ifNoLogAfter }) => (ifIndex === undefined) !== (ifNoLogAfter === undefined),
+    'must have either ifIndex or ifNoLogAfter',
+  )
+  .describe('A key with either ifIndex or ifNoLogAfter.');
+
+const conditions = z
+  .array(conditionSchema, `must be a list of conditions, such as ${CONDITION_EXAMPLE}`)
+  .describe(`at most ${TRANSACTION_CONDITIONS_MAX}`);
+
+const identity = identitySchema
+  .optional()
+  .describe('the identity of the cluster that was read; any other answers POSITION_FOREIGN');
+
+const TRANSACTION_FIELDS = {
+  logs: z
+    .array(
+      logSchema,
+      `must be a list of logs, such as ${LOG_EXAMPLE}; to check conditions alone, use POST /v1/read`,
+    )
+    .min(1, 'must not be empty: to check conditions alone, use POST /v1/read')
+    .describe(`at most ${TRANSACTION_LOGS_MAX}`),
+  conditions: conditions.optional(),
+  identity,
+};
+
+const TRANSACTION_EXAMPLE = '{"logs":[…],"conditions":[…]}';
+
+export const transactionSchema = objectLike(TRANSACTION_EXAMPLE, TRANSACTION_FIELDS).describe(
+  `Logs that are stored with consecutive indexes if all conditions hold, and otherwise not at all. All keys and values together have at most ${TRANSACTION_BYTES_MAX} bytes of UTF-8.`,
+);
+
+export const transactionLineSchema = objectLike(TRANSACTION_EXAMPLE, {
+  ...TRANSACTION_FIELDS,
+  ...NAME_FIELDS,
+}).describe('One line of NDJSON: a transaction, with its name.');
+
+export const checkSchema = objectLike('{"conditions":[…]}', { conditions, identity }).describe(
+  'Conditions that must all hold at one moment.',
+);
+
+export const checkedSchema = z
+  .object({ index: z.int().min(0).describe('all conditions held after the log with this index') })
+  .describe('The result of a check.');
+
+function logsOf(entry: z.ZodType): z.ZodType {
+  return z.object({ logs: z.array(entry) }).describe('The committed logs of a transaction, in order.');
+}
+
+export const committedSchema = logsOf(entrySchema);
+export const minimalCommittedSchema = logsOf(minimalEntrySchema);
+export const committedLineSchema = lineSchemaOf('transaction', committedSchema);
+export const minimalCommittedLineSchema = lineSchemaOf('transaction', logsOf(heldEntrySchema));

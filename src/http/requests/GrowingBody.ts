@@ -1,0 +1,32 @@
+import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
+import type { MemoryBudget, Release } from '../answers/MemoryBudget';
+
+/** The length that a body may reach without a reservation, with one, and with two. */
+const LENGTHS = [HTTP_BYTES_OWN, HTTP_BODY_BYTES_MAX, Infinity];
+
+/**
+ * The memory of a body or line whose length is not known yet. A long one reserves the limit of an append. Only one that passes that
+ * limit reserves the rest of a transaction's. Otherwise far fewer long appends could arrive at once.
+ */
+export class GrowingBody {
+  private readonly releases: Release[] = [];
+
+  constructor(private readonly budget: MemoryBudget) {}
+
+  /** Whether {@link grow} is needed before more is read. */
+  isFull(length: number): boolean {
+    return length > (LENGTHS[this.releases.length] ?? Infinity);
+  }
+
+  async grow(take: (budget: MemoryBudget, bytes: number) => Promise<Release>): Promise<void> {
+    this.releases.push(
+      await (this.releases.length === 0
+        ? take(this.budget, HTTP_BODY_BYTES_MAX)
+        : take(this.budget.extra, HTTP_TRANSACTION_BYTES_MAX - HTTP_BODY_BYTES_MAX)),
+    );
+  }
+
+  readonly release: Release = () => {
+    while (this.releases.length > 0) this.releases.pop()?.();
+  };
+}

@@ -1,0 +1,58 @@
+/** Reads a transaction, or the check of its conditions, from parsed JSON. */
+import { z } from 'zod';
+import type { Condition, Conditions, Transaction, TransactionOptions } from '../../api';
+import { RequestError } from '../../errors';
+import { checkSchema, transactionSchema } from '../contract/transactionSchemas';
+import type { PushName } from './pushHeaders';
+import { checked } from './requestBody';
+
+const bodySchema = z.compile(transactionSchema);
+
+/** Whether a body or line is meant as a transaction or a check, and not as an append or a read of pairs. */
+export function isTransaction(content: unknown): boolean {
+  return typeof content === 'object' && content !== null && ('logs' in content || 'conditions' in content);
+}
+
+/** @throws RequestError BAD_ARGUMENT */
+export function transactionIn(content: unknown): Transaction {
+  return transactionOf(checked(content, bodySchema));
+}
+
+/** The transaction in checked fields. */
+export function transactionOf(fields: z.output<typeof transactionSchema>): Transaction {
+  const { logs, conditions = [], identity } = fields;
+  return {
+    logs: logs.map(({ key, value = '', kv }) => ({ key, value, kv })),
+    conditions: conditions.map(conditionOf),
+    identity,
+  };
+}
+
+/** @throws RequestError BAD_ARGUMENT */
+export function conditionsIn(content: unknown): Conditions {
+  const { conditions, identity } = checked(content, checkSchema);
+  return { conditions: conditions.map(conditionOf), identity };
+}
+
+function conditionOf(fields: z.output<typeof checkSchema>['conditions'][number]): Condition {
+  const { key, ifIndex, ifNoLogAfter = 0 } = fields;
+  return ifIndex === undefined ? { key, ifNoLogAfter } : { key, ifIndex };
+}
+
+/** The name of a transaction. @throws RequestError BAD_ARGUMENT if it comes with the condition of an append */
+export function transactionOptions({ nonce, options }: PushName): TransactionOptions {
+  if ((options.ifLast ?? options.ifKeyLast ?? options.ifIndex) === undefined) return { nonce, ...options };
+  throw new RequestError(
+    'BAD_ARGUMENT',
+    'a transaction takes no Mokka-If header, and nothing was stored: send its conditions in the body',
+  );
+}
+
+/** @throws RequestError CHANGE_REFUSED if the node has no such API */
+export function requireTransactions<Api>(api: Api | undefined): Api {
+  if (api !== undefined) return api;
+  throw new RequestError(
+    'CHANGE_REFUSED',
+    'this is a program’s own node, which has no transactions; nothing was stored: use another node of the cluster',
+  );
+}
