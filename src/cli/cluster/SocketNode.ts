@@ -18,6 +18,8 @@ import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
 import { exactAddLine } from '../commands/addWords';
 import { exactGetLine, exactHistoryLine } from '../commands/keyCommands';
 import { exactPairLine } from '../commands/pairWords';
+import type { CommandTransactions } from '../commands/Command';
+import { exactTransactionLine } from '../commands/transactionWords';
 
 /** Pause between two tries to connect to a node that is starting, ms. */
 const CONNECT_AGAIN_MS = 50;
@@ -77,6 +79,15 @@ export class SocketNode implements ClusterNode, WatchedNode {
     get: (key) => this.read(exactPairLine('kv get', { key })),
     page: async ({ keyPrefix: key = '', ...rest } = {}) =>
       (await this.reads.request(exactPairLine('kv list', { key, ...rest }))) as PairPage,
+  };
+
+  readonly transactions: CommandTransactions = {
+    transact: async (transaction, options) => {
+      const line = exactTransactionLine(transaction, options);
+      return ((await this.writes.request(line, { writes: true })) as { logs: LogEntry[] }).logs;
+    },
+    check: async (conditions) =>
+      (await this.reads.request(exactTransactionLine({ ...conditions, logs: [] }))) as { index: number },
   };
 
   async trim(index: number): Promise<Trimmed> {

@@ -60,6 +60,9 @@ export function nodeInUse(inUse: () => CommandNode): CommandNode {
     get pairs() {
       return inUse().pairs;
     },
+    get transactions() {
+      return inUse().transactions;
+    },
     getDb: () => inUse().getDb(),
   };
 }

@@ -1,5 +1,5 @@
 /** The contract of a command, which every prompt, pipe and socket runs. */
-import type { ClusterNode, MemberStatus, PairReader } from '../../api';
+import type { ClusterNode, MemberStatus, NodeTransactions, PairReader } from '../../api';
 import type { TextPieces } from '../answers/AnswerWriter';
 import type { CommandLoad } from '../answers/CommandLoad';
 import type { Style } from '../render/render';
@@ -11,10 +11,15 @@ export interface ClusterStatus {
   readonly level?: number;
 }
 
+/** The calls of the command `transaction`. */
+export type CommandTransactions = Pick<NodeTransactions, 'transact' | 'check'>;
+
 /** The node on which commands run. */
 export interface CommandNode extends ClusterNode {
   /** Missing in a program's own node. */
   readonly pairs?: PairReader | undefined;
+  /** The same. */
+  readonly transactions?: CommandTransactions | undefined;
 }
 
 /** The environment in which a command runs. */
@@ -62,6 +67,8 @@ export interface Command<Arguments = unknown, Result = unknown> {
    * @throws RequestError BAD_ARGUMENT, with the expected arguments.
    */
   parse(text: string): Arguments;
+  /** The command that runs in its place, if these arguments have another effect. */
+  variantFor?(given: Arguments): Command | null;
   /** Runs the command. Resolves with the `result` of the JSON answer. */
   run(context: CommandContext, given: Arguments): Promise<Result>;
   /**

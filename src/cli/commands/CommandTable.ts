@@ -14,6 +14,7 @@ import { listLogs, parseCount } from './logLists';
 import { kvDelete, kvGet, kvList, kvPut } from './pairCommands';
 import { isPairCommand, KV } from './pairWords';
 import { exactTail, tail } from './tailCommands';
+import { transaction } from './transactionCommand';
 import { parseAddLine, parseConditionalAdd, parseExactAdd, type AddWords } from './addWords';
 import { nearestName, JoinedCommands, separatorAdvice, isProgram, shellAdvice } from './suggestions';
 import type { ClusterStatus, Command } from './Command';
@@ -203,6 +204,7 @@ export const COMMANDS: readonly Command[] = [
   kvGet,
   { ...kvDelete, warning: warningFor },
   kvList,
+  transaction,
   trim,
   info,
   status,

@@ -1,6 +1,5 @@
 import { RequestError, toError } from '../../errors';
 import type { Db, PushApi, NodeInfo, Trimmed } from '../../api';
-import type { LogEntry } from '../../entry/Entry';
 import { ADD_WAIT_NOTICE_MS } from '../../limits';
 import type { CommandNode } from './Command';
 
@@ -30,6 +29,15 @@ export class InterruptibleNode implements CommandNode {
     return this.node.pairs;
   }
 
+  get transactions(): CommandNode['transactions'] {
+    const { transactions } = this.node;
+    if (transactions === undefined) return undefined;
+    return {
+      transact: (transaction, options) => this.wait(transactions.transact(transaction, options)),
+      check: (conditions) => transactions.check(conditions),
+    };
+  }
+
   trim(index: number): Promise<Trimmed> {
     return this.node.trim(index);
   }
@@ -45,7 +53,7 @@ export class InterruptibleNode implements CommandNode {
     return true;
   }
 
-  private wait(push: Promise<LogEntry>): Promise<LogEntry> {
+  private wait<Stored>(push: Promise<Stored>): Promise<Stored> {
     return new Promise((resolve, reject) => {
       if (this.waiting.size === 0) this.stopWatching = reportWhyWaiting(this.getInfo, this.notify);
       const end = (act: () => void): void => {
@@ -55,7 +63,7 @@ export class InterruptibleNode implements CommandNode {
       const interrupted = (error: RequestError): void => end(() => reject(error));
       this.waiting.add(interrupted);
       push.then(
-        (entry) => end(() => resolve(entry)),
+        (stored) => end(() => resolve(stored)),
         (thrown: unknown) => end(() => reject(toError(thrown))),
       );
     });

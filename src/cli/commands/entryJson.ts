@@ -1,5 +1,4 @@
 import { ANSWER_PIECE_LENGTH } from '../../limits/prompt';
-import type { LogHistory } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import type { LogList } from '../render/renderTables';
 import { piecesOf, type TextPieces } from '../answers/AnswerWriter';
@@ -15,7 +14,7 @@ export function entryJson(entry: LogEntry): TextPieces {
 }
 
 /** The same JSON as JSON.stringify makes of a list of logs, in pieces. */
-export function* listJson(list: LogList | LogHistory): Generator<string> {
+export function* listJson(list: Pick<LogList, 'logs'>): Generator<string> {
   const { logs, ...rest } = list;
   yield '{"logs":[';
   for (const [at, entry] of logs.entries()) {
@@ -24,7 +23,8 @@ export function* listJson(list: LogList | LogHistory): Generator<string> {
     if (typeof json === 'string') yield json;
     else yield* json;
   }
-  yield `],${JSON.stringify(rest).slice(1)}`;
+  const end = JSON.stringify(rest).slice(1);
+  yield end === '}' ? ']}' : `],${end}`;
 }
 
 function* longEntryJson(entry: LogEntry): Generator<string> {

@@ -15,7 +15,7 @@ const ROWS: Rows = {
   BAD_ARGUMENT: [2, 'an argument is missing or malformed', 'the message says what is allowed'],
   TOO_LARGE: [
     2,
-    'the key is over 1 KiB, the value over 1 MiB, or the line over 2 MiB; nothing was stored',
+    'the key is over 1 KiB, the value over 1 MiB, the line over 2 MiB, or a transaction over its limits; nothing was stored',
     'split it into several logs',
   ],
   NOT_FOUND: [
@@ -67,7 +67,7 @@ const ROWS: Rows = {
   ],
   CHANGE_REFUSED: [
     18,
-    'this change of members, or the first use of pairs, is not possible now; nothing was changed',
+    'this change of members, or the first use of pairs or transactions, is not possible now; nothing was changed',
     'the message says why, and what to do first',
   ],
   STALE_NONCE: [

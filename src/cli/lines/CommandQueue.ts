@@ -135,6 +135,7 @@ export class CommandQueue {
     try {
       command = findCommand(name, this.context.commands);
       given = parseArguments(command, text);
+      command = command.variantFor?.(given) ?? command;
     } catch (thrown) {
       this.refuse(name, command, this.requestError(thrown));
       return;

@@ -1,6 +1,13 @@
 import type { Socket } from 'node:net';
 import { z } from 'zod';
-import { ConditionFailedError, RequestError, StartError, toError, TrimmedError } from '../../errors';
+import {
+  ConditionFailedError,
+  RequestError,
+  StartError,
+  toError,
+  TransactionRefusedError,
+  TrimmedError,
+} from '../../errors';
 import {
   CLIENT_ANSWER_MS_MAX,
   CLIENT_PROBE_STEPS,
@@ -13,13 +20,18 @@ import { localSockets } from '../../system/localSockets';
 import { eachLine } from '../lines/eachLine';
 import { SOCKET_NAME } from '../socket/CommandSocket';
 
-/** `lastIndex` comes with CONDITION_FAILED, `floor` with TRIMMED. */
-interface AnswerError {
-  readonly code: string;
-  readonly message: string;
-  readonly lastIndex?: number | undefined;
-  readonly floor?: number | undefined;
-}
+/** `lastIndex` comes with CONDITION_FAILED, `floor` with TRIMMED, and the last three with a refused transaction. */
+const errorSchema = z.object({
+  code: z.string(),
+  message: z.string(),
+  lastIndex: z.number().optional(),
+  floor: z.number().optional(),
+  condition: z.number().optional(),
+  key: z.string().optional(),
+  final: z.boolean().optional(),
+});
+
+type AnswerError = z.output<typeof errorSchema>;
 
 /** A node's answer to one line: its JSON, and the parsed content. */
 export type ClientAnswer = { readonly json: string } & (
@@ -28,15 +40,7 @@ export type ClientAnswer = { readonly json: string } & (
 
 const answerSchema = z.discriminatedUnion('ok', [
   z.object({ ok: z.literal(true), result: z.unknown() }),
-  z.object({
-    ok: z.literal(false),
-    error: z.object({
-      code: z.string(),
-      message: z.string(),
-      lastIndex: z.number().optional(),
-      floor: z.number().optional(),
-    }),
-  }),
+  z.object({ ok: z.literal(false), error: errorSchema }),
 ]);
 
 /** The node cannot be reached. `sent`: whether it may have received the line. */
@@ -123,8 +127,10 @@ export class NodeClient {
   async request(line: string): Promise<unknown> {
     const answer = await this.send(line);
     if (answer.ok) return answer.result;
-    const { code, message, lastIndex, floor } = answer.error;
+    const { code, message, lastIndex, floor, condition, key = '', final = false } = answer.error;
     if (floor !== undefined) throw new TrimmedError(floor, message);
+    if (lastIndex !== undefined && condition !== undefined)
+      throw new TransactionRefusedError({ condition, key, final }, lastIndex, message);
     if (lastIndex !== undefined) throw new ConditionFailedError(lastIndex, message);
     throw new RequestError(code as RequestError['code'], message);
   }

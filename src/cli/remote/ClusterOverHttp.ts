@@ -9,7 +9,7 @@ import type {
   Trimmed,
 } from '../../api';
 import { LogClient } from '../../client';
-import { contentOf } from '../../client/answers/answers';
+import { contentOf, type NodeAnswer } from '../../client/answers/answers';
 import type { Shape } from '../../client/answers/shapes';
 import { CALLS, GETS } from '../../client/LogClient';
 import { Deadline } from '../../client/nodes/Deadline';
@@ -20,6 +20,7 @@ import type { ClusterStatus, CommandContext } from '../commands/Command';
 import { isMembers, isStatus } from './memberShapes';
 import { PagedLogs } from './PagedLogs';
 import { ShellRequests, type RemoteCluster } from './ShellRequests';
+import { TransactionsOverHttp } from './TransactionsOverHttp';
 
 const CHANGE_IN_DOUBT = 'the members may have changed: it is safe to run the command again';
 
@@ -69,6 +70,8 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
       new PairPages(this.client[CALLS], { keyPrefix }, { signal: this.signal }).read(after, limit),
   };
 
+  readonly transactions = new TransactionsOverHttp((content, read) => this.repeat(content, read));
+
   trim(index: number): Promise<Trimmed> {
     return this.client.trim(index, { signal: this.signal, deadline: TRIM_ANSWER_MS_MAX });
   }
@@ -113,9 +116,11 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
   }
 
   private request<T>(shape: Shape<T>, content: RequestContent): Promise<T> {
+    return this.repeat(content, (answer) => contentOf(answer, shape));
+  }
+
+  private repeat<T>(content: RequestContent, read: (answer: NodeAnswer) => T): Promise<T> {
     const { requests, deadline, signal } = this;
-    return requests.request(content, new Deadline(deadline, signal), signal, (answer) =>
-      contentOf(answer, shape),
-    );
+    return requests.request(content, new Deadline(deadline, signal), signal, read);
   }
 }

@@ -55,6 +55,7 @@ export function renderEntry(entry: LogEntry, style: Style): string {
       ...(entry.kv === undefined ? [] : [['kv', entry.kv] as const]),
       ['key', key],
       ...(entry.kv === 'delete' ? [] : [['value', value.value] as const]),
+      ...transactionField(entry),
       ['term', String(entry.term)],
       ['createdAt', localTime(entry.createdAt)],
       ['nonce', String(value.nonce)],
@@ -62,6 +63,12 @@ export function renderEntry(entry: LogEntry, style: Style): string {
     ],
     style,
   );
+}
+
+function transactionField({ transaction }: LogEntry): [string, string][] {
+  return transaction === undefined
+    ? []
+    : [['transaction', `logs ${transaction.first} to ${transaction.last}`]];
 }
 
 /** Formats a pair, with one field in each line. */

@@ -17,12 +17,14 @@ import {
 } from '../commands/addWords';
 import { isPairCommand, KV } from '../commands/pairWords';
 import { exactTailLine } from '../commands/tailCommands';
+import { TRANSACTION } from '../commands/transactionWords';
 import { chosenNode, type ChosenNode } from './chosenNode';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
 import type { Output, Shell } from './Program';
 import { ResultPrinter } from './ResultPrinter';
 import { shellHelp, type HelpRow } from './shellHelp';
 import { pairCommand, printPairs, readPairWords } from './shellPairs';
+import { explainEarlierNode, readTransaction } from './shellTransaction';
 import type { OneShot } from './shellWords';
 import { socketRunner } from './socketRunner';
 import { checkedNode } from './urlVariable';
@@ -42,13 +44,16 @@ interface OneShotEnvironment extends Shell {
 /** Runs one command on a running node. `programs` are listed by its help. */
 export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly HelpRow[]): Promise<Output> {
   const [name] = shot.words;
-  const plain = storesItsWords(name) || isPairCommand(name) ? null : parseCommand(shot);
+  const plain =
+    storesItsWords(name) || isPairCommand(name) || name === TRANSACTION ? null : parseCommand(shot);
   if (plain?.command.name === 'help') return helpHere(plain, shell, programs);
-  // This may block on a pipe. So signals are caught only afterwards, or Ctrl-C would do nothing.
+  // These may block on a pipe. So signals are caught only afterwards, or Ctrl-C would do nothing.
   const chosen = chosenNode(shot.choice, shell.env);
+  const transaction = name === TRANSACTION ? await readTransaction(shot) : null;
   const environment = { ...shell, signal: shell.catchSignals() };
   // Wrong options are reported before an add waits for its value on stdin.
   const runner = await runnerFor(chosen, shot, plain?.command.name === 'trim', environment);
+  if (transaction !== null) return answer(runner, transaction, shot, environment).catch(explainEarlierNode);
   if (isPairCommand(name)) {
     const given = await readPairWords(name, shot, environment.signal);
     if (name !== 'kv list' || given.limit !== undefined)

@@ -47,6 +47,15 @@ ${ANY_KEY}`,
 --after KEY       begin after this key
 --limit COUNT     show only one page, of at most COUNT pairs (1 to ${LIST_ENTRIES_MAX})
 ${ANY_KEY}`,
+  transaction: `FILE has JSON in UTF-8. - reads it from stdin, and an argument that begins with { is the JSON itself:
+{"logs":[{"key":"stock/tea","value":"4","kv":"put"},{"key":"order/17","value":"tea"}],
+ "conditions":[{"key":"stock/tea","ifIndex":12},{"key":"order/17","ifNoLogAfter":16}]}
+"kv"              "put" or "delete" for a pair; leave it out for a plain log
+"ifIndex"         the key’s pair must have this index, which kv get shows
+"ifNoLogAfter"    the key must have no log after this index
+"idempotencyKey"  beside "logs": a unique text, with which a repeated command stores the logs once
+Without logs, the conditions are only checked. So {"conditions":[]} shows the last index.
+Take that index before you read a missing pair or a key’s last log, and give it as "ifNoLogAfter".`,
   trim: 'Without --yes, nothing is removed.',
   tail: `N is ${LIST_ENTRIES_DEFAULT} by default.
 --key KEY       show only the logs of this key, oldest first

@@ -76,7 +76,7 @@ export async function exportPages(
       upToDate &&= first.next > end;
     }
     for await (const { logs, next } of readAhead(pagesFrom({ ...first, upToDate }, read))) {
-      await output.write(logs.filter(({ index }) => index <= end));
+      await output.write(logs.filter(({ index }) => index <= end).map(withoutTransaction));
       const writtenTo = Math.min(next - 1, end);
       outcome = `the export is incomplete: it has the logs up to ${writtenTo}`;
       output.onProgress(writtenTo - from + 1, end - from + 1);
@@ -84,6 +84,14 @@ export async function exportPages(
   } catch (thrown) {
     throw withEnding(thrown, outcome);
   }
+}
+
+/** An import stores the logs one by one. For earlier releases: theirs refuses the field. */
+function withoutTransaction(entry: ExportedLog): ExportedLog {
+  if (!('transaction' in entry)) return entry;
+  const copy = { ...entry };
+  delete copy.transaction;
+  return copy;
 }
 
 async function rangeOf(

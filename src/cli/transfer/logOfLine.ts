@@ -23,8 +23,8 @@ const USUAL_ENTRY =
   /^\{"index":[1-9]\d*,"term":[1-9]\d*,"hash":"\w*","createdAt":[1-9]\d*,"log":\{"key":"([ !#-[\]-\uffff]*)","value":\{"value":([^]*),"nonce":(?:0|[1-9]\d*)\}\}(?:,"kv":("put"|"delete"))?\}$/;
 
 const OF_LOG = ['key', 'value'];
-/** Of these only `log` is imported. The cluster makes the others anew. */
-const OF_ENTRY = ['log', 'index', 'term', 'hash', 'createdAt'];
+/** Of these only `log` is imported. The cluster makes the others anew. For earlier releases: their export copies `transaction`. */
+const OF_ENTRY = ['log', 'index', 'term', 'hash', 'createdAt', 'transaction'];
 const OF_ENTRY_VALUE = ['value', 'nonce'];
 
 /** Fields of a line in a request over HTTP. */

@@ -1,12 +1,12 @@
 import { isUtf8 } from 'node:buffer';
 import { type Stats, closeSync, constants, openSync, readFileSync, readSync, statSync } from 'node:fs';
-import { type StartError, toError } from '../../errors';
+import { toError } from '../../errors';
 import { CONFIG_FILE_BYTES_MAX, PIPE_POLL_MS, PIPE_WAIT_MS_MAX } from '../../limits';
 
 /** Reads the text and JSON files that people write, with errors that name the line. */
 
 /** Makes the error for a file. The reason continues the file's name: "does not exist". */
-export type Refuse = (reason: string) => StartError;
+export type Refuse = (reason: string) => Error;
 
 /**
  * Reads a small text file that a person has named. `check` can refuse the file's mode first. The text must be UTF-8.
@@ -19,7 +19,7 @@ export function readTextFile(path: string, refuse: Refuse, check?: (stats: Stats
   if (stats.size > CONFIG_FILE_BYTES_MAX)
     throw refuse(`has ${stats.size} bytes: at most ${CONFIG_FILE_BYTES_MAX} are allowed`);
   check?.(stats);
-  return decode(
+  return decodeText(
     attempt(() => readFileSync(path), refuse),
     refuse,
   );
@@ -36,7 +36,7 @@ export function readTextFileOrPipe(path: string, refuse: Refuse): string {
     const isNamed = !/^\/(dev|proc)\//.test(path);
     for (let length = 0; length < bytes.length;) {
       const count = attempt(() => readAvailable(pipe, bytes.subarray(length)), refuse);
-      if (count === 0 && (length > 0 || !isNamed)) return decode(bytes.subarray(0, length), refuse);
+      if (count === 0 && (length > 0 || !isNamed)) return decodeText(bytes.subarray(0, length), refuse);
       if ((count ?? 0) === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PIPE_POLL_MS);
       if (performance.now() > deadline)
         throw refuse(
@@ -60,7 +60,8 @@ function readAvailable(pipe: number, into: Buffer): number | null {
   }
 }
 
-function decode(bytes: Buffer, refuse: Refuse): string {
+/** Decodes UTF-8, and removes a byte-order mark. */
+export function decodeText(bytes: Buffer, refuse: Refuse): string {
   if (isUtf16(bytes)) throw refuse('is text in UTF-16: save it as UTF-8');
   if (!isUtf8(bytes)) throw refuse(`is not UTF-8: see line ${lineOfFirstFault(bytes)}, and save it as UTF-8`);
   return bytes.toString().replace(/^\uFEFF/, '');

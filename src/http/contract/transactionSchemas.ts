@@ -17,6 +17,7 @@ import {
 
 const LOG_EXAMPLE = '{"key":"…","value":"…"}';
 const CONDITION_EXAMPLE = '{"key":"…","ifIndex":17} or {"key":"…","ifNoLogAfter":17}';
+const LIST_OF_LOGS = `must be a list of logs, such as ${LOG_EXAMPLE}`;
 const PAIR_INDEX = 'must be the index of the pair, above 0: for a missing pair, send ifNoLogAfter';
 const READ_INDEX = 'must be a whole number: the index as of which the key was read';
 
@@ -29,7 +30,7 @@ function objectLike<Shape extends z.ZodRawShape>(
     error: (issue) =>
       issue.code === 'unrecognized_keys'
         ? `cannot have the field ${issue.keys.join(', ')}: send ${example}`
-        : `must be an object: send ${example}`,
+        : `must be a JSON object: send ${example}`,
   });
 }
 
@@ -66,10 +67,7 @@ const identity = identitySchema
 
 const TRANSACTION_FIELDS = {
   logs: z
-    .array(
-      logSchema,
-      `must be a list of logs, such as ${LOG_EXAMPLE}; to check conditions alone, use POST /v1/read`,
-    )
+    .array(logSchema, `${LIST_OF_LOGS}; to check conditions alone, use POST /v1/read`)
     .min(1, 'must not be empty: to check conditions alone, use POST /v1/read')
     .describe(`at most ${TRANSACTION_LOGS_MAX}`),
   conditions: conditions.optional(),
@@ -86,6 +84,15 @@ export const transactionLineSchema = objectLike(TRANSACTION_EXAMPLE, {
   ...TRANSACTION_FIELDS,
   ...NAME_FIELDS,
 }).describe('One line of NDJSON: a transaction, with its name.');
+
+/** The argument of the command `transaction`. Without logs it is a check. */
+export const commandTransactionSchema = objectLike(TRANSACTION_EXAMPLE, {
+  ...transactionLineSchema.shape,
+  logs: z.array(logSchema, LIST_OF_LOGS).optional(),
+}).refine(
+  ({ logs = [], conditions }) => logs.length > 0 || conditions !== undefined,
+  `there are neither logs nor conditions: send ${TRANSACTION_EXAMPLE}`,
+);
 
 export const checkSchema = objectLike('{"conditions":[…]}', { conditions, identity }).describe(
   'Conditions that must all hold at one moment.',

@@ -213,13 +213,16 @@ export function showEntry(id, entry) {
   list.hidden = entry === null;
   list.replaceChildren();
   if (entry === null) return;
-  const { index, term, hash, createdAt, log, kv } = entry;
+  const { index, term, hash, createdAt, log, kv, transaction } = entry;
   const { value } = log.value;
   const rows = [
     ['index', String(index)],
     ['key', keyWords(log.key)],
     ['value', visible(beginning(value, WHOLE_LENGTH_MAX), true)],
     ...(kv === undefined ? [] : [['kv', kv]]),
+    ...(transaction === undefined
+      ? []
+      : [['transaction', `logs ${transaction.first} to ${transaction.last}`]]),
     ['term', String(term)],
     ['createdAt', new Date(createdAt).toISOString()],
     ['nonce', String(log.value.nonce)],

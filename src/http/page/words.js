@@ -9,7 +9,7 @@ const OTHER_SPACES = /(?! )\p{Zs}/gu;
 
 /** @typedef {{ node: number, leader: number | null, currentTerm: number, identity: string | null, level: number, committedIndex: number, floor: number, problem: string | null }} Info */
 /** @typedef {{ node: number, address: string, role: string, reachable: boolean, reason?: string, behind: number | null, clockOffset: number | null, version: string | null, http: string | null }} Member */
-/** @typedef {{ index: number, term: number, hash: string, createdAt: number, log: { key: string, value: { value: string, nonce: number } }, kv?: string }} Entry */
+/** @typedef {{ index: number, term: number, hash: string, createdAt: number, log: { key: string, value: { value: string, nonce: number } }, kv?: string, transaction?: { first: number, last: number } }} Entry */
 
 /** @typedef {{ logs: Entry[], next: number | null, floor?: number }} KeyPage */
 

@@ -2,7 +2,11 @@
 import { z } from 'zod';
 import type { Condition, Conditions, Transaction, TransactionOptions } from '../../api';
 import { RequestError } from '../../errors';
-import { checkSchema, transactionSchema } from '../contract/transactionSchemas';
+import {
+  checkSchema,
+  transactionSchema,
+  type commandTransactionSchema,
+} from '../contract/transactionSchemas';
 import type { PushName } from './pushHeaders';
 import { checked } from './requestBody';
 
@@ -19,8 +23,8 @@ export function transactionIn(content: unknown): Transaction {
 }
 
 /** The transaction in checked fields. */
-export function transactionOf(fields: z.output<typeof transactionSchema>): Transaction {
-  const { logs, conditions = [], identity } = fields;
+export function transactionOf(fields: z.output<typeof commandTransactionSchema>): Transaction {
+  const { logs = [], conditions = [], identity } = fields;
   return {
     logs: logs.map(({ key, value = '', kv }) => ({ key, value, kv })),
     conditions: conditions.map(conditionOf),

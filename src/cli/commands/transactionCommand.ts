@@ -1,0 +1,42 @@
+/** The command `transaction`. */
+import type { LogEntry } from '../../entry/Entry';
+import { RequestError } from '../../errors';
+import { renderLogs } from '../render/renderTables';
+import type { Command, CommandNode, CommandTransactions } from './Command';
+import { listJson } from './entryJson';
+import { parseTransactionLine, TRANSACTION, type TransactionWords } from './transactionWords';
+
+const SHARED = {
+  name: TRANSACTION,
+  usage: `${TRANSACTION} JSON|FILE`,
+  summary: 'store several logs together, or none if a condition fails',
+  details:
+    'JSON is {"logs":[{"key":"a","value":"1","kv":"put"}],"conditions":[{"key":"a","ifIndex":17}]}. Leave out "kv" for a plain log. The condition "ifNoLogAfter":17 requires that the key has no log after this index. Without logs, the conditions are only checked. FILE only works at a shell.',
+  parse: parseTransactionLine,
+};
+
+/** A transaction without logs. It is a read. */
+const check: Command<TransactionWords, { readonly index: number }> = {
+  ...SHARED,
+  effect: 'lookup',
+  run: ({ node }, { transaction: { conditions, identity } }) =>
+    transactionsOf(node).check({ conditions, identity }),
+  render: ({ index }) => `all conditions hold as of log ${index}; nothing was stored`,
+};
+
+export const transaction: Command<TransactionWords, { readonly logs: readonly LogEntry[] }> = {
+  ...SHARED,
+  effect: 'write',
+  variantFor: (given) => (given.transaction.logs.length === 0 ? check : null),
+  run: async ({ node }, given) => ({
+    logs: await transactionsOf(node).transact(given.transaction, given.options),
+  }),
+  json: listJson,
+  render: ({ logs }, style) => renderLogs(logs, style),
+};
+
+/** @throws RequestError BAD_COMMAND for a program's own node */
+function transactionsOf({ transactions }: CommandNode): CommandTransactions {
+  if (transactions !== undefined) return transactions;
+  throw new RequestError('BAD_COMMAND', 'this node has no transactions: use another node of the cluster');
+}

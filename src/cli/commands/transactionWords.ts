@@ -1,0 +1,66 @@
+/** The argument of `transaction`: the JSON of a line over HTTP, which may also have no logs. */
+import type { Transaction, TransactionOptions } from '../../api';
+import { RequestError } from '../../errors';
+import { commandTransactionSchema } from '../../http/contract/transactionSchemas';
+import { lineNameOf } from '../../http/requests/pushHeaders';
+import { checked, parseJson } from '../../http/requests/requestBody';
+import { transactionOf, transactionOptions } from '../../http/requests/transactionBody';
+import { fromBase64, toBase64 } from './addWords';
+
+export const TRANSACTION = 'transaction';
+
+/** Before the JSON: its keys and values are in base64. With the escapes of JSON, the largest transaction would not fit into a line. */
+const BASE64 = '--base64 ';
+
+export interface TransactionWords {
+  /** Without logs it is only checked. */
+  readonly transaction: Transaction;
+  readonly options: TransactionOptions;
+}
+
+/** Whether a word of the shell is the JSON itself, and not the name of a file. */
+export function isJsonObject(text: string): boolean {
+  return /^\s*\{/.test(text);
+}
+
+/** Checks parsed JSON. @throws RequestError BAD_ARGUMENT */
+export function transactionWords(content: unknown): TransactionWords {
+  const fields = checked(content, commandTransactionSchema);
+  return { transaction: transactionOf(fields), options: transactionOptions(lineNameOf(fields, {})) };
+}
+
+/** Parses the text after the command's name. @throws RequestError BAD_ARGUMENT */
+export function parseTransactionLine(text: string): TransactionWords {
+  if (text.startsWith(BASE64)) {
+    const { transaction, options } = transactionWords(parseJson(text.slice(BASE64.length)));
+    return { transaction: withTexts(transaction, decoded), options };
+  }
+  if (isJsonObject(text)) return transactionWords(parseJson(text));
+  throw new RequestError(
+    'BAD_ARGUMENT',
+    `${TRANSACTION} needs JSON in one line: ${TRANSACTION} {"logs":[…],"conditions":[…]}; for a file, run at a shell: npx mokka-cluster ${TRANSACTION} FILE`,
+  );
+}
+
+/** A line with exactly this transaction, whatever characters it contains. */
+export function exactTransactionLine(transaction: Transaction, options: TransactionOptions = {}): string {
+  return `${TRANSACTION} ${BASE64}${JSON.stringify({ ...withTexts(transaction, toBase64), ...options })}`;
+}
+
+/** Converts each key and value. */
+function withTexts(
+  { logs, conditions, identity }: Transaction,
+  convert: (text: string) => string,
+): Transaction {
+  return {
+    logs: logs.map(({ key, value, kv }) => ({ key: convert(key), value: convert(value), kv })),
+    conditions: conditions.map((condition) => ({ ...condition, key: convert(condition.key) })),
+    identity,
+  };
+}
+
+function decoded(base64: string): string {
+  const text = fromBase64(base64);
+  if (text !== null) return text;
+  throw new RequestError('BAD_ARGUMENT', 'with --base64, each key and value must be UTF-8 in base64');
+}

@@ -1,0 +1,84 @@
+import { randomBytes } from 'node:crypto';
+import { z } from 'zod';
+import type { Conditions, Transaction, TransactionOptions } from '../../api';
+import { contentOf, parse, sinceIn, type NodeAnswer } from '../../client/answers/answers';
+import type { RequestContent } from '../../client/nodes/NodeRequests';
+import { SESSION_BYTES, type LogEntry } from '../../entry/Entry';
+import { TransactionRefusedError } from '../../errors';
+import { JSON_TYPE, NDJSON_TYPE } from '../../http/answers/jsonAnswer';
+import { entrySchema } from '../../http/contract/schemas';
+import { checkedSchema } from '../../http/contract/transactionSchemas';
+
+/** Repeats a request at any node, until `read` accepts an answer. */
+type Request = <T>(content: RequestContent, read: (answer: NodeAnswer) => T) => Promise<T>;
+
+/** A request without lines stores nothing. Its answer has a fresh since. */
+const NO_LINES: RequestContent = {
+  path: '/v1/log',
+  method: 'POST',
+  headers: { 'content-type': NDJSON_TYPE },
+  body: '',
+};
+
+const IN_DOUBT = 'an earlier try of the transaction may be stored: look for its logs before you try again';
+
+const logsSchema = z.object({ logs: z.array(entrySchema) });
+
+const refusalSchema = z.object({
+  detail: z.string(),
+  lastIndex: z.int(),
+  condition: z.int(),
+  key: z.string(),
+  final: z.boolean(),
+});
+
+/** The transactions of the shell. Their conditions are the user's, so a refusal is the result, and nothing runs again. */
+export class TransactionsOverHttp {
+  constructor(private readonly request: Request) {}
+
+  async transact(transaction: Transaction, options: TransactionOptions = {}): Promise<LogEntry[]> {
+    const { session, nonce, since } = options.session === undefined ? await this.newName() : options;
+    const headers = {
+      'content-type': JSON_TYPE,
+      'mokka-session': String(session),
+      'mokka-nonce': String(nonce),
+      ...(since !== undefined && { 'mokka-since': since }),
+    };
+    const body = JSON.stringify(transaction);
+    const content = { path: '/v1/transaction', method: 'POST', headers, body, doubt: IN_DOUBT } as const;
+    const result = await this.request(content, (answer) => {
+      const refusal = refusalIn(answer);
+      // A final refusal holds for all tries. An error that is thrown here would become UNKNOWN_OUTCOME after a lost answer.
+      return refusal?.final === true ? refusal : resultIn(answer, logsSchema);
+    });
+    if (result instanceof TransactionRefusedError) throw result;
+    return result.logs as LogEntry[];
+  }
+
+  check(conditions: Conditions): Promise<{ readonly index: number }> {
+    const [headers, body] = [{ 'content-type': JSON_TYPE }, JSON.stringify(conditions)];
+    return this.request({ path: '/v1/check', method: 'POST', headers, body }, (answer) =>
+      resultIn(answer, checkedSchema),
+    );
+  }
+
+  /** With a name, the retries store the transaction once. */
+  private async newName(): Promise<TransactionOptions> {
+    const since = await this.request(NO_LINES, sinceIn);
+    return { session: randomBytes(SESSION_BYTES).toString('hex'), nonce: 0, since };
+  }
+}
+
+/** Fields of later releases stay in the result. */
+function resultIn<Result>(answer: NodeAnswer, schema: z.ZodType<Result>): Result {
+  const refusal = refusalIn(answer);
+  if (refusal !== null) throw refusal;
+  return contentOf(answer, (content): content is Result => schema.safeParse(content).success);
+}
+
+function refusalIn({ status, text }: NodeAnswer): TransactionRefusedError | null {
+  const refusal = status === 412 ? refusalSchema.safeParse(parse(text)).data : undefined;
+  return refusal === undefined
+    ? null
+    : new TransactionRefusedError(refusal, refusal.lastIndex, refusal.detail);
+}

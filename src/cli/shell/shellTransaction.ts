@@ -1,0 +1,60 @@
+/** `transaction` at a shell: its JSON may come from a file, or from stdin. */
+import { createReadStream } from 'node:fs';
+import { decodeText, parseJson } from '../../config/input/textFile';
+import { FileError, RequestError, toError } from '../../errors';
+import { HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
+import { transaction } from '../commands/transactionCommand';
+import {
+  exactTransactionLine,
+  isJsonObject,
+  TRANSACTION,
+  transactionWords,
+} from '../commands/transactionWords';
+import { requireOwnStdin } from '../remote/remoteCluster';
+import type { ParsedCommand } from './CommandRunner';
+import { badArgument, oneFile } from './parseOptions';
+import type { OneShot } from './shellWords';
+
+/** @throws RequestError BAD_ARGUMENT, TOO_LARGE; FileError FILE_FAILED */
+export async function readTransaction({ words: [, ...words], choice }: OneShot): Promise<ParsedCommand> {
+  const [first = ''] = words;
+  const file = words.length === 1 && isJsonObject(first) ? null : oneFile(words, `${TRANSACTION} FILE`);
+  if (file === '-') requireOwnStdin(choice);
+  const source = file === null ? 'the argument' : file === '-' ? 'stdin' : `the file ${JSON.stringify(file)}`;
+  const refuse = (reason: string): RequestError => badArgument(`${source} ${reason}`);
+  const text = file === null ? first : decodeText(await readAll(file, source), refuse);
+  const given = transactionWords(parseJson(text, refuse));
+  const command = transaction.variantFor?.(given) ?? transaction;
+  return { command, line: exactTransactionLine(given.transaction, given.options), given };
+}
+
+/** For earlier releases: their nodes know neither the command nor the path. */
+export function explainEarlierNode(thrown: unknown): never {
+  if (!(thrown instanceof RequestError) || thrown.code !== 'BAD_COMMAND') throw thrown;
+  throw new RequestError(
+    'BAD_COMMAND',
+    'the node runs an earlier release, which has no transactions; nothing was stored: upgrade all members',
+  );
+}
+
+/** It stops reading when there is too much. */
+async function readAll(file: string, source: string): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  try {
+    for await (const chunk of (file === '-'
+      ? process.stdin
+      : createReadStream(file)) as AsyncIterable<Buffer>) {
+      chunks.push(chunk);
+      length += chunk.length;
+      if (length > HTTP_TRANSACTION_BYTES_MAX) break;
+    }
+  } catch (cause) {
+    throw new FileError('FILE_FAILED', `${source} cannot be read (${toError(cause).message})`, { cause });
+  }
+  if (length <= HTTP_TRANSACTION_BYTES_MAX) return Buffer.concat(chunks);
+  throw new RequestError(
+    'TOO_LARGE',
+    `${source} has more than ${HTTP_TRANSACTION_BYTES_MAX} bytes, which no transaction needs; nothing was stored: import takes any number of logs`,
+  );
+}
