@@ -1,8 +1,8 @@
 /** The command `transaction`. */
 import type { LogEntry } from '../../entry/Entry';
-import { RequestError } from '../../errors';
+import { requireTransactions } from '../../http/requests/transactionBody';
 import { renderLogs } from '../render/renderTables';
-import type { Command, CommandNode, CommandTransactions } from './Command';
+import type { Command } from './Command';
 import { listJson } from './entryJson';
 import { parseTransactionLine, TRANSACTION, type TransactionWords } from './transactionWords';
 
@@ -20,7 +20,7 @@ const check: Command<TransactionWords, { readonly index: number }> = {
   ...SHARED,
   effect: 'lookup',
   run: ({ node }, { transaction: { conditions, identity } }) =>
-    transactionsOf(node).check({ conditions, identity }),
+    requireTransactions(node.transactions).check({ conditions, identity }),
   render: ({ index }) => `all conditions hold as of log ${index}; nothing was stored`,
 };
 
@@ -29,14 +29,8 @@ export const transaction: Command<TransactionWords, { readonly logs: readonly Lo
   effect: 'write',
   variantFor: (given) => (given.transaction.logs.length === 0 ? check : null),
   run: async ({ node }, given) => ({
-    logs: await transactionsOf(node).transact(given.transaction, given.options),
+    logs: await requireTransactions(node.transactions).transact(given.transaction, given.options),
   }),
   json: listJson,
   render: ({ logs }, style) => renderLogs(logs, style),
 };
-
-/** @throws RequestError BAD_COMMAND for a program's own node */
-function transactionsOf({ transactions }: CommandNode): CommandTransactions {
-  if (transactions !== undefined) return transactions;
-  throw new RequestError('BAD_COMMAND', 'this node has no transactions: use another node of the cluster');
-}

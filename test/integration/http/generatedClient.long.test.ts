@@ -19,6 +19,13 @@ const page = await api.GET('/v1/log', { params: { query: { from: index } } });
 if (page.error) throw new Error(page.error.detail);
 const logs: components['schemas']['LogEntry'][] = page.data.logs;
 const missing = await api.GET('/v1/log/{index}', { params: { path: { index: index + 1 } } });
+export async function sell(): Promise<unknown[]> {
+  const read = await api.POST('/v1/read', { body: { keys: ['a'] } });
+  const conditions = [{ key: 'a', ifNoLogAfter: read.data?.index ?? 0 }];
+  const checked = await api.POST('/v1/check', { body: { conditions } });
+  const { data, error } = await api.POST('/v1/transaction', { body: { logs: [{ key: 'a', kv: 'delete' }], conditions } });
+  return [read.data?.results, checked.data?.index, data?.logs[0]?.transaction?.last, error?.final];
+}
 export type Since = operations['append']['responses'][201]['headers']['Mokka-Since'];
 console.log(index, logs.map(({ log }) => log.value.value).join(), missing.error?.code);
 `;

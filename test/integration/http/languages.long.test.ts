@@ -94,6 +94,16 @@ withProgram('python3', '--version')('Python adds, reads and follows', async () =
   expect(program.stderr).toBe('');
 });
 
+withProgram('python3', '--version')('Python sells each item once, in four programs at a time', async () => {
+  const text = example('http', 'Transactions', 'python');
+  await cluster.node(1).expectOk('kv put stock/tea 3');
+  const order = async (id: number) => (await start(['python3', '-c', text, String(id)]).ended).stdout;
+  const outcomes = await Promise.all([1, 2, 3, 4].map(order));
+  expect(outcomes.toSorted()).toEqual(['ordered\n', 'ordered\n', 'ordered\n', 'sold out\n']);
+  expect(await order(1 + outcomes.indexOf('ordered\n'))).toBe('ordered\n');
+  expect(await cluster.node(1).expectOk('kv get stock/tea')).toMatchObject({ value: '0' });
+});
+
 test('the documented shell example adds and reads a log through the command socket', async () => {
   const text = example('commands', 'From a program, without HTTP', 'bash').replace(
     'data/',

@@ -13,6 +13,7 @@ import type {
   StoredHistory,
   StoredPage,
   StoredPages,
+  Transaction,
   Trimmed,
 } from '../../../src/api';
 import type { HttpSettings } from '../../../src/config/HttpSettings';
@@ -25,6 +26,8 @@ import {
   toLogEntry,
   type Entry,
   type LogEntry,
+  type PairWrite,
+  type RunPosition,
 } from '../../../src/entry/Entry';
 import { ConditionFailedError, RequestError, TrimmedError, type RequestErrorCode } from '../../../src/errors';
 import { type Scope, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
@@ -110,18 +113,38 @@ export class FakeHttpNode implements HttpNode {
       this.known.set(name, entry);
       return entry;
     },
+    /** Ignores the conditions. */
+    transact: ({ logs }: Transaction): Promise<LogEntry[]> => Promise.resolve(this.addTransaction(logs)),
   };
 
   add(key: string, value: string, nonce = 7): LogEntry {
+    const entry = this.store(key, value, nonce);
+    this.commit();
+    return entry;
+  }
+
+  addTransaction(logs: Transaction['logs']): LogEntry[] {
+    const entries = logs.map(({ key, value, kv }, position) =>
+      this.store(key, value, 7, kv, { position, count: logs.length }),
+    );
+    this.commit();
+    return entries;
+  }
+
+  private store(key: string, value: string, nonce: number, kv?: PairWrite, run?: RunPosition): LogEntry {
     const index = this.stored.length + 1;
-    const payload = encodePayload({ session: '00000000000000aa', nonce }, key, value);
+    const payload = encodePayload({ session: '00000000000000aa', nonce }, key, value, undefined, kv, run);
     const header = { index, term: 1, logNumber: index, createdAt: 1 };
     const entry = buildEntry(header, payload, this.stored.at(-1) ?? null);
     this.stored.push(entry);
+    return toLogEntry(entry);
+  }
+
+  private commit(): void {
+    const index = this.stored.length;
     this.logApi.since = `mark-${index}`;
     this.followed.committedLogNumber = index;
     this.followers.committedTo(index);
-    return toLogEntry(entry);
   }
 
   /** Takes all slots for readers but this many. */

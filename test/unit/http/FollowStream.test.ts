@@ -176,6 +176,33 @@ describe('a stream of one key', () => {
     expect(sent()).toEqual(['3', '4', '5']);
   });
 
+  test.each([
+    [
+      ['rare', 'other', 'other'],
+      ['1', '{"next":4}'],
+    ],
+    [
+      ['rare', 'other', 'rare'],
+      ['1', '3'],
+    ],
+    [['other', 'other'], []],
+  ])('after a transaction of %j sends at once %j', async (keys, lines) => {
+    node.addTransaction(keys.map((key) => ({ key, value: '' })));
+    await add();
+    await add('other');
+    expect(sent()).toEqual(lines);
+  });
+
+  test('sends the position after a transaction when a slow reader has caught up', async () => {
+    outgoing.writableNeedDrain = true;
+    node.addTransaction(['rare', 'other'].map((key) => ({ key, value: '' })));
+    await add();
+    outgoing.writableNeedDrain = false;
+    outgoing.emit('drain');
+    await add();
+    expect(sent()).toEqual(['1', '{"next":3}']);
+  });
+
   test('sends no position to a reader that has stopped reading', async () => {
     outgoing.writableNeedDrain = true;
     await add(...Array<string>(FOLLOW_SKIPPED_MAX).fill('other'));

@@ -31,6 +31,13 @@ test('a long log has the same escapes as JSON.stringify makes', () => {
   );
 });
 
+test.each([0, 1])('a long log at position %i of a transaction has the JSON of a short one', (position) => {
+  const [id, value] = [{ session: '00000000000000aa', nonce: 5 }, 'v'.repeat(LOG_TEXT_LENGTH_MAX)];
+  const payload = encodePayload(id, 'key', value, undefined, 'put', { position, count: 2 });
+  const entry = buildEntry({ index: 4, term: 3, logNumber: 2, createdAt: 1 }, payload, null);
+  expect(new JsonText().addLog(entry).toBytes().toString()).toBe(JSON.stringify(toLogEntry(entry)));
+});
+
 test('toSend returns a string for a short log, and a Buffer for a long one', () => {
   expect(typeof new JsonText().addLog(entryOf('key', 'v')).toSend()).toBe('string');
   expect(new JsonText().addLog(entryOf('key', 'v'.repeat(LOG_TEXT_LENGTH_MAX))).toSend()).toBeInstanceOf(

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { TransactionRefusedError } from '../../../src/errors';
 import { storedAt } from '../../../src/http/lines/lineAnswers';
 import { allRoutes } from '../../../src/http/routes/allRoutes';
 import { inlined } from '../../face/http';
@@ -162,6 +163,37 @@ test.each([{ prefer: 'return=minimal' }, {}])(
     const type = 'application/x-ndjson';
     const lines = await opened.post('{"key":"c","value":"3"}\n{}\n', { ...headers, 'content-type': type });
     checkBody('/v1/log', 'post', '200', type, (await lines.text()) + storedAt(1), minimal);
+  },
+);
+
+test.each([{ prefer: 'return=minimal' }, {}])(
+  'the answers to transactions with %j match the document',
+  async (prefer) => {
+    const unmet = { condition: 0, key: 'a', final: true };
+    const transactions = {
+      transact: opened.node.logApi.transact,
+      check: jest
+        .fn()
+        .mockResolvedValueOnce({ index: 1 })
+        .mockRejectedValue(new TransactionRefusedError(unmet, 1, '')),
+    };
+    Object.assign(opened.node, { transactions });
+    const logs = '{"logs":[{"key":"a","value":"1"}]}';
+    for (const [path, body, type, status] of [
+      ['/v1/transaction', logs, 'application/json', '201'],
+      ['/v1/transaction', `${logs}\n{"logs":[]}`, 'application/x-ndjson', '200'],
+      ['/v1/check', '{"conditions":[]}', 'application/json', '200'],
+      ['/v1/check', '{"conditions":[]}', 'application/json', 'default'],
+    ] as const) {
+      const answer = await opened.fetch(path, {
+        method: 'POST',
+        body,
+        headers: { ...prefer, 'content-type': type },
+      });
+      const answered = answer.headers.get('content-type') ?? '';
+      checkBody(path, 'post', status, answered, await answer.text(), 'prefer' in prefer ? minimal : document);
+    }
+    Object.assign(opened.node, { transactions: undefined });
   },
 );
 

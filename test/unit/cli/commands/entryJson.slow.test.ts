@@ -42,6 +42,17 @@ test('a list of logs is written as JSON.stringify writes it', () => {
   fc.assert(fc.property(list, (each) => expect(joined(listJson(each))).toBe(JSON.stringify(each))));
 });
 
+test.each([{}, { kv: 'put' } as const])(
+  'the logs of a transaction with %j are written as JSON.stringify writes them',
+  (kv) => {
+    const log = { key: 'k', value: { value: 'v', nonce: 1 } };
+    const logs = [
+      { index: 1, term: 1, hash: '0f', createdAt: 1, log, ...kv, transaction: { first: 1, last: 2 } },
+    ];
+    expect(joined(listJson({ logs }))).toBe(JSON.stringify({ logs }));
+  },
+);
+
 test('cached terms, dates and digits do not leak from one log into the next', () => {
   const near = fc.constantFrom(
     0,

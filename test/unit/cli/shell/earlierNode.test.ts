@@ -45,3 +45,12 @@ test('kv at a node of an earlier release names that cause', async () => {
   const { status, stderr } = await runInProcess(['kv', 'put', 'a', 'b'], { env: { DATA_DIR: directory } });
   expect([status, stderr]).toEqual([2, expect.stringContaining('an earlier release, which has no pairs')]);
 });
+
+test('transaction at a node of an earlier release names that cause', async () => {
+  const words = ['transaction', '{"conditions":[]}'];
+  const { status, stderr } = await runInProcess(words, { env: { DATA_DIR: directory } });
+  expect([status, stderr]).toEqual([
+    2,
+    expect.stringContaining('an earlier release, which has no transactions'),
+  ]);
+});

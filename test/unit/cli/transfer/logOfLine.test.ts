@@ -6,6 +6,7 @@ test.each([
   ['{"key":"k","value":"v","kv":"put"}', 'v', 'put'],
   ['{"kv":"delete","key":"k"}', '', 'delete'],
   [`{${ENTRY},"kv":"put"}`, '', 'put'],
+  [`{${ENTRY},"kv":"put","transaction":{"first":1,"last":2}}`, '', 'put'],
   [`{"kv":"delete",${ENTRY}}`, '', 'delete'],
   ['{"key":"k","value":{"a":1,"kv":"delete"}}', '{"a":1,"kv":"delete"}', undefined],
 ])('the line %s has the value %j, and kv is %s', (text, value, kv) => {
@@ -15,6 +16,7 @@ test.each([
 test.each([
   ['"value":"v","kv":"PUT"', 'must be "put" or "delete"'],
   ['"value":"v","kv":"delete"', 'a delete stores no value'],
+  ['"value":"v","transaction":"tx-1"', '"transaction" would not be stored'],
   ['"kv":"put"', 'no "value"'],
   ['"value":"","kv":"put","kv":"delete"', '"kv" twice'],
   ['"value":"v","kv":"put","ifIndex":0', 'does not apply "ifIndex"'],

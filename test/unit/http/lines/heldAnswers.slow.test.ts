@@ -215,7 +215,12 @@ test('a long line that waits for the window releases its memory when the request
 
 describe('HeldAnswers', () => {
   const heldIn = (memory: MemoryBudget) => new HeldAnswers(memory, node.storedLogs, minimalAnswer);
-  const answerAt = (index: number, length = 1) => ({ text: 'x'.repeat(length), index, isNamed: false });
+  const answerAt = (index: number, length = 1) => ({
+    text: 'x'.repeat(length),
+    index,
+    size: null,
+    isNamed: false,
+  });
 
   test('refuses more text than its limit, though memory is free', () => {
     const held = heldIn(new MemoryBudget(Infinity));

@@ -1,0 +1,79 @@
+import { truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { findCommand } from '../../../../src/cli/commands/CommandTable';
+import { readTransaction } from '../../../../src/cli/shell/shellTransaction';
+import { oneShotOf } from '../../../../src/cli/shell/shellWords';
+import { LINE_BYTES_MAX } from '../../../../src/limits';
+import { TRANSACTION_BYTES_MAX } from '../../../../src/limits/transactions';
+import { runInProcess } from '../../../support/processes/runInProcess';
+import { temporaryFolder } from '../../../support/temporaryFolder';
+
+const CONTENT = { logs: [{ key: 'thé', value: '1\n"', kv: 'put' }], conditions: [{ key: 'é', ifIndex: 3 }] };
+const TEXT = JSON.stringify(CONTENT, null, 2);
+const MARK = '\uFEFF';
+
+const folder = temporaryFolder();
+const path = join(folder, 'order.json');
+
+function fileWith(content: string | Buffer): string {
+  writeFileSync(path, content);
+  return path;
+}
+
+const read = (word: string) => readTransaction(oneShotOf({}, ['transaction', word]));
+/** No node runs. */
+const run = (...words: string[]) => runInProcess(['transaction', ...words], { env: { DATA_DIR: folder } });
+
+test.each([
+  ['LF', () => fileWith(TEXT)],
+  ['a byte-order mark and CRLF', () => fileWith(`${MARK}${TEXT}\n`.replaceAll('\n', '\r\n'))],
+  ['no file', () => TEXT],
+])('a transaction with %s reaches the node unchanged', async (_, word) => {
+  const { given, line } = await read(word());
+  expect(given).toEqual({ transaction: CONTENT, options: {} });
+  expect(findCommand('transaction').parse(line.slice('transaction '.length))).toEqual(given);
+});
+
+test.each(['\u0001', 'v'])(
+  'the largest transaction of %j fits into a line of the socket',
+  async (character) => {
+    const logs = [{ key: 'k', value: character.repeat(TRANSACTION_BYTES_MAX - 1) }];
+    expect((await read(fileWith(JSON.stringify({ logs })))).line.length).toBeLessThan(LINE_BYTES_MAX);
+  },
+);
+
+test.each([
+  ['is text in UTF-16', Buffer.from(MARK + TEXT, 'utf16le')],
+  ['is text in UTF-16', Buffer.from(TEXT, 'utf16le').swap16()],
+  ['is not UTF-8: see line 4', Buffer.from(TEXT, 'latin1')],
+  ['is empty', '\n'],
+  ['see line 2, which has a comma before the closing bracket', '{\n"logs":[],\n}'],
+  ['has "conditions" twice', '{"conditions":[{"key":"a","ifIndex":1}],"conditions":[]}'],
+  ['must be a JSON object', '[]'],
+  ['neither logs nor conditions', '{"logs":[]}'],
+  ['cannot have the field condition', '{"logs":[{"key":"a","value":""}],"condition":[]}'],
+  ['surrogate', '{"logs":[{"key":"a","value":"\\ud83c"}]}'],
+  ['surrogate', '{"conditions":[{"key":"\\ud83c","ifIndex":1}]}'],
+])('a wrong file has status 2, and the message says: %s', async (cause, content) => {
+  expect(await run(fileWith(content))).toEqual({
+    status: 2,
+    stderr: expect.stringContaining(cause) as string,
+  });
+});
+
+test('a file of 8 GiB is refused without being read', async () => {
+  truncateSync(fileWith('{'), 2 ** 33);
+  expect(await run(path)).toEqual({
+    status: 2,
+    stderr: expect.stringMatching(/^TOO_LARGE: the file/) as string,
+  });
+});
+
+test.each([
+  [['missing.json'], 11, 'ENOENT'],
+  [[folder], 11, 'EISDIR'],
+  [[], 2, 'expected one file name'],
+  [['a', 'b'], 2, 'expected one file name'],
+])('the arguments %j end with status %i, and name %s', async (words, status, cause) => {
+  expect(await run(...words)).toEqual({ status, stderr: expect.stringContaining(cause) as string });
+});
