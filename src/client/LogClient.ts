@@ -5,8 +5,8 @@ import { AppendSender } from './appends/AppendSender';
 import { ManyAppends } from './appends/ManyAppends';
 import {
   askedIndexOf,
-  askedKeyOf,
   headerText,
+  keyPathOf,
   msOf,
   wholeNumber,
   wrongType,
@@ -41,8 +41,11 @@ import { NodeRequests } from './nodes/NodeRequests';
 import type { Codec, Pairs } from './pairContract';
 import { GetQueue } from './pairs/GetQueue';
 import { PairClient } from './pairs/PairClient';
+import { PairCodec } from './pairs/PairCodec';
 import { historyIn } from './reads/LogPages';
 import { followLogs, readPage, scanLogs } from './reads/readers';
+import type { Transaction, TransactionResult } from './transactionContract';
+import { Transactions } from './transactions/Transactions';
 import { transportOf } from './transports/TransportChoice';
 
 /**
@@ -54,6 +57,8 @@ import { transportOf } from './transports/TransportChoice';
 export const CALLS = Symbol('calls');
 /** @internal */
 export const GETS = Symbol('gets');
+/** @internal */
+export const TRANSACTIONS = Symbol('transactions');
 
 declare global {
   /** The library of ES2022 lacks this symbol. The declaration merges with those of later libraries, and of Node.js. */
@@ -87,6 +92,8 @@ export class LogClient {
   private readonly [CALLS]: ClientCalls;
   /** @internal */
   private readonly [GETS]: GetQueue;
+  /** @internal */
+  private readonly [TRANSACTIONS]: Transactions;
 
   /** @throws RequestError BAD_ARGUMENT */
   constructor(options: ConnectArguments);
@@ -119,6 +126,7 @@ export class LogClient {
       isStrict: requests !== undefined,
     });
     this[GETS] = new GetQueue(this[CALLS]);
+    this[TRANSACTIONS] = new Transactions(this[CALLS], this[GETS]);
   }
 
   /**
@@ -180,7 +188,7 @@ export class LogClient {
    */
   async latest(key: string, options: RequestOptions = {}): Promise<LogEntry | null> {
     this[CALLS].check('latest', options);
-    return this[CALLS].readLog(pathOf(key), options);
+    return this[CALLS].readLog(keyPathOf(key), options);
   }
 
   /**
@@ -191,7 +199,7 @@ export class LogClient {
     const { limit = PAGE_LOGS_DEFAULT, before } = options;
     const below = before === undefined ? Infinity : wholeNumber('before', before);
     const range = before === undefined ? '' : `&before=${below}`;
-    const path = `${pathOf(key)}/log?limit=${wholeNumber('limit', limit)}${range}`;
+    const path = `${keyPathOf(key)}/log?limit=${wholeNumber('limit', limit)}${range}`;
     return this[CALLS].request({ path }, options, (answer) => historyIn(answer, below));
   }
 
@@ -267,12 +275,26 @@ export class LogClient {
   kv(prefix?: string): Pairs;
   kv<Value>(prefix: string, codec: Codec<Value>): Pairs<Value>;
   kv(prefix = '', codec?: Codec<unknown>): Pairs<unknown> {
-    return new PairClient(this[CALLS], this[GETS], prefix, codec);
+    return new PairClient(this[CALLS], this[GETS], new PairCodec(prefix, codec));
+  }
+
+  /**
+   * Runs a function that reads and writes through `tx`. All its writes are stored, with consecutive indexes, or none is. If a key
+   * that it has read has changed by then, it runs again, until the deadline. So it must have no other effect.
+   *
+   * @throws the function's own error, and then nothing is stored; ConditionFailedError if keys kept changing until the deadline;
+   * RequestError; the signal's reason, after which the logs may have been stored.
+   */
+  transaction<Result>(
+    work: (tx: Transaction) => Result | PromiseLike<Result>,
+    options: RequestOptions = {},
+  ): Promise<TransactionResult<Result>> {
+    return this[CALLS].transaction(options, (limit) => this[TRANSACTIONS].run(work, limit));
   }
 
   /**
    * Refuses new calls with BAD_COMMAND, and ends each `follow` and `watch`. A `scan`, and `entries` with `wait`, fail with that code. Resolves
-   * when each earlier `append` and `appendMany` has its result. It never rejects, and may be called again.
+   * when each earlier `append`, `appendMany` and `transaction` has its result. It never rejects, and may be called again.
    */
   close(): Promise<void> {
     this[GETS].close();
@@ -294,14 +316,4 @@ function isIterable(logs: unknown): boolean {
   return (
     typeof logs === 'object' && logs !== null && (Symbol.iterator in logs || Symbol.asyncIterator in logs)
   );
-}
-
-/** The path of a key. @throws RequestError BAD_ARGUMENT for a key that a path cannot hold. */
-function pathOf(given: unknown): string {
-  const key = askedKeyOf(given);
-  if (key === '' || key === '.' || key === '..' || /\p{Surrogate}/u.test(key))
-    throw badArgument(
-      'latest and history cannot read this key over HTTP: it is empty, . or .., or has half a surrogate pair',
-    );
-  return `/v1/keys/${encodeURIComponent(key)}`;
 }

@@ -1,12 +1,16 @@
 import { CLIENT_GATHER_STEPS } from './clientLimits';
 import { NOTHING, onAbort, onTimeout, type Cancel } from './waits';
 
-/** A call that may share a request with others. */
-export interface WaitingCall {
+/** When a call ends without an answer. */
+export interface TimeLimit {
   /** How long it is tried, and until when, ms. */
   readonly deadline: number;
   readonly endsAt: number;
   readonly signal: AbortSignal | undefined;
+}
+
+/** A call that may share a request with others. */
+export interface WaitingCall extends TimeLimit {
   hasEnded: boolean;
 }
 

@@ -62,6 +62,26 @@ export class ConditionFailedError extends RequestError {
   }
 }
 
+/** CONDITION_FAILED of a transaction: a key that it has read has changed. @internal */
+export class TransactionRefusedError extends ConditionFailedError {
+  /** The position of the failed condition, from 0. */
+  readonly condition: number;
+  readonly key: string;
+  /** Whether no try of the transaction is ever stored. */
+  readonly final: boolean;
+
+  constructor(
+    { condition, key, final }: Pick<TransactionRefusedError, 'condition' | 'key' | 'final'>,
+    lastIndex: number,
+    message: string,
+  ) {
+    super(lastIndex, message);
+    this.condition = condition;
+    this.key = key;
+    this.final = final;
+  }
+}
+
 /** TRIMMED: the requested logs are trimmed on every node. */
 export class TrimmedError extends RequestError {
   override readonly name = 'TrimmedError';

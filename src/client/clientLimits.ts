@@ -142,5 +142,28 @@ export const PAGE_WAIT_S_MAX = 50;
 /** Bytes of an idempotency key, as nodes allow. */
 export const IDEMPOTENCY_KEY_BYTES_MAX = 255;
 
+/** Bytes of a key, as nodes allow. */
+export const KEY_BYTES_MAX = 1024;
+
+/** The writes of a transaction, its reads, and the bytes of all their keys and of the written values, as nodes allow. */
+export const TRANSACTION_LOGS_MAX = 256;
+export const TRANSACTION_CONDITIONS_MAX = 256;
+export const TRANSACTION_BYTES_MAX = 1024 * 1024;
+
+/**
+ * The pause after a conflict is random. Its maximum is this many times the duration of the run, and grows by as much with each
+ * conflict. If it doubled, those who have lost often would hardly try any more.
+ */
+export const CLIENT_CONFLICT_PAUSE_RUNS = 16;
+
+/** The longest such pause, ms. A run that has waited for an election must not pause many times as long. */
+export const CLIENT_CONFLICT_PAUSE_MS_MAX = 1_000;
+
+/** A repeated transaction holds up the others of its client and key for at most this time, ms. Its function may wait for anything. */
+export const CLIENT_TURN_MS_MAX = 1_000;
+
+/** No transaction is repeated in this last part of its deadline, up to CLIENT_TURN_MS_MAX. The deadline would leave its outcome unknown. */
+export const CLIENT_LAST_SHARE_OF_DEADLINE = 0.1;
+
 /** The longest time that a timer accepts, ms. Longer waits have no timer. */
 export const TIMER_MS_MAX = 2 ** 31 - 1;

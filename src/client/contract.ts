@@ -17,6 +17,8 @@ export interface LogEntry {
   };
   /** Only in a log that puts or deletes a pair. The value of a delete is empty. */
   readonly kv?: 'put' | 'delete';
+  /** Only in a log of a transaction: the indexes of its first and last log. */
+  readonly transaction?: { readonly first: number; readonly last: number };
 }
 
 /** Some logs of one key, the latest first. */

@@ -18,12 +18,12 @@ export interface Pair<Value = string> {
 
 /**
  * One item of {@link Pairs.watch}. At `ready`, the items so far add up to the pairs as they were after the log with its index. A
- * delete whose log is trimmed has the index of the next `ready`.
+ * delete whose log is trimmed has the index of the next `ready`. A change with `more` belongs together with the next item.
  */
 export type PairChange<Value = string> =
-  | ({ readonly type: 'put' } & Pair<Value>)
-  | { readonly type: 'delete'; readonly key: string; readonly index: number }
-  | { readonly type: 'ready'; readonly index: number };
+  | ({ readonly type: 'put'; readonly more?: true } & Pair<Value>)
+  | { readonly type: 'delete'; readonly key: string; readonly index: number; readonly more?: true }
+  | { readonly type: 'ready'; readonly index: number; readonly more?: never };
 
 /** The condition of a put or a delete, and its identity for retries. */
 export interface PutOptions extends Omit<AppendOptions, 'ifLast' | 'ifKeyLast'> {

@@ -36,6 +36,7 @@ export interface PairPageAnswer {
 /** For each of the first keys of a read: its pair, null, or its refusal. */
 interface PairResultsAnswer {
   readonly results: readonly (PairAnswer | null | { readonly error: object })[];
+  readonly index: number;
 }
 
 const ENTRY: FieldShapes<LogEntry> = {
@@ -48,6 +49,9 @@ const ENTRY: FieldShapes<LogEntry> = {
     value: objectOf<LogEntry['log']['value']>({ value: text, nonce: number }),
   }),
   kv: optional(word()),
+  transaction: optional(
+    objectOf<Required<LogEntry>['transaction']>({ first: whole, last: whole }, ['first', 'last']),
+  ),
 };
 
 export const isEntry = objectOf<LogEntry>(ENTRY, ['index', 'hash', 'log']);
@@ -59,6 +63,13 @@ export const isAppendResult = objectOf<AppendResult>({ ...ENTRY, log: optional(E
   'index',
   'hash',
 ]);
+
+export const isTransactionResult = objectOf<{ logs: readonly AppendResult[] }>(
+  { logs: listOf(isAppendResult) },
+  ['logs'],
+);
+
+export const isCheckResult = objectOf<{ index: number }>({ index: whole }, ['index']);
 
 export const isPage = objectOf<PageAnswer>(
   { logs: listOf(isListedEntry), next: whole, upToDate: optional(flag) },
@@ -84,7 +95,7 @@ export const isPairPage = objectOf<PairPageAnswer>(
 const isRefusedKey = objectOf<{ error: object }>({ error: objectOf<object>({}) }, ['error']);
 
 export const isPairResults = objectOf<PairResultsAnswer>(
-  { results: listOf(nullable(either(isPair, isRefusedKey))) },
+  { results: listOf(nullable(either(isPair, isRefusedKey))), index: whole },
   ['results'],
 );
 

@@ -1,4 +1,11 @@
-import { ConditionFailedError, Fault, isCode, RequestError, TrimmedError } from '../clientErrors';
+import {
+  ConditionFailedError,
+  Fault,
+  isCode,
+  RequestError,
+  TransactionRefusedError,
+  TrimmedError,
+} from '../clientErrors';
 import { CLIENT_RETRY_AFTER_MS_MAX } from '../clientLimits';
 import { whole, type Shape } from './shapes';
 
@@ -103,9 +110,13 @@ export function reportedError(
   content: object | null,
   messageField: 'detail' | 'message',
 ): RequestError | null {
-  const { code, lastIndex, floor, [messageField]: message } = (content ?? {}) as Record<string, unknown>;
+  const fields = (content ?? {}) as Record<string, unknown>;
+  const { code, lastIndex, floor, condition, key, final, [messageField]: message } = fields;
   if (!isCode(code) || typeof message !== 'string') return null;
-  if (code === 'CONDITION_FAILED' && whole(lastIndex)) return new ConditionFailedError(lastIndex, message);
+  if (code === 'CONDITION_FAILED' && whole(lastIndex))
+    return whole(condition) && typeof key === 'string'
+      ? new TransactionRefusedError({ condition, key, final: final === true }, lastIndex, message)
+      : new ConditionFailedError(lastIndex, message);
   if (code === 'TRIMMED' && whole(floor)) return new TrimmedError(floor, message);
   return new RequestError(code, message);
 }

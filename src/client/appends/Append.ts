@@ -1,9 +1,10 @@
-import type { LogEntry } from '../contract';
 import type { WaitingCall } from '../WaitingCalls';
-import type { NamedLog } from './appendRequests';
+import type { NamedWrite, Stored } from './appendRequests';
 
-/** An append from its call until its result. */
-export interface Append extends NamedLog, WaitingCall {
+/** An append or the commit of a transaction, from its call until its result. */
+export type Append = NamedWrite & AppendState;
+
+export interface AppendState extends WaitingCall {
   /** The number of its call in its client: 1, 2, 3, … */
   readonly sequence: number;
   since: string | undefined;
@@ -11,6 +12,7 @@ export interface Append extends NamedLog, WaitingCall {
   readonly keepsSince: boolean;
   /** Whether a try may have stored it, or may yet. */
   isInDoubt: boolean;
-  readonly resolve: (entry: LogEntry) => void;
+  /** Gets the entry of an append, or the entries of a transaction. */
+  resolve(this: void, stored: Stored): void;
   readonly reject: (reason: unknown) => void;
 }

@@ -1,5 +1,5 @@
 import { unreachable } from '../answers/answers';
-import { explainPairRefusal } from '../answers/explainPairRefusal';
+import { explainPairRefusal, explainTransactionRefusal } from '../answers/explainRefusals';
 import { Fault, RequestError } from '../clientErrors';
 import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL } from '../clientLimits';
 import { finalError, pauseAfter } from '../nodes/Deadline';
@@ -7,10 +7,9 @@ import type { Endpoints } from '../nodes/Endpoints';
 import { WaitingCalls } from '../WaitingCalls';
 import { wait } from '../waits';
 import type { Append } from './Append';
-import { LinesRefused, type Outcome } from './appendRequests';
+import { isFinal, LinesRefused, type Outcome } from './appendRequests';
 import type { AppendSender } from './AppendSender';
 import { lengthOf } from './BatchLength';
-import { isPassed, passableIndex } from './isPassed';
 
 const DOUBT = 'an earlier try may have been stored, or may still be: look for it in the log';
 
@@ -162,7 +161,8 @@ export class AppendQueue {
     if (sendsThem && mayHaveStoredMore)
       for (const append of appends.slice(firstInDoubt)) append.isInDoubt = true;
     if (failure instanceof Fault) return failure;
-    // This try stored nothing, and no earlier one did. So the next one may have a newer `since`.
+    // This try stored nothing, and no earlier one did. So the next one may have a newer `since`. That may be of a restored
+    // cluster, but a transaction keeps the identity of its reads.
     const mayRenew = sendsThem && !failed.keepsSince && !failed.isInDoubt;
     if (failure.code === 'STALE_NONCE' && mayRenew) {
       const fault = new Fault(failure, false);
@@ -178,9 +178,8 @@ export class AppendQueue {
   /** Ends an append with the error of a node. */
   private refuse(failed: Append, failure: RequestError): void {
     if (failure.code === 'UNKNOWN_OUTCOME') failed.isInDoubt = true;
-    const isSettled = !failed.isInDoubt || isPassed(failure, passableIndex(failed));
-    const refusal = failed.kv === undefined ? failure : explainPairRefusal(failure);
-    this.fail(failed, finalError(refusal, isSettled ? undefined : DOUBT));
+    const isSettled = !failed.isInDoubt || isFinal(failure, failed);
+    this.fail(failed, finalError(explained(failure, failed), isSettled ? undefined : DOUBT));
   }
 
   private fail(append: Append, reason: unknown): void {
@@ -208,4 +207,9 @@ export class AppendQueue {
   private isCurrent({ sequence }: Append): boolean {
     return sequence <= (this.current?.appends.at(-1)?.sequence ?? 0);
   }
+}
+
+function explained(failure: RequestError, append: Append): RequestError {
+  if (append.logs !== undefined) return explainTransactionRefusal(failure);
+  return append.kv === undefined ? failure : explainPairRefusal(failure);
 }

@@ -13,7 +13,8 @@ import {
   outcomeOfOne,
   requestForLines,
   requestForOne,
-  type NamedLog,
+  stopsRest,
+  type NamedWrite,
   type Outcome,
 } from './appendRequests';
 import { AppendStream } from './AppendStream';
@@ -82,9 +83,9 @@ export class AppendSender {
    * @param onDoubt see {@link Work.onDoubt}
    * @throws RequestError or Fault if none was stored
    */
-  async send(logs: readonly NamedLog[], signal: AbortSignal, onDoubt: () => void): Promise<Outcome> {
+  async send(logs: readonly NamedWrite[], signal: AbortSignal, onDoubt: () => void): Promise<Outcome> {
     const { requests, times } = this;
-    const first = this.firstRequest(signal);
+    const first = this.firstRequest(logs, signal);
     if (requests.leaderSearch.isDue) void this.findLeader();
     const length = logs.reduce((sum, log) => sum + lengthOf(log), 0);
     // A single log cannot be fitted to the link, so it gets more time.
@@ -120,8 +121,13 @@ export class AppendSender {
     if (this.isPaused) this.closeStream();
   }
 
-  /** A stream begins at a node that offers one, when a batch follows a stored one closely. */
-  private firstRequest(signal: AbortSignal): HttpRequest {
+  /**
+   * A stream begins at a node that offers one, when a batch follows a stored one closely. Conflicts are usual for transactions,
+   * so their stream skips them. A condition of `appendMany` needs one that does not.
+   */
+  private firstRequest(logs: readonly NamedWrite[], signal: AbortSignal): HttpRequest {
+    const skipsConflicts = logs.some((write) => write.logs !== undefined) && maySkipConflicts(logs);
+    if (this.stream?.skipsConflicts === true ? logs.some(stopsRest) : skipsConflicts) this.closeStream();
     if (this.stream !== null) return this.stream.request;
     const { requests } = this;
     const request = requests.newRequest(signal);
@@ -132,11 +138,11 @@ export class AppendSender {
       recentSince !== null &&
       performance.now() - this.storedAt < CLIENT_SINCE_MS
     )
-      this.stream = new AppendStream(requests, request, recentSince);
+      this.stream = new AppendStream(requests, request, recentSince, skipsConflicts);
     return request;
   }
 
-  private async outcomeOf(request: HttpRequest, logs: readonly NamedLog[], ms: number): Promise<Outcome> {
+  private async outcomeOf(request: HttpRequest, logs: readonly NamedWrite[], ms: number): Promise<Outcome> {
     const { requests, stream } = this;
     const knowsPrefer = this.knowsPrefer(request.node);
     const session = await this.session();
@@ -148,7 +154,6 @@ export class AppendSender {
       return outcomeOfOne(first, await requests.answerTo(request, content, () => ms));
     }
     const since = first?.since ?? '';
-    // A stream cannot ask for this, because its later logs are not known. Its first conflict ends it.
     const skipsConflicts = maySkipConflicts(logs);
     const content = requestForLines(linesOf(logs, since), session, since, { skipsConflicts });
     return outcomeOfMany(logs, await requests.answerTo(request, content, () => ms), skipsConflicts);

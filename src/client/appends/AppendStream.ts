@@ -3,7 +3,7 @@ import type { LogEntry } from '../contract';
 import { LineStream } from '../nodes/LineStream';
 import type { NodeRequests } from '../nodes/NodeRequests';
 import type { HttpRequest } from '../transports/HttpRequest';
-import { linesOf, outcomeOfMany, requestForLines, type NamedLog, type Outcome } from './appendRequests';
+import { linesOf, outcomeOfMany, requestForLines, type NamedWrite, type Outcome } from './appendRequests';
 
 /**
  * An ordered request that stays open. All its logs share one `since`. That is fresh for as long as recent answers show that the log
@@ -15,11 +15,15 @@ export class AppendStream extends LineStream {
   /** Whether its `since` or the role of its node may be out of date. */
   private isOutdated = false;
 
-  /** @param since that of its logs that have no other */
+  /**
+   * @param since that of its logs that have no other
+   * @param skipsConflicts without it, its first conflict ends it
+   */
   constructor(
     requests: NodeRequests,
     request: HttpRequest,
     readonly since: string,
+    readonly skipsConflicts: boolean,
   ) {
     super(requests, request);
   }
@@ -29,12 +33,16 @@ export class AppendStream extends LineStream {
   }
 
   /** Sends a batch, and reads its answers. @throws Fault */
-  async append(logs: readonly NamedLog[], session: string, ms: number): Promise<Outcome> {
-    const { since } = this;
-    const content = requestForLines(linesOf(logs, since), session, since, { staysOpen: true });
-    const outcome = outcomeOfMany(logs, await this.send(content, logs.length, ms));
+  async append(logs: readonly NamedWrite[], session: string, ms: number): Promise<Outcome> {
+    const { since, skipsConflicts } = this;
+    const content = requestForLines(linesOf(logs, since), session, since, {
+      staysOpen: true,
+      skipsConflicts,
+    });
+    const outcome = outcomeOfMany(logs, await this.send(content, logs.length, ms), skipsConflicts);
     const last = outcome.results.at(-1);
-    if (last !== undefined && !(last instanceof Error)) this.stored(last);
+    const entry = Array.isArray(last) ? last.at(-1) : last;
+    if (entry !== undefined && !(entry instanceof Error)) this.stored(entry);
     return outcome;
   }
 

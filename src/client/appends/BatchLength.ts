@@ -6,11 +6,12 @@ import {
   CLIENT_IDLE_MS,
   CLIENT_LINE_LENGTH_OWN,
 } from '../clientLimits';
-import type { NamedLog } from './appendRequests';
+import type { NamedWrite } from './appendRequests';
 
 /** About the length of a log's line. */
-export function lengthOf({ key, value, idempotencyKey = '' }: NamedLog): number {
-  return CLIENT_LINE_LENGTH_OWN + key.length + value.length + idempotencyKey.length;
+export function lengthOf(write: NamedWrite): number {
+  const length = write.logs === undefined ? write.key.length + write.value.length : write.fields.length;
+  return CLIENT_LINE_LENGTH_OWN + length + (write.idempotencyKey?.length ?? 0);
 }
 
 /** Fits the length of batches to the link. Behind some proxies a batch gets no answer before it has arrived, so it must arrive well within `idle`. */

@@ -3,13 +3,18 @@ import { CLIENT_BATCH_LOGS_MAX, CLIENT_READ_SOURCE_MS } from '../clientLimits';
 import type { Appended, LogEntry, NewLog } from '../contract';
 import { describeCause } from '../transports/Transport';
 import { onAbort } from '../waits';
-import type { Append } from './Append';
+import type { Append, AppendState } from './Append';
 import type { AppendQueue } from './AppendQueue';
+import type { NamedLog } from './appendRequests';
 import { lengthOf } from './BatchLength';
 import { passableIndex } from './isPassed';
 
 /** Checks a log, and makes its append. @throws RequestError BAD_ARGUMENT */
-export type AppendOf = (log: NewLog, resolve: Append['resolve'], reject: Append['reject']) => Append;
+export type AppendOf = (
+  log: NewLog,
+  resolve: Append['resolve'],
+  reject: Append['reject'],
+) => NamedLog & AppendState;
 
 /**
  * One call of `appendMany`. It takes logs from their source while fewer than two batches of them wait: one is in flight, and the

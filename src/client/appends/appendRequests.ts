@@ -1,5 +1,4 @@
 import {
-  contentOf,
   isTemporary,
   noAnswer,
   parse,
@@ -8,35 +7,57 @@ import {
   staysInDoubt,
   type NodeAnswer,
 } from '../answers/answers';
-import { isAppendResult, type AppendResult } from '../answers/answerShapes';
+import { isAppendResult, isTransactionResult, type AppendResult } from '../answers/answerShapes';
 import { isAscii, sessionOfKey } from '../arguments/sessions';
-import { Fault, type RequestError } from '../clientErrors';
+import { Fault, TransactionRefusedError, type RequestError } from '../clientErrors';
 import type { LogEntry } from '../contract';
 import type { RequestContent } from '../nodes/NodeRequests';
 import { isPassed, passableIndex } from './isPassed';
 
 /** The requests that append logs, and their answers. */
 
-/** One append, as a node gets it. */
-export interface NamedLog {
+/** What one log is to hold. */
+export interface LogContent {
   readonly key: string;
   readonly value: string;
-  /** If there is one, it names the append, and the nonce is 0. */
+  readonly kv?: LogEntry['kv'];
+}
+
+/** By its name, a node knows a retry. */
+interface Name {
+  /** If there is one, it is the name, and the nonce is 0. */
   readonly idempotencyKey: string | undefined;
   readonly nonce: number;
   readonly since: string | undefined;
+}
+
+/** One append, as a node gets it. */
+export interface NamedLog extends LogContent, Name {
   readonly ifLast: number | undefined;
   readonly ifKeyLast: number | undefined;
-  readonly kv?: LogEntry['kv'];
   readonly ifIndex?: number | undefined;
   /** Whether no later log of its request may be stored if its condition fails, as for `appendMany`. */
   readonly stopsRest?: boolean;
+  readonly logs?: undefined;
 }
+
+/** The commit of a transaction. It goes the way of an append. */
+export interface NamedTransaction extends Name {
+  readonly logs: readonly LogContent[];
+  /** Its logs, conditions and identity, as JSON without the braces. */
+  readonly fields: string;
+}
+
+/** A body, or one line. */
+export type NamedWrite = NamedLog | NamedTransaction;
+
+/** The entry of an append, or the entries of a transaction. */
+export type Stored = LogEntry | LogEntry[];
 
 /** The result of a request. */
 export interface Outcome {
   /** The entries of its first logs, or their conflicts: see {@link maySkipConflicts}. */
-  readonly results: readonly (LogEntry | RequestError)[];
+  readonly results: readonly (Stored | RequestError)[];
   /** Why the next log has none; null if all have one. */
   readonly failure: Fault | RequestError | null;
   /** Whether the request may have stored logs after that one. */
@@ -62,11 +83,11 @@ export const NO_APPENDS: RequestContent = { ...POST, headers: NDJSON, body: '', 
  * headers, but refuse unknown fields. So `kv` is in the body.
  */
 export async function requestForOne(
-  log: NamedLog,
+  write: NamedWrite,
   session: string,
   knowsPrefer: boolean,
 ): Promise<RequestContent> {
-  const { key, value, idempotencyKey, nonce, since, ifLast, ifKeyLast, kv, ifIndex } = log;
+  const { idempotencyKey, nonce, since } = write;
   const headers: Record<string, string> = { 'content-type': 'application/json' };
   if (idempotencyKey !== undefined && isAscii(idempotencyKey)) headers['idempotency-key'] = idempotencyKey;
   else {
@@ -74,10 +95,12 @@ export async function requestForOne(
     headers['mokka-nonce'] = String(nonce);
   }
   if (since !== undefined) headers['mokka-since'] = since;
+  if (knowsPrefer) headers['prefer'] = 'return=minimal';
+  if (write.logs !== undefined) return { ...POST, headers, body: `{${write.fields}}` };
+  const { key, value, ifLast, ifKeyLast, kv, ifIndex } = write;
   if (ifLast !== undefined) headers['mokka-if-last'] = String(ifLast);
   if (ifKeyLast !== undefined) headers['mokka-if-key-last'] = String(ifKeyLast);
   if (ifIndex !== undefined) headers['mokka-if-index'] = String(ifIndex);
-  if (knowsPrefer) headers['prefer'] = 'return=minimal';
   return { ...POST, headers, body: JSON.stringify({ key, value, kv }) };
 }
 
@@ -85,9 +108,20 @@ export async function requestForOne(
  * Whether a request for these logs asks the node to go on after a conflict: a condition that a committed log has passed. No try
  * can store such a log, so the order holds even if the answer is lost.
  */
-export function maySkipConflicts(logs: readonly NamedLog[]): boolean {
-  const conditional = logs.filter((log) => passableIndex(log) !== undefined);
-  return conditional.length > 0 && conditional.every(({ stopsRest }) => stopsRest !== true);
+export function maySkipConflicts(writes: readonly NamedWrite[]): boolean {
+  const mayConflict = writes.some((write) => write.logs !== undefined || passableIndex(write) !== undefined);
+  return mayConflict && !writes.some(stopsRest);
+}
+
+/** See {@link NamedLog.stopsRest}. */
+export function stopsRest(write: NamedWrite): boolean {
+  return write.logs === undefined && write.stopsRest === true;
+}
+
+/** Whether a refusal shows that no try of this write was stored, and that none will be. */
+export function isFinal(refusal: RequestError, write: NamedWrite): boolean {
+  if (write.logs === undefined) return isPassed(refusal, passableIndex(write));
+  return refusal instanceof TransactionRefusedError && refusal.final;
 }
 
 /**
@@ -111,36 +145,42 @@ export function requestForLines(
 }
 
 /** @param shared the `since` of their request */
-export function linesOf(logs: readonly NamedLog[], shared: string): string {
+export function linesOf(writes: readonly NamedWrite[], shared: string): string {
   let body = '';
-  for (const { key, value, idempotencyKey, nonce, since, ifLast, ifKeyLast, kv, ifIndex } of logs) {
-    body += `{"key":${JSON.stringify(key)},"value":${JSON.stringify(value)}`;
+  for (const write of writes) {
+    const { idempotencyKey, nonce, since } = write;
+    body += write.logs === undefined ? beginningOf(write) : `{${write.fields}`;
     body +=
       idempotencyKey === undefined
         ? `,"nonce":${nonce}`
         : `,"idempotencyKey":${JSON.stringify(idempotencyKey)}`;
     if (since !== shared) body += `,"since":${JSON.stringify(since)}`;
-    if (ifLast !== undefined) body += `,"ifLast":${ifLast}`;
-    if (ifKeyLast !== undefined) body += `,"ifKeyLast":${ifKeyLast}`;
-    if (kv !== undefined) body += `,"kv":"${kv}"`;
-    if (ifIndex !== undefined) body += `,"ifIndex":${ifIndex}`;
     body += '}\n';
   }
   return body;
 }
 
+/** The line of an append, up to its name. */
+function beginningOf({ key, value, ifLast, ifKeyLast, kv, ifIndex }: NamedLog): string {
+  let line = `{"key":${JSON.stringify(key)},"value":${JSON.stringify(value)}`;
+  if (ifLast !== undefined) line += `,"ifLast":${ifLast}`;
+  if (ifKeyLast !== undefined) line += `,"ifKeyLast":${ifKeyLast}`;
+  if (kv !== undefined) line += `,"kv":"${kv}"`;
+  if (ifIndex !== undefined) line += `,"ifIndex":${ifIndex}`;
+  return line;
+}
+
 /** Reads the answer to {@link requestForOne}. @throws RequestError or Fault if the log was not stored */
-export function outcomeOfOne(log: NamedLog, answer: NodeAnswer): Outcome {
-  return {
-    results: [entryOf(log, contentOf(answer, isAppendResult))],
-    failure: null,
-    mayHaveStoredMore: false,
-  };
+export function outcomeOfOne(write: NamedWrite, answer: NodeAnswer): Outcome {
+  if (answer.status >= 400) throw refusalOf(answer);
+  const stored = storedIn(parse(answer.text), write, answer);
+  if (stored === null) throw noAnswer(answer);
+  return { results: [stored], failure: null, mayHaveStoredMore: false };
 }
 
 /** Reads the answer to {@link requestForLines}. @throws Fault if the request failed as a whole */
 export function outcomeOfMany(
-  logs: readonly NamedLog[],
+  writes: readonly NamedWrite[],
   answer: NodeAnswer,
   skipsConflicts = false,
 ): Outcome {
@@ -150,16 +190,17 @@ export function outcomeOfMany(
   }
   const lines = answer.text.split('\n');
   const lineAt = (at: number): Line => parse(lines[at] ?? '') ?? {};
-  const results: (LogEntry | RequestError)[] = [];
-  for (const log of logs) {
+  const results: (Stored | RequestError)[] = [];
+  for (const write of writes) {
     const { result, error } = lineAt(results.length);
-    if (isAppendResult(result, answer.isStrict === true)) {
-      results.push(entryOf(log, result));
+    const stored = storedIn(result, write, answer);
+    if (stored !== null) {
+      results.push(stored);
       continue;
     }
     const reported = reportedError(error ?? null, 'message');
     if (reported === null) return { results, failure: noAnswer(answer), mayHaveStoredMore: true };
-    const isConflict = reported.code === 'CONDITION_FAILED' && isPassed(reported, passableIndex(log));
+    const isConflict = reported.code === 'CONDITION_FAILED' && isFinal(reported, write);
     // For earlier releases: a node of 0.4.0 ignores the preference, and answers the next line with BUSY.
     if (skipsConflicts && isConflict && lineAt(results.length + 1).error?.code !== 'BUSY') {
       results.push(reported);
@@ -178,7 +219,20 @@ interface Line {
   readonly error?: { readonly code?: unknown };
 }
 
-function entryOf({ key, value, nonce, kv }: NamedLog, result: AppendResult): LogEntry {
+/** null: this is not the result of that write. */
+function storedIn(result: unknown, write: NamedWrite, { isStrict = false }: NodeAnswer): Stored | null {
+  const { logs, nonce } = write;
+  if (logs === undefined) return isAppendResult(result, isStrict) ? entryOf(write, nonce, result) : null;
+  if (!isTransactionResult(result, isStrict) || result.logs.length !== logs.length) return null;
+  const first = result.logs[0]?.index ?? 0;
+  return logs.map((log, at) =>
+    Object.assign(entryOf(log, nonce, result.logs[at] as AppendResult), {
+      transaction: { first, last: first + logs.length - 1 },
+    }),
+  );
+}
+
+function entryOf({ key, value, kv }: LogContent, nonce: number, result: AppendResult): LogEntry {
   const entry: { log?: LogEntry['log']; kv?: LogEntry['kv'] } = result;
   entry.log ??= { key, value: { value, nonce } };
   if (kv !== undefined) entry.kv = kv;

@@ -76,6 +76,16 @@ export function checkKey(key: string): void {
     throw badArgument('a key must not be empty or contain half a surrogate pair');
 }
 
+/** The path of a key. @throws RequestError BAD_ARGUMENT for a key that a path cannot hold. */
+export function keyPathOf(given: unknown): string {
+  const key = askedKeyOf(given);
+  if (key === '' || key === '.' || key === '..' || /\p{Surrogate}/u.test(key))
+    throw badArgument(
+      'latest and history cannot read this key over HTTP: it is empty, . or .., or has half a surrogate pair',
+    );
+  return `/v1/keys/${encodeURIComponent(key)}`;
+}
+
 function jsonText(given: unknown): string | null {
   if (typeof given === 'string') return given;
   if (given instanceof String) return String(given);

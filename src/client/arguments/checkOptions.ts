@@ -25,6 +25,8 @@ interface CallOptions {
    */
   readonly doubtful?: readonly string[];
   readonly missing?: MissingFeatures;
+  /** What to do in place of a foreign option. */
+  readonly instead?: string;
 }
 
 const OPTIONS = {
@@ -52,6 +54,11 @@ const OPTIONS = {
     own: ['key', 'value', ...OF_PAIRS, ...NAME],
     foreign: CONDITIONS,
     missing: OF_PAIR_WRITES,
+  },
+  transaction: {
+    own: [...REQUEST],
+    foreign: [...NAME, ...CONDITIONS, 'ifIndex', 'identity'],
+    instead: 'its reads are its conditions; to act once across restarts, read and put a pair in it',
   },
   put: PAIR_WRITE,
   delete: PAIR_WRITE,
@@ -160,7 +167,7 @@ export function toOf(call: 'entries' | 'scan', { to }: { readonly to?: unknown }
 }
 
 function checkOtherField(call: keyof typeof OPTIONS, name: string, fields: Record<string, unknown>): void {
-  const { own, foreign = [], doubtful = [], missing }: CallOptions = OPTIONS[call];
+  const { own, foreign = [], doubtful = [], missing, instead }: CallOptions = OPTIONS[call];
   const ourWay = missing?.get(plainName(name));
   if (ourWay !== undefined && fields[name] !== false)
     warnOnce(`${call} ${plainName(name)}`, `${name} is not an option of ${call}: ${ourWay}`);
@@ -169,7 +176,8 @@ function checkOtherField(call: keyof typeof OPTIONS, name: string, fields: Recor
   if (option === undefined || TAKES[option]?.(fields[name]) === false) return;
   const meant = option === 'prefix' && own.includes('keyPrefix') ? 'keyPrefix' : option;
   if (meant !== name && fields[meant] !== undefined) return;
-  const advice = meant === name ? `, which takes ${own.join(', ')}` : `: write ${meant}`;
+  const otherWay = instead === undefined ? '' : `: ${instead}`;
+  const advice = meant === name ? `, which takes ${own.join(', ')}${otherWay}` : `: write ${meant}`;
   const message = `${name} is not an option of ${call}${advice}`;
   if (!doubtful.includes(option)) throw badArgument(message);
   warnOnce(`${call} ${option}`, message);

@@ -23,7 +23,7 @@ export const OF_APPENDS = featuresOf({
 
 export const OF_BATCHES = featuresOf({
   'atomic transaction':
-    'it stops at the first failure and keeps the earlier logs, so put what belongs together into one value',
+    'it stops at the first failure and keeps the earlier logs, so write what belongs together in a transaction',
 });
 
 export const OF_READERS = featuresOf({

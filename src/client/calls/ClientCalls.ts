@@ -1,17 +1,20 @@
 import { contentOf, type NodeAnswer } from '../answers/answers';
 import { isEntry } from '../answers/answerShapes';
 import type { Shape } from '../answers/shapes';
-import type { Append } from '../appends/Append';
+import type { Append, AppendState } from '../appends/Append';
 import { AppendQueue } from '../appends/AppendQueue';
+import type { LogContent, NamedLog } from '../appends/appendRequests';
 import type { AppendSender } from '../appends/AppendSender';
 import { headerText, idempotencyKeyOf, msOf, textOf, wholeNumber } from '../arguments/checkArguments';
 import { checkOptions, checkSession } from '../arguments/checkOptions';
+import { randomSession } from '../arguments/sessions';
 import { badArgument, RequestError } from '../clientErrors';
 import { CLIENT_POLL_START_MS, CLIENT_POLL_STARTS_MAX, CLIENT_WAITING_MAX } from '../clientLimits';
 import type { AppendOptions, LogEntry, RequestOptions } from '../contract';
 import { Deadline } from '../nodes/Deadline';
 import type { NodeRequests, RequestContent } from '../nodes/NodeRequests';
 import type { PutOptions } from '../pairContract';
+import type { TimeLimit } from '../WaitingCalls';
 import { NOTHING, onAbort, onTimeout, type Cancel } from '../waits';
 import { RequestSlots, tooManyWait } from './RequestSlots';
 
@@ -43,7 +46,7 @@ export class ClientCalls {
   readonly slots: RequestSlots;
   private readonly pollStarts = new RequestSlots(CLIENT_POLL_STARTS_MAX);
   private lastSequence = 0;
-  /** Calls of `append` and `appendMany` without a result. The latter limits its own logs. */
+  /** Calls of `append`, `transaction` and `appendMany` without a result. The last limits its own logs. */
   private waitingAppends = 0;
   /** New appends wait here, in order, while a reader searches the end of the log. */
   private readonly gate = new RequestSlots(1);
@@ -126,7 +129,7 @@ export class ClientCalls {
       this.check(kv ?? 'append', options);
       checkSession(options, this.settings.session);
       options.signal?.throwIfAborted();
-      if (this.waitingAppends >= this.settings.underWay + CLIENT_WAITING_MAX) throw tooManyWait();
+      this.checkWaiting();
       const stored = (entry: LogEntry): void => {
         resolve(entry);
         this.appendEnded();
@@ -138,9 +141,60 @@ export class ClientCalls {
       };
       const append = this.appendOf({ key, value, kv }, options, stored, failed);
       this.waitingAppends++;
-      if (this.gate.isIdle) this.appends.add(append);
-      else this.addLater(append).catch(failed);
+      this.add(append);
     });
+  }
+
+  /** Runs a call of `transaction`. `close` waits for it. */
+  transaction<T>(options: RequestOptions, run: (limit: TimeLimit) => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.check('transaction', options);
+      const { deadline = this.deadline, signal } = options;
+      signal?.throwIfAborted();
+      this.checkWaiting();
+      const limit = { deadline, endsAt: performance.now() + msOf(deadline), signal: signal ?? undefined };
+      this.waitingAppends++;
+      void run(limit)
+        .then(resolve, reject)
+        .then(() => this.appendEnded());
+    });
+  }
+
+  /** Stores the logs of one run of a transaction, under a new name. @param conditions the other fields of its JSON */
+  commit(logs: readonly LogContent[], conditions: object, limit: TimeLimit): Promise<LogEntry[]> {
+    return new Promise((resolve, reject) => {
+      this.gone.throwIfAborted();
+      limit.signal?.throwIfAborted();
+      const sequence = ++this.lastSequence;
+      // The nonces of a named session are the program's.
+      const idempotencyKey =
+        this.settings.session === undefined ? undefined : randomSession() + randomSession();
+      this.add({
+        logs,
+        fields: JSON.stringify({ logs, ...conditions }).slice(1, -1),
+        idempotencyKey,
+        nonce: idempotencyKey === undefined ? sequence : 0,
+        since: undefined,
+        keepsSince: false,
+        sequence,
+        deadline: limit.deadline,
+        endsAt: limit.endsAt,
+        signal: limit.signal,
+        isInDoubt: false,
+        hasEnded: false,
+        resolve: (stored: LogEntry[]) => resolve(stored),
+        reject,
+      });
+    });
+  }
+
+  private checkWaiting(): void {
+    if (this.waitingAppends >= this.settings.underWay + CLIENT_WAITING_MAX) throw tooManyWait();
+  }
+
+  private add(append: Append): void {
+    if (this.gate.isIdle) this.appends.add(append);
+    else this.addLater(append).catch(append.reject);
   }
 
   /** Runs a call of `appendMany`. If its signal is aborted, `run` reports that. */
@@ -172,7 +226,7 @@ export class ClientCalls {
       this.gone.throwIfAborted();
       this.appends.add({ ...append, sequence: ++this.lastSequence });
     };
-    return this.inTurn(append.deadline, append.signal, add);
+    return this.inTurn(append.endsAt - performance.now(), append.signal, add);
   }
 
   private async inTurn(
@@ -207,6 +261,13 @@ export class ClientCalls {
     return this.request({ path }, options, (answer) => contentOf(answer, shape));
   }
 
+  /** A request of a call that has begun earlier. */
+  requestWithin<T>(content: RequestContent, limit: TimeLimit, read: (answer: NodeAnswer) => T): Promise<T> {
+    const { deadline, endsAt } = limit;
+    const spentMs = endsAt === Infinity ? 0 : performance.now() - (endsAt - msOf(deadline));
+    return this.request(content, limit, read, spentMs);
+  }
+
   /** @param spentMs the part of the deadline that has passed already */
   async request<T>(
     content: RequestContent,
@@ -239,11 +300,11 @@ export class ClientCalls {
 
   /** Checks the arguments of an append, and names it. @throws RequestError BAD_ARGUMENT */
   appendOf(
-    { key, value, kv }: Pick<Append, 'key' | 'value' | 'kv'>,
+    { key, value, kv }: LogContent,
     options: { readonly [Name in keyof WriteOptions]: WriteOptions[Name] | undefined },
     resolve: Append['resolve'],
     reject: Append['reject'],
-  ): Append {
+  ): NamedLog & AppendState {
     const { idempotencyKey, nonce, since, ifLast, ifKeyLast, signal, deadline = this.deadline } = options;
     this.checkName(idempotencyKey !== undefined, nonce !== undefined, since !== undefined);
     const sequence = ++this.lastSequence;

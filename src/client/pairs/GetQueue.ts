@@ -1,6 +1,6 @@
 import { unreachable, type NodeAnswer } from '../answers/answers';
 import type { PairAnswer } from '../answers/answerShapes';
-import { explainPairRefusal } from '../answers/explainPairRefusal';
+import { explainPairRefusal } from '../answers/explainRefusals';
 import { checkKey, msOf } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { noTurnWithin, tooManyWait } from '../calls/RequestSlots';
@@ -14,17 +14,17 @@ import {
 } from '../clientLimits';
 import type { RequestOptions } from '../contract';
 import { finalError } from '../nodes/Deadline';
-import { WaitingCalls, type WaitingCall } from '../WaitingCalls';
+import { WaitingCalls, type TimeLimit, type WaitingCall } from '../WaitingCalls';
 import { ENDED } from '../waits';
 import { GetSender, ownLane, type Lane } from './GetSender';
-import { pairIn, requestForKey, type KeyResult } from './pairRequests';
+import { NO_RESULTS, pairIn, requestForKey, type AsOf, type KeyResults } from './pairRequests';
 
 /** A call of `get`, until it has its result or a request of its own. */
 interface Get extends WaitingCall {
   readonly key: string;
   /** null while it waits for one. */
   batch: Batch | null;
-  readonly resolve: (pair: PairAnswer | null) => void;
+  readonly resolve: (pair: PairAnswer | null, asOf: AsOf) => void;
   readonly reject: (reason: unknown) => void;
 }
 
@@ -48,10 +48,8 @@ interface Batch {
  */
 export class GetQueue {
   private readonly waiting = new WaitingCalls<Get>({
-    late: (get) => this.settle(get, this.lateError(get)),
-    aborted: (get) => {
-      if (this.end(get)) get.reject(get.signal?.reason);
-    },
+    late: (get) => this.fail(get, this.lateError(get)),
+    aborted: (get) => this.fail(get, get.signal?.reason),
   });
   /** Those without a batch, in order. */
   private readonly unsent = new Set<Get>();
@@ -70,23 +68,20 @@ export class GetQueue {
   get(key: string, { deadline = this.calls.deadline, signal }: RequestOptions): Promise<PairAnswer | null> {
     return new Promise((resolve, reject) => {
       checkKey(key);
-      signal?.throwIfAborted();
-      if (this.waiting.count >= this.calls.slots.max + CLIENT_WAITING_MAX) throw tooManyWait();
       const endsAt = performance.now() + msOf(deadline);
-      const get = {
-        key,
-        deadline,
-        endsAt,
-        signal: signal ?? undefined,
-        hasEnded: false,
-        batch: null,
-        resolve,
-        reject,
-      };
-      this.waiting.add(get);
-      this.unsent.add(get);
-      this.sendSoon();
+      this.add(key, { deadline, endsAt, signal: signal ?? undefined }, resolve, reject);
     });
+  }
+
+  /** Queues a get. Its result comes with the moment of the read. @throws RequestError BUSY; the signal's reason. */
+  add(key: string, limit: TimeLimit, resolve: Get['resolve'], reject: Get['reject']): void {
+    const { deadline, endsAt, signal } = limit;
+    signal?.throwIfAborted();
+    if (this.waiting.count >= this.calls.slots.max + CLIENT_WAITING_MAX) throw tooManyWait();
+    const get = { key, deadline, endsAt, signal, hasEnded: false, batch: null, resolve, reject };
+    this.waiting.add(get);
+    this.unsent.add(get);
+    this.sendSoon();
   }
 
   /** The client is closed. Gets go on, but no request stays open for later ones. */
@@ -121,24 +116,23 @@ export class GetQueue {
   };
 
   private sendAlone(get: Get): Promise<void> {
-    const { key, deadline, endsAt, resolve, reject } = get;
+    const { key, resolve, reject } = get;
     this.end(get);
     if (this.aloneLeft > 0) this.aloneLeft--;
-    const read = (answer: NodeAnswer): PairAnswer | null => {
+    const read = (answer: NodeAnswer): [PairAnswer | null, AsOf] => {
       this.sender.answered(answer);
       return pairIn(answer, key);
     };
-    const spentMs = endsAt === Infinity ? 0 : performance.now() - (endsAt - msOf(deadline));
-    return this.calls
-      .request(requestForKey(key), get, read, spentMs)
-      .then(resolve, (thrown: unknown) =>
-        reject(thrown instanceof RequestError ? explainPairRefusal(thrown) : thrown),
-      );
+    return this.calls.requestWithin(requestForKey(key), get, read).then(
+      ([pair, asOf]) => resolve(pair, asOf),
+      (thrown: unknown) => reject(thrown instanceof RequestError ? explainPairRefusal(thrown) : thrown),
+    );
   }
 
   /** The gets that have no result afterwards are sent again. */
   private async sendBatch(batch: Batch): Promise<void> {
-    const results = await this.resultsOf(batch);
+    const read = await this.resultsOf(batch);
+    const { results } = read;
     const rest = results.length > 0 ? new Set<Get>() : this.unsent;
     if (results.length > 0) this.aloneNext = CLIENT_GETS_ALONE_MIN;
     // Batches that fail together count as one failure.
@@ -149,32 +143,32 @@ export class GetQueue {
     for (const get of batch.gets) {
       get.batch = null;
       const result = results[batch.positions.get(get.key) ?? Infinity];
-      if (result !== undefined) this.settle(get, result);
-      else if (!get.hasEnded) rest.add(get);
+      if (get.hasEnded) continue;
+      if (result === undefined) rest.add(get);
+      else if (result instanceof RequestError) this.fail(get, result);
+      else if (this.end(get)) get.resolve(result, read);
     }
     // Long values have ended the answer early. In one batch after the other, each of their answers would take a round trip.
     while (results.length > 0 && rest.size > 0)
       void this.sendBatch(takeBatch(rest, results.length, ownLane())).then(this.sendSoon);
   }
 
-  private async resultsOf(batch: Batch): Promise<KeyResult[]> {
+  private async resultsOf(batch: Batch): Promise<KeyResults> {
     const { sender, calls } = this;
     try {
       await calls.slots.take(Infinity, batch.lane.ending.signal);
       batch.isSent = true;
       return await sender.send([...batch.positions.keys()], batch.lane);
     } catch {
-      return [];
+      return NO_RESULTS;
     } finally {
       if (batch.isSent) calls.slots.end();
       sender.release(batch.lane);
     }
   }
 
-  private settle(get: Get, result: KeyResult): void {
-    if (!this.end(get)) return;
-    if (result instanceof RequestError) get.reject(result);
-    else get.resolve(result);
+  private fail(get: Get, reason: unknown): void {
+    if (this.end(get)) get.reject(reason);
   }
 
   /** Returns false if it had ended before. */

@@ -4,7 +4,7 @@ import { LineStream } from '../nodes/LineStream';
 import type { NodeRequests } from '../nodes/NodeRequests';
 import type { HttpRequest } from '../transports/HttpRequest';
 import { ENDED } from '../waits';
-import { requestForKeys, resultsIn, type KeyResult } from './pairRequests';
+import { NO_RESULTS, requestForKeys, resultsIn, type KeyResults } from './pairRequests';
 
 /** It needs no token, and its answer names the node's role. */
 const ROLE_PROBE = { path: '/readyz?quorum', isShared: true };
@@ -77,13 +77,13 @@ export class GetSender {
    *
    * @throws RequestError or Fault
    */
-  send(keys: readonly string[], { ending, stream }: Lane): Promise<KeyResult[]> {
+  send(keys: readonly string[], { ending, stream }: Lane): Promise<KeyResults> {
     const { requests } = this;
     const body = `${JSON.stringify({ keys })}\n`;
-    const attempt = async (request: HttpRequest): Promise<KeyResult[]> => {
+    const attempt = async (request: HttpRequest): Promise<KeyResults> => {
       if (!this.offerAt(request.node)?.keysMax) {
         request.close();
-        return [];
+        return NO_RESULTS;
       }
       const answer = await (request === stream?.request
         ? stream.send(requestForKeys(body, true), 1, requests.idle)

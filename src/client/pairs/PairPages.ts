@@ -1,6 +1,6 @@
 import { contentOf, noAnswer } from '../answers/answers';
 import { isPairPage, type PairPageAnswer } from '../answers/answerShapes';
-import { explainPairRefusal } from '../answers/explainPairRefusal';
+import { explainPairRefusal } from '../answers/explainRefusals';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError } from '../clientErrors';
 import { PAGE_LOGS_MAX } from '../clientLimits';

@@ -1,12 +1,14 @@
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError, TrimmedError } from '../clientErrors';
 import { PAGE_LOGS_MAX } from '../clientLimits';
-import type { KeyOptions, RequestOptions } from '../contract';
+import type { KeyOptions, LogEntry, RequestOptions } from '../contract';
 import { pauseAfter } from '../nodes/Deadline';
 import type { Pair, PairChange } from '../pairContract';
-import { followLogs } from '../reads/readers';
+import { followTogether } from '../reads/readers';
 import { wait } from '../waits';
 import { PairPages } from './PairPages';
+
+type Change = Exclude<PairChange, { type: 'ready' }>;
 
 /**
  * One call of `watch`. It reads the pairs as of one index, and follows the log from there. After TRIMMED it begins again. Reads are
@@ -16,6 +18,7 @@ export class PairWatch {
   private readonly pages: PairPages;
   /** The index of each pair that the caller has. The cluster limits their number. */
   private readonly reported = new Map<string, number>();
+  private hasBeenReady = false;
 
   constructor(
     private readonly calls: ClientCalls,
@@ -31,7 +34,7 @@ export class PairWatch {
     const hasEnded = (): boolean => signal.aborted;
     for (let trims = 0; !hasEnded(); trims++)
       try {
-        const index = yield* this.differences();
+        const index = yield* this.catchUp();
         trims = 0;
         yield { type: 'ready', index };
         yield* this.changesAfter(index);
@@ -42,15 +45,33 @@ export class PairWatch {
       }
   }
 
-  /** Yields what turns the caller's pairs into the present ones. Returns their index. */
-  private async *differences(): AsyncGenerator<PairChange, number, undefined> {
+  /** Brings the caller's pairs up to the present ones. Returns their index. */
+  private async *catchUp(): AsyncGenerator<PairChange, number, undefined> {
     const { pairs, index } = await this.readAll();
+    const differences = this.differences(pairs, index);
+    // Pairs do not show their transactions. So the differences after a trim all belong together.
+    yield* this.hasBeenReady ? this.together(differences) : differences;
+    this.hasBeenReady = true;
+    return index;
+  }
+
+  /** Yields what turns the caller's pairs into those of this index. */
+  private *differences(pairs: ReadonlyMap<string, Pair>, index: number): Generator<Change> {
     for (const key of this.missingIn(pairs)) {
       this.reported.delete(key);
       yield { type: 'delete', key, index };
     }
     for (const pair of pairs.values()) if (this.reported.get(pair.key) !== pair.index) yield this.put(pair);
-    return index;
+  }
+
+  /** Marks each change but the last with `more`. */
+  private *together(changes: Iterable<Change>): Generator<Change> {
+    let held: Change | undefined;
+    for (const change of changes) {
+      if (held !== undefined) yield { ...held, more: true };
+      held = change;
+    }
+    if (held !== undefined) yield held;
   }
 
   /** The caller's keys that these pairs lack. */
@@ -60,19 +81,23 @@ export class PairWatch {
 
   private async *changesAfter(last: number): AsyncGenerator<PairChange, void, undefined> {
     const { keys, request, pages } = this;
-    const logs = followLogs(this.calls, {
+    const groups = followTogether(this.calls, {
       ...request,
       ...keys,
       from: last + 1,
       identity: pages.logs.cluster,
     });
-    for await (const { kv, log, index } of logs)
+    for await (const logs of groups) for (const change of this.together(this.changesIn(logs))) yield change;
+  }
+
+  private *changesIn(logs: readonly LogEntry[]): Generator<Change> {
+    for (const { kv, log, index } of logs)
       if (kv === 'put') yield this.put({ key: log.key, value: log.value.value, index });
       else if (kv === 'delete' && this.reported.delete(log.key))
         yield { type: 'delete', key: log.key, index };
   }
 
-  private put({ key, value, index }: Pair): PairChange {
+  private put({ key, value, index }: Pair): Change {
     this.reported.set(key, index);
     return { type: 'put', key, value, index };
   }

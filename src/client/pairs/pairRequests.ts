@@ -1,5 +1,5 @@
 /** The requests that get pairs by their keys, and their answers. */
-import { contentOf, noAnswer, reportedError, type NodeAnswer } from '../answers/answers';
+import { contentOf, identityIn, noAnswer, reportedError, type NodeAnswer } from '../answers/answers';
 import { isPairPage, isPairResults, type PairAnswer } from '../answers/answerShapes';
 import type { RequestError } from '../clientErrors';
 import { PAGE_LOGS_MAX } from '../clientLimits';
@@ -7,6 +7,20 @@ import type { RequestContent } from '../nodes/NodeRequests';
 
 /** The pair of a key, null if it has none, or why a node refuses the key. */
 export type KeyResult = PairAnswer | null | RequestError;
+
+/** The moment of a read: after the log with this index, in this cluster. null: the node has not named its cluster. */
+export interface AsOf {
+  readonly index: number;
+  readonly identity: string | null;
+}
+
+/** The results of the first keys of a request. */
+export interface KeyResults extends AsOf {
+  readonly results: readonly KeyResult[];
+}
+
+/** No key has a result. */
+export const NO_RESULTS: KeyResults = { results: [], index: 0, identity: null };
 
 const JSON_BODY = { 'content-type': 'application/json' };
 const NDJSON_BODY = { 'content-type': 'application/x-ndjson' };
@@ -20,11 +34,11 @@ export function requestForKey(key: string): RequestContent {
 }
 
 /** Reads the answer to {@link requestForKey}. @throws RequestError or Fault */
-export function pairIn(answer: NodeAnswer, key: string): PairAnswer | null {
-  const { pairs, next } = contentOf(answer, isPairPage);
+export function pairIn(answer: NodeAnswer, key: string): [PairAnswer | null, AsOf] {
+  const { pairs, next, index } = contentOf(answer, isPairPage);
   // A proxy may have dropped the query.
   if (pairs.some((pair) => pair.key !== key) || (next !== null && pairs.length === 0)) throw noAnswer(answer);
-  return pairs[0] ?? null;
+  return [pairs[0] ?? null, { index, identity: identityIn(answer.since) }];
 }
 
 /** The request for many keys. Only a node that has offered it knows it. If it stays open, its body is the first of several lines. */
@@ -33,13 +47,14 @@ export function requestForKeys(body: string, staysOpen: boolean): RequestContent
 }
 
 /** Reads the answer to {@link requestForKeys}: the results of the first keys, and at least one. @throws RequestError or Fault */
-export function resultsIn(answer: NodeAnswer, keys: readonly string[]): KeyResult[] {
-  const { results } = contentOf(answer, isPairResults);
+export function resultsIn(answer: NodeAnswer, keys: readonly string[]): KeyResults {
+  const { results, index } = contentOf(answer, isPairResults);
   if (results.length === 0 || results.length > keys.length) throw noAnswer(answer);
-  return results.map((result, at) => {
+  const checked = results.map((result, at) => {
     if (result === null || ('key' in result && result.key === keys[at])) return result;
     const refusal = 'error' in result ? reportedError(result.error, 'message') : null;
     if (refusal === null) throw noAnswer(answer);
     return refusal;
   });
+  return { results: checked, index, identity: identityIn(answer.since) };
 }

@@ -51,6 +51,8 @@ export class LogStream {
   private hasMoved = false;
   /** The log before `next`; null if it was not received. */
   private last: Pick<LogEntry, 'index' | 'hash'> | null = null;
+  /** A log whose arrival has ended the transaction before it. The caller has not got it yet. */
+  private ahead: LogEntry | null = null;
 
   constructor(
     private readonly requests: NodeRequests,
@@ -66,10 +68,30 @@ export class LogStream {
     this.isNamed = identity !== null;
   }
 
-  /** Returns the next log; null when the signal has ended the following. @throws RequestError */
-  async take(): Promise<LogEntry | null> {
-    for (;;) {
+  /**
+   * Returns the next log, with the other selected logs of its transaction; null when the signal has ended the following. After an
+   * error, the caller has no part of a transaction.
+   *
+   * @throws RequestError
+   */
+  async takeTogether(): Promise<LogEntry[] | null> {
+    const first = this.ahead ?? (await this.take());
+    this.ahead = null;
+    if (first === null) return null;
+    const logs = [first];
+    for (const last = first.transaction?.last ?? 0; this.next <= last;) {
+      const entry = await this.take(last);
       if (this.ended) return null;
+      if (entry === null || entry.index > last) this.ahead = entry;
+      else logs.push(entry);
+    }
+    return logs;
+  }
+
+  /** Returns the next log; null when the signal has ended the following, or the position has passed `last`. @throws RequestError */
+  async take(last = Infinity): Promise<LogEntry | null> {
+    for (;;) {
+      if (this.ended || this.next > last) return null;
       try {
         const line = this.line();
         if (line === null) await this.read();

@@ -65,21 +65,38 @@ export async function* scanLogs(calls: ClientCalls, options: ScanOptions): Logs 
 
 /** See {@link LogClient.follow}. The first index is searched at once, but errors wait for the first `next`. */
 export function followLogs(calls: ClientCalls, options: StreamOptions): Logs {
+  return follow(calls, options, (stream) => stream.take());
+}
+
+/** As {@link followLogs}, but the logs of a transaction come together. Any other log comes alone. */
+export function followTogether(
+  calls: ClientCalls,
+  options: StreamOptions,
+): AsyncGenerator<LogEntry[], void, undefined> {
+  return follow(calls, options, (stream) => stream.takeTogether());
+}
+
+function follow<Item>(
+  calls: ClientCalls,
+  options: StreamOptions,
+  take: (stream: LogStream) => Promise<Item | null>,
+): AsyncGenerator<Item, void, undefined> {
   const stop = new AbortController();
   const made = streamOf(calls, options, stop);
   made.catch(NOTHING);
-  async function* logs(): Logs {
+  async function* items(): AsyncGenerator<Item, void, undefined> {
     const stream = await made;
     const unlink = calls.link(stop, options.signal);
     try {
-      for (let entry = await stream?.take(); entry != null; entry = await stream?.take()) yield entry;
+      if (stream !== null)
+        for (let item = await take(stream); item !== null; item = await take(stream)) yield item;
       calls.throwIfFailed(stop.signal);
     } finally {
       unlink();
       stream?.close();
     }
   }
-  return interruptible(logs(), stop);
+  return interruptible(items(), stop);
 }
 
 /** A stream that has not connected yet; null if it was ended during the search for its first index. */

@@ -119,7 +119,9 @@ test('a client has no named member but its calls, so a subclass may use any othe
       .flatMap((each) => Object.getOwnPropertyNames(each))
       .sort()
       .join(' '),
-  ).toBe('append appendMany close constructor entries follow get history info kv latest scan since trim');
+  ).toBe(
+    'append appendMany close constructor entries follow get history info kv latest scan since transaction trim',
+  );
 });
 
 test('connect takes one text as endpoints, and a token with a line end', async () => {

@@ -122,7 +122,7 @@ test.each<[string, string, (options: object) => Promise<unknown>]>([
     (options) => node.log.kv().put('lock', 'mine', options),
   ]),
   ['if_not_exists', 'ifKeyLast: 0', (options) => node.log.append('lock', 'mine', options)],
-  ['atomic', 'into one value', (options) => node.log.appendMany([], options)],
+  ['atomic', 'in a transaction', (options) => node.log.appendMany([], options)],
   ['group', 'each reader gets all logs', (options) => node.log.follow(options).next()],
 ])('a call with the option %s of another store works, and warns once with "%s"', async (name, way, call) => {
   const warn = jest.spyOn(console, 'warn').mockImplementation();

@@ -17,3 +17,21 @@ export function explainPairRefusal(cause: RequestError): RequestError {
     );
   return cause;
 }
+
+/** The same for a transaction, and for the check of its reads. */
+export function explainTransactionRefusal(cause: RequestError): RequestError {
+  const { code, message } = cause;
+  const isUnknown =
+    (code === 'BAD_ARGUMENT' && /Unrecognized keys?: .*"conditions"/.test(message)) ||
+    (code === 'BAD_COMMAND' && message.includes('/openapi.json'));
+  return isUnknown ? withoutTransactions(cause) : cause;
+}
+
+/** The error for a node that knows no transactions. */
+export function withoutTransactions(cause?: RequestError): RequestError {
+  return new RequestError(
+    'CHANGE_REFUSED',
+    'the node runs a release before 0.6.0, which has no transactions; nothing was stored: upgrade all members',
+    { cause },
+  );
+}

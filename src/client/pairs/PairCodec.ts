@@ -1,0 +1,59 @@
+import { textOf, wrongType } from '../arguments/checkArguments';
+import { badArgument, RequestError } from '../clientErrors';
+import type { Codec, Pair } from '../pairContract';
+import { describeCause } from '../transports/Transport';
+
+/** Applies the prefix and the codec of `kv`. All below it has whole keys, and texts as values. */
+export class PairCodec {
+  /** @throws RequestError BAD_ARGUMENT */
+  constructor(
+    readonly prefix: string,
+    private readonly codec: Codec<unknown> | undefined,
+  ) {
+    if (typeof prefix !== 'string') throw wrongType('the prefix of kv must be a string', prefix);
+    if (/\p{Surrogate}/u.test(prefix)) throw badArgument('the prefix of kv has half a surrogate pair');
+    if (codec !== undefined && !isCodec(codec))
+      throw badArgument('the codec of kv must have the functions parse and stringify, as JSON has');
+  }
+
+  wholeKey(key: string): string {
+    return this.prefix + textOf('key', key);
+  }
+
+  encode(key: string, value: unknown): string {
+    const { codec } = this;
+    const text = codec === undefined ? value : namingKey('stringify', key, () => codec.stringify(value));
+    if (typeof text === 'string') return text;
+    const subject = `the value of ${JSON.stringify(key)}`;
+    throw wrongType(
+      codec === undefined
+        ? `without a codec, as in kv(prefix, JSON), ${subject} must be a string`
+        : `stringify must turn ${subject} into a string`,
+      text,
+    );
+  }
+
+  decode({ key, value: text, index }: Pair): Pair<unknown> {
+    const { codec } = this;
+    const value = codec === undefined ? text : namingKey('parse', key, () => codec.parse(text));
+    return { key: key.slice(this.prefix.length), value, index };
+  }
+}
+
+function isCodec(codec: Partial<Codec<unknown>> | null): boolean {
+  return typeof codec?.parse === 'function' && typeof codec.stringify === 'function';
+}
+
+/** Runs a function of a codec. @throws RequestError BAD_ARGUMENT, with the codec's error as its cause */
+function namingKey(name: keyof Codec<unknown>, key: string, run: () => unknown): unknown {
+  try {
+    return run();
+  } catch (cause) {
+    const outcome = name === 'parse' ? 'put another value, or delete the pair' : 'nothing was sent';
+    throw new RequestError(
+      'BAD_ARGUMENT',
+      `${name} refused the value of ${JSON.stringify(key)} (${describeCause(cause)}): ${outcome}`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,159 @@
+import type { LogContent } from '../appends/appendRequests';
+import { keyPathOf } from '../arguments/checkArguments';
+import { RequestError, TrimmedError } from '../clientErrors';
+import type { LogEntry } from '../contract';
+import type { Pair } from '../pairContract';
+import type { TimeLimit, WaitingCall } from '../WaitingCalls';
+import { NOTHING } from '../waits';
+import type { Conditions, Latest, Read, TransactionReads } from './TransactionReads';
+import { TransactionSize } from './TransactionSize';
+
+/** How a function has ended. */
+export type Ending<Result> = { readonly result: Result } | { readonly thrown: unknown };
+
+/** One run of a transaction's function: what it has read, and what it wants to write. Keys are whole, and values are texts. */
+export class TransactionRun implements WaitingCall {
+  readonly deadline: number;
+  readonly endsAt: number;
+  readonly signal: AbortSignal | undefined;
+  hasEnded = false;
+  readonly writes: LogContent[] = [];
+  private readonly size = new TransactionSize();
+  private readonly pairs = new Map<string, Promise<Pair | null>>();
+  private readonly latestLogs = new Map<string, Promise<Latest>>();
+  /** The reads that have their result, and the number of the others. */
+  private readonly reads: Read<unknown>[] = [];
+  private openReads = 0;
+  private identity: string | undefined;
+  private isLate = false;
+
+  /** Ends the transaction without waiting for its function. */
+  fail: (reason: unknown) => void = NOTHING;
+
+  constructor(
+    private readonly source: TransactionReads,
+    limit: TimeLimit,
+  ) {
+    this.deadline = limit.deadline;
+    this.endsAt = limit.endsAt;
+    this.signal = limit.signal;
+  }
+
+  get conditions(): Conditions {
+    return { conditions: this.reads.map(({ condition }) => condition), identity: this.identity };
+  }
+
+  /** Whether there is an index at which all reads had their results. They are then of a state that existed during the call. */
+  get hasReadOneState(): boolean {
+    const first = Math.min(...this.reads.map(({ asOf }) => asOf.index));
+    return this.reads.every(({ from }) => from <= first);
+  }
+
+  /** @throws RequestError BAD_COMMAND */
+  checkOpen(): void {
+    if (this.hasEnded)
+      throw new RequestError(
+        'BAD_COMMAND',
+        'this tx is used after its function has ended; nothing was read or added: await all its work inside the function',
+      );
+  }
+
+  write(log: LogContent): void {
+    this.checkOpen();
+    this.size.addWrite(log);
+    this.writes.push(log);
+  }
+
+  async get(key: string): Promise<Pair | null> {
+    this.checkOpen();
+    const own = this.lastWrite(key, true);
+    if (own === undefined) return await this.readOnce(this.pairs, key, () => this.source.pair(key));
+    return own.kv === 'put' ? { key, value: own.value, index: 0 } : null;
+  }
+
+  async latest(key: string): Promise<LogEntry | null> {
+    this.checkOpen();
+    keyPathOf(key);
+    const own = this.lastWrite(key, false);
+    if (own !== undefined) return unstoredEntry(own);
+    const found = await this.readOnce(this.latestLogs, key, () => this.source.latest(key));
+    if (found instanceof TrimmedError) throw found;
+    return found;
+  }
+
+  /** The deadline has passed. An open read fails by itself, and can say why. */
+  late(): void {
+    this.isLate = true;
+    if (this.openReads === 0) this.fail(this.lateError());
+  }
+
+  /**
+   * Call it when the function has ended. Returns how the transaction ends if the reads are current.
+   *
+   * @throws RequestError BAD_COMMAND if it has left a read open; BUSY after the deadline
+   */
+  judge<Result>(ending: Ending<Result>): Ending<Result> {
+    if (performance.now() >= this.endsAt) throw this.lateError();
+    if ('thrown' in ending) return ending;
+    if (this.openReads > 0)
+      throw new RequestError(
+        'BAD_COMMAND',
+        'the function of the transaction has ended while a read was open; nothing was stored: await each get and latest',
+      );
+    return this.size.exceeded === null ? ending : { thrown: this.size.exceeded };
+  }
+
+  private lastWrite(key: string, isOfPair: boolean): LogContent | undefined {
+    return this.writes.filter((log) => log.key === key && (!isOfPair || log.kv !== undefined)).at(-1);
+  }
+
+  private readOnce<Found>(
+    known: Map<string, Promise<Found>>,
+    key: string,
+    send: () => Promise<Read<Found>>,
+  ): Promise<Found> {
+    let found = known.get(key);
+    if (found === undefined) {
+      this.size.addRead(key);
+      known.set(key, (found = this.read(send())));
+    }
+    return found;
+  }
+
+  /** A read that fails has no condition. So it ends the transaction, even if the function catches its error. */
+  private async read<Found>(sent: Promise<Read<Found>>): Promise<Found> {
+    this.openReads++;
+    try {
+      const read = await sent;
+      this.checkIdentity(read.asOf.identity);
+      this.reads.push(read);
+      return read.found;
+    } catch (thrown) {
+      this.fail(thrown);
+      throw thrown;
+    } finally {
+      this.openReads--;
+      if (this.isLate) this.late();
+    }
+  }
+
+  private checkIdentity(identity: string | null): void {
+    if (identity === null || identity === (this.identity ??= identity)) return;
+    throw new RequestError(
+      'POSITION_FOREIGN',
+      `the earlier reads of the transaction came from the cluster ${this.identity}, and this one from ${identity}: its data were restored from a backup, or removed; nothing was stored`,
+    );
+  }
+
+  private lateError(): RequestError {
+    return new RequestError(
+      'BUSY',
+      `the function of the transaction did not end within ${this.deadline} ms; nothing was stored`,
+    );
+  }
+}
+
+function unstoredEntry({ key, value, kv }: LogContent): LogEntry {
+  const log = { key, value: { value, nonce: 0 } };
+  return { index: 0, term: 0, hash: '', createdAt: 0, log, ...(kv !== undefined && { kv }) };
+}

@@ -1,0 +1,142 @@
+import { msOf, wrongType } from '../arguments/checkArguments';
+import type { ClientCalls } from '../calls/ClientCalls';
+import { ConditionFailedError, TransactionRefusedError } from '../clientErrors';
+import {
+  CLIENT_CONFLICT_PAUSE_MS_MAX,
+  CLIENT_CONFLICT_PAUSE_RUNS,
+  CLIENT_LAST_SHARE_OF_DEADLINE,
+  CLIENT_TURN_MS_MAX,
+} from '../clientLimits';
+import type { GetQueue } from '../pairs/GetQueue';
+import type { Transaction, TransactionResult } from '../transactionContract';
+import { WaitingCalls, type TimeLimit } from '../WaitingCalls';
+import { NOTHING, onAbort, wait, type Cancel } from '../waits';
+import { KeyTurns } from './KeyTurns';
+import { TransactionReads } from './TransactionReads';
+import { TransactionRun, type Ending } from './TransactionRun';
+import { txOf } from './txOf';
+
+type Work<Result> = (tx: Transaction) => Result | PromiseLike<Result>;
+
+/** The outcome of one run: the result, or the conflict after which the function may run again. */
+type Outcome<Result> = TransactionResult<Result> | TransactionRefusedError;
+
+/**
+ * Runs the transactions of one client. A run collects its writes, and commits them on the condition that its reads are current.
+ * The commit is retried as an append is. The function runs again only when no try of that commit can ever be stored.
+ */
+export class Transactions {
+  /** The runs whose functions have not ended. */
+  private readonly running = new WaitingCalls<TransactionRun>({
+    late: (run) => run.late(),
+    aborted: (run) => run.fail(run.signal?.reason),
+  });
+  private readonly turns = new KeyTurns();
+
+  constructor(
+    private readonly calls: ClientCalls,
+    private readonly gets: GetQueue,
+  ) {
+    onAbort(calls.gone, () => this.running.list().forEach((run) => run.fail(calls.gone.reason)));
+  }
+
+  /** See {@link LogClient.transaction}. */
+  async run<Result>(work: Work<Result>, limit: TimeLimit): Promise<TransactionResult<Result>> {
+    if (typeof work !== 'function')
+      throw wrongType('transaction takes a function, as in transaction(async (tx) => { … })', work);
+    let endTurn = NOTHING;
+    for (let runs = 1; ; runs++) {
+      const begunAt = performance.now();
+      const outcome = await this.runOnce(work, limit).finally(endTurn);
+      if (!(outcome instanceof TransactionRefusedError)) return outcome;
+      const turn = await this.nextTurn(outcome.key, pauseAfter(runs, performance.now() - begunAt), limit);
+      if (turn === null)
+        throw limit.signal?.aborted === true ? limit.signal.reason : keptChanging(outcome, runs, limit);
+      endTurn = turn;
+    }
+  }
+
+  /** Its steps follow the function's end without a delay. So the commit has its place in the client's order at once. */
+  private runOnce<Result>(work: Work<Result>, limit: TimeLimit): Promise<Outcome<Result>> {
+    return new Promise((resolve, reject) => {
+      const { running } = this;
+      limit.signal?.throwIfAborted();
+      this.calls.gone.throwIfAborted();
+      const reads = new TransactionReads(this.calls, this.gets, limit);
+      const run = new TransactionRun(reads, limit);
+      const refuse: (reason: unknown) => void = reject;
+      run.fail = (reason) => {
+        if (running.end(run)) refuse(reason);
+      };
+      running.add(run);
+      whenEnded(work, txOf(run), (ending) => {
+        if (running.end(run)) this.finish(run, reads, ending).then(resolve, reject);
+      });
+    });
+  }
+
+  private async finish<Result>(
+    run: TransactionRun,
+    reads: TransactionReads,
+    given: Ending<Result>,
+  ): Promise<Outcome<Result>> {
+    const ending = run.judge(given);
+    const isCommit = 'result' in ending && run.writes.length > 0;
+    try {
+      if (isCommit)
+        return { result: ending.result, logs: await this.calls.commit(run.writes, run.conditions, run) };
+      if (!run.hasReadOneState) await reads.check(run.conditions);
+    } catch (thrown) {
+      if (thrown instanceof TransactionRefusedError && (thrown.final || !isCommit)) return thrown;
+      throw thrown;
+    }
+    if ('thrown' in ending) throw ending.thrown;
+    return { result: ending.result, logs: [] };
+  }
+
+  /** Waits until a transaction that has lost on this key may run again. null: its deadline is too near, or its signal is aborted. */
+  private async nextTurn(key: string, pauseMs: number, limit: TimeLimit): Promise<Cancel | null> {
+    const { deadline, endsAt, signal } = limit;
+    const lastAt = endsAt - Math.min(CLIENT_LAST_SHARE_OF_DEADLINE * msOf(deadline), CLIENT_TURN_MS_MAX);
+    const leftMs = lastAt - performance.now();
+    await wait(Math.max(0, Math.min(pauseMs, leftMs)), signal, this.calls.gone);
+    if (pauseMs >= leftMs) return null;
+    return this.turns.take(key, lastAt - performance.now(), signal).catch(() => null);
+  }
+}
+
+/** Calls a function. `ended` is called at once if it returns no promise. */
+function whenEnded<Result>(
+  work: Work<Result>,
+  tx: Transaction,
+  ended: (ending: Ending<Result>) => void,
+): void {
+  const failed = (thrown: unknown): void => ended({ thrown });
+  try {
+    const returned = work(tx);
+    if (isPromise(returned)) returned.then((result) => ended({ result }), failed);
+    else ended({ result: returned });
+  } catch (thrown) {
+    failed(thrown);
+  }
+}
+
+function isPromise<Result>(given: Result | PromiseLike<Result>): given is PromiseLike<Result> {
+  return typeof (given as Partial<PromiseLike<Result>> | null | undefined)?.then === 'function';
+}
+
+/** The pause after this many runs, the last of which took this time, ms. */
+function pauseAfter(runs: number, runMs: number): number {
+  return Math.random() * Math.min(CLIENT_CONFLICT_PAUSE_MS_MAX, runs * CLIENT_CONFLICT_PAUSE_RUNS * runMs);
+}
+
+function keptChanging(
+  { key, lastIndex }: TransactionRefusedError,
+  runs: number,
+  { deadline }: TimeLimit,
+): Error {
+  return new ConditionFailedError(
+    lastIndex,
+    `others changed what the transaction had read in each of its runs, last the key ${JSON.stringify(key)} (runs: ${runs}, within ${deadline} ms); nothing was stored: raise the deadline, or spread the work over more keys`,
+  );
+}

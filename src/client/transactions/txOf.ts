@@ -1,0 +1,51 @@
+import { askedKeyOf, textOf } from '../arguments/checkArguments';
+import { badArgument } from '../clientErrors';
+import type { Codec } from '../pairContract';
+import { PairCodec } from '../pairs/PairCodec';
+import type { Transaction, TransactionPairs } from '../transactionContract';
+import type { TransactionRun } from './TransactionRun';
+
+/** The `tx` that the function of a run gets. It checks and converts the arguments. */
+export function txOf(run: TransactionRun): Transaction {
+  return {
+    append(key: string, value: string, options?: unknown) {
+      refuseOptions('append', options);
+      run.write({ key: textOf('key', key), value: textOf('value', value) });
+    },
+    async latest(key: string, options?: unknown) {
+      refuseOptions('latest', options);
+      return await run.latest(askedKeyOf(key));
+    },
+    kv<Value>(prefix = '', codec?: Codec<Value>) {
+      run.checkOpen();
+      return pairsOf(run, new PairCodec(prefix, codec)) as TransactionPairs<Value>;
+    },
+  };
+}
+
+function pairsOf(run: TransactionRun, codec: PairCodec): TransactionPairs<unknown> {
+  return {
+    async get(key: string, options?: unknown) {
+      refuseOptions('get', options);
+      const pair = await run.get(codec.wholeKey(key));
+      return pair && codec.decode(pair);
+    },
+    put(key: string, value: unknown, options?: unknown) {
+      refuseOptions('put', options);
+      const whole = codec.wholeKey(key);
+      run.write({ key: whole, value: codec.encode(whole, value), kv: 'put' });
+    },
+    delete(key: string, options?: unknown) {
+      refuseOptions('delete', options);
+      run.write({ key: codec.wholeKey(key), value: '', kv: 'delete' });
+    },
+  };
+}
+
+/** A condition such as `ifIndex` would be ignored. `map` passes a number, which is no option. */
+function refuseOptions(call: string, options: unknown): void {
+  if (typeof options === 'object' && options !== null && Object.keys(options).length > 0)
+    throw badArgument(
+      `${call} takes no options in a transaction: its reads are its conditions, and signal and deadline are options of transaction`,
+    );
+}
