@@ -41,10 +41,10 @@ const ENDS_ADDS: Readonly<Record<RequestErrorCode, boolean>> = {
   TRIMMED: true,
   HISTORIES_DIFFER: true,
   CHANGE_REFUSED: true,
+  POSITION_FOREIGN: true,
   INTERNAL: true,
   BAD_COMMAND: false,
   NOT_FOUND: false,
-  POSITION_FOREIGN: false,
   UNAUTHENTICATED: false,
   FORBIDDEN: false,
 };

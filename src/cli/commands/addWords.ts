@@ -12,6 +12,9 @@ export interface AddWords {
   readonly condition: AddCondition;
 }
 
+/** A dummy id, for checks that only concern key and value. */
+export const NO_PUSH = { session: '0'.repeat(16), nonce: 0 };
+
 /** Commands with the index of a last log before the key. */
 const CONDITIONAL = ['add_log_if', 'add_log_if_key'] as const;
 

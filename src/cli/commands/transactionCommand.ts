@@ -8,10 +8,10 @@ import { parseTransactionLine, TRANSACTION, type TransactionWords } from './tran
 
 const SHARED = {
   name: TRANSACTION,
-  usage: `${TRANSACTION} JSON|FILE`,
-  summary: 'store several logs together, or none if a condition fails',
+  usage: `${TRANSACTION} JSON`,
+  summary: 'store several logs together, or none; at a shell also transaction FILE',
   details:
-    'JSON is {"logs":[{"key":"a","value":"1","kv":"put"}],"conditions":[{"key":"a","ifIndex":17}]}. Leave out "kv" for a plain log. The condition "ifNoLogAfter":17 requires that the key has no log after this index. Without logs, the conditions are only checked. FILE only works at a shell.',
+    'JSON is {"logs":[{"key":"a","value":"1","kv":"put"}],"conditions":[{"key":"a","ifIndex":17}]}. Leave out "kv" for a plain log. The condition "ifNoLogAfter":17 requires that the key has no log after this index. Without logs, the conditions are only checked.',
   parse: parseTransactionLine,
 };
 

@@ -5,7 +5,8 @@ import { commandTransactionSchema } from '../../http/contract/transactionSchemas
 import { lineNameOf } from '../../http/requests/pushHeaders';
 import { checked, parseJson } from '../../http/requests/requestBody';
 import { transactionOf, transactionOptions } from '../../http/requests/transactionBody';
-import { fromBase64, toBase64 } from './addWords';
+import { encodeConditions, encodeTransaction } from '../../mokka/pushes/transactions';
+import { fromBase64, NO_PUSH, toBase64 } from './addWords';
 
 export const TRANSACTION = 'transaction';
 
@@ -42,8 +43,11 @@ export function parseTransactionLine(text: string): TransactionWords {
   );
 }
 
-/** A line with exactly this transaction, whatever characters it contains. */
+/** A line with exactly this transaction, whatever characters it contains. @throws RequestError as a node would */
 export function exactTransactionLine(transaction: Transaction, options: TransactionOptions = {}): string {
+  // Base64 would replace half a surrogate pair, and a line that is too long would hide its cause.
+  if (transaction.logs.length > 0) encodeTransaction(NO_PUSH, transaction);
+  else encodeConditions(transaction.conditions);
   return `${TRANSACTION} ${BASE64}${JSON.stringify({ ...withTexts(transaction, toBase64), ...options })}`;
 }
 

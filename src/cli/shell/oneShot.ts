@@ -11,6 +11,7 @@ import { endedWait, reportWhyWaiting } from '../commands/InterruptibleNode';
 import {
   exactAddLine,
   isConditionalAdd,
+  NO_PUSH,
   parseCondition,
   storesItsWords,
   toBase64,
@@ -31,9 +32,6 @@ import { checkedNode } from './urlVariable';
 import { valueFromInput } from './valueFromInput';
 
 const ENDED_READ = 'interrupted before the node answered';
-
-/** A dummy id, for checks that only concern key and value. */
-const NO_PUSH = { session: '0'.repeat(16), nonce: 0 };
 
 /** The environment of a command. */
 interface OneShotEnvironment extends Shell {

@@ -27,10 +27,13 @@ function objectLike<Shape extends z.ZodRawShape>(
   shape: Shape,
 ): z.ZodObject<Shape, z.core.$strict> {
   return z.strictObject(shape, {
-    error: (issue) =>
-      issue.code === 'unrecognized_keys'
-        ? `cannot have the field ${issue.keys.join(', ')}: send ${example}`
-        : `must be a JSON object: send ${example}`,
+    error: (issue) => {
+      const fault =
+        issue.code === 'unrecognized_keys'
+          ? `cannot have the field ${issue.keys.join(', ')}`
+          : 'must be a JSON object';
+      return `${(issue.path ?? []).length === 0 ? 'this ' : ''}${fault}: send ${example}`;
+    },
   });
 }
 

@@ -195,7 +195,7 @@ describe('a program’s own node', () => {
   test.each<[object, string]>([
     [{ logs: [] }, 'logs must not be empty: to check conditions alone, use POST /v1/read'],
     [{ conditions: [] }, 'logs must be a list of logs'],
-    [{ logs: [LOG], key: 'k' }, 'cannot have the field key'],
+    [{ logs: [LOG], key: 'k' }, 'this cannot have the field key'],
     [{ logs: [LOG], ifLast: 0 }, 'cannot have the field ifLast'],
     [{ logs: [LOG], identity: 'ours' }, 'identity must be 32 hex digits'],
     [{ logs: ['k'] }, 'logs.0 must be a JSON object'],

@@ -48,10 +48,18 @@ class ModelNode implements FollowedLogs {
   }
 
   /** @param floor that of a leader, at which this log begins anew */
-  commit(keys: readonly string[], floor = this.floor): void {
-    for (const key of keys) {
+  commit(keys: readonly string[], floor = this.floor, isTransaction = false): void {
+    for (const [position, key] of keys.entries()) {
       const index = this.keys.push(key);
-      const payload = encodePayload({ session: '00000000000000aa', nonce: index }, key, '');
+      const run = isTransaction ? { position, count: keys.length } : null;
+      const payload = encodePayload(
+        { session: '00000000000000aa', nonce: index },
+        key,
+        '',
+        undefined,
+        null,
+        run,
+      );
       this.entries.push(buildEntry({ index, term: 1, logNumber: index, createdAt: 0 }, payload, null));
     }
     this.floor = floor;
@@ -126,6 +134,19 @@ async function idleReaders(node: ModelNode, count: number): Promise<Reader[]> {
   node.reads = node.readLogs = 0;
   return readers;
 }
+
+test.each([{ key: 'a' }, { keyPrefix: 'a' }])(
+  'a reader of %j reaches the end of a transaction that it matched, also if the index takes many steps',
+  async (options) => {
+    const node = new ModelNode(1);
+    const reader = new Reader(node, options);
+    await node.settled();
+    node.commit(['a', ...others(50)], 0, true);
+    const late = new Reader(node, 'key' in options ? { keyPrefix: 'a' } : { key: 'a' });
+    await node.settled();
+    for (const { got, position } of [reader, late]) expect([got, position]).toEqual([[1], 52]);
+  },
+);
 
 describe('the work of commits', () => {
   test.each([1, 5000])('is one read each beside %d readers of other keys', async (count) => {
