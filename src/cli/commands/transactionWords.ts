@@ -39,7 +39,7 @@ export function parseTransactionLine(text: string): TransactionWords {
   if (isJsonObject(text)) return transactionWords(parseJson(text));
   throw new RequestError(
     'BAD_ARGUMENT',
-    `${TRANSACTION} needs JSON in one line: ${TRANSACTION} {"logs":[…],"conditions":[…]}; for a file, run at a shell: npx mokka-cluster ${TRANSACTION} FILE`,
+    `${TRANSACTION} needs {"logs":[…],"conditions":[…]} in one line: ${TRANSACTION} JSON; for a file, run at a shell: npx mokka-cluster ${TRANSACTION} FILE`,
   );
 }
 
