@@ -1,11 +1,13 @@
 import { appendFileSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, type LogClient } from '../../../src/client';
+import { TRANSACTION_LOGS_MAX } from '../../../src/limits';
 import { MiB } from '../../../src/limits/bytes';
 import { DISK_POLL_MS } from '../../../src/storage/StoreLimits';
 import { CALM, Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { outcomeOf } from '../../support/embedded/startedNodes';
+import { largestTransaction } from '../../support/largestTransaction';
 import { mountSmall, unless, unmount, whyNoMount } from '../../support/processes/disturbances';
 import { until } from '../../support/until';
 
@@ -80,6 +82,23 @@ mounting('deletes on full disks leave the room for the next trim, and work again
         .catch(() => undefined),
     );
     expect((await log.kv().get('user/199'))?.value).toHaveLength(100_000);
+  }),
+);
+
+mounting('the largest transaction is refused whole on full disks, and stored again after a trim', () =>
+  onSmallDisks(async (log, _, { cluster }) => {
+    let stored = 0;
+    const fillUp = async () => {
+      for (;;) stored += (await largestTransaction(log)).length;
+    };
+    await expect(fillUp()).rejects.toMatchObject({ code: 'STORE_FULL' });
+    expect(await cluster.converged()).toMatchObject({ index: stored });
+    expect(cluster.running).toHaveLength(MEMBERS.length);
+    await log.trim(stored - 1);
+    const logs = await until(SERVES_WITHIN_MS, 'there is room', () =>
+      largestTransaction(log).catch(() => undefined),
+    );
+    expect(logs[0]?.transaction).toEqual({ first: stored + 1, last: stored + TRANSACTION_LOGS_MAX });
   }),
 );
 
