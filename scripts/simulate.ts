@@ -12,6 +12,7 @@ import { runClientSchedule } from '../test/simulation/client/ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from '../test/simulation/client/plants';
 import { plants } from '../test/simulation/plants/plants';
 import { seedWithPairs } from '../test/simulation/simulator/pairs/pairPlan';
+import { seedWithTransactions } from '../test/simulation/simulator/transactions/bankPlan';
 import type { Plant } from '../test/simulation/simulator/Plant';
 import {
   runSchedule,
@@ -38,7 +39,8 @@ Runs clusters in a simulated world, with faults, and checks that nothing committ
   --only A,B,C    runs only these faults and client steps of each schedule, by number
   --events N      how many of the last events a failure shows (default ${SHOWN_EVENTS})
   --pairs         skips the seeds whose schedules have no pairs
-  --client        runs the JavaScript client against three nodes instead. It takes no --size, --shrink, --pairs or --only.
+  --transactions  the same for transactions
+  --client        runs the JavaScript client against three nodes instead. It takes no --size, --shrink, --pairs, --transactions or --only.
                   Its bugs for --plant are ${CLIENT_PLANT_NAMES}`;
 
 const DEFAULT_SCHEDULES = 100;
@@ -62,6 +64,7 @@ interface Options {
   readonly plant: string | null;
   readonly shrink: boolean;
   readonly pairs: boolean;
+  readonly transactions: boolean;
   readonly events: number;
   readonly run: (seed: number) => Promise<Outcome>;
 }
@@ -94,6 +97,7 @@ async function main(): Promise<void> {
   let failed = 0;
   for (let number = 0; number < options.schedules && elapsed() < options.seconds; number++, seed++) {
     if (options.pairs) seed = seedWithPairs(seed);
+    if (options.transactions) seed = seedWithTransactions(seed);
     const begun = `seed ${seed}`;
     if (showsProgress) progress.show(`${begun}, ${describeDone(options, number, elapsed())}`);
     else process.stdout.write(begun);
@@ -181,6 +185,7 @@ function readOptions(): Options | null {
       shrink: { type: 'boolean' },
       events: { type: 'string' },
       pairs: { type: 'boolean' },
+      transactions: { type: 'boolean' },
       client: { type: 'boolean' },
       help: { type: 'boolean' },
     },
@@ -188,8 +193,8 @@ function readOptions(): Options | null {
   if (values.help === true) return null;
   const { schedules, seed, seconds, plant, only, client = false } = values;
   const size = readNumber('--size', values.size, 1, MEMBERS_MAX);
-  if (client && (size ?? only ?? values.shrink ?? values.pairs) !== undefined)
-    throw new Error('--client takes no --size, --shrink, --pairs or --only');
+  if (client && (size ?? only ?? values.shrink ?? values.pairs ?? values.transactions) !== undefined)
+    throw new Error('--client takes no --size, --shrink, --pairs, --transactions or --only');
   return {
     schedules:
       readNumber('--schedules', schedules, 1, SEED_MAX) ??
@@ -200,6 +205,7 @@ function readOptions(): Options | null {
     plant: plant ?? null,
     shrink: values.shrink === true,
     pairs: values.pairs === true || plants.get(plant ?? '')?.needsPairs === true,
+    transactions: values.transactions === true || plants.get(plant ?? '')?.needsTransactions === true,
     events: readNumber('--events', values.events, 1, 1_000_000) ?? SHOWN_EVENTS,
     run: client
       ? schedulesOfClient(readClientPlant(plant))

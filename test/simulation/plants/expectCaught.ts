@@ -2,6 +2,7 @@ import { playStory } from '../scenarios/stories/stories';
 import { seedWithPairs } from '../simulator/pairs/pairPlan';
 import { UnfitPlantError, type Plant } from '../simulator/Plant';
 import { runSchedule } from '../simulator/Schedule';
+import { seedWithTransactions } from '../simulator/transactions/bankPlan';
 
 /** A simulator that needs more schedules than this to find a known bug would not find an unknown one. */
 const SCHEDULES_MAX = 200;
@@ -96,10 +97,14 @@ export async function fails(
 
 /** Searches for a seed that fails with the planted bug, and passes without it. */
 export async function expectCaught(plant: Plant): Promise<void> {
-  const { scenario, changesMembers, needsPairs } = plant;
-  const from = (first: number): number => (needsPairs === true ? seedWithPairs(first) : first);
+  const { scenario, changesMembers, needsPairs, needsTransactions } = plant;
+  const from = (first: number): number => {
+    if (needsTransactions === true) return seedWithTransactions(first);
+    return needsPairs === true ? seedWithPairs(first) : first;
+  };
   let seed = from(FIRST_SEEDS[plant.name] ?? 1);
-  const schedules = (changesMembers ?? needsPairs) === true ? CHANGES_SCHEDULES_MAX : SCHEDULES_MAX;
+  const schedules =
+    (changesMembers ?? needsPairs ?? needsTransactions) === true ? CHANGES_SCHEDULES_MAX : SCHEDULES_MAX;
   const last = seed + (scenario === undefined ? schedules : SCENARIO_SEEDS_MAX) - 1;
   while (seed <= last && !(await fails(seed, scenario, plant))) seed = from(seed + 1);
   expect(seed).toBeLessThanOrEqual(last);

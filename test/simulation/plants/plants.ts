@@ -11,6 +11,7 @@ import * as pairs from './pairs';
 import * as pushes from './pushes';
 import * as registers from './registers';
 import * as releases from './releases';
+import * as transactions from './transactions';
 import * as lateSyncs from './storage/lateSyncs';
 import * as retention from './storage/retention';
 import * as rooms from './storage/rooms';
@@ -37,6 +38,7 @@ export const plants: ReadonlyMap<string, Plant> = new Map(
     idle,
     pairs,
     lateSyncs,
+    transactions,
   ]
     .flatMap((file) => Object.values(file))
     .map((plant) => [plant.name, plant]),

@@ -35,6 +35,8 @@ export interface Plant {
   readonly changesMembers?: true;
   /** Whether only schedules with pairs can catch it. */
   readonly needsPairs?: true;
+  /** The same for transactions. */
+  readonly needsTransactions?: true;
   /** The store that the node is given in place of its disk. */
   store?(disk: SimulatedDisk, publicKey: string): LogStore;
   /** A store that is like users' was opened on its disk. Without this there are stores in memory. */

@@ -3,6 +3,7 @@ import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../../src/transpor
 import type { Machine } from './Machine';
 import type { SimulatedMokka } from './SimulatedMokka';
 import type { SimulatedProcess } from './SimulatedProcess';
+import { hasTransactions } from './transactions/bankPlan';
 import type { Random } from '../../support/Random';
 
 /** The part of the simulated cluster that decides about releases. */
@@ -10,7 +11,7 @@ interface RollingWorld {
   readonly founders: number;
   readonly quorum: number;
   readonly machines: readonly Machine[];
-  readonly settings: { readonly rolls: boolean; readonly pairs: boolean };
+  readonly settings: { readonly seed: number; readonly rolls: boolean; readonly pairs: boolean };
   readonly leader: number | null;
   processAt(node: number): SimulatedProcess | null;
   violated(message: string): void;
@@ -39,6 +40,7 @@ export class Releases {
    */
   atStart(): number {
     if (!this.world.settings.rolls || this.isUsed || this.isUpgrading) return PROTOCOL_VERSION;
+    if (hasTransactions(this.world.settings.seed) && this.random.perMille(200)) return PAIRS.protocolVersion;
     const earlier = this.world.settings.pairs
       ? this.random.pick([PROTOCOL_VERSION_LOWEST, PAIRS.protocolVersion - 1])
       : PROTOCOL_VERSION_LOWEST;

@@ -1,3 +1,4 @@
+import { toLogEntry } from '../../../src/entry/Entry';
 import { CLOCK_APART_MS, CLOCK_JUMP_REST_MS, MEMBERS_MAX } from '../../../src/limits';
 import { LOG_LIMITS } from '../../../src/mokka/context';
 import { Clients } from './clients/Clients';
@@ -16,6 +17,9 @@ import { Random } from '../../support/Random';
 import { hashOf } from './checks/SafetyChecks';
 import { RETENTION_PACE } from './SimulatedMokka';
 import { SimulatedCluster, ViolationError } from './SimulatedCluster';
+import { Bank } from './transactions/Bank';
+import { bankFault } from './transactions/bankFault';
+import { hasTransactions } from './transactions/bankPlan';
 import { Trace } from './checks/Trace';
 
 export interface ScheduleOptions {
@@ -71,6 +75,7 @@ class Schedule {
   private readonly clients: Clients;
   private readonly lists: ListClients;
   private readonly pairs: PairClients;
+  private readonly bank: Bank;
   private readonly random: Random;
 
   constructor(private readonly options: ScheduleOptions) {
@@ -85,6 +90,7 @@ class Schedule {
     this.clients = new Clients(this.cluster, history);
     this.lists = new ListClients(this.cluster, history);
     this.pairs = new PairClients(this.cluster, history);
+    this.bank = new Bank(this.cluster, history, errorsOf(this.plan));
     this.random = new Random(options.seed, 'healing');
   }
 
@@ -119,10 +125,11 @@ class Schedule {
       this.healQuorum();
       this.healAll();
     } else this.cluster.runUntil(this.cluster.now + 3000 * MS);
-    const fault = this.clients.history.fault(
-      this.cluster.checks.committedLogs,
-      this.cluster.checks.committedTrims,
-    );
+    const { history } = this.clients;
+    const { committedLogs, committedTrims } = this.cluster.checks;
+    const logs = committedLogs.map(({ entry }) => toLogEntry(entry));
+    const fault =
+      history.fault(committedLogs, committedTrims) ?? bankFault(this.bank, history.pairReads, logs);
     if (fault !== null) this.fail(fault);
   }
 
@@ -195,7 +202,8 @@ class Schedule {
       this.clients.repeat(step.node, step.draw);
       return;
     }
-    if (step.kind === 'pair') this.pairs.get(step.node, step.key);
+    if (step.kind === 'bank') this.bank.step(step.step);
+    else if (step.kind === 'pair') this.pairs.get(step.node, step.key);
     else if (step.kind === 'pairs') this.pairs.page(step.node, step.options);
     else if (step.kind === 'backup') this.pairs.backup(step.node);
     else this.stepByIndex(step);
@@ -324,7 +332,13 @@ class Schedule {
     this.clients.get(reader, index + FAR_AHEAD, (entry) => (isMissed = entry === null));
     this.reach(`a confirmed miss on node ${reader}`, () => isMissed);
     this.retain();
-    if (plan.settings.pairs) settlePairs(cluster, this.clients, this.reach.bind(this));
+    if (plan.settings.pairs)
+      settlePairs(
+        cluster,
+        this.clients,
+        this.reach.bind(this),
+        hasTransactions(plan.settings.seed) ? this.bank : null,
+      );
   }
 
   /** Pushes on a node until it succeeds. Earlier pushes may have filled the disks again: then people trim the log. */

@@ -1,7 +1,7 @@
-import { EntryKind, entryPairWrite, isPairEntry } from '../../../src/entry/Entry';
+import { EntryKind, entryPairWrite, isPairEntry, runOf } from '../../../src/entry/Entry';
 import { framedBytes } from '../../../src/entry/entryFrames';
 import { StartError } from '../../../src/errors';
-import { PAIRS } from '../../../src/mokka/members/ClusterLevel';
+import { PAIRS, TRANSACTIONS } from '../../../src/mokka/members/ClusterLevel';
 import { drainMicrotasks } from './world/microtasks';
 import { SimulatedTimer, type Host } from './world/hostGlobals';
 import { UnfitPlantError } from './Plant';
@@ -131,11 +131,18 @@ export class SimulatedProcess implements Host {
 
   /** An earlier release must refuse a store with pairs at its start, so the level comes first. */
   private checkLevel(write: DiskWrite): void {
-    if (!('entries' in write) || !write.entries.some(isPairEntry)) return;
-    if (!this.knowsPairs || this.disk.level < PAIRS.level)
+    if (!('entries' in write)) return;
+    const hasRun = write.entries.some((entry) => runOf(entry) !== null);
+    if (!hasRun && !write.entries.some(isPairEntry)) return;
+    const { name, level, protocolVersion } = hasRun ? TRANSACTIONS : PAIRS;
+    if (this.version < protocolVersion || this.disk.level < level)
       this.world.violated(
-        `node ${this.node} stores a pair at level ${this.disk.level}, with protocol ${this.version}`,
+        `node ${this.node} stores ${name} at level ${this.disk.level}, with protocol ${this.version}`,
       );
+  }
+
+  get knowsTransactions(): boolean {
+    return this.version >= TRANSACTIONS.protocolVersion;
   }
 
   /** Whether its release has pairs. */

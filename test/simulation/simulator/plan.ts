@@ -17,6 +17,7 @@ import { DENIALS } from '../../support/history/History';
 import { Random } from '../../support/Random';
 import { SPARES_MAX, type ClusterSettings } from './SimulatedCluster';
 import { distantNetwork, QUIET_NETWORK, type NetworkSettings } from './SimulatedNetwork';
+import { bankStepsOf, hasTransactions, withRoomForAccounts } from './transactions/bankPlan';
 
 /** A schedule, before it runs: all of it follows from the seed. */
 export interface SchedulePlan {
@@ -164,13 +165,16 @@ export function planOf(seed: number, size: number | null): SchedulePlan {
       ? spreadOut(near, new Random(seed, 'round trip').pick([100, 160, 220, 300, 400]))
       : near;
   if (!plan.settings.pairs) return plan;
-  return { ...plan, limits: { ...plan.limits, ...pairLimitsOf(new Random(seed, 'pair limits')) } };
+  const limits = { ...plan.limits, ...pairLimitsOf(new Random(seed, 'pair limits')) };
+  return { ...plan, limits: hasTransactions(seed) ? withRoomForAccounts(limits) : limits };
 }
 
 function withPairSteps(plan: SchedulePlan): SchedulePlan {
   const { seed, size, spares, pairs } = plan.settings;
   if (!pairs) return plan;
   const steps = pairStepsOf(new Random(seed, 'pair steps'), size + spares, plan.faultsEndAt);
+  if (hasTransactions(seed))
+    steps.push(...bankStepsOf(new Random(seed, 'bank steps'), size + spares, plan.faultsEndAt));
   return { ...plan, clientSteps: [...plan.clientSteps, ...steps] };
 }
 

@@ -35,6 +35,9 @@ export interface PushRecord {
   readonly attempts: AttemptOutcome[];
 }
 
+/** A log, and when its client waited for it. */
+export type TimedLog = Pick<PushRecord, 'value' | 'invokedAt' | 'completedAt'>;
+
 /** Pushes that a client has made in order. */
 interface SequenceRecord {
   readonly pushes: readonly PushRecord[];
@@ -93,6 +96,8 @@ export class History {
   ) {}
 
   readonly pushes: PushRecord[] = [];
+  /** Only their order in time is checked here. */
+  readonly transactionLogs: TimedLog[] = [];
   readonly sequences: SequenceRecord[] = [];
   private trims: readonly CommittedTrim[] = [];
   readonly gets: GetRecord[] = [];
@@ -228,8 +233,9 @@ export class History {
     const lower = new Array<number>(length + 1).fill(0);
     const upper = new Array<number>(length + 1).fill(Infinity);
     // A retry that a client makes as a push of its own has the same value.
-    const pushesOf = new Map<string, PushRecord[]>();
-    for (const push of this.pushes) pushesOf.set(push.value, [...(pushesOf.get(push.value) ?? []), push]);
+    const pushesOf = new Map<string, TimedLog[]>();
+    for (const push of [...this.pushes, ...this.transactionLogs])
+      pushesOf.set(push.value, [...(pushesOf.get(push.value) ?? []), push]);
     for (const log of logs) {
       const { index } = log;
       const pushes = pushesOf.get(nameOfLog(log));

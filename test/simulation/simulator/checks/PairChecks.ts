@@ -1,6 +1,14 @@
 import { PAIR_HEADER_BYTES } from '../../../../src/entry/copy';
-import { ENTRY_BYTES_MIN, EntryKind, entryTrim, isPairEntry, type Entry } from '../../../../src/entry/Entry';
+import {
+  ENTRY_BYTES_MIN,
+  EntryKind,
+  entryTrim,
+  isPairEntry,
+  runOf,
+  type Entry,
+} from '../../../../src/entry/Entry';
 import { LENGTH_BYTES } from '../../../../src/entry/entryFrames';
+import { endsRun } from '../../../../src/entry/run';
 import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
 import { describePairs } from '../../../support/history/pairs';
 import { heldBy, withEntry, type HeldPair, type HeldPairs } from '../pairs/heldPairs';
@@ -39,7 +47,8 @@ export class PairChecks {
     if (entry.kind === EntryKind.Copy) this.checkCopy(entry);
     if (entry.kind === EntryKind.Trim) this.checkTrim(entryTrim(entry).floor.index);
     this.after.push(withEntry(this.present, entry));
-    if (isPairEntry(entry)) this.checkLimits();
+    // Of a transaction only the net effect counts.
+    if (runOf(entry) === null ? isPairEntry(entry) : endsRun(entry)) this.checkLimits();
   }
 
   /** After an event of a process. It may lack only the pairs whose holders it has trimmed. */

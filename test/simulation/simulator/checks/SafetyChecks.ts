@@ -2,7 +2,7 @@ import { EntryKind, entryHash, entryPushId, entryTrim, type Entry } from '../../
 import { HASH_BYTES, type LogPoint } from '../../../../src/entry/LogPoint';
 import type { Retain } from '../../../../src/api';
 import type { LogLimits } from '../../../../src/mokka/context';
-import type { HardState } from '../../../../src/storage/LogStore';
+import { TRANSACTIONS_LEVEL, type HardState } from '../../../../src/storage/LogStore';
 import type { StoreSnapshot } from '../../../../src/storage/MemoryLogStore';
 import type { Electorate, Electorates } from '../members/Electorates';
 import type { SimulatedProcess } from '../SimulatedProcess';
@@ -10,6 +10,7 @@ import type { CommittedTrim } from '../../../support/history/History';
 import { MemberChecks } from './MemberChecks';
 import { PairChecks } from './PairChecks';
 import { RetentionChecks } from './RetentionChecks';
+import { runFault } from './runFault';
 import type { Trace } from './Trace';
 
 /** A committed entry, as the checks remember it. */
@@ -20,7 +21,7 @@ export interface CommittedEntry {
   readonly term: number;
   readonly kind: EntryKind;
   readonly hash: string;
-  /** (session, nonce) of its push; null for an empty entry. */
+  /** (session, nonce) of its push; null for an entry without one. */
   readonly pushKey: string | null;
   /** The highest term in which a node could first know it as committed. */
   readonly committedIn: number;
@@ -126,6 +127,8 @@ export class SafetyChecks {
     if (this.committed.length > before && seen.state !== '') this.countedFirst(process);
     this.members.check(process, commitBefore);
     this.pairs.check(process);
+    const fault = disk.level < TRANSACTIONS_LEVEL ? null : runFault(process);
+    if (fault !== null) this.fail(fault);
     this.traceState(process, seen);
   }
 
@@ -336,7 +339,7 @@ export class SafetyChecks {
   }
 
   private add(known: CommittedEntry): void {
-    const { entry, kind, pushKey } = known;
+    const { entry, kind } = known;
     this.committed.push(known);
     this.pairs.committed(entry);
     if (kind === EntryKind.Trim) {
@@ -345,7 +348,7 @@ export class SafetyChecks {
       this.committedTrims.push({ floor: floor.logNumber, afterLog: entry.logNumber });
       this.trimmedTo = Math.max(this.trimmedTo, floor.logNumber);
     }
-    if (pushKey !== null) this.committedLogs.push(known);
+    if (kind === EntryKind.Log) this.committedLogs.push(known);
   }
 
   /** The voters by whom an entry was counted: a majority of them must hold it. */

@@ -1,5 +1,6 @@
 import type { PairPageOptions } from '../../../../src/api';
 import type { Random } from '../../../support/Random';
+import type { BankStep } from '../transactions/bankPlan';
 import type { PushPlan, SequencePlan } from './Clients';
 
 const MS = 1000;
@@ -34,6 +35,7 @@ export type ClientStep = { readonly at: number } & (
   | { readonly kind: 'pair'; readonly node: number; readonly key: string }
   | { readonly kind: 'pairs'; readonly node: number; readonly options: PairPageOptions }
   | { readonly kind: 'backup'; readonly node: number }
+  | { readonly kind: 'bank'; readonly step: BankStep }
 );
 
 /** Pushes and gets. `forgets`: whether pushes fall out of what is remembered. */

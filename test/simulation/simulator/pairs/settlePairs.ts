@@ -1,6 +1,8 @@
 import { EntryKind, type PairWrite } from '../../../../src/entry/Entry';
 import type { Clients } from '../clients/Clients';
 import type { SimulatedCluster } from '../SimulatedCluster';
+import type { Bank } from '../transactions/Bank';
+import { ACCOUNTS } from '../transactions/bankPlan';
 import { PairClients } from './PairClients';
 
 const MS = 1000;
@@ -15,19 +17,38 @@ const RETENTION_IDLE_AFTER = 8000 * MS;
 /** It must be idle within this time, ms. It trims one file after the other, and each may wait seconds for a sync. */
 const IDLE_WITHIN_MS = 120_000;
 
+const LAST_MOVE = {
+  from: 'bank/0',
+  to: 'bank/1',
+  amount: 1,
+  event: 'moves/0',
+  readsEvent: true,
+  notes: 0,
+  ahead: 0,
+};
+
 /** Runs the cluster until something holds, or fails. */
 export type Reach = (what: string, holds: () => boolean, ms?: number) => void;
 
-/** A healed cluster must delete, trim its whole log, put, stop writing, and show its pairs on every member. */
-export function settlePairs(cluster: SimulatedCluster, clients: Clients, reach: Reach): void {
+/** A healed cluster must delete, trim its whole log, put, move money, stop writing, and show its pairs on every member. */
+export function settlePairs(
+  cluster: SimulatedCluster,
+  clients: Clients,
+  reach: Reach,
+  bank: Bank | null = null,
+): void {
   const { checks } = cluster;
   let nonce = 1_000_000;
+  const triesOf = () => ({
+    nodes: [cluster.random.pick(cluster.members)],
+    deadline: 10_000,
+    patience: 20_000 * MS,
+  });
   const write = (kv: PairWrite): (() => boolean) => {
     // An empty value for a present key is within the limits.
-    const [key = 'a'] = checks.pairs.present.keys();
+    const key = [...checks.pairs.present.keys()].find((each) => !ACCOUNTS.includes(each)) ?? 'a';
     const named = { session: 'e'.repeat(16), nonce: ++nonce };
-    const tries = { nodes: [cluster.random.pick(cluster.members)], deadline: 10_000, patience: 20_000 * MS };
-    const record = clients.push({ key, kv, value: '', named, bringsSince: true, ...tries });
+    const record = clients.push({ key, kv, value: '', named, bringsSince: true, ...triesOf() });
     return () => record.index !== null;
   };
   const trim = (): (() => boolean) => {
@@ -38,6 +59,13 @@ export function settlePairs(cluster: SimulatedCluster, clients: Clients, reach: 
   demand(cluster, reach, 'a delete', () => write('delete'));
   if (cluster.retain === null) demand(cluster, reach, 'a trim of all logs', trim);
   demand(cluster, reach, 'a put', () => write('put'));
+  if (bank !== null)
+    demand(cluster, reach, 'a move of money', () => {
+      // Deletes and trims make room for it.
+      write('delete');
+      if (cluster.retain === null) trim();
+      return bank.move({ ...LAST_MOVE, ...triesOf() });
+    });
   reachIdle(cluster, reach);
   demandPairs(cluster, clients, reach);
 }

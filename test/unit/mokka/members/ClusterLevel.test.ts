@@ -211,9 +211,9 @@ test('data of the highest known level are opened, and those of a higher one refu
       node: { role: 'follower', term: TERM },
       onRaised: () => undefined,
     });
-  store.setLevel(2);
-  expect(start().level).toBe(2);
   store.setLevel(3);
+  expect(start().level).toBe(3);
+  store.setLevel(4);
   expect(start).toThrow('run the release that the other nodes run');
 });
 
