@@ -1,6 +1,8 @@
+import type { Condition, TransactionLog } from '../../../../src/api';
 import { encodePayload, EntryKind, entryPairs, type PairWrite } from '../../../../src/entry/Entry';
 import { framedBytes } from '../../../../src/entry/entryFrames';
 import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
+import { encodeTransaction } from '../../../../src/mokka/pushes/transactions';
 import { CheckpointFile } from '../../../../src/storage/durable/CheckpointFile';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { CrashingDisk } from '../../../support/storage/CrashingDisk';
@@ -12,6 +14,7 @@ const FILE_ENTRIES = 10;
 export class FiledStore extends MemoryLogStore {
   readonly disk = new CrashingDisk();
   keptRoom = 0;
+  override readonly keepsRuns = true;
   override readonly pairs = {
     keepRoom: (bytes: number) => void (this.keptRoom = bytes),
     checkpoint: new CheckpointFile(this.disk, {
@@ -57,6 +60,23 @@ export class PairBus extends LogBus {
     const push = { id, since: null, ifLast: null, ifKeyLast: ifIndex, payload };
     const log = this.log(this.leading);
     return log.canPropose(push) ? log.propose(push, null) : 'waits';
+  }
+
+  /** Proposes a transaction. It searches for as long as that takes. */
+  transact(logs: TransactionLog[], conditions: Condition[] = [], nonce = ++this.nonce) {
+    const id = { session: SESSION, nonce };
+    const transaction = encodeTransaction(id, { logs, conditions });
+    const push = {
+      id,
+      since: null,
+      ifLast: null,
+      ifKeyLast: null,
+      payload: transaction.payload,
+      transaction,
+    };
+    const log = this.log(this.leading);
+    while (!log.canPropose(push));
+    return log.propose(push, null);
   }
 
   /** Commits logs with the keys k0, k1, … */
