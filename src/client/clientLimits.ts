@@ -151,8 +151,8 @@ export const TRANSACTION_CONDITIONS_MAX = 256;
 export const TRANSACTION_BYTES_MAX = 1024 * 1024;
 
 /**
- * The pause after a conflict is random. Its maximum is this many times the duration of the run, and grows by as much with each
- * conflict. If it doubled, those who have lost often would hardly try any more.
+ * The pause after a conflict is random. Its maximum is this many times the duration of the run, so it grows with the load. It does not
+ * grow with each conflict: those who have lost often would then wait longest.
  */
 export const CLIENT_CONFLICT_PAUSE_RUNS = 16;
 

@@ -49,7 +49,7 @@ export class Transactions {
       const begunAt = performance.now();
       const outcome = await this.runOnce(work, limit).finally(endTurn);
       if (!(outcome instanceof TransactionRefusedError)) return outcome;
-      const turn = await this.nextTurn(outcome.key, pauseAfter(runs, performance.now() - begunAt), limit);
+      const turn = await this.nextTurn(outcome.key, pauseAfter(performance.now() - begunAt), limit);
       if (turn === null)
         throw limit.signal?.aborted === true ? limit.signal.reason : keptChanging(outcome, runs, limit);
       endTurn = turn;
@@ -125,9 +125,9 @@ function isPromise<Result>(given: Result | PromiseLike<Result>): given is Promis
   return typeof (given as Partial<PromiseLike<Result>> | null | undefined)?.then === 'function';
 }
 
-/** The pause after this many runs, the last of which took this time, ms. */
-function pauseAfter(runs: number, runMs: number): number {
-  return Math.random() * Math.min(CLIENT_CONFLICT_PAUSE_MS_MAX, runs * CLIENT_CONFLICT_PAUSE_RUNS * runMs);
+/** The pause after a run that took this time, and had a conflict, ms. */
+function pauseAfter(runMs: number): number {
+  return Math.random() * Math.min(CLIENT_CONFLICT_PAUSE_MS_MAX, CLIENT_CONFLICT_PAUSE_RUNS * runMs);
 }
 
 function keptChanging(
