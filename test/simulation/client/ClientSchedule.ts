@@ -12,14 +12,16 @@ import { Random } from '../../support/Random';
 import { AppendChecks, SENDS_MAX } from './checks/AppendChecks';
 import { CommittedLogs } from './checks/CommittedLogs';
 import { TimeChecks } from './checks/TimeChecks';
+import { TransactionChecks } from './checks/TransactionChecks';
 import { MS } from './ClientProcess';
 import { FAULTS } from './faults';
 import { endAnswersAtOnce } from './network/SimulatedServer';
 import { PAIR_ACTIVITIES, shortenPages } from './pairs';
 import type { ClientPlant } from './plants';
-import { profileOf, usesPairs, type Profile } from './profiles';
+import { profileOf, usesPairs, usesTransactions, type Profile } from './profiles';
 import { Program, type Activity, type World } from './Program';
 import { READERS } from './readers';
+import { readBeforeRestore, TRANSACTION_ACTIVITIES } from './transactions';
 import { trim, WRITERS } from './writers';
 
 export interface ClientScheduleOptions {
@@ -64,7 +66,7 @@ export function runClientSchedule({
     const profile = profileOf(seed);
     const trace = new Trace(words);
     const cluster = new SimulatedCluster(settingsOf(seed, profile), trace);
-    const undo = [plant?.plant(), endAnswersAtOnce(), shortenPages()];
+    const undo = [plant?.plant(), endAnswersAtOnce(), shortenPages(), readBeforeRestore()];
     let failure: string | null = null;
     try {
       inSimulatedWorld(cluster, { realArithmetic: false }, () => new ClientSchedule(cluster, profile).play());
@@ -109,9 +111,14 @@ function withPairs(random: Random): Activity[] {
   return [...new Set([...someActivities(random), ...PAIR_ACTIVITIES, trim])];
 }
 
+function withTransactions(random: Random): Activity[] {
+  return [...withPairs(random), ...TRANSACTION_ACTIVITIES];
+}
+
 class ClientSchedule implements World {
   readonly logs: CommittedLogs;
   readonly appends: AppendChecks;
+  readonly transactions: TransactionChecks;
   readonly times: TimeChecks;
   private readonly programs: readonly Program[];
   private readonly random: Random;
@@ -124,6 +131,7 @@ class ClientSchedule implements World {
   ) {
     this.logs = new CommittedLogs(cluster);
     this.appends = new AppendChecks(cluster, this.logs);
+    this.transactions = new TransactionChecks(cluster, this.logs);
     this.times = new TimeChecks(cluster);
     this.programs = ['A', 'B'].map((name) => new Program(name, this));
     this.random = new Random(cluster.settings.seed, 'faults of clients');
@@ -131,20 +139,26 @@ class ClientSchedule implements World {
 
   play(): void {
     const { profile, programs, times } = this;
+    const { seed } = this.cluster.settings;
     this.startCluster();
     const endsAt = times.now + profile.lasts;
     for (const program of programs) {
-      program.network.onBody = (body) => {
+      program.network.onBody = (body, { headers }) => {
         this.bodies++;
+        this.transactions.sent(body, headers);
         if (profile.faults === 'none') this.appends.sent(body);
       };
-      program.start(endsAt, usesPairs(this.cluster.settings.seed) ? withPairs : someActivities);
+      program.start(
+        endsAt,
+        usesTransactions(seed) ? withTransactions : usesPairs(seed) ? withPairs : someActivities,
+      );
     }
     if (profile.faults === 'storm') this.storm();
     if (profile.faults === 'single') this.singleFaults(endsAt);
     this.until('the programs end', () => programs.every(({ hasEnded }) => hasEnded));
     this.wait(RECOVERY_MS);
     this.appends.end();
+    this.transactions.end();
     for (const { process, network, follows } of programs) {
       // At a slow node a stream may begin with a second try. The try that loses was never a stream.
       const isCalm = profile.name === 'calm';

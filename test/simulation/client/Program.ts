@@ -10,10 +10,11 @@ import type { SimulatedCluster } from '../simulator/SimulatedCluster';
 import type { AppendChecks } from './checks/AppendChecks';
 import type { CommittedLogs } from './checks/CommittedLogs';
 import type { TimeChecks } from './checks/TimeChecks';
+import type { TransactionChecks } from './checks/TransactionChecks';
 import { ClientProcess } from './ClientProcess';
 import { ClientNetwork } from './network/ClientNetwork';
 import { TOKEN } from './network/SimulatedServer';
-import type { Profile } from './profiles';
+import { TRANSACTION_TIME_FACTOR, usesTransactions, type Profile } from './profiles';
 
 /** The parts that all programs of a schedule share. */
 export interface World {
@@ -21,6 +22,7 @@ export interface World {
   readonly profile: Profile;
   readonly logs: CommittedLogs;
   readonly appends: AppendChecks;
+  readonly transactions: TransactionChecks;
   readonly times: TimeChecks;
 }
 
@@ -58,7 +60,7 @@ export class Program {
   longValuesLeft: number;
   /** The number of its calls of `follow`. */
   follows = 0;
-  /** Its calls of `append` and `appendMany` without a result. */
+  /** Its calls of `append`, `appendMany` and `transaction` without a result. */
   openAppends = 0;
   /** Whether the present round ends with `close`. */
   closes = false;
@@ -197,7 +199,9 @@ export class Program {
   private async endRound(): Promise<void> {
     this.round.abort();
     if (!this.closes) return;
-    await this.call('close', {}, {}, () => this.client.close());
+    const { cluster, profile } = this.world;
+    const factor = usesTransactions(cluster.settings.seed) ? TRANSACTION_TIME_FACTOR : 1;
+    await this.call('close', {}, { within: factor * profile.callWithin }, () => this.client.close());
     // The results pass some async functions on their way.
     await this.process.sleep(0);
     if (this.openAppends > 0) this.process.violated('Nothing left: close has not waited for all appends');

@@ -5,9 +5,9 @@ import type { Activity, Program } from './Program';
 import { wrap, type Undo } from './wrap';
 import { codesOf, storing } from './writers';
 
-const PREFIX = 'pair/';
+export const PREFIX = 'pair/';
 /** One begins with another, which a watch of that other key must not yield. */
-const KEYS = ['1', '12', '3', '4', '5'];
+export const KEYS = ['1', '12', '3', '4', '5'];
 
 export const PAIR_ACTIVITIES: readonly Activity[] = [writeAtOnce, getAtOnce, watch];
 

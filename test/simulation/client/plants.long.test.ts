@@ -18,6 +18,12 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'long-body-is-late': 9,
   'reread-drops-deletions': 11,
   'get-joins-sent-batch': 18,
+  'rerun-in-doubt': 33,
+  'rerun-keeps-name': 30,
+  'missing-pair-unchecked': 30,
+  'reads-unchecked': 30,
+  'foreign-sent-again': 34,
+  'more-forgotten': 30,
 };
 
 async function failureOf(seed: number, plant: ClientPlant | null = null): Promise<string | null> {
@@ -26,9 +32,10 @@ async function failureOf(seed: number, plant: ClientPlant | null = null): Promis
 
 test.each(casesOfShare(CLIENT_PLANTS))('$name is caught by the rule $rule: $story', async (plant) => {
   let seed = FIRST_SEEDS[plant.name] ?? 0;
-  const end = seed + SCHEDULES_MAX * PROFILES.length;
-  while (seed < end && (await failureOf(seed, plant))?.includes(`${plant.rule}: `) !== true)
-    seed += PROFILES.length;
+  // Only each fourth seed of a profile has transactions.
+  const step = PROFILES.length * (plant.rule === 'Transactions' ? 4 : 1);
+  const end = seed + SCHEDULES_MAX * step;
+  while (seed < end && (await failureOf(seed, plant))?.includes(`${plant.rule}: `) !== true) seed += step;
   expect(seed).toBeLessThan(end);
   // It is the bug that is caught, not the schedule that is wrong.
   expect(await failureOf(seed)).toBeNull();

@@ -1,11 +1,15 @@
+import { AppendQueue } from '../../../src/client/appends/AppendQueue';
 import { AppendSender } from '../../../src/client/appends/AppendSender';
 import { randomSession } from '../../../src/client/arguments/sessions';
+import { ClientCalls } from '../../../src/client/calls/ClientCalls';
+import { RequestError, TransactionRefusedError } from '../../../src/client/clientErrors';
 import { BusyNodes } from '../../../src/client/nodes/BusyNodes';
 import { NodeRequests } from '../../../src/client/nodes/NodeRequests';
 import { NodeSearch } from '../../../src/client/nodes/NodeSearch';
 import { GetQueue } from '../../../src/client/pairs/GetQueue';
 import { PairWatch } from '../../../src/client/pairs/PairWatch';
 import { LogStream } from '../../../src/client/reads/LogStream';
+import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import { HttpRequest } from '../../../src/client/transports/HttpRequest';
 import { KeepAlives } from '../../../src/http/answers/KeepAlives';
 import { FilterIndex } from '../../../src/mokka/requests/FilterIndex';
@@ -41,7 +45,7 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
     rule: 'Order',
     plant: () =>
       wrap(AppendSender.prototype, 'send', async (send, _, logs, ...rest) => {
-        if (logs.every(({ ifLast, ifKeyLast }) => (ifLast ?? ifKeyLast) === undefined))
+        if (logs.every((log) => log.logs === undefined && (log.ifLast ?? log.ifKeyLast) === undefined))
           await send(logs.toReversed(), ...rest);
         return send(logs, ...rest);
       }),
@@ -165,6 +169,78 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
           own.batch.waiting++;
         }
         return result;
+      }),
+  },
+  {
+    name: 'rerun-in-doubt',
+    story: 'A transaction runs again while a try of its commit is in doubt, without a final refusal.',
+    rule: 'Transactions',
+    plant: () =>
+      wrap(AppendSender.prototype, 'send', async (send, _, logs, signal, onDoubt) => {
+        const tries = { areInDoubt: false };
+        const outcome = await send(logs, signal, () => {
+          tries.areInDoubt = true;
+          onDoubt();
+        });
+        if (!tries.areInDoubt) return outcome;
+        const refusal = new TransactionRefusedError({ condition: 0, key: '', final: true }, 0, 'in doubt');
+        return { ...outcome, results: outcome.results.map((each) => (Array.isArray(each) ? refusal : each)) };
+      }),
+  },
+  {
+    name: 'rerun-keeps-name',
+    story: 'The next run of a transaction has the name of the refused one.',
+    rule: 'Transactions',
+    plant: () => {
+      // The runs of one call have the same end of their deadline.
+      const refused: { queue: AppendQueue; endsAt: number; nonce: number }[] = [];
+      return wrap(AppendQueue.prototype, 'add', (add, queue, append) => {
+        const { logs, endsAt } = append;
+        const { nonce } = refused.find((run) => run.queue === queue && run.endsAt === endsAt) ?? append;
+        const reject = (reason: unknown): void => {
+          if (reason instanceof TransactionRefusedError) refused.push({ queue, endsAt, nonce });
+          append.reject(reason);
+        };
+        add(logs === undefined ? append : { ...append, nonce, reject });
+      });
+    },
+  },
+  {
+    name: 'missing-pair-unchecked',
+    story: 'A pair that was missing has no condition.',
+    rule: 'Transactions',
+    plant: () =>
+      wrap(TransactionReads.prototype, 'pair', async (pair, _, key) => {
+        const read = await pair(key);
+        return read.found === null ? { ...read, condition: { ...read.condition, key: 'unused' } } : read;
+      }),
+  },
+  {
+    name: 'reads-unchecked',
+    story: 'The reads of a transaction without writes are not checked.',
+    rule: 'Transactions',
+    plant: () => wrap(TransactionReads.prototype, 'check', () => Promise.resolve()),
+  },
+  {
+    name: 'foreign-sent-again',
+    story: 'A commit that another cluster has refused is sent again without its identity.',
+    rule: 'Transactions',
+    plant: () =>
+      wrap(ClientCalls.prototype, 'commit', (commit, _, logs, conditions, limit) =>
+        commit(logs, conditions, limit).catch((thrown: unknown) => {
+          if (!(thrown instanceof RequestError) || thrown.code !== 'POSITION_FOREIGN') throw thrown;
+          return commit(logs, { ...conditions, identity: undefined }, limit);
+        }),
+      ),
+  },
+  {
+    name: 'more-forgotten',
+    story: 'A watch yields the changes of a transaction without `more`.',
+    rule: 'Transactions',
+    plant: () =>
+      wrap(LogStream.prototype, 'takeTogether', async (_, stream) => {
+        const entry = await stream.take();
+        return entry && [entry];
       }),
   },
 ];

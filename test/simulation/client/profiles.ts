@@ -20,6 +20,9 @@ export interface Profile {
   readonly logWithin: number;
 }
 
+/** A transaction may take this many times as long as another call, because it may run again. */
+export const TRANSACTION_TIME_FACTOR = 5;
+
 const DIRECT: Profile = {
   name: 'direct',
   faults: 'single',
@@ -63,7 +66,12 @@ export function profileOf(seed: number): Profile {
   return PROFILES[seed % PROFILES.length] ?? DIRECT;
 }
 
-/** The programs of each fourth round of profiles use pairs too. The other clusters never have any. */
+/** The programs of each fourth round of profiles use pairs too. */
 export function usesPairs(seed: number): boolean {
   return Math.floor(seed / PROFILES.length) % 4 === 1;
+}
+
+/** Those of another such round use pairs and transactions. */
+export function usesTransactions(seed: number): boolean {
+  return Math.floor(seed / PROFILES.length) % 4 === 3;
 }

@@ -1,5 +1,5 @@
 import type { KeyOptions } from '../../../../src/client/contract';
-import { entryPairWrite, logParts, type PairWrite } from '../../../../src/entry/Entry';
+import { entryPairWrite, entryTransaction, logParts, type PairWrite } from '../../../../src/entry/Entry';
 import type { SimulatedCluster } from '../../simulator/SimulatedCluster';
 import { MS } from '../ClientProcess';
 
@@ -11,6 +11,8 @@ export interface CommittedLog {
   readonly key: string;
   readonly tag: string;
   readonly kv: PairWrite | null;
+  /** The last log of its transaction; its own index if it is of none. */
+  readonly runEnd: number;
   /** When it was committed, ms. */
   readonly at: number;
 }
@@ -41,9 +43,16 @@ export class CommittedLogs {
     return this.indexes.get(tag);
   }
 
-  /** Index of the last log of a key; 0: it has none. */
-  lastOf(key: string): number {
-    return this.all.findLast((log) => log.key === key)?.index ?? 0;
+  /** Index of the last log of a key, up to an index; 0: it has none. */
+  lastOf(key: string, upTo = Infinity): number {
+    return this.all.findLast((log) => log.key === key && log.index <= upTo)?.index ?? 0;
+  }
+
+  /** Whether the log has had a state that passes a test, after the log with this index or a later one, and outside a transaction. */
+  hasHad(from: number, holds: (index: number) => boolean): boolean {
+    for (let index = from; index <= this.last; index++)
+      if ((this.logs[index - 1]?.runEnd ?? 0) === index && holds(index)) return true;
+    return false;
   }
 
   /** The index of each pair, after the log with this index. */
@@ -71,7 +80,14 @@ export class CommittedLogs {
       if (kv !== 'delete' && indexes.has(tag))
         cluster.violated(`Once: ${tag} is stored again, as log ${index}`);
       indexes.set(tag, index);
-      logs.push({ index, key, tag, kv, at: cluster.now / MS });
+      logs.push({
+        index,
+        key,
+        tag,
+        kv,
+        runEnd: entryTransaction(entry)?.last ?? index,
+        at: cluster.now / MS,
+      });
     }
   }
 }

@@ -11,6 +11,11 @@ export class WatchChecks {
   private readonly latest = new Map<string, number>();
   /** The highest index whose pairs it has had, or that of its call. */
   private reached: number;
+  private hasBeenReady = false;
+  /** The ends of the transactions whose changes have come with `more` since the last item without it. */
+  private readonly group = new Set<number>();
+  /** Whether the last changes were of several transactions. Only the differences before a mark may be. */
+  private needsReady = false;
 
   constructor(
     private readonly program: Program,
@@ -25,6 +30,9 @@ export class WatchChecks {
   got(change: PairChange): void {
     const { index } = change;
     if (change.type === 'ready') {
+      if (this.group.size > 0) this.wrongGroup(`gets the mark ${index} after a change with more`);
+      this.hasBeenReady = true;
+      this.needsReady = false;
       if (!this.hasPairsOf(index))
         this.violated(`has ${JSON.stringify([...this.pairs])} at the mark ${index}`);
       this.reached = Math.max(this.reached, index);
@@ -39,6 +47,22 @@ export class WatchChecks {
       this.pairs.set(key, index);
     } else if (!this.pairs.delete(key)) this.violated(`deletes ${key}, which it lacks`);
     if (this.hasPairsOf(index)) this.reached = Math.max(this.reached, index);
+    if (this.hasBeenReady) this.checkGroup(change);
+  }
+
+  private checkGroup({ index, more }: PairChange): void {
+    const { logs } = this.program.world;
+    if (this.needsReady) this.wrongGroup(`has got several transactions as one, before log ${index}`);
+    this.group.add(logs.all[index - 1]?.runEnd ?? 0);
+    if (more === true) return;
+    if (!logs.hasHad(index, (at) => this.hasPairsOf(at)))
+      this.wrongGroup(`has a part of a transaction at log ${index}, which has no more`);
+    this.needsReady = this.group.size > 1;
+    this.group.clear();
+  }
+
+  private wrongGroup(words: string): void {
+    this.program.process.violated(`Transactions: a watch ${words}`);
   }
 
   readonly inTime = (): void => {

@@ -1,4 +1,4 @@
-import type { Transfer, Transport } from '../../../../src/client/transports/Transport';
+import type { OutgoingRequest, Transfer, Transport } from '../../../../src/client/transports/Transport';
 import type { Random } from '../../../support/Random';
 import { MS, type ClientProcess } from '../ClientProcess';
 import type { Profile } from '../profiles';
@@ -16,7 +16,7 @@ export class ClientNetwork implements ConnectionSurroundings {
   limitsRate = false;
   onAnswer: (connection: Connection) => void = () => undefined;
   /** Called with each part of a request's body. */
-  onBody: (text: string) => void = () => undefined;
+  onBody: (text: string, request: OutgoingRequest) => void = () => undefined;
   /** The number of requests for a stream of logs, and of those whose head has reached the client. */
   streamsRequested = 0;
   streamsOpened = 0;
@@ -46,7 +46,7 @@ export class ClientNetwork implements ConnectionSurroundings {
     const idle = this.open.filter(({ origin, answer }) => origin === url.origin && answer === null);
     if (request.reconnects === true) for (const each of idle.splice(0)) each.close('closed while idle');
     const connection = idle.sort((a, b) => a.idleSince - b.idleSince).at(-1) ?? this.connect(url.origin);
-    const transfer = connection.send(url, request, this.onBody);
+    const transfer = connection.send(url, request, (text) => this.onBody(text, request));
     if (url.searchParams.has('follow')) this.countStream(transfer);
     return transfer;
   };

@@ -1,0 +1,107 @@
+/** The activities that run transactions. They share their keys with the other writers. */
+import { TrimmedError, type Transaction } from '../../../src/client';
+import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
+import type { Run } from './checks/TransactionChecks';
+import { KEYS as PAIR_KEYS, PREFIX } from './pairs';
+import { TRANSACTION_TIME_FACTOR } from './profiles';
+import type { Activity, Program } from './Program';
+import { wrap, type Undo } from './wrap';
+import { codesOf, KEYS, QUIET_KEY } from './writers';
+
+/** See {@link readBeforeRestore}. */
+const RESTORED_KEY = 'restored';
+
+const KINDS = ['writes', 'writes', 'writes', 'writes', 'returns', 'throws'] as const;
+
+export const TRANSACTION_ACTIVITIES: readonly Activity[] = [transactAtOnce, transact];
+
+/** One key seems to be read from another cluster, as if that was restored right afterwards. */
+export function readBeforeRestore(): Undo {
+  return wrap(TransactionReads.prototype, 'latest', async (latest, _, key) => {
+    const read = await latest(key);
+    return key === RESTORED_KEY ? { ...read, asOf: { ...read.asOf, identity: '0'.repeat(32) } } : read;
+  });
+}
+
+async function transactAtOnce(program: Program): Promise<void> {
+  await Promise.all(Array.from({ length: program.random.between(2, 4) }, () => transact(program)));
+}
+
+function transact(program: Program): Promise<boolean> {
+  const { random } = program;
+  const { appends, logs, profile, transactions } = program.world;
+  const [options, runs, from] = [program.someOptions(), transactions.newCall(), logs.last];
+  // After a refusal, the rest of a batch is sent again. Without faults, that would count as a needless repeat.
+  const kind = profile.faults !== 'none' && random.perMille(100) ? 'foreign' : random.pick(KINDS);
+  const ownError = new Error('of the function');
+  const work = async (tx: Transaction): Promise<Run> => {
+    const run: Run = { reads: [], tags: [] };
+    runs.push(run);
+    if (kind === 'foreign') run.reads.push(() => false);
+    await (kind === 'foreign' ? readLatest(program, tx, RESTORED_KEY) : readSome(program, tx, run));
+    if (kind === 'throws') throw ownError;
+    if (kind !== 'returns') writeSome(program, tx, run);
+    return run;
+  };
+  const codes = [
+    ...codesOf(program, []),
+    ...(kind === 'foreign' ? ['POSITION_FOREIGN', 'UNKNOWN_OUTCOME'] : []),
+    // Among slow nodes, conflicts can use up the default deadline.
+    ...(options.deadline !== undefined || profile.callWithin >= 60_000 ? ['CONDITION_FAILED'] : []),
+  ];
+  const expected = { codes, within: TRANSACTION_TIME_FACTOR * profile.callWithin };
+  return program.call(`a transaction that ${kind}`, options, expected, async () => {
+    program.openAppends++;
+    try {
+      const { result, logs: entries } = await program.client.transaction(work, options);
+      if (entries.length === 0) transactions.answered(result, from);
+      for (const { kv, log, index } of entries) if (kv !== 'delete') appends.stored(log.value.value, index);
+    } catch (thrown) {
+      const run = runs.at(-1);
+      for (const tag of run?.tags ?? []) appends.failed(tag, thrown);
+      if (thrown !== ownError || run === undefined) throw thrown;
+      transactions.answered(run, from);
+    } finally {
+      program.openAppends--;
+    }
+  });
+}
+
+async function readSome(program: Program, tx: Transaction, run: Run): Promise<void> {
+  const { random } = program;
+  const readOne = (): Promise<Run['reads'][number]> =>
+    random.perMille(750)
+      ? readPair(program, tx, random.pick(PAIR_KEYS))
+      : readLatest(program, tx, random.pick([...KEYS, QUIET_KEY]));
+  for (let steps = random.between(0, 3); steps > 0; steps--)
+    run.reads.push(...(await Promise.all(Array.from({ length: random.between(1, 2) }, readOne))));
+}
+
+async function readPair({ world }: Program, tx: Transaction, key: string): Promise<Run['reads'][number]> {
+  const pair = await tx.kv(PREFIX).get(key);
+  return (index) => world.logs.pairsAt(index).get(PREFIX + key) === pair?.index;
+}
+
+async function readLatest({ world }: Program, tx: Transaction, key: string): Promise<Run['reads'][number]> {
+  try {
+    const entry = await tx.latest(key);
+    return (index) => world.logs.lastOf(key, index) === (entry?.index ?? 0);
+  } catch (thrown) {
+    if (!(thrown instanceof TrimmedError)) throw thrown;
+    return (index) => world.logs.lastOf(key, index) <= thrown.floor;
+  }
+}
+
+function writeSome({ random, world }: Program, tx: Transaction, { tags }: Run): void {
+  const nextTag = world.appends.newOrder();
+  for (let left = random.between(1, 4); left > 0; left--) {
+    if (tags.length > 0 && random.perMille(400)) {
+      tx.kv(PREFIX).delete(random.pick(PAIR_KEYS));
+      continue;
+    }
+    const tag = nextTag();
+    tags.push(tag);
+    if (random.perMille(700)) tx.kv(PREFIX).put(random.pick(PAIR_KEYS), tag);
+    else tx.append(random.pick(KEYS), tag);
+  }
+}
