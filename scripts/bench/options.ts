@@ -16,7 +16,7 @@ export const ROLES = ['leader', 'follower'] as const;
 export type Role = (typeof ROLES)[number];
 
 /** The parts of --kv. */
-const KV_ROWS = ['rates', 'copies', 'retention', 'list', 'start'] as const;
+const KV_ROWS = ['rates', 'copies', 'retention', 'list', 'start', 'transactions'] as const;
 export type KvRow = (typeof KV_ROWS)[number];
 
 /** The options of one run of the bench. */
@@ -144,6 +144,7 @@ Other measures:
                                  and without: the bytes written, and the peaks of disk and memory in each fifth
                       list       100 pairs that are scattered among those puts, and in an empty log
                       start      kill -9 until the first get after those puts, beside as many logs without pairs
+                      transactions  a get and two writes beside etcd3's stm: --inflight on different keys, and 16 clients on one
   --get             get_log of random committed entries, after a fill of --entries N (default 100000)
   --failover N      kill -9 of the leader, N times: ms to the next committed add. Then a client's
                     pause in appends, reads and follow, N times each: a killed and a frozen leader,

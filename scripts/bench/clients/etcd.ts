@@ -11,7 +11,15 @@ export interface Etcd {
   readonly kv: {
     txn(request: { success: { request_put: { key: Buffer; value: Buffer } }[] }): Promise<unknown>;
   };
+  stm(options: { retries: number }): {
+    transact(work: (tx: EtcdTransaction) => Promise<void>): Promise<void>;
+  };
   close(): void;
+}
+
+interface EtcdTransaction {
+  get(key: string): { number(): Promise<number | null> };
+  put(key: string): { value(value: string | number): PromiseLike<unknown> };
 }
 
 interface EtcdPackage {

@@ -5,10 +5,12 @@ import { measureCopies, measureList } from './latencies';
 import { measureRates } from './rates';
 import { measureRetention, putMany } from './retention';
 import { measureStart } from './start';
+import { measureTransactions } from './transactions';
 
 /** The rows of `--kv`. They share clusters, because a long log takes minutes to fill. */
 export async function measurePairs(run: Run): Promise<void> {
   const wants = (...rows: KvRow[]): boolean => rows.some((row) => run.options.kvRows.includes(row));
+  if (wants('transactions')) await measureTransactions(run);
   if (wants('rates', 'copies')) {
     const short = await clusterWithPairs(run);
     if (wants('rates')) await measureRates(run, short);

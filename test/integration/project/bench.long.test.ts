@@ -166,12 +166,14 @@ describe('npm run bench', () => {
     ]);
   });
 
-  test('measures puts, gets, copies, lists, starts and retention with --kv', async () => {
+  test('measures transactions, puts, gets, copies, lists, starts and retention with --kv', async () => {
     const sizes = ['--seconds', '0.1', '--kv-pairs', '200', '--kv-logs', '1000'];
     const { status, stdout, stderr } = await bench(...TINY, ...ONE_NODE_ONCE, '--kv', ...sizes);
     expect({ status, errors: errorsIn(stderr) }).toEqual({ status: 0, errors: [] });
     const number = expect.any(Number) as number;
     expect(rowsOf(stdout)).toMatchObject([
+      ...['different keys', 'one key'].map((on) => ({ on, rate: number })),
+      { measure: 'fairness', lowest_share: number },
       ...['append', 'put', 'get'].map((system) => ({ system, rate: number })),
       { of: 'put', to: 'append', median_rate: number },
       ...['append', 'append during copies'].map((call) => ({ call, p99_ratio: number })),
