@@ -1,5 +1,5 @@
-/** A wallet whose state is its events. `wallet.ts alice 100 -30` deposits 100, then withdraws 30: see docs/recipes.md. */
-import { ConditionFailedError, connect, type LogClient } from 'mokka-cluster/client';
+/** A wallet with events and their sum. `wallet.ts alice 100 -30` deposits 100, then withdraws 30: see docs/recipes.md. */
+import { connect, type Transaction } from 'mokka-cluster/client';
 
 const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;
 
@@ -24,24 +24,15 @@ function decide(balance: number, amount: number): WalletEvent[] | null {
   ];
 }
 
-async function handle(log: LogClient, key: string, amount: number): Promise<string> {
-  let balance = 0;
-  let last = 0;
-  for (;;) {
-    for await (const entry of log.scan({ key, from: last + 1 })) {
-      balance = (JSON.parse(entry.log.value.value) as WalletEvent[]).reduce(evolve, balance);
-      last = entry.index;
-    }
-    const events = decide(balance, amount);
-    if (events === null) return `refused, balance ${balance}`;
-    try {
-      await log.append(key, JSON.stringify(events), { ifKeyLast: last });
-      return `stored, balance ${events.reduce(evolve, balance)}`;
-    } catch (error) {
-      // Another writer was first, and nothing was stored: read its events, and decide again.
-      if (!(error instanceof ConditionFailedError)) throw error;
-    }
-  }
+async function handle(tx: Transaction, name: string, amount: number): Promise<string> {
+  const balances = tx.kv<number>('balance/', JSON);
+  const before = (await balances.get(name))?.value ?? 0;
+  const events = decide(before, amount);
+  if (events === null) return `refused, balance ${before}`;
+  const balance = events.reduce(evolve, before);
+  for (const event of events) tx.append(`wallet/${name}`, JSON.stringify(event));
+  balances.put(name, balance);
+  return `stored, balance ${balance}`;
 }
 
 async function main([name, ...words]: string[]): Promise<void> {
@@ -49,7 +40,10 @@ async function main([name, ...words]: string[]): Promise<void> {
   if (name === undefined || amounts.length === 0 || !amounts.every(Number.isSafeInteger))
     throw new Error('give a name and whole numbers, such as  alice 100 -30');
   const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN });
-  for (const amount of amounts) console.log(await handle(log, `wallet/${name}`, amount));
+  for (const amount of amounts) {
+    const { result } = await log.transaction((tx) => handle(tx, name, amount));
+    console.log(result);
+  }
 }
 
 main(process.argv.slice(2)).catch((error: unknown) => {

@@ -39,9 +39,10 @@ test('three instances share their settings, although one starts after a trim', a
   expect(await start(set).ended).toMatchObject({ status: 0 });
   await node.log.trim((await node.log.info()).index);
   instances.push(start(instance));
-  await allPrint('{"dark":true}');
+  await allPrint('{"dark":true,"size":12}');
   expect(await start(remove).ended).toMatchObject({ status: 0 });
-  await allPrint('{}');
+  await allPrint('{"size":12}');
+  expect(instances.flatMap(({ lines }) => lines)).not.toContain('{"dark":true}');
 });
 
 test('three instances that compete for a job never run it twice, also after a trim', async () => {
@@ -58,10 +59,13 @@ test('three instances that compete for a job never run it twice, also after a tr
   expect(instances.map(({ child }) => child.exitCode)).toEqual([null, null, null]);
 });
 
-test('the program of docs/pairs.md prints the lines in its comments', async () => {
-  const code = /```js\n([^]*?)```/.exec(textOf('docs/pairs.md'))?.[1] ?? '';
-  const stdout = [...code.matchAll(/console.*\/\/ (.*\n)/g)].map(([, line]) => line).join('');
-  expect(
-    await runToEnd([process.execPath, '--input-type=module', '-e', code], { cwd: REPOSITORY }),
-  ).toMatchObject({ status: 0, stdout });
-});
+test.each(['docs/pairs.md', 'docs/transactions.md'])(
+  'the program of %s prints the lines in its comments',
+  async (page) => {
+    const code = /```js\n([^]*?)```/.exec(textOf(page))?.[1] ?? '';
+    const stdout = [...code.matchAll(/console.*\/\/ (.*\n)/g)].map(([, line]) => line).join('');
+    expect(
+      await runToEnd([process.execPath, '--input-type=module', '-e', code], { cwd: REPOSITORY }),
+    ).toMatchObject({ status: 0, stdout });
+  },
+);

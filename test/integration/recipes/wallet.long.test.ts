@@ -48,23 +48,18 @@ describe('the event sourcing recipe', () => {
 
     const { logs } = await log.history('wallet/shared', { limit: 1000 });
     const withdrawal = [
-      { type: 'withdrawn', amount: 9 },
       { type: 'charged', amount: 1 },
+      { type: 'withdrawn', amount: 9 },
     ];
     expect(logs.map((entry): unknown => JSON.parse(entry.log.value.value))).toEqual([
-      ...stored.map(() => withdrawal),
-      [{ type: 'deposited', amount: 1000 }],
+      ...stored.flatMap(() => withdrawal),
+      { type: 'deposited', amount: 1000 },
     ]);
   });
 
-  test('a writer whose first event is trimmed exits with TRIMMED, and stores nothing', async () => {
+  test('a wallet keeps its balance when its events are trimmed', async () => {
     await wallet(['trimmed', '100', '-30']);
-    const last = await log.latest('wallet/trimmed');
-    await log.trim((last?.index ?? 0) - 1);
-    expect(await wallet(['trimmed', '5'])).toMatchObject({
-      status: 1,
-      stderr: expect.stringContaining("code: 'TRIMMED'") as string,
-    });
-    expect(await log.latest('wallet/trimmed')).toEqual(last);
+    await log.trim((await log.append('last', '')).index);
+    expect(await wallet(['trimmed', '5'])).toMatchObject({ status: 0, stdout: 'stored, balance 74\n' });
   });
 });
