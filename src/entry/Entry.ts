@@ -425,8 +425,13 @@ export function entryPushId(entry: Entry): PushId | null {
   if (entry.kind !== EntryKind.Log || (runOf(entry)?.position ?? 0) > 0) return null;
   return {
     session: readSession(entry.bytes, HEADER_BYTES),
-    nonce: entry.bytes.readDoubleBE(HEADER_BYTES + 8),
+    nonce: entryNonce(entry),
   };
+}
+
+/** The nonce of a log. All logs of a transaction have the same. */
+export function entryNonce({ bytes }: Entry): number {
+  return bytes.readDoubleBE(HEADER_BYTES + 8);
 }
 
 /** Whether a log entry was made by exactly this push: same id, key and value. */
@@ -481,7 +486,7 @@ export function toLogEntry(entry: Entry): LogEntry {
       key: bytes.toString('utf8', KEY_AT, valueAt),
       value: {
         value: bytes.toString('utf8', valueAt, valueEnd(bytes)),
-        nonce: bytes.readDoubleBE(HEADER_BYTES + 8),
+        nonce: entryNonce(entry),
       },
     },
   };

@@ -21,23 +21,6 @@ export function framedBytes(entries: readonly Entry[]): number {
   return length;
 }
 
-/** Splits entries into pieces of at most `maxBytes` in this form. A longer entry is a piece of its own. */
-export function splitEntries(entries: readonly Entry[], maxBytes: number): (readonly Entry[])[] {
-  if (framedBytes(entries) <= maxBytes) return [entries];
-  const pieces: Entry[][] = [[]];
-  let bytes = 0;
-  for (const entry of entries) {
-    const framed = LENGTH_BYTES + entry.bytes.length;
-    if (bytes + framed > maxBytes && bytes > 0) {
-      pieces.push([]);
-      bytes = 0;
-    }
-    bytes += framed;
-    pieces.at(-1)?.push(entry);
-  }
-  return pieces;
-}
-
 /**
  * Writes the same bytes as {@link encodeEntries} into a buffer, which must be large enough, from `start` on. Returns
  * the end.

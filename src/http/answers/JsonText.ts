@@ -1,14 +1,12 @@
 import {
-  ENTRY_BYTES_MIN,
   entryHashHex,
+  entryNonce,
   entryPairWrite,
   entryTransaction,
   logParts,
-  payloadId,
   toLogEntry,
   type Entry,
 } from '../../entry/Entry';
-import { HASH_BYTES } from '../../entry/LogPoint';
 import { HTTP_BYTES_OWN, LOG_TEXT_LENGTH_MAX } from '../../limits/http';
 
 const ASCII_CONTROLS_END = 0x20;
@@ -55,11 +53,6 @@ class EscapedBytes {
   }
 }
 
-/** Unlike a push id, each log of a transaction has one. */
-function nonceOf({ bytes }: Entry): number {
-  return payloadId(bytes.subarray(ENTRY_BYTES_MIN - HASH_BYTES, -HASH_BYTES)).nonce;
-}
-
 /** JSON to be sent, in pieces. Its length is known before it is built, so that memory can be reserved first. */
 export class JsonText {
   private readonly pieces: (string | EscapedBytes)[] = [];
@@ -92,7 +85,7 @@ export class JsonText {
     this.pieces.push(escaped);
     this.bytes += escaped.length;
     const [kv, transaction] = [entryPairWrite(entry), entryTransaction(entry)];
-    this.add(`","nonce":${nonceOf(entry)}}}`);
+    this.add(`","nonce":${entryNonce(entry)}}}`);
     if (kv !== null) this.add(`,"kv":"${kv}"`);
     if (transaction !== null) this.add(`,"transaction":${JSON.stringify(transaction)}`);
     return this.add('}');

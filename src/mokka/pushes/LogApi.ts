@@ -54,7 +54,13 @@ import { OldPushes } from './OldPushes';
 /** The part of the replicated log that LogApi uses. */
 export type PushLog = Pick<
   ReplicatedLog,
-  'leads' | 'agreedLeader' | 'agreesWithLeader' | 'takesPushes' | 'clusterCommitIndex' | 'prefetchKey'
+  | 'leads'
+  | 'agreedLeader'
+  | 'agreesWithLeader'
+  | 'takesPushes'
+  | 'clusterCommitIndex'
+  | 'canPropose'
+  | 'prefetchKey'
 > & {
   readonly localLog: Pick<
     ReadableLog,
@@ -204,8 +210,15 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     }
   }
 
-  /** On the leader: the next push for its log, which counts as sent now. See {@link PushSource}. */
-  nextProposal(now: number, isReady: (push: PendingPush) => boolean): PendingPush | null {
+  /**
+   * On the leader: the next push for its log, which counts as sent now. See {@link PushSource}.
+   *
+   * For earlier releases, `isReady` may be left out.
+   */
+  nextProposal(
+    now: number,
+    isReady = (push: PendingPush): boolean => this.parts.log.canPropose(push),
+  ): PendingPush | null {
     if (!this.endDue(now)) return null;
     const push = this.unsent.nextProposal();
     if (push === undefined || !isReady(push)) return null;

@@ -47,15 +47,6 @@ export const readInsideRun: Plant = {
   },
 };
 
-export const floorSplitsRun: Plant = {
-  name: 'floor-splits-run',
-  story: 'A node whose log begins inside a transaction does not count its rest as committed.',
-  needsTransactions: true,
-  onStart(mokka) {
-    localLogOf(mokka).runEndAt = (index) => index;
-  },
-};
-
 export const missingKeyUnchecked: Plant = {
   name: 'missing-key-unchecked',
   story: 'A leader checks only the pairs that a transaction has found.',

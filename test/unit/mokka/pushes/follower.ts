@@ -62,6 +62,7 @@ export function follower(
     get clusterCommitIndex() {
       return clusterCommitIndex;
     },
+    canPropose: () => true,
     prefetchKey: () => undefined,
     localLog: {
       identity: IDENTITY,
