@@ -13,6 +13,12 @@ test.each([30_002, 30_006, 30_012, 30_066])('the schedule of seed %d has pairs, 
   expect(await runSchedule(schedule)).toMatchObject({ failure: null, plan: { settings: { pairs: true } } });
 });
 
+test.each([40_001, 40_002, 40_011])('the schedule of seed %d moves money, and passes', async (seed) => {
+  const { failure, words } = await runSchedule({ seed, size: null, plant: null, only: null, words: true });
+  expect(failure).toBeNull();
+  expect(words.join('\n')).toMatch(/the transaction \d+ on node \d gives \[/);
+});
+
 test('the simulator does not count a failed write as kept when its process dies in the same event', async () => {
   const schedule = { seed: 100_559, size: 3, plant: null, only: null, words: false };
   expect((await runSchedule(schedule)).failure).toBeNull();

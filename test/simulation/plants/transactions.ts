@@ -76,7 +76,7 @@ export const unreachedIsFinal: Plant = {
   name: 'unreached-is-final',
   story:
     'A refusal counts as final before the log has reached its conditions. The move runs again, and both are stored.',
-  needsTransactions: true,
+  scenario: 'refused-before-reached',
   onStart(mokka) {
     plantInLeaders(mokka, ({ checks }) => {
       const conditions = checks['conditions'];

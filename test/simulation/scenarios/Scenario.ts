@@ -6,6 +6,7 @@ import { describePacket } from '../simulator/checks/describePacket';
 import { inSimulatedWorld } from '../simulator/world/inSimulatedWorld';
 import type { LogLimits } from '../../../src/mokka/context';
 import { inMacrotask } from '../simulator/world/microtasks';
+import { Bank } from '../simulator/transactions/Bank';
 import { PairClients } from '../simulator/pairs/PairClients';
 import type { Plant } from '../simulator/Plant';
 import { hashOf } from '../simulator/checks/SafetyChecks';
@@ -83,6 +84,7 @@ export function story(
 export class Scenario {
   /** Begins reads of pairs. Their results are checked at the end. */
   readonly pairs: PairClients;
+  readonly bank: Bank;
   private readonly clients: Clients;
   private count = 0;
 
@@ -90,6 +92,7 @@ export class Scenario {
     const codes = [...DENIALS, 'UNKNOWN_OUTCOME', 'STALE_NONCE', 'NONCE_REUSED', 'TRIMMED'];
     this.clients = new Clients(cluster, new History(codes));
     this.pairs = new PairClients(cluster, this.clients.history);
+    this.bank = new Bank(cluster, this.clients.history, codes);
   }
 
   get nodes(): readonly number[] {
@@ -382,6 +385,7 @@ export class Scenario {
   end(): void {
     const { committedLogs, committedTrims } = this.cluster.checks;
     expect(this.clients.history.fault(committedLogs, committedTrims)).toBeNull();
+    expect(this.bank.fault()).toBeNull();
   }
 
   private watch(look: () => void): void {

@@ -1,4 +1,3 @@
-import { toLogEntry } from '../../../src/entry/Entry';
 import { CLOCK_APART_MS, CLOCK_JUMP_REST_MS, MEMBERS_MAX } from '../../../src/limits';
 import { LOG_LIMITS } from '../../../src/mokka/context';
 import { Clients } from './clients/Clients';
@@ -18,7 +17,6 @@ import { hashOf } from './checks/SafetyChecks';
 import { RETENTION_PACE } from './SimulatedMokka';
 import { SimulatedCluster, ViolationError } from './SimulatedCluster';
 import { Bank } from './transactions/Bank';
-import { bankFault } from './transactions/bankFault';
 import { hasTransactions } from './transactions/bankPlan';
 import { Trace } from './checks/Trace';
 
@@ -125,11 +123,8 @@ class Schedule {
       this.healQuorum();
       this.healAll();
     } else this.cluster.runUntil(this.cluster.now + 3000 * MS);
-    const { history } = this.clients;
     const { committedLogs, committedTrims } = this.cluster.checks;
-    const logs = committedLogs.map(({ entry }) => toLogEntry(entry));
-    const fault =
-      history.fault(committedLogs, committedTrims) ?? bankFault(this.bank, history.pairReads, logs);
+    const fault = this.clients.history.fault(committedLogs, committedTrims) ?? this.bank.fault();
     if (fault !== null) this.fail(fault);
   }
 

@@ -32,6 +32,7 @@ import {
   refusedBeforeDelete,
   writesDuringTrim,
 } from './pairs';
+import { refusedBeforeReached } from './transactions';
 import { lateWords, standingFence, wipedVoter } from './readmissions';
 import {
   askedFollowerFails,
@@ -123,6 +124,7 @@ const stories = {
     play: morePairsThanRetained,
   },
   'put-before-level': { size: 3, play: putBeforeLevel },
+  'refused-before-reached': { size: 3, play: refusedBeforeReached },
   'writes-during-trim': { size: 3, play: writesDuringTrim },
   forming: { size: 5, play: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;

@@ -8,6 +8,7 @@ import type { SimulatedCluster } from '../SimulatedCluster';
 import type { SimulatedMokka } from '../SimulatedMokka';
 import {
   balanceOf,
+  bankFault,
   sumOf,
   type AuditRecord,
   type BankHistory,
@@ -63,6 +64,12 @@ export class Bank implements BankHistory {
       const sent = this.acknowledged[step.draw % this.acknowledged.length];
       if (sent !== undefined) this.tryOn(step.node, sent);
     }
+  }
+
+  /** What the committed log cannot explain; null if there is nothing. */
+  fault(): string | null {
+    const logs = this.cluster.checks.committedLogs.map(({ entry }) => toLogEntry(entry));
+    return bankFault(this, this.history.pairReads, logs);
   }
 
   /** Returns the test whether it is acknowledged. */
