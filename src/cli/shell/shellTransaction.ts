@@ -2,7 +2,8 @@
 import { createReadStream } from 'node:fs';
 import { decodeText, parseJson } from '../../config/input/textFile';
 import { FileError, RequestError, toError } from '../../errors';
-import { HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
+import { hasTooManyParts } from '../../http/requests/requestBody';
+import { HTTP_TRANSACTION_BYTES_MAX, JSON_PARTS_MAX } from '../../limits/http';
 import { transaction } from '../commands/transactionCommand';
 import {
   exactTransactionLine,
@@ -23,6 +24,7 @@ export async function readTransaction({ words: [, ...words], choice }: OneShot):
   const source = file === null ? 'the argument' : file === '-' ? 'stdin' : `the file ${JSON.stringify(file)}`;
   const refuse = (reason: string): RequestError => badArgument(`${source} ${reason}`);
   const text = file === null ? first : decodeText(await readAll(file, source), refuse);
+  if (hasTooManyParts(text)) throw tooLarge(source, `${JSON_PARTS_MAX} fields, items or brackets`);
   const given = transactionWords(parseJson(text, refuse));
   const command = transaction.variantFor?.(given) ?? transaction;
   return { command, line: exactTransactionLine(given.transaction, given.options), given };
@@ -53,8 +55,12 @@ async function readAll(file: string, source: string): Promise<Buffer> {
     throw new FileError('FILE_FAILED', `${source} cannot be read (${toError(cause).message})`, { cause });
   }
   if (length <= HTTP_TRANSACTION_BYTES_MAX) return Buffer.concat(chunks);
-  throw new RequestError(
+  throw tooLarge(source, `${HTTP_TRANSACTION_BYTES_MAX} bytes`);
+}
+
+function tooLarge(source: string, limit: string): RequestError {
+  return new RequestError(
     'TOO_LARGE',
-    `${source} has more than ${HTTP_TRANSACTION_BYTES_MAX} bytes, which no transaction needs; nothing was stored: import takes any number of logs`,
+    `${source} has more than ${limit}, which no transaction needs; nothing was stored: import takes any number of logs`,
   );
 }

@@ -131,7 +131,7 @@ export function parseJson(text: string, advice = FLAT_OBJECT): unknown {
 }
 
 /** Counts commas and opening brackets outside strings. */
-function hasTooManyParts(json: string): boolean {
+export function hasTooManyParts(json: string): boolean {
   if (json.length <= JSON_PARTS_MAX) return false;
   let parts = 0;
   for (let at = 0; at < json.length && parts <= JSON_PARTS_MAX; at++) {

@@ -49,6 +49,7 @@ test.each([
   ['is empty', '\n'],
   ['see line 2, which has a comma before the closing bracket', '{\n"logs":[],\n}'],
   ['has "conditions" twice', '{"conditions":[{"key":"a","ifIndex":1}],"conditions":[]}'],
+  ['more than 4096 fields, items or brackets', '['.repeat(5000)],
   ['must be a JSON object', '[]'],
   ['neither logs nor conditions', '{"logs":[]}'],
   ['cannot have the field condition', '{"logs":[{"key":"a","value":""}],"condition":[]}'],

@@ -224,7 +224,7 @@ describe('a program’s own node', () => {
     expect(await post('/v1/transaction', LOG)).toEqual([400, expect.stringContaining('logs must be a list')]);
   });
 
-  test.each([
+  test.each<[string, object, string, string]>([
     ['/v1/log', { logs: [LOG] }, 'append', 'read'],
     ['/v1/transaction', { logs: [LOG] }, 'append', 'read'],
     ['/v1/read', { conditions: [] }, 'read', 'append'],
