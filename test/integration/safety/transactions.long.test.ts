@@ -75,9 +75,9 @@ async function outgrowRetention(): Promise<void> {
     const logs = await largestTransaction(log);
     const first = logs[0]?.index ?? NaN;
     expect(logs.at(-1)?.transaction).toEqual({ first, last: first + TRANSACTION_LOGS_MAX - 1 });
-    if (((await follower.info()).floor ?? 0) > 0) return;
+    if ((await follower.info()).floor > 0) return;
   }
-  await until(SERVES_WITHIN_MS, 'a trim', async () => ((await follower.info()).floor ?? 0) > 0 || undefined);
+  await until(SERVES_WITHIN_MS, 'a trim', async () => (await follower.info()).floor > 0 || undefined);
 }
 
 async function wipeFollower(): Promise<void> {
@@ -97,7 +97,7 @@ async function trimInsideMove(): Promise<void> {
   const floor = (bank.events.at(-1)?.index ?? NaN) - 1;
   await clientOf().trim(floor);
   await until(SERVES_WITHIN_MS, 'all have trimmed', async () =>
-    (await http.cluster.infos()).every((info) => (info.floor ?? 0) >= floor) ? true : undefined,
+    (await http.cluster.infos()).every((info) => info.floor >= floor) ? true : undefined,
   );
 }
 
