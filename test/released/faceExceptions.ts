@@ -17,6 +17,17 @@ const ACCEPT_MORE = [
   'library ./client value connect: (options: ConnectOptions) => LogClient',
 ];
 
+/** It has one more parameter, which may be left out. */
+const NEXT_PROPOSAL = 'LogApi#.nextProposal';
+
+/** Each kind of change has the new optional field `more`. */
+const PAIR_CHANGES = [
+  'PairChange | { readonly type',
+  "library ./client PairChange | { readonly type: 'delete'; readonly key: string; readonly index: number; }",
+  "library ./client PairChange | { readonly type: 'put'; } & Pair<Value>",
+  "library ./client PairChange | { readonly type: 'ready'; readonly index: number; }",
+];
+
 /** Released lines that are not held, and lines of today that ask for more. docs/upgrading.md lists those that break a program. */
 export const EXCEPTIONS: Readonly<Record<Version, readonly string[]>> = {
   '0.1.0': [
@@ -51,7 +62,8 @@ export const EXCEPTIONS: Readonly<Record<Version, readonly string[]>> = {
     ...ACCEPT_MORE,
     // The same type, written in other words.
     'DbFace.getState',
+    NEXT_PROPOSAL,
   ],
-  '0.4.0': [],
-  '0.5.0': [],
+  '0.4.0': [NEXT_PROPOSAL],
+  '0.5.0': [NEXT_PROPOSAL, ...PAIR_CHANGES],
 };
