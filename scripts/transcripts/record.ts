@@ -62,7 +62,6 @@ async function threeTerminals(workspace: Workspace, startPort: number): Promise<
   const [first, second] = nodes;
   await first?.enter('add_log super test', ENTRY);
   await second?.enter('get_log 1', ENTRY);
-  await second?.enter('info', /peer 2 .*/);
   const shown = [
     ['terminal-1', first?.transcript() ?? ''],
     ['first-add', fromFirstCommand(first)],

@@ -17,9 +17,6 @@ const ACCEPT_MORE = [
   'library ./client value connect: (options: ConnectOptions) => LogClient',
 ];
 
-/** It has one more parameter, which may be left out. */
-const NEXT_PROPOSAL = 'LogApi#.nextProposal';
-
 /** Each kind of change has the new optional field `more`. */
 const PAIR_CHANGES = [
   'PairChange | { readonly type',
@@ -62,8 +59,7 @@ export const EXCEPTIONS: Readonly<Record<Version, readonly string[]>> = {
     ...ACCEPT_MORE,
     // The same type, written in other words.
     'DbFace.getState',
-    NEXT_PROPOSAL,
   ],
-  '0.4.0': [NEXT_PROPOSAL],
-  '0.5.0': [NEXT_PROPOSAL, ...PAIR_CHANGES],
+  '0.4.0': [],
+  '0.5.0': PAIR_CHANGES,
 };
