@@ -13,6 +13,6 @@ export interface AppendState extends WaitingCall {
   /** Whether a try may have stored it, or may yet. */
   isInDoubt: boolean;
   /** Gets the entry of an append, or the entries of a transaction. */
-  resolve(this: void, stored: Stored): void;
+  resolve(stored: Stored): void;
   readonly reject: (reason: unknown) => void;
 }
