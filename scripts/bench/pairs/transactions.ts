@@ -91,5 +91,5 @@ async function compare(
     }
   for (const { measure, ...row } of [...medianRows(levels), ...ratioRows(levels)])
     run.report({ measure, on, ...row });
-  if (on === 'one key') run.report({ measure: 'fairness', lowest_share: rounded(lowestShare) });
+  if (on === 'one key') run.report({ measure: 'kv', on, lowest_share: rounded(lowestShare) });
 }

@@ -173,7 +173,7 @@ describe('npm run bench', () => {
     const number = expect.any(Number) as number;
     expect(rowsOf(stdout)).toMatchObject([
       ...['different keys', 'one key'].map((on) => ({ on, rate: number })),
-      { measure: 'fairness', lowest_share: number },
+      { on: 'one key', lowest_share: number },
       ...['append', 'put', 'get'].map((system) => ({ system, rate: number })),
       { of: 'put', to: 'append', median_rate: number },
       ...['append', 'append during copies'].map((call) => ({ call, p99_ratio: number })),
