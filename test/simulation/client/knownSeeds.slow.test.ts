@@ -6,6 +6,7 @@ test.each([
   ['on slow disks, a batch whose second try follows a slow search goes to no third node', 152974417],
   ['puts and watches keep their rules through single faults', 11],
   ['puts and watches keep their rules in a storm', 14],
+  ['on slow disks, the tries of the write that raises the level are no needless repeats', 77],
   ['transactions keep their rules in a storm', 34],
 ])('%s', async (_, seed) => {
   expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();

@@ -18,7 +18,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'long-body-is-late': 9,
   'reread-drops-deletions': 11,
   'get-joins-sent-batch': 18,
-  'rerun-in-doubt': 33,
+  'rerun-in-doubt': 75,
   'rerun-keeps-name': 30,
   'missing-pair-unchecked': 30,
   'reads-unchecked': 30,

@@ -1,3 +1,4 @@
+import type { Append } from '../../../src/client/appends/Append';
 import { AppendQueue } from '../../../src/client/appends/AppendQueue';
 import { AppendSender } from '../../../src/client/appends/AppendSender';
 import { randomSession } from '../../../src/client/arguments/sessions';
@@ -176,15 +177,13 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
     story: 'A transaction runs again while a try of its commit is in doubt, without a final refusal.',
     rule: 'Transactions',
     plant: () =>
-      wrap(AppendSender.prototype, 'send', async (send, _, logs, signal, onDoubt) => {
-        const tries = { areInDoubt: false };
-        const outcome = await send(logs, signal, () => {
-          tries.areInDoubt = true;
-          onDoubt();
-        });
-        if (!tries.areInDoubt) return outcome;
+      wrap(AppendQueue.prototype, 'add', (add, _, append) => {
         const refusal = new TransactionRefusedError({ condition: 0, key: '', final: true }, 0, 'in doubt');
-        return { ...outcome, results: outcome.results.map((each) => (Array.isArray(each) ? refusal : each)) };
+        const planted: Append = {
+          ...append,
+          resolve: (stored) => (planted.isInDoubt ? append.reject(refusal) : append.resolve(stored)),
+        };
+        add(append.logs === undefined ? append : planted);
       }),
   },
   {
