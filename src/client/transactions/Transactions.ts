@@ -36,9 +36,7 @@ export class Transactions {
   constructor(
     private readonly calls: ClientCalls,
     private readonly gets: GetQueue,
-  ) {
-    onAbort(calls.gone, () => this.running.list().forEach((run) => run.fail(calls.gone.reason)));
-  }
+  ) {}
 
   /** See {@link LogClient.transaction}. */
   async run<Result>(work: Work<Result>, limit: TimeLimit): Promise<TransactionResult<Result>> {
@@ -59,18 +57,23 @@ export class Transactions {
   /** Its steps follow the function's end without a delay. So the commit has its place in the client's order at once. */
   private runOnce<Result>(work: Work<Result>, limit: TimeLimit): Promise<Outcome<Result>> {
     return new Promise((resolve, reject) => {
-      const { running } = this;
+      const { gone } = this.calls;
       limit.signal?.throwIfAborted();
-      this.calls.gone.throwIfAborted();
+      gone.throwIfAborted();
       const reads = new TransactionReads(this.calls, this.gets, limit);
       const run = new TransactionRun(reads, limit);
+      const unlisten = onAbort(gone, () => run.fail(gone.reason));
+      const end = (): boolean => {
+        unlisten();
+        return this.running.end(run);
+      };
       const refuse: (reason: unknown) => void = reject;
       run.fail = (reason) => {
-        if (running.end(run)) refuse(reason);
+        if (end()) refuse(reason);
       };
-      running.add(run);
+      this.running.add(run);
       whenEnded(work, txOf(run), (ending) => {
-        if (running.end(run)) this.finish(run, reads, ending).then(resolve, reject);
+        if (end()) this.finish(run, reads, ending).then(resolve, reject);
       });
     });
   }

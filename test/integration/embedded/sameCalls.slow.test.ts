@@ -563,6 +563,23 @@ describe.each([
     });
   });
 
+  describe('with transactions', () => {
+    useLog({});
+
+    test('200 transactions at once on one key all succeed, in about two runs each', async () => {
+      let runs = 0;
+      const count = () =>
+        log.transaction(async (tx) => {
+          runs++;
+          const pairs = tx.kv<number>('', JSON);
+          pairs.put('count', ((await pairs.get('count'))?.value ?? 0) + 1);
+        });
+      await Promise.all(Array.from({ length: 200 }, count));
+      expect((await log.kv().get('count'))?.value).toBe('200');
+      expect(runs).toBeLessThan(3 * 200);
+    });
+  });
+
   describe('with a named session, no deadline, and one call under way', () => {
     useLog({ session: 'billing', deadline: Infinity, underWay: 1 });
 

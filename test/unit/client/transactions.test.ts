@@ -56,19 +56,6 @@ describe.each(['the client', 'node.log', 'a named session'])('a transaction of %
       [undefined, 'é', { first, last: first + 2 }],
     ]);
   });
-
-  test('succeeds with 199 others on the same key, in about two runs each', async () => {
-    let runs = 0;
-    const count = (): Promise<unknown> =>
-      log.transaction(async (tx) => {
-        runs++;
-        const pairs = tx.kv<number>(prefix, JSON);
-        pairs.put('count', ((await pairs.get('count'))?.value ?? 0) + 1);
-      });
-    await Promise.all(Array.from({ length: 200 }, count));
-    expect((await log.kv(prefix).get('count'))?.value).toBe('200');
-    expect(runs).toBeLessThan(3 * 200);
-  });
 });
 
 describe('the reads of a transaction', () => {
@@ -307,11 +294,4 @@ test.each(['a read', 'the commit'])('another cluster at %s gives POSITION_FOREIG
   const event = await other.log.latest('event');
   await Promise.all([one.stop(), other.stop()]);
   expect([code, work.mock.calls.length, event]).toEqual(['POSITION_FOREIGN', 1, null]);
-});
-
-test('a transaction whose function is running when its node stops fails, and does not hang', async () => {
-  const own = await servedNode();
-  const call = errorOf(own.log.transaction(() => new Promise(() => undefined), { deadline: Infinity }));
-  await own.stop();
-  expect((await call).code).toBe('NODE_UNREACHABLE');
 });

@@ -50,6 +50,14 @@ describe('stop', () => {
     expect(await trimmed).toBe('ok');
   });
 
+  test('ends a transaction whose function hangs', async () => {
+    const { client, log } = await open();
+    const outcome = outcomeOf(log.transaction(() => new Promise(() => undefined)));
+    await client.stop(0);
+    await client.stop(0);
+    expect(await outcome).toBe('NODE_UNREACHABLE');
+  });
+
   test('waits for an appendMany whose source pauses', async () => {
     const { client, log } = await open();
     async function* source() {
@@ -90,11 +98,12 @@ test('a call that is aborted with the error of another call rejects with that ve
   await expect(trimmed).rejects.toBe(reason);
 });
 
-test('an appendMany and a retried call leave no listener in the client', async () => {
+test('an appendMany, a transaction and a retried call leave no listener in the client', async () => {
   const { log, trim } = await open();
   await log.appendMany([{ key: 'a', value: '' }]);
   trim.mockRejectedValueOnce(new RequestError('UNKNOWN_OUTCOME', 'the leader has changed'));
   await log.trim(1);
+  await log.transaction((tx) => tx.append('a', ''));
   expect(getEventListeners(log[CALLS].gone, 'abort')).toEqual([]);
 });
 
