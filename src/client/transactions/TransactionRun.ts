@@ -24,6 +24,8 @@ export class TransactionRun implements WaitingCall {
   /** The reads that have their result, and the number of the others. */
   private readonly reads: Read<unknown>[] = [];
   private openReads = 0;
+  /** The calls of `get` and `latest` that have not given their result, also those that need no request. */
+  private openCalls = 0;
   private identity: string | undefined;
   private isLate = false;
 
@@ -56,6 +58,14 @@ export class TransactionRun implements WaitingCall {
         'BAD_COMMAND',
         'this tx is used after its function has ended; nothing was read or added: await all its work inside the function',
       );
+  }
+
+  /** Returns the promise of a call. It counts as open until the step in which its caller goes on. */
+  whileOpen<Found>(call: Promise<Found>): Promise<Found> {
+    this.openCalls++;
+    const end = (): void => void this.openCalls--;
+    call.then(end, end);
+    return call;
   }
 
   write(log: LogContent): void {
@@ -95,7 +105,7 @@ export class TransactionRun implements WaitingCall {
   judge<Result>(ending: Ending<Result>): Ending<Result> {
     if (performance.now() >= this.endsAt) throw this.lateError();
     if ('thrown' in ending) return ending;
-    if (this.openReads > 0)
+    if (this.openCalls > 0)
       throw new RequestError(
         'BAD_COMMAND',
         'the function of the transaction has ended while a read was open; nothing was stored: await each get and latest',

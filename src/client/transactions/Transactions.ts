@@ -140,6 +140,6 @@ function keptChanging(
 ): Error {
   return new ConditionFailedError(
     lastIndex,
-    `others changed what the transaction had read in each of its runs, last the key ${JSON.stringify(key)} (runs: ${runs}, within ${deadline} ms); nothing was stored: raise the deadline, or spread the work over more keys`,
+    `what the transaction had read was changed in each of its runs, last the key ${JSON.stringify(key)} (runs: ${runs}, within ${deadline} ms); nothing was stored: raise the deadline, or spread the work over more keys; if the function itself writes that key through log, use tx instead`,
   );
 }

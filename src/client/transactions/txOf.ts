@@ -1,21 +1,23 @@
 import { askedKeyOf, textOf } from '../arguments/checkArguments';
 import { badArgument } from '../clientErrors';
-import type { Codec } from '../pairContract';
+import type { LogEntry } from '../contract';
+import type { Codec, Pair } from '../pairContract';
 import { PairCodec } from '../pairs/PairCodec';
 import type { Transaction, TransactionPairs } from '../transactionContract';
 import type { TransactionRun } from './TransactionRun';
 
 /** The `tx` that the function of a run gets. It checks and converts the arguments. */
 export function txOf(run: TransactionRun): Transaction {
+  async function latest(key: string, options: unknown): Promise<LogEntry | null> {
+    refuseOptions('latest', options);
+    return await run.latest(askedKeyOf(key));
+  }
   return {
     append(key: string, value: string, options?: unknown) {
       refuseOptions('append', options);
       run.write({ key: textOf('key', key), value: textOf('value', value) });
     },
-    async latest(key: string, options?: unknown) {
-      refuseOptions('latest', options);
-      return await run.latest(askedKeyOf(key));
-    },
+    latest: (key: string, options?: unknown) => run.whileOpen(latest(key, options)),
     kv<Value>(prefix = '', codec?: Codec<Value>) {
       run.checkOpen();
       return pairsOf(run, new PairCodec(prefix, codec)) as TransactionPairs<Value>;
@@ -24,12 +26,13 @@ export function txOf(run: TransactionRun): Transaction {
 }
 
 function pairsOf(run: TransactionRun, codec: PairCodec): TransactionPairs<unknown> {
+  async function get(key: string, options: unknown): Promise<Pair<unknown> | null> {
+    refuseOptions('get', options);
+    const pair = await run.get(codec.wholeKey(key));
+    return pair && codec.decode(pair);
+  }
   return {
-    async get(key: string, options?: unknown) {
-      refuseOptions('get', options);
-      const pair = await run.get(codec.wholeKey(key));
-      return pair && codec.decode(pair);
-    },
+    get: (key: string, options?: unknown) => run.whileOpen(get(key, options)),
     put(key: string, value: unknown, options?: unknown) {
       refuseOptions('put', options);
       const whole = codec.wholeKey(key);

@@ -27,6 +27,7 @@ beforeEach(async () => {
         (streams[at] = (streams[at] ?? 0) + 1),
         logApi.push(...push)
       ),
+      transact: () => Promise.reject(new Error('these tests send no transaction')),
     };
   };
   opened.node.orderedApi = { leads: true, sequence };

@@ -188,6 +188,21 @@ describe('a mistake stores nothing:', () => {
     expect(await errorOf(call)).toMatchObject(expectError('BAD_COMMAND', 'await each get'));
   });
 
+  test.each([
+    ['a key that was read before', (tx: Transaction) => tx.kv().get('read')],
+    ['its own put', (tx: Transaction) => tx.kv().get('written')],
+    ['its own last log', (tx: Transaction) => tx.latest('written')],
+  ])('a helper that is not awaited, and reads %s, fails the commit', async (_what, read) => {
+    const call = log.transaction(async (tx) => {
+      await tx.kv().get('read');
+      tx.kv().put('written', '');
+      read(tx)
+        .then(() => tx.append('late', ''))
+        .catch(() => undefined);
+    });
+    expect(await errorOf(call)).toMatchObject(expectError('BAD_COMMAND', 'await each get'));
+  });
+
   function withoutEnd(tx: Transaction): void {
     for (;;) tx.append('a', '');
   }
