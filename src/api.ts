@@ -176,7 +176,7 @@ export interface PushMarks {
   readonly since: string | null;
 }
 
-/** @internal One write of a transaction. The value of a delete is empty. */
+/** One write of a transaction. The value of a delete is empty. */
 export interface TransactionLog {
   readonly key: string;
   readonly value: string;
@@ -184,7 +184,7 @@ export interface TransactionLog {
 }
 
 /**
- * @internal A condition of a transaction. Once the log has reached its index, it stays false when it is false.
+ * A condition of a transaction. Once the log has reached its index, it stays false when it is false.
  * - `ifIndex`: the key's pair has this index, above 0.
  * - `ifNoLogAfter`: the key has no log after this index, and the log is not trimmed past it.
  */
@@ -192,25 +192,25 @@ export type Condition =
   | { readonly key: string; readonly ifIndex: number }
   | { readonly key: string; readonly ifNoLogAfter: number };
 
-/** @internal Conditions that must all hold at one moment. */
+/** Conditions that must all hold at one moment. */
 export interface Conditions {
   readonly conditions: readonly Condition[];
   /** The cluster whose indexes they name. Any other refuses them with POSITION_FOREIGN. */
   readonly identity?: string | undefined;
 }
 
-/** @internal Logs that are stored with consecutive indexes if all conditions hold, and otherwise not at all. */
+/** Logs that are stored with consecutive indexes if all conditions hold, and otherwise not at all. */
 export interface Transaction extends Conditions {
   /** At least one. */
   readonly logs: readonly TransactionLog[];
 }
 
-/** @internal A transaction is named and retried as a push is. */
+/** A transaction is named and retried as a push is. */
 export interface TransactionOptions extends Pick<PushOptions, 'session' | 'since' | 'deadline'> {
   readonly nonce?: number | undefined;
 }
 
-/** @internal Stores transactions. */
+/** Stores transactions. */
 export interface TransactionApi {
   /**
    * Resolves with the committed logs.
@@ -221,7 +221,7 @@ export interface TransactionApi {
   transact(transaction: Transaction, options?: TransactionOptions): Promise<LogEntry[]>;
 }
 
-/** @internal The result of a search for the last log of a key. */
+/** The result of a search for the last log of a key. */
 export interface LatestLog {
   /** null: the key has no log. An error: it has none after the floor. */
   readonly found: Entry | TrimmedError | null;
@@ -229,7 +229,7 @@ export interface LatestLog {
   readonly index: number;
 }
 
-/** @internal Transactions, and the reads that only they need. */
+/** Transactions, and the reads that only they need. */
 export interface NodeTransactions extends TransactionApi {
   /**
    * A linearizable read. Resolves with the index of a log after which all conditions held.
