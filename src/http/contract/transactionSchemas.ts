@@ -32,12 +32,12 @@ function objectLike<Shape extends z.ZodRawShape>(
         issue.code === 'unrecognized_keys'
           ? `cannot have the field ${issue.keys.join(', ')}`
           : 'must be a JSON object';
-      return `${(issue.path ?? []).length === 0 ? 'this ' : ''}${fault}: send ${example}`;
+      return `${(issue.path ?? []).length === 0 ? 'this JSON ' : ''}${fault}: send ${example}`;
     },
   });
 }
 
-const logSchema = objectLike(LOG_EXAMPLE, {
+const logSchema = objectLike(`${LOG_EXAMPLE}, perhaps with "kv", and each condition in "conditions"`, {
   ...appendSchema.shape,
   value: appendSchema.shape.value.optional().describe('only a delete may omit it'),
 }).refine(({ value, kv }) => value !== undefined || kv === 'delete', {

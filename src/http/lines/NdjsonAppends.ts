@@ -19,13 +19,8 @@ import { appendLineSchema } from '../contract/schemas';
 import { transactionLineSchema } from '../contract/transactionSchemas';
 import { GrowingBody } from '../requests/GrowingBody';
 import { lineNameOf, markedAs, type Preferences } from '../requests/pushHeaders';
-import { checked, notJson, parseJson } from '../requests/requestBody';
-import {
-  isTransaction,
-  requireTransactions,
-  transactionOf,
-  transactionOptions,
-} from '../requests/transactionBody';
+import { checked, notJson, isTransaction, parseJson } from '../requests/requestBody';
+import { requireTransactions, transactionOf, transactionOptions } from '../requests/transactionBody';
 import { answersEarly, mayLoseBytes, senderOf, type Sender } from './earlyAnswers';
 import { HeldAnswers } from './HeldAnswers';
 import {

@@ -106,7 +106,12 @@ export function notJson(text: string, reason: string): RequestError {
 const FLAT_OBJECT = `send one flat object, whose value is a string (encode an object as JSON text, and binary data as base64), or a transaction of at most ${TRANSACTION_LOGS_MAX} logs and ${TRANSACTION_CONDITIONS_MAX} conditions`;
 
 /** No string of JSON contains this, since its quotes would be escaped. */
-const FIELD_OF_TRANSACTION = /"(logs|conditions)"\s*:/;
+const FIELD_OF_TRANSACTION = /"(logs|conditions)"\s*:/g;
+
+/** Whether a body or line is meant as a transaction or a check, and not as an append or a read of pairs. */
+export function isTransaction(content: unknown): boolean {
+  return typeof content === 'object' && content !== null && ('logs' in content || 'conditions' in content);
+}
 
 /** Parses JSON and checks it with a schema. @throws RequestError as {@link parseJson} */
 export function parseBody<Schema extends z.ZodType>(text: string, schema: Schema): z.output<Schema> {
@@ -120,14 +125,25 @@ export function parseBody<Schema extends z.ZodType>(text: string, schema: Schema
 export function parseJson(text: string, advice = FLAT_OBJECT): unknown {
   // A character has at most three bytes.
   const isLong = 3 * text.length > HTTP_BODY_BYTES_MAX && Buffer.byteLength(text) > HTTP_BODY_BYTES_MAX;
-  if (isLong && !FIELD_OF_TRANSACTION.test(text)) throw tooLarge(HTTP_BODY_BYTES_MAX);
+  if (isLong && text.search(FIELD_OF_TRANSACTION) < 0) throw tooLarge(HTTP_BODY_BYTES_MAX);
   if (hasTooManyParts(text))
     throw notJson(text, `this has more than ${JSON_PARTS_MAX} fields, items or brackets: ${advice}`);
+  let content: unknown;
   try {
-    return JSON.parse(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text);
+    content = JSON.parse(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text);
   } catch (thrown) {
     throw notJson(text, `this is not JSON: ${toError(thrown).message}`);
   }
+  if (isTransaction(content)) refuseRepeatedList(text);
+  return content;
+}
+
+/** JSON.parse keeps only the last of two lists with one name. The transaction would be stored without the other. */
+function refuseRepeatedList(text: string): void {
+  const names = Array.from(text.matchAll(FIELD_OF_TRANSACTION), ([, name]) => name);
+  const repeated = names.find((name, at) => names.indexOf(name) < at);
+  if (repeated !== undefined)
+    throw new RequestError('BAD_ARGUMENT', `this JSON has the field ${repeated} twice: send one list`);
 }
 
 /** Counts commas and opening brackets outside strings. */

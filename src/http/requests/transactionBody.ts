@@ -12,11 +12,6 @@ import { checked } from './requestBody';
 
 const bodySchema = z.compile(transactionSchema);
 
-/** Whether a body or line is meant as a transaction or a check, and not as an append or a read of pairs. */
-export function isTransaction(content: unknown): boolean {
-  return typeof content === 'object' && content !== null && ('logs' in content || 'conditions' in content);
-}
-
 /** @throws RequestError BAD_ARGUMENT */
 export function transactionIn(content: unknown): Transaction {
   return transactionOf(checked(content, bodySchema));

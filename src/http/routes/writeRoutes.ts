@@ -38,13 +38,16 @@ import {
   refuseIgnored,
   withoutRepeats,
 } from '../requests/pushHeaders';
-import { checked, hasLines, parseBody, parseJson, readBody, requireJson } from '../requests/requestBody';
 import {
+  checked,
+  hasLines,
   isTransaction,
-  requireTransactions,
-  transactionIn,
-  transactionOptions,
-} from '../requests/transactionBody';
+  parseBody,
+  parseJson,
+  readBody,
+  requireJson,
+} from '../requests/requestBody';
+import { requireTransactions, transactionIn, transactionOptions } from '../requests/transactionBody';
 import { keepOpenHeader } from './keepOpenHeader';
 import { putIfPresent } from './putIfPresent';
 import { roleHeader } from './roleHeader';

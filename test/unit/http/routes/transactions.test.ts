@@ -42,6 +42,14 @@ describe('a node with transactions', () => {
 
   const lastIndex = async (): Promise<number> => (await node.log.info()).committedIndex;
 
+  test.each(['conditions', 'logs'])('a body with two lists of %s is refused', async (name) => {
+    const log = JSON.stringify({ key: 'logs', value: '"logs": "conditions":' });
+    const fields = `"logs":[${log}],"conditions":[]`;
+    const [status, { detail }] = await post('/v1/log', `{"${name}" : [], ${fields}}`);
+    expect([status, detail]).toEqual([400, expect.stringContaining(`the field ${name} twice`)]);
+    expect((await post('/v1/log', `{${fields}}`))[0]).toBe(201);
+  });
+
   test.each(['/v1/log', '/v1/transaction'])('%s stores all logs of a named body once', async (path) => {
     const { index } = await node.log.kv().put('stock', '5');
     const transaction = {
@@ -195,7 +203,7 @@ describe('a program’s own node', () => {
   test.each<[object, string]>([
     [{ logs: [] }, 'logs must not be empty: to check conditions alone, use POST /v1/read'],
     [{ conditions: [] }, 'logs must be a list of logs'],
-    [{ logs: [LOG], key: 'k' }, 'this cannot have the field key'],
+    [{ logs: [LOG], key: 'k' }, 'this JSON cannot have the field key'],
     [{ logs: [LOG], ifLast: 0 }, 'cannot have the field ifLast'],
     [{ logs: [LOG], identity: 'ours' }, 'identity must be 32 hex digits'],
     [{ logs: ['k'] }, 'logs.0 must be a JSON object'],
