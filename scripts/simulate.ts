@@ -193,8 +193,10 @@ function readOptions(): Options | null {
   if (values.help === true) return null;
   const { schedules, seed, seconds, plant, only, client = false } = values;
   const size = readNumber('--size', values.size, 1, MEMBERS_MAX);
-  if (client && (size ?? only ?? values.shrink ?? values.pairs ?? values.transactions) !== undefined)
+  const { shrink, pairs, transactions } = values;
+  if (client && [values.size, only, shrink, pairs, transactions].some((value) => value !== undefined))
     throw new Error('--client takes no --size, --shrink, --pairs, --transactions or --only');
+  const planted = plants.get(plant ?? '');
   return {
     schedules:
       readNumber('--schedules', schedules, 1, SEED_MAX) ??
@@ -203,9 +205,9 @@ function readOptions(): Options | null {
     size,
     seconds: readNumber('--seconds', seconds, 1, 1_000_000) ?? Infinity,
     plant: plant ?? null,
-    shrink: values.shrink === true,
-    pairs: values.pairs === true || plants.get(plant ?? '')?.needsPairs === true,
-    transactions: values.transactions === true || plants.get(plant ?? '')?.needsTransactions === true,
+    shrink: shrink === true,
+    pairs: pairs === true || planted?.needsPairs === true,
+    transactions: transactions === true || planted?.needsTransactions === true,
     events: readNumber('--events', values.events, 1, 1_000_000) ?? SHOWN_EVENTS,
     run: client
       ? schedulesOfClient(readClientPlant(plant))

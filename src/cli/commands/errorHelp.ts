@@ -41,7 +41,7 @@ const ROWS: Rows = {
   ],
   CONDITION_FAILED: [
     14,
-    'the last log, the key’s last log or the pair does not have the index in the condition; nothing was stored',
+    'the last log, the key’s last log or the pair does not have the index in the condition, or a condition of a transaction is false; nothing was stored',
     'read the newer logs or the pair, then try again with the new index',
   ],
   STORE_FULL: [
@@ -57,7 +57,7 @@ const ROWS: Rows = {
   ],
   BUSY: [
     12,
-    'the node is at its limit of waiting requests (256 MiB of adds, 16,384 reads); nothing was stored',
+    'the node is at its limit of waiting requests (256 MiB of adds, 16,384 reads), or the function of a transaction took too long; nothing was stored',
     'try again when some have finished',
   ],
   HISTORIES_DIFFER: [

@@ -155,7 +155,9 @@ test('a repeat joins a waiting transaction only with the same logs, and shares a
     api.push('stock', { value: '', nonce: 1 }, { session: SESSION }),
   ];
   refuse(api, sent, { position: 0, reason: 'changed' }, 5);
-  const codes = await Promise.all(calls.map((call) => call.catch(({ code }: RequestError) => code)));
+  const codes = await Promise.all(
+    calls.map((call) => call.catch((error: unknown) => (error as RequestError).code)),
+  );
   expect(codes).toEqual(['CONDITION_FAILED', 'CONDITION_FAILED', 'BUSY', 'NONCE_REUSED', 'NONCE_REUSED']);
 });
 
