@@ -63,7 +63,7 @@ export class TransactionRun implements WaitingCall {
   /** Returns the promise of a call. It counts as open until the step in which its caller goes on. */
   whileOpen<Found>(call: Promise<Found>): Promise<Found> {
     this.openCalls++;
-    const end = (): void => void this.openCalls--;
+    const end = (): number => this.openCalls--;
     call.then(end, end);
     return call;
   }
