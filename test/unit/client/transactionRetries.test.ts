@@ -1,9 +1,11 @@
 import type { ServerResponse } from 'node:http';
 import { ConditionFailedError, type Transaction } from '../../../src/client';
+import { KeyTurns } from '../../../src/client/transactions/KeyTurns';
 import { clientOf, errorOf, fake, inOrder, stopFakes } from '../../support/fakes/clientFixture';
 import { entry, refuse, respond, type FakeNode } from '../../support/fakes/FakeNode';
 
 afterEach(stopFakes);
+afterEach(() => jest.useRealTimers().restoreAllMocks());
 
 type Try = (answer: ServerResponse) => void;
 
@@ -56,9 +58,64 @@ test('a conflict near the deadline ends the transaction with CONDITION_FAILED, a
     jest.spyOn(performance, 'now').mockImplementation(() => now() + 59_500);
     conflict(answer);
   });
-  const error = await errorOf(clientOf([node]).transaction(work)).finally(() => jest.restoreAllMocks());
+  const error = await errorOf(clientOf([node]).transaction(work));
   expect(error).toBeInstanceOf(ConditionFailedError);
   expect(error.message).toMatch(/the key "a" \(runs: 2, within 60000 ms\); nothing was stored/);
+});
+
+test.each([
+  [10, 20],
+  [5000, 125],
+])('after a conflict in a run of %i ms, an eighth of the longest pause is %i ms', async (runMs, pauseMs) => {
+  const now = jest.spyOn(performance, 'now').mockReturnValue(0);
+  jest.spyOn(Math, 'random').mockReturnValue(1 / 8);
+  const timers = jest.spyOn(globalThis, 'setTimeout');
+  const node = await nodeWith((answer) => {
+    now.mockReturnValue(runMs);
+    conflict(answer);
+  }, stored);
+  await clientOf([node]).transaction(work);
+  expect(timers.mock.calls.map(([, ms]) => ms)).toContain(pauseMs);
+});
+
+test('a repeated transaction ends its turn at the key after each run', async () => {
+  const endTurn = jest.fn();
+  const take = jest.spyOn(KeyTurns.prototype, 'take').mockResolvedValue(endTurn);
+  await clientOf([await nodeWith(conflict, conflict, stored)]).transaction(work);
+  expect([take.mock.calls.map(([key]) => key), endTurn.mock.calls.length]).toEqual([['a', 'a'], 2]);
+});
+
+test.each([
+  [9000, 8100],
+  [60_000, 59_000],
+])('with a deadline of %i ms, a repeat waits at most %i ms for its turn', async (deadline, waitMs) => {
+  jest.spyOn(performance, 'now').mockReturnValue(0);
+  const take = jest.spyOn(KeyTurns.prototype, 'take');
+  await clientOf([await nodeWith(conflict, stored)]).transaction(work, { deadline });
+  expect(take.mock.calls.map(([, ms]) => ms)).toEqual([waitMs]);
+});
+
+test('a turn that is not ended holds up the next one of its key for one second', async () => {
+  jest.useFakeTimers();
+  const turns = new KeyTurns();
+  await turns.take('a', Infinity, undefined);
+  const next = jest.fn();
+  void turns.take('a', Infinity, undefined).then(next);
+  await jest.advanceTimersByTimeAsync(999);
+  expect(next).not.toHaveBeenCalled();
+  await jest.advanceTimersByTimeAsync(1);
+  expect(next).toHaveBeenCalled();
+});
+
+test('a function that blocks past its deadline gets BUSY, and its commit is not sent', async () => {
+  const node = await nodeWith(stored);
+  const call = clientOf([node]).transaction((tx) => {
+    tx.append('a', '');
+    const later = performance.now() + 60_000;
+    jest.spyOn(performance, 'now').mockReturnValue(later);
+  });
+  const { code, message } = await errorOf(call);
+  expect([code, message, noncesAt(node)]).toEqual(['BUSY', expect.stringContaining('did not end'), []]);
 });
 
 test('an abort after a conflict ends the transaction with its reason', async () => {

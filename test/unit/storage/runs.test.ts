@@ -136,6 +136,21 @@ test('the largest runs fit into the journal, also at the beginning of a log and 
   reopened.close();
 });
 
+test('a segment with a run needs release 0.6.0, also if a put follows the run', () => {
+  const disk = new CrashingDisk();
+  const store = ready(openOn(disk, LIMITS));
+  const log = buildLog([...runSpecs(2), { term: 1, kv: 'put' }, ...logs(60, 1, 450)]);
+  for (const entries of [log.slice(0, 3), ...log.slice(3).map((entry) => [entry])])
+    store.append(entries, entries.at(-1)?.index ?? 0);
+  disk.settle();
+  store.close();
+  const texts = disk
+    .allNames()
+    .filter((name) => name !== 'marker.json')
+    .map((name) => disk.bytesOf(name).toString('latin1'));
+  expect(texts.join().match(/"needs":"[^"]*"/g)).toEqual(['"needs":"0.6.0"']);
+});
+
 test.each([
   [1, 7, '0.3.0'],
   [2, 8, '0.5.0'],

@@ -245,6 +245,24 @@ describe('the files of the page', () => {
     await page.close();
   });
 
+  test('shows the range of its transaction with a log that is looked up', async () => {
+    const answer = await fetch(`${addressOf(0)}/v1/transaction`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+      body: JSON.stringify({ logs: ['a', 'b'].map((key) => ({ key, value: 'together' })) }),
+    });
+    const { logs } = (await answer.json()) as { logs: [{ index: number }] };
+    const first = logs[0].index;
+    const page = await openPage(`${addressOf(0)}/#token=${token}`);
+    await comes(page, 'together');
+    await page.locator('#look-index').fill(String(first));
+    await page.keyboard.press('Enter');
+    const shown = page.locator('#look-entry');
+    await shown.getByText('together').waitFor();
+    expect(await shown.textContent()).toContain(`transactionlogs ${first} to ${first + 1}`);
+    await page.close();
+  });
+
   test('shows ten logs on a laptop without scrolling', async () => {
     for (let log = 1; log <= 10; log++) await push('laptop', `row ${log}`);
     const page = await openPage(`${addressOf(0)}/#token=${token}`);

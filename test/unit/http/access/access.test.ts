@@ -113,7 +113,7 @@ describe('where a request comes from', () => {
   test('only a listed origin gets the CORS headers', async () => {
     const listed = await opened.fetch('/v1/info', { headers: { origin: ORIGIN } });
     expect(listed.headers.get('access-control-allow-origin')).toBe(ORIGIN);
-    expect(listed.headers.get('access-control-expose-headers')).toContain('Mokka-Since');
+    expect(listed.headers.get('access-control-expose-headers')).toMatch(/Mokka-As-Of.*Mokka-Since/);
     expect(listed.headers.get('vary')).toContain('Origin');
     const other = await opened.fetch('/v1/info', { headers: { origin: 'https://other.example' } });
     expect(other.headers.has('access-control-allow-origin')).toBe(false);

@@ -1,7 +1,12 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import type { PushApi, PushOptions, TransactionApi } from '../../../../src/api';
 import type { LogEntry } from '../../../../src/entry/Entry';
-import { ConditionFailedError, RequestError, TrimmedError } from '../../../../src/errors';
+import {
+  ConditionFailedError,
+  RequestError,
+  TransactionRefusedError,
+  TrimmedError,
+} from '../../../../src/errors';
 import { PUSHES_AFTER_CONFLICT } from '../../../../src/limits';
 import { ContinuingSequence } from '../../../../src/mokka/pushes/ContinuingSequence';
 
@@ -26,6 +31,8 @@ function begun() {
         () => 'stored',
         (error: unknown) => (error as RequestError).code,
       ),
+    transact: (value: string) =>
+      sequence.transact({ logs: [{ key: 'k', value }], conditions: [] }).catch(() => null),
     /** Returns the tries that follow from it. */
     end: async (name: string, error: Error | null) => {
       const { size } = tries;
@@ -59,6 +66,13 @@ test('a conflict of ifLast says nothing about the last log of a key', async () =
   void push('a', { ifLast: 0 });
   void push('b', { ifKeyLast: 0 });
   expect(await end('a 1', CONFLICT)).toEqual(['b 2']);
+});
+
+test('after the conflict of a transaction, all later calls keep their order in a new sequence', async () => {
+  const { push, transact, end } = begun();
+  void Promise.all([transact('a'), push('b', { ifLast: 0 }), transact('c'), push('d')]);
+  const conflict = new TransactionRefusedError({ condition: 0, key: 'k', final: true }, 5, 'no');
+  expect(await end('a 1', conflict)).toEqual(['b 2', 'c 2', 'd 2']);
 });
 
 test.each([

@@ -45,11 +45,14 @@ export function follower(
   trim: (index: number) => void;
   /** The committed entries whose ids the node remembers. A test adds them. */
   remembered: Entry[];
+  /** The last log number of each push that was answered. */
+  answeredLogs: number[];
   counts: AddCounts;
 } {
   const sent: LogMessage[] = [];
   const entries: Entry[] = [];
   const remembered: Entry[] = [];
+  const answeredLogs: number[] = [];
   let now = 0;
   let forwards = false;
   let floor = GENESIS;
@@ -85,7 +88,7 @@ export function follower(
     limits,
     log,
     gate: { isNotYetOpen: false, refusal: () => null },
-    answered: { answered: () => undefined },
+    answered: { answered: (logNumber) => void answeredLogs.push(logNumber) },
     counts,
     outbox: {
       send: (_peer, message) => sent.push(message),
@@ -136,7 +139,7 @@ export function follower(
   const trim = (index: number): void => {
     floor = { ...GENESIS, index };
   };
-  return { api, sent, pass, commit, hearOfCommit, trim, remembered, counts };
+  return { api, sent, pass, commit, hearOfCommit, trim, remembered, answeredLogs, counts };
 }
 
 /** An entry as a leader makes it of a push. */

@@ -114,6 +114,18 @@ test('latest returns the key’s last log that is committed after the leader’s
   expect(node.confirmations).toBe(3);
 });
 
+test('latestAsOf asks the leader first, and its index is from before the logs that come during the search', async () => {
+  const long = logs(100 * KEY_STEPS_A_TURN);
+  const node = new FakeLogs([{ term: 1, key: 'a' }, ...long], long.length + 1, 0);
+  jest.spyOn(node, 'turn').mockImplementation(() => {
+    node.add([{ term: 1, key: 'a' }]);
+    return Promise.resolve();
+  });
+  const latest = await new KeyReads(node).latestAsOf('a');
+  expect(latest).toMatchObject({ found: { logNumber: 1 }, index: long.length + 1 });
+  expect(node.committedLogNumber).toBeGreaterThan(latest.index);
+});
+
 test('trimmed logs are not found, and a key without a later log is reported as TRIMMED', async () => {
   const node = new FakeLogs([empty(1), { term: 1, key: 'a' }, ...logs(40), { term: 1, key: 'b' }], 43);
   const reads = new KeyReads(node);

@@ -2,6 +2,7 @@ import type { Condition } from '../../../../src/api';
 import { KEY_STEP_ENTRIES, KEY_STEPS_A_TURN, TRANSACTION_CONDITIONS_MAX } from '../../../../src/limits';
 import { ConditionSearch } from '../../../../src/mokka/log/ConditionSearch';
 import { encodeConditions } from '../../../../src/mokka/pushes/transactions';
+import { LeaderConditions } from '../../../../src/mokka/replication/LeaderConditions';
 import { ConditionReads } from '../../../../src/mokka/requests/ConditionReads';
 import { PairBus } from '../pairs/PairBus';
 
@@ -83,7 +84,10 @@ test.each(['staged', 'written'])(
     bus.transact([put('new'), put('k1')]);
     if (state === 'written') bus.log('a').flush(bus.now);
     expect(bus.transact(EVENT, [{ key: 'new', ifNoLogAfter: 5 }])).toMatchObject({ lastLogNumber: 6 });
-    expect(bus.transact(EVENT, [{ key: 'k1', ifIndex: 2 }])).toMatchObject({ lastLogNumber: 7 });
+    expect(bus.transact(EVENT, [{ key: 'k1', ifIndex: 2 }])).toMatchObject({
+      lastLogNumber: 7,
+      checkedAtIndex: 8,
+    });
     expect(bus.transact(EVENT, [{ key: 'new', ifNoLogAfter: 6 }])).toMatchObject({ logNumber: 8 });
   },
 );
@@ -136,6 +140,26 @@ test('a long search takes several turns, and a check is confirmed again after it
   expect(bus.transact(EVENT, conditions)).toMatchObject({ lastLogNumber: count });
 });
 
+test('a search that has stopped before a log of its key finds it when it goes on', () => {
+  const { localLog } = filled().log('a');
+  const search = new ConditionSearch(encodeConditions([{ key: 'k0', ifNoLogAfter: 1 }]), localLog);
+  const state = { lastLogNumber: 5, floor: 0, pairOf: () => 0, unsearchedLogOf: () => 0 };
+  const found = [5, 6].map((to) => (search.step(to), search.unmetIn(state)?.lastLogNumber));
+  expect(found).toEqual([undefined, 5]);
+});
+
+test('while a leader searches for older trims, ifNoLogAfter waits, and ifIndex does not', () => {
+  const { localLog } = filled().log('a');
+  jest.spyOn(localLog, 'findOlderTrims').mockReturnValue(false);
+  const leader = new LeaderConditions(localLog, { logNumberOf: () => 0 });
+  const isReady = (condition: Condition) =>
+    leader.search({ later: [], conditions: encodeConditions([condition]) });
+  expect([isReady({ key: 'k0', ifNoLogAfter: 5 }), isReady({ key: 'k0', ifIndex: 1 })]).toEqual([
+    false,
+    true,
+  ]);
+});
+
 test('the most conditions reach the end of a log that has just grown in one turn', () => {
   const bus = filled();
   const conditions = Array.from({ length: TRANSACTION_CONDITIONS_MAX }, (_, at) => ({
@@ -152,6 +176,7 @@ test('the limits of pairs count the net effect of a transaction', () => {
   const remove = (key: string) => ({ key, value: '', kv: 'delete' as const });
   expect(bus.transact([put('k2')])).toBe('PAIRS_FULL');
   expect(bus.transact([remove('k0'), put('k2'), put('k0')])).toBe('PAIRS_FULL');
+  expect(bus.transact([put('k2'), { key: 'k0', value: 'no delete' }])).toBe('PAIRS_FULL');
   expect(bus.transact([put('k0', 'longer')])).toBe('PAIRS_FULL');
   expect(bus.transact([put('k2', 'far too long'), put('k2', 'longr'), remove('k0'), ...EVENT])).toMatchObject(
     { logNumber: 3 },

@@ -1,5 +1,6 @@
 import type { Transaction } from '../../../../src/api';
-import { entryHash, toLogEntry } from '../../../../src/entry/Entry';
+import { encodePayload, entryHash, payloadId, toLogEntry } from '../../../../src/entry/Entry';
+import { checkRun } from '../../../../src/entry/run';
 import { isConflict, MalformedEntryError, ProtocolError, RequestError } from '../../../../src/errors';
 import { FLUSH_CONDITIONS_MAX, TRANSACTION_BYTES_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
@@ -8,6 +9,7 @@ import type { ForwardedPush, LogMessage, Unmet } from '../../../../src/mokka/mes
 import { VERSION_11 } from '../../../../src/mokka/messages/v11';
 import { PushIntake } from '../../../../src/mokka/pushes/LeaderPushes';
 import type { LogApi } from '../../../../src/mokka/pushes/LogApi';
+import { NewPushes } from '../../../../src/mokka/pushes/NewPushes';
 import { encodeTransaction } from '../../../../src/mokka/pushes/transactions';
 import { PairBus } from '../pairs/PairBus';
 import { COMMITTED, follower, SESSION } from '../pushes/follower';
@@ -79,6 +81,18 @@ test.each([
   expect(sent).toEqual([]);
 });
 
+test('a waiting transaction has the key of its first log, and counts the bytes of all logs', () => {
+  const pushes = new NewPushes(SESSION, {
+    log: { localLog: { identity: null } },
+    gate: { isNotYetOpen: false, refusal: () => null },
+    wallClock: { now: () => 1 },
+  });
+  const logs = [...LOGS, { key: 'long', value: 'v'.repeat(1000) }];
+  const { key, bytes } = pushes.ofTransaction({ logs, conditions: [] }, {});
+  expect(key).toBe('stock');
+  expect(bytes).toBeGreaterThan(1000);
+});
+
 test('the largest transaction arrives whole, between plain pushes', () => {
   const logs = many(256, { key: 'k', value: 'v'.repeat(TRANSACTION_BYTES_MAX / 256 - 2) });
   const { transaction, ...first } = forwarded({
@@ -112,12 +126,25 @@ test.each([
   expect(() => VERSION_11.forward.fromWire([...wire.slice(0, -1), [row]])).toThrow(ProtocolError);
 });
 
+test('a payload whose position is after the end of its run is malformed', () => {
+  const payload = encodePayload(ID, 'k', 'v', undefined, null, { position: 2, count: 2 });
+  expect(() => payloadId(payload)).toThrow('after the end of its transaction');
+});
+
+test('a run is malformed from one byte over the limit', () => {
+  const value = 'v'.repeat(TRANSACTION_BYTES_MAX / 2 - 1);
+  const payloadsOf = (keys: string[]) =>
+    keys.map((key, position) => encodePayload(ID, key, value, undefined, null, { position, count: 2 }));
+  expect(() => checkRun(payloadsOf(['k', 'k']))).not.toThrow();
+  expect(() => checkRun(payloadsOf(['k', 'kk']))).toThrow('too long');
+});
+
 test('a follower that lacks the entries derives all logs from the answer about the first', async () => {
   const bus = new PairBus();
   bus.transact(LOGS, [], 1);
   bus.run();
   const entries = bus.log('a').readCommitted(2, Infinity, 2);
-  const { api, sent } = follower();
+  const { api, sent, answeredLogs } = follower();
   const logs = api.transact({ logs: LOGS, conditions: [] }, { session: '00000000000000aa', nonce: 1 });
   const committed = entries.slice(0, 1).map((entry) => ({
     session: '00000000000000aa',
@@ -128,6 +155,7 @@ test('a follower that lacks the entries derives all logs from the answer about t
   }));
   answer(api, { committed });
   expect(await logs).toEqual(entries.map(toLogEntry));
+  expect(answeredLogs).toEqual([2]);
 });
 
 test.each([

@@ -97,6 +97,8 @@ test('a node that begins at a floor inside a run has the rest committed at once,
   bus.start('c', store);
   bus.log('c').localLog.beginAt(floor, rest);
   expect([floor.index, bus.log('c').localLog.commitIndex, store.level]).toEqual([3, 6, 3]);
+  // A program's own store may save the floor's index instead.
+  jest.spyOn(store, 'commitIndex', 'get').mockReturnValue(floor.index);
   bus.start('c', store);
   expect(bus.log('c').localLog).toMatchObject({ commitIndex: 6, committedLogNumber: 5 });
 });
@@ -132,6 +134,12 @@ describe.each([0, 2, 3, 4])('after a trim up to the index %i', (floor) => {
       logNumber: 1,
     });
     expect(bus.log('a').localLog.lastLogNumber).toBe(3);
+  });
+
+  test('the retry of a transaction gets its first entry from the next leader too', () => {
+    const bus = stored();
+    bus.elect((bus.leading = 'b'), 2);
+    expect(bus.transact(logs(3), [], 7)).toMatchObject({ index: 2, logNumber: 1 });
   });
 
   test('its id with fewer, more or other logs is NONCE_REUSED', () => {
