@@ -192,7 +192,7 @@ export interface LogStore {
 
   /**
    * Replaces the whole log: it then begins after a floor, with these entries, at least one. The floor must be above
-   * all committed entries of the store. Its index is saved as commitIndex, or the end of the run that it is inside. If it is inside a transaction, the index of that
+   * all committed entries of the store. Its index is saved as commitIndex. If it is inside a transaction, the index of that
    * transaction's last entry may be saved instead.
    *
    * @param receipts of the entries up to the floor, as far as they are known
