@@ -1,4 +1,4 @@
-import type { PushApi, PushOptions, ServedNode, TransactionApi } from '../api';
+import type { PushApi, PushOptions, ServedNode, TransactionApi, TransactionOptions } from '../api';
 import { PUSH_DEADLINE_MS } from '../limits/pushes';
 import type { MemberRequests } from './changes/MemberRequests';
 import type { LogApi } from './pushes/LogApi';
@@ -42,8 +42,8 @@ export function servedNode(
 }
 
 function transactWithDeadline(api: TransactionApi): TransactionApi['transact'] {
-  return (transaction, options = {}) =>
-    api.transact(transaction, { ...options, deadline: options.deadline ?? PUSH_DEADLINE_MS });
+  return (transaction, { session, nonce, since, deadline = PUSH_DEADLINE_MS } = {}) =>
+    api.transact(transaction, { session, nonce, since, deadline } as TransactionOptions);
 }
 
 function withDeadline(api: PushApi): PushApi['push'] {

@@ -140,8 +140,8 @@ export function parseJson(text: string, advice = FLAT_OBJECT): unknown {
 
 /** JSON.parse keeps only the last of two lists with one name. The transaction would be stored without the other. */
 function refuseRepeatedList(text: string): void {
-  const names = Array.from(text.matchAll(FIELD_OF_TRANSACTION), ([, name]) => name);
-  const repeated = names.find((name, at) => names.indexOf(name) < at);
+  const names = text.match(FIELD_OF_TRANSACTION)?.map((field) => field.slice(0, field.lastIndexOf('"') + 1));
+  const repeated = names?.find((name, at) => names.indexOf(name) < at);
   if (repeated !== undefined)
     throw new RequestError('BAD_ARGUMENT', `this JSON has the field ${repeated} twice: send one list`);
 }

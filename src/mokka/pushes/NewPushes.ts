@@ -56,8 +56,20 @@ export class NewPushes {
     const { named, since, isForeign } = this.admit(options, nonce);
     const key = payloadKey(transaction.payload).toString();
     const bytes = pushBytes({ payload: transaction.payload, transaction });
-    const noSingleLog = { value: '', kv: null, ifLast: null, ifKeyLast: null };
-    return { id, key, bytes, named, since, isForeign, deadline, transaction, ...noSingleLog };
+    return {
+      id,
+      key,
+      value: '',
+      kv: null,
+      bytes,
+      named,
+      since,
+      isForeign,
+      ifLast: null,
+      ifKeyLast: null,
+      deadline,
+      transaction,
+    };
   }
 
   /**

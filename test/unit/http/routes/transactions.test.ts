@@ -46,7 +46,7 @@ describe('a node with transactions', () => {
     const log = JSON.stringify({ key: 'logs', value: '"logs": "conditions":' });
     const fields = `"logs":[${log}],"conditions":[]`;
     const [status, { detail }] = await post('/v1/log', `{"${name}" : [], ${fields}}`);
-    expect([status, detail]).toEqual([400, expect.stringContaining(`the field ${name} twice`)]);
+    expect([status, detail]).toEqual([400, expect.stringContaining(`the field "${name}" twice`)]);
     expect((await post('/v1/log', `{${fields}}`))[0]).toBe(201);
   });
 
