@@ -245,24 +245,6 @@ describe('the files of the page', () => {
     await page.close();
   });
 
-  test('shows the range of its transaction with a log that is looked up', async () => {
-    const answer = await fetch(`${addressOf(0)}/v1/transaction`, {
-      method: 'POST',
-      headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
-      body: JSON.stringify({ logs: ['a', 'b'].map((key) => ({ key, value: 'together' })) }),
-    });
-    const { logs } = (await answer.json()) as { logs: [{ index: number }] };
-    const first = logs[0].index;
-    const page = await openPage(`${addressOf(0)}/#token=${token}`);
-    await comes(page, 'together');
-    await page.locator('#look-index').fill(String(first));
-    await page.keyboard.press('Enter');
-    const shown = page.locator('#look-entry');
-    await shown.getByText('together').waitFor();
-    expect(await shown.textContent()).toContain(`transactionlogs ${first} to ${first + 1}`);
-    await page.close();
-  });
-
   test('shows ten logs on a laptop without scrolling', async () => {
     for (let log = 1; log <= 10; log++) await push('laptop', `row ${log}`);
     const page = await openPage(`${addressOf(0)}/#token=${token}`);
@@ -320,7 +302,7 @@ describe('the files of the page', () => {
     const page = await openPage(`${addressOf(0)}/#token=${token}`);
     await page.getByText('No problem.').waitFor();
     expect(await page.locator('#level').textContent()).toBe('');
-    // No feature needs a level yet, so the answer gets one on its way to the page.
+    // This cluster has no level yet, so the answer gets one on its way to the page.
     await page.route('**/v1/info', async (route) => {
       const response = await route.fetch();
       await route.fulfill({ response, json: { ...((await response.json()) as object), level: 1 } });
@@ -329,6 +311,25 @@ describe('the files of the page', () => {
       .getByText('The cluster has level 1: it uses features that some earlier releases do not know.')
       .waitFor();
     await page.unrouteAll({ behavior: 'wait' });
+    await page.close();
+  });
+
+  // It raises the level, so it comes after the test of that.
+  test('shows the range of its transaction with a log that is looked up', async () => {
+    const answer = await fetch(`${addressOf(0)}/v1/transaction`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+      body: JSON.stringify({ logs: ['a', 'b'].map((key) => ({ key, value: 'together' })) }),
+    });
+    const { logs } = (await answer.json()) as { logs: [{ index: number }] };
+    const first = logs[0].index;
+    const page = await openPage(`${addressOf(0)}/#token=${token}`);
+    await comes(page, 'together');
+    await page.locator('#look-index').fill(String(first));
+    await page.keyboard.press('Enter');
+    const shown = page.locator('#look-entry');
+    await shown.getByText('together').waitFor();
+    expect(await shown.textContent()).toContain(`transactionlogs ${first} to ${first + 1}`);
     await page.close();
   });
 
