@@ -129,7 +129,10 @@ export class Failover<T> {
     this.begin(late.another(node), Math.min(performance.now() - from, CLIENT_LOST_MS));
   }
 
-  /** A node without an open try is taken as soon as it passes a probe. While only those with one pass, the patience runs out first. */
+  /**
+   * Another node is taken as soon as it passes a probe. While only the late one passes, the patience runs out first. It also does if two
+   * tries are open. The second node has just passed a probe, so the whole cluster is probably slow.
+   */
   private async nextNode(late: HttpRequest, signal: AbortSignal): Promise<string> {
     const { times, length, waitMs = 0 } = this.work;
     const { lateMs } = times;
@@ -138,7 +141,7 @@ export class Failover<T> {
     const silentMs = (): number => (this.endpoints.stateOf(late.node).keepsAlive === true ? 0 : waitMs);
     for (let left = patience; left + silentMs() > 0 && !signal.aborted; left -= CLIENT_PAUSE_MS_MAX) {
       const node = await this.search.find(late.node, lateMs, signal);
-      if (this.open.every((request) => request.node !== node)) return node;
+      if (this.open.length === 1 && node !== late.node) return node;
       await wait(Math.min(Math.max(0, left + silentMs()), CLIENT_PAUSE_MS_MAX), signal);
     }
     // Behind a balancer, a probe proves only its own connection. So each try needs its own probe.

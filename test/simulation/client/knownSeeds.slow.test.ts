@@ -4,6 +4,7 @@ test.each([
   ['after an outage, the end of a stream on a silent connection does not wait longer', 3710070344],
   ['a stream that a proxy has refused does not stay open', 255189261],
   ['on slow disks, a batch whose second try follows a slow search goes to no third node', 152974417],
+  ['on slow disks, a third node that wins a probe does not get the batch at once', 203093347],
   ['puts and watches keep their rules through single faults', 11],
   ['puts and watches keep their rules in a storm', 14],
   ['on slow disks, the tries of the write that raises the level are no needless repeats', 77],
