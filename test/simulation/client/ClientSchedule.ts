@@ -146,7 +146,7 @@ class ClientSchedule implements World {
       program.network.onBody = (body, { headers }) => {
         this.bodies++;
         this.transactions.sent(body, headers);
-        if (profile.faults === 'none' && this.hasItsLevel) this.appends.sent(body);
+        if (profile.faults === 'none') this.appends.sent(body);
       };
       program.start(
         endsAt,
@@ -168,14 +168,6 @@ class ClientSchedule implements World {
     }
     // The cluster throws a violation after its next event.
     this.wait(RECOVERY_MS);
-  }
-
-  /** The write that raises the level waits for several syncs in a row. On slow disks, a client may try all nodes meanwhile. */
-  private get hasItsLevel(): boolean {
-    const { seed } = this.cluster.settings;
-    const { all } = this.logs;
-    if (usesTransactions(seed)) return all.some(({ index, runEnd }) => runEnd > index);
-    return !usesPairs(seed) || all.some(({ kv }) => kv !== null);
   }
 
   private startCluster(): void {

@@ -7,7 +7,7 @@ test.each([
   ['on slow disks, a third node that wins a probe does not get the batch at once', 203093347],
   ['puts and watches keep their rules through single faults', 11],
   ['puts and watches keep their rules in a storm', 14],
-  ['on slow disks, the tries of the write that raises the level are no needless repeats', 77],
+  ['on slow disks, the write that raises the level goes to no third node', 77],
   ['transactions keep their rules in a storm', 34],
 ])('%s', async (_, seed) => {
   expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();
