@@ -144,6 +144,8 @@ export interface PushOptions {
    * CONDITION_FAILED, and the pair's index or 0.
    */
   readonly ifIndex?: number;
+  /** @internal Only for a put: the pair expires after this time, ms. It fails with CHANGE_REFUSED while a member cannot keep that. */
+  readonly ttlMs?: number;
   /** @internal Instead of `ifIndex`: the pair exists, with any index. A leader of 0.5.0 always fails this condition. */
   readonly ifPresent?: true;
 }
@@ -181,6 +183,8 @@ export interface TransactionLog {
   readonly key: string;
   readonly value: string;
   readonly kv?: PairWrite | undefined;
+  /** Only for a put: the pair expires after this time, ms. */
+  readonly ttlMs?: number | undefined;
 }
 
 /**
@@ -417,6 +421,33 @@ export interface Pair {
   readonly index: number;
   /** When the leader made that put, ms since 1970. */
   readonly createdAt: number;
+  /** Only in a pair that expires: the time that its put gave it, ms. */
+  readonly ttlMs?: number;
+}
+
+/** Pairs whose times are to begin again. */
+export interface Renewal {
+  /** At most 1000. */
+  readonly pairs: readonly Pick<Pair, 'key' | 'index'>[];
+  /** The cluster whose indexes they name. Any other refuses them with POSITION_FOREIGN. */
+  readonly identity?: string | undefined;
+}
+
+/**
+ * - `renewed`: the pair does not expire within its `ttlMs` from the call.
+ * - `changed`: the key has no pair, or one with another index.
+ * - `unrenewable`: the pair has no time, or one of more than 5 minutes.
+ */
+export type RenewalResult = 'renewed' | 'changed' | 'unrenewable';
+
+/** Renews pairs. That makes no log, and may be repeated. */
+export interface RenewalApi {
+  /**
+   * Resolves with a result for each pair, once a quorum has confirmed the leader.
+   *
+   * @throws RequestError BAD_ARGUMENT, TOO_LARGE, POSITION_FOREIGN, CHANGE_REFUSED, NO_LEADER, BUSY, NODE_UNREACHABLE
+   */
+  renew(renewal: Renewal): Promise<RenewalResult[]>;
 }
 
 /** Selects pairs. */
@@ -613,6 +644,8 @@ export interface ServedNode extends ClusterNode {
   readonly pairs?: NodePairs;
   /** @internal Missing in a program's own node. */
   readonly transactions?: NodeTransactions;
+  /** @internal Missing in a program's own node. */
+  readonly renewals?: RenewalApi;
   /** @internal Missing in a program's own node: it does not apply `Prefer: ordered`. */
   readonly orderedApi?: OrderedPushes & { readonly leads: boolean };
 }

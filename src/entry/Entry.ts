@@ -1,6 +1,6 @@
 import { RequestError, MalformedEntryError } from '../errors';
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../limits/log';
-import { checkCopy, decodeCopy, type StoredPair } from './copy';
+import { checkCopy, checkTtl, decodeCopy, hasTimedPair, TTL_BYTES, type StoredPair } from './copy';
 import { GENESIS_HASH, HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES, type LogPoint } from './LogPoint';
 import { sha256 } from './sha256';
 import { decodeTrim, type Trim } from './trim';
@@ -49,6 +49,10 @@ export interface LogEntry {
   readonly log: { readonly key: string; readonly value: { readonly value: string; readonly nonce: number } };
   /** Only in a log that puts or deletes a pair. The value of a delete is empty. */
   readonly kv?: PairWrite;
+  /** Only in the put of a pair that expires: its time, ms. */
+  readonly ttlMs?: number;
+  /** Only in a delete that the leader has made, because the pair's time had passed. */
+  readonly expired?: true;
   /** Only in a log of a transaction: the indexes of its first and last log. */
   readonly transaction?: TransactionRange;
 }
@@ -76,11 +80,15 @@ export interface PushId {
 
 const HEADER_BYTES = 25;
 const PAYLOAD_HEADER_BYTES = 22;
-/** The offset of a payload's kind. Its lowest two bits select one of PAIR_WRITES, and the next one is IN_RUN. */
+/** The offset of a payload's kind. Its lowest two bits select one of PAIR_WRITES. The next ones are IN_RUN, TIMED and EXPIRED. */
 const KIND_AT = 18;
 const PAIR_WRITES = [null, 'put', 'delete'] as const;
 const PAIR_WRITE_BITS = 3;
 const IN_RUN = 4;
+const TIMED = 8;
+const EXPIRED = 16;
+const TIMED_PUT = PAIR_WRITES.indexOf('put') | TIMED;
+const EXPIRY = PAIR_WRITES.indexOf('delete') | EXPIRED;
 /** The end of a payload with IN_RUN: its position, and that of its transaction's last log. */
 export const RUN_POSITION_BYTES = 2;
 const INDEX_AT = 1;
@@ -91,16 +99,15 @@ const CREATED_AT_AT = 19;
 /** The largest index, term, log number and createdAt that an entry can hold. */
 export const ENTRY_NUMBER_MAX = 2 ** (8 * NUMBER_BYTES) - 1;
 
+/** The largest payload of a push, bytes. */
+export const PAYLOAD_BYTES_MAX = PAYLOAD_HEADER_BYTES + KEY_BYTES_MAX + VALUE_BYTES_MAX + TTL_BYTES;
+
 /** The smallest and the largest entry, bytes. */
 export const ENTRY_BYTES_MIN = HEADER_BYTES + HASH_BYTES;
-export const ENTRY_BYTES_MAX =
-  HEADER_BYTES + PAYLOAD_HEADER_BYTES + KEY_BYTES_MAX + VALUE_BYTES_MAX + HASH_BYTES;
+export const ENTRY_BYTES_MAX = ENTRY_BYTES_MIN + PAYLOAD_BYTES_MAX;
 
-/** The bytes of a transaction's entry without its key and value. */
-export const RUN_ENTRY_BYTES_OWN = ENTRY_BYTES_MIN + PAYLOAD_HEADER_BYTES + RUN_POSITION_BYTES;
-
-/** The largest payload of a push, bytes. */
-export const PAYLOAD_BYTES_MAX = PAYLOAD_HEADER_BYTES + KEY_BYTES_MAX + VALUE_BYTES_MAX;
+/** The most bytes of a transaction's entry without its key and value. */
+export const RUN_ENTRY_BYTES_OWN = ENTRY_BYTES_MIN + PAYLOAD_HEADER_BYTES + TTL_BYTES + RUN_POSITION_BYTES;
 
 /**
  * Checks a push and returns the length of its payload, bytes.
@@ -157,7 +164,9 @@ function isBroken(text: string): boolean {
  * Encodes a push, for messages and for its entry: session (8 bytes), nonce (8, a double), length of the key (2), kind (1: 0 for a
  * plain append, 1 a put, 2 a delete), length of the value (3), key, value, both in UTF-8.
  *
- * A log of a transaction has 4 added to its kind. After its value come its position (1) and that of the last log (1).
+ * - A put with a time has 8 added to its kind. After its value comes the time (6).
+ * - A log of a transaction has 4 added. It ends with its position (1) and that of the last log (1).
+ * - An expiry has 16 added: see {@link encodeExpiry}.
  *
  * @param bytes the result of {@link payloadBytes}, if the push is checked already
  * @throws RequestError as {@link payloadBytes}.
@@ -169,21 +178,34 @@ export function encodePayload(
   bytes = payloadBytes(id, key, value),
   kv: PairWrite | null = null,
   run: RunPosition | null = null,
+  ttlMs: number | null = null,
 ): Buffer {
   // Text with one byte a character is ASCII. Written as latin1, it takes half the time.
   const isAscii = bytes === PAYLOAD_HEADER_BYTES + key.length + value.length;
   const keyBytes = isAscii ? key.length : Buffer.byteLength(key);
   const valueAt = PAYLOAD_HEADER_BYTES + keyBytes;
-  const payload = Buffer.allocUnsafe(run === null ? bytes : bytes + RUN_POSITION_BYTES);
+  const kind =
+    (kv === null ? 0 : PAIR_WRITES.indexOf(kv)) | (run === null ? 0 : IN_RUN) | (ttlMs === null ? 0 : TIMED);
+  const payload = Buffer.allocUnsafe(bytes + trailerBytes(kind));
   writeSession(id.session, payload, 0);
   payload.writeDoubleBE(id.nonce, 8);
   payload.writeUInt16BE(keyBytes, 16);
   payload.writeUInt32BE(bytes - valueAt, 18);
-  payload[KIND_AT] = (kv === null ? 0 : PAIR_WRITES.indexOf(kv)) | (run === null ? 0 : IN_RUN);
-  if (run !== null) payload.set([run.position, run.count - 1], bytes);
+  payload[KIND_AT] = kind;
+  if (ttlMs !== null) writeNumber(ttlMs, payload, bytes);
+  if (run !== null) payload.set([run.position, run.count - 1], payload.length - RUN_POSITION_BYTES);
   const encoding = isAscii ? 'latin1' : 'utf8';
   payload.write(key, PAYLOAD_HEADER_BYTES, encoding);
   payload.write(value, valueAt, encoding);
+  return payload;
+}
+
+/** The payload of the delete that a leader makes when a pair's time has passed. It is no push, so its session and nonce are 0. */
+export function encodeExpiry(key: Buffer): Buffer {
+  const payload = Buffer.allocUnsafe(PAYLOAD_HEADER_BYTES + key.length).fill(0);
+  payload.writeUInt16BE(key.length, 16);
+  payload[KIND_AT] = EXPIRY;
+  payload.set(key, PAYLOAD_HEADER_BYTES);
   return payload;
 }
 
@@ -192,31 +214,42 @@ function checkPayload(bytes: Buffer, start: number, end: number): void {
   const nonce = bytes.readDoubleBE(start + 8);
   const keyBytes = bytes.readUInt16BE(start + 16);
   const valueBytes = readHalf(bytes, start + KIND_AT + 1);
-  const runBytes = runBytesOf(bytes, start);
-  if (((bytes[start + KIND_AT] ?? 0) & ~IN_RUN) >= PAIR_WRITES.length)
+  const kind = kindOf(bytes, start);
+  if ((kind & ~IN_RUN) >= PAIR_WRITES.length && (kind & ~IN_RUN) !== TIMED_PUT && kind !== EXPIRY)
     throw new MalformedEntryError('a payload is of no known kind');
   if (!Number.isSafeInteger(nonce) || nonce < 0) throw new MalformedEntryError('a nonce is out of range');
   if (keyBytes === 0 || keyBytes > KEY_BYTES_MAX || valueBytes > VALUE_BYTES_MAX)
     throw new MalformedEntryError(`a key of ${keyBytes} or a value of ${valueBytes} bytes is out of range`);
-  if (end - start !== PAYLOAD_HEADER_BYTES + keyBytes + valueBytes + runBytes)
+  if (end - start !== PAYLOAD_HEADER_BYTES + keyBytes + valueBytes + trailerBytes(kind))
     throw new MalformedEntryError('a payload is not as long as it says');
   const run = readRun(bytes, start, end);
   if (run !== null && run.position >= run.count)
     throw new MalformedEntryError('a log is after the end of its transaction');
+  checkTtl(readTtl(bytes, start, end));
 }
 
-/** The number of bytes after the value of the payload at an offset. */
-function runBytesOf(bytes: Buffer, start: number): number {
-  return ((bytes[start + KIND_AT] ?? 0) & IN_RUN) === 0 ? 0 : RUN_POSITION_BYTES;
+/** The kind of the payload at an offset. */
+function kindOf(bytes: Buffer, start: number): number {
+  return bytes[start + KIND_AT] ?? 0;
+}
+
+/** The number of bytes after the value in a payload of this kind. */
+function trailerBytes(kind: number): number {
+  return ((kind & TIMED) === 0 ? 0 : TTL_BYTES) + ((kind & IN_RUN) === 0 ? 0 : RUN_POSITION_BYTES);
+}
+
+function readTtl(bytes: Buffer, start: number, end: number): number | null {
+  const kind = kindOf(bytes, start);
+  return (kind & TIMED) === 0 ? null : readNumber(bytes, end - trailerBytes(kind));
 }
 
 function readRun(bytes: Buffer, start: number, end: number): RunPosition | null {
-  if (runBytesOf(bytes, start) === 0) return null;
+  if ((kindOf(bytes, start) & IN_RUN) === 0) return null;
   return { position: bytes[end - 2] ?? 0, count: (bytes[end - 1] ?? 0) + 1 };
 }
 
 function readPairWrite(bytes: Buffer, start: number): PairWrite | null {
-  return PAIR_WRITES[(bytes[start + KIND_AT] ?? 0) & PAIR_WRITE_BITS] ?? null;
+  return PAIR_WRITES[kindOf(bytes, start) & PAIR_WRITE_BITS] ?? null;
 }
 
 /**
@@ -226,6 +259,7 @@ function readPairWrite(bytes: Buffer, start: number): PairWrite | null {
  */
 export function payloadId(payload: Buffer): PushId {
   checkPayload(payload, 0, payload.length);
+  if (kindOf(payload, 0) === EXPIRY) throw new MalformedEntryError('an expiry is no push');
   return { session: readSession(payload, 0), nonce: payload.readDoubleBE(8) };
 }
 
@@ -239,6 +273,11 @@ export function payloadPairWrite(payload: Buffer): PairWrite | null {
   return readPairWrite(payload, 0);
 }
 
+/** The time of the pair that a payload puts; null if it has none. */
+export function payloadTtlMs(payload: Buffer): number | null {
+  return readTtl(payload, 0, payload.length);
+}
+
 /** Where a payload is in its transaction; null if it is of none. */
 export function payloadRun(payload: Buffer): RunPosition | null {
   return readRun(payload, 0, payload.length);
@@ -246,7 +285,7 @@ export function payloadRun(payload: Buffer): RunPosition | null {
 
 /** The bytes of the key and the value in a push's payload. */
 export function payloadPairBytes(payload: Buffer): number {
-  return payload.length - PAYLOAD_HEADER_BYTES - runBytesOf(payload, 0);
+  return payload.length - PAYLOAD_HEADER_BYTES - trailerBytes(kindOf(payload, 0));
 }
 
 /** Bytes of a session, which has two hex digits a byte. */
@@ -365,7 +404,17 @@ export function entryPairWrite({ kind, bytes }: Entry): PairWrite | null {
   return kind === EntryKind.Log ? readPairWrite(bytes, HEADER_BYTES) : null;
 }
 
-/** Where an entry is in its transaction; null if it is of none. Releases before 0.6.0 cannot read such entries. */
+/** The time of the pair that an entry puts; null if it has none. */
+export function entryTtlMs({ kind, bytes }: Entry): number | null {
+  return kind === EntryKind.Log ? readTtl(bytes, HEADER_BYTES, bytes.length - HASH_BYTES) : null;
+}
+
+/** Whether an entry is the delete of a pair whose time had passed. */
+export function isExpiry({ kind, bytes }: Entry): boolean {
+  return kind === EntryKind.Log && kindOf(bytes, HEADER_BYTES) === EXPIRY;
+}
+
+/** Where an entry is in its transaction; null if it is of none. */
 export function runOf({ kind, bytes }: Entry): RunPosition | null {
   return kind === EntryKind.Log ? readRun(bytes, HEADER_BYTES, bytes.length - HASH_BYTES) : null;
 }
@@ -383,6 +432,12 @@ export function isPairEntry(entry: Entry): boolean {
   return entry.kind === EntryKind.Copy || entryPairWrite(entry) !== null;
 }
 
+/** Whether an entry is of a transaction, is an expiry, or holds a pair with a time. Releases before 0.6.0 cannot read these. */
+export function isRunOrTimed({ kind, bytes }: Entry): boolean {
+  if (kind === EntryKind.Copy) return hasTimedPair(contentOf(bytes));
+  return kind === EntryKind.Log && kindOf(bytes, HEADER_BYTES) > PAIR_WRITE_BITS;
+}
+
 /** The pairs that a put or a copy holds. `only`: see {@link decodeCopy}. */
 export function entryPairs(entry: Entry, only?: number): StoredPair[] {
   const { kind, bytes, logNumber, createdAt } = entry;
@@ -390,7 +445,7 @@ export function entryPairs(entry: Entry, only?: number): StoredPair[] {
   if (entryPairWrite(entry) !== 'put') return [];
   const valueAt = keyEnd(bytes);
   const value = bytes.subarray(valueAt, valueEnd(bytes));
-  return [{ key: bytes.subarray(KEY_AT, valueAt), value, logNumber, createdAt }];
+  return [{ key: bytes.subarray(KEY_AT, valueAt), value, logNumber, createdAt, ttlMs: entryTtlMs(entry) }];
 }
 
 /** The hash at the end of an entry. */
@@ -420,9 +475,9 @@ export function entryIdentity(entry: Entry): string | null {
   return entry.bytes.toString('hex', HEADER_BYTES, HEADER_BYTES + IDENTITY_BYTES);
 }
 
-/** The id of the push that made a log; null for an entry of another kind. A transaction is known by its first log alone. */
+/** The id of the push that made a log; null for an expiry, and an entry of another kind. A transaction is known by its first log alone. */
 export function entryPushId(entry: Entry): PushId | null {
-  if (entry.kind !== EntryKind.Log || (runOf(entry)?.position ?? 0) > 0) return null;
+  if (entry.kind !== EntryKind.Log || (runOf(entry)?.position ?? 0) > 0 || isExpiry(entry)) return null;
   return {
     session: readSession(entry.bytes, HEADER_BYTES),
     nonce: entryNonce(entry),
@@ -450,7 +505,7 @@ export function keyEnd(bytes: Buffer): number {
 
 /** Offset after the value in the bytes of a log. */
 export function valueEnd(bytes: Buffer): number {
-  return bytes.length - HASH_BYTES - runBytesOf(bytes, HEADER_BYTES);
+  return bytes.length - HASH_BYTES - trailerBytes(kindOf(bytes, HEADER_BYTES));
 }
 
 /** Whether an entry is a log of this key, UTF-8. */
@@ -491,13 +546,14 @@ export function toLogEntry(entry: Entry): LogEntry {
     },
   };
   const transaction = entryTransaction(entry);
-  const marked = withPairWrite(log, entryPairWrite(entry));
+  const marked = withPairWrite(log, entryPairWrite(entry), entryTtlMs(entry));
+  if (isExpiry(entry)) return Object.assign(marked, { expired: true });
   return transaction === null ? marked : Object.assign(marked, { transaction });
 }
 
-/** Adds the field of a put or a delete to a new log. */
-export function withPairWrite(log: LogEntry, kv: PairWrite | null): LogEntry {
-  return kv === null ? log : Object.assign(log, { kv });
+/** Adds the fields of a put or a delete to a new log. */
+export function withPairWrite(log: LogEntry, kv: PairWrite | null, ttlMs: number | null): LogEntry {
+  return kv === null ? log : Object.assign(log, ttlMs === null ? { kv } : { kv, ttlMs });
 }
 
 // The numbers of an entry's header. The caller checks that they lie within the buffer.

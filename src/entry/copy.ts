@@ -1,4 +1,5 @@
 import { MalformedEntryError } from '../errors';
+import { TTL_MS_MAX, TTL_MS_MIN } from '../limits/expiry';
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../limits/log';
 import { NUMBER_BYTES } from './LogPoint';
 
@@ -9,32 +10,50 @@ export interface StoredPair {
   /** The log number and the time of its put. */
   readonly logNumber: number;
   readonly createdAt: number;
+  /** null: it does not expire. */
+  readonly ttlMs: number | null;
 }
 
 const CREATED_AT_AT = NUMBER_BYTES;
 const KEY_LENGTH_AT = CREATED_AT_AT + NUMBER_BYTES;
-const VALUE_LENGTH_AT = KEY_LENGTH_AT + 2;
+const IS_TIMED_AT = KEY_LENGTH_AT + 2;
+const VALUE_LENGTH_AT = IS_TIMED_AT + 1;
+const VALUE_LENGTH_BYTES = 3;
 /** Bytes of a pair in a copy before its key. A put has more, so a copy of the largest pair fits into an entry. */
-export const PAIR_HEADER_BYTES = VALUE_LENGTH_AT + 4;
+export const PAIR_HEADER_BYTES = VALUE_LENGTH_AT + VALUE_LENGTH_BYTES;
 
-/** The bytes that a pair takes in a copy. */
-export function copiedBytes({ key, value }: StoredPair): number {
-  return PAIR_HEADER_BYTES + key.length + value.length;
+/** Bytes of a pair's time, in its put and in a copy. */
+export const TTL_BYTES = NUMBER_BYTES;
+
+/** @throws MalformedEntryError */
+export function checkTtl(ttlMs: number | null): void {
+  if (ttlMs !== null && (ttlMs < TTL_MS_MIN || ttlMs > TTL_MS_MAX))
+    throw new MalformedEntryError(`a pair's time of ${ttlMs} ms is out of range`);
 }
 
-/** Encodes the content of a copy. For each pair: logNumber (6 bytes), createdAt (6), length of key (2) and value (4), key, value. */
+/** The bytes that a pair takes in a copy. */
+export function copiedBytes({ key, value, ttlMs }: StoredPair): number {
+  return PAIR_HEADER_BYTES + key.length + value.length + (ttlMs === null ? 0 : TTL_BYTES);
+}
+
+/**
+ * Encodes the content of a copy. For each pair: logNumber (6 bytes), createdAt (6), length of the key (2), whether it has a time (1),
+ * length of the value (3), key, value, and the time if it has one (6).
+ */
 export function encodeCopy(pairs: readonly StoredPair[]): Buffer {
   const content = Buffer.allocUnsafe(pairs.reduce((sum, pair) => sum + copiedBytes(pair), 0));
   let at = 0;
   for (const pair of pairs) {
-    const { key, value, logNumber, createdAt } = pair;
+    const { key, value, logNumber, createdAt, ttlMs } = pair;
     content.writeUIntBE(logNumber, at, NUMBER_BYTES);
     content.writeUIntBE(createdAt, at + CREATED_AT_AT, NUMBER_BYTES);
     content.writeUInt16BE(key.length, at + KEY_LENGTH_AT);
-    content.writeUInt32BE(value.length, at + VALUE_LENGTH_AT);
+    content[at + IS_TIMED_AT] = Number(ttlMs !== null);
+    content.writeUIntBE(value.length, at + VALUE_LENGTH_AT, VALUE_LENGTH_BYTES);
     content.set(key, at + PAIR_HEADER_BYTES);
     content.set(value, at + PAIR_HEADER_BYTES + key.length);
     at += copiedBytes(pair);
+    if (ttlMs !== null) content.writeUIntBE(ttlMs, at - TTL_BYTES, TTL_BYTES);
   }
   return content;
 }
@@ -42,8 +61,18 @@ export function encodeCopy(pairs: readonly StoredPair[]): Buffer {
 /** @throws MalformedEntryError when the bytes are not one or more pairs within the limits. */
 export function checkCopy(content: Buffer): void {
   let at = 0;
-  do at = endOfPair(content, at);
-  while (at < content.length);
+  do {
+    const end = endOfPair(content, at);
+    checkTtl(ttlOf(content, at, end));
+    at = end;
+  } while (at < content.length);
+}
+
+/** Whether a pair in the content of a copy has a time. */
+export function hasTimedPair(content: Buffer): boolean {
+  for (let at = 0; at < content.length; at = endOfPair(content, at))
+    if (content[at + IS_TIMED_AT] === 1) return true;
+  return false;
 }
 
 /** The pairs in the content of a copy. With a log number, only the pair of that put. */
@@ -53,26 +82,34 @@ export function decodeCopy(content: Buffer, only?: number): StoredPair[] {
     end = endOfPair(content, at);
     const logNumber = content.readUIntBE(at, NUMBER_BYTES);
     if (only !== undefined && only !== logNumber) continue;
-    const valueAt = end - content.readUInt32BE(at + VALUE_LENGTH_AT);
+    const valueAt = at + PAIR_HEADER_BYTES + content.readUInt16BE(at + KEY_LENGTH_AT);
+    const ttlMs = ttlOf(content, at, end);
     pairs.push({
       key: content.subarray(at + PAIR_HEADER_BYTES, valueAt),
-      value: content.subarray(valueAt, end),
+      value: content.subarray(valueAt, ttlMs === null ? end : end - TTL_BYTES),
       logNumber,
       createdAt: content.readUIntBE(at + CREATED_AT_AT, NUMBER_BYTES),
+      ttlMs,
     });
   }
   return pairs;
 }
 
+function ttlOf(content: Buffer, at: number, end: number): number | null {
+  return content[at + IS_TIMED_AT] === 1 ? content.readUIntBE(end - TTL_BYTES, TTL_BYTES) : null;
+}
+
 function endOfPair(content: Buffer, at: number): number {
   if (content.length - at < PAIR_HEADER_BYTES) throw new MalformedEntryError('a copy is cut short');
   const keyBytes = content.readUInt16BE(at + KEY_LENGTH_AT);
-  const valueBytes = content.readUInt32BE(at + VALUE_LENGTH_AT);
+  const valueBytes = content.readUIntBE(at + VALUE_LENGTH_AT, VALUE_LENGTH_BYTES);
+  const isTimed = content[at + IS_TIMED_AT] ?? 0;
+  if (isTimed > 1) throw new MalformedEntryError('a copied pair is of no known kind');
   if (keyBytes === 0 || keyBytes > KEY_BYTES_MAX || valueBytes > VALUE_BYTES_MAX)
     throw new MalformedEntryError(
       `a copied key of ${keyBytes} or value of ${valueBytes} bytes is out of range`,
     );
-  const end = at + PAIR_HEADER_BYTES + keyBytes + valueBytes;
+  const end = at + PAIR_HEADER_BYTES + keyBytes + valueBytes + isTimed * TTL_BYTES;
   if (end > content.length) throw new MalformedEntryError('a copy is cut short');
   return end;
 }

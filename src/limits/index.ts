@@ -7,6 +7,7 @@ export * from './config';
 export * from './log';
 export * from './pairs';
 export * from './transactions';
+export * from './expiry';
 export * from './replication';
 export * from './pushes';
 export * from './reads';

@@ -51,7 +51,7 @@ function withDeadline(api: PushApi): PushApi['push'] {
   return (
     key,
     value,
-    { session, since, ifLast, ifKeyLast, kv, ifIndex, ifPresent, deadline = PUSH_DEADLINE_MS } = {},
+    { session, since, ifLast, ifKeyLast, kv, ttlMs, ifIndex, ifPresent, deadline = PUSH_DEADLINE_MS } = {},
   ) =>
     api.push(key, value, {
       session,
@@ -59,6 +59,7 @@ function withDeadline(api: PushApi): PushApi['push'] {
       ifLast,
       ifKeyLast,
       kv,
+      ttlMs,
       ifIndex,
       ifPresent,
       deadline,

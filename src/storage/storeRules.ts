@@ -1,5 +1,5 @@
 import { invariant } from '../errors';
-import { EntryKind, entryHash, followsHash, runOf, type Entry } from '../entry/Entry';
+import { EntryKind, entryHash, followsHash, isRunOrTimed, type Entry } from '../entry/Entry';
 import { GENESIS, type LogPoint } from '../entry/LogPoint';
 import { continuesRun, endsRun, runEnd } from '../entry/run';
 import type { Membership } from '../api';
@@ -178,14 +178,14 @@ function checkOrder(entries: readonly Entry[], after: LogPoint | null): void {
   }
 }
 
-/** The level comes first, so that earlier releases refuse the store before they meet a run. */
+/** The level comes first, so that earlier releases refuse the store before they meet a run or a time. */
 function checkRuns({ level = 0 }: LogStore, entries: readonly Entry[]): void {
   const last = entries.at(-1);
   if (last === undefined) return;
   invariant(endsRun(last), () => `entries end at ${last.index}, inside a run`);
   invariant(
-    level >= TRANSACTIONS_LEVEL || entries.every((entry) => runOf(entry) === null),
-    () => `a run at level ${level}`,
+    level >= TRANSACTIONS_LEVEL || !entries.some(isRunOrTimed),
+    () => `a run or a time at level ${level}`,
   );
 }
 

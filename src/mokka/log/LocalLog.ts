@@ -11,7 +11,7 @@ import {
   entryPushId,
   EntryKind,
   isPairEntry,
-  runOf,
+  isRunOrTimed,
   type Entry,
   type PushId,
 } from '../../entry/Entry';
@@ -639,7 +639,7 @@ export class LocalLog {
   /** Remembers a leader's entries, and returns them as they are kept in memory. */
   private keep(entries: readonly Entry[]): readonly Entry[] {
     // They may come before the heartbeat that has the level.
-    if (this.level < TRANSACTIONS.level && entries.some((entry) => runOf(entry) !== null))
+    if (this.level < TRANSACTIONS.level && entries.some(isRunOrTimed))
       saveLevel(this.store, TRANSACTIONS.level);
     if (this.level < PAIRS.level && entries.some(isPairEntry)) saveLevel(this.store, PAIRS.level);
     for (const entry of entries) {

@@ -47,6 +47,9 @@ export const TRANSACTIONS: StoredFeature = {
   storeAdvice: 'a program’s own LogStore needs keepsRuns, pairs, level and setLevel (docs/library.md)',
 };
 
+/** Pairs with a time, and their expiries. They came with the same release as transactions, and share their level. */
+export const EXPIRY: StoredFeature = { ...TRANSACTIONS, name: 'pairs that expire' };
+
 /**
  * All features that need a level, the lowest level first. Until one is used, the cluster stays at level 0, and release 0.2.0
  * can run in it.

@@ -2,6 +2,7 @@ import {
   EntryKind,
   entryPairs,
   entryPairWrite,
+  entryTtlMs,
   KEY_AT,
   keyEnd,
   valueEnd,
@@ -11,7 +12,7 @@ import { PAIR_STEP_BYTES } from '../../limits/pairs';
 import { PAIRS_LEVEL, type LogStore } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
 import { Checkpoints, type Loading } from './Checkpoints';
-import { nameOf, PairIndex } from './PairIndex';
+import { nameOf, PairIndex, type PairTime } from './PairIndex';
 
 /**
  * The pairs of this node: the result of its committed entries from the floor to `indexedTo` (docs/consensus.md, Pairs). Entries are
@@ -124,15 +125,26 @@ export class CommittedPairs {
   private applyWrite(entry: Entry): void {
     const write = entryPairWrite(entry);
     if (write === null) return;
-    const { index: holder, logNumber, bytes } = entry;
+    const { index: holder, logNumber, createdAt, bytes } = entry;
     const name = bytes.toString('latin1', KEY_AT, keyEnd(bytes));
     if (write === 'delete') this.index.delete(name);
-    else this.index.set(name, { holder, logNumber, bytes: valueEnd(bytes) - KEY_AT });
+    else
+      this.index.set(
+        name,
+        { holder, logNumber, bytes: valueEnd(bytes) - KEY_AT },
+        timeOf(logNumber, createdAt, entryTtlMs(entry)),
+      );
   }
 
   private applyCopy(entry: Entry): void {
     this.lastCopy = entry.index;
-    for (const { key, value, logNumber } of entryPairs(entry))
-      this.index.set(nameOf(key), { holder: entry.index, logNumber, bytes: key.length + value.length });
+    for (const { key, value, logNumber, createdAt, ttlMs } of entryPairs(entry)) {
+      const location = { holder: entry.index, logNumber, bytes: key.length + value.length };
+      this.index.set(nameOf(key), location, timeOf(logNumber, createdAt, ttlMs));
+    }
   }
+}
+
+function timeOf(logNumber: number, createdAt: number, ttlMs: number | null): PairTime | null {
+  return ttlMs === null ? null : { logNumber, createdAt, ttlMs };
 }

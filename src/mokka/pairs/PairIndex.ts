@@ -1,5 +1,5 @@
 import BTree from 'sorted-btree';
-import { PAIR_HEADER_BYTES } from '../../entry/copy';
+import { PAIR_HEADER_BYTES, TTL_BYTES } from '../../entry/copy';
 import { ENTRY_BYTES_MIN } from '../../entry/Entry';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
 import { Holders } from './Holders';
@@ -14,6 +14,13 @@ export interface PairLocation {
   readonly bytes: number;
 }
 
+/** The put of a pair that expires. */
+export interface PairTime {
+  readonly logNumber: number;
+  readonly createdAt: number;
+  readonly ttlMs: number;
+}
+
 /** Bytes of a holder in a file, apart from its pairs. */
 const HOLDER_BYTES = LENGTH_BYTES + ENTRY_BYTES_MIN;
 
@@ -26,6 +33,7 @@ export function nameOf(key: Buffer): string {
 export interface PairSnapshot {
   readonly holders: Holders;
   readonly pairs: Iterable<[string, PairLocation]>;
+  readonly times: Pick<ReadonlyMap<string, PairTime>, 'get'>;
 }
 
 /** The numbers of a location. */
@@ -48,9 +56,11 @@ export class PairIndex {
 
   private locations = new Float64Array(SLOT_LENGTH);
   private readonly slots = new Map<string, number>();
-  private readonly sortedSlots = new BTree<string, number>([], (a, b) => (a < b ? -1 : a === b ? 0 : 1));
+  private readonly sortedSlots = new BTree<string, number>([], byName);
   private readonly freeSlots: number[] = [];
   readonly holders = new Holders();
+  /** The pairs that expire. */
+  readonly times = new BTree<string, PairTime>([], byName);
 
   get count(): number {
     return this.slots.size;
@@ -76,6 +86,7 @@ export class PairIndex {
     return {
       holders: this.holders.clone(),
       pairs: located(this.sortedSlots.clone().entries(), this.locations.slice()),
+      times: this.times.clone(),
     };
   }
 
@@ -92,17 +103,18 @@ export class PairIndex {
   }
 
   /** A pair has a new holder. No other pair has a later one. */
-  set(name: string, location: PairLocation): void {
+  set(name: string, location: PairLocation, time: PairTime | null = null): void {
     const slot = this.slots.get(name);
-    if (slot !== undefined) this.release(slot);
+    if (slot !== undefined) this.release(name, slot);
     this.fill(slot ?? this.newSlot(name), location);
-    this.changeHeld(location.holder, PAIR_HEADER_BYTES + location.bytes);
+    if (time !== null) this.times.set(name, time);
+    this.changeHeld(location.holder, PAIR_HEADER_BYTES + location.bytes + (time === null ? 0 : TTL_BYTES));
   }
 
   delete(name: string): void {
     const slot = this.slots.get(name);
     if (slot === undefined) return;
-    this.release(slot);
+    this.release(name, slot);
     this.slots.delete(name);
     this.sortedSlots.delete(name);
     this.freeSlots.push(slot);
@@ -115,7 +127,8 @@ export class PairIndex {
   }
 
   /** Adds a pair of a snapshot. */
-  loadPair(name: string, location: PairLocation): void {
+  loadPair(name: string, location: PairLocation, time: PairTime | null): void {
+    if (time !== null) this.times.set(name, time);
     this.fill(this.newSlot(name), location);
   }
 
@@ -139,10 +152,11 @@ export class PairIndex {
     this.bytes += bytes;
   }
 
-  private release(slot: number): void {
+  private release(name: string, slot: number): void {
     const { holder, bytes } = locationAt(this.locations, slot);
     this.bytes -= bytes;
-    this.changeHeld(holder, -PAIR_HEADER_BYTES - bytes);
+    const hadTime = this.times.size > 0 && this.times.delete(name);
+    this.changeHeld(holder, -PAIR_HEADER_BYTES - bytes - (hadTime ? TTL_BYTES : 0));
   }
 
   private changeHeld(holder: number, change: number): void {
@@ -152,6 +166,10 @@ export class PairIndex {
     this.holders.set(holder, after);
     if (holder <= this.firstFileEnd) this.heldInFirstFile += after - before;
   }
+}
+
+function byName(a: string, b: string): number {
+  return a < b ? -1 : a === b ? 0 : 1;
 }
 
 function locationAt(locations: Float64Array, slot: number): PairLocation {

@@ -6,10 +6,12 @@
  * | head | the last indexed entry ({@link encodePoint}), the number of holders |
  * | each holder | index, bytes |
  * | each pair | holder, logNumber, bytes, length of the key, key |
+ *
+ * A pair with a time has TIMED added to the length of its key. After its key come createdAt and ttlMs.
  */
 import { readNumber, writeNumber } from '../../entry/Entry';
 import { encodePoint, NUMBER_BYTES, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
-import type { PairIndex, PairLocation, PairSnapshot } from './PairIndex';
+import type { PairIndex, PairLocation, PairSnapshot, PairTime } from './PairIndex';
 
 const HEAD_BYTES = POINT_BYTES + NUMBER_BYTES;
 const HOLDER_BYTES = 2 * NUMBER_BYTES;
@@ -17,22 +19,24 @@ const LOG_NUMBER_AT = NUMBER_BYTES;
 const BYTES_AT = 2 * NUMBER_BYTES;
 const KEY_LENGTH_AT = 3 * NUMBER_BYTES;
 const KEY_AT = 4 * NUMBER_BYTES;
+const TIMED = 0x10000;
+const TIME_BYTES = 2 * NUMBER_BYTES;
 
-export function checkpointBytes({ holders, count, keyBytes }: PairIndex): number {
-  return HEAD_BYTES + holders.count * HOLDER_BYTES + count * KEY_AT + keyBytes;
+export function checkpointBytes({ holders, count, keyBytes, times }: PairIndex): number {
+  return HEAD_BYTES + holders.count * HOLDER_BYTES + count * KEY_AT + keyBytes + times.size * TIME_BYTES;
 }
 
 /** Yields pieces of `stepLength` holders or pairs. */
 export function* encodeCheckpoint(
   point: LogPoint,
-  { holders, pairs }: PairSnapshot,
+  { holders, pairs, times }: PairSnapshot,
   stepLength: number,
 ): Generator<Buffer> {
   const head = Buffer.concat([encodePoint(point)], HEAD_BYTES);
   writeNumber(holders.count, head, POINT_BYTES);
   yield head;
   for (const some of inGroups(holders, stepLength)) yield encodeHolders(some);
-  for (const some of inGroups(pairs, stepLength)) yield encodePairs(some);
+  for (const some of inGroups(pairs, stepLength)) yield encodePairs(some, times);
 }
 
 /**
@@ -53,15 +57,23 @@ export function* loadCheckpoint(
     if (++count % stepLength === 0) yield;
   }
   for (let at = pairsAt, end; at < content.length; at = end) {
-    end = at + KEY_AT + readNumber(content, at + KEY_LENGTH_AT);
+    const keyLength = readNumber(content, at + KEY_LENGTH_AT);
+    const keyEnd = at + KEY_AT + (keyLength % TIMED);
+    end = keyLength < TIMED ? keyEnd : keyEnd + TIME_BYTES;
     const location = {
       holder: readNumber(content, at),
       logNumber: readNumber(content, at + LOG_NUMBER_AT),
       bytes: readNumber(content, at + BYTES_AT),
     };
-    if (location.holder > floorIndex) index.loadPair(content.toString('latin1', at + KEY_AT, end), location);
+    const time = end === keyEnd ? null : readTime(content, keyEnd, location.logNumber);
+    if (location.holder > floorIndex)
+      index.loadPair(content.toString('latin1', at + KEY_AT, keyEnd), location, time);
     if (++count % stepLength === 0) yield;
   }
+}
+
+function readTime(content: Buffer, at: number, logNumber: number): PairTime {
+  return { logNumber, createdAt: readNumber(content, at), ttlMs: readNumber(content, at + NUMBER_BYTES) };
 }
 
 function* inGroups<Item>(items: Iterable<Item>, length: number): Generator<Item[]> {
@@ -81,15 +93,20 @@ function encodeHolders(holders: readonly [number, number][]): Buffer {
   return piece;
 }
 
-function encodePairs(pairs: readonly [string, PairLocation][]): Buffer {
-  const piece = Buffer.allocUnsafe(pairs.reduce((sum, [name]) => sum + KEY_AT + name.length, 0));
+function encodePairs(pairs: readonly [string, PairLocation][], times: PairSnapshot['times']): Buffer {
+  const piece = Buffer.allocUnsafe(pairs.reduce((sum, [name]) => sum + KEY_AT + name.length + TIME_BYTES, 0));
   let at = 0;
   for (const [name, { holder, logNumber, bytes }] of pairs) {
     writeNumber(holder, piece, at);
     writeNumber(logNumber, piece, at + LOG_NUMBER_AT);
     writeNumber(bytes, piece, at + BYTES_AT);
-    writeNumber(name.length, piece, at + KEY_LENGTH_AT);
+    const time = times.get(name);
+    writeNumber(name.length + (time === undefined ? 0 : TIMED), piece, at + KEY_LENGTH_AT);
     at += KEY_AT + piece.write(name, at + KEY_AT, 'latin1');
+    if (time === undefined) continue;
+    writeNumber(time.createdAt, piece, at);
+    writeNumber(time.ttlMs, piece, at + NUMBER_BYTES);
+    at += TIME_BYTES;
   }
-  return piece;
+  return piece.subarray(0, at);
 }

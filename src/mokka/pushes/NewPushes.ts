@@ -43,7 +43,8 @@ export class NewPushes {
     const bytes = payloadBytes(id, key, value);
     const { named, since, isForeign } = this.admit(options, nonce);
     const ifKeyLast = kv === null ? (options.ifKeyLast ?? null) : requiredPair(options);
-    return { id, key, value, kv, bytes, named, since, isForeign, ifLast, ifKeyLast, deadline };
+    const ttlMs = kv === null ? null : (options.ttlMs ?? null);
+    return { id, key, value, kv, ttlMs, bytes, named, since, isForeign, ifLast, ifKeyLast, deadline };
   }
 
   /** Its key is that of its first log, by which a late retry is searched. @throws RequestError */
@@ -61,6 +62,7 @@ export class NewPushes {
       key,
       value: '',
       kv: null,
+      ttlMs: null,
       bytes,
       named,
       since,

@@ -11,7 +11,7 @@ import {
   UNANSWERED_PUSHES_MAX,
 } from '../../limits/pushes';
 import { UNCOMMITTED_BYTES_MAX } from '../../limits/log';
-import { PAIRS, TRANSACTIONS, type StoredFeature } from '../members/ClusterLevel';
+import { EXPIRY, PAIRS, TRANSACTIONS, type StoredFeature } from '../members/ClusterLevel';
 import type { PushOrder, ForwardInOrderMessage, ForwardMessage, ForwardedPush } from '../messages/LogMessage';
 import type { Proposal } from '../replication/Proposal';
 import type { LogLimits } from '../context';
@@ -33,6 +33,7 @@ export interface PushContent {
   readonly key: string;
   readonly value: string;
   readonly kv: PairWrite | null;
+  readonly ttlMs: number | null;
   /** Set for a transaction. It has no value, `kv` or conditions beside this. */
   readonly transaction?: OwnTransaction | undefined;
   /** See `pushBytes`. */
@@ -61,6 +62,7 @@ export class PendingPush implements Proposal {
   readonly key: string;
   readonly value: string;
   readonly kv: PairWrite | null;
+  readonly ttlMs: number | null;
   readonly transaction: OwnTransaction | undefined;
   readonly bytes: number;
   readonly named: boolean;
@@ -104,6 +106,7 @@ export class PendingPush implements Proposal {
     this.key = content.key;
     this.value = content.value;
     this.kv = content.kv;
+    this.ttlMs = content.ttlMs;
     this.transaction = content.transaction;
     this.encoded = content.transaction?.payload ?? null;
     this.bytes = content.bytes;
@@ -122,15 +125,16 @@ export class PendingPush implements Proposal {
   /** As `featureOf`, without encoding the push. */
   get feature(): StoredFeature | null {
     if (this.transaction !== undefined) return TRANSACTIONS;
-    return this.kv === null ? null : PAIRS;
+    if (this.kv === null) return null;
+    return this.ttlMs === null ? PAIRS : EXPIRY;
   }
 
   /** Whether a call with the same id would store the same. */
-  hasLogsOf({ key, value, kv, transaction }: PushContent): boolean {
+  hasLogsOf({ key, value, kv, ttlMs, transaction }: PushContent): boolean {
     const own = this.transaction;
     if (!isDeepStrictEqual([own?.payload, own?.later], [transaction?.payload, transaction?.later]))
       return false;
-    return this.key === key && this.value === value && this.kv === kv;
+    return this.key === key && this.value === value && this.kv === kv && this.ttlMs === ttlMs;
   }
 
   hasConditionsOf({ ifLast, ifKeyLast, transaction }: PushContent): boolean {
@@ -160,7 +164,15 @@ export class PendingPush implements Proposal {
 
   /** Encoded when the push is first sent, since a program may push thousands in one step. */
   get payload(): Buffer {
-    return (this.encoded ??= encodePayload(this.id, this.key, this.value, this.bytes, this.kv));
+    return (this.encoded ??= encodePayload(
+      this.id,
+      this.key,
+      this.value,
+      this.bytes,
+      this.kv,
+      null,
+      this.ttlMs,
+    ));
   }
 }
 

@@ -3,6 +3,7 @@ import { conversionAdvice } from '../../client/arguments/checkArguments';
 import { SESSION } from '../../entry/Entry';
 import { IDENTITY_BYTES } from '../../entry/LogPoint';
 import { RequestError } from '../../errors';
+import { TTL_MS_MAX, TTL_MS_MIN } from '../../limits/expiry';
 import { isEntryNumber } from '../messages/LogMessage';
 
 /**
@@ -54,7 +55,10 @@ function checkCondition(options: Record<string, unknown>): void {
     throw new RequestError('BAD_ARGUMENT', 'give ifLast or ifKeyLast, not both');
 }
 
-function checkPairWrite(value: string, { kv, ifIndex, ifLast, ifKeyLast }: Record<string, unknown>): void {
+function checkPairWrite(
+  value: string,
+  { kv, ifIndex, ifLast, ifKeyLast, ttlMs }: Record<string, unknown>,
+): void {
   if (kv !== 'put' && kv !== 'delete') throw new RequestError('BAD_ARGUMENT', 'kv must be "put" or "delete"');
   if (kv === 'delete' && value !== '')
     throw new RequestError('BAD_ARGUMENT', 'a delete has no value: leave it empty');
@@ -62,6 +66,10 @@ function checkPairWrite(value: string, { kv, ifIndex, ifLast, ifKeyLast }: Recor
     throw new RequestError('BAD_ARGUMENT', `a ${kv} takes ifIndex, and no other condition`);
   if (ifIndex !== undefined && !isEntryNumber(ifIndex))
     throw badArgument('ifIndex must be the index of a pair, 0 for none', ifIndex);
+  if (ttlMs === undefined) return;
+  if (kv === 'delete') throw new RequestError('BAD_ARGUMENT', 'a delete takes no ttlMs: leave it out');
+  if (!isEntryNumber(ttlMs) || ttlMs < TTL_MS_MIN || ttlMs > TTL_MS_MAX)
+    throw badArgument(`ttlMs must be a whole number of ms from ${TTL_MS_MIN} to ten years`, ttlMs);
 }
 
 export function isObject(value: unknown): value is Record<string, unknown> {

@@ -28,11 +28,11 @@ export function logsOf(push: PendingPush, first: PushedEntry): [LogEntry, ...Log
 }
 
 function logOf(
-  { key, value, kv }: TransactionLog | PendingPush,
+  { key, value, kv, ttlMs }: TransactionLog | PendingPush,
   nonce: number,
   entry: PushedEntry,
 ): LogEntry {
   const { logNumber: index, term, createdAt } = entry;
   const log = { key, value: { value, nonce } };
-  return withPairWrite({ index, term, hash: entryHashHex(entry), createdAt, log }, kv ?? null);
+  return withPairWrite({ index, term, hash: entryHashHex(entry), createdAt, log }, kv ?? null, ttlMs ?? null);
 }

@@ -40,10 +40,12 @@ export function encodeTransaction(id: PushId, { logs, conditions }: Transaction)
   checkSize(logs.length, TRANSACTION_LOGS_MAX, 'logs');
   const keyConditions = encodeConditions(conditions);
   let bytes = keyConditions.reduce((sum, { key }) => sum + key.length, 0);
-  const [payload, ...later] = logs.map(({ key, value, kv }, position) => {
-    checkPush(key, { value }, { kv });
+  const [payload, ...later] = logs.map(({ key, value, kv, ttlMs }, position) => {
+    checkPush(key, { value }, { kv, ttlMs });
+    if (kv === undefined && ttlMs !== undefined)
+      throw new RequestError('BAD_ARGUMENT', 'only a put takes ttlMs: add kv: "put", or leave it out');
     const run = { position, count: logs.length };
-    const encoded = encodePayload(id, key, value, payloadBytes(id, key, value), kv, run);
+    const encoded = encodePayload(id, key, value, payloadBytes(id, key, value), kv, run, ttlMs);
     bytes += payloadPairBytes(encoded);
     return encoded;
   });

@@ -228,8 +228,6 @@ export class Leader {
   private stagePush({ id, payload, transaction }: Proposal): Entry {
     const entry = this.stageLog(id, payload);
     if (transaction !== undefined) for (const later of transaction.later) this.stageLog(id, later);
-    else if (payloadPairWrite(payload) === 'delete' && this.room.fullness !== null)
-      this.neededIndex = entry.index;
     return entry;
   }
 
@@ -237,6 +235,7 @@ export class Leader {
     const entry = this.log.stage(this.term, (this.proposedAt ??= this.wallClock.now()), { id, payload });
     this.pairs.staged(entry, payload);
     this.copies.pushed(entry.bytes.length);
+    if (payloadPairWrite(payload) === 'delete' && this.room.fullness !== null) this.neededIndex = entry.index;
     return entry;
   }
 

@@ -1,7 +1,7 @@
 /** A push as a leader takes it, and what may come of it. */
-import { ENTRY_NUMBER_MAX, payloadPairWrite, type PushId } from '../../entry/Entry';
+import { ENTRY_NUMBER_MAX, payloadPairWrite, payloadTtlMs, type PushId } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
-import { PAIRS, TRANSACTIONS, type StoredFeature } from '../members/ClusterLevel';
+import { EXPIRY, PAIRS, TRANSACTIONS, type StoredFeature } from '../members/ClusterLevel';
 import type { PushedTransaction, Refusal, Unmet } from '../messages/LogMessage';
 
 /** The `ifIndex` that stands for `ifPresent`. No pair ever has this index. */
@@ -58,5 +58,6 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
 /** The feature that a push uses; null for a plain append. */
 export function featureOf({ payload, transaction }: Proposal): StoredFeature | null {
   if (transaction !== undefined) return TRANSACTIONS;
-  return payloadPairWrite(payload) === null ? null : PAIRS;
+  if (payloadPairWrite(payload) === null) return null;
+  return payloadTtlMs(payload) === null ? PAIRS : EXPIRY;
 }

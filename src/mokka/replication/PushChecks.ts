@@ -52,13 +52,18 @@ export class PushChecks {
     if (featureOf(push) !== null && !pairs.isKnown) return 'NO_LEADER';
     const failed = this.failedByKeys(push);
     if (failed !== null) return failed;
-    const write = transaction === undefined ? payloadPairWrite(payload) : null;
+    const write = (transaction?.later.length ?? 0) === 0 ? payloadPairWrite(payload) : null;
     if (write === 'put' && !pairs.fits(payload)) return 'PAIRS_FULL';
-    if (transaction !== undefined && !pairs.allFit(payloadsOf(push))) return 'PAIRS_FULL';
+    if (write === null && transaction !== undefined && !pairs.allFit(payloadsOf(push))) return 'PAIRS_FULL';
+    return this.refusalByRoom(write === 'delete' ? payload : null);
+  }
+
+  /** @param loneDelete the payload of the next entry, if that is a delete without further logs */
+  refusalByRoom(loneDelete: Buffer | null): 'NO_LEADER' | 'STORE_FULL' | null {
     const { fullness } = this.room;
     if (fullness === null) return null;
     if (fullness === 'leader') return 'NO_LEADER';
-    return write === 'delete' && this.takesDelete(payload) ? null : 'STORE_FULL';
+    return loneDelete !== null && this.takesDelete(loneDelete) ? null : 'STORE_FULL';
   }
 
   private failedByKeys({ ifKeyLast, payload, transaction }: Proposal): FailedCondition | null {

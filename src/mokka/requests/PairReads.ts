@@ -179,12 +179,9 @@ export class PairReads implements NodePairs {
     }
     const [pair] = this.lastHolder === null ? [] : entryPairs(this.lastHolder, logNumber);
     invariant(pair?.logNumber === logNumber, () => `the entry ${holder} does not hold the put ${logNumber}`);
-    return {
-      key: pair.key.toString(),
-      value: pair.value.toString(),
-      index: logNumber,
-      createdAt: pair.createdAt,
-    };
+    const { key, value, createdAt, ttlMs } = pair;
+    const read = { key: key.toString(), value: value.toString(), index: logNumber, createdAt };
+    return ttlMs === null ? read : { ...read, ttlMs };
   }
 
   private async turn(): Promise<void> {

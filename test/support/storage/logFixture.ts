@@ -19,19 +19,20 @@ export interface EntrySpec {
   readonly valueBytes?: number;
   readonly kv?: PairWrite;
   readonly run?: RunPosition;
+  readonly ttlMs?: number;
 }
 
 /** The entries of these specs, chained to `after` (null: the log's start). */
 export function buildLog(specs: readonly EntrySpec[], after: LogPoint | null = null): Entry[] {
   const entries: Entry[] = [];
   let previous: LogPoint | null = after;
-  for (const { term, empty = false, key = 'key', valueBytes = 5, kv, run } of specs) {
+  for (const { term, empty = false, key = 'key', valueBytes = 5, kv, run, ttlMs } of specs) {
     const index = (previous?.index ?? 0) + 1;
     const logNumber = (previous?.logNumber ?? 0) + (empty ? 0 : 1);
     const id = { session: '00000000000000aa', nonce: index };
     const entry = buildEntry(
       { index, term, logNumber, createdAt: 1_700_000_000_000 + index },
-      empty ? null : encodePayload(id, key, 'v'.repeat(valueBytes), undefined, kv, run),
+      empty ? null : encodePayload(id, key, 'v'.repeat(valueBytes), undefined, kv, run, ttlMs),
       previous,
     );
     entries.push(entry);

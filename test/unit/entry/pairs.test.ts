@@ -32,8 +32,8 @@ test.each([
 
 test('a copy has the bytes that stores keep, with the number and time of each put', () => {
   const pairs = [
-    { key: Buffer.from('k'), value: Buffer.from('é'), logNumber: 2, createdAt: 261 },
-    { key: Buffer.from('l'), value: Buffer.from(''), logNumber: 3, createdAt: 262 },
+    { key: Buffer.from('k'), value: Buffer.from('é'), logNumber: 2, createdAt: 261, ttlMs: null },
+    { key: Buffer.from('l'), value: Buffer.from(''), logNumber: 3, createdAt: 262, ttlMs: null },
   ];
   expect(encodeCopy(pairs)).toEqual(COPY);
   const entry = parsed(EntryKind.Copy, COPY);

@@ -124,7 +124,7 @@ test('the largest runs fit into the journal, also at the beginning of a log and 
     TRANSACTION_LOGS_MAX,
     1,
     TRANSACTION_BYTES_MAX / TRANSACTION_LOGS_MAX - 'key'.length,
-  );
+  ).map((spec) => ({ ...spec, kv: 'put' as const, ttlMs: 1000 }));
   const log = buildLog([empty(1), ...largest, ...largest, ...largest]);
   expect(framedBytes(log.slice(1))).toBe(3 * RUN_BYTES_MAX);
   const options = { directory: temporaryFolder(), ...OWNER };

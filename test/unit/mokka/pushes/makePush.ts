@@ -6,6 +6,7 @@ const CONTENT: PushContent = {
   value: 'v',
   bytes: 100,
   kv: null,
+  ttlMs: null,
   named: false,
   since: null,
   isForeign: false,

@@ -130,7 +130,9 @@ test('info has the last log while that log and a copy after it are not written y
   const id = { session: '00000000000000aa', nonce: 1 };
   log.propose({ id, since: null, ifLast: null, ifKeyLast: null, payload: encodePayload(id, 'k', 'v') }, null);
   const { hash, createdAt } = node['view'].info();
-  log.localLog.stageCopy(1, 0, [{ key: Buffer.from('k'), value: Buffer.from('v'), logNumber: 1, createdAt }]);
+  log.localLog.stageCopy(1, 0, [
+    { key: Buffer.from('k'), value: Buffer.from('v'), logNumber: 1, createdAt, ttlMs: null },
+  ]);
   expect(node['view'].info()).toMatchObject({ index: 1, hash, createdAt });
 });
 

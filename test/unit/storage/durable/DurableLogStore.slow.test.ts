@@ -208,7 +208,7 @@ describe('a full store', () => {
     store.setMembership('voter');
     const [floor] = buildLog(logs(1, 1, bytes));
     if (floor === undefined) throw new Error('no entry');
-    const pair = { key: Buffer.from('k'), value: Buffer.from('v'), logNumber: 1, createdAt: 1 };
+    const pair = { key: Buffer.from('k'), value: Buffer.from('v'), logNumber: 1, createdAt: 1, ttlMs: null };
     const content = kind === EntryKind.Copy ? encodeCopy([pair]) : null;
     store.append([floor, buildEntry({ ...floor, index: 2 }, content, floor, undefined, kind)], 2);
     if (kind === EntryKind.Copy) store.seal();
