@@ -38,6 +38,7 @@ const layers = [
     'members',
     'log',
     'pairs',
+    'expiry',
     'replication',
     'pushes',
     'election',
@@ -159,7 +160,7 @@ export default tseslint.config(
     },
   },
   {
-    files: ['src/mokka/{log,pairs,replication,pushes,election}/*.ts'],
+    files: ['src/mokka/{log,pairs,expiry,replication,pushes,election}/*.ts'],
     rules: {
       'no-restricted-globals': ['error', ...impureGlobals],
       'no-restricted-properties': [

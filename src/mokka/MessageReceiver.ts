@@ -7,6 +7,7 @@ import type { LogApi } from './pushes/LogApi';
 import type { ReplicatedLog } from './replication/ReplicatedLog';
 import type { ConfirmedReads } from './requests/ConfirmedReads';
 import type { ReaderReports } from './requests/ReaderReports';
+import type { Renewals } from './requests/Renewals';
 import type { TrimRequests } from './requests/TrimRequests';
 import type { LagRequests } from './status/LagRequests';
 import type { NodeView } from './status/NodeView';
@@ -18,6 +19,7 @@ interface MessageReceiverParts extends NodeContext {
   readonly logApi: LogApi;
   readonly reads: ConfirmedReads;
   readonly readerReports: ReaderReports;
+  readonly renewals: Renewals;
   readonly trims: TrimRequests;
   readonly memberRequests: MemberRequests;
   readonly lagRequests: LagRequests;
@@ -71,6 +73,10 @@ export class MessageReceiver {
         break;
       case 'filters':
         this.parts.readerReports.receive(from, message);
+        break;
+      case 'renew':
+      case 'renewed':
+        this.parts.renewals.receive(from, message);
         break;
       case 'askLags':
         if (log.leads) outbox.send(from, { type: 'lags', id: message.id, lags: view.lags });

@@ -40,6 +40,7 @@ import { ReplicatedLog } from './replication/ReplicatedLog';
 import { ConfirmedReads } from './requests/ConfirmedReads';
 import { NodeReads } from './requests/NodeReads';
 import { ReaderReports } from './requests/ReaderReports';
+import { Renewals } from './requests/Renewals';
 import { RequestGate } from './requests/RequestGate';
 import { TrimRequests } from './requests/TrimRequests';
 import { Retention } from './Retention';
@@ -102,6 +103,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly lagRequests: LagRequests;
   private readonly nodeReads: NodeReads;
   private readonly readerReports: ReaderReports;
+  /** @internal */
+  private readonly renewalRequests: Renewals;
   private readonly trims: TrimRequests;
   private readonly receiver: MessageReceiver;
   /** The parts that get each tick, in this order. */
@@ -169,13 +172,14 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
     const handover = (this.handover = this.newHandover());
     const trims = (this.trims = new TrimRequests(context, log, gate));
+    const renewals = (this.renewalRequests = new Renewals({ ...context, log, election, gate, features }));
     const memberRequests = (this.memberRequests = this.newMemberRequests(context));
     const readerReports = (this.readerReports = new ReaderReports(
       context,
       log,
       this.nodeReads.subscriptions,
     ));
-    const requests = { logApi, reads, lagRequests, trims, memberRequests, readerReports };
+    const requests = { logApi, reads, lagRequests, trims, memberRequests, readerReports, renewals };
     this.receiver = new MessageReceiver({ ...context, ...requests, log, election, intake, view });
 
     const { retain } = settings;
@@ -188,6 +192,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       answered,
       lagRequests,
       trims,
+      renewals,
       archiveLog,
       handover,
       memberRequests,
@@ -214,7 +219,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** This node for HTTP and the commands: see {@link servedNode}. */
   get served(): ServedNode {
-    return servedNode(this.logApi, this.nodeReads, this.trims, this.memberRequests, this.replicatedLog);
+    const { logApi, nodeReads, trims, memberRequests, renewalRequests, replicatedLog } = this;
+    return servedNode(logApi, nodeReads, trims, memberRequests, renewalRequests, replicatedLog);
   }
 
   follow(options?: FollowOptions): AsyncGenerator<LogEntry, void, undefined> {
@@ -302,8 +308,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.groupCommit.endWait();
     this.gate.close();
     await super.disconnect();
-    const { logApi, reads, answered, trims, lagRequests } = this;
-    for (const part of [logApi, reads, answered, trims, lagRequests, this.memberRequests]) part.close();
+    const { logApi, reads, answered, trims, renewalRequests, lagRequests, memberRequests } = this;
+    for (const part of [logApi, reads, answered, trims, renewalRequests, lagRequests, memberRequests])
+      part.close();
     this.nodeReads.subscriptions.readAgain();
     if (ends) this.replicatedLog.saveAll();
   }
@@ -328,8 +335,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** @internal */
   protected override get needsTicks(): boolean {
-    const { replicatedLog: log, logApi, reads, trims, memberRequests } = this;
-    if (!(logApi.idle && reads.idle && trims.idle && memberRequests.idle)) return true;
+    const { replicatedLog: log, logApi, reads, trims, renewalRequests, memberRequests } = this;
+    if (!(logApi.idle && reads.idle && trims.idle && renewalRequests.idle && memberRequests.idle))
+      return true;
     return log.needsTicks || log.hasTrim(logApi.searchedTo) || this.knownIdentity === null;
   }
 
@@ -385,6 +393,11 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       outbox,
       drawIdentity: () => randomBytes(IDENTITY_BYTES).toString('hex'),
       wallClock: this.clocks.dates,
+      expiryClocks: {
+        clock: performance,
+        quorumHeardAt: () => this.election.quorumHeardAt,
+        trustedTime: () => this.clockJumps.trustedTime(),
+      },
       onCommit: () => this.committed(),
       onJoin: () => this.clusterLevel.joined(),
       savedRegisters,
@@ -596,7 +609,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     // Answers leave before the next entries are saved, which takes some time.
     leaderAnswers.send();
     logApi.findCommitted();
-    this.intake.step(performance.now());
+    const now = performance.now();
+    replicatedLog.expirePairs(now);
+    this.intake.step(now);
     logApi.forward();
     if (replicatedLog.searchesKeys) this.keySearches.schedule();
     this.readerReports.matchStaged();

@@ -1,4 +1,11 @@
-import type { PushApi, PushOptions, ServedNode, TransactionApi, TransactionOptions } from '../api';
+import type {
+  PushApi,
+  PushOptions,
+  RenewalApi,
+  ServedNode,
+  TransactionApi,
+  TransactionOptions,
+} from '../api';
 import { PUSH_DEADLINE_MS } from '../limits/pushes';
 import type { MemberRequests } from './changes/MemberRequests';
 import type { LogApi } from './pushes/LogApi';
@@ -14,6 +21,7 @@ export function servedNode(
   reads: NodeReads,
   trims: TrimRequests,
   memberApi: MemberRequests,
+  renewals: RenewalApi,
   log: { readonly leads: boolean },
 ): ServedNode {
   return {
@@ -37,6 +45,7 @@ export function servedNode(
     trim: (index) => trims.trim(index),
     memberApi,
     pairs: reads.pairs,
+    renewals,
     transactions: { ...reads.ofTransactions, transact: transactWithDeadline(logApi) },
   };
 }

@@ -182,6 +182,11 @@ export class Election {
     else this.leadership.confirm(done, asker?.votesInTerm === this.node.term ? asker.peer : null, this.now);
   }
 
+  /** See {@link LeaderContact.quorumHeardAt}; -Infinity while this node does not lead. */
+  get quorumHeardAt(): number {
+    return this.leadership?.contact.quorumHeardAt() ?? -Infinity;
+  }
+
   /** This node's term, if it has its disk. Then it has not helped to elect the leader of a later term. */
   get votesInTerm(): number | undefined {
     return this.ballot.mayVote ? this.ballot.term : undefined;

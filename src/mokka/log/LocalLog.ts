@@ -370,8 +370,8 @@ export class LocalLog {
     return this.store.receipts?.read(from, RECEIPTS_SENT_MAX) ?? null;
   }
 
-  /** Makes a leader's next entry, which is empty if there is no push. It is in the store after {@link save}. */
-  stage(term: number, createdAt: number, push: Pick<StagedPush, 'id' | 'payload'> | null): Entry {
+  /** Makes a leader's next entry, which is empty if there is no push. An expiry has no id. It is in the store after {@link save}. */
+  stage(term: number, createdAt: number, push: { id: PushId | null; payload: Buffer } | null): Entry {
     const { last, recent } = this;
     const index = this.lastIndex + 1;
     const logNumber = (last?.logNumber ?? 0) + (push === null ? 0 : 1);

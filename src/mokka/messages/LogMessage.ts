@@ -1,4 +1,4 @@
-import type { MemberChange } from '../../api';
+import type { MemberChange, RenewalResult } from '../../api';
 import { type Entry, ENTRY_NUMBER_MAX, entryHash, type PushId } from '../../entry/Entry';
 import type { Receipts } from '../../entry/Receipts';
 import type { Room, Space } from '../../storage/LogStore';
@@ -24,6 +24,8 @@ type RequestMessage =
   | AskTermMessage
   | InTermMessage
   | FiltersMessage
+  | RenewMessage
+  | RenewedMessage
   | AskLagsMessage
   | LagsMessage
   | TrimMessage
@@ -198,6 +200,28 @@ export interface InTermMessage extends Omit<AskTermMessage, 'type'> {
   readonly voter: boolean;
 }
 
+/** A user of a follower renews pairs. Since protocol 11. */
+export interface RenewMessage {
+  readonly type: 'renew';
+  readonly id: number;
+  /** As in {@link ConfirmMessage}. */
+  readonly votesInTerm: number | undefined;
+  readonly pairs: readonly RenewedPair[];
+}
+
+/** A key, and the number of the put that its pair must have. */
+export interface RenewedPair {
+  readonly key: Buffer;
+  readonly logNumber: number;
+}
+
+export interface RenewedMessage {
+  readonly type: 'renewed';
+  readonly id: number;
+  /** One for each pair, which a quorum has confirmed. null: the node does not lead, or does not know the pairs yet. */
+  readonly results: RenewalResult[] | null;
+}
+
 /** A follower asks how many entries each member lacks, for `status`. */
 export interface AskLagsMessage {
   readonly type: 'askLags';
@@ -288,7 +312,7 @@ export interface ForwardedPush extends OfCall {
   readonly transaction?: PushedTransaction | undefined;
 }
 
-/** What a transaction has beside its first log. */
+/** The parts of a transaction beside its first log. */
 export interface PushedTransaction {
   /** The payloads of its other logs. */
   readonly later: readonly Buffer[];

@@ -1,7 +1,7 @@
 /**
  * Protocol version 11, the latest. A forwarded push has its serial, and the answer repeats it. A follower reports the space on its
  * disk, and a leader that the copies of a trim do not fit. A read is confirmed without heartbeats. A follower reports the
- * keys and prefixes of its readers. A push may be a transaction.
+ * keys and prefixes of its readers. A push may be a transaction. A follower forwards renewals.
  */
 import { z } from 'zod';
 import { ProtocolError } from '../../errors';
@@ -30,6 +30,7 @@ import {
   type TrimFailedMessage,
 } from './LogMessage';
 import { VERSION_10 } from './v10';
+import { renew, renewed } from './v11Renewals';
 import { withAnsweredTransactions, withPushedTransactions } from './v11Transactions';
 
 /** In the answer to a push that came over a link of an earlier version. No call has this serial. */
@@ -170,4 +171,6 @@ export const VERSION_11 = {
   askTerm,
   inTerm,
   filters,
+  renew,
+  renewed,
 } satisfies Codecs;

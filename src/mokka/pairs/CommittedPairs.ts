@@ -32,6 +32,8 @@ export class CommittedPairs {
   constructor(
     private readonly log: LocalLog,
     private readonly store: LogStore,
+    /** Gets the name of the key after each put or delete that was indexed. */
+    private readonly onWrite?: (name: string) => void,
   ) {
     this.checkpoints = new Checkpoints(log, store);
     this.indexedTo = log.commitIndex;
@@ -134,6 +136,7 @@ export class CommittedPairs {
         { holder, logNumber, bytes: valueEnd(bytes) - KEY_AT },
         timeOf(logNumber, createdAt, entryTtlMs(entry)),
       );
+    this.onWrite?.(name);
   }
 
   private applyCopy(entry: Entry): void {

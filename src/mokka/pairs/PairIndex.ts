@@ -2,6 +2,7 @@ import BTree from 'sorted-btree';
 import { PAIR_HEADER_BYTES, TTL_BYTES } from '../../entry/copy';
 import { ENTRY_BYTES_MIN } from '../../entry/Entry';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
+import { RENEWABLE_MS_MAX } from '../../limits/expiry';
 import { Holders } from './Holders';
 
 /** Where a pair is in the log. Its value stays there. */
@@ -19,6 +20,11 @@ export interface PairTime {
   readonly logNumber: number;
   readonly createdAt: number;
   readonly ttlMs: number;
+}
+
+/** Whether a pair's time begins again with each renewal, and each leader. A longer one counts from the date of its put. */
+export function isRenewable({ ttlMs }: PairTime): boolean {
+  return ttlMs <= RENEWABLE_MS_MAX;
 }
 
 /** Bytes of a holder in a file, apart from its pairs. */
@@ -53,6 +59,8 @@ export class PairIndex {
   heldInFirstFile = 0;
   /** See {@link setFirstFileEnd}. */
   firstFileEnd = Infinity;
+  /** Whether it has ever had a pair that expires by the date. */
+  usesDates = false;
 
   private locations = new Float64Array(SLOT_LENGTH);
   private readonly slots = new Map<string, number>();
@@ -107,7 +115,7 @@ export class PairIndex {
     const slot = this.slots.get(name);
     if (slot !== undefined) this.release(name, slot);
     this.fill(slot ?? this.newSlot(name), location);
-    if (time !== null) this.times.set(name, time);
+    if (time !== null) this.setTime(name, time);
     this.changeHeld(location.holder, PAIR_HEADER_BYTES + location.bytes + (time === null ? 0 : TTL_BYTES));
   }
 
@@ -128,8 +136,13 @@ export class PairIndex {
 
   /** Adds a pair of a snapshot. */
   loadPair(name: string, location: PairLocation, time: PairTime | null): void {
-    if (time !== null) this.times.set(name, time);
+    if (time !== null) this.setTime(name, time);
     this.fill(this.newSlot(name), location);
+  }
+
+  private setTime(name: string, time: PairTime): void {
+    this.times.set(name, time);
+    this.usesDates ||= !isRenewable(time);
   }
 
   private newSlot(name: string): number {

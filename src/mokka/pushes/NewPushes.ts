@@ -6,8 +6,8 @@ import type { ReadableLog } from '../log/LocalLog';
 import { ANY_PAIR } from '../replication/Proposal';
 import { checkPush, parseSince } from './checkPush';
 import type { PushContent } from './PendingPushes';
-import { clusterUnknown, foreignSince } from './pushErrors';
-import { encodeTransaction, pushBytes, requireIdentity } from './transactions';
+import { clusterUnknown, foreignSince, requireIdentity } from './pushErrors';
+import { encodeTransaction, pushBytes } from './transactions';
 
 /** Says whether a node takes requests. */
 export interface Gate {

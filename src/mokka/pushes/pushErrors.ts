@@ -238,3 +238,13 @@ export function forgottenPush(): RequestError {
     'too many logs were added since this append was first sent, so its outcome is unknown: check the log before you try again',
   );
 }
+
+/** @throws RequestError POSITION_FOREIGN when a request names another cluster; NO_LEADER while the own one is not known */
+export function requireIdentity(given: string, own: string | null): void {
+  if (own === null) throw clusterUnknown();
+  if (given !== own)
+    throw new RequestError(
+      'POSITION_FOREIGN',
+      `the request has indexes of the cluster ${given}, and this one is ${own}: its data were restored from a backup, or removed; read again`,
+    );
+}

@@ -103,12 +103,3 @@ export function conditionUnmet(
   const message = `${what}; nothing was stored: read again, and send a new transaction`;
   return new TransactionRefusedError({ condition: position, key, final }, lastLogNumber, message);
 }
-
-/** @throws RequestError POSITION_FOREIGN when the conditions name another cluster */
-export function requireIdentity(given: string, own: string): void {
-  if (given !== own)
-    throw new RequestError(
-      'POSITION_FOREIGN',
-      `the conditions were read in the cluster ${given}, and this one is ${own}: its data were restored from a backup, or removed; read again`,
-    );
-}

@@ -5,6 +5,7 @@ import { entryHash, payloadPairWrite, type Entry, type PushId } from '../../entr
 import type { LogStore } from '../../storage/LogStore';
 import type { AppendedMessage } from '../messages/LogMessage';
 import type { Outbox, Clock } from '../context';
+import { PairExpiry, type ExpiryClocks } from '../expiry/PairExpiry';
 import type { LocalLog } from '../log/LocalLog';
 import type { FeatureLevels } from '../members/FeatureLevels';
 import { counts, quorumValue, type SavedRegisters, type Voters } from '../members/Members';
@@ -21,6 +22,7 @@ export interface LeaderOptions {
   readonly outbox: Outbox;
   /** The clock for createdAt, ms since 1970. */
   readonly wallClock: Clock;
+  readonly expiryClocks: ExpiryClocks;
   /** Called when commitIndex has risen. */
   readonly onCommit: () => void;
   readonly savedRegisters: Pick<SavedRegisters, 'mayReadmit'>;
@@ -74,6 +76,7 @@ export class Leader {
   readonly level: LeaderLevel;
   readonly checks: PushChecks;
   readonly copies: PairCopies;
+  readonly expiry: PairExpiry;
   readonly room: QuorumRoom;
   private readonly outbox: Outbox;
   private readonly wallClock: Clock;
@@ -106,7 +109,7 @@ export class Leader {
     private readonly members: ReplicationMembers,
     private readonly log: LocalLog,
     private readonly committed: CommittedPairs,
-    { outbox, wallClock, onCommit, savedRegisters, store, features }: LeaderOptions,
+    { outbox, wallClock, expiryClocks, onCommit, savedRegisters, store, features }: LeaderOptions,
   ) {
     this.outbox = outbox;
     this.wallClock = wallClock;
@@ -127,6 +130,14 @@ export class Leader {
       leastSpace: (valueOf) => this.room.least(valueOf),
       stageCopy: (pairs) => (this.neededIndex = log.stageCopy(term, wallClock.now(), pairs).index),
       stageTrim: (floorIndex) => this.stageTrim(floorIndex),
+    });
+    this.expiry = new PairExpiry({
+      ...expiryClocks,
+      limits: log.limits,
+      wallClock,
+      committed,
+      pairs: this.pairs,
+      stageExpiry: (payload) => this.stageExpiry(payload),
     });
   }
 
@@ -231,7 +242,13 @@ export class Leader {
     return entry;
   }
 
-  private stageLog(id: PushId, payload: Buffer): Entry {
+  private stageExpiry(payload: Buffer): boolean {
+    const hasRoom = this.checks.refusalByRoom(payload) === null;
+    if (hasRoom) this.stageLog(null, payload);
+    return hasRoom;
+  }
+
+  private stageLog(id: PushId | null, payload: Buffer): Entry {
     const entry = this.log.stage(this.term, (this.proposedAt ??= this.wallClock.now()), { id, payload });
     this.pairs.staged(entry, payload);
     this.copies.pushed(entry.bytes.length);
@@ -343,7 +360,9 @@ export class Leader {
   get needsTicks(): boolean {
     for (const progress of this.progress.values())
       if (progress.state !== 'waiting' && progress.sentCommitIndex < this.log.lastIndex) return true;
-    return this.madeInLastTick > 0 || this.copies.isTrimming || this.level.isPreparing;
+    return (
+      this.madeInLastTick > 0 || this.copies.isTrimming || this.level.isPreparing || this.expiry.needsTicks
+    );
   }
 
   /**

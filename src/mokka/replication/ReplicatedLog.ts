@@ -49,7 +49,9 @@ export class ReplicatedLog {
 
   constructor(options: ReplicatedLogOptions) {
     this.localLog = new LocalLog(options.store, options.drawIdentity, options.limits, options.onSaved);
-    this.pairs = new CommittedPairs(this.localLog, options.store);
+    this.pairs = new CommittedPairs(this.localLog, options.store, (name) =>
+      this.leading?.expiry.changed(name),
+    );
     const onCommit = (): void => {
       this.pairs.step();
       options.onCommit();
@@ -235,8 +237,16 @@ export class ReplicatedLog {
   flush(now: number): void {
     // Copies share the sync of users' logs.
     if (this.localLog.hasStaged) this.copyPairs(now);
+    this.leading?.expiry.flushed(now);
     this.leading?.flush(now);
   }
+
+  /** Call this before the proposals of a flush. Expiries then share their sync, and are not crowded out by them. */
+  expirePairs(now: number): void {
+    this.leading?.expiry.step(now, this.takesEntry);
+  }
+
+  private readonly takesEntry = (): boolean => this.hasCapacity;
 
   /** A handover needs a follower that has the whole log, so copies pause. */
   private copyPairs(now: number): void {
@@ -272,6 +282,9 @@ export class ReplicatedLog {
   tick(now: number): void {
     this.leading?.tick(now);
     this.pairs.tick();
+    // Each node watches for jumps of the cluster's time, because it may be the next leader.
+    if (this.pairs.index.usesDates) this.options.expiryClocks.trustedTime();
+    if (this.leading?.expiry.tick(now) === true) this.expirePairs(now);
     this.copyPairs(now);
     this.following.reportRoom(now);
     this.localLog.rememberOlder();

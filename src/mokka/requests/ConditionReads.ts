@@ -2,8 +2,8 @@ import type { Conditions } from '../../api';
 import { invariant } from '../../errors';
 import { ConditionSearch, type CheckedState } from '../log/ConditionSearch';
 import { nameOf } from '../pairs/PairIndex';
-import { clusterUnknown } from '../pushes/pushErrors';
-import { conditionUnmet, encodeConditions, requireIdentity } from '../pushes/transactions';
+import { requireIdentity } from '../pushes/pushErrors';
+import { conditionUnmet, encodeConditions } from '../pushes/transactions';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { KeyReads } from './KeyReads';
 import type { ConfirmedLogs, PairReads } from './PairReads';
@@ -25,7 +25,7 @@ export class ConditionReads {
     const search = logs.readNow(() => new ConditionSearch(conditions, localLog));
     const step = (): boolean => search.step(pairs.indexedTo);
     const decide = (): { index: number } | null => {
-      if (identity !== undefined) requireIdentity(identity, this.identity);
+      if (identity !== undefined) requireIdentity(identity, localLog.identity);
       if (!step()) return null;
       const state = this.state();
       const unmet = search.unmetIn(state);
@@ -43,12 +43,6 @@ export class ConditionReads {
         while (!logs.readNow(step));
       }
     });
-  }
-
-  private get identity(): string {
-    const { identity } = this.log.localLog;
-    if (identity === null) throw clusterUnknown();
-    return identity;
   }
 
   private state(): CheckedState {

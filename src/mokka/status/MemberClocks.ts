@@ -172,7 +172,7 @@ export class ClockJumps {
     const { pauseMs } = this;
     if (pauseMs === 0) return null;
     const until = new Date(this.wallClock.now() + pauseMs).toISOString().replace(/\.\d+/, '');
-    return `The cluster’s time has jumped. settings.retain.days removes no log for ${Math.ceil(pauseMs / 60_000)} min, until ${until} by this node’s clock. Check the clocks of all members before then.`;
+    return `The cluster’s time has jumped. No pair of more than 5 minutes expires, and settings.retain.days removes no log for ${Math.ceil(pauseMs / 60_000)} min, until ${until} by this node’s clock. Check the clocks of all members before then.`;
   }
 
   /** @param id of a new pause: its end by this node's wall clock. It is never read as a time, so that clock may be wrong. */

@@ -27,6 +27,10 @@ export class LogBus {
   readonly lostTypes = new Set<LogMessage['type']>();
   readonly sent: { from: string; to: string; message: LogMessage }[] = [];
   now = 0;
+  /** By default a leader hears its quorum all the time. */
+  quorumHeardAt = Infinity;
+  /** The cluster's time less the leader's clock; null after a jump. */
+  clusterAhead: number | null = 0;
   /** The empty nodes that have reported that they joined. */
   readonly joined: string[] = [];
   /** Whether the nodes ask their leader for the receipts of forgotten entries. */
@@ -66,6 +70,12 @@ export class LogBus {
         },
         drawIdentity: () => '1d'.repeat(16),
         wallClock: { now: () => 1_700_000_000_000 + this.now },
+        expiryClocks: {
+          clock: { now: () => this.now },
+          quorumHeardAt: () => this.quorumHeardAt,
+          trustedTime: () =>
+            this.clusterAhead === null ? null : 1_700_000_000_000 + this.now + this.clusterAhead,
+        },
         onCommit: () => this.committed(name),
         onJoin: () => this.joined.push(name),
         savedRegisters: { mayReadmit: () => true },

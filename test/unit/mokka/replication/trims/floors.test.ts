@@ -40,6 +40,7 @@ class Follower {
       outbox: { send: (_, message) => this.sent.push(message), supports: () => false },
       drawIdentity: () => '1d'.repeat(16),
       wallClock: { now: () => 0 },
+      expiryClocks: { clock: { now: () => 0 }, quorumHeardAt: () => 0, trustedTime: () => 0 },
       onCommit: () => this.commits++,
       savedRegisters: { mayReadmit: () => true },
       onSaved: () => this.log.saved(),

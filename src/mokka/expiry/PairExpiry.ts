@@ -1,0 +1,157 @@
+import type { RenewalResult } from '../../api';
+import { encodeExpiry } from '../../entry/Entry';
+import { EXPIRIES_A_MS, EXPIRY_WAIT_MS, FLUSH_EXPIRIES_MAX } from '../../limits/expiry';
+import type { Clock, LogLimits } from '../context';
+import type { RenewedPair } from '../messages/LogMessage';
+import type { CommittedPairs } from '../pairs/CommittedPairs';
+import type { LeaderPairs } from '../pairs/LeaderPairs';
+import { isRenewable, nameOf, type PairTime } from '../pairs/PairIndex';
+import { QuorumTime } from './QuorumTime';
+import { Timers } from './Timers';
+
+/** The times by which pairs expire. */
+export interface ExpiryClocks {
+  /** Monotonic. */
+  readonly clock: Clock;
+  /** On a leader: when a quorum was last heard, monotonic ms. */
+  readonly quorumHeardAt: () => number;
+  /** See `ClockJumps.trustedTime`. */
+  readonly trustedTime: () => number | null;
+}
+
+export interface PairExpiryParts extends ExpiryClocks {
+  readonly limits: LogLimits;
+  /** The clock for createdAt. */
+  readonly wallClock: Clock;
+  readonly committed: Pick<CommittedPairs, 'index'>;
+  readonly pairs: Pick<LeaderPairs, 'isKnown' | 'logNumberOf'>;
+  /** Makes the leader's next entry, unless the disks have no room for it. Returns whether it did. */
+  readonly stageExpiry: (payload: Buffer) => boolean;
+}
+
+/**
+ * On a leader, for one term: deletes the pairs whose time has passed (docs/consensus.md, Expiry). Each committed pair with a time has a
+ * timer. Those of renewable pairs run by {@link QuorumTime}, and the others by the date.
+ */
+export class PairExpiry {
+  private readonly renewable = new Timers();
+  private readonly dated = new Timers();
+  private readonly time: QuorumTime;
+  /** The quorum's time at the tick before the last. The renewals that came until then have been read since. */
+  private readUntil = 0;
+  /** The pairs of earlier terms get their timers from this name on; null: all have one. */
+  private unstartedFrom: string | null = '';
+  /** How many expiries may be appended now, and when that was last raised. */
+  private allowance = 0;
+  private allowedAt = -Infinity;
+  private flushedAt = -Infinity;
+  /** Whether a due pair has been left for the next step. */
+  private isBehind = false;
+
+  constructor(private readonly parts: PairExpiryParts) {
+    this.time = new QuorumTime(parts.clock, parts.limits.QUORUM_GAP_MS_MAX);
+  }
+
+  get needsTicks(): boolean {
+    return this.isBehind || this.isStarting || this.renewable.dueBy(this.time.confirmed) !== undefined;
+  }
+
+  /** A put or delete of this key was indexed. */
+  changed(name: string): void {
+    const { committed, pairs } = this.parts;
+    if (!pairs.isKnown) return;
+    this.renewable.delete(name);
+    this.dated.delete(name);
+    const time = committed.index.times.get(name);
+    if (time === undefined) return;
+    this.start(name, time);
+    this.allowance++;
+  }
+
+  /**
+   * Restarts the timers of pairs. The results hold once a quorum has confirmed that this node still leads.
+   *
+   * @returns null if the leader has yet to index a pair. The caller tries again.
+   */
+  renew(renewed: readonly RenewedPair[]): RenewalResult[] | null {
+    if (!this.parts.pairs.isKnown) return null;
+    const results = renewed.map((pair) => this.renewPair(pair));
+    return results.every((result) => result !== null) ? results : null;
+  }
+
+  /** Called every few ms. Returns whether {@link step} should follow. */
+  tick(now: number): boolean {
+    if (!this.parts.pairs.isKnown) return false;
+    this.startEarlierPairs();
+    this.readUntil = this.time.confirmed;
+    if (!this.renewable.isEmpty) this.time.advance(this.parts.quorumHeardAt());
+    return now - this.flushedAt >= EXPIRY_WAIT_MS;
+  }
+
+  /** The leader has flushed its entries. */
+  flushed(now: number): void {
+    this.flushedAt = now;
+  }
+
+  /** Appends some expiries, first those of renewable pairs. Each is chosen and appended at once, so no renewal comes in between. */
+  step(now: number, hasCapacity: () => boolean): void {
+    const { renewable, dated } = this;
+    this.isBehind = false;
+    if (renewable.isEmpty && dated.isEmpty) return;
+    this.allowance = Math.min(FLUSH_EXPIRIES_MAX, this.allowance + (now - this.allowedAt) * EXPIRIES_A_MS);
+    this.allowedAt = now;
+    this.expire(renewable, this.readUntil, hasCapacity);
+    if (!dated.isEmpty) this.expire(dated, this.date, hasCapacity);
+  }
+
+  private get isStarting(): boolean {
+    return this.unstartedFrom !== null && this.parts.committed.index.times.size > 0;
+  }
+
+  /** This leader may have dated a put by a clock that is minutes behind the cluster's. So both must have reached its end. */
+  private get date(): number {
+    const { trustedTime, wallClock } = this.parts;
+    return Math.min(trustedTime() ?? -Infinity, wallClock.now());
+  }
+
+  private expire(timers: Timers, time: number, hasCapacity: () => boolean): void {
+    const { pairs, stageExpiry } = this.parts;
+    for (let timer; (timer = timers.dueBy(time)) !== undefined; timers.delete(timer.name)) {
+      this.isBehind = this.allowance < 1 || !hasCapacity();
+      if (this.isBehind) return;
+      const key = Buffer.from(timer.name, 'latin1');
+      if (pairs.logNumberOf(key) === timer.logNumber && !stageExpiry(encodeExpiry(key))) return;
+      this.allowance--;
+    }
+  }
+
+  private renewPair({ key, logNumber }: RenewedPair): RenewalResult | null {
+    const { committed, pairs } = this.parts;
+    if (logNumber === 0 || pairs.logNumberOf(key) !== logNumber) return 'changed';
+    const name = nameOf(key);
+    if (committed.index.get(name)?.logNumber !== logNumber) return null;
+    const time = committed.index.times.get(name);
+    if (time === undefined || !isRenewable(time)) return 'unrenewable';
+    this.start(name, time);
+    return 'renewed';
+  }
+
+  /** In steps, so that a leader with a million such pairs goes on sending heartbeats. */
+  private startEarlierPairs(): void {
+    const { committed, limits } = this.parts;
+    if (this.unstartedFrom === null) return;
+    let count = 0;
+    for (const [name, time] of committed.index.times.entries(this.unstartedFrom)) {
+      this.unstartedFrom = name;
+      if (++count > limits.PAIR_STEP_ENTRIES) return;
+      this.start(name, time);
+    }
+    this.unstartedFrom = null;
+  }
+
+  private start(name: string, time: PairTime): void {
+    const { logNumber, createdAt, ttlMs } = time;
+    if (isRenewable(time)) this.renewable.set({ name, logNumber, dueAt: this.time.now() + ttlMs });
+    else this.dated.set({ name, logNumber, dueAt: createdAt + ttlMs });
+  }
+}
