@@ -22,6 +22,7 @@ import {
   HTTP_KEEP_OPEN_READS_MAX,
   HTTP_OPEN_READS_MAX,
   HTTP_POLL_MS,
+  HTTP_RENEWALS_MAX,
   HTTP_REQUESTS_MAX,
   HTTPS_HANDSHAKES_MAX,
 } from '../limits/http';
@@ -61,6 +62,7 @@ export class HttpServer {
   private readonly turns = new RequestTurns();
   private readonly active = {
     changes: new ActiveRequests(HTTP_CHANGES_MAX),
+    renewals: new ActiveRequests(HTTP_RENEWALS_MAX),
     reads: new ActiveRequests(HTTP_REQUESTS_MAX),
     openReads: new ActiveRequests(HTTP_OPEN_READS_MAX),
     /** ReaderSlots limits these. */
@@ -82,10 +84,10 @@ export class HttpServer {
     this.authorizer = new Authorizer(options.tokens);
     options.tokens.onChange = () => this.authorizer.checkAgain(this.requests);
     this.server = this.createServer((incoming, outgoing) => this.receive(incoming, outgoing));
-    const { live, changes, openReads } = this.active;
+    const { live, changes, renewals, openReads } = this.active;
     this.connections = new Connections(
       this.server,
-      () => HTTP_CONNECTIONS_MAX + live.size + changes.size + openReads.size,
+      () => HTTP_CONNECTIONS_MAX + live.size + changes.size + renewals.size + openReads.size,
     );
     this.connections.watch(options.tls === null ? 'connection' : 'secureConnection');
     this.server.on('connection', () => this.turns.accepted());
@@ -192,7 +194,7 @@ export class HttpServer {
     const match = this.table.find(incoming.method ?? '', incoming.url ?? '');
     const exchange = new HttpExchange(incoming, outgoing, match.path, match.query, this.context.node);
     if (this.connections.begin(incoming.socket, exchange))
-      this.turns.add(() => void this.serve(exchange, match));
+      this.turns.add(() => void this.serve(exchange, match), match.route.isUrgent);
   }
 
   private async serve(exchange: HttpExchange, match: RouteMatch): Promise<void> {
@@ -226,9 +228,13 @@ export class HttpServer {
     return route.serve(exchange, this.context);
   }
 
-  private kindOf({ scope }: RouteMatch['route'], incoming: HttpExchange['incoming']): ActiveRequests {
-    const { changes, reads, openReads, withoutToken } = this.active;
+  private kindOf(
+    { scope, isUrgent }: RouteMatch['route'],
+    incoming: HttpExchange['incoming'],
+  ): ActiveRequests {
+    const { changes, renewals, reads, openReads, withoutToken } = this.active;
     if (scope === null) return withoutToken;
+    if (isUrgent === true) return renewals;
     if (incoming.method === 'GET' || incoming.method === 'HEAD') return reads;
     return scope !== 'read' ? changes : hasLines(incoming) ? openReads : reads;
   }

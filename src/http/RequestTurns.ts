@@ -14,6 +14,8 @@ const BURST_TURNS_MIN = 2;
 export class RequestTurns {
   /** HTTP_PIPELINED_MAX limits these for each connection. */
   private readonly waiting = new Deque<() => void>();
+  /** These begin before all of `waiting`. */
+  private readonly urgent = new Deque<() => void>();
   /** When this turn began its first request, monotonic ms; null: it has begun none. */
   private firstAt: number | null = null;
   private isEndScheduled = false;
@@ -23,17 +25,22 @@ export class RequestTurns {
   /** When the present burst of connections began, monotonic ms. */
   private burstAt = 0;
 
-  /** Calls `begin` now, or in a later turn. */
-  add(begin: () => void): void {
+  /** Calls `begin` now, or in a later turn. An urgent request waits only for other urgent ones. */
+  add(begin: () => void, isUrgent = false): void {
     this.scheduleEnd();
-    if (this.waiting.length === 0 && !this.onlyAccepts && this.hasTime()) begin();
-    else this.waiting.push(begin);
+    const ahead = isUrgent ? this.urgent.length : this.waitingCount;
+    if (ahead === 0 && !this.onlyAccepts && this.hasTime()) begin();
+    else (isUrgent ? this.urgent : this.waiting).push(begin);
   }
 
   /** This turn has accepted a connection. */
   accepted(): void {
     this.scheduleEnd();
     this.hasAccepted = true;
+  }
+
+  private get waitingCount(): number {
+    return this.urgent.length + this.waiting.length;
   }
 
   private get onlyAccepts(): boolean {
@@ -51,14 +58,14 @@ export class RequestTurns {
   }
 
   private readonly endTurn = (): void => {
-    const { waiting } = this;
+    const { waitingCount } = this;
     this.planAccepts();
     this.firstAt = null;
     this.isEndScheduled = this.hasAccepted = false;
     // Promises run between two immediates, so their time counts too. The spare ones are for requests that come meanwhile.
-    if (waiting.length > 0 && !this.onlyAccepts)
+    if (waitingCount > 0 && !this.onlyAccepts)
       for (let at = 0; at < HTTP_TURN_WAITING_MAX; at++) setImmediate(this.beginNext);
-    if (waiting.length > 0 || this.acceptingTurns > 0) this.scheduleEnd();
+    if (waitingCount > 0 || this.acceptingTurns > 0) this.scheduleEnd();
   };
 
   /** After a limit has ended a burst, the count begins anew. */
@@ -68,10 +75,10 @@ export class RequestTurns {
     const now = performance.now();
     if (this.acceptingTurns === BURST_TURNS_MIN) this.burstAt = now;
     const msMax = Math.min(HTTP_ACCEPT_MS_MAX, this.acceptingTurns * HTTP_ACCEPT_TURN_MS);
-    if (now - this.burstAt >= msMax || this.waiting.length >= HTTP_TURN_WAITING_MAX) this.acceptingTurns = 0;
+    if (now - this.burstAt >= msMax || this.waitingCount >= HTTP_TURN_WAITING_MAX) this.acceptingTurns = 0;
   }
 
   private readonly beginNext = (): void => {
-    if (this.hasTime()) this.waiting.shift()?.();
+    if (this.hasTime()) (this.urgent.shift() ?? this.waiting.shift())?.();
   };
 }

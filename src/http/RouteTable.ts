@@ -5,7 +5,7 @@ import type { Allowed } from './access/Origins';
 
 /** The route of a request, with the values from its URL. */
 export interface RouteMatch {
-  readonly route: Pick<Route, 'scope' | 'isLive' | 'serve'>;
+  readonly route: Pick<Route, 'scope' | 'isLive' | 'isUrgent' | 'serve'>;
   /** The value for the name in the route's path, such as `index`. */
   readonly path: Readonly<Record<string, string>>;
   /** The parameters of the query. If a name comes twice, its first value counts. */

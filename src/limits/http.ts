@@ -16,6 +16,9 @@ export const HTTP_REQUESTS_MAX = 256;
 /** The same for appends and other changes. A client has one such request, or two for a moment, and a large fleet has a thousand clients. */
 export const HTTP_CHANGES_MAX = 2048;
 
+/** The same for renewals, which must not be refused because of a backlog of others. Each of these clients may hold locks. */
+export const HTTP_RENEWALS_MAX = 2048;
+
 /**
  * How long a client may keep its request of lines open for later appends, ms: less than proxies allow a request. Such a request takes
  * a slot even between two appends. So the offer ends at the second number of changes in progress.
@@ -71,6 +74,9 @@ export const NDJSON_LINE_BYTES_OWN = 384;
  * that finds none free waits, and fails with BUSY after HTTP_MEMORY_WAIT_MS_MAX. NDJSON requests and followers wait for as long as it takes.
  */
 export const HTTP_BYTES_MAX = 12 * MiB;
+
+/** The same for the bodies of renewals: two of the longest. Few need any, since HTTP_BYTES_OWN holds a thousand short keys. */
+export const HTTP_RENEWAL_BYTES_MAX = 2 * HTTP_BODY_BYTES_MAX;
 
 /**
  * Bytes of answers to NDJSON lines that clients have not read yet, over all requests together. Some clients, such as
@@ -165,7 +171,7 @@ export const HTTP_HEAD_BYTES_MAX = 16 * KiB;
 export const LOG_TEXT_LENGTH_MAX = 4096;
 
 /**
- * Connections at once, without those of changes, open reads, streams and long polls. One more closes the connection that has been idle for
+ * Connections at once, without those of changes, renewals, open reads, streams and long polls. One more closes the connection that has been idle for
  * longest. A thousand idle ones take about 20 MB, and over TLS three times as much.
  */
 export const HTTP_CONNECTIONS_MAX = 1100;

@@ -65,9 +65,15 @@ function beforeValue(entry: LogEntry): string {
   return `{"index":${indexes.of(entry.index)}${beforeHash}${entry.hash}${afterHash}${escaped(entry.log.key)}","value":{"value":"`;
 }
 
-function afterValue({ log: { value }, kv, transaction }: LogEntry): string {
+function afterValue(entry: LogEntry): string {
+  const { log, kv, transaction } = entry;
   const end = transaction === undefined ? '}' : `,"transaction":${JSON.stringify(transaction)}}`;
-  return `","nonce":${nonces.of(value.nonce)}${kv === undefined ? '}}' : `}},"kv":"${kv}"`}${end}`;
+  return `","nonce":${nonces.of(log.value.nonce)}${kv === undefined ? '}}' : `}},"kv":"${kv}"${timeFields(entry)}`}${end}`;
+}
+
+function timeFields({ ttlMs, expired }: LogEntry): string {
+  if (ttlMs !== undefined) return `,"ttlMs":${ttlMs}`;
+  return expired === true ? ',"expired":true' : '';
 }
 
 /** Caches the texts around the last log's hash. Most logs have the same term and date as the one before. */

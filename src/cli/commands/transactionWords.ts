@@ -57,7 +57,7 @@ function withTexts(
   convert: (text: string) => string,
 ): Transaction {
   return {
-    logs: logs.map(({ key, value, kv }) => ({ key: convert(key), value: convert(value), kv })),
+    logs: logs.map((log) => ({ ...log, key: convert(log.key), value: convert(log.value) })),
     conditions: conditions.map((condition) => ({ ...condition, key: convert(condition.key) })),
     identity,
   };

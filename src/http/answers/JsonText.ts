@@ -3,6 +3,7 @@ import {
   entryNonce,
   entryPairWrite,
   entryTransaction,
+  entryTtlMs,
   logParts,
   toLogEntry,
   type Entry,
@@ -84,9 +85,11 @@ export class JsonText {
     this.endPiece();
     this.pieces.push(escaped);
     this.bytes += escaped.length;
-    const [kv, transaction] = [entryPairWrite(entry), entryTransaction(entry)];
+    // An expiry has no value, so it is never this long.
+    const [kv, ttlMs, transaction] = [entryPairWrite(entry), entryTtlMs(entry), entryTransaction(entry)];
     this.add(`","nonce":${entryNonce(entry)}}}`);
     if (kv !== null) this.add(`,"kv":"${kv}"`);
+    if (ttlMs !== null) this.add(`,"ttlMs":${ttlMs}`);
     if (transaction !== null) this.add(`,"transaction":${JSON.stringify(transaction)}`);
     return this.add('}');
   }

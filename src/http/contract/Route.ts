@@ -53,6 +53,8 @@ export interface Route {
   readonly answers: Readonly<Record<number, DocumentedAnswer>>;
   /** Whether a request with this query waits for new logs. It then has a slot among the node's readers. */
   readonly isLive?: (query: HttpExchange['query']) => boolean;
+  /** For renewals: they begin before other waiting requests, and have slots of their own. */
+  readonly isUrgent?: true;
   /** Answers the request. An error that it throws is answered as a problem. */
   readonly serve: (exchange: HttpExchange, context: RouteContext) => Promise<void> | void;
 }

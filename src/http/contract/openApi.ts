@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { invariant } from '../../errors';
 import { NDJSON_TYPE, SSE_TYPE } from '../answers/jsonAnswer';
 import type { DocumentedAnswer, Route } from './Route';
+import { renewalSchema, renewedSchema } from './renewalSchemas';
 import * as schemas from './schemas';
 import * as transactions from './transactionSchemas';
 
@@ -33,6 +34,8 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   PairKeys: schemas.pairKeysSchema,
   PairResults: schemas.pairResultsSchema,
   NewValue: schemas.putSchema,
+  Renewal: renewalSchema,
+  Renewed: renewedSchema,
   Trim: schemas.trimSchema,
   Trimmed: schemas.trimmedSchema,
   NodeInfo: schemas.infoSchema,

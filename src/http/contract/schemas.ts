@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { conversionAdvice } from '../../client/arguments/checkArguments';
 import { memberAddressSchema } from '../../config/members/memberAddress';
 import { KEY_BYTES_MAX, LIST_ENTRIES_MAX, VALUE_BYTES_MAX, MEMBER_NUMBER_MAX } from '../../limits';
+import { TTL_MS_MAX, TTL_MS_MIN } from '../../limits/expiry';
 import { HTTP_PAGE_DEFAULT, HTTP_WAIT_S_MAX } from '../../limits/http';
 
 /**
@@ -13,6 +14,15 @@ import { HTTP_PAGE_DEFAULT, HTTP_WAIT_S_MAX } from '../../limits/http';
 const index = z.int().min(1).describe('a log’s index: 1, 2, 3, … without gaps');
 
 const pairWrite = z.enum(['put', 'delete'], 'must be put or delete').optional();
+
+const TTL_RANGE = `must be a whole number of ms, from ${TTL_MS_MIN} to ${TTL_MS_MAX} (ten years): leave it out for a pair that stays`;
+
+const newTtl = z
+  .int(TTL_RANGE)
+  .min(TTL_MS_MIN, TTL_RANGE)
+  .max(TTL_MS_MAX, TTL_RANGE)
+  .optional()
+  .describe('only for a put: the pair expires after this time, ms');
 
 export const entrySchema = z
   .object({
@@ -28,6 +38,11 @@ export const entrySchema = z
       }),
     }),
     kv: pairWrite.describe('only if the log puts or deletes the pair of its key'),
+    ttlMs: z.int().optional().describe('only in the put of a pair that expires: its time, ms'),
+    expired: z
+      .literal(true)
+      .optional()
+      .describe('only in a delete that the leader made when the time of the pair had passed'),
     transaction: z
       .object({ first: index, last: index })
       .optional()
@@ -83,6 +98,7 @@ export const pairSchema = z
     value: z.string(),
     index: index.describe('index of the last put, which may be trimmed'),
     createdAt: z.int().describe('when the leader created that put, in ms since 1970'),
+    ttlMs: z.int().optional().describe('only if the pair expires: the time that its put gave it, ms'),
   })
   .describe('A key with the value of its last put. No trim removes it.');
 
@@ -149,12 +165,14 @@ export const appendSchema = z
     kv: pairWrite.describe(
       'the log puts or deletes the pair of its key; the value of a delete must be empty',
     ),
+    ttlMs: newTtl,
   })
   .describe('A log to append.');
 
 export const putSchema = z
   .strictObject({
     value: logText('value', '{"value":"…"}').describe(`at most ${VALUE_BYTES_MAX} bytes of UTF-8`),
+    ttlMs: newTtl,
   })
   .describe('The new value of a pair.');
 

@@ -22,7 +22,7 @@ const PAIR_INDEX = 'must be the index of the pair, above 0: for a missing pair, 
 const READ_INDEX = 'must be a whole number: the index as of which the key was read';
 
 /** An object without other fields. */
-function objectLike<Shape extends z.ZodRawShape>(
+export function objectLike<Shape extends z.ZodRawShape>(
   example: string,
   shape: Shape,
 ): z.ZodObject<Shape, z.core.$strict> {
@@ -37,13 +37,21 @@ function objectLike<Shape extends z.ZodRawShape>(
   });
 }
 
-const logSchema = objectLike(`${LOG_EXAMPLE}, perhaps with "kv", and each condition in "conditions"`, {
-  ...appendSchema.shape,
-  value: appendSchema.shape.value.optional().describe('only a delete may omit it'),
-}).refine(({ value, kv }) => value !== undefined || kv === 'delete', {
-  path: ['value'],
-  error: `is missing: send ${LOG_EXAMPLE}`,
-});
+const logSchema = objectLike(
+  `${LOG_EXAMPLE}, perhaps with "kv" and "ttlMs", and each condition in "conditions"`,
+  {
+    ...appendSchema.shape,
+    value: appendSchema.shape.value.optional().describe('only a delete may omit it'),
+  },
+)
+  .refine(({ value, kv }) => value !== undefined || kv === 'delete', {
+    path: ['value'],
+    error: `is missing: send ${LOG_EXAMPLE}`,
+  })
+  .refine(({ ttlMs, kv }) => ttlMs === undefined || kv === 'put', {
+    path: ['ttlMs'],
+    error: 'is only for a put: send "kv":"put", or leave it out',
+  });
 
 const conditionSchema = objectLike(CONDITION_EXAMPLE, {
   key: z.string(`must be a string: send ${CONDITION_EXAMPLE}`),

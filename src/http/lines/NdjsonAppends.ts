@@ -245,9 +245,9 @@ export class NdjsonAppends {
 
   private push(slot: Slot, content: unknown): void {
     const fields = checked(content, lineSchema);
-    const { key, value, kv } = fields;
+    const { key, value } = fields;
     const { nonce, options: named } = lineNameOf(fields, this.request);
-    const options = markedAs(kv, named, this.context.node);
+    const options = markedAs(fields, named, this.context.node);
     this.request.api.push(key, nonce === undefined ? { value } : { value, nonce }, options).then(
       (entry) => this.answer(slot, this.answerOf(entry, options.session !== undefined)),
       (thrown: unknown) => this.fail(slot, thrown, passableIndex(options)),

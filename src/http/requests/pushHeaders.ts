@@ -1,9 +1,9 @@
 /** Reads the headers of an append: the name that makes a retry safe, the conditions, and the preferences. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { SESSION, type PairWrite } from '../../entry/Entry';
+import { SESSION } from '../../entry/Entry';
 import { sha256OfText } from '../../entry/sha256';
 import { RequestError } from '../../errors';
-import type { PushOptions, ServedNode } from '../../api';
+import type { PushOptions, ServedNode, TransactionLog } from '../../api';
 import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../limits/http';
 import { isWholeNumber } from '../contract/schemas';
 import type { Incoming } from '../answers/messages';
@@ -122,18 +122,24 @@ export function lineNameOf(line: PushFields, shared: Pick<PushFields, 'session' 
 }
 
 /**
- * Adds the mark of a put or a delete to the options of a push. A program's own node would ignore that mark, and `ifIndex`.
+ * Adds the mark of a put or a delete, and its time, to the options of a push. A program's own node would ignore these, and `ifIndex`.
  *
  * @throws RequestError BAD_ARGUMENT, CHANGE_REFUSED
  */
-export function markedAs(kv: PairWrite | undefined, options: PushOptions, node: ServedNode): PushOptions {
+export function markedAs(
+  { kv, ttlMs }: Pick<TransactionLog, 'kv' | 'ttlMs'>,
+  options: PushOptions,
+  node: ServedNode,
+): PushOptions {
+  if (ttlMs !== undefined && kv !== 'put')
+    throw badArgument('ttlMs is only for a put, and nothing was stored: send "kv":"put", or leave it out');
   if (kv === undefined) {
     if (options.ifIndex === undefined) return options;
     throw badArgument(
       'ifIndex (the header mokka-if-index) is only for a put or a delete, and nothing was stored: use mokka-if-last or mokka-if-key-last',
     );
   }
-  if (node.pairs !== undefined) return Object.assign(options, { kv });
+  if (node.pairs !== undefined) return Object.assign(options, ttlMs === undefined ? { kv } : { kv, ttlMs });
   throw new RequestError(
     'CHANGE_REFUSED',
     'this is a program’s own node, which has no pairs; nothing was stored: use another node of the cluster',

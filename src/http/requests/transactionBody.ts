@@ -21,7 +21,7 @@ export function transactionIn(content: unknown): Transaction {
 export function transactionOf(fields: z.output<typeof commandTransactionSchema>): Transaction {
   const { logs = [], conditions = [], identity } = fields;
   return {
-    logs: logs.map(({ key, value = '', kv }) => ({ key, value, kv })),
+    logs: logs.map(({ key, value = '', kv, ttlMs }) => ({ key, value, kv, ttlMs })),
     conditions: conditions.map(conditionOf),
     identity,
   };

@@ -11,6 +11,7 @@ import { memberRoutes } from './memberRoutes';
 import { pairReadRoutes } from './pairReadRoutes';
 import { pairWriteRoutes } from './pairWriteRoutes';
 import { entryRoute, logRoute } from './readRoutes';
+import { renewRoute } from './renewRoute';
 import { infoRoute, metricsRoute, statusRoute } from './stateRoutes';
 import { appendRoute, transactionRoute, trimRoute } from './writeRoutes';
 
@@ -40,6 +41,7 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
     keyHistoryRoute,
     ...pairReadRoutes,
     ...pairWriteRoutes,
+    renewRoute(),
     trimRoute,
     ...memberRoutes,
     infoRoute,

@@ -19,7 +19,8 @@ const putRoute: Route = {
   ...WRITE,
   method: 'put',
   operationId: 'putPair',
-  summary: 'Appends a log that sets the value of a key. The pair stays when that log is trimmed.',
+  summary:
+    'Appends a log that sets the value of a key. The pair stays when that log is trimmed. With ttlMs it expires.',
   headers: { ...WRITE.headers, 'If-Match': '*: store only if the pair exists' },
   body: { [JSON_TYPE]: putSchema },
   serve: (exchange, context) => {

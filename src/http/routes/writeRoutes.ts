@@ -224,18 +224,19 @@ async function store(
   exchange: HttpExchange,
   { node }: RouteContext,
   { nonce, options }: PushName,
-  { key, value, kv }: z.output<typeof appendSchema>,
+  log: z.output<typeof appendSchema>,
   needsPair = false,
 ): Promise<void> {
   const preferences = preferencesOf(exchange.incoming.headers, false);
+  const { key, value, kv } = log;
   if (kv !== undefined)
     refuseQuery(
       exchange.query,
-      'a put or a delete takes no query, and nothing was stored: send a condition as the header Mokka-If-Index, and write a ? in a key as %3F',
+      'a put or a delete takes no query, and nothing was stored: send a condition as the header Mokka-If-Index, send ttlMs in the body, and write a ? in a key as %3F',
     );
   const push = (given: PushOptions): Promise<LogEntry> =>
     node.logApi.push(key, nonce === undefined ? { value } : { value, nonce }, given);
-  const marked = markedAs(kv, options, node);
+  const marked = markedAs(log, options, node);
   const entry = await (needsPair ? putIfPresent(push, marked) : push(marked));
   const headers = {
     etag: etagOf(entry.hash),

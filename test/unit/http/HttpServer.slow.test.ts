@@ -9,6 +9,7 @@ import {
   HTTP_TURN_MS,
 } from '../../../src/limits/http';
 import type { HttpExchange } from '../../../src/http/answers/HttpExchange';
+import { MemoryBudget } from '../../../src/http/answers/MemoryBudget';
 import { ReaderSlots, TlsHandshakes } from '../../../src/http/HttpServer';
 import { Connections } from '../../../src/http/Connections';
 import { RequestTurns } from '../../../src/http/RequestTurns';
@@ -76,6 +77,62 @@ describe('the slots for requests', () => {
     for (const path of ['/livez', '/readyz', '/v1/info']) expect((await opened.fetch(path)).status).toBe(200);
     await expectAllStored(sockets);
   });
+
+  function renew(key = 'a', count = 1): Promise<Response> {
+    const body = JSON.stringify({ pairs: Array(count).fill({ key, index: 1 }) });
+    return opened.fetch('/v1/renew', {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body,
+    });
+  }
+
+  test('a renewal is answered while appends fill all slots', async () => {
+    Object.assign(opened.node, { renewals: { renew: () => Promise.resolve(['renewed']) } });
+    const add = jest.spyOn(RequestTurns.prototype, 'add');
+    const sockets = await takeSlots(HTTP_CHANGES_MAX);
+    expect((await renew()).status).toBe(200);
+    expect(add).toHaveBeenLastCalledWith(expect.anything(), true);
+    add.mockRestore();
+    await expectAllStored(sockets);
+  });
+
+  test('a long renewal is answered while bodies hold all memory', async () => {
+    Object.assign(opened.node, { renewals: { renew: () => Promise.resolve([]) } });
+    const body = BODY.padEnd(2 ** 21);
+    const posts = Array.from({ length: 7 }, () => opened.post(body));
+    await pushed(6);
+    expect((await renew('k'.repeat(1000), 1000)).status).toBe(200);
+    expect(opened.node.pushes).toHaveLength(6);
+    release();
+    await Promise.all(posts);
+  });
+
+  test.each([
+    ['2,048 renewals fill their slots', 64, 32, 0],
+    ['two of the longest renewals hold their memory', 2, 1, 2 ** 21],
+  ])(
+    'when %s, one more does not reach the node, and an append does',
+    async (_, connections, each, length) => {
+      const held = jest.fn(() => Promise.resolve(opened.node.held).then(() => []));
+      Object.assign(opened.node, { renewals: { renew: held } });
+      const body = '{"pairs":[]}'.padEnd(length);
+      const text = push(body.length).replace('/v1/log', '/v1/renew').replace(BODY, body);
+      const sockets = Array.from({ length: connections }, () => send(text.repeat(each)));
+      while (held.mock.calls.length < connections * each) await new Promise(setImmediate);
+      const take = jest.spyOn(MemoryBudget.prototype, 'tryTake');
+      const more = renew('k'.repeat(100), 1000);
+      if (length === 0) expect((await more).status).toBe(503);
+      else while (!take.mock.results.some(({ value }) => value === null)) await new Promise(setImmediate);
+      take.mockRestore();
+      const append = opened.post(BODY);
+      await pushed(1);
+      expect(held).toHaveBeenCalledTimes(connections * each);
+      release();
+      await Promise.all([more, append]);
+      for (const socket of sockets) socket.destroy();
+    },
+  );
 
   test('a burst of slow requests leaves turns for timers, and keeps its order', async () => {
     let now = Math.floor(performance.now());

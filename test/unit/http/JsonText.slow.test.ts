@@ -38,6 +38,16 @@ test.each([0, 1])('a long log at position %i of a transaction has the JSON of a 
   expect(new JsonText().addLog(entry).toBytes().toString()).toBe(JSON.stringify(toLogEntry(entry)));
 });
 
+test.each([null, { position: 0, count: 2 }])(
+  'a long put with a time, in the run %j, has the JSON of a short one',
+  (run) => {
+    const [id, value] = [{ session: '00000000000000aa', nonce: 5 }, 'v'.repeat(LOG_TEXT_LENGTH_MAX)];
+    const payload = encodePayload(id, 'key', value, undefined, 'put', run, 30_000);
+    const entry = buildEntry({ index: 4, term: 3, logNumber: 2, createdAt: 1 }, payload, null);
+    expect(new JsonText().addLog(entry).toBytes().toString()).toBe(JSON.stringify(toLogEntry(entry)));
+  },
+);
+
 test('toSend returns a string for a short log, and a Buffer for a long one', () => {
   expect(typeof new JsonText().addLog(entryOf('key', 'v')).toSend()).toBe('string');
   expect(new JsonText().addLog(entryOf('key', 'v'.repeat(LOG_TEXT_LENGTH_MAX))).toSend()).toBeInstanceOf(

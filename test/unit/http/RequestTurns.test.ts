@@ -16,12 +16,12 @@ beforeEach(() => {
 afterEach(() => jest.restoreAllMocks());
 
 /** Adds a request for each letter. Two fill a turn. */
-function add(names: string) {
+function add(names: string, isUrgent = false) {
   for (const name of names)
     turns.add(() => {
       begun += name;
       now += HTTP_TURN_MS / 2;
-    });
+    }, isUrgent);
 }
 
 async function nextTurn() {
@@ -44,6 +44,13 @@ test('further requests begin in later turns, before those that came after them',
   await nextTurn();
   add('g');
   expect(begun).toBe('ab|cd|ef|g');
+});
+
+test('urgent requests begin before those that wait, in their order, and within the time of a turn', async () => {
+  add('abcd');
+  add('XYZ', true);
+  for (let turn = 0; turn < 4; turn++) await nextTurn();
+  expect(begun).toBe('ab|XY|Zc|d|');
 });
 
 /** In a turn for each letter, accepts a connection and adds a request. */

@@ -197,6 +197,14 @@ test.each([{ prefer: 'return=minimal' }, {}])(
   },
 );
 
+test('the answer to a renewal matches the document', async () => {
+  const renew = () => Promise.resolve(['renewed', 'changed', 'unrenewable']);
+  Object.assign(opened.node, { renewals: { renew } });
+  const headers = { 'content-type': 'application/json' };
+  const answer = await opened.fetch('/v1/renew', { method: 'POST', headers, body: '{"pairs":[]}' });
+  checkBody('/v1/renew', 'post', '200', 'application/json', await answer.text());
+});
+
 test('the answer to a trim matches the document', async () => {
   const trimmed = await opened.fetch('/v1/trim', {
     method: 'POST',
