@@ -20,7 +20,7 @@ import { escapeControls } from '../text/escapeControls';
 const USAGE = `npx mokka-cluster import FILE
 
 Appends one log for each line of FILE, in order. A line is {"key":…,"value":…}, or a line that export wrote.
-With "kv":"put" or "kv":"delete", a line puts or deletes a pair.
+With "kv":"put" or "kv":"delete", a line puts or deletes a pair. The "ttlMs" of a put counts from its import.
 A value that is not a string is stored as its JSON text. All lines are checked first: if one is bad, nothing is stored.
 After an interruption, run the same command to resume: no line is stored twice.
 To import a file a second time, delete its progress file.

@@ -8,10 +8,15 @@ export const BEGINS_WITH_MARK = new RegExp(`^[${MARKS}]`);
 /** White space that does not end a word. */
 const OTHER_SPACE = /[^\S ]/;
 
+const STORED_TTL =
+  '--ttl after the key is part of the value, and gives the pair no time: put it before the key';
+
 /** The key and value of a line. */
 export interface StoredWords {
   readonly key: string;
   readonly value?: string | undefined;
+  /** See `PairWords`. */
+  readonly storesTtl?: true;
 }
 
 /**
@@ -20,12 +25,12 @@ export interface StoredWords {
  * @param text the line after the command's name
  */
 export function lineWarning(
-  { key, value = '' }: StoredWords,
+  { key, value = '', storesTtl }: StoredWords,
   text: string,
   joined: JoinedCommands,
 ): string | null {
   const ofKey = keyMistake(key);
-  const ofValue = joined.warningFor(key, value) ?? valueMistake(value);
+  const ofValue = storesTtl ? STORED_TTL : (joined.warningFor(key, value) ?? valueMistake(value));
   // Most lines are right, and a value may have a million characters. So the text is searched last.
   if (ofKey !== null && ` ${text} `.includes(` ${key} `))
     return ofValue === null ? ofKey : `${ofKey}; ${ofValue}`;

@@ -3,6 +3,7 @@ import type { Pair, PairPage, PairReader } from '../../api';
 import type { LogEntry, PairWrite } from '../../entry/Entry';
 import { RequestError } from '../../errors';
 import { LIST_ENTRIES_MAX } from '../../limits';
+import { DURATION_FORMS } from '../../text/duration';
 import { renderEntry, renderPair } from '../render/render';
 import { renderPairs } from '../render/renderTables';
 import { toBase64 } from './addWords';
@@ -19,7 +20,7 @@ export const kvPut: Command<PairWords, LogEntry> = {
   name: 'kv put',
   usage: 'kv put KEY VALUE…',
   summary: 'store a pair, which no trim removes',
-  details: `VALUE is the rest of the line, including any quotes; kv put --empty KEY stores an empty one. ${CONDITION} ${KEYS}`,
+  details: `VALUE is the rest of the line, including any quotes; kv put --empty KEY stores an empty one. With --ttl TIME before KEY, the pair expires after a time such as ${DURATION_FORMS}. ${CONDITION} ${KEYS}`,
   effect: 'write',
   parse: (text) => parsePairLine('kv put', text),
   run: ({ node }, words) => write(node, 'put', words),
@@ -74,9 +75,17 @@ function pairsOf({ pairs }: CommandNode): PairReader {
   throw new RequestError('BAD_COMMAND', 'this node keeps no pairs: use add_log and get');
 }
 
-function write(node: CommandNode, kv: PairWrite, { key, value = '', ifIndex }: PairWords): Promise<LogEntry> {
+function write(
+  node: CommandNode,
+  kv: PairWrite,
+  { key, value = '', ifIndex, ttlMs }: PairWords,
+): Promise<LogEntry> {
   pairsOf(node);
-  return node.logApi.push(key, { value }, ifIndex === undefined ? { kv } : { kv, ifIndex });
+  return node.logApi.push(
+    key,
+    { value },
+    { kv, ...(ifIndex !== undefined && { ifIndex }), ...(ttlMs !== undefined && { ttlMs }) },
+  );
 }
 
 /** The option for the next page, in a form that a prompt and a shell both read. */

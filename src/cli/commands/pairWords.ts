@@ -1,6 +1,7 @@
 /** The syntax of the `kv` commands, in a line and in the words of a shell. */
 import { RequestError } from '../../errors';
-import { LIST_ENTRIES_MAX } from '../../limits';
+import { LIST_ENTRIES_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../limits';
+import { DURATION_FORMS, durationMs, durationText } from '../../text/duration';
 import { fromBase64, readKey, toBase64 } from './addWords';
 import { wholeNumber } from './wholeNumber';
 
@@ -9,6 +10,7 @@ export const KV = 'kv';
 
 export const PAIR_OPTIONS = {
   'if-index': { type: 'string' },
+  ttl: { type: 'string' },
   empty: { type: 'boolean' },
   after: { type: 'string' },
   limit: { type: 'string' },
@@ -22,7 +24,10 @@ type OptionName = keyof typeof PAIR_OPTIONS;
 export type PairOptions = Partial<Record<OptionName, string | boolean>>;
 
 const SYNTAX = {
-  'kv put': { usage: '[--if-index INDEX] KEY VALUE…', options: ['if-index', 'empty', 'base64'] },
+  'kv put': {
+    usage: '[--if-index INDEX] [--ttl TIME] KEY VALUE…',
+    options: ['if-index', 'ttl', 'empty', 'base64'],
+  },
   'kv get': { usage: 'KEY', options: ['base64', 'raw'] },
   'kv delete': { usage: '[--if-index INDEX] KEY', options: ['if-index', 'base64'] },
   'kv list': { usage: '[PREFIX] [--after KEY] [--limit COUNT]', options: ['after', 'limit', 'base64'] },
@@ -36,8 +41,11 @@ export interface PairWords {
   readonly key: string;
   readonly value?: string | undefined;
   readonly ifIndex?: number | undefined;
+  readonly ttlMs?: number | undefined;
   readonly after?: string | undefined;
   readonly limit?: number | undefined;
+  /** Set if the value of a line has the word --ttl, which was probably meant as the option. */
+  readonly storesTtl?: true;
 }
 
 export function isPairCommand(name: string | undefined): name is PairCommandName {
@@ -85,7 +93,9 @@ export function parsePairLine(name: PairCommandName, text: string): PairWords {
     throw bad(
       `put options before the key: ${usageOf(name)}; to store an option as text, put -- before the key`,
     );
-  return pairWords(name, words, options);
+  const given = pairWords(name, words, options);
+  // For earlier releases: they stored such a value, so it is not refused.
+  return takesOptions && /(?:^| )--ttl(?![^ =])/.test(words[1] ?? '') ? { ...given, storesTtl: true } : given;
 }
 
 /** Checks a command's key or prefix, the value of a put, and the options. @throws RequestError BAD_ARGUMENT */
@@ -97,11 +107,12 @@ export function pairWords(name: PairCommandName, words: readonly string[], optio
   if (name === 'kv put') checkValue(value, options.empty === true);
   else if (value !== undefined)
     throw bad(`there are too many words: ${usageOf(name)}; put a key with spaces in double quotes`);
-  const { 'if-index': index, after, limit } = options;
+  const { 'if-index': index, ttl, after, limit } = options;
   return {
     key,
     value,
     ifIndex: typeof index === 'string' ? parseIndex(index) : undefined,
+    ttlMs: typeof ttl === 'string' ? parseTtl(ttl) : undefined,
     after: typeof after === 'string' && after !== '' ? decode(after) : undefined,
     limit: typeof limit === 'string' ? parseLimit(limit) : undefined,
   };
@@ -110,10 +121,11 @@ export function pairWords(name: PairCommandName, words: readonly string[], optio
 /** A line with exactly these arguments, whatever characters they contain. */
 export function exactPairLine(
   name: PairCommandName,
-  { key, value = '', ifIndex, after, limit }: PairWords,
+  { key, value = '', ifIndex, ttlMs, after, limit }: PairWords,
 ): string {
   const words = [name, '--base64'];
   if (ifIndex !== undefined) words.push(`--if-index ${ifIndex}`);
+  if (ttlMs !== undefined) words.push(`--ttl ${ttlMs}ms`);
   if (after !== undefined) words.push(`--after "${toBase64(after)}"`);
   if (limit !== undefined) words.push(`--limit ${limit}`);
   if (name === 'kv put' && value === '') words.push('--empty');
@@ -153,6 +165,17 @@ function parseIndex(word: string): number {
   const index = word === '0' ? 0 : wholeNumber(word);
   if (index !== null) return index;
   throw bad('--if-index needs the index of the pair, which kv get shows, or 0 for none');
+}
+
+/** The value of --ttl, ms. @throws RequestError BAD_ARGUMENT */
+export function parseTtl(word: string, max = TTL_MS_MAX): number {
+  const ms = durationMs(word);
+  if (ms >= TTL_MS_MIN && ms <= max) return ms;
+  throw bad(
+    Number.isNaN(ms)
+      ? `--ttl needs a whole number with a unit, such as ${DURATION_FORMS}`
+      : `--ttl must be from ${durationText(TTL_MS_MIN)} to ${durationText(max)}`,
+  );
 }
 
 function parseLimit(word: string): number {

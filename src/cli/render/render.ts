@@ -2,6 +2,7 @@
 import type { WriteStream } from 'node:tty';
 import type { NodeInfo, Pair, PeerInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
+import { durationText } from '../../text/duration';
 import { escapeControls } from '../../text/escapeControls';
 
 /** The properties of a terminal. */
@@ -55,6 +56,8 @@ export function renderEntry(entry: LogEntry, style: Style): string {
       ...(entry.kv === undefined ? [] : [['kv', entry.kv] as const]),
       ['key', key],
       ...(entry.kv === 'delete' ? [] : [['value', value.value] as const]),
+      ...ttlField(entry),
+      ...(entry.expired === true ? [['expired', 'true'] as const] : []),
       ...transactionField(entry),
       ['term', String(entry.term)],
       ['createdAt', localTime(entry.createdAt)],
@@ -65,6 +68,10 @@ export function renderEntry(entry: LogEntry, style: Style): string {
   );
 }
 
+function ttlField({ ttlMs }: Pick<Pair, 'ttlMs'>): [string, string][] {
+  return ttlMs === undefined ? [] : [['ttl', durationText(ttlMs)]];
+}
+
 function transactionField({ transaction }: LogEntry): [string, string][] {
   return transaction === undefined
     ? []
@@ -72,12 +79,14 @@ function transactionField({ transaction }: LogEntry): [string, string][] {
 }
 
 /** Formats a pair, with one field in each line. */
-export function renderPair({ index, key, value, createdAt }: Pair, style: Style): string {
+export function renderPair(pair: Pair, style: Style): string {
+  const { index, key, value, createdAt } = pair;
   return renderFields(
     [
       ['index', String(index)],
       ['key', key],
       ['value', value],
+      ...ttlField(pair),
       ['createdAt', localTime(createdAt)],
     ],
     style,

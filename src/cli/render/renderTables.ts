@@ -1,4 +1,5 @@
 /** Formats tables for people: lists of logs, and the members of a cluster. */
+import { durationText } from '../../text/duration';
 import { escapeControls } from '../../text/escapeControls';
 import type { MemberStatus, ClusterMember, ClusterMembers, Pair } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
@@ -26,8 +27,9 @@ export function renderList({ logs, next }: LogList, style: Style): string {
 export function renderLogs(logs: readonly LogEntry[], style: Style): string {
   const width = String(Math.max(logs[0]?.index ?? 0, logs.at(-1)?.index ?? 0)).length;
   return logs
-    .map(({ index, createdAt, log, kv }) => {
-      const key = kv === undefined ? log.key : `[${kv}] ${log.key}`;
+    .map(({ index, createdAt, log, kv, ttlMs, expired }) => {
+      const key =
+        kv === undefined ? log.key : `[${kv}] ${expired === true ? '[expired] ' : ttlMark(ttlMs)}${log.key}`;
       return renderRow({ index, createdAt, key, value: log.value.value }, width, style);
     })
     .join('\n');
@@ -35,7 +37,14 @@ export function renderLogs(logs: readonly LogEntry[], style: Style): string {
 
 /** Formats pairs as logs are. No pair has an index above `lastIndex`. */
 export function renderPairs(pairs: readonly Pair[], lastIndex: number, style: Style): string {
-  return pairs.map((pair) => renderRow(pair, String(lastIndex).length, style)).join('\n');
+  const width = String(lastIndex).length;
+  return pairs
+    .map((pair) => renderRow({ ...pair, key: ttlMark(pair.ttlMs) + pair.key }, width, style))
+    .join('\n');
+}
+
+function ttlMark(ttlMs: number | undefined): string {
+  return ttlMs === undefined ? '' : `[ttl ${durationText(ttlMs)}] `;
 }
 
 function renderRow({ index, createdAt, key, value }: Pair, width: number, style: Style): string {

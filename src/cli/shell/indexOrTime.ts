@@ -1,7 +1,6 @@
 import { RequestError } from '../../errors';
+import { durationMs } from '../../text/duration';
 import { wholeNumber } from '../commands/wholeNumber';
-
-const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:?\d\d)?)?$/;
 
@@ -20,7 +19,7 @@ export function indexOrTime(option: string, text: string): number | Date {
 
 /** Ms since 1970, or NaN. A time without a zone is local, as are those that commands print. */
 function timeOf(text: string): number {
-  if (/^\d+[a-z]$/.test(text)) return Date.now() - parseInt(text, 10) * (UNIT_MS[text.slice(-1)] ?? NaN);
+  if (/^\d+[a-z]$/.test(text)) return Date.now() - durationMs(text);
   const [, day = '', time = '00:00', zone = ''] = TIME.exec(text) ?? [];
   // Date takes 30 February for a day in March.
   const isDay = new Date(day).getUTCDate() === Number(day.slice(-2));

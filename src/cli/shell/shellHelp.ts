@@ -1,4 +1,5 @@
 import { LIST_ENTRIES_DEFAULT, LIST_ENTRIES_MAX } from '../../limits';
+import { DURATION_FORMS } from '../../text/duration';
 import { findCommand, shownCommands, COMMANDS } from '../commands/CommandTable';
 import { isPairCommand, KV } from '../commands/pairWords';
 import { renderHelp, type Style } from '../render/render';
@@ -37,6 +38,7 @@ Put options before add_log, because everything after it is stored.`,
   history: `COUNT is ${LIST_ENTRIES_DEFAULT} by default. Quote a KEY that contains spaces: "my key"`,
   'kv put': `The words after KEY are joined with spaces to make VALUE.
 Use - as VALUE to read it from stdin unchanged, and "" for an empty value.
+--ttl TIME        the pair expires after a time such as ${DURATION_FORMS}. A put without it removes the time
 ${IF_INDEX}
 ${ANY_KEY}`,
   'kv get': `It fails with NOT_FOUND if there is none. A long value is shortened, except with --json or --raw.
@@ -51,6 +53,7 @@ ${ANY_KEY}`,
 {"logs":[{"key":"stock/tea","value":"4","kv":"put"},{"key":"order/17","value":"tea"}],
  "conditions":[{"key":"stock/tea","ifIndex":12},{"key":"order/17","ifNoLogAfter":16}]}
 "kv"              "put" or "delete" for a pair; leave it out for a plain log
+"ttlMs"           with "kv":"put": the pair expires after this many ms
 "ifIndex"         the key’s pair must have this index, which kv get shows
 "ifNoLogAfter"    the key must have no log after this index
 "idempotencyKey"  beside "logs": a unique text, with which a repeated command stores the logs once

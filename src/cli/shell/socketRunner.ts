@@ -67,8 +67,13 @@ function checkKnowsKeys({ code }: { readonly code: string }): void {
     );
 }
 
-/** For earlier releases: their nodes do not know `kv`. @throws RequestError BAD_COMMAND */
-function checkKnowsPairs({ code }: { readonly code: string }): void {
+/** For earlier releases: their nodes do not know `kv`, or its newest option. @throws RequestError BAD_COMMAND */
+function checkKnowsPairs({ code, message }: RequestError): void {
+  if (message.startsWith('there is no such option'))
+    throw new RequestError(
+      'BAD_COMMAND',
+      'the node runs an earlier release, which has no --ttl; nothing was stored: upgrade all members',
+    );
   if (code === 'BAD_COMMAND')
     throw new RequestError(
       'BAD_COMMAND',

@@ -1,3 +1,4 @@
+import { durationText } from '../../text/duration';
 import { isConditionalAdd, parseAddLine, parseConditionalAdd, storesItsWords } from '../commands/addWords';
 import { splitLine } from '../commands/CommandTable';
 import { BEGINS_WITH_MARK, MARKS } from '../commands/lineWarning';
@@ -32,8 +33,12 @@ function addedBy(
 ): { key: string; value: string | undefined; condition: string } | null {
   try {
     if (name === 'kv put') {
-      const { key, value, ifIndex } = parsePairLine(name, text);
-      return { key, value, condition: ifIndex === undefined ? '' : `--if-index ${ifIndex}` };
+      const { key, value, ifIndex, ttlMs } = parsePairLine(name, text);
+      const options = [
+        ...(ifIndex === undefined ? [] : [`--if-index ${ifIndex}`]),
+        ...(ttlMs === undefined ? [] : [`--ttl ${durationText(ttlMs)}`]),
+      ];
+      return { key, value, condition: options.join(' ') };
     }
     const { key, value, condition } = isConditionalAdd(name)
       ? parseConditionalAdd(name, text)

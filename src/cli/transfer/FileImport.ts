@@ -11,7 +11,7 @@ import {
 import { parseSince } from '../../mokka/pushes/checkPush';
 import { grouped } from '../process/ProgressLine';
 import type { CheckedFile } from './CheckedFile';
-import type { InputLog } from './logOfLine';
+import { newLogOf, type InputLog } from './logOfLine';
 import type { Progress, ProgressFile } from './ProgressFile';
 import { readAhead } from './readAhead';
 import { withEnding } from './transferErrors';
@@ -161,9 +161,7 @@ export class FileImport {
     logs: readonly InputLog[],
     options: AppendManyOptions,
   ): Promise<Appended> {
-    const named = logs.map(({ key, value, kv, line: nonce }) =>
-      kv === undefined ? { key, value, nonce } : { key, value, kv, nonce },
-    );
+    const named = logs.map((log) => Object.assign(newLogOf(log), { nonce: log.line }));
     const appended = await client.appendMany(named, { ...options, signal: this.parts.signal });
     this.stored += appended.count;
     return appended;

@@ -14,6 +14,7 @@ export interface ExportedLog {
   readonly createdAt: number;
   readonly log: { readonly key: string; readonly value: { readonly value: string } };
   readonly kv?: string;
+  readonly ttlMs?: number;
 }
 
 /** Reads all pairs, or that of one key. */
@@ -49,6 +50,12 @@ export async function exportPairs(
   }
 }
 
-function putOf({ index, createdAt, key, value }: Pair): ExportedLog {
-  return { index, createdAt, log: { key, value: { value } }, kv: 'put' };
+function putOf({ index, createdAt, key, value, ttlMs }: Pair): ExportedLog {
+  return {
+    index,
+    createdAt,
+    log: { key, value: { value } },
+    kv: 'put',
+    ...(ttlMs !== undefined && { ttlMs }),
+  };
 }

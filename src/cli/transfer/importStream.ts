@@ -2,6 +2,7 @@ import { AppendManyError, type LogClient, type NewLog } from '../../client';
 import { FileError, toError } from '../../errors';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
 import { grouped } from '../process/ProgressLine';
+import { newLogOf } from './logOfLine';
 import { readLogs } from './readLogs';
 import { withEnding } from './transferErrors';
 
@@ -20,7 +21,7 @@ export async function importStream(
   async function* logs(): AsyncGenerator<NewLog> {
     let read = 0;
     for await (const some of readLogs(chunksOf(input), 'stdin')) {
-      for (const { key, value, kv } of some) yield kv === undefined ? { key, value } : { key, value, kv };
+      for (const log of some) yield newLogOf(log);
       onProgress((read += some.length));
     }
   }

@@ -1,6 +1,8 @@
 /** Reads the log in one line of an import. It refuses all that a node would refuse. */
+import type { NewLog } from '../../client';
 import type { PairWrite } from '../../entry/Entry';
 import { RequestError, toError } from '../../errors';
+import { TTL_MS_MAX, TTL_MS_MIN } from '../../limits/expiry';
 import { HTTP_BODY_BYTES_MAX } from '../../limits/http';
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../../limits/log';
 import { IMPORT_REQUEST_BYTES_OWN } from '../../limits/transfer';
@@ -11,6 +13,7 @@ export interface InputLog {
   readonly key: string;
   readonly value: string;
   readonly kv?: PairWrite | undefined;
+  readonly ttlMs?: number | undefined;
   /** The number of its line, from 1. Blank lines count. */
   readonly line: number;
 }
@@ -22,6 +25,8 @@ const USUAL_LOG = /^\{"key": ?"([ !#-[\]-\uffff]*)", ?"value":([^]*)\}$/;
 const USUAL_ENTRY =
   /^\{"index":[1-9]\d*,"term":[1-9]\d*,"hash":"\w*","createdAt":[1-9]\d*,"log":\{"key":"([ !#-[\]-\uffff]*)","value":\{"value":([^]*),"nonce":(?:0|[1-9]\d*)\}\}(?:,"kv":("put"|"delete"))?\}$/;
 
+/** Both forms of a line may have these. */
+const OF_PAIR = ['kv', 'ttlMs', 'expired'];
 const OF_LOG = ['key', 'value'];
 /** Of these only `log` is imported. The cluster makes the others anew. For earlier releases: their export copies `transaction`. */
 const OF_ENTRY = ['log', 'index', 'term', 'hash', 'createdAt', 'transaction'];
@@ -44,13 +49,19 @@ const HALF_PAIR = /\p{Surrogate}/u;
  * @throws RequestError BAD_ARGUMENT or TOO_LARGE, whose message continues "line N: "
  */
 export function logOfLine(text: string, line: number): InputLog {
-  const { key, value, kv } = usualLog(text) ?? anyLog(text);
+  const { key, value, kv, ttlMs } = usualLog(text) ?? anyLog(text);
   if (key === '') throw bad('the key is empty: give one of at least one character');
   checkText('key', key, KEY_BYTES_MAX);
   checkText('value', value, VALUE_BYTES_MAX);
-  checkRequest(key, value);
+  checkRequest(key, value, ttlMs);
   if (kv === 'delete' && value !== '') throw bad('a delete stores no value: make "value" empty');
-  return kv === undefined ? { key, value, line } : { key, value, kv, line };
+  return kv === undefined ? { key, value, line } : { key, value, kv, ttlMs, line };
+}
+
+/** The log that the client sends for a line. */
+export function newLogOf({ key, value, kv, ttlMs }: InputLog): NewLog {
+  if (kv === undefined) return { key, value };
+  return ttlMs === undefined ? { key, value, kv } : { key, value, kv, ttlMs };
 }
 
 /** Reads the two usual forms of a line in less than half the time. null: the line has another form, or is bad. */
@@ -74,14 +85,31 @@ function anyLog(text: string): Content {
     throw bad(`it is not JSON (${toError(thrown).message})`);
   }
   const all = fieldsOf(text, 'it');
-  const fields = all.filter(({ name }) => name !== 'kv');
-  const kv = pairWriteOf(fields.length < all.length ? sourceOf(all, 'kv') : undefined);
+  const fields = all.filter(({ name }) => !OF_PAIR.includes(name));
+  const kv = pairWriteOf(optionalSourceOf(all, 'kv'));
+  const ttlMs = ttlOf(optionalSourceOf(all, 'ttlMs'), kv);
+  // Only a leader makes an expiry, so this one becomes a plain delete.
+  const expired = optionalSourceOf(all, 'expired');
+  if (expired !== undefined && (expired !== 'true' || kv !== 'delete'))
+    throw bad(
+      'the field "expired" can only be true, in a delete: move other data into "value", or remove it',
+    );
   const isEntry = fields.some(({ name }) => name === 'log') && fields.every(({ name }) => name !== 'key');
   if (kv === 'delete' && !isEntry && fields.every(({ name }) => name !== 'value'))
     fields.push({ name: 'value', source: '""' });
   const [key, value] = isEntry ? sourcesOfEntry(fields) : sourcesOfLog(fields);
   if (!key.startsWith('"')) throw bad('the key is not a string: put it in double quotes');
-  return { key: stringOf(key), value: value.startsWith('"') ? stringOf(value) : value, kv };
+  return { key: stringOf(key), value: value.startsWith('"') ? stringOf(value) : value, kv, ttlMs };
+}
+
+function ttlOf(source: string | undefined, kv: PairWrite | undefined): number | undefined {
+  if (source === undefined) return undefined;
+  if (kv !== 'put') throw bad('only a put takes "ttlMs": write "kv":"put", or remove it');
+  const ms = Number(source);
+  if (Number.isInteger(ms) && ms >= TTL_MS_MIN && ms <= TTL_MS_MAX) return ms;
+  throw bad(
+    `"ttlMs" must be a whole number of ms, from ${TTL_MS_MIN} to ${TTL_MS_MAX} (ten years): correct it, or remove it`,
+  );
 }
 
 function pairWriteOf(source: string | undefined): PairWrite | undefined {
@@ -115,13 +143,18 @@ function sourcesOfEntry(fields: readonly JsonField[]): [key: string, value: stri
 }
 
 function sourceOf(fields: readonly JsonField[], wanted: string): string {
-  let found: string | null = null;
+  const found = optionalSourceOf(fields, wanted);
+  if (found === undefined) throw bad(`it has no "${wanted}": write {"key":…,"value":…}`);
+  return found;
+}
+
+function optionalSourceOf(fields: readonly JsonField[], wanted: string): string | undefined {
+  let found: string | undefined;
   for (const { name, source } of fields) {
     if (name !== wanted) continue;
-    if (found !== null) throw bad(`it has "${wanted}" twice: remove one of them`);
+    if (found !== undefined) throw bad(`it has "${wanted}" twice: remove one of them`);
     found = source;
   }
-  if (found === null) throw bad(`it has no "${wanted}": write {"key":…,"value":…}`);
   return found;
 }
 
@@ -150,8 +183,9 @@ function checkText(name: string, text: string, bytesMax: number): void {
 }
 
 /** A value of mostly quotes or control characters may be within its limit, and too long for a request. */
-function checkRequest(key: string, value: string): void {
-  const bytesMax = HTTP_BODY_BYTES_MAX - IMPORT_REQUEST_BYTES_OWN;
+function checkRequest(key: string, value: string, ttlMs: number | undefined): void {
+  const ttlBytes = ttlMs === undefined ? 0 : `,"ttlMs":${ttlMs}`.length;
+  const bytesMax = HTTP_BODY_BYTES_MAX - IMPORT_REQUEST_BYTES_OWN - ttlBytes;
   if (JSON_BYTES_A_CHARACTER * (key.length + value.length) <= bytesMax) return;
   const bytes = Buffer.byteLength(JSON.stringify(key + value));
   if (bytes > bytesMax)

@@ -42,7 +42,7 @@ test('a list of logs is written as JSON.stringify writes it', () => {
   fc.assert(fc.property(list, (each) => expect(joined(listJson(each))).toBe(JSON.stringify(each))));
 });
 
-test.each([{}, { kv: 'put' } as const])(
+test.each([{}, { kv: 'put' }, { kv: 'put', ttlMs: 1000 }, { kv: 'delete', expired: true }] as const)(
   'the logs of a transaction with %j are written as JSON.stringify writes them',
   (kv) => {
     const log = { key: 'k', value: { value: 'v', nonce: 1 } };

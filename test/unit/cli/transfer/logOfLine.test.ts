@@ -8,12 +8,30 @@ test.each([
   [`{${ENTRY},"kv":"put"}`, '', 'put'],
   [`{${ENTRY},"kv":"put","transaction":{"first":1,"last":2}}`, '', 'put'],
   [`{"kv":"delete",${ENTRY}}`, '', 'delete'],
+  [`{${ENTRY},"kv":"delete","expired":true}`, '', 'delete'],
   ['{"key":"k","value":{"a":1,"kv":"delete"}}', '{"a":1,"kv":"delete"}', undefined],
 ])('the line %s has the value %j, and kv is %s', (text, value, kv) => {
   expect(logOfLine(text, 1)).toEqual({ key: 'k', value, kv, line: 1 });
 });
 
+test.each([`{${ENTRY},"kv":"put","ttlMs":1000}`, '{"ttlMs":1e3,"key":"k","value":"","kv":"put"}'])(
+  'the line %s is a put with a time',
+  (text) => expect(logOfLine(text, 1)).toEqual({ key: 'k', value: '', kv: 'put', ttlMs: 1000, line: 1 }),
+);
+
+test('a put that just fits into a request is too long with a time', () => {
+  const line = { key: 'kk', value: '"'.repeat(2 ** 20 - 66), kv: 'put' };
+  expect(logOfLine(JSON.stringify(line), 1).kv).toBe('put');
+  expect(() => logOfLine(JSON.stringify({ ...line, ttlMs: 1000 }), 1)).toThrow('can be sent over HTTP');
+});
+
 test.each([
+  ['"value":"v","ttlMs":1000', 'only a put takes "ttlMs"'],
+  ['"kv":"delete","ttlMs":1000', 'only a put takes "ttlMs"'],
+  ['"value":"v","kv":"put","ttlMs":"1000"', 'must be a whole number of ms'],
+  ['"value":"v","kv":"put","ttlMs":999', 'must be a whole number of ms'],
+  ['"value":"v","kv":"put","ttlMs":1800000000000', 'must be a whole number of ms'],
+  ['"value":"v","kv":"put","expired":true', 'only be true, in a delete'],
   ['"value":"v","kv":"PUT"', 'must be "put" or "delete"'],
   ['"value":"v","kv":"delete"', 'a delete stores no value'],
   ['"value":"v","transaction":"tx-1"', '"transaction" would not be stored'],
