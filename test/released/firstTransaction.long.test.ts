@@ -67,6 +67,35 @@ test('while a member runs 0.5.0, a transaction is refused at each node, whoever 
   expect(await levelsAndEnds()).toEqual(Array(3).fill([2, 1]));
 });
 
+test('a put with a time is refused on each way, by 0.5.0 and by the nodes beside it, and nothing changes', async () => {
+  const log = { key: 'timed', value: 'v', kv: 'put', ttlMs: 30_000 };
+  const file = join(temporaryFolder(), 'timed.ndjson');
+  writeFileSync(file, JSON.stringify(log));
+  for (const [index, code] of [
+    [old, 'BAD_ARGUMENT'],
+    [one, 'CHANGE_REFUSED'],
+  ] as const) {
+    for (const [method, path, type, content] of [
+      ['PUT', '/v1/kv/timed', 'json', { value: 'v', ttlMs: 30_000 }],
+      ['POST', '/v1/log', 'json', log],
+      ['POST', '/v1/log', 'x-ndjson', log],
+      ['POST', '/v1/log', 'json', { logs: [log] }],
+    ] as const) {
+      const init = {
+        method,
+        body: JSON.stringify(content),
+        headers: { 'content-type': `application/${type}` },
+      };
+      expect(await (await http.fetch(index, path, init)).text()).toContain(`"code":"${code}"`);
+    }
+    const url = ['--url', `http://127.0.0.1:${http.portOf(index)}`];
+    const put = ['kv', 'put', '--ttl', '30s', 'timed', 'v'];
+    for (const words of [put, [...put, ...url], ['import', file, ...url]])
+      expect((await shell(TODAY, index, ...words)).stderr).toMatch(/earlier release|CHANGE_REFUSED|ttlMs/);
+  }
+  expect(await levelsAndEnds()).toEqual(Array(3).fill([2, 1]));
+});
+
 test('the backup programs of both releases work at the nodes of the other', async () => {
   const [ours, theirs] = [join(temporaryFolder(), 'backup'), join(temporaryFolder(), 'backup')];
   expect(await shell(TODAY, old, 'backup', ours)).toMatchObject({ status: 0 });

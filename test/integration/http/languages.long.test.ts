@@ -50,8 +50,8 @@ function withProgram(name: string, ...args: string[]): jest.It {
   return unless(isThere ? null : `the example of ${name}, which is not installed`);
 }
 
-function start(command: readonly string[]): StartedProgram {
-  const program = new StartedProgram(command, { cwd: home, env, detached: true });
+function start(command: readonly string[], input = false): StartedProgram {
+  const program = new StartedProgram(command, { cwd: home, env, detached: true, input });
   running.push(program);
   return program;
 }
@@ -103,6 +103,37 @@ withProgram('python3', '--version')('Python sells each item once, in four progra
   expect(await order(1 + outcomes.indexOf('ordered\n'))).toBe('ordered\n');
   expect(await cluster.node(1).expectOk('kv get stock/tea')).toMatchObject({ value: '0' });
 });
+
+withProgram('python3', '--version')(
+  'Python keeps its lock, releases it, and cannot write without it',
+  async () => {
+    const node = cluster.node(1);
+    const reaches = (line: string, text: string) =>
+      until(
+        DONE_WITHIN_MS,
+        `${line} has ${text}`,
+        async () => JSON.stringify(await node.command(line)).includes(text) || undefined,
+      );
+    const write = (line: string): StartedProgram => {
+      const program = start(['python3', '-c', example('http', 'Locks', 'python')], true);
+      program.child.stdin?.write(`${line}\n`);
+      return program;
+    };
+    const first = write('first');
+    await reaches('get invoices', 'first');
+    const second = write('second');
+    await node.expectOk('kv put --ttl 3100ms clock later than the lock');
+    await reaches('kv get clock', 'NOT_FOUND');
+    first.child.stdin?.end('renewed\n');
+    expect(await first.ended).toMatchObject({ status: 0, stderr: '' });
+    await reaches('get invoices', 'second');
+    expect(JSON.stringify(await node.command('history locks/billing'))).not.toContain('expired');
+    await node.expectOk('kv put locks/billing another');
+    second.child.stdin?.end('too late\n');
+    expect(await second.ended).toMatchObject({ status: 1, stderr: 'the lock is lost\n' });
+    expect(await node.expectOk('kv get locks/billing')).toMatchObject({ value: 'another' });
+  },
+);
 
 test('the documented shell example adds and reads a log through the command socket', async () => {
   const text = example('commands', 'From a program, without HTTP', 'bash').replace(
