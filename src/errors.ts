@@ -26,6 +26,7 @@ export type RequestErrorCode =
   | 'STORE_FULL'
   | 'HISTORIES_DIFFER'
   | 'CHANGE_REFUSED'
+  | 'LOCK_LOST'
   | 'UNAUTHENTICATED'
   | 'FORBIDDEN'
   | 'INTERNAL';

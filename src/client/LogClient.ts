@@ -35,6 +35,8 @@ import type {
   StreamOptions,
   Trimmed,
 } from './contract';
+import { DISPOSE } from './dispose';
+import { Locks } from './locks/Locks';
 import { BusyNodes } from './nodes/BusyNodes';
 import { Endpoints } from './nodes/Endpoints';
 import { NodeRequests } from './nodes/NodeRequests';
@@ -44,7 +46,7 @@ import { PairClient } from './pairs/PairClient';
 import { PairCodec } from './pairs/PairCodec';
 import { historyIn } from './reads/LogPages';
 import { followLogs, readPage, scanLogs } from './reads/readers';
-import type { Transaction, TransactionResult } from './transactionContract';
+import type { Transaction, TransactionOptions, TransactionResult } from './transactionContract';
 import { Transactions } from './transactions/Transactions';
 import { transportOf } from './transports/TransportChoice';
 
@@ -59,17 +61,8 @@ export const CALLS = Symbol('calls');
 export const GETS = Symbol('gets');
 /** @internal */
 export const TRANSACTIONS = Symbol('transactions');
-
-declare global {
-  /** The library of ES2022 lacks this symbol. The declaration merges with those of later libraries, and of Node.js. */
-  interface SymbolConstructor {
-    readonly asyncDispose: unique symbol;
-  }
-}
-
-/** Where a runtime lacks the symbol, bundlers use the registered one for `await using`. */
-export const DISPOSE: typeof Symbol.asyncDispose =
-  (Symbol as Partial<SymbolConstructor>).asyncDispose ?? (Symbol.for('Symbol.asyncDispose') as never);
+/** @internal */
+export const LOCKS = Symbol('locks');
 
 const TRIM = {
   path: '/v1/trim',
@@ -94,6 +87,8 @@ export class LogClient {
   private readonly [GETS]: GetQueue;
   /** @internal */
   private readonly [TRANSACTIONS]: Transactions;
+  /** @internal */
+  private readonly [LOCKS]: Locks;
 
   /** @throws RequestError BAD_ARGUMENT */
   constructor(options: ConnectArguments);
@@ -127,6 +122,7 @@ export class LogClient {
     });
     this[GETS] = new GetQueue(this[CALLS]);
     this[TRANSACTIONS] = new Transactions(this[CALLS], this[GETS]);
+    this[LOCKS] = new Locks(this[CALLS], this[GETS]);
   }
 
   /**
@@ -157,13 +153,13 @@ export class LogClient {
     const many = new ManyAppends(this[CALLS].appends, (log, resolve, reject) => {
       const kv = pairWriteOf(log);
       checkOptions(kv === undefined ? 'a log of appendMany' : 'a put or delete of appendMany', log);
-      const { key, idempotencyKey, nonce, ifLast, ifKeyLast, ifIndex } = log;
+      const { key, idempotencyKey, nonce, ifLast, ifKeyLast, ifIndex, ttlMs } = log;
       // For earlier releases: the type keeps its value, since programs read it. But a delete needs none.
       const value = kv === 'delete' ? ((log as Partial<NewLog>).value ?? '') : log.value;
       const since = log.since ?? ((idempotencyKey ?? nonce) === undefined ? undefined : options.since);
       return this[CALLS].appendOf(
         { key, value, kv },
-        { idempotencyKey, nonce, since, ifLast, ifKeyLast, ifIndex, deadline },
+        { idempotencyKey, nonce, since, ifLast, ifKeyLast, ifIndex, ttlMs, deadline },
         resolve,
         reject,
       );
@@ -275,7 +271,7 @@ export class LogClient {
   kv(prefix?: string): Pairs;
   kv<Value>(prefix: string, codec: Codec<Value>): Pairs<Value>;
   kv(prefix = '', codec?: Codec<unknown>): Pairs<unknown> {
-    return new PairClient(this[CALLS], this[GETS], new PairCodec(prefix, codec));
+    return new PairClient(this[CALLS], this[GETS], this[LOCKS], new PairCodec(prefix, codec));
   }
 
   /**
@@ -283,18 +279,18 @@ export class LogClient {
    * that it has read has changed by then, it runs again, until the deadline. So it must have no other effect.
    *
    * @throws the function's own error, and then nothing is stored; ConditionFailedError if keys kept changing until the deadline;
-   * RequestError; the signal's reason, after which the logs may have been stored.
+   * RequestError, with LOCK_LOST if the lock in `holding` is gone; the signal's reason, after which the logs may have been stored.
    */
   transaction<Result>(
     work: (tx: Transaction) => Result | PromiseLike<Result>,
-    options: RequestOptions = {},
+    options: TransactionOptions = {},
   ): Promise<TransactionResult<Result>> {
-    return this[CALLS].transaction(options, (limit) => this[TRANSACTIONS].run(work, limit));
+    return this[CALLS].transaction(options, (limit) => this[TRANSACTIONS].run(work, limit, options.holding));
   }
 
   /**
-   * Refuses new calls with BAD_COMMAND, and ends each `follow` and `watch`. A `scan`, and `entries` with `wait`, fail with that code. Resolves
-   * when each earlier `append`, `appendMany` and `transaction` has its result. It never rejects, and may be called again.
+   * Refuses new calls with BAD_COMMAND, and ends each `follow` and `watch`. A `scan`, a `hold`, and `entries` with `wait`, fail with that code.
+   * It waits until each earlier `append`, `appendMany` and `transaction` has its result, and then releases all locks. It never rejects, and may be called again.
    */
   close(): Promise<void> {
     this[GETS].close();

@@ -165,5 +165,37 @@ export const CLIENT_TURN_MS_MAX = 1_000;
 /** No transaction is repeated in this last part of its deadline, up to CLIENT_TURN_MS_MAX. The deadline would leave its outcome unknown. */
 export const CLIENT_LAST_SHARE_OF_DEADLINE = 0.1;
 
+/** The time of a pair, ms, as nodes allow: the shortest, the longest, and the longest that can be renewed. */
+export const TTL_MS_MIN = 1_000;
+export const TTL_MS_MAX = 3653 * 86_400_000;
+export const RENEWABLE_MS_MAX = 300_000;
+
+/** Pairs in one renewal, as nodes allow. */
+export const RENEWED_PAIRS_MAX = 1000;
+
+/** Characters of the keys in one renewal. With their escapes they stay below the 1 MiB that proxies allow by default. */
+export const CLIENT_RENEWAL_KEYS_LENGTH_MAX = 128 * 1024;
+
+/** A lock's signal aborts after this part of its time. The rest is for late timers, for clocks that differ, and for ending the work. */
+export const CLIENT_LOCK_LIVE_SHARE = 0.9;
+
+/** A lock is renewed after this part of its time. So a lock of 1 s has 700 ms left for an election. */
+export const CLIENT_LOCK_RENEW_SHARE = 0.2;
+
+/** A lock's requests are repeated after this part of its time at most. After an outage, several tries then fit into the pair's time. */
+export const CLIENT_LOCK_RETRY_SHARE = 0.1;
+
+/** A lock looks at the clock at least this often, ms. Timers do not count the time in which a machine was suspended. */
+export const CLIENT_LOCK_CHECK_MS = 1_000;
+
+/** A `hold` that has ended waits this long for its put in flight, ms, and then deletes the pair. Otherwise the pair must expire. */
+export const CLIENT_ABANDONED_PUT_MS = 1_000;
+
+/** Lost locks that a client can take over, the latest ones. A key of another one is free when its pair has expired. */
+export const CLIENT_LOST_LOCKS_MAX = 16_384;
+
+/** The wall clock may gain this much on the monotonic one, ms, before a suspension is suspected. It has whole ms. */
+export const CLIENT_CLOCK_NOISE_MS = 20;
+
 /** The longest time that a timer accepts, ms. Longer waits have no timer. */
 export const TIMER_MS_MAX = 2 ** 31 - 1;

@@ -17,6 +17,10 @@ export interface LogEntry {
   };
   /** Only in a log that puts or deletes a pair. The value of a delete is empty. */
   readonly kv?: 'put' | 'delete';
+  /** Only in a put with a time: its pair expires after this many ms. */
+  readonly ttlMs?: number;
+  /** Only in a delete that the leader has made, because the pair's time was over. */
+  readonly expired?: true;
   /** Only in a log of a transaction: the indexes of its first and last log. */
   readonly transaction?: { readonly first: number; readonly last: number };
 }
@@ -181,6 +185,8 @@ export interface NewLog extends Omit<AppendOptions, keyof RequestOptions> {
   readonly kv?: 'put' | 'delete' | undefined;
   /** The only condition of a log with `kv`: the pair has this index; 0: there is none. */
   readonly ifIndex?: number;
+  /** Only with `kv: 'put'`: the pair expires after this many ms. */
+  readonly ttlMs?: number | undefined;
 }
 
 /** `deadline` counts for each log, from when it is taken from its source. */

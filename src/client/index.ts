@@ -32,8 +32,22 @@ export type {
   Trimmed,
 } from './contract';
 export { LogClient } from './LogClient';
-export type { Codec, Pair, PairChange, Pairs, PutOptions, WatchOptions } from './pairContract';
-export type { Transaction, TransactionPairs, TransactionResult } from './transactionContract';
+export type {
+  Codec,
+  HoldOptions,
+  Lock,
+  Pair,
+  PairChange,
+  Pairs,
+  PutOptions,
+  WatchOptions,
+} from './pairContract';
+export type {
+  Transaction,
+  TransactionOptions,
+  TransactionPairs,
+  TransactionResult,
+} from './transactionContract';
 
 /**
  * Returns a client for the cluster at these endpoints. It sends nothing yet, so a node that is down causes no error

@@ -14,15 +14,25 @@ export interface Pair<Value = string> {
   readonly value: Value;
   /** The index of that put, which may be trimmed. */
   readonly index: number;
+  /** Only if the pair expires: its time, ms. */
+  readonly ttlMs?: number;
+  /** Only if the pair expires: when it was put, by the leader's clock, ms since 1970. A renewal does not change it. */
+  readonly createdAt?: number;
 }
 
 /**
  * One item of {@link Pairs.watch}. At `ready`, the items so far add up to the pairs as they were after the log with its index. A
- * delete whose log is trimmed has the index of the next `ready`. A change with `more` belongs together with the next item.
+ * delete whose log is trimmed has the index of the next `ready`, and no `expired`. A change with `more` belongs together with the next item.
  */
 export type PairChange<Value = string> =
   | ({ readonly type: 'put'; readonly more?: true } & Pair<Value>)
-  | { readonly type: 'delete'; readonly key: string; readonly index: number; readonly more?: true }
+  | {
+      readonly type: 'delete';
+      readonly key: string;
+      readonly index: number;
+      readonly expired?: true;
+      readonly more?: true;
+    }
   | { readonly type: 'ready'; readonly index: number; readonly more?: never };
 
 /** The condition of a put or a delete, and its identity for retries. */
@@ -32,6 +42,32 @@ export interface PutOptions extends Omit<AppendOptions, 'ifLast' | 'ifKeyLast'> 
    * `lastIndex` is the pair's index, or 0.
    */
   readonly ifIndex?: number;
+  /** Only for a put: the pair is deleted after this many ms, from 1,000 to ten years. A later put replaces the time, or removes it. */
+  readonly ttlMs?: number | undefined;
+}
+
+/** The time of a lock, and how long {@link Pairs.hold} waits for it. */
+export interface HoldOptions {
+  /** The pair expires this many ms after its last renewal: 1,000 to 300,000. */
+  readonly ttlMs: number;
+  /** Ends the wait. It has no effect on a lock that was returned. */
+  readonly signal?: AbortSignal | undefined;
+  /** How long to wait, ms. By default there is no limit, whatever `connect` was given. */
+  readonly deadline?: number | undefined;
+}
+
+/** A pair that the client renews: see docs/locks.md. */
+export interface Lock {
+  /** Without the prefix. */
+  readonly key: string;
+  /** The index of its put. It rises from holder to holder, until the cluster is restored. */
+  readonly index: number;
+  /** Aborts before the pair can expire or is released, and when it is found changed. The reason has the code LOCK_LOST. */
+  readonly signal: AbortSignal;
+  /** Aborts the signal, and deletes the pair. It sends nothing for a lost lock. It never rejects: the pair expires in any case. */
+  release(): Promise<void>;
+  /** Releases the lock at the end of an `await using`. */
+  [Symbol.asyncDispose](): Promise<void>;
 }
 
 /** Which pairs are watched. */
@@ -41,7 +77,7 @@ export interface WatchOptions extends RequestOptions {
 }
 
 /**
- * The pairs under one prefix. A pair stays until it is put again or deleted, whatever is trimmed. Calls fail with a RequestError,
+ * The pairs under one prefix. A pair stays until it is put again, is deleted or expires, whatever is trimmed. Calls fail with a RequestError,
  * or with their signal's reason. If the codec fails, the code is BAD_ARGUMENT.
  */
 export interface Pairs<Value = string> {
@@ -51,6 +87,12 @@ export interface Pairs<Value = string> {
   get(key: string, options?: RequestOptions): Promise<Pair<Value> | null>;
   /** Removes the pair of a key, by a log as `put` does. A missing pair is no error. */
   delete(key: string, options?: PutOptions): Promise<LogEntry>;
+  /**
+   * Waits until the key has no pair, and puts one. The client renews it until `release` or `close`.
+   *
+   * @throws ConditionFailedError if the key still has a pair at the deadline
+   */
+  hold(key: string, value: Value, options: HoldOptions): Promise<Lock>;
   /**
    * Yields the pairs, sorted by the UTF-8 bytes of their keys. Each page of up to 1000 pairs and 1 MiB is as of its own moment. So
    * a pair that changes during the loop comes in its old or its new state.

@@ -1,6 +1,6 @@
 /** The types of `log.transaction`, which docs/transactions.md describes. */
-import type { LogEntry } from './contract';
-import type { Codec, Pair } from './pairContract';
+import type { LogEntry, RequestOptions } from './contract';
+import type { Codec, Lock, Pair, PutOptions } from './pairContract';
 
 /**
  * What the function of a transaction reads and writes through. Writes are collected until it ends, and later reads see them, with
@@ -21,9 +21,15 @@ export interface TransactionPairs<Value = string> {
   /** The pair of a key; null if there is none. */
   get(key: string): Promise<Pair<Value> | null>;
   /** Sets the value of a key. @throws RequestError BAD_ARGUMENT; TOO_LARGE */
-  put(key: string, value: Value): void;
+  put(key: string, value: Value, options?: Pick<PutOptions, 'ttlMs'>): void;
   /** Removes the pair of a key. A missing pair is no error. */
   delete(key: string): void;
+}
+
+/** `signal` and `deadline` cover all runs of the function. */
+export interface TransactionOptions extends RequestOptions {
+  /** The transaction succeeds only while this lock is held. Otherwise it fails with LOCK_LOST, and is not run again. */
+  readonly holding?: Lock | undefined;
 }
 
 /** A transaction that is committed. */

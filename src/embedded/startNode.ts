@@ -1,5 +1,6 @@
 import { ConversionLog } from '../cli/process/ConversionLog';
-import { DISPOSE, type LogClient } from '../client/LogClient';
+import { DISPOSE } from '../client/dispose';
+import type { LogClient } from '../client/LogClient';
 import type { NodeConfig } from '../config/ClusterConfig';
 import { DEMO_KEYS_NOTICE } from '../config/members/demoCluster';
 import type { ElectionLogger } from '../mokka/election/ElectionNode';

@@ -47,6 +47,7 @@ const ENDS_ADDS: Readonly<Record<RequestErrorCode, boolean>> = {
   NOT_FOUND: false,
   UNAUTHENTICATED: false,
   FORBIDDEN: false,
+  LOCK_LOST: false,
 };
 
 const ADD_ERRORS = (Object.keys(ENDS_ADDS) as RequestErrorCode[]).filter((code) => ENDS_ADDS[code]);

@@ -70,6 +70,11 @@ const ROWS: Rows = {
     'this change of members, or the first use of pairs or transactions, is not possible now; nothing was changed',
     'the message says why, and what to do first',
   ],
+  LOCK_LOST: [
+    19,
+    'the lock was not renewed in time, or its pair was changed; another holder may have it',
+    'hold it again; if this is frequent, give it a longer time',
+  ],
   STALE_NONCE: [
     null,
     'a repeated append is too old for the log to show whether it was stored',

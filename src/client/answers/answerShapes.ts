@@ -49,6 +49,8 @@ const ENTRY: FieldShapes<LogEntry> = {
     value: objectOf<LogEntry['log']['value']>({ value: text, nonce: number }),
   }),
   kv: optional(word()),
+  ttlMs: optional(whole),
+  expired: optional((value): value is true => value === true),
   transaction: optional(
     objectOf<Required<LogEntry>['transaction']>({ first: whole, last: whole }, ['first', 'last']),
   ),
@@ -81,11 +83,10 @@ export const isHistory = objectOf<LogHistory>(
   ['logs', 'next'],
 );
 
-const isPair = objectOf<PairAnswer>({ key: text, value: text, index: whole, createdAt: number }, [
-  'key',
-  'value',
-  'index',
-]);
+const isPair = objectOf<PairAnswer>(
+  { key: text, value: text, index: whole, createdAt: number, ttlMs: optional(whole) },
+  ['key', 'value', 'index'],
+);
 
 export const isPairPage = objectOf<PairPageAnswer>(
   { pairs: listOf(isPair), next: nullable(text), index: whole },
@@ -98,6 +99,8 @@ export const isPairResults = objectOf<PairResultsAnswer>(
   { results: listOf(nullable(either(isPair, isRefusedKey))), index: whole },
   ['results'],
 );
+
+export const isRenewed = objectOf<{ results: readonly string[] }>({ results: listOf(text) }, ['results']);
 
 export const isTrimmed = objectOf<Trimmed>({ floor: whole }, ['floor']);
 

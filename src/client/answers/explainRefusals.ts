@@ -9,6 +9,12 @@ export function explainPairRefusal(cause: RequestError): RequestError {
     return new RequestError('CHANGE_REFUSED', `${EARLIER}; nothing was stored: upgrade all members`, {
       cause,
     });
+  if (code === 'BAD_ARGUMENT' && /Unrecognized keys?: .*"ttlMs"/.test(message))
+    return new RequestError(
+      'CHANGE_REFUSED',
+      'the node runs a release before 0.6.0, whose pairs do not expire; nothing was stored: upgrade all members',
+      { cause },
+    );
   if (code === 'BAD_COMMAND' && message.includes('/openapi.json'))
     return new RequestError(
       code,
@@ -31,7 +37,7 @@ export function explainTransactionRefusal(cause: RequestError): RequestError {
 export function withoutTransactions(cause?: RequestError): RequestError {
   return new RequestError(
     'CHANGE_REFUSED',
-    'the node runs a release before 0.6.0, which has no transactions; nothing was stored: upgrade all members',
+    'the node runs a release before 0.6.0, which has no transactions or locks; nothing was stored: upgrade all members',
     { cause },
   );
 }

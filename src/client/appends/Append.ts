@@ -1,5 +1,6 @@
-import type { WaitingCall } from '../WaitingCalls';
-import type { NamedWrite, Stored } from './appendRequests';
+import type { TimeLimit, WaitingCall } from '../WaitingCalls';
+import type { LogEntry } from '../contract';
+import type { LogContent, NamedWrite, Stored } from './appendRequests';
 
 /** An append or the commit of a transaction, from its call until its result. */
 export type Append = NamedWrite & AppendState;
@@ -15,4 +16,35 @@ export interface AppendState extends WaitingCall {
   /** Gets the entry of an append, or the entries of a transaction. */
   resolve(stored: Stored): void;
   readonly reject: (reason: unknown) => void;
+}
+
+/** The commit of a transaction. Without an idempotency key, its sequence is its nonce. @param conditions the other fields of its JSON */
+export function commitOf(
+  logs: readonly LogContent[],
+  conditions: object,
+  {
+    sequence,
+    idempotencyKey,
+    since,
+  }: Pick<Append, 'sequence'> & Partial<Pick<Append, 'idempotencyKey' | 'since'>>,
+  { deadline, endsAt, signal }: TimeLimit,
+  resolve: (entries: LogEntry[]) => void,
+  reject: Append['reject'],
+): Append {
+  return {
+    logs,
+    fields: JSON.stringify({ logs, ...conditions }).slice(1, -1),
+    idempotencyKey,
+    nonce: idempotencyKey === undefined ? sequence : 0,
+    since,
+    keepsSince: since !== undefined,
+    sequence,
+    deadline,
+    endsAt,
+    signal,
+    isInDoubt: false,
+    hasEnded: false,
+    resolve,
+    reject,
+  };
 }

@@ -1,7 +1,7 @@
 import { unreachable } from '../answers/answers';
 import { explainPairRefusal, explainTransactionRefusal } from '../answers/explainRefusals';
 import { Fault, RequestError } from '../clientErrors';
-import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL } from '../clientLimits';
+import { CLIENT_BATCH_LOGS_MAX, CLIENT_BATCH_LOGS_AFTER_REFUSAL, CLIENT_PAUSE_MS_MAX } from '../clientLimits';
 import { finalError, pauseAfter } from '../nodes/Deadline';
 import type { Endpoints } from '../nodes/Endpoints';
 import { WaitingCalls } from '../WaitingCalls';
@@ -33,6 +33,8 @@ interface Batch {
  * For earlier releases: a node of 0.3.0 or before keeps no order, and gets one append at a time.
  */
 export class AppendQueue {
+  /** The longest pause between two tries, ms. */
+  pauseMsMax = CLIENT_PAUSE_MS_MAX;
   private readonly waiting = new WaitingCalls<Append>({
     late: (append) => this.fail(append, this.endpoints.explain(this.lateError(append))),
     aborted: (append) => this.fail(append, append.signal?.reason),
@@ -108,7 +110,7 @@ export class AppendQueue {
     if (fault === null || outcome.results.length > 0) this.faults = 0;
     this.lastError = signal.aborted ? this.lastError : (fault?.error ?? null);
     if (fault !== null && this.waiting.count > 0)
-      await wait(endpoints.retryAfter() + pauseAfter(this.faults++), signal);
+      await wait(endpoints.retryAfter() + pauseAfter(this.faults++, this.pauseMsMax), signal);
   }
 
   private firstAppends(countMax: number): Append[] {

@@ -21,6 +21,8 @@ export interface LogContent {
   readonly key: string;
   readonly value: string;
   readonly kv?: LogEntry['kv'];
+  /** Only for a put. */
+  readonly ttlMs?: number | undefined;
 }
 
 /** By its name, a node knows a retry. */
@@ -80,7 +82,7 @@ export const NO_APPENDS: RequestContent = { ...POST, headers: NDJSON, body: '', 
  * The request for one log, which nodes of all releases accept.
  *
  * For earlier releases: their nodes do not allow a browser to send Prefer, so it is only sent if `knowsPrefer`. They ignore unknown
- * headers, but refuse unknown fields. So `kv` is in the body.
+ * headers, but refuse unknown fields. So `kv` and `ttlMs` are in the body.
  */
 export async function requestForOne(
   write: NamedWrite,
@@ -97,11 +99,11 @@ export async function requestForOne(
   if (since !== undefined) headers['mokka-since'] = since;
   if (knowsPrefer) headers['prefer'] = 'return=minimal';
   if (write.logs !== undefined) return { ...POST, headers, body: `{${write.fields}}` };
-  const { key, value, ifLast, ifKeyLast, kv, ifIndex } = write;
+  const { key, value, ifLast, ifKeyLast, kv, ttlMs, ifIndex } = write;
   if (ifLast !== undefined) headers['mokka-if-last'] = String(ifLast);
   if (ifKeyLast !== undefined) headers['mokka-if-key-last'] = String(ifKeyLast);
   if (ifIndex !== undefined) headers['mokka-if-index'] = String(ifIndex);
-  return { ...POST, headers, body: JSON.stringify({ key, value, kv }) };
+  return { ...POST, headers, body: JSON.stringify({ key, value, kv, ttlMs }) };
 }
 
 /**
@@ -161,11 +163,12 @@ export function linesOf(writes: readonly NamedWrite[], shared: string): string {
 }
 
 /** The line of an append, up to its name. */
-function beginningOf({ key, value, ifLast, ifKeyLast, kv, ifIndex }: NamedLog): string {
+function beginningOf({ key, value, ifLast, ifKeyLast, kv, ttlMs, ifIndex }: NamedLog): string {
   let line = `{"key":${JSON.stringify(key)},"value":${JSON.stringify(value)}`;
   if (ifLast !== undefined) line += `,"ifLast":${ifLast}`;
   if (ifKeyLast !== undefined) line += `,"ifKeyLast":${ifKeyLast}`;
   if (kv !== undefined) line += `,"kv":"${kv}"`;
+  if (ttlMs !== undefined) line += `,"ttlMs":${ttlMs}`;
   if (ifIndex !== undefined) line += `,"ifIndex":${ifIndex}`;
   return line;
 }
@@ -232,9 +235,10 @@ function storedIn(result: unknown, write: NamedWrite, { isStrict = false }: Node
   );
 }
 
-function entryOf({ key, value, kv }: LogContent, nonce: number, result: AppendResult): LogEntry {
-  const entry: { log?: LogEntry['log']; kv?: LogEntry['kv'] } = result;
+function entryOf({ key, value, kv, ttlMs }: LogContent, nonce: number, result: AppendResult): LogEntry {
+  const entry: { log?: LogEntry['log']; kv?: LogEntry['kv']; ttlMs?: number } = result;
   entry.log ??= { key, value: { value, nonce } };
   if (kv !== undefined) entry.kv = kv;
+  if (ttlMs !== undefined) entry.ttlMs = ttlMs;
   return entry as LogEntry;
 }

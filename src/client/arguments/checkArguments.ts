@@ -1,5 +1,5 @@
 import { badArgument, type RequestError } from '../clientErrors';
-import { IDEMPOTENCY_KEY_BYTES_MAX } from '../clientLimits';
+import { IDEMPOTENCY_KEY_BYTES_MAX, RENEWABLE_MS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../clientLimits';
 import { isAscii } from './sessions';
 
 /** Checks of arguments, for programs in plain JavaScript or with casts. A mistake that would change a result is refused. */
@@ -29,6 +29,22 @@ export function wholeNumberIn(given: unknown): number | null {
   const text = typeof given === 'number' ? null : ownText(given);
   const number = text !== null && /^\d+$/.test(text.trim()) ? Number(text) : given;
   return typeof number === 'number' && Number.isSafeInteger(number) && number >= 0 ? number : null;
+}
+
+/** Returns the time of a put; undefined if it has none. @throws RequestError BAD_ARGUMENT */
+export function ttlMsOf(given: unknown): number | undefined {
+  return given == null ? undefined : timeUpTo(TTL_MS_MAX, 'ttlMs', 'ten years', given);
+}
+
+/** Returns the time of a lock. @throws RequestError BAD_ARGUMENT */
+export function lockMsOf(given: unknown): number {
+  return timeUpTo(RENEWABLE_MS_MAX, 'ttlMs of hold', '5 minutes', given);
+}
+
+function timeUpTo(max: number, name: string, maxInWords: string, given: unknown): number {
+  const ms = wholeNumberIn(given);
+  if (ms !== null && ms >= TTL_MS_MIN && ms <= max) return ms;
+  throw wrongType(`${name} must be a whole number of ms from ${TTL_MS_MIN} to ${max} (${maxInWords})`, given);
 }
 
 /** Returns the index for `get`. A text that is no number is probably a key. @throws RequestError BAD_ARGUMENT */

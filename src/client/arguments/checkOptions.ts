@@ -1,5 +1,6 @@
 /** Checks the names in an object of options. The object may have other fields too, which are the program's own. */
 import { badArgument } from '../clientErrors';
+import { isLock } from '../locks/HeldLock';
 import { msOf, wholeNumberIn, wrongType } from './checkArguments';
 import { OF_APPENDS, OF_BATCHES, OF_PAIR_WRITES, OF_READERS, type MissingFeatures } from './missingFeatures';
 
@@ -7,10 +8,10 @@ const REQUEST = ['signal', 'deadline'];
 const CONDITIONS = ['ifLast', 'ifKeyLast'];
 const KEYS = ['key', 'keyPrefix'];
 const NAME = ['idempotencyKey', 'nonce', 'since'];
-const OF_PAIRS = ['kv', 'ifIndex'];
+const OF_PAIRS = ['kv', 'ifIndex', 'ttlMs'];
 const PAIR_WRITE = {
-  own: [...REQUEST, 'ifIndex', ...NAME],
   foreign: [...CONDITIONS, 'identity'],
+  doubtful: ['ttlMs'],
   missing: OF_PAIR_WRITES,
 };
 const OF_RANGES = ['keyPrefix', 'prefix', 'from', 'to', 'after', 'before', 'limit', 'identity'];
@@ -43,6 +44,7 @@ const OPTIONS = {
   appendMany: {
     own: [...REQUEST, 'since'],
     foreign: [...CONDITIONS, 'idempotencyKey', 'nonce', 'session', 'identity'],
+    doubtful: ['ttlMs'],
     missing: OF_BATCHES,
   },
   'a log of appendMany': {
@@ -53,15 +55,17 @@ const OPTIONS = {
   'a put or delete of appendMany': {
     own: ['key', 'value', ...OF_PAIRS, ...NAME],
     foreign: CONDITIONS,
+    doubtful: ['ttlMs'],
     missing: OF_PAIR_WRITES,
   },
   transaction: {
-    own: [...REQUEST],
+    own: [...REQUEST, 'holding'],
     foreign: [...NAME, ...CONDITIONS, 'ifIndex', 'identity'],
     instead: 'its reads are its conditions; to act once across restarts, read and put a pair in it',
   },
-  put: PAIR_WRITE,
-  delete: PAIR_WRITE,
+  put: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', 'ttlMs', ...NAME] },
+  delete: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', ...NAME] },
+  hold: { own: ['ttlMs', ...REQUEST], foreign: [...NAME, ...CONDITIONS, 'ifIndex', 'identity'] },
   list: { own: [...REQUEST], foreign: ['key', ...OF_RANGES] },
   watch: { own: [...REQUEST, 'key'], foreign: OF_RANGES, doubtful: ['key'], missing: OF_READERS },
   get: { own: REQUEST, doubtful: ['identity'] },
@@ -168,6 +172,9 @@ export function toOf(call: 'entries' | 'scan', { to }: { readonly to?: unknown }
 
 function checkOtherField(call: keyof typeof OPTIONS, name: string, fields: Record<string, unknown>): void {
   const { own, foreign = [], doubtful = [], missing, instead }: CallOptions = OPTIONS[call];
+  // A write that ignored the lock would be stored after its loss.
+  if (name === 'holding' && isLock(fields[name]))
+    throw badArgument(`holding is not an option of ${call}: use transaction(fn, { holding: lock })`);
   const ourWay = missing?.get(plainName(name));
   if (ourWay !== undefined && fields[name] !== false)
     warnOnce(`${call} ${plainName(name)}`, `${name} is not an option of ${call}: ${ourWay}`);
@@ -196,9 +203,10 @@ function isSignal(value: unknown): boolean {
 
 /** `cond && { … }` may be false, 0 or ''. `map` passes a number to a function like `get`, where it cannot have a meaning. */
 function meansNone(call: keyof typeof OPTIONS, options: unknown): boolean {
-  if (call === 'connect' || call === 'a log of appendMany' || options === null) return false;
+  if (call === 'connect' || call === 'hold' || call === 'a log of appendMany' || options === null)
+    return false;
   // `put(key, value, 0)` is meant as a condition.
-  if (OPTIONS[call] === PAIR_WRITE) return options === false;
+  if (call === 'put' || call === 'delete') return options === false;
   return OPTIONS[call].own === REQUEST || options === false || options === 0 || options === '';
 }
 

@@ -10,13 +10,13 @@ const IF_UNCHANGED =
   'cas xx ifExists ifMatch previousSeq prevIndex prevValue expectedRevision expectedVersion';
 
 export const OF_PAIR_WRITES = featuresOf({
-  [EXPIRY]: 'pairs do not expire, so keep an end time in the value, and replace the pair with ifIndex',
+  [EXPIRY]: 'to let a pair expire, give its put ttlMs, a number of ms',
   [IF_ABSENT]: 'to write only if there is no pair, pass ifIndex: 0',
   [IF_UNCHANGED]: 'to write only if the pair exists and is unchanged, pass its index as ifIndex',
 });
 
 export const OF_APPENDS = featuresOf({
-  [EXPIRY]: 'a single log does not expire, but trim and settings.retain remove the oldest logs',
+  [EXPIRY]: 'only a pair can expire, but trim and settings.retain remove the oldest logs',
   [IF_ABSENT]: 'to append only if the key has no log, pass ifKeyLast: 0',
   [IF_UNCHANGED]: 'to append only if the key is unchanged, pass the index of its last log as ifKeyLast',
 });

@@ -1,11 +1,18 @@
 import { contentOf, type NodeAnswer } from '../answers/answers';
 import { isEntry } from '../answers/answerShapes';
 import type { Shape } from '../answers/shapes';
-import type { Append, AppendState } from '../appends/Append';
+import { commitOf, type Append, type AppendState } from '../appends/Append';
 import { AppendQueue } from '../appends/AppendQueue';
 import type { LogContent, NamedLog } from '../appends/appendRequests';
 import type { AppendSender } from '../appends/AppendSender';
-import { headerText, idempotencyKeyOf, msOf, textOf, wholeNumber } from '../arguments/checkArguments';
+import {
+  headerText,
+  idempotencyKeyOf,
+  msOf,
+  textOf,
+  ttlMsOf,
+  wholeNumber,
+} from '../arguments/checkArguments';
 import { checkOptions, checkSession } from '../arguments/checkOptions';
 import { randomSession } from '../arguments/sessions';
 import { badArgument, RequestError } from '../clientErrors';
@@ -44,6 +51,8 @@ export class ClientCalls {
   readonly isStrict: boolean;
   /** One for each request in flight, but for appends, streams and long polls. */
   readonly slots: RequestSlots;
+  /** The last step of `close`. It follows the last transaction, which may need a lock. It may be called again. */
+  releaseLocks = (): Promise<void> | void => undefined;
   private readonly pollStarts = new RequestSlots(CLIENT_POLL_STARTS_MAX);
   private lastSequence = 0;
   /** Calls of `append`, `transaction` and `appendMany` without a result. The last limits its own logs. */
@@ -76,9 +85,9 @@ export class ClientCalls {
 
   close(nodeEnd: NodeEnd | null = null): Promise<void> {
     if (this.closed === null) this.nodeEnd = nodeEnd;
-    this.closed ??= new Promise((resolve) => (this.onLastAppend = resolve));
+    this.closed ??= new Promise((resolve) => (this.onLastAppend = () => resolve(this.releaseLocks())));
     this.sender.close();
-    this.closing.abort(nodeEnd?.error ?? closedError('the read was cancelled'));
+    this.closing.abort(nodeEnd?.error ?? closedError('the call was cancelled'));
     if (this.waitingAppends === 0) this.onLastAppend();
     return this.closed;
   }
@@ -169,22 +178,7 @@ export class ClientCalls {
       // The nonces of a named session are the program's.
       const idempotencyKey =
         this.settings.session === undefined ? undefined : randomSession() + randomSession();
-      this.add({
-        logs,
-        fields: JSON.stringify({ logs, ...conditions }).slice(1, -1),
-        idempotencyKey,
-        nonce: idempotencyKey === undefined ? sequence : 0,
-        since: undefined,
-        keepsSince: false,
-        sequence,
-        deadline: limit.deadline,
-        endsAt: limit.endsAt,
-        signal: limit.signal,
-        isInDoubt: false,
-        hasEnded: false,
-        resolve: (stored: LogEntry[]) => resolve(stored),
-        reject,
-      });
+      this.add(commitOf(logs, conditions, { sequence, idempotencyKey }, limit, resolve, reject));
     });
   }
 
@@ -318,6 +312,7 @@ export class ClientCalls {
       ifLast: ifLast === undefined ? undefined : wholeNumber('ifLast', ifLast),
       ifKeyLast: ifKeyLast === undefined ? undefined : wholeNumber('ifKeyLast', ifKeyLast),
       kv,
+      ttlMs: kv === 'put' ? ttlMsOf(options.ttlMs) : undefined,
       ifIndex:
         kv === undefined || options.ifIndex === undefined
           ? undefined

@@ -64,8 +64,8 @@ export class Deadline {
 }
 
 /** The pause after this many earlier failures, ms. It is random, so that clients that failed together do not come back together. */
-export function pauseAfter(faults: number): number {
-  return Math.random() * Math.min(CLIENT_PAUSE_MS_MAX, CLIENT_PAUSE_MS * 2 ** faults);
+export function pauseAfter(faults: number, msMax = CLIENT_PAUSE_MS_MAX): number {
+  return Math.random() * Math.min(msMax, CLIENT_PAUSE_MS_MAX, CLIENT_PAUSE_MS * 2 ** faults);
 }
 
 /**

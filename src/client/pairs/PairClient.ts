@@ -1,6 +1,8 @@
+import { lockMsOf } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import type { LogEntry, RequestOptions } from '../contract';
-import type { Pair, PairChange, Pairs, PutOptions, WatchOptions } from '../pairContract';
+import type { Locks } from '../locks/Locks';
+import type { HoldOptions, Lock, Pair, PairChange, Pairs, PutOptions, WatchOptions } from '../pairContract';
 import { interruptible } from '../reads/readers';
 import type { GetQueue } from './GetQueue';
 import type { PairCodec } from './PairCodec';
@@ -14,6 +16,7 @@ export class PairClient implements Pairs<unknown> {
   constructor(
     private readonly calls: ClientCalls,
     private readonly gets: GetQueue,
+    private readonly locks: Locks,
     private readonly codec: PairCodec,
   ) {}
 
@@ -30,6 +33,14 @@ export class PairClient implements Pairs<unknown> {
     this.calls.check('get', options);
     const pair = await this.gets.get(this.codec.wholeKey(key), options);
     return pair && this.codec.decode(pair);
+  }
+
+  async hold(key: string, value: unknown, options: HoldOptions): Promise<Lock> {
+    const { codec } = this;
+    this.calls.check('hold', options);
+    const whole = codec.wholeKey(key);
+    const put = { key: whole, value: codec.encode(whole, value), ttlMs: lockMsOf(options.ttlMs) };
+    return (await this.locks.hold(put, options)).forCaller(whole.slice(codec.prefix.length));
   }
 
   async *list(options: RequestOptions = {}): AsyncGenerator<Pair<unknown>, void, undefined> {

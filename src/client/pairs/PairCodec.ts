@@ -33,11 +33,20 @@ export class PairCodec {
     );
   }
 
-  decode({ key, value: text, index }: Pair): Pair<unknown> {
+  decode(pair: Pair): Pair<unknown> {
+    const { key, value: text, index } = pair;
     const { codec } = this;
     const value = codec === undefined ? text : namingKey('parse', key, () => codec.parse(text));
-    return { key: key.slice(this.prefix.length), value, index };
+    return { key: key.slice(this.prefix.length), value, index, ...timeOf(pair) };
   }
+}
+
+/** The fields of a pair that expires. For earlier releases: other pairs have none of them, since programs compare whole results. */
+export function timeOf({
+  ttlMs,
+  createdAt = 0,
+}: Pick<Pair, 'ttlMs' | 'createdAt'>): Pick<Pair, 'ttlMs' | 'createdAt'> | null {
+  return ttlMs === undefined ? null : { ttlMs, createdAt };
 }
 
 function isCodec(codec: Partial<Codec<unknown>> | null): boolean {

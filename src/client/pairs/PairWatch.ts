@@ -6,6 +6,7 @@ import { pauseAfter } from '../nodes/Deadline';
 import type { Pair, PairChange } from '../pairContract';
 import { followTogether } from '../reads/readers';
 import { wait } from '../waits';
+import { timeOf } from './PairCodec';
 import { PairPages } from './PairPages';
 
 type Change = Exclude<PairChange, { type: 'ready' }>;
@@ -91,15 +92,18 @@ export class PairWatch {
   }
 
   private *changesIn(logs: readonly LogEntry[]): Generator<Change> {
-    for (const { kv, log, index } of logs)
-      if (kv === 'put') yield this.put({ key: log.key, value: log.value.value, index });
+    for (const entry of logs) {
+      const { kv, log, index, expired } = entry;
+      if (kv === 'put') yield this.put(pairOf(entry));
       else if (kv === 'delete' && this.reported.delete(log.key))
-        yield { type: 'delete', key: log.key, index };
+        yield { type: 'delete', key: log.key, index, ...(expired && { expired }) };
+    }
   }
 
-  private put({ key, value, index }: Pair): Change {
+  private put(pair: Pair): Change {
+    const { key, value, index } = pair;
     this.reported.set(key, index);
-    return { type: 'put', key, value, index };
+    return { type: 'put', key, value, index, ...timeOf(pair) };
   }
 
   /** Each page has its own index. The logs between two pages bring the earlier pairs up to the later index. */
@@ -117,9 +121,9 @@ export class PairWatch {
   private async applyLogs(pairs: Map<string, Pair>, first: number, last: number): Promise<void> {
     for (let from = first; from <= last;) {
       const { logs, next } = await this.pages.logs.read(from, last, PAGE_LOGS_MAX);
-      for (const { kv, log, index } of logs)
-        if (kv === 'put') pairs.set(log.key, { key: log.key, value: log.value.value, index });
-        else if (kv === 'delete') pairs.delete(log.key);
+      for (const entry of logs)
+        if (entry.kv === 'put') pairs.set(entry.log.key, pairOf(entry));
+        else if (entry.kv === 'delete') pairs.delete(entry.log.key);
       if (next <= from)
         throw new RequestError(
           'POSITION_FOREIGN',
@@ -128,4 +132,8 @@ export class PairWatch {
       from = next;
     }
   }
+}
+
+function pairOf(put: LogEntry): Pair {
+  return { key: put.log.key, value: put.log.value.value, index: put.index, ...timeOf(put) };
 }

@@ -12,6 +12,8 @@ export type KeyResult = PairAnswer | null | RequestError;
 export interface AsOf {
   readonly index: number;
   readonly identity: string | null;
+  /** The `since` in the answer to a get. */
+  readonly since?: string | null;
 }
 
 /** The results of the first keys of a request. */
@@ -38,7 +40,7 @@ export function pairIn(answer: NodeAnswer, key: string): [PairAnswer | null, AsO
   const { pairs, next, index } = contentOf(answer, isPairPage);
   // A proxy may have dropped the query.
   if (pairs.some((pair) => pair.key !== key) || (next !== null && pairs.length === 0)) throw noAnswer(answer);
-  return [pairs[0] ?? null, { index, identity: identityIn(answer.since) }];
+  return [pairs[0] ?? null, { index, identity: identityIn(answer.since), since: answer.since }];
 }
 
 /** The request for many keys. Only a node that has offered it knows it. If it stays open, its body is the first of several lines. */
@@ -56,5 +58,5 @@ export function resultsIn(answer: NodeAnswer, keys: readonly string[]): KeyResul
     if (refusal === null) throw noAnswer(answer);
     return refusal;
   });
-  return { results: checked, index, identity: identityIn(answer.since) };
+  return { results: checked, index, identity: identityIn(answer.since), since: answer.since };
 }

@@ -10,7 +10,7 @@ import type { AsOf } from '../pairs/pairRequests';
 import type { TimeLimit } from '../WaitingCalls';
 
 /** It holds while the result of a read is current. Once it is false, it stays false. */
-type Condition =
+export type Condition =
   | { readonly key: string; readonly ifIndex: number }
   | { readonly key: string; readonly ifNoLogAfter: number };
 

@@ -2,6 +2,7 @@ import type { LogContent } from '../appends/appendRequests';
 import { keyPathOf } from '../arguments/checkArguments';
 import { RequestError, TrimmedError } from '../clientErrors';
 import type { LogEntry } from '../contract';
+import type { HeldLock } from '../locks/HeldLock';
 import type { Pair } from '../pairContract';
 import type { TimeLimit, WaitingCall } from '../WaitingCalls';
 import { NOTHING } from '../waits';
@@ -35,14 +36,20 @@ export class TransactionRun implements WaitingCall {
   constructor(
     private readonly source: TransactionReads,
     limit: TimeLimit,
+    readonly lock: HeldLock | null,
   ) {
+    if (lock !== null) this.size.addRead(lock.key);
+    this.identity = lock?.identity;
     this.deadline = limit.deadline;
     this.endsAt = limit.endsAt;
     this.signal = limit.signal;
   }
 
+  /** That of the lock is the first. A node reports the first one that fails. */
   get conditions(): Conditions {
-    return { conditions: this.reads.map(({ condition }) => condition), identity: this.identity };
+    const conditions = this.reads.map(({ condition }) => condition);
+    if (this.lock !== null) conditions.unshift(this.lock.condition);
+    return { conditions, identity: this.identity };
   }
 
   /** Whether there is an index at which all reads had their results. They are then of a state that existed during the call. */
@@ -78,7 +85,14 @@ export class TransactionRun implements WaitingCall {
     this.checkOpen();
     const own = this.lastWrite(key, true);
     if (own === undefined) return await this.readOnce(this.pairs, key, () => this.source.pair(key));
-    return own.kv === 'put' ? { key, value: own.value, index: 0 } : null;
+    return own.kv === 'put'
+      ? {
+          key,
+          value: own.value,
+          index: 0,
+          ...(own.ttlMs !== undefined && { ttlMs: own.ttlMs, createdAt: 0 }),
+        }
+      : null;
   }
 
   async latest(key: string): Promise<LogEntry | null> {
@@ -163,7 +177,15 @@ export class TransactionRun implements WaitingCall {
   }
 }
 
-function unstoredEntry({ key, value, kv }: LogContent): LogEntry {
+function unstoredEntry({ key, value, kv, ttlMs }: LogContent): LogEntry {
   const log = { key, value: { value, nonce: 0 } };
-  return { index: 0, term: 0, hash: '', createdAt: 0, log, ...(kv !== undefined && { kv }) };
+  return {
+    index: 0,
+    term: 0,
+    hash: '',
+    createdAt: 0,
+    log,
+    ...(kv !== undefined && { kv }),
+    ...(ttlMs !== undefined && { ttlMs }),
+  };
 }

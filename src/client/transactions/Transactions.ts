@@ -1,12 +1,13 @@
 import { msOf, wrongType } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
-import { ConditionFailedError, TransactionRefusedError } from '../clientErrors';
+import { ConditionFailedError, RequestError, TransactionRefusedError } from '../clientErrors';
 import {
   CLIENT_CONFLICT_PAUSE_MS_MAX,
   CLIENT_CONFLICT_PAUSE_RUNS,
   CLIENT_LAST_SHARE_OF_DEADLINE,
   CLIENT_TURN_MS_MAX,
 } from '../clientLimits';
+import { heldLockOf, lockLost, type HeldLock } from '../locks/HeldLock';
 import type { GetQueue } from '../pairs/GetQueue';
 import type { Transaction, TransactionResult } from '../transactionContract';
 import { WaitingCalls, type TimeLimit } from '../WaitingCalls';
@@ -39,13 +40,18 @@ export class Transactions {
   ) {}
 
   /** See {@link LogClient.transaction}. */
-  async run<Result>(work: Work<Result>, limit: TimeLimit): Promise<TransactionResult<Result>> {
+  async run<Result>(
+    work: Work<Result>,
+    limit: TimeLimit,
+    holding: unknown,
+  ): Promise<TransactionResult<Result>> {
     if (typeof work !== 'function')
       throw wrongType('transaction takes a function, as in transaction(async (tx) => { … })', work);
+    const lock = holding === undefined ? null : heldLockOf(holding);
     let endTurn = NOTHING;
     for (let runs = 1; ; runs++) {
       const begunAt = performance.now();
-      const outcome = await this.runOnce(work, limit).finally(endTurn);
+      const outcome = await this.runOnce(work, limit, lock).finally(endTurn);
       if (!(outcome instanceof TransactionRefusedError)) return outcome;
       const turn = await this.nextTurn(outcome.key, pauseAfter(performance.now() - begunAt), limit);
       if (turn === null)
@@ -55,13 +61,18 @@ export class Transactions {
   }
 
   /** Its steps follow the function's end without a delay. So the commit has its place in the client's order at once. */
-  private runOnce<Result>(work: Work<Result>, limit: TimeLimit): Promise<Outcome<Result>> {
+  private runOnce<Result>(
+    work: Work<Result>,
+    limit: TimeLimit,
+    lock: HeldLock | null,
+  ): Promise<Outcome<Result>> {
     return new Promise((resolve, reject) => {
       const { gone } = this.calls;
       limit.signal?.throwIfAborted();
       gone.throwIfAborted();
+      lock?.signal.throwIfAborted();
       const reads = new TransactionReads(this.calls, this.gets, limit);
-      const run = new TransactionRun(reads, limit);
+      const run = new TransactionRun(reads, limit, lock);
       const unlisten = onAbort(gone, () => run.fail(gone.reason));
       const end = (): boolean => {
         unlisten();
@@ -69,7 +80,7 @@ export class Transactions {
       };
       const refuse: (reason: unknown) => void = reject;
       run.fail = (reason) => {
-        if (end()) refuse(reason);
+        if (end()) refuse(withLock(reason, lock));
       };
       this.running.add(run);
       whenEnded(work, txOf(run), (ending) => {
@@ -83,15 +94,20 @@ export class Transactions {
     reads: TransactionReads,
     given: Ending<Result>,
   ): Promise<Outcome<Result>> {
+    const { lock } = run;
+    lock?.signal.throwIfAborted();
     const ending = run.judge(given);
     const isCommit = 'result' in ending && run.writes.length > 0;
     try {
       if (isCommit)
         return { result: ending.result, logs: await this.calls.commit(run.writes, run.conditions, run) };
-      if (!run.hasReadOneState) await reads.check(run.conditions);
+      if (lock !== null || !run.hasReadOneState) await reads.check(run.conditions);
     } catch (thrown) {
-      if (thrown instanceof TransactionRefusedError && (thrown.final || !isCommit)) return thrown;
-      throw thrown;
+      if (!(thrown instanceof TransactionRefusedError && (thrown.final || !isCommit)))
+        throw withLock(thrown, lock);
+      if (lock === null || thrown.condition > 0) return thrown;
+      lock.changed();
+      throw lock.signal.reason;
     }
     if ('thrown' in ending) throw ending.thrown;
     return { result: ending.result, logs: [] };
@@ -106,6 +122,12 @@ export class Transactions {
     if (pauseMs >= leftMs) return null;
     return this.turns.take(key, lastAt - performance.now(), signal).catch(() => null);
   }
+}
+
+/** A lock of another cluster is not held in this one. */
+function withLock(cause: unknown, lock: HeldLock | null): unknown {
+  const isForeign = lock !== null && cause instanceof RequestError && cause.code === 'POSITION_FOREIGN';
+  return isForeign ? lockLost(lock.key, 'is of another cluster, or this one was restored', cause) : cause;
 }
 
 /** Calls a function. `ended` is called at once if it returns no promise. */

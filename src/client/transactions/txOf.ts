@@ -1,4 +1,4 @@
-import { askedKeyOf, textOf } from '../arguments/checkArguments';
+import { askedKeyOf, textOf, ttlMsOf } from '../arguments/checkArguments';
 import { badArgument } from '../clientErrors';
 import type { LogEntry } from '../contract';
 import type { Codec, Pair } from '../pairContract';
@@ -33,10 +33,10 @@ function pairsOf(run: TransactionRun, codec: PairCodec): TransactionPairs<unknow
   }
   return {
     get: (key: string, options?: unknown) => run.whileOpen(get(key, options)),
-    put(key: string, value: unknown, options?: unknown) {
-      refuseOptions('put', options);
+    put(key: string, value: unknown, options?: { readonly ttlMs?: unknown } | null) {
+      refuseOptions('put', options, 'ttlMs');
       const whole = codec.wholeKey(key);
-      run.write({ key: whole, value: codec.encode(whole, value), kv: 'put' });
+      run.write({ key: whole, value: codec.encode(whole, value), kv: 'put', ttlMs: ttlMsOf(options?.ttlMs) });
     },
     delete(key: string, options?: unknown) {
       refuseOptions('delete', options);
@@ -46,9 +46,9 @@ function pairsOf(run: TransactionRun, codec: PairCodec): TransactionPairs<unknow
 }
 
 /** A condition such as `ifIndex` would be ignored. `map` passes a number, which is no option. */
-function refuseOptions(call: string, options: unknown): void {
-  if (typeof options === 'object' && options !== null && Object.keys(options).length > 0)
+function refuseOptions(call: string, options: unknown, own?: string): void {
+  if (typeof options === 'object' && options !== null && Object.keys(options).some((name) => name !== own))
     throw badArgument(
-      `${call} takes no options in a transaction: its reads are its conditions, and signal and deadline are options of transaction`,
+      `${call} takes no options${own === undefined ? '' : ` but ${own}`} in a transaction: its reads are its conditions, and signal and deadline are options of transaction`,
     );
 }

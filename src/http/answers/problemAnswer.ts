@@ -56,6 +56,8 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
     'This change of members or pairs, or this transaction, is not possible now; nothing was changed',
     'read the detail, which says why and what to do first',
   ],
+  // Only the client makes this error.
+  LOCK_LOST: [409, 'The lock is no longer held', 'hold it again'],
   BUSY: [503, 'The node has too many requests; nothing was stored', 'try again, here or at another node'],
   NODE_UNREACHABLE: [503, 'This node has stopped, or is about to', 'try again at another node'],
   HISTORIES_DIFFER: [

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { DISPOSE } from '../../../src/client/LogClient';
+import { DISPOSE } from '../../../src/client/dispose';
 import { startNode, type EmbeddedNode } from '../../../src';
 import {
   AppendManyError,

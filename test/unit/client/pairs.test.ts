@@ -109,9 +109,9 @@ test.each([{ ifLast: 0 }, { kv: 'put', ifIndex: 1 } as const])(
 
 test.each<[string, string, (options: object) => Promise<unknown>]>([
   ...Object.entries({
-    ttl: 'do not expire',
-    expireIn: 'do not expire',
-    lease: 'do not expire',
+    ttl: 'ttlMs',
+    expireIn: 'ttlMs',
+    lease: 'ttlMs',
     NX: 'ifIndex: 0',
     ifNotExists: 'ifIndex: 0',
     cas: 'its index as ifIndex',

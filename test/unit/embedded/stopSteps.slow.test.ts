@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import { DISPOSE } from '../../../src/client/LogClient';
+import { DISPOSE } from '../../../src/client/dispose';
 import { DirectServer } from '../../../src/embedded/DirectServer';
 import { NodeLife } from '../../../src/embedded/NodeLife';
 import { leave } from '../../../src/node/leave';

@@ -31,6 +31,7 @@ describe('errors', () => {
     NONCE_REUSED: null,
     HISTORIES_DIFFER: 13,
     CHANGE_REFUSED: 18,
+    LOCK_LOST: 19,
     UNAUTHENTICATED: null,
     FORBIDDEN: null,
     CONDITION_FAILED: 14,

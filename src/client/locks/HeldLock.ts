@@ -1,0 +1,156 @@
+import { wrongType } from '../arguments/checkArguments';
+import { RequestError } from '../clientErrors';
+import { CLIENT_LOCK_CHECK_MS, CLIENT_LOCK_LIVE_SHARE } from '../clientLimits';
+import { DISPOSE } from '../dispose';
+import type { Lock } from '../pairContract';
+import { NOTHING } from '../waits';
+import type { Moment } from './Moment';
+
+/** The put of a lock. Its key is whole. */
+export interface LockPut {
+  readonly key: string;
+  readonly value: string;
+  readonly ttlMs: number;
+}
+
+/** Why a lock has ended. After `late` and `released`, its pair may still exist. */
+export type LockEnd = 'late' | 'changed' | 'released';
+
+const ENDS: Readonly<Record<LockEnd, string>> = {
+  late: 'was not renewed in time',
+  changed: 'has lost its pair, which has expired or was changed',
+  released: 'was released',
+};
+
+/** The locks that callers have got, from any client. */
+const given = new WeakMap<object, HeldLock>();
+
+/** A pair that a `hold` has put, and its signal. It sends nothing itself. */
+export class HeldLock {
+  readonly key: string;
+  readonly ttlMs: number;
+  readonly signal: AbortSignal;
+  /** null while it is renewed. Only this class sets it. */
+  end: LockEnd | null = null;
+  /** Why the last renewal has failed; null if it has not. */
+  failure: RequestError | null = null;
+  /** Called after each confirmed or refused renewal. */
+  onRenewal: (refusal?: RequestError) => void = NOTHING;
+  private readonly aborting = new AbortController();
+  /** Whether its time counts. Until a caller has it, a late renewal does no harm. */
+  private isLive = false;
+  private timer: ReturnType<typeof setTimeout> | undefined;
+  private afterEnd: Promise<void> | undefined;
+
+  constructor(
+    { key, ttlMs }: LockPut,
+    readonly index: number,
+    readonly identity: string,
+    /** When the last confirmed renewal was sent, or the put's first try. Only this class sets it. */
+    public confirmed: Moment,
+    /** Called once, after the signal is aborted. It never rejects. */
+    private readonly onEnd: (lock: HeldLock) => Promise<void>,
+  ) {
+    this.key = key;
+    this.ttlMs = ttlMs;
+    this.signal = checkedOnUse(this.aborting.signal, () => this.check());
+  }
+
+  /** It holds while the pair is this one. */
+  get condition(): { readonly key: string; readonly ifIndex: number } {
+    return { key: this.key, ifIndex: this.index };
+  }
+
+  /** The time until the signal aborts, unless a renewal is confirmed. */
+  get leftMs(): number {
+    return CLIENT_LOCK_LIVE_SHARE * this.ttlMs - this.confirmed.ageMs;
+  }
+
+  /** From now on, the lock ends when its time is over. The timer keeps the process alive. */
+  begin(): void {
+    this.isLive = true;
+    this.check();
+    if (this.end === null)
+      this.timer = setTimeout(() => this.begin(), Math.min(this.leftMs, CLIENT_LOCK_CHECK_MS));
+  }
+
+  /** Ends the lock if its time is over. */
+  check(): void {
+    if (this.isLive && this.end === null && this.leftMs <= 0) this.finish('late');
+  }
+
+  /** A renewal that was sent at this moment is confirmed. */
+  renewed(sent: Moment): void {
+    if (sent.at > this.confirmed.at) this.confirmed = sent;
+    this.failure = null;
+    this.onRenewal();
+  }
+
+  /** The key has another pair, or none. */
+  changed(): void {
+    this.finish('changed');
+  }
+
+  async release(): Promise<void> {
+    this.check();
+    this.finish('released');
+    // A listener of the signal may call this before `afterEnd` is set.
+    await Promise.resolve();
+    await this.afterEnd;
+  }
+
+  /** The object that `hold` returns. @param key without the prefix */
+  forCaller(key: string): Lock {
+    const release = (): Promise<void> => this.release();
+    const lock = { key, index: this.index, signal: this.signal, release, [DISPOSE]: release };
+    given.set(lock, this);
+    return lock;
+  }
+
+  private finish(end: LockEnd): void {
+    if (this.end !== null) return;
+    this.end = end;
+    clearTimeout(this.timer);
+    const cause = end === 'released' ? null : this.failure;
+    this.aborting.abort(lockLost(this.key, `${ENDS[end]}${cause ? ` (${cause.message})` : ''}`, cause));
+    this.afterEnd = this.onEnd(this);
+  }
+}
+
+/** Whether `hold` has returned this. */
+export function isLock(value: unknown): boolean {
+  return given.has(value as object);
+}
+
+/** The lock in the option `holding`. @throws RequestError BAD_ARGUMENT */
+export function heldLockOf(holding: unknown): HeldLock {
+  const lock = given.get(holding as object);
+  if (lock !== undefined) return lock;
+  throw wrongType('holding must be the very lock that `await pairs.hold(…)` has returned', holding);
+}
+
+/** The error for a lock that is no longer held. */
+export function lockLost(key: string, what: string, cause: Error | null): RequestError {
+  const message = `the lock ${JSON.stringify(key)} ${what}: end its work, and hold it again`;
+  return new RequestError('LOCK_LOST', message, cause === null ? undefined : { cause });
+}
+
+/** Calls `check` before each look at the signal. No timer can abort it during synchronous work, or first after a stop of the process. */
+function checkedOnUse(signal: AbortSignal, check: () => void): AbortSignal {
+  const inherited = Object.getPrototypeOf(signal) as object;
+  const get = (name: string) => (): unknown => {
+    check();
+    return Reflect.get(inherited, name, signal);
+  };
+  return Object.defineProperties(signal, {
+    aborted: { get: get('aborted'), configurable: true },
+    reason: { get: get('reason'), configurable: true },
+    throwIfAborted: {
+      value: (): void => {
+        if (signal.aborted) throw signal.reason;
+      },
+      configurable: true,
+      writable: true,
+    },
+  });
+}

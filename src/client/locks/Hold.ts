@@ -1,0 +1,200 @@
+import { isTemporary, unreachable } from '../answers/answers';
+import { msOf } from '../arguments/checkArguments';
+import type { ClientCalls } from '../calls/ClientCalls';
+import { ConditionFailedError, RequestError, TransactionRefusedError } from '../clientErrors';
+import {
+  CLIENT_ABANDONED_PUT_MS,
+  CLIENT_LOCK_LIVE_SHARE,
+  CLIENT_LOCK_RETRY_SHARE,
+  CLIENT_LOST_MS,
+  CLIENT_STREAM_LOG_GROWTH_MAX,
+} from '../clientLimits';
+import { finalError, pauseAfter } from '../nodes/Deadline';
+import type { HoldOptions } from '../pairContract';
+import type { GetQueue } from '../pairs/GetQueue';
+import { followTogether } from '../reads/readers';
+import { TransactionReads } from '../transactions/TransactionReads';
+import type { TimeLimit } from '../WaitingCalls';
+import { ENDED, NOTHING, onAbort, onTimeout, wait, type Cancel } from '../waits';
+import type { HeldLock, LockPut } from './HeldLock';
+import type { Claim, LockWrites } from './LockWrites';
+import { Moment } from './Moment';
+
+/** The parts of its client that a hold uses. */
+interface Holder {
+  readonly calls: ClientCalls;
+  readonly gets: GetQueue;
+  readonly writes: LockWrites;
+  /** Makes the lock of a stored put, and begins to renew it. */
+  renewing(index: number, identity: string, sent: Moment): HeldLock;
+}
+
+/** After these errors, and after temporary ones, a hold reads the key again. */
+const READ_AGAIN = ['TRIMMED', 'POSITION_FOREIGN', 'STALE_NONCE'];
+
+/** One call of `hold`, until it has a lock. It never judges a pair by its value: only the answer to its own put makes it the holder. */
+export class Hold {
+  /** The index of the pair that it waits for; 0: it knows of none. */
+  takenAt = 0;
+  private step: 'waiting' | 'reading' | 'putting' = 'waiting';
+  private readonly stop = new AbortController();
+  /** Ends the call. Its reason is the call's error. */
+  readonly signal: AbortSignal = this.stop.signal;
+  private readonly limit: TimeLimit;
+  private readonly cancels: readonly Cancel[];
+
+  constructor(
+    private readonly holder: Holder,
+    private readonly put: LockPut,
+    { deadline = Infinity, signal }: HoldOptions,
+  ) {
+    const ms = msOf(deadline);
+    this.limit = { deadline: ms, endsAt: performance.now() + ms, signal: this.signal };
+    // A read fails by itself at the deadline, and can say why.
+    const late = (): void => void (this.step !== 'reading' && this.late());
+    this.cancels = [holder.calls.link(this.stop, signal), onTimeout(ms, late)];
+  }
+
+  /** Removes its timer and its listener. */
+  end(): void {
+    for (const cancel of this.cancels) cancel();
+  }
+
+  /** @param known is tried first, without a read @throws RequestError; the signal's reason. */
+  async take(known: Claim | undefined): Promise<HeldLock> {
+    for (let claim = known, faults = 0; ; claim = undefined)
+      try {
+        const lock = await (claim === undefined ? this.takeWhenFree() : this.tryPut(claim));
+        if (lock !== null) return lock;
+        // The stream of a waiter has worked, or the refusal was final. So this is no busy loop.
+        faults = 0;
+      } catch (thrown) {
+        this.signal.throwIfAborted();
+        if (this.isLate && this.takenAt > 0) throw this.lateError();
+        if (this.isLate || !mayReadAgain(thrown)) throw thrown;
+        this.step = 'waiting';
+        await wait(pauseAfter(faults++, CLIENT_LOCK_RETRY_SHARE * this.put.ttlMs), this.signal);
+      }
+  }
+
+  private get isLate(): boolean {
+    return performance.now() >= this.limit.endsAt;
+  }
+
+  /** null: the key must be read again. */
+  private async takeWhenFree(): Promise<HeldLock | null> {
+    const { calls, gets } = this.holder;
+    this.step = 'reading';
+    const { found, asOf } = await new TransactionReads(calls, gets, this.limit).pair(this.put.key);
+    const { identity, index, since } = asOf;
+    if (identity === null)
+      throw new RequestError('NO_LEADER', 'the node has not named its cluster yet; nothing was stored');
+    const freeAfter = (last: number): Claim => ({
+      condition: { key: this.put.key, ifNoLogAfter: last },
+      identity,
+      since: last - index < CLIENT_STREAM_LOG_GROWTH_MAX ? (since ?? undefined) : undefined,
+    });
+    this.takenAt = found?.index ?? 0;
+    if (this.isLate) this.late();
+    return found === null ? this.tryPut(freeAfter(index)) : this.follow(index + 1, identity, freeAfter);
+  }
+
+  /** Follows the key, and puts the pair as soon as it is deleted. null: the key must be read again. */
+  private async follow(
+    from: number,
+    identity: string,
+    freeAfter: (last: number) => Claim,
+  ): Promise<HeldLock | null> {
+    const { key, ttlMs } = this.put;
+    const following = new AbortController();
+    const end = (): void => following.abort(ENDED);
+    const unlisten = onAbort(this.signal, end);
+    let cancelEnd = NOTHING;
+    this.step = 'waiting';
+    try {
+      this.signal.throwIfAborted();
+      // A node may have no place for another stream. With a deadline, the key is then read once in a while.
+      const options = { key, from, identity, deadline: ttlMs, signal: following.signal };
+      for await (const logs of followTogether(this.holder.calls, options)) {
+        cancelEnd();
+        for (const { kv, index } of logs) if (kv !== undefined) this.takenAt = kv === 'put' ? index : 0;
+        if (this.takenAt > 0) continue;
+        const lock = await this.tryPut(freeAfter(logs.at(-1)?.index ?? 0));
+        if (lock !== null) return lock;
+        // The winner's put comes next. But if a trim has caused the refusal, no log may come.
+        cancelEnd = onTimeout(CLIENT_LOST_MS, end);
+      }
+      return null;
+    } finally {
+      cancelEnd();
+      unlisten();
+    }
+  }
+
+  /** null: the claim does not hold, or the pair is gone already. */
+  private async tryPut(claim: Claim): Promise<HeldLock | null> {
+    this.signal.throwIfAborted();
+    const [givingUp, sent] = [new AbortController(), new Moment()];
+    let cancelTimer = NOTHING;
+    const unlisten = onAbort(this.signal, () => {
+      cancelTimer = onTimeout(CLIENT_ABANDONED_PUT_MS, () => givingUp.abort(ENDED));
+    });
+    this.step = 'putting';
+    try {
+      const index = await this.holder.writes.put(this.put, claim, givingUp.signal);
+      return await this.whenFresh(this.holder.renewing(index, claim.identity, sent));
+    } catch (thrown) {
+      if (!(thrown instanceof TransactionRefusedError && thrown.final)) throw thrown;
+      return null;
+    } finally {
+      this.step = 'waiting';
+      cancelTimer();
+      unlisten();
+    }
+  }
+
+  /**
+   * Waits for renewals if the put was confirmed late. Half of the signal's time must be left, or the caller would lose the lock at once.
+   * On a link that is always that slow, any rest does.
+   */
+  private async whenFresh(lock: HeldLock): Promise<HeldLock | null> {
+    let wake: HeldLock['onRenewal'] = NOTHING;
+    const cancels = [this.signal, lock.signal].map((each) => onAbort(each, () => wake()));
+    try {
+      for (let renewals = 0; lock.end === null; renewals++) {
+        this.signal.throwIfAborted();
+        if (lock.leftMs > (renewals < 2 ? (CLIENT_LOCK_LIVE_SHARE * lock.ttlMs) / 2 : 0)) return lock;
+        const refusal = await new Promise<RequestError | undefined>(
+          (resolve) => (lock.onRenewal = wake = resolve),
+        );
+        if (refusal !== undefined) throw refusal;
+      }
+      return null;
+    } catch (thrown) {
+      await lock.release();
+      throw thrown;
+    } finally {
+      for (const cancel of cancels) cancel();
+    }
+  }
+
+  private late(): void {
+    this.stop.abort(this.lateError());
+  }
+
+  private lateError(): RequestError {
+    const { endpoints } = this.holder.calls.requests;
+    const { deadline } = this.limit;
+    if (this.step !== 'putting')
+      return new ConditionFailedError(
+        this.takenAt,
+        `the lock ${JSON.stringify(this.put.key)} was not free within ${deadline} ms; nothing was stored: wait longer, or try again later`,
+      );
+    const doubt = 'the pair may have been put: it is not renewed, and expires';
+    return endpoints.explain(finalError(unreachable(endpoints.current, 'no answer came'), doubt, deadline));
+  }
+}
+
+function mayReadAgain(thrown: unknown): boolean {
+  return thrown instanceof RequestError && (isTemporary(thrown) || READ_AGAIN.includes(thrown.code));
+}

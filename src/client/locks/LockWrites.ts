@@ -1,0 +1,71 @@
+import { commitOf } from '../appends/Append';
+import { AppendQueue } from '../appends/AppendQueue';
+import type { LogContent } from '../appends/appendRequests';
+import { AppendSender } from '../appends/AppendSender';
+import { msOf } from '../arguments/checkArguments';
+import { randomSession } from '../arguments/sessions';
+import type { ClientCalls } from '../calls/ClientCalls';
+import type { RequestError } from '../clientErrors';
+import { CLIENT_LOCK_RETRY_SHARE } from '../clientLimits';
+import type { Condition } from '../transactions/TransactionReads';
+import type { TimeLimit } from '../WaitingCalls';
+import { onAbort } from '../waits';
+import type { HeldLock, LockPut } from './HeldLock';
+
+/** The condition on which a key may be written, and the cluster whose index it names. */
+export interface Claim {
+  readonly condition: Condition;
+  readonly identity: string;
+  /** A recent `since`, which saves the request for one. */
+  readonly since?: string | undefined;
+}
+
+/**
+ * Puts and deletes the pairs of a client's locks. Each write is a transaction, so its refusal is final, and its retries have one name.
+ * They have their own queue and session. Behind the client's appends, a takeover could come too late.
+ */
+export class LockWrites {
+  private readonly sender: AppendSender;
+  private readonly queue: AppendQueue;
+  private lastSequence = 0;
+
+  constructor(private readonly calls: ClientCalls) {
+    const { requests, gone } = calls;
+    const session = randomSession();
+    this.sender = new AppendSender(requests, () => session);
+    this.queue = new AppendQueue(requests.endpoints, this.sender);
+    onAbort(gone, () => this.queue.failAll(gone.reason as RequestError));
+  }
+
+  /** Resolves with the pair's index. It is tried until the signal is aborted. @throws TransactionRefusedError; RequestError */
+  put(put: LockPut, claim: Claim, signal: AbortSignal): Promise<number> {
+    const { queue } = this;
+    queue.pauseMsMax = Math.min(queue.pauseMsMax, CLIENT_LOCK_RETRY_SHARE * put.ttlMs);
+    return this.commit({ ...put, kv: 'put' }, claim, { deadline: Infinity, endsAt: Infinity, signal });
+  }
+
+  /** Resolves with the index of the delete. It is not tried for longer than the pair takes to expire. @throws as {@link put} */
+  delete(lock: HeldLock): Promise<number> {
+    const deadline = Math.min(lock.ttlMs, msOf(this.calls.deadline));
+    const limit = { deadline, endsAt: performance.now() + deadline, signal: undefined };
+    return this.commit({ key: lock.key, value: '', kv: 'delete' }, lock, limit);
+  }
+
+  /** No request stays open after the last write. */
+  close(): void {
+    this.sender.close();
+  }
+
+  private commit(log: LogContent, { condition, identity, since }: Claim, limit: TimeLimit): Promise<number> {
+    return new Promise((resolve, reject) => {
+      this.calls.gone.throwIfAborted();
+      const [conditions, name] = [
+        { conditions: [condition], identity },
+        { sequence: ++this.lastSequence, since },
+      ];
+      this.queue.add(
+        commitOf([log], conditions, name, limit, ([entry]) => resolve(entry?.index ?? 0), reject),
+      );
+    });
+  }
+}

@@ -1,0 +1,133 @@
+import type { ClientCalls } from '../calls/ClientCalls';
+import { RequestSlots } from '../calls/RequestSlots';
+import { TransactionRefusedError } from '../clientErrors';
+import { CLIENT_LOST_LOCKS_MAX } from '../clientLimits';
+import type { HoldOptions } from '../pairContract';
+import type { GetQueue } from '../pairs/GetQueue';
+import { TransactionSize } from '../transactions/TransactionSize';
+import { NOTHING, onAbort } from '../waits';
+import { HeldLock, type LockPut } from './HeldLock';
+import { Hold } from './Hold';
+import { LockWrites, type Claim } from './LockWrites';
+import type { Moment } from './Moment';
+import { Renewals } from './Renewals';
+
+/** The locks of one client. Its holds of one key take turns. A turn lasts from the first request to the end of the lock. */
+export class Locks {
+  /** Only keys whose turn is taken. */
+  private readonly turns = new Map<string, RequestSlots>();
+  /** The locks that are renewed, or are being released. Each has a promise for its end. */
+  private readonly locks = new Map<string, { readonly lock: HeldLock; readonly ended: Promise<void> }>();
+  /** How the next hold of a key can put without a read: by the index of a lost lock, or of a release. The oldest is first. */
+  private readonly claims = new Map<string, Claim>();
+  /** One for each hold, up to the end of its turn. */
+  private readonly running = new Set<Promise<void>>();
+  private readonly renewals: Renewals;
+  private writes: LockWrites | null = null;
+
+  constructor(
+    private readonly calls: ClientCalls,
+    private readonly gets: GetQueue,
+  ) {
+    this.renewals = new Renewals(calls.requests);
+    calls.releaseLocks = () => this.close();
+  }
+
+  /** See {@link Pairs.hold}. It rejects at once when it is aborted. Its turn goes on until a put in flight is undone. */
+  hold(put: LockPut, options: HoldOptions): Promise<HeldLock> {
+    return new Promise((resolve, reject) => {
+      const { calls, gets } = this;
+      new TransactionSize().addWrite(put);
+      options.signal?.throwIfAborted();
+      const writes = (this.writes ??= new LockWrites(calls));
+      const renewing = this.renewing.bind(this, writes, put);
+      const hold = new Hold({ calls, gets, writes, renewing }, put, options);
+      const refuse: (reason: unknown) => void = reject;
+      onAbort(hold.signal, () => refuse(hold.signal.reason));
+      const run = this.inTurn(put.key, hold, resolve)
+        .catch(refuse)
+        .finally(() => {
+          hold.end();
+          this.running.delete(run);
+        });
+      this.running.add(run);
+    });
+  }
+
+  private async inTurn(key: string, hold: Hold, give: (lock: HeldLock) => void): Promise<void> {
+    const turn = this.turns.get(key) ?? new RequestSlots(1);
+    this.turns.set(key, turn);
+    hold.takenAt = this.locks.get(key)?.lock.index ?? 0;
+    await turn.take(Infinity, hold.signal);
+    try {
+      hold.takenAt = 0;
+      for (let isGiven = false; !isGiven;) {
+        const lock = await hold.take(this.claims.get(key));
+        const ended = this.locks.get(key)?.ended;
+        if (hold.signal.aborted) void lock.release();
+        lock.begin();
+        isGiven = lock.end === null;
+        if (isGiven) {
+          hold.end();
+          give(lock);
+        }
+        await ended;
+      }
+    } finally {
+      turn.end();
+      if (turn.isIdle) this.forget(key);
+    }
+  }
+
+  private forget(key: string): void {
+    this.turns.delete(key);
+    // The index of a release is soon out of date.
+    if ('ifNoLogAfter' in (this.claims.get(key)?.condition ?? {})) this.claims.delete(key);
+  }
+
+  private renewing(
+    writes: LockWrites,
+    put: LockPut,
+    index: number,
+    identity: string,
+    sent: Moment,
+  ): HeldLock {
+    const { key } = put;
+    let resolve = NOTHING;
+    const ended = new Promise<void>((done) => (resolve = done));
+    const lock: HeldLock = new HeldLock(put, index, identity, sent, async () => {
+      this.renewals.remove(lock);
+      if (lock.end === 'late') this.remember(lock);
+      if (lock.end === 'released') await this.delete(writes, lock);
+      this.locks.delete(key);
+      resolve();
+    });
+    this.claims.delete(key);
+    this.locks.set(key, { lock, ended });
+    this.renewals.add(lock);
+    return lock;
+  }
+
+  private async delete(writes: LockWrites, lock: HeldLock): Promise<void> {
+    const { key, identity } = lock;
+    try {
+      this.remember({ condition: { key, ifNoLogAfter: await writes.delete(lock) }, identity });
+    } catch (thrown) {
+      // The pair may still exist, until it expires.
+      if (!(thrown instanceof TransactionRefusedError)) this.remember(lock);
+    }
+  }
+
+  private remember({ condition, identity }: Claim): void {
+    const { claims } = this;
+    claims.set(condition.key, { condition, identity });
+    const [oldest = ''] = claims.keys();
+    if (claims.size > CLIENT_LOST_LOCKS_MAX) claims.delete(oldest);
+  }
+
+  private async close(): Promise<void> {
+    this.writes?.close();
+    for (const { lock } of this.locks.values()) void lock.release();
+    await Promise.all(this.running);
+  }
+}

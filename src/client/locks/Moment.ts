@@ -1,0 +1,32 @@
+import { CLIENT_CLOCK_NOISE_MS } from '../clientLimits';
+import { runtime } from '../transports/Transport';
+
+/**
+ * A point in time, whose age includes a suspension of the machine. The monotonic clock stops during one. The wall clock goes on, but
+ * may also be set. The machine's uptime tells the two apart. Where that is not available, a clock that is set forward counts too.
+ */
+export class Moment {
+  /** Monotonic ms. */
+  readonly at = performance.now();
+  private readonly wallAt = Date.now();
+  private readonly uptimeAt = uptimeMs();
+
+  get ageMs(): number {
+    const ms = performance.now() - this.at;
+    const wallMs = Date.now() - this.wallAt;
+    if (wallMs - ms <= CLIENT_CLOCK_NOISE_MS) return ms;
+    return Math.max(ms, Math.min(wallMs, uptimeMs() - this.uptimeAt));
+  }
+}
+
+function uptimeMs(): number {
+  const { getBuiltinModule, versions } = runtime();
+  // Deno would ask for a permission.
+  const os = versions?.['deno'] === undefined ? getBuiltinModule?.('node:os') : undefined;
+  try {
+    return 1000 * (os as typeof import('node:os')).uptime() || Date.now();
+  } catch {
+    // There is no such module, or a sandbox refuses the call.
+    return Date.now();
+  }
+}
