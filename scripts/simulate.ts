@@ -12,6 +12,7 @@ import { runClientSchedule } from '../test/simulation/client/ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from '../test/simulation/client/plants';
 import { plants } from '../test/simulation/plants/plants';
 import { seedWithPairs } from '../test/simulation/simulator/pairs/pairPlan';
+import { seedWithExpiry } from '../test/simulation/simulator/expiry/expiryPlan';
 import { seedWithTransactions } from '../test/simulation/simulator/transactions/bankPlan';
 import type { Plant } from '../test/simulation/simulator/Plant';
 import {
@@ -40,7 +41,8 @@ Runs clusters in a simulated world, with faults, and checks that nothing committ
   --events N      how many of the last events a failure shows (default ${SHOWN_EVENTS})
   --pairs         skips the seeds whose schedules have no pairs
   --transactions  the same for transactions
-  --client        runs the JavaScript client against three nodes instead. It takes no --size, --shrink, --pairs, --transactions or --only.
+  --expiry        the same for pairs with a time
+  --client        runs the JavaScript client against three nodes instead. It takes no --size, --shrink, --pairs, --transactions, --expiry or --only.
                   Its bugs for --plant are ${CLIENT_PLANT_NAMES}`;
 
 const DEFAULT_SCHEDULES = 100;
@@ -65,6 +67,7 @@ interface Options {
   readonly shrink: boolean;
   readonly pairs: boolean;
   readonly transactions: boolean;
+  readonly expiry: boolean;
   readonly events: number;
   readonly run: (seed: number) => Promise<Outcome>;
 }
@@ -98,6 +101,7 @@ async function main(): Promise<void> {
   for (let number = 0; number < options.schedules && elapsed() < options.seconds; number++, seed++) {
     if (options.pairs) seed = seedWithPairs(seed);
     if (options.transactions) seed = seedWithTransactions(seed);
+    if (options.expiry) seed = seedWithExpiry(seed);
     const begun = `seed ${seed}`;
     if (showsProgress) progress.show(`${begun}, ${describeDone(options, number, elapsed())}`);
     else process.stdout.write(begun);
@@ -186,6 +190,7 @@ function readOptions(): Options | null {
       events: { type: 'string' },
       pairs: { type: 'boolean' },
       transactions: { type: 'boolean' },
+      expiry: { type: 'boolean' },
       client: { type: 'boolean' },
       help: { type: 'boolean' },
     },
@@ -193,9 +198,9 @@ function readOptions(): Options | null {
   if (values.help === true) return null;
   const { schedules, seed, seconds, plant, only, client = false } = values;
   const size = readNumber('--size', values.size, 1, MEMBERS_MAX);
-  const { shrink, pairs, transactions } = values;
-  if (client && [values.size, only, shrink, pairs, transactions].some((value) => value !== undefined))
-    throw new Error('--client takes no --size, --shrink, --pairs, --transactions or --only');
+  const { shrink, pairs, transactions, expiry } = values;
+  if (client && [values.size, only, shrink, pairs, transactions, expiry].some((value) => value !== undefined))
+    throw new Error('--client takes no --size, --shrink, --pairs, --transactions, --expiry or --only');
   const planted = plants.get(plant ?? '');
   return {
     schedules:
@@ -208,6 +213,7 @@ function readOptions(): Options | null {
     shrink: shrink === true,
     pairs: pairs === true || planted?.needsPairs === true,
     transactions: transactions === true || planted?.needsTransactions === true,
+    expiry: expiry === true || planted?.needsExpiry === true,
     events: readNumber('--events', values.events, 1, 1_000_000) ?? SHOWN_EVENTS,
     run: client
       ? schedulesOfClient(readClientPlant(plant))

@@ -105,6 +105,11 @@ export class PacketMaker {
               voter: random.perMille(700),
             };
       case 11:
+        if (random.perMille(300)) {
+          const pairs = [{ key: Buffer.from('fuzz-1'), logNumber: this.index() }];
+          return { type: 'renew', id: this.index(), votesInTerm: term, pairs };
+        }
+        if (random.perMille(300)) return { type: 'renewed', id: this.index(), results: ['renewed'] };
         return { type: 'filters', hashes: Buffer.alloc(4 * random.below(3), random.below(256)) };
       default:
         return {

@@ -332,6 +332,20 @@ const SAMPLES: { readonly [Type in keyof Messages]: Samples<Messages[Type]> } = 
   },
   trim: { 7: [[{ type: 'trim', logNumber: 20 }, '92 0b 14']] },
   trimRefused: { 7: [[{ type: 'trimRefused', logNumber: 20 }, '92 0c 14']] },
+  renew: {
+    11: [
+      [
+        { type: 'renew', id: 5, votesInTerm: 7, pairs: [{ key: Buffer.from('k'), logNumber: 300 }] },
+        '94 18 05 07 91 92 c4016b cd012c',
+      ],
+    ],
+  },
+  renewed: {
+    11: [
+      [{ type: 'renewed', id: 5, results: ['changed'] }, '93 19 05 91 a76368616e676564'],
+      [{ type: 'renewed', id: 5, results: null }, '93 19 05 c0'],
+    ],
+  },
   trimFailed: {
     11: [[{ type: 'trimFailed', logNumber: 20, floor: 7, missingBytes: 300 }, '94 14 14 07 cd012c']],
   },

@@ -1,5 +1,4 @@
 import type { RenewalResult } from '../../api';
-import { encodeExpiry } from '../../entry/Entry';
 import { EXPIRIES_A_MS, EXPIRY_WAIT_MS, FLUSH_EXPIRIES_MAX } from '../../limits/expiry';
 import type { Clock, LogLimits } from '../context';
 import type { RenewedPair } from '../messages/LogMessage';
@@ -26,7 +25,7 @@ export interface PairExpiryParts extends ExpiryClocks {
   readonly committed: Pick<CommittedPairs, 'index'>;
   readonly pairs: Pick<LeaderPairs, 'isKnown' | 'logNumberOf'>;
   /** Makes the leader's next entry, unless the disks have no room for it. Returns whether it did. */
-  readonly stageExpiry: (payload: Buffer) => boolean;
+  readonly stageExpiry: (key: Buffer) => boolean;
 }
 
 /**
@@ -120,7 +119,7 @@ export class PairExpiry {
       this.isBehind = this.allowance < 1 || !hasCapacity();
       if (this.isBehind) return;
       const key = Buffer.from(timer.name, 'latin1');
-      if (pairs.logNumberOf(key) === timer.logNumber && !stageExpiry(encodeExpiry(key))) return;
+      if (pairs.logNumberOf(key) === timer.logNumber && !stageExpiry(key)) return;
       this.allowance--;
     }
   }

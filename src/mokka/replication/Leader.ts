@@ -1,7 +1,7 @@
 import { invariant, ProtocolError } from '../../errors';
 import { FLUSH_BYTES_MAX } from '../../limits/log';
 import { APPEND_BYTES_MAX, CATCH_UP_FACTOR, READERS_REPORT_VALID_MS } from '../../limits/replication';
-import { entryHash, payloadPairWrite, type Entry, type PushId } from '../../entry/Entry';
+import { encodeExpiry, entryHash, payloadPairWrite, type Entry, type PushId } from '../../entry/Entry';
 import type { LogStore } from '../../storage/LogStore';
 import type { AppendedMessage } from '../messages/LogMessage';
 import type { Outbox, Clock } from '../context';
@@ -137,7 +137,7 @@ export class Leader {
       wallClock,
       committed,
       pairs: this.pairs,
-      stageExpiry: (payload) => this.stageExpiry(payload),
+      stageExpiry: (key) => this.stageExpiry(key),
     });
   }
 
@@ -242,7 +242,8 @@ export class Leader {
     return entry;
   }
 
-  private stageExpiry(payload: Buffer): boolean {
+  private stageExpiry(key: Buffer): boolean {
+    const payload = encodeExpiry(key);
     const hasRoom = this.checks.refusalByRoom(payload) === null;
     if (hasRoom) this.stageLog(null, payload);
     return hasRoom;

@@ -1,4 +1,5 @@
 import { playStory } from '../scenarios/stories/stories';
+import { seedWithExpiry } from '../simulator/expiry/expiryPlan';
 import { seedWithPairs } from '../simulator/pairs/pairPlan';
 import { UnfitPlantError, type Plant } from '../simulator/Plant';
 import { runSchedule } from '../simulator/Schedule';
@@ -100,14 +101,17 @@ export async function fails(
 
 /** Searches for a seed that fails with the planted bug, and passes without it. */
 export async function expectCaught(plant: Plant): Promise<void> {
-  const { scenario, changesMembers, needsPairs, needsTransactions } = plant;
+  const { scenario, changesMembers, needsPairs, needsTransactions, needsExpiry } = plant;
   const from = (first: number): number => {
+    if (needsExpiry === true) return seedWithExpiry(first);
     if (needsTransactions === true) return seedWithTransactions(first);
     return needsPairs === true ? seedWithPairs(first) : first;
   };
   let seed = from(FIRST_SEEDS[plant.name] ?? 1);
   const schedules =
-    (changesMembers ?? needsPairs ?? needsTransactions) === true ? CHANGES_SCHEDULES_MAX : SCHEDULES_MAX;
+    (changesMembers ?? needsPairs ?? needsTransactions ?? needsExpiry) === true
+      ? CHANGES_SCHEDULES_MAX
+      : SCHEDULES_MAX;
   const last = seed + (scenario === undefined ? schedules : SCENARIO_SEEDS_MAX) - 1;
   while (seed <= last && !(await fails(seed, scenario, plant))) seed = from(seed + 1);
   expect(seed).toBeLessThanOrEqual(last);

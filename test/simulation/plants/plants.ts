@@ -3,6 +3,7 @@ import * as commits from './commits';
 import * as conditions from './conditions';
 import * as confirmations from './confirmations';
 import * as election from './election';
+import * as expiry from './expiry';
 import * as idle from './idle';
 import * as lists from './lists';
 import * as log from './log';
@@ -39,6 +40,7 @@ export const plants: ReadonlyMap<string, Plant> = new Map(
     pairs,
     lateSyncs,
     transactions,
+    expiry,
   ]
     .flatMap((file) => Object.values(file))
     .map((plant) => [plant.name, plant]),

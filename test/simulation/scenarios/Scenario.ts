@@ -7,6 +7,7 @@ import { inSimulatedWorld } from '../simulator/world/inSimulatedWorld';
 import type { LogLimits } from '../../../src/mokka/context';
 import { inMacrotask } from '../simulator/world/microtasks';
 import { Bank } from '../simulator/transactions/Bank';
+import { Holders } from '../simulator/expiry/Holders';
 import { PairClients } from '../simulator/pairs/PairClients';
 import type { Plant } from '../simulator/Plant';
 import { hashOf } from '../simulator/checks/SafetyChecks';
@@ -85,6 +86,7 @@ export class Scenario {
   /** Begins reads of pairs. Their results are checked at the end. */
   readonly pairs: PairClients;
   readonly bank: Bank;
+  readonly holders: Holders;
   private readonly clients: Clients;
   private count = 0;
 
@@ -93,6 +95,7 @@ export class Scenario {
     this.clients = new Clients(cluster, new History(codes));
     this.pairs = new PairClients(cluster, this.clients.history);
     this.bank = new Bank(cluster, this.clients.history, codes);
+    this.holders = new Holders(cluster, this.clients);
   }
 
   get nodes(): readonly number[] {

@@ -37,6 +37,8 @@ export interface Plant {
   readonly needsPairs?: true;
   /** The same for transactions. */
   readonly needsTransactions?: true;
+  /** The same for pairs with a time. */
+  readonly needsExpiry?: true;
   /** The store that the node is given in place of its disk. */
   store?(disk: SimulatedDisk, publicKey: string): LogStore;
   /** A store that is like users' was opened on its disk. Without this there are stores in memory. */

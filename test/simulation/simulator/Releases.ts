@@ -3,6 +3,7 @@ import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../../src/transpor
 import type { Machine } from './Machine';
 import type { SimulatedMokka } from './SimulatedMokka';
 import type { SimulatedProcess } from './SimulatedProcess';
+import { hasExpiry } from './expiry/expiryPlan';
 import { hasTransactions } from './transactions/bankPlan';
 import type { Random } from '../../support/Random';
 
@@ -40,7 +41,8 @@ export class Releases {
    */
   atStart(): number {
     if (!this.world.settings.rolls || this.isUsed || this.isUpgrading) return PROTOCOL_VERSION;
-    if (hasTransactions(this.world.settings.seed) && this.random.perMille(200)) return PAIRS.protocolVersion;
+    const { seed } = this.world.settings;
+    if ((hasTransactions(seed) || hasExpiry(seed)) && this.random.perMille(200)) return PAIRS.protocolVersion;
     const earlier = this.world.settings.pairs
       ? this.random.pick([PROTOCOL_VERSION_LOWEST, PAIRS.protocolVersion - 1])
       : PROTOCOL_VERSION_LOWEST;

@@ -6,6 +6,7 @@ import { inSimulatedWorld } from './world/inSimulatedWorld';
 import { inMacrotask } from './world/microtasks';
 import type { ClientStep } from './clients/clientSteps';
 import { ListClients } from './clients/ListClients';
+import { Holders } from './expiry/Holders';
 import { PairClients } from './pairs/PairClients';
 import { playRestored } from './pairs/playRestored';
 import { settlePairs } from './pairs/settlePairs';
@@ -74,6 +75,7 @@ class Schedule {
   private readonly lists: ListClients;
   private readonly pairs: PairClients;
   private readonly bank: Bank;
+  private readonly holders: Holders;
   private readonly random: Random;
 
   constructor(private readonly options: ScheduleOptions) {
@@ -89,6 +91,7 @@ class Schedule {
     this.lists = new ListClients(this.cluster, history);
     this.pairs = new PairClients(this.cluster, history);
     this.bank = new Bank(this.cluster, history, errorsOf(this.plan));
+    this.holders = new Holders(this.cluster, this.clients);
     this.random = new Random(options.seed, 'healing');
   }
 
@@ -198,6 +201,7 @@ class Schedule {
       return;
     }
     if (step.kind === 'bank') this.bank.step(step.step);
+    else if (step.kind === 'holder') this.holders.hold(step.plan);
     else if (step.kind === 'pair') this.pairs.get(step.node, step.key);
     else if (step.kind === 'pairs') this.pairs.page(step.node, step.options);
     else if (step.kind === 'backup') this.pairs.backup(step.node);

@@ -1,4 +1,4 @@
-import { EntryKind, entryPairWrite, isPairEntry, runOf } from '../../../src/entry/Entry';
+import { EntryKind, entryPairWrite, isPairEntry, isRunOrTimed } from '../../../src/entry/Entry';
 import { framedBytes } from '../../../src/entry/entryFrames';
 import { StartError } from '../../../src/errors';
 import { PAIRS, TRANSACTIONS } from '../../../src/mokka/members/ClusterLevel';
@@ -132,9 +132,9 @@ export class SimulatedProcess implements Host {
   /** An earlier release must refuse a store with pairs at its start, so the level comes first. */
   private checkLevel(write: DiskWrite): void {
     if (!('entries' in write)) return;
-    const hasRun = write.entries.some((entry) => runOf(entry) !== null);
-    if (!hasRun && !write.entries.some(isPairEntry)) return;
-    const { name, level, protocolVersion } = hasRun ? TRANSACTIONS : PAIRS;
+    const isLatest = write.entries.some(isRunOrTimed);
+    if (!isLatest && !write.entries.some(isPairEntry)) return;
+    const { name, level, protocolVersion } = isLatest ? TRANSACTIONS : PAIRS;
     if (this.version < protocolVersion || this.disk.level < level)
       this.world.violated(
         `node ${this.node} stores ${name} at level ${this.disk.level}, with protocol ${this.version}`,

@@ -12,6 +12,7 @@ import {
   trimStepsOf,
   type ClientStep,
 } from './clients/clientSteps';
+import { hasExpiry, holderStepsOf } from './expiry/expiryPlan';
 import { hasPairs, pairLimitsOf, pairStepsOf } from './pairs/pairPlan';
 import { DENIALS } from '../../support/history/History';
 import { Random } from '../../support/Random';
@@ -175,6 +176,8 @@ function withPairSteps(plan: SchedulePlan): SchedulePlan {
   const steps = pairStepsOf(new Random(seed, 'pair steps'), size + spares, plan.faultsEndAt);
   if (hasTransactions(seed))
     steps.push(...bankStepsOf(new Random(seed, 'bank steps'), size + spares, plan.faultsEndAt));
+  if (hasExpiry(seed))
+    steps.push(...holderStepsOf(new Random(seed, 'holder steps'), size + spares, plan.faultsEndAt));
   return { ...plan, clientSteps: [...plan.clientSteps, ...steps] };
 }
 

@@ -238,6 +238,7 @@ export class History {
       pushesOf.set(push.value, [...(pushesOf.get(push.value) ?? []), push]);
     for (const log of logs) {
       const { index } = log;
+      if (log.expired === true) continue;
       const pushes = pushesOf.get(nameOfLog(log));
       if (pushes === undefined) return `index ${index} holds ${nameOfLog(log)}, which nobody pushed`;
       lower[index] = Math.min(...pushes.map(({ invokedAt }) => invokedAt));

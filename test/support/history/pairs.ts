@@ -12,6 +12,7 @@ interface Span {
 export interface PairWriteRecord {
   readonly kv: PairWrite;
   readonly ifIndex: number | undefined;
+  readonly ttlMs?: number | undefined;
   /** Attempts that were answered with CONDITION_FAILED. */
   readonly refusals: (Span & { readonly lastIndex: number })[];
 }
@@ -29,7 +30,8 @@ export interface PairReadRecord extends Span {
 }
 
 /** The name by which a history knows a log: its value, which no other push has. */
-export function nameOfLog({ log: { key, value }, kv }: LogEntry): string {
+export function nameOfLog({ log: { key, value }, kv, expired, index }: LogEntry): string {
+  if (expired === true) return `the expiry ${index}`;
   return kv !== undefined && value.value === '' ? nameOfEmpty(key, value.nonce) : value.value;
 }
 
@@ -44,8 +46,12 @@ export function sortedPairs(pairs: Iterable<Pair>): Pair[] {
 
 export function describePairs(pairs: readonly Pair[]): string {
   return (
-    pairs.map(({ key, value, index, createdAt }) => `${key}=${value}@${index}/${createdAt}`).join(' ') ||
-    'nothing'
+    pairs
+      .map(
+        ({ key, value, index, createdAt, ttlMs }) =>
+          `${key}=${value}@${index}/${createdAt}${ttlMs === undefined ? '' : `+${ttlMs}`}`,
+      )
+      .join(' ') || 'nothing'
   );
 }
 
@@ -61,7 +67,7 @@ export function pairWriteFault(
   logs: readonly LogEntry[],
 ): string | null {
   const { key, value, pair, attempts } = push;
-  if (at !== undefined && logs[at - 1]?.kv !== pair?.kv)
+  if (at !== undefined && (logs[at - 1]?.kv !== pair?.kv || logs[at - 1]?.ttlMs !== pair?.ttlMs))
     return `${value} is not stored as a ${pair?.kv ?? 'plain append'}`;
   if (pair?.ifIndex === undefined) return null;
   const { ifIndex, refusals } = pair;
@@ -102,8 +108,15 @@ export function pairReadFault(reads: readonly PairReadRecord[], logs: readonly L
 /** The model: the pairs after the logs up to an index. It knows nothing of trims and copies. */
 function pairsAfter(logs: readonly LogEntry[], last: number): Map<string, Pair> {
   const pairs = new Map<string, Pair>();
-  for (const { kv, log, index, createdAt } of logs.slice(0, last))
-    if (kv === 'put') pairs.set(log.key, { key: log.key, value: log.value.value, index, createdAt });
+  for (const { kv, log, index, createdAt, ttlMs } of logs.slice(0, last))
+    if (kv === 'put')
+      pairs.set(log.key, {
+        key: log.key,
+        value: log.value.value,
+        index,
+        createdAt,
+        ...(ttlMs !== undefined && { ttlMs }),
+      });
     else if (kv === 'delete') pairs.delete(log.key);
   return pairs;
 }

@@ -20,6 +20,20 @@ import {
   withoutSerials,
 } from './conditions';
 import { fullAfterNeeded, lateSaveOfReplaced } from './disks';
+import {
+  CALM,
+  clocksJumpPastExpiry,
+  expiryWithoutSpace,
+  heldThroughElections,
+  heldWithoutQuorum,
+  leaderClockBehind,
+  longTimeThroughElections,
+  oldLeaderRenews,
+  PATIENT,
+  putBeforeExpiry,
+  renewalAfterExpiry,
+  stoppedWhileHeld,
+} from './expiry';
 import { formedOnAnswersOfDifferentMoments } from './forming';
 import { userDoesNotComeBack } from './groups';
 import { neededFollowerFreezes, pausesAreNoSilence, readAtLateFollower, VERY_LATE } from './idle';
@@ -126,6 +140,17 @@ const stories = {
   'put-before-level': { size: 3, play: putBeforeLevel },
   'refused-before-reached': { size: 3, play: refusedBeforeReached },
   'writes-during-trim': { size: 3, play: writesDuringTrim },
+  'stopped-while-held': { size: 1, play: stoppedWhileHeld },
+  'all-stopped-while-held': { size: 3, play: stoppedWhileHeld },
+  'held-without-quorum': { size: 3, ...PATIENT, play: heldWithoutQuorum },
+  'held-through-elections': { size: 3, play: heldThroughElections },
+  'old-leader-renews': { size: 3, play: oldLeaderRenews },
+  'renewal-after-expiry': { size: 3, play: renewalAfterExpiry },
+  'put-before-expiry': { size: 3, play: putBeforeExpiry },
+  'long-time-through-elections': { size: 3, ...CALM, play: longTimeThroughElections },
+  'clocks-jump-past-expiry': { size: 3, play: clocksJumpPastExpiry },
+  'leader-clock-behind': { size: 3, play: leaderClockBehind },
+  'expiry-without-space': { size: 3, play: expiryWithoutSpace },
   forming: { size: 5, play: formedOnAnswersOfDifferentMoments },
 } satisfies Record<string, NamedStory>;
 

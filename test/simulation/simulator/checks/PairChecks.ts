@@ -1,4 +1,4 @@
-import { PAIR_HEADER_BYTES } from '../../../../src/entry/copy';
+import { PAIR_HEADER_BYTES, TTL_BYTES } from '../../../../src/entry/copy';
 import {
   ENTRY_BYTES_MIN,
   EntryKind,
@@ -62,13 +62,14 @@ export class PairChecks {
     this.compared.set(process, state);
     const due = [...(this.after[indexedTo] ?? NONE).values()].filter(({ holder }) => holder > floor);
     const wanted = describeIndex(
-      due.map((pair) => `${pair.key}@${pair.index} in ${pair.holder}`),
+      due.map((pair) => `${pair.key}@${pair.index} in ${pair.holder}${describeTime(pair)}`),
       bytesOf(due),
       heldBytesOf(due),
     );
     const found = describeIndex(
       [...index.from('')].map(
-        ([name, at]) => `${Buffer.from(name, 'latin1').toString()}@${at.logNumber} in ${at.holder}`,
+        ([name, at]) =>
+          `${Buffer.from(name, 'latin1').toString()}@${at.logNumber} in ${at.holder}${describeTime(index.times.get(name))}`,
       ),
       index.bytes,
       index.heldBytes(0, Infinity),
@@ -108,11 +109,18 @@ function describeIndex(pairs: readonly string[], bytes: number, heldBytes: numbe
   return `[${pairs.toSorted().join(', ')}] of ${bytes} bytes, held in ${heldBytes}`;
 }
 
+function describeTime(time: Pick<HeldPair, 'createdAt' | 'ttlMs'> | undefined): string {
+  return time?.ttlMs === undefined ? '' : ` for ${time.ttlMs} ms from ${time.createdAt}`;
+}
+
 function bytesOf(pairs: readonly HeldPair[]): number {
   return pairs.reduce((sum, { key, value }) => sum + Buffer.byteLength(key + value), 0);
 }
 
 function heldBytesOf(pairs: readonly HeldPair[]): number {
   const holders = new Set(pairs.map(({ holder }) => holder)).size;
-  return bytesOf(pairs) + pairs.length * PAIR_HEADER_BYTES + holders * (LENGTH_BYTES + ENTRY_BYTES_MIN);
+  const timeBytes = pairs.filter(({ ttlMs }) => ttlMs !== undefined).length * TTL_BYTES;
+  return (
+    bytesOf(pairs) + timeBytes + pairs.length * PAIR_HEADER_BYTES + holders * (LENGTH_BYTES + ENTRY_BYTES_MIN)
+  );
 }

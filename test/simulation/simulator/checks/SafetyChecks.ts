@@ -7,6 +7,7 @@ import type { StoreSnapshot } from '../../../../src/storage/MemoryLogStore';
 import type { Electorate, Electorates } from '../members/Electorates';
 import type { SimulatedProcess } from '../SimulatedProcess';
 import type { CommittedTrim } from '../../../support/history/History';
+import { ExpiryChecks } from './ExpiryChecks';
 import { MemberChecks } from './MemberChecks';
 import { PairChecks } from './PairChecks';
 import { RetentionChecks } from './RetentionChecks';
@@ -87,10 +88,12 @@ export class SafetyChecks {
 
   readonly retention: RetentionChecks;
   readonly pairs: PairChecks;
+  readonly expiry: ExpiryChecks;
   private readonly members: MemberChecks;
 
   constructor(private readonly world: CheckedWorld) {
     this.pairs = new PairChecks(world);
+    this.expiry = new ExpiryChecks(world);
     this.retention = new RetentionChecks(world, this.pairs);
     this.members = new MemberChecks({
       electorates: world.electorates,
@@ -341,6 +344,7 @@ export class SafetyChecks {
   private add(known: CommittedEntry): void {
     const { entry, kind } = known;
     this.committed.push(known);
+    this.expiry.committed(entry, this.pairs.present);
     this.pairs.committed(entry);
     if (kind === EntryKind.Trim) {
       const { floor } = entryTrim(entry);

@@ -21,6 +21,7 @@ export interface PushPlan {
   readonly behindKey?: boolean;
   /** A put or a delete. With an empty value it must have a nonce of its own. */
   readonly kv?: PairWrite;
+  readonly ttlMs?: number;
   /** 'known': the index of the pair as far as clients know. */
   readonly ifIndex?: number | 'known' | undefined;
   /** On which node each attempt is made. */
@@ -104,13 +105,13 @@ export class Clients {
   }
 
   private recordOf(plan: PushPlan): PushRecord {
-    const { key = 'key', behindKey: ofKey = false, behind = null, kv } = plan;
+    const { key = 'key', behindKey: ofKey = false, behind = null, kv, ttlMs } = plan;
     const ifIndex = plan.ifIndex === 'known' ? this.history.pairIndex(key) : plan.ifIndex;
     const known = this.history.highestIndex(ofKey ? key : null);
     const record: PushRecord = {
       key,
       value: plan.value || nameOfEmpty(key, plan.named?.nonce ?? 0),
-      ...(kv !== undefined && { pair: { kv, ifIndex, refusals: [] } }),
+      ...(kv !== undefined && { pair: { kv, ifIndex, ttlMs, refusals: [] } }),
       condition: behind === null ? null : { wanted: Math.max(0, known + behind), ofKey },
       failedConditions: [],
       invokedAt: this.cluster.now,
@@ -297,7 +298,11 @@ function describe({ key, value, pair }: PushRecord): string {
 
 function optionsOf({ condition, pair }: PushRecord): PushOptions {
   if (pair !== undefined)
-    return { kv: pair.kv, ...(pair.ifIndex !== undefined && { ifIndex: pair.ifIndex }) };
+    return {
+      kv: pair.kv,
+      ...(pair.ifIndex !== undefined && { ifIndex: pair.ifIndex }),
+      ...(pair.ttlMs !== undefined && { ttlMs: pair.ttlMs }),
+    };
   if (condition === null) return {};
   return condition.ofKey ? { ifKeyLast: condition.wanted } : { ifLast: condition.wanted };
 }

@@ -1,5 +1,6 @@
 import type { PairPageOptions } from '../../../../src/api';
 import type { Random } from '../../../support/Random';
+import type { HolderPlan } from '../expiry/expiryPlan';
 import type { BankStep } from '../transactions/bankPlan';
 import type { PushPlan, SequencePlan } from './Clients';
 
@@ -36,6 +37,7 @@ export type ClientStep = { readonly at: number } & (
   | { readonly kind: 'pairs'; readonly node: number; readonly options: PairPageOptions }
   | { readonly kind: 'backup'; readonly node: number }
   | { readonly kind: 'bank'; readonly step: BankStep }
+  | { readonly kind: 'holder'; readonly plan: HolderPlan }
 );
 
 /** Pushes and gets. `forgets`: whether pushes fall out of what is remembered. */

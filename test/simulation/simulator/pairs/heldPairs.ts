@@ -10,11 +10,12 @@ export type HeldPairs = ReadonlyMap<string, HeldPair>;
 
 /** The pairs of a put or a copy. */
 export function heldBy(entry: Entry): HeldPair[] {
-  return entryPairs(entry).map(({ key, value, logNumber, createdAt }) => ({
+  return entryPairs(entry).map(({ key, value, logNumber, createdAt, ttlMs }) => ({
     key: key.toString(),
     value: value.toString(),
     index: logNumber,
     createdAt,
+    ...(ttlMs !== null && { ttlMs }),
     holder: entry.index,
   }));
 }

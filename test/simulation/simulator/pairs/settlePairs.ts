@@ -1,4 +1,5 @@
 import { EntryKind, type PairWrite } from '../../../../src/entry/Entry';
+import { RENEWABLE_MS_MAX } from '../../../../src/limits';
 import type { Clients } from '../clients/Clients';
 import type { SimulatedCluster } from '../SimulatedCluster';
 import type { Bank } from '../transactions/Bank';
@@ -30,7 +31,7 @@ const LAST_MOVE = {
 /** Runs the cluster until something holds, or fails. */
 export type Reach = (what: string, holds: () => boolean, ms?: number) => void;
 
-/** A healed cluster must delete, trim its whole log, put, move money, stop writing, and show its pairs on every member. */
+/** A healed cluster must delete, trim its whole log, expire pairs, put, move money, stop writing, and show its pairs on every member. */
 export function settlePairs(
   cluster: SimulatedCluster,
   clients: Clients,
@@ -58,6 +59,9 @@ export function settlePairs(
   };
   demand(cluster, reach, 'a delete', () => write('delete'));
   if (cluster.retain === null) demand(cluster, reach, 'a trim of all logs', trim);
+  const hasExpired = (): boolean =>
+    [...checks.pairs.present.values()].every(({ ttlMs = Infinity }) => ttlMs > RENEWABLE_MS_MAX);
+  if (!hasExpired()) reach('the expiry of all renewable pairs', hasExpired);
   demand(cluster, reach, 'a put', () => write('put'));
   if (bank !== null)
     demand(cluster, reach, 'a move of money', () => {

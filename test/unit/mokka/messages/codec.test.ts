@@ -152,6 +152,19 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
     type: fc.constant('filters' as const),
     hashes: fc.nat(9).map((count) => Buffer.alloc(4 * count, 7)),
   }),
+  fc.record({
+    type: fc.constant('renew' as const),
+    id: number,
+    votesInTerm: fc.option(entryNumber, { nil: undefined }),
+    pairs: fc.array(
+      fc.record({ key: fc.string({ minLength: 1 }).map((key) => Buffer.from(key)), logNumber: entryNumber }),
+    ),
+  }),
+  fc.record({
+    type: fc.constant('renewed' as const),
+    id: number,
+    results: fc.option(fc.array(fc.constantFrom('renewed', 'changed', 'unrenewable'))),
+  }),
   fc.record({ type: fc.constant('askTerm' as const), term: entryNumber, round: number }),
   fc.record({
     type: fc.constant('inTerm' as const),
