@@ -99,6 +99,12 @@ export const PROGRAMS: readonly ListedProgram[] = [
     load: async () => (await import('./exportLogs')).program,
   },
   {
+    name: 'hold',
+    usage: 'hold KEY -- COMMAND…',
+    summary: 'run a command under a lock',
+    load: async () => (await import('./hold')).program,
+  },
+  {
     name: 'backup',
     usage: 'backup OUT',
     summary: 'copy the committed log of a running node to a file',

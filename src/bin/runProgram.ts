@@ -24,7 +24,7 @@ export async function runProgram(given: readonly string[], shell: Shell): Promis
     if (wantsHelp) return print({ lines: [program.help] }, shell);
     if (words[0] !== undefined && program.takesWords !== true)
       throw badArgument(`unexpected argument '${words[0]}': see ${name} --help`);
-    const output = await program.run(values, words, shell);
+    const output = await program.run(values, words, shell, args);
     if (!json || !('result' in output)) return print(output, shell);
     return print(
       { ...output, lines: [stdoutJson({ command: name, ok: true, result: output.result })] },

@@ -1,4 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
+import { constants } from 'node:os';
 import { IS_WINDOWS } from './platform';
 
 /** Windows has no SIGTERM: there Node.js kills the process at once. This IPC message replaces it. */
@@ -19,3 +20,23 @@ export function onStopSignal(listener: () => void): void {
       if (message === STOP_MESSAGE) listener();
     });
 }
+
+/** If Ctrl-C comes, an exit with its status becomes an end by SIGINT. Otherwise a shell would go on with its loop or script. */
+export function mirrorInterrupt(): void {
+  if (IS_WINDOWS) return;
+  process.once('SIGINT', () =>
+    process.once('exit', (status) => {
+      if (status === statusOfSignal('SIGINT')) process.kill(process.pid, 'SIGINT');
+    }),
+  );
+}
+
+/** The exit status that a shell reports for a process which this signal has ended. */
+export function statusOfSignal(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal];
+}
+
+/** The signals that ask a program to end. */
+export const STOP_SIGNALS: readonly NodeJS.Signals[] = IS_WINDOWS
+  ? ['SIGINT', 'SIGBREAK']
+  : ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'];

@@ -58,6 +58,7 @@ const PROGRAM_NAMES = [
   'replace_member',
   'import',
   'export',
+  'hold',
   'backup',
   'restore',
   'verify',

@@ -47,7 +47,13 @@ export interface Program<O extends Options = Options> {
   readonly hasTextErrors?: true;
   /** Can refuse the call before its options are parsed. */
   readonly check?: () => void;
-  run(values: Values<O>, words: readonly string[], shell: Shell): Output | Promise<Output>;
+  /** @param args its arguments before they were parsed */
+  run(
+    values: Values<O>,
+    words: readonly string[],
+    shell: Shell,
+    args: readonly string[],
+  ): Output | Promise<Output>;
 }
 
 export const JSON_OPTION = {

@@ -59,7 +59,7 @@ export function logOfLine(text: string, line: number): InputLog {
 }
 
 /** The log that the client sends for a line. */
-export function newLogOf({ key, value, kv, ttlMs }: InputLog): NewLog & { readonly ttlMs?: number } {
+export function newLogOf({ key, value, kv, ttlMs }: InputLog): NewLog {
   if (kv === undefined) return { key, value };
   return ttlMs === undefined ? { key, value, kv } : { key, value, kv, ttlMs };
 }
