@@ -46,7 +46,7 @@ const layers = [
   ...within('mokka', ['status', 'requests', 'changes', '']),
   'metrics',
   ...within('cli', ['files', 'answers', 'render', 'process', 'commands', 'lines', 'terminal']),
-  ...within('cli', ['socket', 'local', 'remote', 'shell', 'transfer', 'cluster', '']),
+  ...within('cli', ['socket', 'local', 'remote', 'shell', 'transfer', 'hold', 'cluster', '']),
   ...['TCPMokka.ts', 'node', 'cluster_node.ts', 'embedded', 'index.ts'],
   ...within('bin', ['members', '']),
 ];

@@ -15,7 +15,7 @@ describe('ttlMs', () => {
     return (await node.fetch(path, { method, body, headers })).text();
   }
 
-  /** The ways to store a log, which a put's path is not. */
+  /** A log alone and in a transaction, each as a body and as a line. */
   function waysOf(log: object): [string, object, object][] {
     return [log, { logs: [log] }].flatMap((content): [string, object, object][] => [
       ['POST /v1/log', content, {}],
@@ -46,7 +46,7 @@ describe('ttlMs', () => {
     expect(await send('PUT /v1/kv/k', { value: 'v', ttlMs })).toContain('ttlMs must be a whole number of ms');
   });
 
-  test.each([
+  test.each<[string, object]>([
     ['PUT /v1/kv/k?ttlMs=1000', { value: 'v' }],
     ['PUT /v1/kv/k', { value: 'v', ttl: 1000 }],
     ['DELETE /v1/kv/k', { ttlMs: 1000 }],
