@@ -37,6 +37,9 @@ export class Hold {
   /** The index of the pair that it waits for; 0: it knows of none. */
   takenAt = 0;
   private step: 'waiting' | 'reading' | 'putting' = 'waiting';
+  private isLate = false;
+  /** The error of its last try; null if a read has succeeded since. */
+  private failure: RequestError | null = null;
   private readonly stop = new AbortController();
   /** Ends the call. Its reason is the call's error. */
   readonly signal: AbortSignal = this.stop.signal;
@@ -50,8 +53,11 @@ export class Hold {
   ) {
     const ms = msOf(deadline);
     this.limit = { deadline: ms, endsAt: performance.now() + ms, signal: this.signal };
-    // A read fails by itself at the deadline, and can say why.
-    const late = (): void => void (this.step !== 'reading' && this.late());
+    const late = (): void => {
+      this.isLate = true;
+      // A read fails by itself at the deadline, and can say why.
+      if (this.step !== 'reading') this.late();
+    };
     this.cancels = [holder.calls.link(this.stop, signal), onTimeout(ms, late)];
   }
 
@@ -66,19 +72,15 @@ export class Hold {
       try {
         const lock = await (claim === undefined ? this.takeWhenFree() : this.tryPut(claim));
         if (lock !== null) return lock;
-        // The stream of a waiter has worked, or the refusal was final. So this is no busy loop.
         faults = 0;
       } catch (thrown) {
         this.signal.throwIfAborted();
-        if (this.isLate && this.takenAt > 0) throw this.lateError();
-        if (this.isLate || !mayReadAgain(thrown)) throw thrown;
+        if (!mayReadAgain(thrown)) throw thrown;
+        this.failure = thrown;
         this.step = 'waiting';
+        if (this.isLate) throw this.lateError();
         await wait(pauseAfter(faults++, CLIENT_LOCK_RETRY_SHARE * this.put.ttlMs), this.signal);
       }
-  }
-
-  private get isLate(): boolean {
-    return performance.now() >= this.limit.endsAt;
   }
 
   /** null: the key must be read again. */
@@ -95,6 +97,7 @@ export class Hold {
       since: last - index < CLIENT_STREAM_LOG_GROWTH_MAX ? (since ?? undefined) : undefined,
     });
     this.takenAt = found?.index ?? 0;
+    this.failure = null;
     if (this.isLate) this.late();
     return found === null ? this.tryPut(freeAfter(index)) : this.follow(index + 1, identity, freeAfter);
   }
@@ -185,6 +188,7 @@ export class Hold {
   private lateError(): RequestError {
     const { endpoints } = this.holder.calls.requests;
     const { deadline } = this.limit;
+    if (this.failure !== null && this.takenAt === 0) return this.failure;
     if (this.step !== 'putting')
       return new ConditionFailedError(
         this.takenAt,
@@ -195,6 +199,6 @@ export class Hold {
   }
 }
 
-function mayReadAgain(thrown: unknown): boolean {
+function mayReadAgain(thrown: unknown): thrown is RequestError {
   return thrown instanceof RequestError && (isTemporary(thrown) || READ_AGAIN.includes(thrown.code));
 }

@@ -8,8 +8,19 @@ import type { Random } from '../../support/Random';
 export const MS = 1000;
 
 /** The process of a program that uses the client. Its events take no time. */
-export class ClientProcess implements Host {
+export class ClientProcess {
   isPaused = false;
+  /** The speed of its clocks and timers, and how far its wall clock is set ahead, ms. Only the client sees them. */
+  clockRate = 1;
+  wallAhead = 0;
+  private readonly host: Host = {
+    now: () => this.clockRate * this.now(),
+    wallClock: () => Math.floor(WALL_START + this.clockRate * this.now() + this.wallAhead),
+    random: () => this.randomness.fraction(),
+    randomBytes: (length) => this.randomness.bytes(length),
+    setTimer: (callback, delay, repeats) => this.setTimer(callback, delay, repeats),
+    setImmediate: (callback) => this.after(0, callback),
+  };
   /** The timers that have not fired, each with its delay in ms. */
   private readonly timers = new Map<SimulatedTimer, number>();
   private readonly lateTimers: (() => void)[] = [];
@@ -26,23 +37,12 @@ export class ClientProcess implements Host {
     return [...this.timers].filter(([timer]) => timer.keepsAlive && !timer.cleared).map(([, ms]) => ms);
   }
 
+  /** The true time, ms. */
   now(): number {
     return this.cluster.now / MS;
   }
 
-  wallClock(): number {
-    return Math.floor(WALL_START + this.now());
-  }
-
-  random(): number {
-    return this.randomness.fraction();
-  }
-
-  randomBytes(length: number): Buffer {
-    return this.randomness.bytes(length);
-  }
-
-  setTimer(callback: () => void, delay: number, repeats: boolean): SimulatedTimer {
+  private setTimer(callback: () => void, delay: number, repeats: boolean): SimulatedTimer {
     const timer = new SimulatedTimer();
     const fire = (): void => {
       if (timer.cleared) return;
@@ -51,17 +51,16 @@ export class ClientProcess implements Host {
     };
     const start = (): void => {
       this.timers.set(timer, delay);
-      this.cluster.at(this.cluster.now + Math.max(1, Math.trunc(delay)) * MS, () => {
-        this.timers.delete(timer);
-        if (!timer.cleared) this.handle(fire, this.lateTimers);
-      });
+      this.cluster.at(
+        this.cluster.now + Math.ceil((Math.max(1, Math.trunc(delay)) * MS) / this.clockRate),
+        () => {
+          this.timers.delete(timer);
+          if (!timer.cleared) this.handle(fire, this.lateTimers);
+        },
+      );
     };
     start();
     return timer;
-  }
-
-  setImmediate(callback: () => void): void {
-    this.after(0, callback);
   }
 
   /** A timer of the program itself. It does not count among {@link liveTimers}. */
@@ -78,7 +77,7 @@ export class ClientProcess implements Host {
       whilePaused.push(event);
       return;
     }
-    this.cluster.enter(this);
+    this.cluster.enter(this.host);
     try {
       event();
       drainMicrotasks();

@@ -11,14 +11,16 @@ import { inMacrotask } from '../simulator/world/microtasks';
 import { Random } from '../../support/Random';
 import { AppendChecks, SENDS_MAX } from './checks/AppendChecks';
 import { CommittedLogs } from './checks/CommittedLogs';
+import { LockChecks } from './checks/LockChecks';
 import { TimeChecks } from './checks/TimeChecks';
 import { TransactionChecks } from './checks/TransactionChecks';
 import { MS } from './ClientProcess';
-import { FAULTS } from './faults';
+import { FAULTS, LOCK_FAULTS } from './faults';
+import { LOCK_ACTIVITIES, simulateUptime } from './locks';
 import { endAnswersAtOnce } from './network/SimulatedServer';
 import { PAIR_ACTIVITIES, shortenPages } from './pairs';
 import type { ClientPlant } from './plants';
-import { profileOf, usesPairs, usesTransactions, type Profile } from './profiles';
+import { profileOf, usesLocks, usesPairs, usesTransactions, type Profile } from './profiles';
 import { Program, type Activity, type World } from './Program';
 import { READERS } from './readers';
 import { readBeforeRestore, TRANSACTION_ACTIVITIES } from './transactions';
@@ -66,7 +68,13 @@ export function runClientSchedule({
     const profile = profileOf(seed);
     const trace = new Trace(words);
     const cluster = new SimulatedCluster(settingsOf(seed, profile), trace);
-    const undo = [plant?.plant(), endAnswersAtOnce(), shortenPages(), readBeforeRestore()];
+    const undo = [
+      plant?.plant(),
+      endAnswersAtOnce(),
+      shortenPages(),
+      readBeforeRestore(),
+      simulateUptime(cluster),
+    ];
     let failure: string | null = null;
     try {
       inSimulatedWorld(cluster, { realArithmetic: false }, () => new ClientSchedule(cluster, profile).play());
@@ -115,10 +123,20 @@ function withTransactions(random: Random): Activity[] {
   return [...withPairs(random), ...TRANSACTION_ACTIVITIES];
 }
 
+function withLocks(random: Random): Activity[] {
+  return [...random.shuffle(WRITERS).slice(0, random.below(2)), ...LOCK_ACTIVITIES, trim];
+}
+
+function activitiesOf(seed: number): (random: Random) => Activity[] {
+  if (usesLocks(seed)) return withLocks;
+  return usesTransactions(seed) ? withTransactions : usesPairs(seed) ? withPairs : someActivities;
+}
+
 class ClientSchedule implements World {
   readonly logs: CommittedLogs;
   readonly appends: AppendChecks;
   readonly transactions: TransactionChecks;
+  readonly locks: LockChecks;
   readonly times: TimeChecks;
   private readonly programs: readonly Program[];
   private readonly random: Random;
@@ -133,6 +151,7 @@ class ClientSchedule implements World {
     this.appends = new AppendChecks(cluster, this.logs);
     this.transactions = new TransactionChecks(cluster, this.logs);
     this.times = new TimeChecks(cluster);
+    this.locks = new LockChecks(cluster, profile, this.logs, this.times);
     this.programs = ['A', 'B'].map((name) => new Program(name, this));
     this.random = new Random(cluster.settings.seed, 'faults of clients');
   }
@@ -148,10 +167,9 @@ class ClientSchedule implements World {
         this.transactions.sent(body, headers);
         if (profile.faults === 'none') this.appends.sent(body);
       };
-      program.start(
-        endsAt,
-        usesTransactions(seed) ? withTransactions : usesPairs(seed) ? withPairs : someActivities,
-      );
+      // A slow clock is the dangerous one for a holder.
+      if (usesLocks(seed)) program.process.clockRate = this.random.between(950, 1000) / 1000;
+      program.start(endsAt, activitiesOf(seed));
     }
     if (profile.faults === 'storm') this.storm();
     if (profile.faults === 'single') this.singleFaults(endsAt);
@@ -159,11 +177,13 @@ class ClientSchedule implements World {
     this.wait(RECOVERY_MS);
     this.appends.end();
     this.transactions.end();
+    this.locks.end();
     for (const { process, network, follows } of programs) {
       // At a slow node a stream may begin with a second try. The try that loses was never a stream.
       const isCalm = profile.name === 'calm';
       const streams = isCalm ? network.streamsRequested : network.streamsOpened;
-      if (profile.faults === 'none' && streams > follows * (isCalm ? 1 : SENDS_MAX))
+      // A hold follows its key whenever it must wait.
+      if (profile.faults === 'none' && !usesLocks(seed) && streams > follows * (isCalm ? 1 : SENDS_MAX))
         process.violated(`No end: ${follows} calls of follow have opened ${streams} streams`);
     }
     // The cluster throws a violation after its next event.
@@ -212,13 +232,14 @@ class ClientSchedule implements World {
 
   private beginFault(lasts: number): void {
     const { cluster, random, times } = this;
-    const fault = random.pick(FAULTS);
+    const fault = random.pick(usesLocks(cluster.settings.seed) ? random.pick([FAULTS, LOCK_FAULTS]) : FAULTS);
     const node = random.pick([...cluster.nodes, ...cluster.leaders]);
     const note = (words: string): void =>
       cluster.trace.add(cluster.now, words, node, 0, () => `FAULT ${words}: ${fault.name} (node ${node})`);
     const endsAt = cluster.now + lasts * MS;
     note(`begins, with leader ${cluster.leader ?? 'none'}`);
     times.strike();
+    this.locks.faultBegins(fault, endsAt / MS);
     if (fault.excuse !== undefined) times.excuse(fault.excuse, endsAt / MS);
     const networks = this.programs.map(({ network }) => network);
     const end = fault.begin({ cluster, networks, node, endsAt, strikes: () => times.strike() });

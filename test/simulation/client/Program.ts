@@ -9,6 +9,7 @@ import { Random } from '../../support/Random';
 import type { SimulatedCluster } from '../simulator/SimulatedCluster';
 import type { AppendChecks } from './checks/AppendChecks';
 import type { CommittedLogs } from './checks/CommittedLogs';
+import type { LockChecks } from './checks/LockChecks';
 import type { TimeChecks } from './checks/TimeChecks';
 import type { TransactionChecks } from './checks/TransactionChecks';
 import { ClientProcess } from './ClientProcess';
@@ -23,6 +24,7 @@ export interface World {
   readonly logs: CommittedLogs;
   readonly appends: AppendChecks;
   readonly transactions: TransactionChecks;
+  readonly locks: LockChecks;
   readonly times: TimeChecks;
 }
 
@@ -62,6 +64,8 @@ export class Program {
   follows = 0;
   /** Its calls of `append`, `appendMany` and `transaction` without a result. */
   openAppends = 0;
+  /** How long the client may go on working for a call of this round that has ended, ms. */
+  lingersMs = 0;
   /** Whether the present round ends with `close`. */
   closes = false;
   roundOver = Promise.resolve();
@@ -214,7 +218,8 @@ export class Program {
     await process.sleep(0);
     // Without `close`, a request may stay open for the next append, unless it keeps the process alive.
     const staysOpen = !this.closes && network.open.some(({ answer }) => answer?.keepsAlive === false);
-    const lingerMs = LINGER_MS + (staysOpen ? CLIENT_SINCE_MS : 0);
+    const lingerMs = LINGER_MS + this.lingersMs + (staysOpen || this.lingersMs > 0 ? CLIENT_SINCE_MS : 0);
+    this.lingersMs = 0;
     // In steps, so that a pause of the process does not use up the time.
     const step = 10;
     for (let ms = 0; ms < lingerMs + roundTrip + 2 * sync; ms += step) await process.sleep(step);

@@ -20,6 +20,8 @@ export interface Fault {
   readonly name: string;
   /** The client's times do not count while it lasts. `outage`: no call can succeed. `pause`: no program runs. */
   readonly excuse?: 'outage' | 'pause';
+  /** Whether no entry can be committed while it lasts. */
+  readonly stopsCluster?: true;
   /** Returns what ends it. */
   begin(target: Target): Undo;
 }
@@ -41,10 +43,60 @@ export const FAULTS: readonly Fault[] = [
   { name: 'a lost answer', begin: atNextAnswer((connection) => connection.reset()) },
   { name: 'a late answer', begin: atNextAnswer(({ down }, { endsAt }) => (down.silentUntil = endsAt)) },
   { name: 'late requests, and all stores are full', excuse: 'outage', begin: refuseSecondTries },
-  { name: 'a lost answer, and its program is paused', excuse: 'pause', begin: delaySecondTry },
+  { name: 'a lost answer, and its program is paused', excuse: 'pause', begin: atOneProgram(delaySecondTry) },
   { name: 'all requests get 429', excuse: 'outage', begin: limitRate },
   { name: 'the programs are paused', excuse: 'pause', begin: pausePrograms },
 ];
+
+/** Schedules with locks have these too. */
+export const LOCK_FAULTS: readonly Fault[] = [
+  { name: 'all nodes are killed', excuse: 'outage', stopsCluster: true, begin: atNodes(3, kill) },
+  { name: 'all nodes are frozen', excuse: 'outage', stopsCluster: true, begin: atNodes(3, freeze) },
+  { name: 'two nodes are killed', excuse: 'outage', stopsCluster: true, begin: atNodes(2, kill) },
+  { name: 'two nodes are frozen', excuse: 'outage', stopsCluster: true, begin: atNodes(2, freeze) },
+  { name: 'one program is paused', excuse: 'pause', begin: atOneProgram(pausePrograms) },
+  { name: 'one program gets no answers', excuse: 'outage', begin: atOneProgram(delayAnswers) },
+  {
+    name: 'the requests of one program are late',
+    excuse: 'outage',
+    begin: atOneProgram(atNodes(3, together(hide, silence))),
+  },
+  { name: 'the programs’ wall clocks jump', begin: moveClocks },
+];
+
+function atNodes(count: number, begin: Fault['begin']): Fault['begin'] {
+  return together(
+    ...Array.from(
+      { length: count },
+      (_, at) => (target: Target) => begin({ ...target, node: (target.node + at) % 3 }),
+    ),
+  );
+}
+
+function atOneProgram(begin: Fault['begin']): Fault['begin'] {
+  return (target) =>
+    begin({ ...target, networks: target.networks.filter((_, number) => number === target.node % 2) });
+}
+
+/** The next answer is late, by 600 ms if it is that of a renewal. No later request gets through. */
+function delayAnswers(target: Target): Undo {
+  const { cluster } = target;
+  let show = NOTHING;
+  const end = atNextAnswer(({ down, answer }) => {
+    down.silentUntil =
+      answer?.request.includes('/v1/renew') === true ? cluster.now + 600 * MS : target.endsAt;
+    show = limitRate(target);
+  })(target);
+  return () => {
+    end();
+    show();
+  };
+}
+
+function moveClocks({ networks, node }: Target): Undo {
+  for (const { program } of networks) program.wallAhead += node % 2 === 0 ? 3_600_000 : -3_600_000;
+  return NOTHING;
+}
 
 function together(...faults: readonly Fault['begin'][]): Fault['begin'] {
   return (target) => {
@@ -139,12 +191,11 @@ function refuseSecondTries({ cluster, networks, endsAt }: Target): Undo {
 
 /** The other program goes on, so the log grows between two tries of an append. */
 function delaySecondTry(target: Target): Undo {
-  const one = { ...target, networks: target.networks.filter((_, number) => number === target.node % 2) };
   let resume = NOTHING;
   const end = atNextAnswer((connection) => {
     connection.reset();
-    resume = pausePrograms(one);
-  })(one);
+    resume = pausePrograms(target);
+  })(target);
   return () => {
     end();
     resume();

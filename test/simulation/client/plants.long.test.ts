@@ -2,7 +2,7 @@ import { table } from '../../support/pages';
 import { casesOfShare } from '../../support/share';
 import { runClientSchedule } from './ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from './plants';
-import { PROFILES } from './profiles';
+import { PROFILES, usesLocks } from './profiles';
 
 /** A simulator that needs more schedules than this to find a known bug would not find an unknown one. */
 const SCHEDULES_MAX = 200;
@@ -24,6 +24,14 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'reads-unchecked': 30,
   'foreign-sent-again': 34,
   'more-forgotten': 30,
+  'holding-trusts-signal': 600,
+  'signal-after-delete': 612,
+  'counts-from-answer': 641,
+  'late-put-is-fresh': 601,
+  'takeover-keeps-index': 600,
+  'renewals-stay-at-node': 651,
+  'turn-stays-taken': 606,
+  'no-takeover': 610,
 };
 
 async function failureOf(seed: number, plant: ClientPlant | null = null): Promise<string | null> {
@@ -32,8 +40,8 @@ async function failureOf(seed: number, plant: ClientPlant | null = null): Promis
 
 test.each(casesOfShare(CLIENT_PLANTS))('$name is caught by the rule $rule: $story', async (plant) => {
   let seed = FIRST_SEEDS[plant.name] ?? 0;
-  // Only each fourth seed of a profile has transactions.
-  const step = PROFILES.length * (plant.rule === 'Transactions' ? 4 : 1);
+  // Only each fourth seed of a profile has transactions, and only some hundreds have locks.
+  const step = usesLocks(seed) ? 1000 : PROFILES.length * (plant.rule === 'Transactions' ? 4 : 1);
   const end = seed + SCHEDULES_MAX * step;
   while (seed < end && (await failureOf(seed, plant))?.includes(`${plant.rule}: `) !== true) seed += step;
   expect(seed).toBeLessThan(end);

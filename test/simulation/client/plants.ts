@@ -16,16 +16,10 @@ import { KeepAlives } from '../../../src/http/answers/KeepAlives';
 import { FilterIndex } from '../../../src/mokka/requests/FilterIndex';
 import { Subscriptions } from '../../../src/mokka/requests/Subscriptions';
 import { plantField } from '../plants/inside';
-import { wrap, type Undo } from './wrap';
+import { LOCK_PLANTS } from './lockPlants';
+import { wrap, type ClientPlant, type Undo } from './wrap';
 
-/** A known mistake, put into the client, the routes or their reads from outside. */
-export interface ClientPlant {
-  readonly name: string;
-  readonly story: string;
-  /** The rule that must catch it, as a failure names it. */
-  readonly rule: string;
-  plant(): Undo;
-}
+export type { ClientPlant };
 
 export const CLIENT_PLANTS: readonly ClientPlant[] = [
   {
@@ -242,6 +236,7 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
         return entry && [entry];
       }),
   },
+  ...LOCK_PLANTS,
 ];
 
 function claimServing(isServing: boolean): Undo {

@@ -75,3 +75,8 @@ export function usesPairs(seed: number): boolean {
 export function usesTransactions(seed: number): boolean {
   return Math.floor(seed / PROFILES.length) % 4 === 3;
 }
+
+/** The programs of a hundred seeds in each thousand hold locks instead. */
+export function usesLocks(seed: number): boolean {
+  return Math.floor(seed / 100) % 10 === 6;
+}

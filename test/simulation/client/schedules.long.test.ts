@@ -2,8 +2,11 @@ import { newSeeds } from '../../support/share';
 import { runClientSchedule } from './ClientSchedule';
 import { PROFILES } from './profiles';
 
+/** Four seeds with locks, each with faults. */
+const WITH_LOCKS = newSeeds(4).map((seed) => (seed % 1_000_000) * 1000 + 600 + (seed % 6));
+
 /** Each profile twice. */
-test.each(newSeeds(2 * PROFILES.length))(
+test.each([...newSeeds(2 * PROFILES.length), ...WITH_LOCKS])(
   'the client keeps its rules in the new schedule of seed %d',
   async (seed) => {
     expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();

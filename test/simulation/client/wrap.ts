@@ -21,3 +21,12 @@ export function wrap<Name extends string, Owner extends Record<Name, Method>>(
   });
   return () => void Reflect.set(prototype, name, method);
 }
+
+/** A known mistake, put into the client, the routes or their reads from outside. */
+export interface ClientPlant {
+  readonly name: string;
+  readonly story: string;
+  /** The rule that must catch it, as a failure names it. */
+  readonly rule: string;
+  plant(): Undo;
+}

@@ -2,6 +2,7 @@ import { getEventListeners } from 'node:events';
 import os from 'node:os';
 import {
   ConditionFailedError,
+  RequestError,
   type HoldOptions,
   type Lock,
   type LogClient,
@@ -9,6 +10,7 @@ import {
 } from '../../../src/client';
 import { LOCKS } from '../../../src/client/LogClient';
 import { DISPOSE } from '../../../src/client/dispose';
+import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import { LockCluster, type Fate, type Sent } from './LockCluster';
 
 let cluster: LockCluster;
@@ -153,6 +155,14 @@ describe('hold', () => {
     const call = track(hold(log, { deadline: 500 }));
     await pass(1500);
     expect([call.error, jest.getTimerCount()]).toMatchObject([{ code }, 0]);
+  });
+
+  test('whose read has failed just before its deadline does not claim that the key is taken', async () => {
+    jest.spyOn(Math, 'random').mockReturnValue(0.99);
+    jest.spyOn(TransactionReads.prototype, 'pair').mockRejectedValue(new RequestError('NO_LEADER', 'none'));
+    const call = track(hold(log, { deadline: 1 }));
+    await pass(1);
+    expect(call.error).toMatchObject({ code: 'NO_LEADER' });
   });
 
   test('repeats a put without an answer under its name, and renews it before it returns', async () => {

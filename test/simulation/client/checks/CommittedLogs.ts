@@ -3,7 +3,7 @@ import { entryPairWrite, entryTransaction, logParts, type PairWrite } from '../.
 import type { SimulatedCluster } from '../../simulator/SimulatedCluster';
 import { MS } from '../ClientProcess';
 
-/** Each value begins with a tag that no other has, such as `<17>`. */
+/** Each value begins with a tag that no other has, such as `<17>`. Those of locks and deletes have none. */
 export const TAGS = /<\d+>/g;
 
 export interface CommittedLog {
@@ -77,8 +77,7 @@ export class CommittedLogs {
       const { key, value } = logParts(entry);
       const tag = value.toString('utf8', 0, value.indexOf('>') + 1);
       const kv = entryPairWrite(entry);
-      if (kv !== 'delete' && indexes.has(tag))
-        cluster.violated(`Once: ${tag} is stored again, as log ${index}`);
+      if (tag !== '' && indexes.has(tag)) cluster.violated(`Once: ${tag} is stored again, as log ${index}`);
       indexes.set(tag, index);
       logs.push({
         index,
