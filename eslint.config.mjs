@@ -25,7 +25,8 @@ const browserGlobals = [
 /** The folders and single files of src, the lowest first. Each may import only from those before it. */
 const layers = [
   ...within('client', ['', 'arguments', 'answers', 'transports', 'nodes', 'appends', 'calls', 'reads']),
-  ...within('client', ['pairs', 'transactions', 'LogClient.ts', 'index.ts']),
+  ...within('client', ['locks/Moment.ts', 'locks/HeldLock.ts', 'pairs', 'transactions', 'locks']),
+  ...within('client', ['LogClient.ts', 'index.ts']),
   ...['errors.ts', 'limits', 'text', 'system', 'collections', 'entry', 'api.ts'],
   ...within('config', ['input', 'members', '']),
   ...within('http', ['page', 'answers', 'access', 'contract', 'requests', 'lines', 'routes', '']),

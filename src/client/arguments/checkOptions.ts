@@ -1,6 +1,6 @@
 /** Checks the names in an object of options. The object may have other fields too, which are the program's own. */
 import { badArgument } from '../clientErrors';
-import { isLock } from '../locks/HeldLock';
+import type { Lock } from '../pairContract';
 import { msOf, wholeNumberIn, wrongType } from './checkArguments';
 import { OF_APPENDS, OF_BATCHES, OF_PAIR_WRITES, OF_READERS, type MissingFeatures } from './missingFeatures';
 
@@ -173,7 +173,7 @@ export function toOf(call: 'entries' | 'scan', { to }: { readonly to?: unknown }
 function checkOtherField(call: keyof typeof OPTIONS, name: string, fields: Record<string, unknown>): void {
   const { own, foreign = [], doubtful = [], missing, instead }: CallOptions = OPTIONS[call];
   // A write that ignored the lock would be stored after its loss.
-  if (name === 'holding' && isLock(fields[name]))
+  if (name === 'holding' && typeof (fields[name] as Partial<Lock>).release === 'function')
     throw badArgument(`holding is not an option of ${call}: use transaction(fn, { holding: lock })`);
   const ourWay = missing?.get(plainName(name));
   if (ourWay !== undefined && fields[name] !== false)

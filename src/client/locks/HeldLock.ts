@@ -117,11 +117,6 @@ export class HeldLock {
   }
 }
 
-/** Whether `hold` has returned this. */
-export function isLock(value: unknown): boolean {
-  return given.has(value as object);
-}
-
 /** The lock in the option `holding`. @throws RequestError BAD_ARGUMENT */
 export function heldLockOf(holding: unknown): HeldLock {
   const lock = given.get(holding as object);

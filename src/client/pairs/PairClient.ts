@@ -1,7 +1,7 @@
 import { lockMsOf } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import type { LogEntry, RequestOptions } from '../contract';
-import type { Locks } from '../locks/Locks';
+import type { HeldLock, LockPut } from '../locks/HeldLock';
 import type { HoldOptions, Lock, Pair, PairChange, Pairs, PutOptions, WatchOptions } from '../pairContract';
 import { interruptible } from '../reads/readers';
 import type { GetQueue } from './GetQueue';
@@ -16,7 +16,7 @@ export class PairClient implements Pairs<unknown> {
   constructor(
     private readonly calls: ClientCalls,
     private readonly gets: GetQueue,
-    private readonly locks: Locks,
+    private readonly locks: { hold(put: LockPut, options: HoldOptions): Promise<HeldLock> },
     private readonly codec: PairCodec,
   ) {}
 
