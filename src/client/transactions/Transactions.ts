@@ -124,10 +124,12 @@ export class Transactions {
   }
 }
 
-/** A lock of another cluster is not held in this one. */
+/** A lock of another cluster is not held in this one. It ends, as after any other LOCK_LOST. */
 function withLock(cause: unknown, lock: HeldLock | null): unknown {
   const isForeign = lock !== null && cause instanceof RequestError && cause.code === 'POSITION_FOREIGN';
-  return isForeign ? lockLost(lock.key, 'is of another cluster, or this one was restored', cause) : cause;
+  if (!isForeign) return cause;
+  lock.changed();
+  return lockLost(lock.key, 'is of another cluster, or this one was restored', cause);
 }
 
 /** Calls a function. `ended` is called at once if it returns no promise. */

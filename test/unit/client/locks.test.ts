@@ -461,10 +461,11 @@ describe('holding', () => {
   test.each([
     ['its commit', write],
     ['a read', (tx: Transaction) => tx.kv().get('b')],
-  ])('fails with LOCK_LOST if %s meets a restored cluster', async (_, work) => {
+  ])('fails with LOCK_LOST, and aborts the signal, if %s meets a restored cluster', async (_, work) => {
     const holding = await hold();
     cluster.identity = 'b'.repeat(32);
     await expect(log.transaction<unknown>(work, { holding })).rejects.toMatchObject(lost('restored'));
+    expect(holding.signal.aborted).toBe(true);
   });
 
   test('runs nothing under a lost lock', async () => {
