@@ -16,7 +16,18 @@ export const ROLES = ['leader', 'follower'] as const;
 export type Role = (typeof ROLES)[number];
 
 /** The parts of --kv. */
-const KV_ROWS = ['rates', 'copies', 'retention', 'list', 'start', 'transactions'] as const;
+const KV_ROWS = [
+  'rates',
+  'copies',
+  'retention',
+  'list',
+  'start',
+  'transactions',
+  'killed',
+  'handover',
+  'holders',
+  'expiry',
+] as const;
 export type KvRow = (typeof KV_ROWS)[number];
 
 /** The options of one run of the bench. */
@@ -54,6 +65,9 @@ export interface BenchOptions {
   readonly kvPairs: number;
   readonly kvLogs: number;
   readonly kvRetainBytes: number;
+  /** The locks of the row `holders`, and the clients that share them. */
+  readonly kvHolders: number;
+  readonly kvClients: number;
   readonly http: boolean;
   readonly peers: boolean;
   /** The script that runs the peers; undefined where none was named. */
@@ -145,6 +159,11 @@ Other measures:
                       list       100 pairs that are scattered among those puts, and in an empty log
                       start      kill -9 until the first get after those puts, beside as many logs without pairs
                       transactions  a get and two writes beside etcd3's stm: --inflight on different keys, and 16 clients on one
+                      killed     kill -9 of a holder until a watch sees that its pair is gone, --rounds N times
+                      handover   release until the next of 10 waiters holds the lock, beside etcd3's lock
+                      holders    --kv-holders N (default 1000) locks of 5 s, in --kv-clients N (default: one each), while
+                                 the leader is killed and frozen --rounds N times each: lost locks, and written logs
+                      expiry     all pairs expire together: the time until they are gone, and single appends meanwhile
   --get             get_log of random committed entries, after a fill of --entries N (default 100000)
   --failover N      kill -9 of the leader, N times: ms to the next committed add. Then a client's
                     pause in appends, reads and follow, N times each: a killed and a frozen leader,
@@ -203,6 +222,8 @@ const OPTIONS = {
   'kv-pairs': { type: 'string', default: '100000' },
   'kv-logs': { type: 'string', default: '5000000' },
   'kv-retain': { type: 'string', default: '64' },
+  'kv-holders': { type: 'string', default: '1000' },
+  'kv-clients': { type: 'string' },
   http: { type: 'boolean', default: false },
   peers: { type: 'boolean', default: false },
   'peers-dir': { type: 'string' },
@@ -248,10 +269,7 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     growTo: wholeNumber('grow-to', values['grow-to'], 1000, COUNT_MAX),
     embedded: values.embedded,
     kv: values.kv,
-    kvRows: values['kv-rows'].split(',').map((text) => oneOf('kv-rows', text, KV_ROWS)),
-    kvPairs: wholeNumber('kv-pairs', values['kv-pairs'], 1, KV_PAIRS_MAX),
-    kvLogs: wholeNumber('kv-logs', values['kv-logs'], KV_LOGS_MIN, COUNT_MAX),
-    kvRetainBytes: MiB * wholeNumber('kv-retain', values['kv-retain'], RETAIN_MIB_MIN, COUNT_MAX),
+    ...kvOptionsOf(values),
     http: values.http,
     peers: values.peers,
     peersScript: script,
@@ -293,6 +311,20 @@ function parseStrictly(args: readonly string[]) {
   } catch (thrown) {
     throw badOption(thrown instanceof Error ? thrown.message : String(thrown));
   }
+}
+
+function kvOptionsOf(
+  values: Parsed['values'],
+): Pick<BenchOptions, Exclude<keyof BenchOptions & `kv${string}`, 'kv'>> {
+  const kvHolders = wholeNumber('kv-holders', values['kv-holders'], 1, READERS_MAX);
+  return {
+    kvRows: values['kv-rows'].split(',').map((text) => oneOf('kv-rows', text, KV_ROWS)),
+    kvPairs: wholeNumber('kv-pairs', values['kv-pairs'], 1, KV_PAIRS_MAX),
+    kvLogs: wholeNumber('kv-logs', values['kv-logs'], KV_LOGS_MIN, COUNT_MAX),
+    kvRetainBytes: MiB * wholeNumber('kv-retain', values['kv-retain'], RETAIN_MIB_MIN, COUNT_MAX),
+    kvHolders,
+    kvClients: wholeNumber('kv-clients', values['kv-clients'] ?? String(kvHolders), 1, kvHolders),
+  };
 }
 
 /** If only one of the two options is given, the other has no levels. */

@@ -1,3 +1,4 @@
+import type { EventEmitter } from 'node:events';
 import { loadPackage } from '../peers/installed';
 import { HOST, type Client } from './Client';
 
@@ -14,6 +15,9 @@ export interface Etcd {
   stm(options: { retries: number }): {
     transact(work: (tx: EtcdTransaction) => Promise<void>): Promise<void>;
   };
+  /** `acquire` does not wait: it fails with an EtcdLockFailedError while the lock is held. */
+  lock(key: string): { ttl(seconds: number): { acquire(): Promise<{ release(): Promise<void> }> } };
+  watch(): { key(key: string): { create(): Promise<EventEmitter & { cancel(): Promise<void> }> } };
   close(): void;
 }
 
@@ -23,12 +27,17 @@ interface EtcdTransaction {
 }
 
 interface EtcdPackage {
+  readonly EtcdLockFailedError: new () => Error;
   readonly Etcd3: new (options: { hosts: string }) => Etcd;
 }
 
 export function connectEtcd(port: number, peersDirectory: string): Etcd {
   const { Etcd3 } = loadPackage(ETCD_PACKAGE, peersDirectory) as EtcdPackage;
   return new Etcd3({ hosts: `http://${HOST}:${port}` });
+}
+
+export function isLockTaken(thrown: unknown, peersDirectory: string): boolean {
+  return thrown instanceof (loadPackage(ETCD_PACKAGE, peersDirectory) as EtcdPackage).EtcdLockFailedError;
 }
 
 /** A log is a put of a new key. */

@@ -1,3 +1,7 @@
+import { measureHandover } from '../expiry/handover';
+import { measureHolders } from '../expiry/holders';
+import { measureKilledHolder } from '../expiry/killedHolder';
+import { measureMassExpiry } from '../expiry/massExpiry';
 import type { KvRow } from '../options';
 import type { Run } from '../Run';
 import { clusterWithPairs } from './fills';
@@ -11,6 +15,10 @@ import { measureTransactions } from './transactions';
 export async function measurePairs(run: Run): Promise<void> {
   const wants = (...rows: KvRow[]): boolean => rows.some((row) => run.options.kvRows.includes(row));
   if (wants('transactions')) await measureTransactions(run);
+  if (wants('killed')) await measureKilledHolder(run);
+  if (wants('handover')) await measureHandover(run);
+  if (wants('holders')) await measureHolders(run);
+  if (wants('expiry')) await measureMassExpiry(run);
   if (wants('rates', 'copies')) {
     const short = await clusterWithPairs(run);
     if (wants('rates')) await measureRates(run, short);

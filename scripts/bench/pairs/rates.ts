@@ -1,12 +1,12 @@
-import { connectEtcd, type Etcd } from '../clients/etcd';
+import type { Etcd } from '../clients/etcd';
 import type { ServedCluster } from '../cluster/servedCluster';
 import { levelLength } from '../load/fill';
 import { closedLoop, Window } from '../load/Window';
-import { peersOf, versionsRow } from '../measures/clients';
 import { medianRows, ratioRows, type RoundLevel } from '../report/comparison';
 import type { Run } from '../Run';
 import { inTurns } from '../systems/System';
 import { found, payloadsOf } from './fills';
+import { servedEtcd } from './servedEtcd';
 
 /** etcd takes at most 128 puts and 1.5 MiB in a transaction. */
 const ETCD_TRANSACTION_BYTES = 400_000;
@@ -55,12 +55,9 @@ async function alternate(run: Run, calls: Calls): Promise<RoundLevel[]> {
 
 /** Null if etcd is not installed. Its gets are linearizable by default, as ours are. */
 async function filledEtcd(run: Run): Promise<{ calls: Calls; end: () => Promise<void> } | null> {
-  const [system] = peersOf(run, 'etcd');
-  if (system === undefined) return null;
-  run.report(versionsRow(system));
-  const { target, end } = await system.start(run);
-  if (target.client !== 'etcd') throw new Error(`etcd has the client ${target.client}`);
-  const etcd = connectEtcd(target.port, target.peersDirectory);
+  const served = await servedEtcd(run);
+  if (served === null) return null;
+  const etcd = served.connect();
   await fillEtcd(run, etcd);
   return {
     calls: {
@@ -69,7 +66,7 @@ async function filledEtcd(run: Run): Promise<{ calls: Calls; end: () => Promise<
     },
     end: () => {
       etcd.close();
-      return end();
+      return served.end();
     },
   };
 }

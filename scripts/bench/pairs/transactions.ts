@@ -1,13 +1,13 @@
-import { connectEtcd } from '../clients/etcd';
+import type { Etcd } from '../clients/etcd';
 import { servedCluster } from '../cluster/servedCluster';
 import { levelLength } from '../load/fill';
 import { closedLoop, Window } from '../load/Window';
-import { peersOf, versionsRow } from '../measures/clients';
 import { medianRows, ratioRows, type RoundLevel } from '../report/comparison';
 import { rounded } from '../report/percentiles';
 import { OURS, type Run } from '../Run';
 import { inTurns } from '../systems/System';
 import { payloadsOf } from './fills';
+import { servedEtcd } from './servedEtcd';
 
 const CLIENTS_ON_ONE_KEY = 16;
 
@@ -36,31 +36,22 @@ export async function measureTransactions(run: Run): Promise<void> {
       };
     },
   };
-  const etcd = await startEtcd(run);
-  if (etcd !== null) systems['etcd'] = etcd.connect;
+  const etcd = await servedEtcd(run);
+  if (etcd !== null) systems['etcd'] = () => countingEtcd(etcd.connect());
   await compare(run, systems, 'different keys', run.options.inflight);
   await compare(run, systems, 'one key', [CLIENTS_ON_ONE_KEY]);
   await Promise.all([etcd?.end(), cluster.end()]);
 }
 
-async function startEtcd(run: Run): Promise<{ connect: () => Counting; end: () => Promise<void> } | null> {
-  const [system] = peersOf(run, 'etcd');
-  if (system === undefined) return null;
-  run.report(versionsRow(system));
-  const { target, end } = await system.start(run);
-  if (target.client !== 'etcd') throw new Error(`etcd has the client ${target.client}`);
-  const connect = (): Counting => {
-    const etcd = connectEtcd(target.port, target.peersDirectory);
-    return {
-      transact: (counter, key, value) =>
-        etcd.stm({ retries: Infinity }).transact(async (tx) => {
-          await tx.put(counter).value(((await tx.get(counter).number()) ?? 0) + 1);
-          await tx.put(key).value(value);
-        }),
-      close: () => etcd.close(),
-    };
+function countingEtcd(etcd: Etcd): Counting {
+  return {
+    transact: (counter, key, value) =>
+      etcd.stm({ retries: Infinity }).transact(async (tx) => {
+        await tx.put(counter).value(((await tx.get(counter).number()) ?? 0) + 1);
+        await tx.put(key).value(value);
+      }),
+    close: () => etcd.close(),
   };
-  return { connect, end };
 }
 
 /** On one key, each transaction in flight has a client of its own. */

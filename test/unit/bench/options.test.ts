@@ -45,6 +45,8 @@ describe('readOptions', () => {
     });
     expect(readOptions(['--kv', '--kv-rows', 'list,start'], {})).toMatchObject({ kvRows: ['list', 'start'] });
     expect(refusal('--kv --kv-rows lists')).toContain('must be rates or');
+    expect(readOptions(['--kv', '--kv-holders', '7'], {})).toMatchObject({ kvHolders: 7, kvClients: 7 });
+    expect(refusal('--kv --kv-holders 7 --kv-clients 8')).toContain('from 1 to 7');
     expect(refusal('--kv-pairs 5')).toBe('--kv-pairs needs --kv');
   });
 
