@@ -1,37 +1,43 @@
-/** A job that at most one instance runs in each period: see docs/recipes.md. */
+/** A job that one instance runs at a time, once in each period: see docs/recipes.md. */
+import { hostname } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
-import { connect, RequestError } from 'mokka-cluster/client';
+import { connect, type Lock } from 'mokka-cluster/client';
+import { keepHolding } from './keepHolding';
 
 const { MOKKA_URL = '', MOKKA_TOKEN = '', PERIOD_MS = '5000' } = process.env;
 
-const jobs = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN }).kv<number>('jobs/', JSON);
+const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN, deadline: Infinity });
+const period = Number(PERIOD_MS);
 
-/** Another instance was first, or the cluster could not say who was. */
-const NOT_CLAIMED = ['CONDITION_FAILED', 'UNKNOWN_OUTCOME', 'NO_LEADER', 'NODE_UNREACHABLE', 'BUSY'];
-
-/** Returns true to at most one caller for each time. */
-async function claim(job: string, time: number): Promise<boolean> {
-  try {
-    const last = await jobs.get(job);
-    if (last !== null && last.value >= time) return false;
-    await jobs.put(job, time, { ifIndex: last?.index ?? 0 });
-    return true;
-  } catch (error) {
-    if (error instanceof RequestError && NOT_CLAIMED.includes(error.code)) return false;
-    throw error;
-  }
+/** Stands for your work. It takes half a period, and ends at its signal. */
+function makeReport(time: number, signal: AbortSignal): Promise<string> {
+  return setTimeout(period / 2, `the report of ${new Date(time).toISOString()}`, { signal });
 }
 
-async function main(period: number): Promise<void> {
-  if (!(period > 0)) throw new Error('PERIOD_MS must be a number above 0');
+async function runEachPeriod(signal: AbortSignal, holding: Lock): Promise<void> {
+  let last = (await log.kv<number>('jobs/', JSON).get('report', { signal }))?.value ?? 0;
   for (;;) {
-    const time = period * Math.floor(Date.now() / period);
-    if (await claim('report', time)) console.log(`the report of ${new Date(time).toISOString()}`);
-    await setTimeout(Math.max(0, time + period - Date.now()));
+    const time = Math.max(last + period, period * Math.floor(Date.now() / period));
+    await setTimeout(Math.max(0, time - Date.now()), null, { signal });
+    const report = await makeReport(time, signal);
+    await log.transaction(
+      (tx) => {
+        tx.append('reports', report);
+        tx.kv('jobs/', JSON).put('report', time);
+      },
+      { holding, signal },
+    );
+    console.log(report);
+    last = time;
   }
 }
 
-main(Number(PERIOD_MS)).catch((error: unknown) => {
+async function main(): Promise<void> {
+  if (!(period > 0)) throw new Error('PERIOD_MS must be a number above 0');
+  await keepHolding(log.kv('locks/'), ['report', `${hostname()}-${process.pid}`], runEachPeriod);
+}
+
+main().catch((error: unknown) => {
   console.error(error);
   process.exit(1);
 });

@@ -4,7 +4,6 @@ import { BY_TS_NODE } from '../../support/processes/programs';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
 import { until } from '../../support/until';
-import { AppendGate } from './AppendGate';
 import { commandsOf, STEP_MS_MAX } from './examples';
 
 let node: ServedNode;
@@ -14,9 +13,9 @@ afterAll(() => node.stop());
 afterEach(() => started.splice(0).forEach(({ child }) => child.kill('SIGKILL')));
 
 /** Starts a command of the page. */
-function start(line = '', MOKKA_URL = node.url): StartedProgram {
+function start(line = ''): StartedProgram {
   const words = /^npx ts-node (.*?) +#/.exec(line)?.[1]?.split(' ') ?? [];
-  const env = { ...process.env, MOKKA_URL, MOKKA_TOKEN: node.token, PERIOD_MS: '50' };
+  const env = { ...process.env, MOKKA_URL: node.url, MOKKA_TOKEN: node.token };
   const program = new StartedProgram([process.execPath, ...BY_TS_NODE, ...words], { env, cwd: REPOSITORY });
   started.push(program);
   return program;
@@ -43,20 +42,6 @@ test('three instances share their settings, although one starts after a trim', a
   expect(await start(remove).ended).toMatchObject({ status: 0 });
   await allPrint('{"size":12}');
   expect(instances.flatMap(({ lines }) => lines)).not.toContain('{"dark":true}');
-});
-
-test('three instances that compete for a job never run it twice, also after a trim', async () => {
-  // So all three claim their first run with the same index.
-  const gate = await AppendGate.before(Number(new URL(node.url).port), 3);
-  const instances = gate.addresses.map((url) => start(commandsOf('A job that runs once')[0], url));
-  const runs = (): string[] => instances.flatMap(({ lines }) => lines);
-  await eventually('10 runs', () => runs().length >= 10);
-  await node.log.trim((await node.log.info()).committedIndex);
-  const wanted = runs().length + 10;
-  await eventually('10 more runs', () => runs().length >= wanted);
-  gate.close();
-  expect([...new Set(runs())]).toEqual(runs());
-  expect(instances.map(({ child }) => child.exitCode)).toEqual([null, null, null]);
 });
 
 test.each(['docs/pairs.md', 'docs/transactions.md'])(

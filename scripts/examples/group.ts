@@ -1,0 +1,71 @@
+/** A worker of a group that counts the logs of each key under `clicks/`, each exactly once: see docs/recipes.md. */
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { hostname } from 'node:os';
+import { connect, type Lock, type Transaction } from 'mokka-cluster/client';
+import { keepHolding } from './keepHolding';
+
+const { MOKKA_URL = '', MOKKA_TOKEN = '' } = process.env;
+const PARTITIONS = 8;
+
+const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN, deadline: Infinity });
+const name = `${hostname()}-${process.pid}`;
+const partitionOf = (key: string): number =>
+  createHash('sha256').update(key).digest().readUInt32BE() % PARTITIONS;
+
+async function store(tx: Transaction, keys: string[], partition: string, next: number): Promise<void> {
+  tx.kv('group/positions/', JSON).put(partition, next);
+  const counts = tx.kv<number>('counts/', JSON);
+  await Promise.all(keys.map((key) => counts.get(key))); // one request, so the loop needs none
+  for (const key of keys) counts.put(key, ((await counts.get(key))?.value ?? 0) + 1);
+}
+
+async function consume(partition: string, signal: AbortSignal, holding: Lock): Promise<void> {
+  const saved = await log.kv<number>('group/positions/', JSON).get(partition, { signal });
+  let from = saved?.value ?? (await log.info({ signal })).floor + 1;
+  for (let savedAt = 0; ;) {
+    const page = await log.entries({ from, keyPrefix: 'clicks/', limit: 250, wait: 30_000, signal });
+    const keys = page.logs.map((entry) => entry.log.key).filter((key) => `${partitionOf(key)}` === partition);
+    from = page.next;
+    if (keys.length === 0 && Date.now() < savedAt + 60_000) continue;
+    await log.transaction((tx) => store(tx, keys, partition, page.next), { holding, signal });
+    savedAt = Date.now();
+  }
+}
+
+const mine = new Map<string, AbortController>();
+
+/** The live workers get the partitions in turn. If two workers disagree for a moment, the lock decides. */
+function takeShare(workers: string[]): void {
+  for (let at = 0; at < PARTITIONS; at++) {
+    const partition = `${at}`;
+    if (workers[at % workers.length] !== name) {
+      mine.get(partition)?.abort();
+      mine.delete(partition);
+    } else if (!mine.has(partition)) {
+      const stop = new AbortController();
+      mine.set(partition, stop);
+      const work = (signal: AbortSignal, lock: Lock): Promise<void> => consume(partition, signal, lock);
+      keepHolding(log.kv('group/locks/'), [partition, name], work, stop.signal).catch(fail);
+    }
+  }
+}
+
+async function watchWorkers(): Promise<void> {
+  const workers = new Set<string>();
+  let isReady = false;
+  for await (const change of log.kv('group/workers/').watch()) {
+    if (change.type === 'put') workers.add(change.key);
+    else if (change.type === 'delete') workers.delete(change.key);
+    else isReady = true;
+    if (isReady) takeShare([...workers].sort());
+  }
+}
+
+function fail(error: unknown): void {
+  console.error(error);
+  process.exit(1);
+}
+
+keepHolding(log.kv('group/workers/'), [name, ''], (signal) => once(signal, 'abort')).catch(fail);
+watchWorkers().catch(fail);

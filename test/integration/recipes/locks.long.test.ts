@@ -1,0 +1,183 @@
+import { hostname } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { LogClient, LogEntry } from '../../../src/client';
+import { HttpCluster } from '../../support/cluster/HttpCluster';
+import { healthy } from '../../support/cluster/onCluster';
+import { BY_TS_NODE } from '../../support/processes/programs';
+import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
+import { until } from '../../support/until';
+import { clientOf, commandsOf, environmentOf, STEP_MS_MAX } from './examples';
+
+/** The recipes with locks, as real processes that are killed and frozen, on nodes whose leader is killed. */
+
+const TTL_MS = 3000;
+
+let http: HttpCluster;
+let log: LogClient;
+const started: StartedProgram[] = [];
+
+beforeAll(async () => {
+  http = await HttpCluster.calm({ electionTimeout: 500 });
+  log = clientOf(http);
+});
+afterEach(() => {
+  const ended = started.filter(({ child }) => child.exitCode !== null).map(({ stderr }) => stderr);
+  for (const { child } of started.splice(0)) child.kill('SIGKILL');
+  if (ended.length > 0) throw new Error(`a program has ended by itself: ${ended.join('\n')}`);
+});
+afterAll(() => http.cluster.end());
+
+/** Starts a command of the page. */
+function start(heading: string, nth = 0): StartedProgram {
+  const words = /^npx ts-node (.*?) +#/.exec(commandsOf(heading)[nth] ?? '')?.[1]?.split(' ') ?? [];
+  const env = { ...environmentOf(http), TTL_MS: String(TTL_MS), PERIOD_MS: '200' };
+  const program = new StartedProgram([process.execPath, ...BY_TS_NODE, ...words], { env });
+  started.push(program);
+  return program;
+}
+
+function nameOf({ child }: StartedProgram): string {
+  return `${hostname()}-${child.pid ?? ''}`;
+}
+
+function eventually(what: string, holds: () => boolean | Promise<boolean>): Promise<unknown> {
+  const printed = (): string => started.map((program) => program.printed).join('\n');
+  return until(STEP_MS_MAX, what, async () => (await holds()) || undefined, printed);
+}
+
+async function killLeader(): Promise<void> {
+  const leader = await healthy(http.cluster);
+  await leader.kill();
+  await http.cluster.leader();
+  http.start(leader.options.index);
+}
+
+async function allOf<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+  const all: Item[] = [];
+  for await (const item of items) all.push(item);
+  return all;
+}
+
+test('instances outlast an outage, and see that a killed or frozen one is gone, and that a woken one is back', async () => {
+  const [a, b, c] = [start('Live instances', 0), start('Live instances', 1), start('Live instances', 2)];
+  const see = (names: string, ...instances: StartedProgram[]) =>
+    eventually(`they see ${names}`, () =>
+      instances.every(
+        ({ lines }) => Object.keys(JSON.parse(lines.at(-1) ?? '{}') as object).join() === names,
+      ),
+    );
+  await see('a,b,c', a, b, c);
+  expect(commandsOf('Live instances').join()).toContain(a.lines.at(-1));
+  const linesBefore = a.lines.length;
+  for (const node of http.cluster.running) node.signalGroup('SIGSTOP');
+  await delay(TTL_MS + 500);
+  for (const node of http.cluster.running) node.signalGroup('SIGCONT');
+  await eventually('each holds again', () => a.lines.length >= linesBefore + 3);
+  expect(new Set(a.lines.slice(linesBefore - 1)).size).toBe(1);
+  await killLeader();
+  b.child.kill('SIGSTOP');
+  c.child.kill('SIGKILL');
+  await see('a', a);
+  b.child.kill('SIGCONT');
+  await see('a,b', a, b);
+});
+
+test('a job goes on when its instance is frozen or killed, and the leader is killed, and no run is stored twice', async () => {
+  const instances = [0, 1, 2].map(() => start('A job that runs once'));
+  const reports = async () =>
+    (await allOf(log.scan({ key: 'reports' }))).map((entry) => entry.log.value.value);
+  const moreRuns = async (): Promise<void> => {
+    const wanted = (await reports()).length + 3;
+    await eventually('three more runs', async () => (await reports()).length >= wanted);
+  };
+  const signalHolder = async (signal: NodeJS.Signals): Promise<StartedProgram> => {
+    const holder = await until(STEP_MS_MAX, 'an instance holds the lock', async () => {
+      const pair = await log.kv().get('locks/report');
+      return instances.find((instance) => nameOf(instance) === pair?.value);
+    });
+    holder.child.kill(signal);
+    await moreRuns();
+    return holder;
+  };
+  await moreRuns();
+  const frozen = await signalHolder('SIGSTOP');
+  frozen.child.kill('SIGCONT');
+  await killLeader();
+  await moreRuns();
+  await signalHolder('SIGKILL');
+  await signalHolder('SIGKILL');
+  const stored = await reports();
+  expect(stored).toEqual([...new Set(stored)].sort());
+});
+
+describe('a group of workers', () => {
+  const GROUP = 'A group of workers';
+  const USERS = 40;
+
+  /** Waits until these workers hold all 8 partitions, in shares that differ by one at most. */
+  function shareAmong(...workers: StartedProgram[]): Promise<unknown> {
+    return eventually(`${workers.length} workers share the partitions`, async () => {
+      const holders = (await allOf(log.kv('group/locks/').list())).map(({ value }) => value);
+      const shares = workers.map((worker) => holders.filter((name) => name === nameOf(worker)).length);
+      return (
+        shares.reduce((sum, share) => sum + share) === 8 && Math.max(...shares) - Math.min(...shares) <= 1
+      );
+    });
+  }
+
+  /** Each key's counts must rise by one, and the n-th must be stored with a position after its n-th click. */
+  function expectEachCountedOnce(logs: readonly LogEntry[]): void {
+    const valueOf = (entry?: LogEntry): number => Number(entry?.log.value.value);
+    for (let user = 0; user < USERS; user++) {
+      const clicks = logs.filter((entry) => entry.log.key === `clicks/${user}`);
+      const counts = logs.filter((entry) => entry.log.key === `counts/clicks/${user}`);
+      expect(counts.map(valueOf)).toEqual(clicks.map((_, at) => at + 1));
+      const positions = counts.map(({ transaction }) =>
+        valueOf(logs.find(({ index }) => index === transaction?.first)),
+      );
+      expect(clicks.filter(({ index }, at) => !(index < (positions[at] ?? NaN)))).toEqual([]);
+    }
+  }
+
+  test('counts each click once while workers join, freeze and die, and the leader is killed', async () => {
+    const stop = new AbortController();
+    const click = async (): Promise<number> => {
+      let clicks = 0;
+      for (; !stop.signal.aborted; await delay(25)) await log.append(`clicks/${clicks++ % USERS}`, '');
+      return clicks;
+    };
+    const clicking = click();
+    try {
+      const first = start(GROUP);
+      await shareAmong(first);
+      const [second, third] = [start(GROUP), start(GROUP)];
+      await shareAmong(first, second, third);
+      first.child.kill('SIGSTOP');
+      await shareAmong(second, third);
+      first.child.kill('SIGCONT');
+      await shareAmong(first, second, third);
+      second.child.kill('SIGKILL');
+      await killLeader();
+      await shareAmong(first, third);
+    } finally {
+      stop.abort();
+    }
+    const clicks = await clicking;
+    await eventually('all clicks are counted', async () => {
+      const counts = await allOf(log.kv<number>('counts/', JSON).list());
+      return counts.reduce((sum, { value }) => sum + value, 0) >= clicks;
+    });
+    expectEachCountedOnce(await allOf(log.scan()));
+
+    const [, add = '', get = '', list = ''] = commandsOf(GROUP);
+    const shell = async (line: string) =>
+      (await runToEnd(['sh', '-c', line], { env: environmentOf(http) })).stdout;
+    await shell(add);
+    await eventually(
+      'the click of the page is counted',
+      async () => (await log.kv().get('counts/clicks/alice')) !== null,
+    );
+    expect(await shell(get)).toContain('1');
+    expect(await shell(list)).toContain(`group/locks/7`);
+  });
+});
