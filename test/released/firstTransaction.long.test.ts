@@ -9,7 +9,7 @@ import { temporaryFolder } from '../support/temporaryFolder';
 import { until } from '../support/until';
 import { TODAY, unpackRelease, type Release } from './Release';
 
-/** A cluster of release 0.5.0 is upgraded, and gets its first transaction. The tests are steps, in this order. */
+/** A cluster of release 0.5.0 is upgraded, and gets its first transaction and timed put. The tests are steps, in this order. */
 
 const RELEASED = unpackRelease('0.5.0');
 
@@ -46,6 +46,10 @@ function order(index: number): Promise<unknown> {
   });
 }
 
+function putTimed(index: number): Promise<{ index: number }> {
+  return clientOf(index).kv().put('sessions/17', 'alice', { ttlMs: 1000 });
+}
+
 function shell({ mokkaCluster }: Release, index: number, ...words: string[]): ReturnType<typeof runToEnd> {
   const env = { ...http.cluster.environmentOf(index), MOKKA_TOKEN: http.token };
   return runToEnd([process.execPath, ...mokkaCluster, ...words], { env });
@@ -55,15 +59,21 @@ async function levelsAndEnds(): Promise<unknown[]> {
   return (await http.cluster.infos()).map(({ level, index }) => [level, index]);
 }
 
-test('while a member runs 0.5.0, a transaction is refused at each node, whoever leads, and nothing changes', async () => {
+test('while a member runs 0.5.0, a transaction, a timed put and a lock are refused at each node, whoever leads, and nothing changes', async () => {
   const refusal = { code: 'CHANGE_REFUSED', message: expect.stringContaining(`node ${old}`) as string };
   await expect(order(one)).rejects.toMatchObject(refusal);
   await expect(order(old)).rejects.toThrow('0.6.0');
+  await expect(putTimed(one)).rejects.toMatchObject(refusal);
+  await expect(putTimed(old)).rejects.toThrow('0.6.0');
+  await expect(clientOf(one).kv().hold('lock', '', { ttlMs: 5000 })).rejects.toMatchObject(refusal);
+  await expect(clientOf(old).kv().hold('lock', '', { ttlMs: 5000 })).rejects.toThrow('0.6.0');
   await http.cluster.node(old).kill();
   await http.cluster.leader();
   http.start(old, RELEASED.node);
   await healthy(http.cluster);
   for (const index of [one, other]) await expect(order(index)).rejects.toMatchObject(refusal);
+  for (const index of [one, other]) await expect(putTimed(index)).rejects.toMatchObject(refusal);
+  await expect(putTimed(old)).rejects.toThrow('0.6.0');
   expect(await levelsAndEnds()).toEqual(Array(3).fill([2, 1]));
 });
 
@@ -178,4 +188,20 @@ test('today’s import stores the export of 0.5.0 as single logs', async () => {
   expect(await shell(TODAY, one, 'import', ...access, file)).toMatchObject({ status: 0 });
   const imported = await clientOf(one).latest('order/17');
   expect([imported?.index, imported?.transaction]).toEqual([14, undefined]);
+});
+
+test('the client of 0.5.0 watches a timed put as a put and its expiry as a delete, and gives no pair a time', async () => {
+  const log = clientOf(one, jest.requireActual<{ connect: typeof connect }>(RELEASED.client).connect);
+  const watched: unknown[] = [];
+  let index = NaN;
+  for await (const change of log.kv('sessions/').watch()) {
+    if (change.type === 'ready') ({ index } = await putTimed(one));
+    else if (watched.push(change) === 2) break;
+  }
+  expect(watched).toEqual([
+    { type: 'put', key: '17', value: 'alice', index },
+    { type: 'delete', key: '17', index: index + 1 },
+  ]);
+  expect(await log.kv().put('sessions/18', 'bob', { ttlMs: 1000 })).not.toHaveProperty('ttlMs');
+  await log.close();
 });

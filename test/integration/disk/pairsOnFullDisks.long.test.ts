@@ -85,6 +85,38 @@ mounting('deletes on full disks leave the room for the next trim, and work again
   }),
 );
 
+mounting(
+  'pairs that expire on full disks leave the room for the next trim, and the rest expire after it',
+  () =>
+    onSmallDisks(async (log) => {
+      await log.appendMany(pairs(200));
+      await log.appendMany(events(100));
+      // Their expiries are as long as their puts, and do not fit into the reserve.
+      const timed = times(Infinity, (at) => ({
+        kv: 'put' as const,
+        key: `${at}`.padEnd(1000, '.'),
+        value: '',
+        ttlMs: 5000,
+      }));
+      await expect(log.appendMany(timed)).rejects.toThrow('no space');
+      let { index: last } = await log.info();
+      await until(SERVES_WITHIN_MS, 'no more pairs expire', async () => {
+        const before = last;
+        await new Promise((resolve) => setTimeout(resolve, 6000));
+        ({ index: last } = await log.info());
+        return last === before || undefined;
+      });
+      expect(await log.get(last)).toMatchObject({ expired: true });
+      expect(await log.trim(last)).toEqual({ floor: last });
+      await until(
+        SERVES_WITHIN_MS,
+        'all have expired',
+        async () => (await log.info()).pairs === 200 || undefined,
+      );
+      expect((await log.kv().get('user/0'))?.value).toHaveLength(100_000);
+    }),
+);
+
 mounting('the largest transaction is refused whole on full disks, and stored again after a trim', () =>
   onSmallDisks(async (log, _, { cluster }) => {
     let stored = 0;

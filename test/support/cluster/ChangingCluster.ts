@@ -40,7 +40,7 @@ export class ChangingCluster {
   private readonly environments = new Map<number, NodeJS.ProcessEnv>();
   private current: LogClient;
 
-  private constructor(private readonly http: HttpCluster) {
+  private constructor(readonly http: HttpCluster) {
     for (const number of this.cluster.members.keys()) {
       const port = http.portOf(number);
       this.httpPorts.set(number, port);

@@ -34,7 +34,7 @@ export class HttpCluster {
   static async of(cluster: Cluster, program?: readonly string[]): Promise<HttpCluster> {
     const http = new HttpCluster(cluster, randomToken());
     const tokens = [{ sha256: hashToken(http.token).toString('hex'), scopes: SCOPES }];
-    const nodes = [0, 1, 2];
+    const nodes = cluster.members.length === 0 ? [0, 1, 2] : [...cluster.members.keys()];
     for (const index of nodes) {
       const folder = dirname(cluster.environmentOf(index)['CLUSTER_CONFIG'] ?? '');
       writeFileSync(join(folder, TOKENS_FILE_NAME), formatTokenFile(tokens), { mode: 0o600 });
