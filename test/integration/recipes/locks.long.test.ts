@@ -143,7 +143,10 @@ describe('a group of workers', () => {
     const stop = new AbortController();
     const click = async (): Promise<number> => {
       let clicks = 0;
-      for (; !stop.signal.aborted; await delay(25)) await log.append(`clicks/${clicks++ % USERS}`, '');
+      while (!stop.signal.aborted) {
+        await log.append(`clicks/${clicks++ % USERS}`, '');
+        await delay(25);
+      }
       return clicks;
     };
     const clicking = click();

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { connect, type LogClient, type PairChange } from '../../../src/client';
+import { connect, type LogClient } from '../../../src/client';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { CALM, Cluster, SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
@@ -50,7 +50,7 @@ async function expectOnlyUnrenewedToExpire(http: HttpCluster, outage: Outage): P
   const stopRenewing = keepRenewing(http, { key: 'outage/renewed', index });
   try {
     const watch = log.kv('outage/').watch();
-    const next = async (): Promise<PairChange | void> => (await watch.next()).value;
+    const next = async (): Promise<unknown> => (await watch.next()).value;
     expect([await next(), await next()]).toMatchObject([{ key: 'renewed' }, { type: 'ready' }]);
     await log.kv().put('outage/unrenewed', '', { ttlMs: TTL_MS });
     const end = await outage(http, leader);
