@@ -40,10 +40,9 @@ export class PairExpiry {
   private readUntil = 0;
   /** The pairs of earlier terms get their timers from this name on; null: all have one. */
   private unstartedFrom: string | null = '';
-  /** How many expiries may be appended now, and when that was last raised. */
+  /** How many expiries the last step has left unused. */
   private allowance = 0;
-  private allowedAt = -Infinity;
-  private flushedAt = -Infinity;
+  private steppedAt = -Infinity;
   /** Whether a due pair has been left for the next step. */
   private isBehind = false;
 
@@ -84,12 +83,7 @@ export class PairExpiry {
     this.startEarlierPairs();
     this.readUntil = this.time.confirmed;
     if (!this.renewable.isEmpty) this.time.advance(this.parts.quorumHeardAt());
-    return now - this.flushedAt >= EXPIRY_WAIT_MS;
-  }
-
-  /** The leader has flushed its entries. */
-  flushed(now: number): void {
-    this.flushedAt = now;
+    return now - this.steppedAt >= EXPIRY_WAIT_MS;
   }
 
   /** Appends some expiries, first those of renewable pairs. Each is chosen and appended at once, so no renewal comes in between. */
@@ -97,8 +91,8 @@ export class PairExpiry {
     const { renewable, dated } = this;
     this.isBehind = false;
     if (renewable.isEmpty && dated.isEmpty) return;
-    this.allowance = Math.min(FLUSH_EXPIRIES_MAX, this.allowance + (now - this.allowedAt) * EXPIRIES_A_MS);
-    this.allowedAt = now;
+    this.allowance = Math.min(FLUSH_EXPIRIES_MAX, this.allowance + (now - this.steppedAt) * EXPIRIES_A_MS);
+    this.steppedAt = now;
     this.expire(renewable, this.readUntil, hasCapacity);
     if (!dated.isEmpty) this.expire(dated, this.date, hasCapacity);
   }

@@ -237,7 +237,6 @@ export class ReplicatedLog {
   flush(now: number): void {
     // Copies share the sync of users' logs.
     if (this.localLog.hasStaged) this.copyPairs(now);
-    this.leading?.expiry.flushed(now);
     this.leading?.flush(now);
   }
 

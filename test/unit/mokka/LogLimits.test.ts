@@ -11,3 +11,13 @@ test.each([
     expect(limitsFor(heartbeat, {})).toMatchObject({ APPEND_RESEND_MS: append, PUSH_RETRY_MS: push });
   },
 );
+
+test.each([
+  [10, 150],
+  [500, 1500],
+])(
+  'with a heartbeat of %i ms, %i ms between two answers of a quorum count for renewable pairs',
+  (heartbeat, ms) => {
+    expect(limitsFor(heartbeat, {}).QUORUM_GAP_MS_MAX).toBe(ms);
+  },
+);

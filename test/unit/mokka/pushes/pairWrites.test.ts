@@ -12,15 +12,30 @@ function refuse(api: LogApi, answer: Pick<RefusedAnswer, 'refused' | 'lastLogNum
   api.answered({ type: 'answers', term: 1, commitIndex: COMMITTED, committed: [], refused });
 }
 
-test.each([{ kv: 'get' }, { kv: 'delete' }, { ifIndex: -1 }, { ifLast: 1 }, { ifKeyLast: 1 }])(
-  'a write of a value with %j is BAD_ARGUMENT',
-  async (options) => {
-    const { api, sent } = follower();
-    const pushed = put(api, options);
-    expect(sent).toEqual([]);
-    await expect(pushed).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
-  },
-);
+test.each([
+  { kv: 'get' },
+  { kv: 'delete' },
+  { ifIndex: -1 },
+  { ifLast: 1 },
+  { ifKeyLast: 1 },
+  ...[999, 1000.5, '1000', null, Date.UTC(2026)].map((ttlMs) => ({ ttlMs })),
+])('a write of a value with %j is BAD_ARGUMENT', async (options) => {
+  const { api, sent } = follower();
+  const pushed = put(api, options);
+  expect(sent).toEqual([]);
+  await expect(pushed).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
+});
+
+test('a repeat of a waiting put with another time is NONCE_REUSED, and a delete takes no time', async () => {
+  const { api } = follower();
+  const first = put(api, { ttlMs: 1000 });
+  await expect(put(api, { ttlMs: 2000 })).rejects.toMatchObject({ code: 'NONCE_REUSED' });
+  await expect(api.push('key', { value: '' }, { kv: 'delete', ttlMs: 1000 })).rejects.toThrow(
+    'takes no ttlMs',
+  );
+  api.close();
+  await expect(first).rejects.toBeInstanceOf(RequestError);
+});
 
 test('a put that is refused at the limit of pairs advises to delete pairs', async () => {
   const { api } = follower();

@@ -1,0 +1,198 @@
+import { ExpiryBus } from './ExpiryBus';
+
+const LONG = 300_001;
+
+const keys = (prefix: string, count: number) => Array.from({ length: count }, (_, at) => `${prefix}${at}`);
+
+test('pairs expire in the order of their ends, on all nodes, and the leader sleeps until then', () => {
+  const bus = new ExpiryBus();
+  bus.put(2000, 'later');
+  bus.put(1000, 'first');
+  bus.pass(990);
+  expect([bus.expired, bus.log('a').needsTicks]).toEqual([[], false]);
+  bus.pass(200);
+  expect(bus.pairsOf('b')).toEqual(['later=v@1']);
+  bus.pass(1000);
+  expect([bus.expired, bus.pairsOf('c'), bus.log('a').needsTicks]).toEqual([['first', 'later'], [], false]);
+});
+
+test('a later put replaces the time or removes it, and a plain append changes nothing', () => {
+  const bus = new ExpiryBus();
+  bus.put(1000, 'longer', 'kept', 'appended', 'dated');
+  bus.put(LONG, 'shorter');
+  bus.put(5000, 'longer');
+  bus.put(1000, 'shorter');
+  bus.put(LONG, 'dated');
+  bus.write('put', 'kept', 'v');
+  bus.write(null, 'appended', 'v');
+  bus.pass(1200);
+  expect(bus.expired).toEqual(['appended', 'shorter']);
+});
+
+test('a deleted pair leaves no timer', () => {
+  const bus = new ExpiryBus();
+  bus.put(1000, 'short');
+  bus.put(LONG, 'long');
+  for (const key of ['short', 'long']) bus.write('delete', key);
+  bus.pass(10);
+  const { expiry } = bus.leader('a');
+  expect([expiry['renewable'].isEmpty, expiry['dated'].isEmpty]).toEqual([true, true]);
+});
+
+test('a renewal needs the present index, and a time of at most 5 minutes', () => {
+  const bus = new ExpiryBus();
+  const [most, long] = [bus.put(300_000, 'most'), bus.put(LONG, 'long')];
+  bus.fill('put', 1);
+  expect([bus.renew('most', most), bus.renew('long', long), bus.renew('k0', 3)]).toEqual([
+    'renewed',
+    'unrenewable',
+    'unrenewable',
+  ]);
+  expect([bus.renew('most', long), bus.renew('none', most), bus.renew('none', 0)]).toEqual(
+    Array(3).fill('changed'),
+  );
+});
+
+test('a renewal of a put that is not indexed yet has no result', () => {
+  const bus = new ExpiryBus();
+  bus.put(LONG, 'lock');
+  bus.transact([{ key: 'lock', value: 'v', kv: 'put', ttlMs: 1000 }]);
+  expect([bus.renew('lock', 1), bus.renew('lock', 2)]).toEqual(['changed', null]);
+});
+
+test('a copy keeps the time of a pair, and does not renew it', () => {
+  const bus = new ExpiryBus();
+  bus.put(1000, 'lock');
+  bus.pass(700);
+  bus.proposeTrimOfAll();
+  bus.pass(200);
+  expect([bus.copiesAndTrims(), bus.expired]).toEqual([[1, 'trim'], []]);
+  bus.pass(300);
+  expect([bus.expired, bus.log('b').pairs.index.heldBytes(0, Infinity)]).toEqual([['lock'], 0]);
+});
+
+test('a leader that starts from a checkpoint knows the times, and starts their timers in steps', () => {
+  const bus = new ExpiryBus({ CHECKPOINT_AFTER_BYTES: 1, PAIR_STEP_ENTRIES: 2 });
+  bus.put(1000, ...keys('k', 9));
+  bus.put(LONG, 'long');
+  bus.pass(200);
+  bus.start('b', bus.store('b'));
+  expect(bus.log('b').pairs.unread).toBeLessThan(9);
+  bus.pairsOf('b');
+  bus.elect((bus.leading = 'b'), 2);
+  expect(bus.leader('b').expiry.needsTicks).toBe(true);
+  bus.pass(990);
+  expect(bus.expired).toEqual([]);
+  bus.pass(300);
+  expect(bus.expired).toEqual(keys('k', 9));
+  bus.tick(LONG - 1500);
+  expect(bus.expired).toHaveLength(9);
+  bus.tick(20);
+  expect(bus.expired).toContain('long');
+});
+
+test('a new leader neither renews nor counts time until it has indexed the pairs', () => {
+  const bus = new ExpiryBus({ PAIR_STEP_ENTRIES: 1, CHECKPOINT_AFTER_BYTES: Infinity });
+  const index = bus.put(1000, 'lock');
+  bus.fill(null, 50);
+  bus.store('b').disk.replace('pairs', null);
+  bus.start('b', bus.store('b'));
+  bus.elect((bus.leading = 'b'), 2);
+  for (let ticks = 0; ticks < 20; ticks++) bus.tick(100);
+  expect(bus.renew('lock', index)).toBeNull();
+  bus.pairsOf('b');
+  bus.pass(990);
+  expect(bus.renew('lock', index)).toBe('renewed');
+});
+
+test('a leader that was stopped at the end of a time first reads the renewal that waits', () => {
+  const bus = new ExpiryBus();
+  const index = bus.put(1000, 'lock');
+  bus.pass(990);
+  bus.tick(5000);
+  expect([bus.renew('lock', index), bus.expired]).toEqual(['renewed', []]);
+});
+
+test('a pair that is due needs the next tick at once', () => {
+  const bus = new ExpiryBus();
+  bus.put(1000, 'lock');
+  bus.pass(990);
+  bus.tick(100);
+  expect(bus.leader('a').expiry.needsTicks).toBe(true);
+});
+
+test.each([
+  ['100 ms between the answers of an idle quorum counts whole', 100, 11],
+  ['a second between them counts as 150 ms', 1000, 8],
+])('%s', (_, gapMs, answers) => {
+  const bus = new ExpiryBus();
+  bus.put(1000, 'lock');
+  bus.pass(10);
+  let count = 0;
+  for (; bus.expired.length === 0 && count < 20; count++) bus.tick(gapMs);
+  expect(count).toBe(answers);
+});
+
+describe('many pairs that are due', () => {
+  function due() {
+    const bus = new ExpiryBus();
+    bus.put(LONG, ...keys('dated', 500));
+    bus.put(1000, ...keys('lock', 300));
+    bus.clusterAhead = null;
+    while (bus.expired.length === 0) bus.tick();
+    bus.now += LONG;
+    bus.clusterAhead = 0;
+    bus.log('a').flush(bus.now);
+    bus.deliver();
+    return bus;
+  }
+
+  test('take half of a flush at most, the renewable ones first', () => {
+    const bus = due();
+    expect(bus.expired).toHaveLength(256);
+    bus.log('a').expirePairs(bus.now);
+    expect(bus.expired).toEqual([...keys('lock', 300), ...keys('dated', 212)]);
+    expect(bus.leader('a').expiry.needsTicks).toBe(true);
+  });
+
+  test('go at 10 a ms, and one more for each new put with a time', () => {
+    const bus = due();
+    bus.log('a').expirePairs(bus.now);
+    bus.settle('a');
+    bus.log('a').expirePairs((bus.now += 2));
+    expect(bus.expired).toHaveLength(512 + 20);
+    bus.put(1000, ...keys('new', 7));
+    bus.log('a').expirePairs(bus.now);
+    expect(bus.expired).toHaveLength(512 + 27);
+  });
+
+  test('wait 5 ms after a flush for the next one, and then go by a tick', () => {
+    const bus = due();
+    bus.log('a').expirePairs(bus.now);
+    bus.settle('a');
+    bus.tick(4);
+    expect(bus.expired).toHaveLength(512);
+    bus.tick(1);
+    expect(bus.expired).toHaveLength(512 + 50);
+  });
+
+  test('wait while the leader hands over', () => {
+    const bus = due();
+    bus.log('a').stopTakingPushes();
+    bus.pass(100);
+    expect(bus.expired).toHaveLength(256);
+  });
+});
+
+test('a full cluster expires a pair, and takes a transaction of one delete', () => {
+  const bus = new ExpiryBus();
+  bus.put(1000, 'session');
+  const index = bus.put(5000, 'lock');
+  for (const name of bus.names) bus.store(name).room = 'full';
+  for (const name of bus.names) bus.log(name).tick(bus.now);
+  bus.pass(1200);
+  expect(bus.write('put', 'other')).toBe('STORE_FULL');
+  bus.transact([{ key: 'lock', value: '', kv: 'delete' }], [{ key: 'lock', ifIndex: index }]);
+  bus.pass(10);
+  expect([bus.expired, bus.pairsOf('b')]).toEqual([['session'], []]);
+});
