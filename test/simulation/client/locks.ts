@@ -38,7 +38,7 @@ async function stayAlive(program: Program): Promise<void> {
   const again = async (): Promise<void> => {
     while (!signal.aborted) {
       const held = await hold(program, process.name, { signal });
-      if (held === null) return void (await program.roundOver);
+      if (held === null) return program.roundOver;
       first = Math.min(first, held.lock.index);
       const lost = new Promise((resolve) => held.lock.signal.addEventListener('abort', resolve));
       await Promise.race([lost, program.roundOver]);

@@ -423,7 +423,13 @@ describe('holding', () => {
 
   test('stores a transaction of any client, with the lock as its first condition', async () => {
     const holding = await hold();
-    await cluster.client().transaction(async (tx) => void (await tx.kv().get('b'), write(tx)), { holding });
+    await cluster.client().transaction(
+      async (tx) => {
+        await tx.kv().get('b');
+        write(tx);
+      },
+      { holding },
+    );
     expect(cluster.of('commit')[1]?.body).toMatchObject({
       conditions: [{ key: 'locks/a', ifIndex: 1 }, { key: 'b' }],
       identity: cluster.identity,
