@@ -44,7 +44,7 @@ test('three instances share their settings, although one starts after a trim', a
   expect(instances.flatMap(({ lines }) => lines)).not.toContain('{"dark":true}');
 });
 
-test.each(['docs/pairs.md', 'docs/transactions.md'])(
+test.each(['docs/pairs.md', 'docs/transactions.md', 'docs/locks.md'])(
   'the program of %s prints the lines in its comments',
   async (page) => {
     const code = /```js\n([^]*?)```/.exec(textOf(page))?.[1] ?? '';
