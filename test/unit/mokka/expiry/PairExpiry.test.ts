@@ -155,15 +155,15 @@ describe('many pairs that are due', () => {
     expect(bus.leader('a').expiry.needsTicks).toBe(true);
   });
 
-  test('go at 10 a ms, and one more for each new put with a time', () => {
+  test('go at 8 a ms, and one more for each new put with a time', () => {
     const bus = due();
     bus.log('a').expirePairs(bus.now);
     bus.settle('a');
     bus.log('a').expirePairs((bus.now += 2));
-    expect(bus.expired).toHaveLength(512 + 20);
+    expect(bus.expired).toHaveLength(512 + 16);
     bus.put(1000, ...keys('new', 7));
     bus.log('a').expirePairs(bus.now);
-    expect(bus.expired).toHaveLength(512 + 27);
+    expect(bus.expired).toHaveLength(512 + 23);
   });
 
   test('wait 5 ms after a flush for the next one, and then go by a tick', () => {
@@ -173,7 +173,7 @@ describe('many pairs that are due', () => {
     bus.tick(4);
     expect(bus.expired).toHaveLength(512);
     bus.tick(1);
-    expect(bus.expired).toHaveLength(512 + 50);
+    expect(bus.expired).toHaveLength(512 + 40);
   });
 
   test('wait while the leader hands over', () => {
