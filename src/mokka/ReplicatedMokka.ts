@@ -171,7 +171,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.nodeReads = new NodeReads({ gate, log, reads, answered, view, lagRequests, flushes, onDamage });
 
     const handover = (this.handover = this.newHandover());
-    const trims = (this.trims = new TrimRequests(context, log, gate));
+    const trims = (this.trims = new TrimRequests(context, log, gate, reads));
     const renewals = (this.renewalRequests = new Renewals({ ...context, log, election, gate, features }));
     const memberRequests = (this.memberRequests = this.newMemberRequests(context));
     const readerReports = (this.readerReports = new ReaderReports(

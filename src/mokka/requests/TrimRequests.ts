@@ -6,6 +6,7 @@ import type { NodeContext } from '../context';
 import { spaceAdvice } from '../pairs/spaceAdvice';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { TrimFailedMessage, TrimMessage, TrimRefusedMessage } from '../messages/LogMessage';
+import type { ConfirmedReads } from './ConfirmedReads';
 import type { Gate } from '../pushes/NewPushes';
 
 /** Why a leader does not trim. */
@@ -33,6 +34,7 @@ export class TrimRequests implements TrimApi {
     private readonly context: NodeContext,
     private readonly log: ReplicatedLog,
     private readonly gate: Pick<Gate, 'refusal'>,
+    private readonly reads: Pick<ConfirmedReads, 'get'>,
   ) {}
 
   trim(index: number): Promise<Trimmed> {
@@ -106,11 +108,16 @@ export class TrimRequests implements TrimApi {
 
   private refused(refusal: TrimRefusal | null): void {
     if (refusal === null) return;
-    for (const { reject } of this.waiting.take(({ logNumber }) => logNumber === refusal.logNumber))
-      reject(
-        refusal.type === 'trimFailed'
-          ? noSpace(refusal, this.log.pairs.firstKey)
-          : noSuchLog(refusal.logNumber),
+    const trims = [...this.waiting].filter(({ logNumber }) => logNumber === refusal.logNumber);
+    const end = (error: RequestError): void => {
+      for (const { reject } of this.waiting.take((trim) => trims.includes(trim))) reject(error);
+    };
+    if (refusal.type === 'trimFailed') end(noSpace(refusal, this.log.pairs.firstKey));
+    // A leader that was replaced lacks the later logs. So a read must confirm the miss. Otherwise the trims are sent again.
+    else if (trims.length > 0)
+      this.reads.get(refusal.logNumber).then(
+        (entry) => entry ?? end(noSuchLog(refusal.logNumber)),
+        () => undefined,
       );
   }
 

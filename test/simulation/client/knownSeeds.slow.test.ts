@@ -9,6 +9,7 @@ test.each([
   ['puts and watches keep their rules in a storm', 14],
   ['on slow disks, the write that raises the level goes to no third node', 77],
   ['locks keep their rules through single faults', 610],
+  ['a replaced leader does not refuse the trim of a committed log', 1614],
   ['transactions keep their rules in a storm', 34],
 ])('%s', async (_, seed) => {
   expect((await runClientSchedule({ seed, plant: null, words: false })).failure).toBeNull();

@@ -1,6 +1,7 @@
 import { RequestError } from '../../../../src/errors';
 import { READ_CONFIRM_RETRY_MS, TRIMS_WAITING_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
+import type { ConfirmedReads } from '../../../../src/mokka/requests/ConfirmedReads';
 import { TrimRequests } from '../../../../src/mokka/requests/TrimRequests';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { LogBus } from '../replication/LogBus';
@@ -11,6 +12,7 @@ import { contextWith } from '../contextWith';
 function trimsOf(
   name: string,
   refusal: RequestError | null = null,
+  get: ConfirmedReads['get'] = () => Promise.resolve(null),
 ): {
   bus: LogBus;
   trims: TrimRequests;
@@ -34,6 +36,7 @@ function trimsOf(
     }),
     bus.log(name),
     { refusal: () => refusal },
+    { get },
   );
   const pass = (ms: number): void => trims.tick((now += ms));
   const carryOut = (): void => {
@@ -139,6 +142,23 @@ test('a log that is not there yet is refused, on the leader and by it', async ()
   await expect(trimmed).rejects.toMatchObject({ code: 'NOT_FOUND' });
 });
 
+test('a replaced leader lacks a log that a read then finds, so its trim is not NOT_FOUND', async () => {
+  const get = jest
+    .fn()
+    .mockRejectedValueOnce(new RequestError('NO_LEADER', 'no quorum'))
+    .mockResolvedValue({ logNumber: 6 });
+  const { bus, trims, pass, carryOut } = trimsOf('a', null, get);
+  const trimmed = trims.trim(6);
+  pass(READ_CONFIRM_RETRY_MS);
+  await new Promise(setImmediate);
+  bus.propose('a', 6);
+  bus.settle('a');
+  pass(READ_CONFIRM_RETRY_MS);
+  carryOut();
+  pass(1);
+  await expect(trimmed).resolves.toEqual({ floor: 6 });
+});
+
 test('a trim without a leader is NO_LEADER, and one that was sent but not seen is UNKNOWN_OUTCOME', async () => {
   const { bus, trims, pass } = trimsOf('b');
   const asked = trims.trim(3);
@@ -195,7 +215,7 @@ test('a leader reports that copies do not fit only to a follower that knows that
   jest.spyOn(bus.leader('a').copies, 'failureOf').mockReturnValue(100);
   const send = jest.fn();
   const context = contextWith({ send, supports: (peer) => peer === 'c' });
-  const trims = new TrimRequests(context, bus.log('a'), { refusal: () => null });
+  const trims = new TrimRequests(context, bus.log('a'), { refusal: () => null }, { get: jest.fn() });
   for (const from of ['b', 'c']) trims.receive(from, { type: 'trim', logNumber: 3 });
   expect(send.mock.calls).toEqual([['c', { type: 'trimFailed', logNumber: 3, floor: 0, missingBytes: 100 }]]);
 });
