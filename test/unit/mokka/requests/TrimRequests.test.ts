@@ -95,7 +95,6 @@ test('a refusal ends only the trim that it names, and only if it comes from the 
   bus.leader('a').proposeTrim(4);
   carryOut();
   pass(1);
-  trims.close();
   await expect(there).resolves.toEqual({ floor: 3 });
   await expect(missing).rejects.toMatchObject({ code: 'NOT_FOUND' });
 });
