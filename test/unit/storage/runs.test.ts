@@ -55,8 +55,12 @@ describe.each([
     expect(store.last?.index).toBe(2);
   });
 
-  test('refuses a run below the level of transactions', () => {
-    expect(() => ready(open(), TRANSACTIONS_LEVEL - 1).append(log, 0)).toThrow('a run at level 2');
+  test.each([
+    ['a run', log],
+    ['a put with a time', buildLog(logs(1).map((spec) => ({ ...spec, kv: 'put' as const, ttlMs: 1000 })))],
+  ])('refuses %s below the level of transactions', (_, entries) => {
+    const store = ready(open(), TRANSACTIONS_LEVEL - 1);
+    expect(() => store.append(entries, 0)).toThrow('a run or a time at level 2');
   });
 
   test.each([
