@@ -18,7 +18,8 @@ async function runEachPeriod(signal: AbortSignal, holding: Lock): Promise<void> 
   let last = (await log.kv<number>('jobs/', JSON).get('report', { signal }))?.value ?? 0;
   for (;;) {
     const time = Math.max(last + period, period * Math.floor(Date.now() / period));
-    await setTimeout(Math.max(0, time - Date.now()), null, { signal });
+    // A timer of over 24 days would fire at once.
+    while (Date.now() < time) await setTimeout(Math.min(time - Date.now(), 60_000), null, { signal });
     const report = await makeReport(time, signal);
     await log.transaction(
       (tx) => {
