@@ -174,10 +174,25 @@ async function threeTerminals(): Promise<void> {
 }
 
 async function oneTerminal(): Promise<void> {
-  await step('npm start finds the log, and stops its nodes cleanly', async () => {
-    const cluster = new Program('npm start --silent');
+  const cluster = new Program('npm start --silent');
+
+  await step('npm start finds the log', async () => {
     for (const node of [0, 1, 2]) await untilReady(node);
     assert.equal((await cluster.ask('add_log after restart')).result.index, 6);
+  });
+
+  await step('hold has the status of its command, and kills it when the lock is lost', async () => {
+    const hold = (script: string): Program => new Program(['hold', 'job', '--', 'node', '-e', script]);
+    const ended = hold('process.exit(Number(process.env.MOKKA_LOCK_INDEX))');
+    assert.equal(await ended.status, 7, ended.stderr);
+    const endless = hold('console.log(process.pid); setInterval(() => {}, 1000)');
+    await until('the command', () => endless.lines.length > 0);
+    await run(['kv', 'delete', 'job']);
+    assert.equal(await endless.status, 19, endless.stderr);
+    assert.throws(() => process.kill(Number(endless.lines[0]), 0), { code: 'ESRCH' });
+  });
+
+  await step('npm start stops its nodes cleanly', async () => {
     cluster.child.stdin.end();
     assert.equal(await cluster.status, 0, cluster.stderr);
     assert.deepEqual([0, 1, 2].flatMap(socketsOf), []);

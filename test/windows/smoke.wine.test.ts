@@ -63,6 +63,6 @@ function installNode(): void {
     });
     await once(wine, 'close');
     closeSync(output);
-    expect(readFileSync(join(home, 'output'), 'utf8')).toMatch(/^(?:ok: .*\n){10}all steps passed\n$/);
+    expect(readFileSync(join(home, 'output'), 'utf8')).toMatch(/^(?:ok: .*\n){12}all steps passed\n$/);
   },
 );
