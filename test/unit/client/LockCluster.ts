@@ -32,6 +32,8 @@ export class LockCluster {
   identity = 'a'.repeat(32);
   floor = 0;
   fate: (request: Sent) => Fate = () => 0;
+  /** Replaces the results of each renewal. */
+  results: string[] | null = null;
   private readonly stored = new Map<string, Answer>();
   private readonly readers = new Set<() => void>();
 
@@ -121,6 +123,13 @@ export class LockCluster {
     };
   }
 
+  private resultsOf({ pairs = [] }: Body): string[] {
+    return (
+      this.results ??
+      pairs.map(({ key, index }) => (this.pairOf(key)?.index === index ? 'renewed' : 'changed'))
+    );
+  }
+
   private answer(kind: Sent['kind'], url: URL, body: Body, name: string): Answer {
     const index = this.logs.length;
     const problem = (status: number, code: string, more = {}): Answer => [
@@ -135,15 +144,7 @@ export class LockCluster {
         pair === null ? [] : [{ key, value: pair.log.value.value, index: pair.index, createdAt: 5 }];
       return [200, { pairs, next: null, index }];
     }
-    if (kind === 'renew')
-      return [
-        200,
-        {
-          results: body.pairs?.map((pair) =>
-            this.pairOf(pair.key)?.index === pair.index ? 'renewed' : 'changed',
-          ),
-        },
-      ];
+    if (kind === 'renew') return [200, { results: this.resultsOf(body) }];
     const known = this.stored.get(name);
     if (kind === 'commit' && known !== undefined) return known;
     for (const [condition, { key, ifIndex, ifNoLogAfter = Infinity }] of (body.conditions ?? []).entries()) {

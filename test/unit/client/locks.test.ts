@@ -6,10 +6,13 @@ import {
   type HoldOptions,
   type Lock,
   type LogClient,
+  type LogEntry,
   type Transaction,
 } from '../../../src/client';
+import { TRANSACTION_BYTES_MAX } from '../../../src/client/clientLimits';
 import { LOCKS } from '../../../src/client/LogClient';
 import { DISPOSE } from '../../../src/client/dispose';
+import { Moment } from '../../../src/client/locks/Moment';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import { LockCluster, type Fate, type Sent } from './LockCluster';
 
@@ -80,6 +83,54 @@ describe('hold', () => {
       message: expect.stringContaining(words) as string,
     });
     expect(cluster.sent).toEqual([]);
+  });
+
+  test('with a key that is too long, or a signal that is aborted, sends nothing', async () => {
+    await expect(hold(log, {}, 'k'.repeat(1024))).rejects.toMatchObject({ code: 'TOO_LARGE' });
+    await expect(hold(log, { signal: AbortSignal.abort('enough') })).rejects.toBe('enough');
+    expect(cluster.sent).toEqual([]);
+  });
+
+  test('after a release that nobody waited for reads the key again', async () => {
+    await (await hold()).release();
+    await pass(0);
+    await hold();
+    expect([cluster.of('get').length, cluster.of('commit').length]).toEqual([2, 3]);
+  });
+
+  test.each([
+    ['follow', { status: 410, code: 'TRIMMED' }],
+    ['commit', { status: 409, code: 'STALE_NONCE' }],
+  ] as const)('whose first %s gets %j reads the key again', async (kind, fate) => {
+    cluster.write('locks/a', 'other', 'put');
+    cluster.fate = (request) => (request === cluster.of(kind)[0] ? fate : 0);
+    const next = track(hold());
+    await pass(0);
+    cluster.write('locks/a', '', 'delete');
+    await pass(1000);
+    expect([next.value?.index, cluster.of('get').length]).toEqual([3, 2]);
+  });
+
+  test('of 1 s whose reads fail pauses for 100 ms at most', async () => {
+    jest.spyOn(Math, 'random').mockReturnValue(0.99);
+    const read = jest
+      .spyOn(TransactionReads.prototype, 'pair')
+      .mockRejectedValue(new RequestError('NO_LEADER', 'none'));
+    const call = track(hold());
+    await pass(1000);
+    read.mockRestore();
+    await pass(100);
+    expect(call.value?.index).toBe(1);
+  });
+
+  test('of a waiter asks for a new since if the log has grown by 65,536 logs', async () => {
+    const { index } = cluster.write('locks/a', 'other', 'put');
+    const next = track(hold());
+    await pass(0);
+    cluster.logs.push(...Array<LogEntry>(65_534).fill(cluster.write('other', '')));
+    cluster.write('locks/a', '', 'delete');
+    await pass(0);
+    expect([next.value?.index, cluster.of('since').length]).toEqual([index + 65_537, 1]);
   });
 
   test('of a waiter outlasts the client’s deadline, and puts right after the delete without a read', async () => {
@@ -173,6 +224,15 @@ describe('hold', () => {
     expect([await lock, cluster.writes]).toEqual([[false, 1], ['put locks/a me']]);
   });
 
+  test('of 1 s returns after two renewals on a link whose answers always take 500 ms', async () => {
+    cluster.fate = ({ kind }) => (kind === 'probe' ? 'down' : kind === 'get' ? 0 : 500);
+    const call = track(hold());
+    await pass(1050);
+    expect(call).toEqual({});
+    await pass(100);
+    expect(call.value?.signal.aborted).toBe(false);
+  });
+
   test('waits again if a put that was confirmed late has expired', async () => {
     cluster.fate = (request) => (request.kind === 'probe' ? 'down' : only('commit', 1500)(request));
     const call = track(hold());
@@ -213,6 +273,16 @@ describe('hold', () => {
       expect([cluster.writes, jest.getTimerCount()]).toEqual([['put locks/a me', 'delete locks/a'], 0]);
     },
   );
+
+  test('that is aborted deletes the pair if its put is answered within a second', async () => {
+    cluster.fate = (request) => (request.kind === 'probe' ? 'down' : only('commit', 1000)(request));
+    const stop = new AbortController();
+    track(hold(log, { ttlMs: 5000, signal: stop.signal }));
+    await pass(1);
+    stop.abort();
+    await pass(1100);
+    expect(cluster.writes).toEqual(['put locks/a me', 'delete locks/a']);
+  });
 
   test('leaves its signal and its deadline without effect once it has returned', async () => {
     const { signal } = new AbortController();
@@ -264,6 +334,67 @@ describe('renewals', () => {
     },
   );
 
+  const tries = () => cluster.of('renew').map(({ node, at }) => `${node} ${at}`);
+
+  test('go to the next node after a short pause if theirs is down', async () => {
+    jest.spyOn(Math, 'random').mockReturnValue(0.5);
+    await hold();
+    cluster.fate = ({ node }) => (node === 'a' ? 'down' : 0);
+    await pass(300);
+    expect(tries()).toEqual(['a 200', 'b 225']);
+  });
+
+  test('of other locks avoid a node that has refused one', async () => {
+    await hold(log, { ttlMs: 5000 });
+    cluster.fate = only('renew', { status: 404, code: 'BAD_COMMAND' });
+    await pass(1000);
+    await hold(log, {}, 'b');
+    await pass(200);
+    expect(tries()).toEqual(['a 1000', 'b 1200']);
+  });
+
+  test('return to a slow node that has answered', async () => {
+    await hold();
+    cluster.fate = ({ node }) => (node === 'a' ? 150 : 'frozen');
+    await pass(400);
+    expect(tries()).toEqual(['a 200', 'b 300', 'a 400']);
+  });
+
+  test('without an answer are closed after the lock’s time', async () => {
+    await hold();
+    cluster.fate = ({ node }) => (node === 'a' ? 'frozen' : 0);
+    await pass(1199);
+    expect(cluster.of('renew')[0]?.isOpen).toBe(true);
+    await pass(1);
+    expect(cluster.of('renew')[0]?.isOpen).toBe(false);
+  });
+
+  test('of a lock from before a restore do not end a later lock', async () => {
+    const before = await hold();
+    cluster.identity = 'b'.repeat(32);
+    const after = await hold(log, {}, 'b');
+    await pass(200);
+    expect([before.signal.aborted, after.signal.aborted]).toEqual([true, false]);
+  });
+
+  test('whose answer lacks a result are repeated', async () => {
+    const { signal } = await hold();
+    cluster.results = [];
+    await pass(200);
+    cluster.results = null;
+    await pass(2000);
+    expect(signal.aborted).toBe(false);
+  });
+
+  test('are not sent for a lock whose time has passed in a suspension', async () => {
+    const uptime = jest.spyOn(os, 'uptime').mockReturnValue(100);
+    await hold();
+    jest.setSystemTime(Date.now() + 5000);
+    uptime.mockReturnValue(105);
+    await pass(200);
+    expect(tries()).toEqual([]);
+  });
+
   test('keep a lock of 1 s on a link whose answers take 400 ms', async () => {
     const lock = await hold();
     cluster.fate = () => 400;
@@ -289,6 +420,16 @@ describe('the signal', () => {
     ]);
   });
 
+  test.each(['down', 'frozen'] as const)(
+    'does not blame a node that was %s before the last confirmed renewal',
+    async (fate) => {
+      const { signal } = await hold();
+      cluster.fate = ({ node, at }) => (at > 1100 ? 'frozen' : node === 'a' ? fate : 0);
+      await pass(2000);
+      expect(signal.reason).toMatchObject(lost('was not renewed in time: '));
+    },
+  );
+
   test('counts from the first try of the put', async () => {
     cluster.fate = ({ kind }) => (kind === 'commit' ? 100 : kind === 'renew' ? 'down' : 0);
     const call = track(hold());
@@ -301,6 +442,7 @@ describe('the signal', () => {
   test.each([
     ['another put', () => void cluster.write('locks/a', 'me', 'put')],
     ['a restore', () => void (cluster.identity = 'b'.repeat(32))],
+    ['the pair has become unrenewable', () => void (cluster.results = ['unrenewable'])],
   ])('aborts at the first renewal after %s', async (_, change) => {
     const { signal } = await hold();
     change();
@@ -333,6 +475,27 @@ describe('the signal', () => {
   });
 });
 
+test.each([
+  ['both other clocks gain 20 ms', 20, () => 101, 100],
+  ['both other clocks gain 21 ms', 21, () => 101, 121],
+  ['the wall clock is set forward, and the uptime has whole seconds', 5000, () => 100, 100],
+  [
+    'the wall clock gains 5 s, and a sandbox refuses the uptime',
+    5000,
+    () => {
+      throw new Error('refused');
+    },
+    5100,
+  ],
+])('a moment of 100 ms ago has the right age if %s', async (_, gainMs, later, ageMs) => {
+  const uptime = jest.spyOn(os, 'uptime').mockImplementation(() => Math.min(100, later()));
+  const moment = new Moment();
+  await pass(100);
+  jest.setSystemTime(Date.now() + gainMs);
+  uptime.mockImplementation(later);
+  expect(moment.ageMs).toBe(ageMs);
+});
+
 describe('release', () => {
   test('aborts the signal first, deletes once by index and identity, and leaves no timer', async () => {
     const lock = await hold();
@@ -344,6 +507,37 @@ describe('release', () => {
       { body: { conditions: [{ key: 'locks/a', ifIndex: 1 }], identity: cluster.identity } },
     ]);
     expect(jest.getTimerCount()).toBe(0);
+  });
+
+  test('by a listener of the signal waits for the delete too', async () => {
+    const lock = await hold();
+    cluster.fate = only('commit', 50);
+    const releasedAt = new Promise((resolve) =>
+      lock.signal.addEventListener('abort', () => resolve(lock.release().then(() => performance.now()))),
+    );
+    void lock.release();
+    await pass(50);
+    expect(await releasedAt).toBe(50);
+  });
+
+  test('sends nothing if the time has passed during synchronous work', async () => {
+    const lock = await hold();
+    block(900);
+    await lock.release();
+    expect([lock.signal.reason, cluster.logs.length]).toMatchObject([lost('in time'), 1]);
+  });
+
+  test('that gets no answer ends at the client’s shorter deadline, and the next hold takes over', async () => {
+    log = cluster.client({ deadline: 300 });
+    const lock = await hold();
+    cluster.fate = () => 'down';
+    const released = track(lock.release().then(() => true));
+    await pass(300);
+    expect(released).toEqual({ value: true });
+    cluster.fate = () => 0;
+    const next = track(hold());
+    await pass(500);
+    expect(next.value?.index).toBe(2);
   });
 
   test('leaves the pair of a later holder', async () => {
@@ -479,6 +673,27 @@ describe('holding', () => {
       lost('in time'),
     );
     expect(write).not.toHaveBeenCalled();
+  });
+
+  test('stores nothing if the signal has aborted by the end of the function', async () => {
+    const holding = await hold();
+    const call = log.transaction(
+      (tx) => {
+        write(tx);
+        block(900);
+      },
+      { holding },
+    );
+    await expect(call).rejects.toMatchObject(lost('in time'));
+    expect(cluster.logs).toHaveLength(1);
+  });
+
+  test('counts the key of the lock towards the size of a transaction', async () => {
+    const largest = (tx: Transaction) => tx.append('k', 'v'.repeat(TRANSACTION_BYTES_MAX - 1));
+    await log.transaction(largest);
+    await expect(log.transaction(largest, { holding: await hold() })).rejects.toMatchObject({
+      code: 'TOO_LARGE',
+    });
   });
 
   test('refuses null, a copy and a promise of a lock, and a lock in any other call', async () => {

@@ -49,6 +49,12 @@ test('a put of a transaction or of appendMany gives its pair a time', async () =
   );
 });
 
+test('a put with a time of ten years is stored', async () => {
+  expect(await log.kv().put('decade', '', { ttlMs: 315_619_200_000 })).toMatchObject({
+    ttlMs: 315_619_200_000,
+  });
+});
+
 test.each([0, 999, 1000.5, '1h', 315_619_200_001])('a put with the ttlMs %j is refused', async (ttlMs) => {
   const options = { ttlMs } as PutOptions;
   for (const call of [

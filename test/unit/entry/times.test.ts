@@ -9,6 +9,7 @@ import {
   isRunOrTimed,
   parseEntry,
   payloadId,
+  payloadPairBytes,
   toLogEntry,
 } from '../../../src/entry/Entry';
 import { MalformedEntryError } from '../../../src/errors';
@@ -58,6 +59,11 @@ test('a copy keeps the time, and only then needs release 0.6.0', () => {
     true,
     false,
   ]);
+});
+
+test('a put may have a time of ten years, which does not count as bytes of its pair', () => {
+  const put = encodePayload(ID, 'k', 'v', undefined, 'put', null, 315_619_200_000);
+  expect([toLogEntry(parsed(put)).ttlMs, payloadPairBytes(put)]).toEqual([315_619_200_000, 2]);
 });
 
 test('the largest pair with a time fits into an entry, and into a copy', () => {

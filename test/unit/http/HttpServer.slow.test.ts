@@ -97,6 +97,19 @@ describe('the slots for requests', () => {
     await expectAllStored(sockets);
   });
 
+  test('a renewal in progress takes none of the 1,100 connections of others', async () => {
+    const begin = jest.spyOn(Connections.prototype, 'begin');
+    let max: number | undefined;
+    const measure = (): Promise<string[]> => {
+      max = (begin.mock.contexts[0] as Connections)['max']();
+      return Promise.resolve([]);
+    };
+    Object.assign(opened.node, { renewals: { renew: measure } });
+    await renew();
+    begin.mockRestore();
+    expect(max).toBe(1101);
+  });
+
   test('a long renewal is answered while bodies hold all memory', async () => {
     Object.assign(opened.node, { renewals: { renew: () => Promise.resolve([]) } });
     const body = BODY.padEnd(2 ** 21);

@@ -53,6 +53,15 @@ test('urgent requests begin before those that wait, in their order, and within t
   expect(begun).toBe('ab|XY|Zc|d|');
 });
 
+test('no request of a new turn begins before an urgent one that waits', async () => {
+  add('WXY', true);
+  await nextTurn();
+  add('a');
+  add('Z', true);
+  for (let turn = 0; turn < 3; turn++) await nextTurn();
+  expect(begun.replaceAll('|', '')).toBe('WXYZa');
+});
+
 /** In a turn for each letter, accepts a connection and adds a request. */
 async function connectEach(names: string) {
   for (const name of names) {

@@ -27,3 +27,7 @@ test.each([
   ['--wait 10 k -- ls', 'with a unit'],
   ['--wait 0s k -- ls', 'above 0'],
 ])('hold %s is refused: %s', (line, message) => expect(() => parse(line)).toThrow(message));
+
+test('hold with a key that is too long is refused before it connects', () => {
+  expect(() => parse(`${'k'.repeat(1025)} -- ls`)).toThrow('1024');
+});

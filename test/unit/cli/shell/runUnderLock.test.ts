@@ -40,5 +40,24 @@ test.each([
   expect(sent).toEqual(['SIGTERM']);
   group.isRunning = isRunning;
   await jest.advanceTimersByTimeAsync(1);
-  expect([await run, sent]).toEqual([3, ['SIGTERM', 'end']]);
+  expect(sent).toEqual(['SIGTERM', 'end']);
+  expect(await run).toBe(3);
+});
+
+test('a lock that is lost after the command has ended keeps its status, sends one SIGTERM, and leaves no timer', async () => {
+  exit(3);
+  await jest.advanceTimersByTimeAsync(0);
+  lost.abort();
+  group.isRunning = false;
+  await jest.advanceTimersByTimeAsync(10);
+  expect([sent, jest.getTimerCount()]).toEqual([['SIGTERM', 'end'], 0]);
+  expect(await run).toBe(3);
+});
+
+test('Ctrl-Z is ignored while the command runs, and no longer', async () => {
+  const listeners = process.listenerCount('SIGTSTP');
+  group.isRunning = false;
+  exit(0);
+  await run;
+  expect(process.listenerCount('SIGTSTP')).toBe(listeners - 1);
 });

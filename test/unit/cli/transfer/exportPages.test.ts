@@ -7,7 +7,7 @@ import {
   type NodeInfo,
 } from '../../../../src/client';
 import { exportPages, type ExportClient, type Selection } from '../../../../src/cli/transfer/exportPages';
-import type { ReadPairs } from '../../../../src/cli/transfer/exportPairs';
+import { exportPairs, type ReadPairs } from '../../../../src/cli/transfer/exportPairs';
 
 const PAGE = 10;
 
@@ -191,6 +191,14 @@ describe('an export of a trimmed log with pairs', () => {
     const result = exported(log, {}, () => void Object.assign(log, change));
     await expect(result).rejects.toMatchObject({ code });
     await expect(result).rejects.toThrow(ending);
+  });
+
+  test('has the time of a trimmed put', async () => {
+    const pairs = [{ key: 'k', value: '', index: 1, createdAt: 1, ttlMs: 1000 }];
+    const write = jest.fn(() => Promise.resolve());
+    const read: ReadPairs = () => Promise.resolve({ pairs, next: null, index: 1, identity: null });
+    await exportPairs(read, { floor: 1, identity: null, level: 3 }, write);
+    expect(write).toHaveBeenCalledWith([expect.objectContaining({ kv: 'put', ttlMs: 1000 })]);
   });
 
   test('fails at a node that cannot read them', async () => {

@@ -1,4 +1,4 @@
-import { logOfLine } from '../../../../src/cli/transfer/logOfLine';
+import { logOfLine, newLogOf } from '../../../../src/cli/transfer/logOfLine';
 
 const ENTRY = '"index":1,"term":1,"hash":"ab","createdAt":1,"log":{"key":"k","value":{"value":"","nonce":1}}';
 
@@ -19,6 +19,11 @@ test.each([`{${ENTRY},"kv":"put","ttlMs":1000}`, '{"ttlMs":1e3,"key":"k","value"
   (text) => expect(logOfLine(text, 1)).toEqual({ key: 'k', value: '', kv: 'put', ttlMs: 1000, line: 1 }),
 );
 
+test('the client gets the time of a put', () => {
+  const put = { key: 'k', value: 'v', kv: 'put', ttlMs: 1000 };
+  expect(newLogOf(logOfLine(JSON.stringify(put), 1))).toEqual(put);
+});
+
 test('a put that just fits into a request is too long with a time', () => {
   const line = { key: 'kk', value: '"'.repeat(2 ** 20 - 66), kv: 'put' };
   expect(logOfLine(JSON.stringify(line), 1).kv).toBe('put');
@@ -29,9 +34,11 @@ test.each([
   ['"value":"v","ttlMs":1000', 'only a put takes "ttlMs"'],
   ['"kv":"delete","ttlMs":1000', 'only a put takes "ttlMs"'],
   ['"value":"v","kv":"put","ttlMs":"1000"', 'must be a whole number of ms'],
+  ['"value":"v","kv":"put","ttlMs":1000.5', 'must be a whole number of ms'],
   ['"value":"v","kv":"put","ttlMs":999', 'must be a whole number of ms'],
   ['"value":"v","kv":"put","ttlMs":1800000000000', 'must be a whole number of ms'],
   ['"value":"v","kv":"put","expired":true', 'only be true, in a delete'],
+  ['"kv":"delete","expired":false', 'only be true, in a delete'],
   ['"value":"v","kv":"PUT"', 'must be "put" or "delete"'],
   ['"value":"v","kv":"delete"', 'a delete stores no value'],
   ['"value":"v","transaction":"tx-1"', '"transaction" would not be stored'],

@@ -90,6 +90,16 @@ describe('POST /v1/renew', () => {
     expect(await post(content)).toMatchObject([400, { detail: expect.stringContaining(detail) as string }]);
   });
 
+  test('a body that is not sent as JSON renews nothing', async () => {
+    const headers = { 'content-type': 'text/plain' };
+    const answer = await opened.fetch('/v1/renew', {
+      method: 'POST',
+      body: JSON.stringify({ pairs: PAIRS }),
+      headers,
+    });
+    expect([answer.status, renew.mock.calls]).toEqual([415, []]);
+  });
+
   test('a query, a token that only reads, and a node without pairs renew nothing', async () => {
     expect(await post({ pairs: PAIRS }, 'append', '?ttlMs=5000')).toMatchObject([400, {}]);
     expect(await post({ pairs: PAIRS }, 'read')).toMatchObject([403, {}]);

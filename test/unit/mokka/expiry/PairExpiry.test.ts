@@ -39,6 +39,65 @@ test('a deleted pair leaves no timer', () => {
   expect([expiry['renewable'].isEmpty, expiry['dated'].isEmpty]).toEqual([true, true]);
 });
 
+test('a renewal gives a pair its whole time again', () => {
+  const bus = new ExpiryBus();
+  const index = bus.put(1000, 'lock');
+  bus.pass(700);
+  bus.renew('lock', index);
+  bus.pass(990);
+  expect(bus.expired).toEqual([]);
+  bus.pass(50);
+  expect(bus.expired).toEqual(['lock']);
+});
+
+test.each(['put', 'delete'] as const)('a %s that is not committed yet wins over an expiry', (kv) => {
+  const bus = new ExpiryBus();
+  bus.put(1000, 'written', 'other');
+  bus.write(kv, 'written');
+  bus.isolate('a');
+  bus.pass(1200);
+  expect(bus.expired).toEqual(['other']);
+});
+
+test('time without an answer of a quorum does not count for a renewable pair', () => {
+  const bus = new ExpiryBus();
+  bus.put(1000, 'lock');
+  bus.quorumHeardAt = bus.now;
+  bus.pass(1200);
+  bus.quorumHeardAt = Infinity;
+  bus.pass(800);
+  expect(bus.expired).toEqual([]);
+  bus.pass(200);
+  expect(bus.expired).toEqual(['lock']);
+});
+
+test.each([
+  ['the cluster’s time is a minute ahead of the leader’s clock', 60_000, LONG - 1],
+  ['the cluster’s time is a minute behind it', -60_000, LONG + 59_999],
+  ['the cluster’s time has jumped', null, 2 * LONG],
+])('a long pair stays while %s, and expires when both have reached its end', (_, ahead, ms) => {
+  const bus = new ExpiryBus();
+  bus.put(LONG, 'long');
+  bus.clusterAhead = ahead;
+  bus.tick(ms);
+  expect(bus.expired).toEqual([]);
+  bus.clusterAhead ??= 0;
+  bus.tick(5);
+  expect(bus.expired).toEqual(['long']);
+});
+
+test('a follower watches the cluster’s time only once it has had a long pair', () => {
+  const bus = new ExpiryBus();
+  const trustedTime = jest.spyOn(bus.log('b')['options'].expiryClocks, 'trustedTime');
+  bus.put(1000, 'before');
+  bus.log('b').tick(bus.now);
+  expect(trustedTime).not.toHaveBeenCalled();
+  bus.put(LONG, 'long');
+  bus.put(1000, 'after');
+  bus.log('b').tick(bus.now);
+  expect(trustedTime).toHaveBeenCalled();
+});
+
 test('a renewal needs the present index, and a time of at most 5 minutes', () => {
   const bus = new ExpiryBus();
   const [most, long] = [bus.put(300_000, 'most'), bus.put(LONG, 'long')];
@@ -58,6 +117,8 @@ test('a renewal of a put that is not indexed yet has no result', () => {
   bus.put(LONG, 'lock');
   bus.transact([{ key: 'lock', value: 'v', kv: 'put', ttlMs: 1000 }]);
   expect([bus.renew('lock', 1), bus.renew('lock', 2)]).toEqual(['changed', null]);
+  const both = [1, 2].map((logNumber) => ({ key: Buffer.from('lock'), logNumber }));
+  expect(bus.leader('a').expiry.renew(both)).toBeNull();
 });
 
 test('a copy keeps the time of a pair, and does not renew it', () => {
@@ -69,6 +130,18 @@ test('a copy keeps the time of a pair, and does not renew it', () => {
   expect([bus.copiesAndTrims(), bus.expired]).toEqual([[1, 'trim'], []]);
   bus.pass(300);
   expect([bus.expired, bus.log('b').pairs.index.heldBytes(0, Infinity)]).toEqual([['lock'], 0]);
+});
+
+test('a new leader expires a copied long pair by the date of its put', () => {
+  const bus = new ExpiryBus();
+  bus.put(LONG, 'long');
+  bus.fill(null, 3);
+  bus.proposeTrimOfAll();
+  bus.pass(200);
+  expect(bus.copiesAndTrims()).toEqual([1, 'trim']);
+  bus.elect((bus.leading = 'b'), 2);
+  bus.tick(LONG - bus.now);
+  expect(bus.expired).toEqual(['long']);
 });
 
 test('a leader that starts from a checkpoint knows the times, and starts their timers in steps', () => {
@@ -103,6 +176,38 @@ test('a new leader neither renews nor counts time until it has indexed the pairs
   bus.pairsOf('b');
   bus.pass(990);
   expect(bus.renew('lock', index)).toBe('renewed');
+});
+
+test('a new leader that is still indexing expires no replaced pair, and misses no other', () => {
+  const bus = new ExpiryBus({ PAIR_STEP_ENTRIES: 1, CHECKPOINT_AFTER_BYTES: Infinity });
+  bus.fill(null, 30);
+  bus.put(LONG, 'replaced', 'due');
+  bus.fill(null, 5);
+  bus.write('put', 'replaced', 'v');
+  bus.run();
+  bus.store('b').disk.replace('pairs', null);
+  bus.start('b', bus.store('b'));
+  bus.now += LONG;
+  bus.elect((bus.leading = 'b'), 2);
+  const log = bus.log('b');
+  while (log.pairs.isBehind) {
+    bus.tick();
+    log.expirePairs(bus.now);
+    log.pairs.step();
+  }
+  bus.pass(50);
+  expect(bus.expired).toEqual(['due']);
+});
+
+test('a leader sleeps again when the pair that waited for a flush is deleted', () => {
+  const bus = new ExpiryBus();
+  bus.put(LONG, 'long');
+  const { expiry } = bus.leader('a');
+  expiry.step((bus.now += LONG), () => false);
+  expect(expiry.needsTicks).toBe(true);
+  bus.write('delete', 'long');
+  bus.pass(20);
+  expect([bus.expired, expiry.needsTicks]).toEqual([[], false]);
 });
 
 test('a leader that was stopped at the end of a time first reads the renewal that waits', () => {

@@ -67,6 +67,20 @@ test('a follower forwards each renewal at once, and an answer counts only for it
   await expect(Promise.all([first, second])).resolves.toEqual([['renewed'], ['changed']]);
 });
 
+test('a follower ignores the answer to a renewal of its earlier process', () => {
+  const [earlier, { renewals }] = [renewalsOf('b'), renewalsOf('b')];
+  void earlier.renewals.renew(LOCK);
+  void renewals.renew(LOCK);
+  renewals.receive('a', { type: 'renewed', id: earlier.sent[0]?.id ?? 0, results: ['renewed'] });
+  expect(renewals.idle).toBe(false);
+});
+
+test('a renewal wakes an idle node', () => {
+  const schedule = jest.fn();
+  void renewalsOf('b', { flushes: { schedule } }).renewals.renew(LOCK);
+  expect(schedule).toHaveBeenCalled();
+});
+
 test('a follower repeats a renewal after a failure, in a new term and after 300 ms, and gives up after 10 s', async () => {
   const { bus, renewals, sent, answer } = renewalsOf('b');
   const renewed = renewals.renew(LOCK);
@@ -100,19 +114,30 @@ test.each([
   ['CHANGE_REFUSED', LOCK, { features: { obstacleTo: () => new RequestError('CHANGE_REFUSED', 'old') } }],
 ])('a renewal that gets %s is not sent', async (code, renewal, parts) => {
   const { renewals, sent } = renewalsOf('b', parts);
-  await expect(renewals.renew(renewal)).rejects.toMatchObject({ code });
+  const refused = renewals.renew(renewal);
   expect(sent).toEqual([]);
+  await expect(refused).rejects.toMatchObject({ code });
 });
 
 test('a node refuses a renewal while 65,000 pairs wait, and takes it when some are answered', async () => {
   const { renewals, sent, answer } = renewalsOf('b');
   const waiting = Array.from({ length: 65 }, () => renewals.renew(many(1000)));
-  await expect(renewals.renew(many(1000))).rejects.toMatchObject({ code: 'BUSY' });
+  const refused = renewals.renew(many(1000));
+  expect(sent).toHaveLength(65);
+  await expect(refused).rejects.toMatchObject({ code: 'BUSY' });
   answer(0, Array<'renewed'>(1000).fill('renewed'));
   waiting.push(renewals.renew(many(1000)));
   expect(sent).toHaveLength(66);
   renewals.close();
   await Promise.allSettled(waiting);
+});
+
+test('a renewal without pairs counts as one of the 65,536 that may wait', async () => {
+  const { renewals, sent } = renewalsOf('b');
+  for (const length of [...Array<number>(65).fill(1000), 535, 0]) void renewals.renew(many(length));
+  const refused = renewals.renew(many(0));
+  expect(sent).toHaveLength(67);
+  await expect(refused).rejects.toMatchObject({ code: 'BUSY' });
 });
 
 test.each([

@@ -5,6 +5,7 @@ import {
   SPACE_REPORT_MS,
 } from '../../../../src/limits';
 import type { Room, Space } from '../../../../src/storage/LogStore';
+import { ExpiryBus } from '../expiry/ExpiryBus';
 import { PairBus } from './PairBus';
 
 const VALUE = 'v'.repeat(1000);
@@ -143,4 +144,14 @@ test('a trim without space for copies still removes the logs before the first pa
   setSpace(bus, 'abc', {}, 'full');
   expect(missingOfTrim(bus)).toBeGreaterThan(0);
   expect(bus.store('a').floor.logNumber).toBe(3);
+});
+
+test('an expiry waits while the disks have no space for it, and follows when they have', () => {
+  const bus = new ExpiryBus();
+  bus.put(300_001, 'session');
+  setSpace(bus, 'abc', {});
+  bus.tick(300_001);
+  expect(bus.expired).toEqual([]);
+  setSpace(bus, 'abc', { freeBytes: 2 * KEPT }, 'some');
+  expect(bus.expired).toEqual(['session']);
 });
