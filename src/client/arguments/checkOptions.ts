@@ -1,8 +1,15 @@
 /** Checks the names in an object of options. The object may have other fields too, which are the program's own. */
 import { badArgument } from '../clientErrors';
-import type { Lock } from '../pairContract';
 import { msOf, wholeNumberIn, wrongType } from './checkArguments';
-import { OF_APPENDS, OF_BATCHES, OF_PAIR_WRITES, OF_READERS, type MissingFeatures } from './missingFeatures';
+import { showsLock } from './misplacedLocks';
+import {
+  OF_APPENDS,
+  OF_BATCHES,
+  OF_PAIR_WRITES,
+  OF_READERS,
+  OF_TRANSACTIONS,
+  type MissingFeatures,
+} from './missingFeatures';
 
 const REQUEST = ['signal', 'deadline'];
 const CONDITIONS = ['ifLast', 'ifKeyLast'];
@@ -15,6 +22,8 @@ const PAIR_WRITE = {
   missing: OF_PAIR_WRITES,
 };
 const OF_RANGES = ['keyPrefix', 'prefix', 'from', 'to', 'after', 'before', 'limit', 'identity'];
+/** What other libraries call the deadline of a lock. */
+const OF_WAITS = ['timeout', 'timeoutMs', 'wait', 'waitMs'];
 
 interface CallOptions {
   readonly own: readonly string[];
@@ -62,10 +71,11 @@ const OPTIONS = {
     own: [...REQUEST, 'holding'],
     foreign: [...NAME, ...CONDITIONS, 'ifIndex', 'identity'],
     instead: 'its reads are its conditions; to act once across restarts, read and put a pair in it',
+    missing: OF_TRANSACTIONS,
   },
   put: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', 'ttlMs', ...NAME] },
   delete: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', ...NAME] },
-  hold: { own: ['ttlMs', ...REQUEST], foreign: [...NAME, ...CONDITIONS, 'ifIndex', 'identity'] },
+  hold: { own: ['ttlMs', ...REQUEST], foreign: [...NAME, ...CONDITIONS, 'ifIndex', 'identity', ...OF_WAITS] },
   list: { own: [...REQUEST], foreign: ['key', ...OF_RANGES] },
   watch: { own: [...REQUEST, 'key'], foreign: OF_RANGES, doubtful: ['key'], missing: OF_READERS },
   get: { own: REQUEST, doubtful: ['identity'] },
@@ -92,6 +102,18 @@ const OPTIONS = {
   info: { own: REQUEST },
   since: { own: REQUEST },
 } satisfies Record<string, CallOptions>;
+
+/** A read may get a lock as its options, for the signal. These calls must not. */
+const WRITES: ReadonlySet<keyof typeof OPTIONS> = new Set([
+  'append',
+  'appendMany',
+  'a log of appendMany',
+  'a put or delete of appendMany',
+  'transaction',
+  'put',
+  'delete',
+  'trim',
+] as const);
 
 const isText = (value: unknown): boolean => typeof value === 'string';
 const isNumber = (value: unknown): boolean =>
@@ -172,9 +194,7 @@ export function toOf(call: 'entries' | 'scan', { to }: { readonly to?: unknown }
 
 function checkOtherField(call: keyof typeof OPTIONS, name: string, fields: Record<string, unknown>): void {
   const { own, foreign = [], doubtful = [], missing, instead }: CallOptions = OPTIONS[call];
-  // A write that ignored the lock would be stored after its loss.
-  if (name === 'holding' && typeof (fields[name] as Partial<Lock>).release === 'function')
-    throw badArgument(`holding is not an option of ${call}: use transaction(fn, { holding: lock })`);
+  checkNoLock(call, name, fields);
   const ourWay = missing?.get(plainName(name));
   if (ourWay !== undefined && fields[name] !== false)
     warnOnce(`${call} ${plainName(name)}`, `${name} is not an option of ${call}: ${ourWay}`);
@@ -188,6 +208,12 @@ function checkOtherField(call: keyof typeof OPTIONS, name: string, fields: Recor
   const message = `${name} is not an option of ${call}${advice}`;
   if (!doubtful.includes(option)) throw badArgument(message);
   warnOnce(`${call} ${option}`, message);
+}
+
+function checkNoLock(call: keyof typeof OPTIONS, name: string, fields: Record<string, unknown>): void {
+  const isUnfenced = WRITES.has(call) && (call !== 'transaction' || fields['holding'] === undefined);
+  if ((isUnfenced || name === 'holding') && showsLock(name, fields[name]))
+    throw badArgument(`${call} would ignore this lock: use transaction(fn, { holding: lock })`);
 }
 
 function warnOnce(subject: string, message: string): void {

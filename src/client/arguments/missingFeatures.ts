@@ -4,7 +4,7 @@
 export type MissingFeatures = ReadonlyMap<string, string>;
 
 const EXPIRY =
-  'ttl ex px exat pxat lease expire expires expiry expireIn expiresIn expireAt expiresAt expiration expirationTtl';
+  'ttl ttlSeconds ex px exat pxat lease expire expires expiry expireIn expiresIn expireAt expiresAt expiration expirationTtl';
 const IF_ABSENT = 'nx ifNotExists ifAbsent onlyIfNew ifNoneMatch';
 const IF_UNCHANGED =
   'cas xx ifExists ifMatch previousSeq prevIndex prevValue expectedRevision expectedVersion';
@@ -24,6 +24,10 @@ export const OF_APPENDS = featuresOf({
 export const OF_BATCHES = featuresOf({
   'atomic transaction':
     'it stops at the first failure and keeps the earlier logs, so write what belongs together in a transaction',
+});
+
+export const OF_TRANSACTIONS = featuresOf({
+  [`ttlMs ${EXPIRY}`]: 'to let a pair expire, give its put ttlMs, a number of ms',
 });
 
 export const OF_READERS = featuresOf({

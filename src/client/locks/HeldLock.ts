@@ -1,4 +1,5 @@
 import { wrongType } from '../arguments/checkArguments';
+import { markLock } from '../arguments/misplacedLocks';
 import { RequestError } from '../clientErrors';
 import { CLIENT_LOCK_CHECK_MS, CLIENT_LOCK_LIVE_SHARE } from '../clientLimits';
 import { DISPOSE } from '../dispose';
@@ -104,6 +105,7 @@ export class HeldLock {
     const release = (): Promise<void> => this.release();
     const lock = { key, index: this.index, signal: this.signal, release, [DISPOSE]: release };
     given.set(lock, this);
+    markLock(release);
     return lock;
   }
 

@@ -1,4 +1,4 @@
-import { askedKeyOf, textOf, ttlMsOf } from '../arguments/checkArguments';
+import { askedKeyOf, textOf, ttlMsOf, wrongType } from '../arguments/checkArguments';
 import { badArgument } from '../clientErrors';
 import type { LogEntry } from '../contract';
 import type { Codec, Pair } from '../pairContract';
@@ -33,10 +33,14 @@ function pairsOf(run: TransactionRun, codec: PairCodec): TransactionPairs<unknow
   }
   return {
     get: (key: string, options?: unknown) => run.whileOpen(get(key, options)),
-    put(key: string, value: unknown, options?: { readonly ttlMs?: unknown } | null) {
+    put(key: string, value: unknown, options?: unknown) {
+      // `put(key, value, 5000)` is meant as a time.
+      if (options !== undefined && options !== false && typeof options !== 'object')
+        throw wrongType('put takes an object with { ttlMs }', options);
       refuseOptions('put', options, 'ttlMs');
       const whole = codec.wholeKey(key);
-      run.write({ key: whole, value: codec.encode(whole, value), kv: 'put', ttlMs: ttlMsOf(options?.ttlMs) });
+      const ttlMs = ttlMsOf((options as Partial<Pair> | null | undefined)?.ttlMs);
+      run.write({ key: whole, value: codec.encode(whole, value), kv: 'put', ttlMs });
     },
     delete(key: string, options?: unknown) {
       refuseOptions('delete', options);
