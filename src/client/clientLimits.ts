@@ -188,6 +188,9 @@ export const CLIENT_LOCK_RETRY_SHARE = 0.1;
 /** A lock looks at the clock at least this often, ms. Timers do not count the time in which a machine was suspended. */
 export const CLIENT_LOCK_CHECK_MS = 1_000;
 
+/** After this many refusals in a row, a `hold` that has seen no pair meanwhile takes plain logs of its key for the cause. */
+export const CLIENT_LOCK_REFUSALS_MAX = 3;
+
 /** A `hold` that has ended waits this long for its put in flight, ms, and then deletes the pair. Otherwise the pair must expire. */
 export const CLIENT_ABANDONED_PUT_MS = 1_000;
 

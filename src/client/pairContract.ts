@@ -52,7 +52,7 @@ export interface HoldOptions {
   readonly ttlMs: number;
   /** Ends the wait. It has no effect on a lock that was returned. */
   readonly signal?: AbortSignal | undefined;
-  /** How long to wait, ms. By default there is no limit, whatever `connect` was given. */
+  /** How long to wait, ms. By default there is no limit, whatever `connect` was given. 0 takes the lock only if it is free. */
   readonly deadline?: number | undefined;
 }
 

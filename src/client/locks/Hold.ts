@@ -5,6 +5,7 @@ import { ConditionFailedError, RequestError, TransactionRefusedError } from '../
 import {
   CLIENT_ABANDONED_PUT_MS,
   CLIENT_LOCK_LIVE_SHARE,
+  CLIENT_LOCK_REFUSALS_MAX,
   CLIENT_LOCK_RETRY_SHARE,
   CLIENT_LOST_MS,
   CLIENT_STREAM_LOG_GROWTH_MAX,
@@ -38,6 +39,10 @@ export class Hold {
   takenAt = 0;
   private step: 'waiting' | 'reading' | 'putting' = 'waiting';
   private isLate = false;
+  /** Its puts that were refused since it last saw a pair. */
+  private refusals = 0;
+  /** With the deadline 0 it waits for no holder. Its requests then have the client's deadline. */
+  private readonly triesOnce: boolean;
   /** The error of its last try; null if a read has succeeded since. */
   private failure: RequestError | null = null;
   private readonly stop = new AbortController();
@@ -49,9 +54,11 @@ export class Hold {
   constructor(
     private readonly holder: Holder,
     private readonly put: LockPut,
-    { deadline = Infinity, signal }: HoldOptions,
+    { deadline, signal }: HoldOptions,
   ) {
-    const ms = msOf(deadline);
+    const waitMs = msOf(deadline ?? Infinity);
+    this.triesOnce = waitMs <= 0;
+    const ms = this.triesOnce ? msOf(holder.calls.deadline) : waitMs;
     this.limit = { deadline: ms, endsAt: performance.now() + ms, signal: this.signal };
     const late = (): void => {
       this.isLate = true;
@@ -64,6 +71,11 @@ export class Hold {
   /** Removes its timer and its listener. */
   end(): void {
     for (const cancel of this.cancels) cancel();
+  }
+
+  /** Call it before each wait for another holder. */
+  mustWait(): void {
+    if (this.triesOnce) this.stop.abort(this.notTaken(0));
   }
 
   /** @param known is tried first, without a read @throws RequestError; the signal's reason. */
@@ -99,7 +111,10 @@ export class Hold {
     this.takenAt = found?.index ?? 0;
     this.failure = null;
     if (this.isLate) this.late();
-    return found === null ? this.tryPut(freeAfter(index)) : this.follow(index + 1, identity, freeAfter);
+    if (found !== null) return this.follow(index + 1, identity, freeAfter);
+    if (this.refusals < CLIENT_LOCK_REFUSALS_MAX || since == null) return this.tryPut(freeAfter(index));
+    // Plain logs of the key would refuse each such claim. The refusal of this one is not final, but a late try only leaves a pair that expires.
+    return this.tryPut({ condition: { key: this.put.key, ifIndex: 0 }, identity, since });
   }
 
   /** Follows the key, and puts the pair as soon as it is deleted. null: the key must be read again. */
@@ -114,16 +129,20 @@ export class Hold {
     const unlisten = onAbort(this.signal, end);
     let cancelEnd = NOTHING;
     this.step = 'waiting';
+    this.refusals = 0;
+    this.mustWait();
     try {
       this.signal.throwIfAborted();
       // A node may have no place for another stream. With a deadline, the key is then read once in a while.
       const options = { key, from, identity, deadline: ttlMs, signal: following.signal };
       for await (const logs of followTogether(this.holder.calls, options)) {
         cancelEnd();
-        for (const { kv, index } of logs) if (kv !== undefined) this.takenAt = kv === 'put' ? index : 0;
+        const last = logs.findLast(({ kv }) => kv !== undefined);
+        if (last !== undefined) [this.takenAt, this.refusals] = [last.kv === 'put' ? last.index : 0, 0];
         if (this.takenAt > 0) continue;
         const lock = await this.tryPut(freeAfter(logs.at(-1)?.index ?? 0));
         if (lock !== null) return lock;
+        if (this.refusals >= CLIENT_LOCK_REFUSALS_MAX) break;
         // The winner's put comes next. But if a trim has caused the refusal, no log may come.
         cancelEnd = onTimeout(CLIENT_LOST_MS, end);
       }
@@ -147,7 +166,8 @@ export class Hold {
       const index = await this.holder.writes.put(this.put, claim, givingUp.signal);
       return await this.whenFresh(this.holder.renewing(index, claim.identity, sent));
     } catch (thrown) {
-      if (!(thrown instanceof TransactionRefusedError && thrown.final)) throw thrown;
+      if (!isRefusal(thrown)) throw thrown;
+      this.refusals++;
       return null;
     } finally {
       this.step = 'waiting';
@@ -189,14 +209,22 @@ export class Hold {
     const { endpoints } = this.holder.calls.requests;
     const { deadline } = this.limit;
     if (this.failure !== null && this.takenAt === 0) return this.failure;
-    if (this.step !== 'putting')
-      return new ConditionFailedError(
-        this.takenAt,
-        `the lock ${JSON.stringify(this.put.key)} was not free within ${deadline} ms; nothing was stored: wait longer, or try again later`,
-      );
+    if (this.step !== 'putting') return this.notTaken(deadline);
     const doubt = 'the pair may have been put: it is not renewed, and expires';
     return endpoints.explain(finalError(unreachable(endpoints.current, 'no answer came'), doubt, deadline));
   }
+
+  private notTaken(ms: number): ConditionFailedError {
+    const what = this.takenAt > 0 ? 'was not free' : 'could not be taken';
+    return new ConditionFailedError(
+      this.takenAt,
+      `the lock ${JSON.stringify(this.put.key)} ${what} within ${ms} ms; nothing was stored: wait longer, or try again later`,
+    );
+  }
+}
+
+function isRefusal(thrown: unknown): boolean {
+  return thrown instanceof TransactionRefusedError ? thrown.final : thrown instanceof ConditionFailedError;
 }
 
 function mayReadAgain(thrown: unknown): thrown is RequestError {

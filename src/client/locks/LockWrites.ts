@@ -1,6 +1,6 @@
 import { commitOf } from '../appends/Append';
 import { AppendQueue } from '../appends/AppendQueue';
-import type { LogContent } from '../appends/appendRequests';
+import type { LogContent, Stored } from '../appends/appendRequests';
 import { AppendSender } from '../appends/AppendSender';
 import { msOf } from '../arguments/checkArguments';
 import { randomSession } from '../arguments/sessions';
@@ -12,17 +12,19 @@ import type { TimeLimit } from '../WaitingCalls';
 import { onAbort } from '../waits';
 import type { HeldLock, LockPut } from './HeldLock';
 
+const IF_ABSENT = { logs: undefined, ifLast: undefined, ifKeyLast: undefined, ifIndex: 0 };
+
 /** The condition on which a key may be written, and the cluster whose index it names. */
 export interface Claim {
   readonly condition: Condition;
   readonly identity: string;
-  /** A recent `since`, which saves the request for one. */
+  /** A recent `since`, which saves the request for one. `ifIndex: 0` needs it. */
   readonly since?: string | undefined;
 }
 
 /**
- * Puts and deletes the pairs of a client's locks. Each write is a transaction, so its refusal is final, and its retries have one name.
- * They have their own queue and session. Behind the client's appends, a takeover could come too late.
+ * Puts and deletes the pairs of a client's locks. A write is a transaction, so its refusal is final, and its retries have one name.
+ * Writes have their own queue and session. Behind the client's appends, a takeover could come too late.
  */
 export class LockWrites {
   private readonly sender: AppendSender;
@@ -37,18 +39,23 @@ export class LockWrites {
     onAbort(gone, () => this.queue.failAll(gone.reason as RequestError));
   }
 
-  /** Resolves with the pair's index. It is tried until the signal is aborted. @throws TransactionRefusedError; RequestError */
+  /**
+   * Resolves with the pair's index. It is tried until the signal is aborted.
+   *
+   * @throws ConditionFailedError if no try is stored; RequestError
+   */
   put(put: LockPut, claim: Claim, signal: AbortSignal): Promise<number> {
     const { queue } = this;
     queue.pauseMsMax = Math.min(queue.pauseMsMax, CLIENT_LOCK_RETRY_SHARE * put.ttlMs);
-    return this.commit({ ...put, kv: 'put' }, claim, { deadline: Infinity, endsAt: Infinity, signal });
+    const limit = { deadline: Infinity, endsAt: Infinity, signal };
+    return this.write({ ...put, kv: 'put' }, claim, limit);
   }
 
   /** Resolves with the index of the delete. It is not tried for longer than the pair takes to expire. @throws as {@link put} */
   delete(lock: HeldLock): Promise<number> {
     const deadline = Math.min(lock.ttlMs, msOf(this.calls.deadline));
     const limit = { deadline, endsAt: performance.now() + deadline, signal: undefined };
-    return this.commit({ key: lock.key, value: '', kv: 'delete' }, lock, limit);
+    return this.write({ key: lock.key, value: '', kv: 'delete' }, lock, limit);
   }
 
   /** No request stays open after the last write. */
@@ -56,16 +63,15 @@ export class LockWrites {
     this.sender.close();
   }
 
-  private commit(log: LogContent, { condition, identity, since }: Claim, limit: TimeLimit): Promise<number> {
+  private write(log: LogContent, { condition, identity, since }: Claim, limit: TimeLimit): Promise<number> {
     return new Promise((resolve, reject) => {
       this.calls.gone.throwIfAborted();
-      const [conditions, name] = [
-        { conditions: [condition], identity },
-        { sequence: ++this.lastSequence, since },
-      ];
-      this.queue.add(
-        commitOf([log], conditions, name, limit, ([entry]) => resolve(entry?.index ?? 0), reject),
-      );
+      const name = { sequence: ++this.lastSequence, since };
+      const stored = (entries: Stored): void => resolve([entries].flat()[0]?.index ?? 0);
+      const commit = commitOf([log], { conditions: [condition], identity }, name, limit, stored, reject);
+      // No transaction takes `ifIndex: 0`, so that is a plain put. A node of another cluster refuses its `since`.
+      const isPlain = 'ifIndex' in condition && condition.ifIndex === 0;
+      this.queue.add(isPlain ? { ...commit, ...log, ...IF_ABSENT } : commit);
     });
   }
 }

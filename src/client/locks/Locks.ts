@@ -58,6 +58,7 @@ export class Locks {
     const turn = this.turns.get(key) ?? new RequestSlots(1);
     this.turns.set(key, turn);
     hold.takenAt = this.locks.get(key)?.lock.index ?? 0;
+    if (turn.isFull) hold.mustWait();
     await turn.take(Infinity, hold.signal);
     try {
       hold.takenAt = 0;

@@ -1,0 +1,82 @@
+import { ConditionFailedError, type HoldOptions, type LogClient } from '../../../src/client';
+import { LockWrites } from '../../../src/client/locks/LockWrites';
+import { startNode } from '../../../src/embedded/startNode';
+import { LockCluster } from './LockCluster';
+
+const hold = (log: LogClient, options: Partial<HoldOptions> = {}) =>
+  log.kv().hold('a', 'me', { ttlMs: 60_000, ...options });
+
+afterEach(() => jest.useRealTimers().restoreAllMocks());
+
+describe('a hold whose key gets a plain log before each of its puts', () => {
+  let log: LogClient;
+  let stop: () => Promise<void>;
+
+  beforeEach(async () => ({ log, stop } = await startNode({ memory: true })));
+  afterEach(() => stop());
+
+  function disturb(before: (...given: Parameters<LockWrites['put']>) => unknown = () => undefined): void {
+    const put = Reflect.get(LockWrites.prototype, 'put');
+    let tries = 0;
+    jest.spyOn(LockWrites.prototype, 'put').mockImplementation(async function (this: LockWrites, ...given) {
+      if (++tries > 20) throw new Error('the hold starves');
+      await log.append('a', 'plain');
+      await before(...given);
+      return put.apply(this, given);
+    });
+  }
+
+  test('takes a free lock', async () => {
+    disturb();
+    const { index } = await hold(log);
+    expect(await log.kv().get('a')).toMatchObject({ index, ttlMs: 60_000 });
+  });
+
+  test('takes the lock when the pair expires', async () => {
+    await log.kv().put('a', 'other', { ttlMs: 1000 });
+    disturb();
+    const { index } = await hold(log);
+    expect(await log.kv().get('a')).toMatchObject({ index, value: 'me' });
+  });
+
+  test('leaves the pair of a writer that comes first', async () => {
+    disturb((_, { condition }) => 'ifIndex' in condition && log.kv().put('a', 'other'));
+    await expect(hold(log, { deadline: 0 })).rejects.toThrow(ConditionFailedError);
+    expect(await log.kv().get('a')).toMatchObject({ value: 'other' });
+  });
+});
+
+describe('a hold on a link whose answers take 50 ms', () => {
+  let cluster: LockCluster;
+
+  beforeEach(() => {
+    jest.useFakeTimers();
+    cluster = new LockCluster();
+    cluster.fate = () => 50;
+  });
+
+  async function outcomeOf(call: Promise<unknown>): Promise<unknown> {
+    let outcome: unknown;
+    void call.catch((error: unknown) => error).then((value) => (outcome = value));
+    await jest.advanceTimersByTimeAsync(500);
+    return outcome;
+  }
+
+  test.each([0, null])('takes a free lock with the deadline %j', async (deadline) => {
+    expect(await outcomeOf(hold(cluster.client(), { deadline } as object))).toMatchObject({ index: 1 });
+  });
+
+  test.each(['its own', 'another'])('fails with the deadline 0 behind %s client', async (whose) => {
+    const log = cluster.client();
+    await outcomeOf(hold(log));
+    const error = await outcomeOf(hold(whose === 'another' ? cluster.client() : log, { deadline: 0 }));
+    expect(error).toMatchObject({ code: 'CONDITION_FAILED', lastIndex: 1 });
+  });
+
+  test('does not say at its deadline that a key without a pair is not free', async () => {
+    const log = cluster.client();
+    void hold(log);
+    const error = await outcomeOf(hold(log, { deadline: 10 }));
+    expect(String(error)).toContain('could not be taken within 10 ms');
+  });
+});
