@@ -191,6 +191,9 @@ export const CLIENT_LOCK_CHECK_MS = 1_000;
 /** After this many refusals in a row, a `hold` that has seen no pair meanwhile takes plain logs of its key for the cause. */
 export const CLIENT_LOCK_REFUSALS_MAX = 3;
 
+/** Of this many holds that follow each other in one client, one reads the key before its put. That lets a waiter of another client in. */
+export const CLIENT_LOCK_TURNS_MAX = 4;
+
 /** A `hold` that has ended waits this long for its put in flight, ms, and then deletes the pair. Otherwise the pair must expire. */
 export const CLIENT_ABANDONED_PUT_MS = 1_000;
 

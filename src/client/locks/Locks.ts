@@ -1,7 +1,7 @@
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestSlots } from '../calls/RequestSlots';
 import { TransactionRefusedError } from '../clientErrors';
-import { CLIENT_LOST_LOCKS_MAX } from '../clientLimits';
+import { CLIENT_LOCK_TURNS_MAX, CLIENT_LOST_LOCKS_MAX } from '../clientLimits';
 import type { HoldOptions } from '../pairContract';
 import type { GetQueue } from '../pairs/GetQueue';
 import { TransactionSize } from '../transactions/TransactionSize';
@@ -12,10 +12,16 @@ import { LockWrites, type Claim } from './LockWrites';
 import type { Moment } from './Moment';
 import { Renewals } from './Renewals';
 
+/** The turns of the holds of one key. */
+class Turns extends RequestSlots {
+  /** How many have ended. */
+  ended = 0;
+}
+
 /** The locks of one client. Its holds of one key take turns. A turn lasts from the first request to the end of the lock. */
 export class Locks {
   /** Only keys whose turn is taken. */
-  private readonly turns = new Map<string, RequestSlots>();
+  private readonly turns = new Map<string, Turns>();
   /** The locks that are renewed, or are being released. Each has a promise for its end. */
   private readonly locks = new Map<string, { readonly lock: HeldLock; readonly ended: Promise<void> }>();
   /** How the next hold of a key can put without a read: by the index of a lost lock, or of a release. The oldest is first. */
@@ -55,7 +61,7 @@ export class Locks {
   }
 
   private async inTurn(key: string, hold: Hold, give: (lock: HeldLock) => void): Promise<void> {
-    const turn = this.turns.get(key) ?? new RequestSlots(1);
+    const turn = this.turns.get(key) ?? new Turns(1);
     this.turns.set(key, turn);
     hold.takenAt = this.locks.get(key)?.lock.index ?? 0;
     if (turn.isFull) hold.mustWait();
@@ -77,12 +83,18 @@ export class Locks {
     } finally {
       turn.end();
       if (turn.isIdle) this.forget(key);
+      // A put without a read nearly always beats the waiters of other clients.
+      else if (++turn.ended % CLIENT_LOCK_TURNS_MAX === 0) this.forgetRelease(key);
     }
   }
 
   private forget(key: string): void {
     this.turns.delete(key);
     // The index of a release is soon out of date.
+    this.forgetRelease(key);
+  }
+
+  private forgetRelease(key: string): void {
     if ('ifNoLogAfter' in (this.claims.get(key)?.condition ?? {})) this.claims.delete(key);
   }
 

@@ -46,6 +46,26 @@ describe('a hold whose key gets a plain log before each of its puts', () => {
   });
 });
 
+test('a waiter gets a lock that the holds of a nearer client keep passing on', async () => {
+  jest.useFakeTimers();
+  const cluster = new LockCluster();
+  // A put of the waiter is stored 15 ms after the delete, and all answers take 10 ms.
+  cluster.fate = () => 10;
+  const put = Reflect.get(LockWrites.prototype, 'put');
+  jest.spyOn(LockWrites.prototype, 'put').mockImplementation(async function (this: LockWrites, ...given) {
+    if (given[0].value === 'far') await new Promise((resolve) => setTimeout(resolve, 15));
+    return put.apply(this, given);
+  });
+  const near = cluster.client();
+  for (let count = 0; count < 8; count++)
+    void hold(near).then((lock) => setTimeout(() => void lock.release(), 100));
+  await jest.advanceTimersByTimeAsync(50);
+  void cluster.client().kv().hold('a', 'far', { ttlMs: 60_000 });
+  await jest.advanceTimersByTimeAsync(2000);
+  const holders = cluster.writes.filter((write) => write.startsWith('put'));
+  expect(holders.indexOf('put a far')).toBe(4);
+});
+
 describe('a hold on a link whose answers take 50 ms', () => {
   let cluster: LockCluster;
 
