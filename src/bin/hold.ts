@@ -38,7 +38,7 @@ export const program = defineProgram(USAGE, {
     wait: {
       type: 'string',
       value: 'TIME',
-      help: 'fail with CONDITION_FAILED if the lock is not free by then',
+      help: 'fail with CONDITION_FAILED if the lock is not free by then; 0s tries once',
     },
     ...REMOTE_OPTIONS,
   },
@@ -75,7 +75,7 @@ async function take(
   progress.show(escapeControls(`waiting for the lock ${JSON.stringify(key)}`));
   try {
     // A wrong address is reported here. The wait for the lock outlasts any outage.
-    await client.since({ signal, deadline: Math.min(waitMs, TRANSFER_FIRST_DEADLINE_MS) });
+    await client.since({ signal, deadline: Math.min(waitMs || Infinity, TRANSFER_FIRST_DEADLINE_MS) });
     return await client.kv().hold(key, `${hostname()} ${process.pid}`, { ttlMs, deadline: waitMs, signal });
   } catch (thrown) {
     if (signal.aborted) return signal.reason as NodeJS.Signals;

@@ -13,7 +13,7 @@ export interface HoldWords {
   readonly file: string;
   readonly args: readonly string[];
   readonly ttlMs: number;
-  /** Infinity: no limit. */
+  /** Infinity: no limit. 0: only a free lock is taken. */
   readonly waitMs: number;
 }
 
@@ -37,8 +37,8 @@ export function holdWords(
     throw badArgument(`hold needs a key, then --, then a command: ${HOLD_USAGE}`);
   keyBytes(key);
   const waitMs = wait === undefined ? Infinity : durationMs(wait);
-  if (!(waitMs > 0))
-    throw badArgument(`--wait needs a whole number above 0 with a unit, such as ${DURATION_FORMS}`);
+  if (Number.isNaN(waitMs))
+    throw badArgument(`--wait needs a whole number with a unit, such as ${DURATION_FORMS}`);
   return {
     key,
     file,

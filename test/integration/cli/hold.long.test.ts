@@ -87,6 +87,13 @@ test('others wait for the holder, until --wait has passed or they get SIGINT', a
   expect(await next.ended).toMatchObject({ status: 0, stdout: 'next\n' });
 });
 
+test('with --wait 0s, hold takes a free lock, and waits for no holder', async () => {
+  const holder = await running('--wait 0s once', 'echo first; read line; true');
+  expect(await hold('--wait 0s once', 'echo', 'never').ended).toMatchObject({ status: 14, stdout: '' });
+  holder.child.stdin?.end();
+  expect(await holder.ended).toMatchObject({ status: 0 });
+});
+
 test('signals reach the command, which keeps the lock until it ends, and Ctrl-Z stops nothing', async () => {
   const traps = 'for s in HUP USR1 TERM; do trap "echo $s" $s; done';
   const program = await running('d', `${traps}; echo ready; while :; do sleep 0.05; done`);

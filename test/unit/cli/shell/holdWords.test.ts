@@ -25,7 +25,6 @@ test.each([
   ['--ttl 10 k -- ls', 'with a unit'],
   ['--ttl 301s k -- ls', 'from 1s to 5m'],
   ['--wait 10 k -- ls', 'with a unit'],
-  ['--wait 0s k -- ls', 'above 0'],
 ])('hold %s is refused: %s', (line, message) => expect(() => parse(line)).toThrow(message));
 
 test('hold with a key that is too long is refused before it connects', () => {
