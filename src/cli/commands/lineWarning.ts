@@ -39,6 +39,7 @@ export function lineWarning(
 
 function keyMistake(key: string): string | null {
   if (BEGINS_WITH_MARK.test(key)) return 'the quotation mark is part of the key: only " quotes a key';
+  if (/^--ttl(?:=|$)/.test(key)) return '--ttl is the key here: only kv put takes a time';
   if (!OTHER_SPACE.test(key)) return null;
   return 'a tab, no-break space or other white space is part of the key: only a plain space ends a key';
 }

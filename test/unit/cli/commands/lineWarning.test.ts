@@ -37,6 +37,14 @@ describe.each(['kv put', 'add_log'])('%s in a file', (command) => {
   );
 });
 
+test('add_log with --ttl stores that word as its key, with a warning', async () => {
+  expect(await stored('add_log --ttl 5s k v')).toEqual([
+    '--ttl',
+    '5s k v',
+    expect.stringContaining('kv put'),
+  ]);
+});
+
 test('kv delete warns of a key in single quotes, which names another pair', async () => {
   expect(await stored("kv delete 'old' --if-index 0")).toEqual([
     "'old'",
