@@ -16,11 +16,11 @@ import { TimeChecks } from './checks/TimeChecks';
 import { TransactionChecks } from './checks/TransactionChecks';
 import { MS } from './ClientProcess';
 import { FAULTS, LOCK_FAULTS } from './faults';
-import { LOCK_ACTIVITIES, simulateUptime } from './locks';
+import { appendBefore, LOCK_ACTIVITIES, simulateUptime } from './locks';
 import { endAnswersAtOnce } from './network/SimulatedServer';
 import { PAIR_ACTIVITIES, shortenPages } from './pairs';
 import type { ClientPlant } from './plants';
-import { profileOf, usesLocks, usesPairs, usesTransactions, type Profile } from './profiles';
+import { appendsToLock, profileOf, usesLocks, usesPairs, usesTransactions, type Profile } from './profiles';
 import { Program, type Activity, type World } from './Program';
 import { READERS } from './readers';
 import { readBeforeRestore, TRANSACTION_ACTIVITIES } from './transactions';
@@ -165,6 +165,7 @@ class ClientSchedule implements World {
       program.network.onBody = (body, { headers }) => {
         this.bodies++;
         this.transactions.sent(body, headers);
+        if (appendsToLock(seed)) appendBefore(body, this.cluster);
         if (profile.faults === 'none') this.appends.sent(body);
       };
       // A slow clock is the dangerous one for a holder.

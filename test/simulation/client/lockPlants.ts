@@ -84,6 +84,15 @@ export const LOCK_PLANTS: readonly ClientPlant[] = [
       }),
   },
   {
+    name: 'plain-logs-block-hold',
+    story: 'A hold keeps to transactions, although plain logs of its key refuse each.',
+    rule: 'Waiter',
+    plant: () =>
+      wrap(Hold.prototype as unknown as { tryPut: Hold['tryPut'] }, 'tryPut', (tryPut, hold, claim) =>
+        tryPut(claim).finally(() => ((hold as unknown as Hold)['refusals'] = 0)),
+      ),
+  },
+  {
     name: 'no-takeover',
     story: 'A hold waits until the pair of its lost lock has expired.',
     rule: 'Takeover',

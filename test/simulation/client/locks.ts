@@ -18,6 +18,16 @@ export function simulateUptime(cluster: SimulatedCluster): Undo {
   return wrap(os, 'uptime', () => 1 + cluster.now / MS / 1000);
 }
 
+/** If this body is of a transaction that takes the shared lock, a plain log of its key reaches the leader first. */
+export function appendBefore(body: string, cluster: SimulatedCluster): void {
+  const key = `${PREFIX}shared`;
+  if (!body.includes(key) || !body.includes('ifNoLogAfter')) return;
+  cluster.at(cluster.now, () => {
+    const leader = cluster.processAt(cluster.leader ?? 0);
+    leader?.handle(() => void leader.mokka.logApi.push(key, { value: 'plain' }).catch(() => undefined));
+  });
+}
+
 /** Takes a lock that all programs share, and writes under it for a while. It does not look at the signal. */
 async function work(program: Program): Promise<void> {
   const { random, process, roundSignal } = program;

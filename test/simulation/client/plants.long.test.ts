@@ -31,6 +31,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'takeover-keeps-index': 600,
   'renewals-stay-at-node': 651,
   'turn-stays-taken': 606,
+  'plain-logs-block-hold': 2600,
   'no-takeover': 610,
 };
 

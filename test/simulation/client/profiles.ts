@@ -80,3 +80,8 @@ export function usesTransactions(seed: number): boolean {
 export function usesLocks(seed: number): boolean {
   return Math.floor(seed / 100) % 10 === 6;
 }
+
+/** In each third of those hundreds, the key of a lock also gets plain logs. */
+export function appendsToLock(seed: number): boolean {
+  return usesLocks(seed) && Math.floor(seed / 1000) % 3 === 2;
+}

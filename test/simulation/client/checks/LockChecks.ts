@@ -16,7 +16,7 @@ interface LiveLock {
   readonly index: number;
 }
 
-/** The promises of docs/locks.md. Only holders write the keys of locks, and the cluster is never restored. */
+/** The promises of docs/locks.md. Only holders write the pairs of locks, and the cluster is never restored. */
 export class LockChecks {
   private readonly live = new Set<LiveLock>();
   /** For each key: the index of its last holder, and when a signal was last live, ms. */
@@ -97,7 +97,7 @@ export class LockChecks {
     for (const { process, key, index } of this.live) {
       if (process.isPaused) continue;
       this.liveAt.set(key, this.times.now);
-      if (this.logs.lastOf(key) !== index)
+      if (this.logs.all.findLast((log) => log.key === key && log.kv !== null)?.index !== index)
         this.cluster.violated(
           `Lock is live: the pair ${key} ${index} is gone, and its signal has not aborted`,
         );
