@@ -82,7 +82,7 @@ export class HeldLock {
 
   /** A renewal that was sent at this moment is confirmed. */
   renewed(sent: Moment): void {
-    if (sent.at > this.confirmed.at) this.confirmed = sent;
+    this.confirmed = sent;
     this.failure = null;
     this.onRenewal();
   }
@@ -128,7 +128,7 @@ export function heldLockOf(holding: unknown): HeldLock {
 
 /** The error for a lock that is no longer held. */
 export function lockLost(key: string, what: string, cause: Error | null): RequestError {
-  const message = `the lock ${JSON.stringify(key)} ${what}: end its work, and hold it again`;
+  const message = `the lock ${JSON.stringify(key)} ${what}: end its work, or hold it anew to go on`;
   return new RequestError('LOCK_LOST', message, cause === null ? undefined : { cause });
 }
 
