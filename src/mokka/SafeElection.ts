@@ -18,7 +18,7 @@ import { Election } from './election/Election';
 import type { ElectionLogger, ElectionTiming } from './election/ElectionNode';
 import { LateAppends } from './election/LateAppends';
 import { MemberReports } from './election/MemberReports';
-import { WriteTimes } from './election/WriteTimes';
+import { quickWriteMs, WriteTimes } from './election/WriteTimes';
 import { PAIRS, storeLevel } from './members/ClusterLevel';
 import { Members, quorumOf, SavedRegisters } from './members/Members';
 import type { MemberRegister } from '../storage/MemberRegister';
@@ -47,9 +47,6 @@ export interface ElectionSettings extends ElectionTiming {
    */
   readonly changed?: ChangedCluster | null | undefined;
 }
-
-/** Writes to disk that take less than this share of an election timeout do not change the timeouts. */
-const QUICK_WRITE_SHARE = 0.5;
 
 /** The ticks within a heartbeat, while the node does not sleep. */
 const TICKS_PER_HEARTBEAT = 5;
@@ -106,7 +103,7 @@ export abstract class SafeElection extends Mokka {
 
   constructor(settings: ElectionSettings) {
     const { address, privateKey, heartbeat, electionTimeout, store, logger } = settings;
-    const writeTimes = new WriteTimes(QUICK_WRITE_SHARE * electionTimeout);
+    const writeTimes = new WriteTimes(quickWriteMs(settings));
     const observed = new ObservedStore(store, {
       call: (kind, write) => this.timeCall(kind, write),
       told: () => this.wrote('append', this.lateAppends.told(performance.now())),

@@ -6,6 +6,14 @@ import { SLOW_WRITE_MS_MAX, WRITE_TIME_REMEMBERED_MS, WRITE_TIMES_REMEMBERED } f
  */
 export const WRITES_IN_A_ROW = 3;
 
+/** Shorter writes cannot delay a heartbeat past the election timeout, even in a row. */
+export function quickWriteMs(timing: {
+  readonly heartbeat: number;
+  readonly electionTimeout: number;
+}): number {
+  return (timing.electionTimeout - timing.heartbeat) / WRITES_IN_A_ROW;
+}
+
 /**
  * How long writes to disk take, in ms: measured for this node, reported for the other members. A node that waits for its disk
  * neither sends nor receives, and that must not count as silence of a leader.

@@ -60,7 +60,7 @@ describe.each(SIZES)('%i members', (size) => {
 
 describe.each([3, 4, 5])('%i members after a change of members', (size) => {
   const SEEDS = Array.from({ length: runs(5, 1) }, (_, seed) => seed);
-  const CASES = [60, 90, 150, ...WRITES].flatMap((ms) => SEEDS.map((seed) => [ms, seed] as const));
+  const CASES = [60, 90, 99, 150, ...WRITES].flatMap((ms) => SEEDS.map((seed) => [ms, seed] as const));
 
   /** Returns the leader, once all have measured their slow writes. */
   function changeAndSlowDown(it: Scenario, ms: number): number {
