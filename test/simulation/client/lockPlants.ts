@@ -40,7 +40,7 @@ export const LOCK_PLANTS: readonly ClientPlant[] = [
   {
     name: 'late-put-is-fresh',
     story: 'A lock counts its time from the answer to its put.',
-    rule: "Lock's index",
+    rule: 'Lock is live',
     plant: () =>
       wrap(
         Locks.prototype as unknown as { renewing: Locks['renewing'] },

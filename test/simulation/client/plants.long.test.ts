@@ -27,7 +27,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'holding-trusts-signal': 600,
   'signal-after-delete': 612,
   'counts-from-answer': 641,
-  'late-put-is-fresh': 601,
+  'late-put-is-fresh': 625,
   'takeover-keeps-index': 600,
   'renewals-stay-at-node': 651,
   'turn-stays-taken': 606,
