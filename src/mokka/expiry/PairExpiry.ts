@@ -109,11 +109,12 @@ export class PairExpiry {
 
   private expire(timers: Timers, time: number, hasCapacity: () => boolean): void {
     const { pairs, stageExpiry } = this.parts;
-    for (let timer; (timer = timers.dueBy(time)) !== undefined; timers.delete(timer.name)) {
+    for (let timer = timers.dueBy(time); timer !== undefined; timer = timers.dueBy(time)) {
       this.isBehind = this.allowance < 1 || !hasCapacity();
       if (this.isBehind) return;
       const key = Buffer.from(timer.name, 'latin1');
       if (pairs.logNumberOf(key) === timer.logNumber && !stageExpiry(key)) return;
+      timers.delete(timer.name);
       this.allowance--;
     }
   }

@@ -236,9 +236,8 @@ export class History {
     const pushesOf = new Map<string, TimedLog[]>();
     for (const push of [...this.pushes, ...this.transactionLogs])
       pushesOf.set(push.value, [...(pushesOf.get(push.value) ?? []), push]);
-    for (const log of logs) {
+    for (const log of logs.filter(({ expired }) => expired !== true)) {
       const { index } = log;
-      if (log.expired === true) continue;
       const pushes = pushesOf.get(nameOfLog(log));
       if (pushes === undefined) return `index ${index} holds ${nameOfLog(log)}, which nobody pushed`;
       lower[index] = Math.min(...pushes.map(({ invokedAt }) => invokedAt));

@@ -67,7 +67,7 @@ export function pairWriteFault(
   logs: readonly LogEntry[],
 ): string | null {
   const { key, value, pair, attempts } = push;
-  if (at !== undefined && (logs[at - 1]?.kv !== pair?.kv || logs[at - 1]?.ttlMs !== pair?.ttlMs))
+  if (at !== undefined && !isSameKind(logs[at - 1], pair))
     return `${value} is not stored as a ${pair?.kv ?? 'plain append'}`;
   if (pair?.ifIndex === undefined) return null;
   const { ifIndex, refusals } = pair;
@@ -84,6 +84,10 @@ export function pairWriteFault(
       return `${value} wants ${key} at index ${ifIndex}, and was wrongly refused with ${lastIndex} after the logs ${span.from} to ${span.to}`;
   }
   return null;
+}
+
+function isSameKind(log: LogEntry | undefined, pair: PairWriteRecord | undefined): boolean {
+  return log?.kv === pair?.kv && log?.ttlMs === pair?.ttlMs;
 }
 
 /** The first read that shows the pairs as they never were during its call; null if there is none. */
