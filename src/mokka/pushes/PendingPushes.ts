@@ -11,9 +11,9 @@ import {
   UNANSWERED_PUSHES_MAX,
 } from '../../limits/pushes';
 import { UNCOMMITTED_BYTES_MAX } from '../../limits/log';
-import { EXPIRY, PAIRS, TRANSACTIONS, type StoredFeature } from '../members/ClusterLevel';
+import type { StoredFeature } from '../members/ClusterLevel';
 import type { PushOrder, ForwardInOrderMessage, ForwardMessage, ForwardedPush } from '../messages/LogMessage';
-import type { Proposal } from '../replication/Proposal';
+import { featureFor, type Proposal } from '../replication/Proposal';
 import type { LogLimits } from '../context';
 import type { OwnTransaction } from './transactions';
 
@@ -122,11 +122,8 @@ export class PendingPush implements Proposal {
     this.position = answer.position;
   }
 
-  /** As `featureOf`, without encoding the push. */
   get feature(): StoredFeature | null {
-    if (this.transaction !== undefined) return TRANSACTIONS;
-    if (this.kv === null) return null;
-    return this.ttlMs === null ? PAIRS : EXPIRY;
+    return featureFor(this.transaction !== undefined, this.kv, this.ttlMs);
   }
 
   /** Whether a call with the same id would store the same. */

@@ -1,5 +1,11 @@
 /** A push as a leader takes it, and what may come of it. */
-import { ENTRY_NUMBER_MAX, payloadPairWrite, payloadTtlMs, type PushId } from '../../entry/Entry';
+import {
+  ENTRY_NUMBER_MAX,
+  payloadPairWrite,
+  payloadTtlMs,
+  type PairWrite,
+  type PushId,
+} from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
 import { EXPIRY, PAIRS, TRANSACTIONS, type StoredFeature } from '../members/ClusterLevel';
 import type { PushedTransaction, Refusal, Unmet } from '../messages/LogMessage';
@@ -57,7 +63,16 @@ export function isFailedCondition(result: PushedEntry | FailedCondition): result
 
 /** The feature that a push uses; null for a plain append. */
 export function featureOf({ payload, transaction }: Proposal): StoredFeature | null {
-  if (transaction !== undefined) return TRANSACTIONS;
-  if (payloadPairWrite(payload) === null) return null;
-  return payloadTtlMs(payload) === null ? PAIRS : EXPIRY;
+  return featureFor(transaction !== undefined, payloadPairWrite(payload), payloadTtlMs(payload));
+}
+
+/** As {@link featureOf}, for a push that is not encoded yet. */
+export function featureFor(
+  isTransaction: boolean,
+  kv: PairWrite | null,
+  ttlMs: number | null,
+): StoredFeature | null {
+  if (isTransaction) return TRANSACTIONS;
+  if (kv === null) return null;
+  return ttlMs === null ? PAIRS : EXPIRY;
 }
