@@ -22,7 +22,7 @@ const PAIR_WRITE = {
   missing: OF_PAIR_WRITES,
 };
 const OF_RANGES = ['keyPrefix', 'prefix', 'from', 'to', 'after', 'before', 'limit', 'identity'];
-/** What other libraries call the deadline of a lock. */
+/** Other libraries have these names for the deadline of a lock. */
 const OF_WAITS = ['timeout', 'timeoutMs', 'wait', 'waitMs'];
 
 interface CallOptions {

@@ -9,8 +9,10 @@ const IF_ABSENT = 'nx ifNotExists ifAbsent onlyIfNew ifNoneMatch';
 const IF_UNCHANGED =
   'cas xx ifExists ifMatch previousSeq prevIndex prevValue expectedRevision expectedVersion';
 
+const GIVE_TTL = 'to let a pair expire, give its put ttlMs, a number of ms';
+
 export const OF_PAIR_WRITES = featuresOf({
-  [EXPIRY]: 'to let a pair expire, give its put ttlMs, a number of ms',
+  [EXPIRY]: GIVE_TTL,
   [IF_ABSENT]: 'to write only if there is no pair, pass ifIndex: 0',
   [IF_UNCHANGED]: 'to write only if the pair exists and is unchanged, pass its index as ifIndex',
 });
@@ -27,7 +29,7 @@ export const OF_BATCHES = featuresOf({
 });
 
 export const OF_TRANSACTIONS = featuresOf({
-  [`ttlMs ${EXPIRY}`]: 'to let a pair expire, give its put ttlMs, a number of ms',
+  [`ttlMs ${EXPIRY}`]: GIVE_TTL,
 });
 
 export const OF_READERS = featuresOf({
