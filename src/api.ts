@@ -70,6 +70,8 @@ export interface NodeInfo extends MemberProgram {
   readonly problem: string | null;
   /** True while a sync of this node has not ended for 2 s; else absent. The node then counts as neither live nor ready. */
   readonly diskHangs?: boolean;
+  /** Only over HTTP, for a token with prefixes: it may use the keys that begin with one of these. */
+  readonly prefixes?: readonly string[];
 }
 
 /** One of the other members, as this node sees it. */

@@ -118,6 +118,8 @@ export class TrimmedError extends RequestError {
   }
 }
 
+export { ForbiddenKeyError } from './client/clientErrors';
+
 // `mokka-cluster` and `mokka-cluster/client` both export these names, and an editor imports either.
 // For earlier releases they stay separate classes, because their errors differ in `name`.
 matchEachOther(RequestError, client.RequestError);
@@ -150,10 +152,24 @@ export function isFromClient(thrown: unknown): boolean {
   return inherits(thrown, client.RequestError);
 }
 
-/** The fields that programs get with an error's code and message, if the error has any. */
-export function errorNumbers(
-  error: Error,
-): { readonly lastIndex?: number; readonly floor?: number } & Partial<UnmetCondition> {
+/** The fields that programs get with an error's code and message. */
+export interface ErrorFields extends Partial<UnmetCondition> {
+  /** With CONDITION_FAILED: index of the last log, of the key's last log, or of the pair. */
+  readonly lastIndex?: number;
+  /** With TRIMMED: index of the last trimmed log. The log begins after it. */
+  readonly floor?: number;
+  /** With FORBIDDEN, as the next two: see ForbiddenKeyError. */
+  readonly prefixes?: readonly string[];
+  readonly index?: number;
+  readonly createdAt?: number;
+}
+
+/** The fields of an error, if it has any. */
+export function errorFields(error: Error): ErrorFields {
+  if (error instanceof client.ForbiddenKeyError) {
+    const { prefixes, index, createdAt } = error;
+    return index === undefined || createdAt === undefined ? { prefixes } : { prefixes, index, createdAt };
+  }
   if (error instanceof TransactionRefusedError) {
     const { lastIndex, condition, key, final } = error;
     return { lastIndex, condition, key, final };

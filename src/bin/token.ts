@@ -6,6 +6,7 @@ import { changeText } from '../cli/files/changeText';
 import { writing } from '../cli/files/Replacement';
 import { badArgument } from '../cli/shell/parseOptions';
 import { defineProgram } from '../cli/shell/Program';
+import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { HTTP_ADDRESS, httpAddressSchema } from '../cli/socket/httpAddressCommand';
 import { readConfig } from '../config/ClusterConfig';
 import { readClusterFile } from '../config/clusterFile';
@@ -21,22 +22,28 @@ import { StartError } from '../errors';
 import { escapeControls } from '../text/escapeControls';
 import {
   SCOPES,
+  type Grant,
   type Scope,
+  prefixFault,
   randomToken,
   formatTokenFile,
   hashToken,
   readTokenFile,
   type StoredToken,
 } from '../http/access/tokenFile';
+import { CONFIG_FILE_BYTES_MAX } from '../limits';
 import { TOKENS_MAX } from '../limits/http';
 import { makeDirectory } from '../storage/directory/durableFile';
 
-const USAGE = `npx mokka-cluster token create --scope SCOPE[,SCOPE…] [--name NAME]
+const USAGE = `npx mokka-cluster token create --scope SCOPE[,SCOPE…] [--name NAME] [--prefix PREFIX]…
 npx mokka-cluster token list
 npx mokka-cluster token remove NAME
 
 Manages the access tokens for HTTP. create prints the new token only once: the token file stores just its SHA-256.
 Running nodes pick up a change within a second or two. Copy the file to the nodes on other machines.`;
+
+const EARLIER_NODES =
+  'warning: upgrade all nodes before they get this file. A node of 0.5.0 or earlier refuses a file with a prefix: it keeps its previous tokens, even removed ones, and cannot restart.';
 
 export const program = defineProgram(USAGE, {
   options: {
@@ -46,6 +53,12 @@ export const program = defineProgram(USAGE, {
       help: `one or more of ${SCOPES.join(', ')}; admin allows everything`,
     },
     name: { type: 'string', value: 'NAME', help: 'a name by which to list and remove the token' },
+    prefix: {
+      type: 'string',
+      multiple: true,
+      value: 'PREFIX',
+      help: 'allow only the keys that begin with this, such as billing/; may be repeated',
+    },
     file: {
       type: 'string',
       value: 'FILE',
@@ -53,10 +66,14 @@ export const program = defineProgram(USAGE, {
     },
   },
   takesWords: true,
-  run: async ({ scope, name, file }, [action, ...words], { env }) => {
+  run: async ({ scope, name, prefix, file }, [action, ...words], { env }) => {
+    if (prefix !== undefined && action !== 'create')
+      throw badArgument('--prefix is only for token create: to change the prefixes, create another token');
     const path = file === undefined ? await fileOfCluster(env) : resolve(file);
-    if (action === 'create' && words.length === 0)
-      return { lines: [await createToken(path, scopesOf(scope), name)] };
+    if (action === 'create' && words.length === 0) {
+      const grant = grantOf(scopesOf(scope), prefix);
+      return { lines: [await createToken(path, grant, name)], warnings: warningsOf(grant) };
+    }
     if (action === 'list' && words.length === 0) return { lines: stored(path).map(row) };
     if (action !== 'remove' || words.length !== 1)
       throw badArgument('token takes create, list or remove NAME: see token --help');
@@ -65,11 +82,26 @@ export const program = defineProgram(USAGE, {
   },
 });
 
-async function createToken(
-  path: string,
-  scopes: readonly Scope[],
-  name: string | undefined,
-): Promise<string> {
+function grantOf(scopes: readonly Scope[], prefixes: readonly string[] | undefined): Grant {
+  if (prefixes === undefined) return { scopes };
+  requireUtf8();
+  const grant = { scopes, prefixes: [...new Set(prefixes)] };
+  const fault = prefixFault(grant);
+  if (fault !== null) throw badArgument(fault);
+  return grant;
+}
+
+function warningsOf({ prefixes }: Grant): string[] {
+  if (prefixes === undefined) return [];
+  const literal = prefixes
+    .filter((prefix) => /[*,]/.test(prefix))
+    .map(
+      (prefix) => `warning: ${quote(prefix)} is one prefix, and no pattern or list: repeat --prefix for each`,
+    );
+  return [...literal, EARLIER_NODES];
+}
+
+async function createToken(path: string, grant: Grant, name: string | undefined): Promise<string> {
   const token = randomToken();
   const sha256 = hashToken(token).toString('hex');
   await changeTokens(path, (tokens) => {
@@ -77,7 +109,12 @@ async function createToken(
       throw badArgument(`a token named ${quote(name)} already exists: choose another --name, or remove it`);
     if (tokens.length >= TOKENS_MAX)
       throw badArgument(`there are ${TOKENS_MAX} tokens already: remove some that nobody uses`);
-    return [...tokens, { sha256, scopes, ...(name === undefined ? {} : { name }) }];
+    const all = [...tokens, { sha256, ...grant, ...(name === undefined ? {} : { name }) }];
+    if (Buffer.byteLength(formatTokenFile(all)) > CONFIG_FILE_BYTES_MAX)
+      throw badArgument(
+        `nodes read a token file of at most ${CONFIG_FILE_BYTES_MAX} bytes: remove tokens that nobody uses, or give fewer prefixes or a shorter name`,
+      );
+    return all;
   });
   return token;
 }
@@ -117,7 +154,8 @@ function isAbsent(path: string): boolean {
 }
 
 function row(token: StoredToken): string {
-  return `${escapeControls(nameOf(token))}  ${token.scopes.join(',')}`;
+  const prefixes = (token.prefixes ?? []).map((prefix) => `  ${JSON.stringify(prefix)}`).join('');
+  return escapeControls(`${nameOf(token)}  ${token.scopes.join(',')}${prefixes}`);
 }
 
 function nameOf({ name, sha256 }: StoredToken): string {

@@ -95,6 +95,25 @@ export class TrimmedError extends RequestError {
   }
 }
 
+/** FORBIDDEN: the call is beyond the prefixes of its token. Nothing was stored or read. */
+export class ForbiddenKeyError extends RequestError {
+  override readonly name = 'ForbiddenKeyError';
+  /** Only for a log that was read by its index: that index. */
+  declare readonly index?: number;
+  /** Only then: when the leader made that log, ms since 1970. */
+  declare readonly createdAt?: number;
+
+  /** @param prefixes the token may use the keys that begin with one of these */
+  constructor(
+    readonly prefixes: readonly string[],
+    message: string,
+    log?: { readonly index: number; readonly createdAt: number },
+  ) {
+    super('FORBIDDEN', message);
+    Object.assign(this, log);
+  }
+}
+
 /**
  * `appendMany` has stopped. The first `stored` logs are stored, the next `uncertain` ones may be, and no later one is. `cause` is
  * the error of the failed log, the error of the source, or the signal's reason. The last two have the codes BAD_ARGUMENT and

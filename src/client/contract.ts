@@ -101,6 +101,8 @@ export interface NodeInfo extends MemberProgram {
   readonly problem: string | null;
   /** True while a sync of the node has not ended for 2 s; else absent. */
   readonly diskHangs?: boolean;
+  /** Only for a token with prefixes: it may use the keys that begin with one of these. */
+  readonly prefixes?: readonly string[];
 }
 
 /** Another member, as the node sees it. */

@@ -5,6 +5,7 @@ import { LogClient } from './LogClient';
 export {
   AppendManyError,
   ConditionFailedError,
+  ForbiddenKeyError,
   RequestError,
   TrimmedError,
   type RequestErrorCode,

@@ -30,6 +30,7 @@ export class DirectServer {
     const keepAlives = new KeepAlives(node);
     this.context = {
       node,
+      writtenLogs: node.storedLogs,
       keepAlives,
       bytes,
       readBytes: bytes,

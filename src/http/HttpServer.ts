@@ -30,6 +30,7 @@ import type { StoredLogs } from '../api';
 import { endsOf } from '../system/endsOf';
 import { unshared } from '../system/unshared';
 import { Authorizer, type AdmittedRequest } from './access/Authorizer';
+import { confinedContext } from './access/confinedContext';
 import type { Allowed, Origins } from './access/Origins';
 import type { Tokens } from './access/Tokens';
 import { HttpExchange } from './answers/HttpExchange';
@@ -71,6 +72,8 @@ export class HttpServer {
   };
   private readonly readers: ReaderSlots;
   private readonly authorizer: Authorizer;
+  /** The context of each token with prefixes, by its list of them. */
+  private readonly confined = new WeakMap<readonly string[], RouteContext>();
   private stopping = false;
 
   constructor(
@@ -211,21 +214,27 @@ export class HttpServer {
   }
 
   private serveAdmitted(exchange: HttpExchange, { route }: RouteMatch): Promise<void> | void {
+    const prefixes = route.scope === null ? undefined : this.authorizer.check(exchange.incoming, route.scope);
     if (route.scope !== null) {
-      this.authorizer.check(exchange.incoming, route.scope);
       exchange.isAuthorized = true;
       refuseUnsupported(exchange.incoming);
     }
     const isLive = route.isLive?.(exchange.query) === true;
     const kind = isLive ? this.active.live : this.kindOf(route, exchange.incoming);
-    this.begin({ exchange, scope: route.scope }, kind);
+    this.begin({ exchange, scope: route.scope, prefixes }, kind);
     const { changes, openReads } = this.active;
     exchange.mayStayOpen =
       kind === changes
         ? changes.size <= HTTP_KEEP_OPEN_CHANGES_MAX
         : openReads.size <= HTTP_KEEP_OPEN_READS_MAX;
     if (isLive) this.readers.take(exchange);
-    return route.serve(exchange, this.context);
+    return route.serve(exchange, prefixes === undefined ? this.context : this.confinedTo(prefixes));
+  }
+
+  private confinedTo(prefixes: readonly string[]): RouteContext {
+    const context = this.confined.get(prefixes) ?? confinedContext(this.context, prefixes);
+    this.confined.set(prefixes, context);
+    return context;
   }
 
   private kindOf(

@@ -83,6 +83,7 @@ export async function openHttp(
   const served = node.served ?? node;
   const context = {
     node: served,
+    writtenLogs: served.storedLogs,
     keepAlives: new KeepAlives(served),
     bytes: new MemoryBudget(),
     readBytes: new MemoryBudget(),

@@ -230,6 +230,12 @@ export const CERTIFICATE_SOON_MS = 14 * 24 * 60 * 60 * 1000;
 /** Tokens in one file. The token of a request is compared with all of them. */
 export const TOKENS_MAX = 256;
 
+/**
+ * The prefixes of one token, as bytes of JSON. Each refusal lists them, also for each of many lines. This is enough for a hundred
+ * usual prefixes, or for one as long as a key.
+ */
+export const TOKEN_PREFIXES_BYTES_MAX = 2 * KiB;
+
 /** How long a browser may remember the methods and headers that other origins may use, s. */
 export const CORS_MAX_AGE_S = 600;
 

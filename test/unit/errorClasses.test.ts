@@ -25,7 +25,7 @@ describe.each([
   test('keeps its name, code and number, and its origin', () => {
     expect(errors.map(({ name }) => name)).toEqual(names);
     expect(errors.map(({ code }) => code)).toEqual(['TRIMMED', 'CONDITION_FAILED', 'TRIMMED']);
-    expect(errors.map(library.errorNumbers)).toEqual([{}, { lastIndex: 3 }, { floor: 4 }]);
+    expect(errors.map(library.errorFields)).toEqual([{}, { lastIndex: 3 }, { floor: 4 }]);
     for (const error of errors) expect(library.isFromClient(error)).toBe(from === client);
   });
 

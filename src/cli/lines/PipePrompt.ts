@@ -1,5 +1,5 @@
 import type { Readable, Writable } from 'node:stream';
-import { RequestError, errorNumbers } from '../../errors';
+import { RequestError, errorFields } from '../../errors';
 import { waitAtMost } from '../../system/waitAtMost';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
 import { ANSWER_PIECE_LENGTH } from '../../limits/prompt';
@@ -165,7 +165,7 @@ function onlyLine(line: InputLine): InputLine {
 export function answerJson(answer: CommandAnswer): TextPieces {
   if (!('result' in answer)) {
     const { code, message } = answer.error;
-    const error = { code, message, ...errorNumbers(answer.error) };
+    const error = { code, message, ...errorFields(answer.error) };
     return `${JSON.stringify({ command: answer.name, ok: false, error })}\n`;
   }
   const { name, command, result, warning = null } = answer;

@@ -27,9 +27,12 @@ export function whyNpmTookOptions(
   words: readonly string[] = [],
 ): string | null {
   if (env['npm_lifecycle_event'] !== script) return null;
-  const taken = options.find(
-    (name) => typedValue(name, env) !== null || /^\d/.test(typedValue(EXPANDED[name] ?? name, env) ?? ''),
-  );
+  // npm always passes on a --prefix of its own. If it takes the user's, it runs no script of this package.
+  const taken = options
+    .filter((name) => name !== 'prefix')
+    .find(
+      (name) => typedValue(name, env) !== null || /^\d/.test(typedValue(EXPANDED[name] ?? name, env) ?? ''),
+    );
   if (taken === undefined) return null;
   const example = ['npm run', script, '--', ...words, `--${taken}`].join(' ');
   return `npm took --${taken} for itself: put -- before the arguments, as in ${example} …`;

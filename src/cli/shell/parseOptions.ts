@@ -5,18 +5,26 @@ import { RequestError } from '../../errors';
 import { nearestName } from '../commands/suggestions';
 
 /** Options by their names. --help shows each as `--name VALUE  help`. */
-export type Options = Readonly<
-  Record<string, { readonly type: 'string' | 'boolean'; readonly value?: string; readonly help?: string }>
->;
+export type Options = Readonly<Record<string, Option>>;
+
+interface Option {
+  readonly type: 'string' | 'boolean';
+  /** Whether it may be repeated. Its values are then a list. */
+  readonly multiple?: true;
+  readonly value?: string;
+  readonly help?: string;
+}
 
 /** The options that were given. */
 export type Values<O extends Options> = {
-  readonly [Name in keyof O]?: { string: string; boolean: boolean }[O[Name]['type']];
+  readonly [Name in keyof O]?: O[Name] extends { multiple: true }
+    ? string[]
+    : { string: string; boolean: boolean }[O[Name]['type']];
 };
 
 /**
  * Splits arguments into options and other words. Knows -h and --help by itself. An option with a value may only be
- * given once, since nobody knows which of two values is meant.
+ * given once, since nobody knows which of two values is meant. One with `multiple` takes them all.
  *
  * @throws RequestError BAD_ARGUMENT
  */
@@ -49,7 +57,8 @@ export function parseOptions<O extends Options>(
     if (value === undefined) throw badArgument(`--${name} needs a value`);
     if (!inlineValue && /^-./s.test(value))
       throw badArgument(`--${name} needs a value: if it begins with a dash, write --${name}=VALUE`);
-    if (seen.has(name)) throw badArgument(`--${name} is given twice: give it once`);
+    if (seen.has(name) && options[name]?.multiple !== true)
+      throw badArgument(`--${name} is given twice: give it once`);
     seen.add(name);
   }
   return { values: values as Values<O>, words: positionals, wantsHelp: 'help' in values };

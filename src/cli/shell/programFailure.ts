@@ -1,9 +1,9 @@
-import { errorNumbers, FileError, InvariantError, RequestError, StartError, toError } from '../../errors';
+import { errorFields, FileError, InvariantError, RequestError, StartError, toError } from '../../errors';
 import { NodeUnreachableError } from '../local/NodeClient';
 import { statusOfCode } from '../commands/errorHelp';
 
 /** An error that ends a program. `code` is INTERNAL for errors that are not this project's. */
-export interface ProgramFailure extends ReturnType<typeof errorNumbers> {
+export interface ProgramFailure extends ReturnType<typeof errorFields> {
   readonly code: string;
   readonly message: string;
   /** The exit status. The other fields are the error's JSON. */
@@ -18,5 +18,5 @@ export function programFailure(thrown: unknown): ProgramFailure {
   const known =
     error instanceof RequestError || error instanceof NodeUnreachableError || error instanceof InvariantError;
   const code = known ? error.code : 'INTERNAL';
-  return { code, message, ...errorNumbers(error), status: statusOfCode(code) };
+  return { code, message, ...errorFields(error), status: statusOfCode(code) };
 }

@@ -113,6 +113,8 @@ const isPeer = objectOf<PeerInfo>({
   version: optional(nullable(text)),
 });
 
+export const isPrefixes = listOf(text);
+
 export const isInfo = objectOf<NodeInfo>(
   {
     index: whole,
@@ -133,6 +135,7 @@ export const isInfo = objectOf<NodeInfo>(
     peers: listOf(isPeer),
     problem: nullable(text),
     diskHangs: optional(flag),
+    prefixes: optional(isPrefixes),
     version: optional(nullable(text)),
   },
   ['committedIndex'],

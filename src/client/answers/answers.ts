@@ -1,12 +1,14 @@
 import {
   ConditionFailedError,
   Fault,
+  ForbiddenKeyError,
   isCode,
   RequestError,
   TransactionRefusedError,
   TrimmedError,
 } from '../clientErrors';
 import { CLIENT_RETRY_AFTER_MS_MAX } from '../clientLimits';
+import { isPrefixes } from './answerShapes';
 import { whole, type Shape } from './shapes';
 
 /** Statuses after which a retry may succeed. */
@@ -118,7 +120,14 @@ export function reportedError(
       ? new TransactionRefusedError({ condition, key, final: final === true }, lastIndex, message)
       : new ConditionFailedError(lastIndex, message);
   if (code === 'TRIMMED' && whole(floor)) return new TrimmedError(floor, message);
-  return new RequestError(code, message);
+  return code === 'FORBIDDEN' ? forbiddenOf(fields, message) : new RequestError(code, message);
+}
+
+/** Without prefixes, the token lacks a scope. */
+function forbiddenOf({ prefixes, index, createdAt }: Record<string, unknown>, message: string): RequestError {
+  if (!isPrefixes(prefixes, true)) return new RequestError('FORBIDDEN', message);
+  const log = whole(index) && whole(createdAt) ? { index, createdAt } : undefined;
+  return new ForbiddenKeyError(prefixes, message, log);
 }
 
 /** Whether another try may succeed after this error in a line. */

@@ -9,7 +9,7 @@ import {
   unreachable,
 } from '../answers/answers';
 import { isEntry, isListedEntry } from '../answers/answerShapes';
-import { Fault, RequestError } from '../clientErrors';
+import { Fault, ForbiddenKeyError, RequestError } from '../clientErrors';
 import { CLIENT_ANSWER_LENGTH_MAX, CLIENT_KEEP_ALIVE_MS_MAX } from '../clientLimits';
 import type { LogEntry } from '../contract';
 import { AnswerTimes } from '../nodes/AnswerTimes';
@@ -230,6 +230,7 @@ export class LogStream {
         (answer) => contentOf(answer, isEntry).hash === last.hash,
       );
     } catch (thrown) {
+      if (thrown instanceof ForbiddenKeyError) return false;
       if (thrown instanceof RequestError && ['NOT_FOUND', 'TRIMMED'].includes(thrown.code)) return false;
       throw thrown;
     }

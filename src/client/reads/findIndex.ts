@@ -1,8 +1,13 @@
 /** Finds the end of the log, or a time in it, by reading single logs. Nodes of every release can answer that. */
 import type { LogEntry } from '../contract';
 
-/** Reads a log; null if a quorum confirmed that there is none. It rejects with the code TRIMMED for a trimmed one. */
-export type GetLog = (index: number) => Promise<Pick<LogEntry, 'createdAt'> | null>;
+type LogTime = Pick<LogEntry, 'createdAt'>;
+
+/**
+ * Reads a log; null if a quorum confirmed that there is none. It rejects with the code TRIMMED for a trimmed one, and with
+ * FORBIDDEN and `createdAt` for one beyond the token's prefixes.
+ */
+export type GetLog = (index: number) => Promise<LogTime | null>;
 
 /**
  * The index of a committed log, or 0. No later log was committed before the call.
@@ -18,7 +23,7 @@ export async function lastIndex(known: number, get: GetLog, max = Infinity): Pro
   let [present, missing] = [Math.min(known, max), max + 1];
   for (let step = 1; present + 1 < missing; step *= 2) {
     const index = Math.min(present + step, Math.floor((present + missing) / 2));
-    if ((await get(index).catch(trimmedError)) === null) missing = index;
+    if ((await get(index).catch(hiddenLog)) === null) missing = index;
     else present = index;
   }
   return present;
@@ -37,7 +42,7 @@ export async function indexAt(time: number, known: number, get: GetLog): Promise
   let trimmed: Error | null = null;
   while (earlier + 1 < later) {
     const index = Math.floor((earlier + later) / 2);
-    const found = await get(index).catch(trimmedError);
+    const found = await get(index).catch(hiddenLog);
     if (found instanceof Error) [earlier, trimmed] = [index, found];
     else if (found !== null && found.createdAt < time) [earlier, trimmed] = [index, null];
     else later = index;
@@ -46,8 +51,14 @@ export async function indexAt(time: number, known: number, get: GetLog): Promise
   return later;
 }
 
-/** Throws any other error. It goes by the code, because the shell's errors are of another class. */
-function trimmedError(thrown: unknown): Error {
-  if (thrown instanceof Error && 'code' in thrown && thrown.code === 'TRIMMED') return thrown;
+/**
+ * For a log that cannot be read: its time if it is another token's, or the error if it is trimmed. Throws any other error. It goes
+ * by the code, because the shell's errors are of another class.
+ */
+function hiddenLog(thrown: unknown): LogTime | Error {
+  if (!(thrown instanceof Error && 'code' in thrown)) throw thrown;
+  if (thrown.code === 'TRIMMED') return thrown;
+  if (thrown.code === 'FORBIDDEN' && 'createdAt' in thrown && typeof thrown.createdAt === 'number')
+    return { createdAt: thrown.createdAt };
   throw thrown;
 }

@@ -1,9 +1,11 @@
 import { timingSafeEqual } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import { AUTHORIZATION_KEPT_LENGTH_MAX } from '../../limits/http';
 import type { HttpExchange } from '../answers/HttpExchange';
 import type { Connection, Incoming } from '../answers/messages';
 import { StatusError } from '../answers/problemAnswer';
-import { allows, type Scope } from './tokenFile';
+import { describePrefixes } from './ConfinedKeys';
+import { allows, type Grant, type Scope } from './tokenFile';
 import type { Tokens } from './Tokens';
 
 const BEARER = /^bearer +([\w.~+/-]+=*) *$/i;
@@ -15,12 +17,14 @@ type RequestHead = Pick<Incoming, 'headers' | 'socket'>;
 export interface AdmittedRequest {
   readonly exchange: HttpExchange;
   readonly scope: Scope | null;
+  /** Those that its token had when it began. */
+  readonly prefixes?: Grant['prefixes'];
 }
 
 /** A valid Authorization header, and what it allows. */
-interface Grant {
+interface KnownHeader {
   readonly authorization: Buffer;
-  readonly scopes: readonly Scope[];
+  readonly grant: Grant;
   /** See {@link Tokens.edition}. */
   readonly edition: number;
 }
@@ -30,63 +34,67 @@ interface Grant {
  * valid one is remembered, and recognised without hashing its token, until the tokens change.
  */
 export class Authorizer {
-  private readonly lastGrants = new WeakMap<Connection, Grant>();
+  private readonly lastHeaders = new WeakMap<Connection, KnownHeader>();
 
   constructor(private readonly tokens: Tokens) {}
 
   /**
-   * Admits a request whose token allows `scope`.
+   * Admits a request whose token allows `scope`. The caller must confine it to the returned prefixes.
    *
    * @throws StatusError UNAUTHENTICATED or FORBIDDEN, with the header that RFC 6750 requires.
    */
-  check({ headers: { authorization }, socket }: RequestHead, scope: Scope): void {
-    const scopes = this.scopesOf(authorization, socket);
-    if (!allows(scopes, scope))
-      throw new StatusError(
-        403,
-        'FORBIDDEN',
-        `the token lacks the scope ${scope}: it only has ${scopes.join(', ')}`,
-        {
-          'www-authenticate': `${CHALLENGE}, error="insufficient_scope", scope="${scope}"`,
-        },
-      );
+  check({ headers: { authorization }, socket }: RequestHead, scope: Scope): Grant['prefixes'] {
+    const { scopes, prefixes } = this.grantOf(authorization, socket);
+    if (allows(scopes, scope)) return prefixes;
+    const keys = prefixes === undefined ? '' : `, for ${describePrefixes(prefixes)}`;
+    throw new StatusError(
+      403,
+      'FORBIDDEN',
+      `the token lacks the scope ${scope}: it only has ${scopes.join(', ')}${keys}`,
+      { 'www-authenticate': `${CHALLENGE}, error="insufficient_scope", scope="${scope}"` },
+    );
   }
 
   /** Ends those requests in progress that the present tokens do not allow. */
   checkAgain(requests: Iterable<AdmittedRequest>): void {
     // Thousands of readers may share a token, and each check compares it with all known ones.
     const refusals = new Map<string, StatusError | null>();
-    for (const { exchange, scope } of requests) {
+    for (const { exchange, scope, prefixes } of requests) {
       if (scope === null) continue;
-      const name = `${scope} ${exchange.incoming.headers.authorization ?? ''}`;
-      if (!refusals.has(name)) refusals.set(name, this.refusalOf(exchange.incoming, scope));
+      const name = JSON.stringify([scope, prefixes, exchange.incoming.headers.authorization]);
+      if (!refusals.has(name)) refusals.set(name, this.refusalOf(exchange.incoming, scope, prefixes));
       const refusal = refusals.get(name);
       if (refusal) exchange.refuse(refusal);
     }
   }
 
-  private refusalOf(head: RequestHead, scope: Scope): StatusError | null {
+  private refusalOf(head: RequestHead, scope: Scope, prefixes: Grant['prefixes']): StatusError | null {
     try {
-      this.check(head, scope);
-      return null;
+      // No command changes the prefixes of a token, but somebody may edit the file.
+      if (isDeepStrictEqual(this.check(head, scope), prefixes)) return null;
+      return new StatusError(
+        403,
+        'FORBIDDEN',
+        'the prefixes of the token have changed: send the request again',
+      );
     } catch (thrown) {
       if (thrown instanceof StatusError) return thrown;
       throw thrown;
     }
   }
 
-  private scopesOf(authorization: string | undefined, socket: Connection): readonly Scope[] {
+  private grantOf(authorization: string | undefined, socket: Connection): Grant {
     const { edition } = this.tokens;
-    const last = this.lastGrants.get(socket);
+    const last = this.lastHeaders.get(socket);
     const bytes = Buffer.from(authorization ?? '', 'latin1');
-    if (last?.edition === edition && isSame(last.authorization, bytes)) return last.scopes;
-    const scopes = this.knownScopes(authorization);
+    if (last?.edition === edition && isSame(last.authorization, bytes)) return last.grant;
+    const grant = this.knownGrant(authorization);
     if (bytes.length <= AUTHORIZATION_KEPT_LENGTH_MAX)
-      this.lastGrants.set(socket, { authorization: bytes, scopes, edition });
-    return scopes;
+      this.lastHeaders.set(socket, { authorization: bytes, grant, edition });
+    return grant;
   }
 
-  private knownScopes(authorization: string | undefined): readonly Scope[] {
+  private knownGrant(authorization: string | undefined): Grant {
     const token = BEARER.exec(authorization ?? '')?.[1];
     if (token === undefined)
       throw unauthenticated(
@@ -95,13 +103,13 @@ export class Authorizer {
           : 'the Authorization header must have the form Bearer TOKEN',
         CHALLENGE,
       );
-    const scopes = this.tokens.scopesOf(token);
-    if (scopes === null)
+    const grant = this.tokens.grantOf(token);
+    if (grant === null)
       throw unauthenticated(
         'this node does not know the token: mokka-cluster token create makes one; the demo’s is in DATA_DIR/token',
         `${CHALLENGE}, error="invalid_token"`,
       );
-    return scopes;
+    return grant;
   }
 }
 

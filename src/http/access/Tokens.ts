@@ -1,11 +1,11 @@
 import { timingSafeEqual } from 'node:crypto';
 import { TOKENS_POLL_MS } from '../../limits/http';
-import { SCOPES, type Scope, hashToken, readTokenFile } from './tokenFile';
+import { SCOPES, type Grant, hashToken, readTokenFile } from './tokenFile';
 import { WatchedFiles } from './WatchedFiles';
 
 interface KnownToken {
   readonly hash: Buffer;
-  readonly scopes: readonly Scope[];
+  readonly grant: Grant;
 }
 
 /**
@@ -32,7 +32,7 @@ export class Tokens {
     token: string | null,
     private readonly unreadable: (error: Error) => void,
   ) {
-    this.given = token === null ? [] : [{ hash: hashToken(token), scopes: SCOPES }];
+    this.given = token === null ? [] : [{ hash: hashToken(token), grant: { scopes: SCOPES } }];
     this.known = this.given;
     this.file = new WatchedFiles(path === null ? [] : [path]);
   }
@@ -60,14 +60,14 @@ export class Tokens {
   }
 
   /**
-   * The scopes of a token; null if the token is unknown. This takes the same time for every token, so that nobody can
+   * The rights of a token; null if the token is unknown. This takes the same time for every token, so that nobody can
    * find one by trying.
    */
-  scopesOf(token: string): readonly Scope[] | null {
+  grantOf(token: string): Grant | null {
     const hash = hashToken(token);
-    let scopes: readonly Scope[] | null = null;
-    for (const known of this.known) if (timingSafeEqual(known.hash, hash)) scopes = known.scopes;
-    return scopes;
+    let grant: Grant | null = null;
+    for (const known of this.known) if (timingSafeEqual(known.hash, hash)) grant = known.grant;
+    return grant;
   }
 
   private poll(): Promise<void> {
@@ -76,7 +76,10 @@ export class Tokens {
 
   private read(exists: boolean): void {
     const stored = exists && this.path !== null ? readTokenFile(this.path) : [];
-    const hashed = stored.map(({ sha256, scopes }) => ({ hash: Buffer.from(sha256, 'hex'), scopes }));
+    const hashed = stored.map(({ sha256, scopes, prefixes }) => ({
+      hash: Buffer.from(sha256, 'hex'),
+      grant: { scopes, prefixes },
+    }));
     this.known = [...hashed, ...this.given];
     this.editions++;
     this.onChange();

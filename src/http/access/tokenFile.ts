@@ -6,7 +6,9 @@ import { requireOwnersAlone } from '../../config/members/keyFile';
 import { parseJson, readTextFile, type Refuse } from '../../config/input/textFile';
 import { StartError, toError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
-import { TOKENS_MAX } from '../../limits/http';
+import { KEY_BYTES_MAX } from '../../limits';
+import { TOKEN_PREFIXES_BYTES_MAX, TOKENS_MAX } from '../../limits/http';
+
 /** The scopes of tokens: to read, to append, or to do everything. */
 export const SCOPES = ['read', 'append', 'admin'] as const;
 export type Scope = (typeof SCOPES)[number];
@@ -16,11 +18,31 @@ export function allows(scopes: readonly Scope[], scope: Scope): boolean {
   return scopes.includes(scope) || scopes.includes('admin');
 }
 
+/** The rights of a token. */
+export interface Grant {
+  readonly scopes: readonly Scope[];
+  /** It may use only the keys that begin with one of these. By default it may use all. */
+  readonly prefixes?: readonly string[] | undefined;
+}
+
+/** Says why a token cannot have its prefixes; null if it can, or has none. */
+export function prefixFault({ scopes, prefixes }: Grant): string | null {
+  if (prefixes === undefined) return null;
+  if (scopes.includes('admin'))
+    return 'the scope admin allows everything, and takes no prefix: use read and append';
+  if (prefixes.length === 0 || prefixes.includes(''))
+    return 'a prefix must not be empty: a token for all keys has none';
+  if (prefixes.some((prefix) => /\p{Surrogate}/u.test(prefix) || Buffer.byteLength(prefix) > KEY_BYTES_MAX))
+    return `a prefix must be the beginning of a key: UTF-8 of at most ${KEY_BYTES_MAX} bytes`;
+  if (Buffer.byteLength(JSON.stringify(prefixes)) > TOKEN_PREFIXES_BYTES_MAX)
+    return `the prefixes of a token may have ${TOKEN_PREFIXES_BYTES_MAX} bytes together, as JSON: use fewer, or a common one`;
+  return null;
+}
+
 /** A token as a file stores it. The file has only a hash, so its readers cannot use the token. */
-export interface StoredToken {
+export interface StoredToken extends Grant {
   /** sha256 of the token, 64 hex digits. */
   readonly sha256: string;
-  readonly scopes: readonly Scope[];
   /** The purpose of the token, as its maker described it. */
   readonly name?: string | undefined;
 }
@@ -35,6 +57,7 @@ const fileSchema = z.strictObject({
         sha256: z.string().regex(/^[0-9a-f]{64}$/),
         scopes: z.array(z.enum(SCOPES)).min(1),
         name: z.string().optional(),
+        prefixes: z.array(z.string()).optional(),
       }),
     )
     .max(TOKENS_MAX),
@@ -67,9 +90,14 @@ export function readTokenFile(path: string): readonly StoredToken[] {
   const parsed = fileSchema.safeParse(parseJson(text, refuse));
   if (!parsed.success)
     throw refuse(
-      `must hold {"tokens": [{"sha256": 64 hex digits, "scopes": some of ${SCOPES.join(', ')}, "name"?: text}]} with at most ${TOKENS_MAX} of them, as mokka-cluster token create writes it`,
+      `must hold {"tokens": [{"sha256": 64 hex digits, "scopes": some of ${SCOPES.join(', ')}, "name"?: text, "prefixes"?: [text]}]} with at most ${TOKENS_MAX} of them, as mokka-cluster token create writes it`,
     );
-  return parsed.data.tokens;
+  const { tokens } = parsed.data;
+  for (const [at, token] of tokens.entries()) {
+    const fault = prefixFault(token);
+    if (fault !== null) throw refuse(`has a fault in token ${at + 1}: ${fault}`);
+  }
+  return tokens;
 }
 
 /** A token: 256 bits in base64url. */

@@ -1,10 +1,4 @@
-import {
-  errorNumbers,
-  RequestError,
-  toError,
-  type RequestErrorCode,
-  type UnmetCondition,
-} from '../../errors';
+import { errorFields, RequestError, toError, type RequestErrorCode, type ErrorFields } from '../../errors';
 import { HTTP_DETAIL_LENGTH_MAX, RETRY_AFTER_S } from '../../limits/http';
 import type { JsonText } from './JsonText';
 
@@ -78,7 +72,7 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
 };
 
 /** A body of application/problem+json (RFC 9457). */
-export interface Problem extends Partial<UnmetCondition> {
+export interface Problem extends ErrorFields {
   /** A stable URN that contains the code. It is not an address. */
   readonly type: string;
   readonly title: string;
@@ -86,10 +80,6 @@ export interface Problem extends Partial<UnmetCondition> {
   readonly detail: string;
   readonly code: string;
   readonly advice: string;
-  /** With CONDITION_FAILED: index of the last log, or of the key's. */
-  readonly lastIndex?: number;
-  /** With TRIMMED: index of the last trimmed log. The log begins after it. */
-  readonly floor?: number;
 }
 
 /** An answer that is whole in memory. */
@@ -118,7 +108,7 @@ export function problemOf(thrown: unknown): Problem {
     detail: shortened(error.message),
     code: error.code,
     advice,
-    ...errorNumbers(error),
+    ...errorFields(error),
   };
 }
 

@@ -1,6 +1,6 @@
 /** The contract between the server and its routes, and the part of a node that they use. */
 import type { z } from 'zod';
-import type { ServedNode } from '../../api';
+import type { ServedNode, StoredLogs } from '../../api';
 import type { KeepAlives } from '../answers/KeepAlives';
 import type { MemoryBudget } from '../answers/MemoryBudget';
 import type { Scope } from '../access/tokenFile';
@@ -8,7 +8,10 @@ import type { HttpExchange } from '../answers/HttpExchange';
 
 /** The parts that all routes share. */
 export interface RouteContext {
+  /** For a token with prefixes, it refuses each call beyond them. */
   readonly node: HttpNode;
+  /** Reads again the logs that a request has stored. Such a token may do that without naming their keys. */
+  readonly writtenLogs: Pick<StoredLogs, 'page'>;
   /** Memory for the bodies of requests. */
   readonly bytes: MemoryBudget;
   /** Memory for the answers to reads. */

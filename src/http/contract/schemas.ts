@@ -13,6 +13,8 @@ import { HTTP_PAGE_DEFAULT, HTTP_WAIT_S_MAX } from '../../limits/http';
 
 const index = z.int().min(1).describe('a log’s index: 1, 2, 3, … without gaps');
 
+const prefixes = z.array(z.string()).optional();
+
 const pairWrite = z.enum(['put', 'delete'], 'must be put or delete').optional();
 
 const TTL_RANGE = `must be a whole number of ms, from ${TTL_MS_MIN} to ${TTL_MS_MAX} (ten years): leave it out for a pair that stays`;
@@ -232,6 +234,7 @@ export function lineSchemaOf(command: 'add_log' | 'transaction', result: z.ZodTy
           message: z.string(),
           lastIndex: z.int().optional().describe('with CONDITION_FAILED'),
           floor: z.int().optional().describe('with TRIMMED'),
+          prefixes: prefixes.describe('with FORBIDDEN'),
           ...(command === 'transaction' && UNMET_CONDITION),
         }),
       }),
@@ -296,6 +299,9 @@ export const infoSchema = z.object({
     .boolean()
     .optional()
     .describe('true while a sync of this node has not ended for 2 s; else absent'),
+  prefixes: prefixes.describe(
+    'only for a token with prefixes: it may use the keys that begin with one of these',
+  ),
   ...program,
 });
 
@@ -340,6 +346,11 @@ export const problemSchema = z
       .optional()
       .describe('with CONDITION_FAILED: index of the last log, of the key’s last log, or of the pair'),
     floor: z.int().optional().describe('with TRIMMED: index of the last trimmed log'),
+    prefixes: prefixes.describe(
+      'with FORBIDDEN, if the request is beyond the prefixes of its token: those prefixes',
+    ),
+    index: z.int().optional().describe('with FORBIDDEN for a log that was read by its index: that index'),
+    createdAt: z.int().optional().describe('with FORBIDDEN for such a log: its time, ms since 1970'),
     ...UNMET_CONDITION,
   })
   .describe('An error (RFC 9457).');

@@ -117,14 +117,14 @@ export class NdjsonAppends {
 
   constructor(
     private readonly exchange: HttpExchange,
-    private readonly context: Pick<RouteContext, 'node' | 'bytes' | 'unread'>,
+    private readonly context: Pick<RouteContext, 'node' | 'writtenLogs' | 'bytes' | 'unread'>,
     private readonly request: LinesRequest,
   ) {
     this.window = new LineWindow(context.bytes);
     this.unfinished = new GrowingBody(context.bytes);
     this.unread = new UnreadAnswers(exchange.outgoing, context.unread, this.wake);
     this.answerOf = request.minimal ? minimalAnswer : wholeAnswer(context.node.logApi);
-    this.held = new HeldAnswers(context.unread, context.node.storedLogs, this.answerOf);
+    this.held = new HeldAnswers(context.unread, context.writtenLogs, this.answerOf);
     this.sender = senderOf(exchange.incoming, request);
     this.body = new LinesBody(exchange.incoming, this.sender);
   }

@@ -1,7 +1,7 @@
 /** The answer to one line of NDJSON. */
 import type { PushMarks } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import { errorNumbers, toError } from '../../errors';
+import { errorFields, toError } from '../../errors';
 import { problemOf } from '../answers/problemAnswer';
 
 /** What a line is. One that could not be parsed counts as `add_log`. */
@@ -71,6 +71,6 @@ function transactionText(logs: readonly string[], tail: string): string {
 export function failed(command: LineCommand, thrown: unknown): LineAnswer {
   const error = toError(thrown);
   const { code, detail: message } = problemOf(error);
-  const text = `${JSON.stringify({ command, ok: false, error: { code, message, ...errorNumbers(error) } })}\n`;
+  const text = `${JSON.stringify({ command, ok: false, error: { code, message, ...errorFields(error) } })}\n`;
   return { text, index: null, size: null, isNamed: false };
 }

@@ -1,4 +1,4 @@
-import { RequestError } from '../../errors';
+import { ForbiddenKeyError, RequestError } from '../../errors';
 import type { HttpNode } from '../contract/Route';
 
 /**
@@ -26,7 +26,7 @@ export async function checkIdentity(node: HttpNode, given: string): Promise<void
 }
 
 /**
- * Checks that this log exists or is trimmed: a reader says that it has seen it. If this node lags, it waits for the
+ * Checks that this log exists or is trimmed: a reader says that it has seen or skipped it. If this node lags, it waits for the
  * log.
  *
  * @throws RequestError POSITION_FOREIGN when a quorum confirms that there is no such log; NO_LEADER when none can.
@@ -35,6 +35,7 @@ export async function checkSeen(node: HttpNode, index: number): Promise<void> {
   try {
     if ((await node.storedLogs.get(index)) !== null) return;
   } catch (thrown) {
+    if (thrown instanceof ForbiddenKeyError) return;
     if (thrown instanceof RequestError && thrown.code === 'TRIMMED') return;
     throw thrown;
   }

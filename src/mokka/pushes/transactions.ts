@@ -94,12 +94,12 @@ export function conditionUnmet(
     trimmed: `the log was trimmed up to ${lastLogNumber}, past ${logNumber}`,
     unreached: `it names the log ${logNumber}, but the last one is ${lastLogNumber}`,
   }[reason];
-  const what = `condition ${position} (key ${JSON.stringify(key)}) failed: ${found}`;
+  // This error names no key, since it also reaches a call of the same name, whose token may have other prefixes.
   if (!final && hasOtherTry)
     return new RequestError(
       'UNKNOWN_OUTCOME',
-      `${what}; an earlier try may still be stored when the log has grown: check the log before you try again`,
+      `condition ${position} failed: ${found}; an earlier try may still be stored when the log has grown: check the log before you try again`,
     );
-  const message = `${what}; nothing was stored: read again, and send a new transaction`;
+  const message = `condition ${position} (key ${JSON.stringify(key)}) failed: ${found}; nothing was stored: read again, and send a new transaction`;
   return new TransactionRefusedError({ condition: position, key, final }, lastLogNumber, message);
 }

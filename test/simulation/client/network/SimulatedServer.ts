@@ -40,6 +40,7 @@ export class SimulatedServer {
       keepAlives: new KeepAlives(node),
       bytes: new MemoryBudget(),
       readBytes: new MemoryBudget(),
+      writtenLogs: node.storedLogs,
       unread: new MemoryBudget(HTTP_UNREAD_BYTES_MAX),
       metrics: null,
       memberUrls: [],

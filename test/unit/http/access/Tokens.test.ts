@@ -32,11 +32,11 @@ afterEach(() => {
 describe('a token file that a node polls', () => {
   test('may be created after the start', async () => {
     await tokens.open();
-    expect(tokens.scopesOf('given')).toContain('admin');
+    expect(tokens.grantOf('given')?.scopes).toContain('admin');
     writeTokens(path, ['read']);
     await tokens['poll']();
-    expect(tokens.scopesOf('token-of-read')).toEqual(['read']);
-    expect(tokens.scopesOf('given')).toContain('admin');
+    expect(tokens.grantOf('token-of-read')?.scopes).toEqual(['read']);
+    expect(tokens.grantOf('given')?.scopes).toContain('admin');
   });
 
   test('revokes its tokens when it is removed, but not the token of the constructor', async () => {
@@ -44,8 +44,8 @@ describe('a token file that a node polls', () => {
     await tokens.open();
     rmSync(path);
     await tokens['poll']();
-    expect(tokens.scopesOf('token-of-read')).toBeNull();
-    expect(tokens.scopesOf('given')).toContain('admin');
+    expect(tokens.grantOf('token-of-read')).toBeNull();
+    expect(tokens.grantOf('given')?.scopes).toContain('admin');
     expect(unreadable).toEqual([]);
   });
 
@@ -55,12 +55,12 @@ describe('a token file that a node polls', () => {
     writeFileSync(path, 'half of a fi');
     await tokens['poll']();
     await tokens['poll']();
-    expect(tokens.scopesOf('token-of-read')).toEqual(['read']);
+    expect(tokens.grantOf('token-of-read')?.scopes).toEqual(['read']);
     expect(unreadable).toMatchObject([{ code: 'BAD_KEY' }]);
     writeTokens(path, ['append']);
     await tokens['poll']();
-    expect(tokens.scopesOf('token-of-read')).toBeNull();
-    expect(tokens.scopesOf('token-of-append')).toEqual(['append']);
+    expect(tokens.grantOf('token-of-read')).toBeNull();
+    expect(tokens.grantOf('token-of-append')?.scopes).toEqual(['append']);
   });
 });
 
@@ -71,7 +71,10 @@ test('a token file that is replaced by one of the same length is read again', as
   writeFileSync(`${path}.new`, formatTokenFile([{ sha256, scopes: ['read'] }]), { mode: 0o600 });
   renameSync(`${path}.new`, path);
   await tokens['poll']();
-  expect([tokens.scopesOf('token-of-read'), tokens.scopesOf('another')]).toEqual([null, ['read']]);
+  expect([tokens.grantOf('token-of-read')?.scopes, tokens.grantOf('another')?.scopes]).toEqual([
+    undefined,
+    ['read'],
+  ]);
 });
 
 test('a token file whose stat fails keeps its last tokens, and that is reported once', async () => {
@@ -83,7 +86,7 @@ test('a token file whose stat fails keeps its last tokens, and that is reported 
   rmSync(inside, { recursive: true });
   writeFileSync(inside, 'no directory');
   for (let poll = 0; poll < 3; poll++) await deeper['poll']();
-  expect(deeper.scopesOf('token-of-read')).toEqual(['read']);
+  expect(deeper.grantOf('token-of-read')?.scopes).toEqual(['read']);
   expect(unreadable).toMatchObject([{ code: 'BAD_KEY' }]);
   await expect(deeper.open()).rejects.toMatchObject({ code: 'BAD_KEY' });
   deeper.close();
@@ -155,7 +158,7 @@ describe('the cached authorization of a connection', () => {
   });
 
   test('is reused without hashing, and grants only its own scopes', () => {
-    const hashed = jest.spyOn(tokens, 'scopesOf');
+    const hashed = jest.spyOn(tokens, 'grantOf');
     for (let request = 0; request < 3; request++) expect(outcomeOf('Bearer token-of-read')).toBe('let in');
     expect(outcomeOf('Bearer token-of-read', 'append')).toBe('FORBIDDEN');
     expect(hashed).toHaveBeenCalledTimes(1);

@@ -49,7 +49,7 @@ beforeEach(async () => {
     };
     void new NdjsonAppends(
       new HttpExchange(incoming, outgoing, {}, {}, node),
-      { node, bytes, unread },
+      { node, writtenLogs: node.storedLogs, bytes, unread },
       request,
     ).run();
   });

@@ -52,7 +52,7 @@ beforeEach(async () => {
       headers: {},
     };
     exchange = new HttpExchange(incoming, outgoing, {}, {}, node);
-    served = new NdjsonAppends(exchange, { node, bytes, unread }, lines).run();
+    served = new NdjsonAppends(exchange, { node, writtenLogs: node.storedLogs, bytes, unread }, lines).run();
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
 });

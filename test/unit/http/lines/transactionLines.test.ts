@@ -70,7 +70,7 @@ describe('the memory of a request', () => {
       const lines = { api: node.logApi, transactions: node.logApi, session: undefined, since: undefined };
       void new NdjsonAppends(
         new HttpExchange(incoming, outgoing, {}, {}, node),
-        { node, bytes, unread: new MemoryBudget() },
+        { node, writtenLogs: node.storedLogs, bytes, unread: new MemoryBudget() },
         { ...preferencesOf({ prefer: 'return=minimal' }, false), ...lines, headers: {} },
       ).run();
     });

@@ -1,0 +1,54 @@
+import type { KeyOptions } from '../../api';
+import { logParts, type Entry } from '../../entry/Entry';
+import { ForbiddenKeyError } from '../../errors';
+
+/** The keys that a token with prefixes may read and write. Each check throws a ForbiddenKeyError. */
+export class ConfinedKeys {
+  constructor(readonly prefixes: readonly string[]) {}
+
+  /** Checks a key of the request, and returns it. */
+  key(key: string): string {
+    if (this.has(key)) return key;
+    throw this.refusal(`the key ${JSON.stringify(key)} is not allowed`);
+  }
+
+  /** Checks the logs, conditions or pairs of a request. */
+  each(items: readonly { readonly key: string }[]): void {
+    for (const { key } of items) this.key(key);
+  }
+
+  /** Checks that a read selects only allowed keys. It is never narrowed, since its caller would take a part for the whole. */
+  selection<Options extends KeyOptions>(options: Options | undefined): Options | undefined {
+    const { key, keyPrefix = '' } = options ?? {};
+    if (key !== undefined) this.key(key);
+    else if (keyPrefix === '')
+      throw this.refusal('the request is for all keys, but must name a key or a prefix');
+    else if (!this.has(keyPrefix))
+      throw this.refusal(`the prefix ${JSON.stringify(keyPrefix)} is not allowed`);
+    return options;
+  }
+
+  /** Checks a log that was read by its index. The refusal has its time, so that a client can search the log for a date. */
+  entry(entry: Entry): void {
+    const { logNumber: index, createdAt } = entry;
+    if (!this.has(logParts(entry).key))
+      throw this.refusal(`log ${index} has another key`, { index, createdAt });
+  }
+
+  private refusal(
+    what: string,
+    log?: { readonly index: number; readonly createdAt: number },
+  ): ForbiddenKeyError {
+    const message = `${what}: this token is only for ${describePrefixes(this.prefixes)}`;
+    return new ForbiddenKeyError(this.prefixes, message, log);
+  }
+
+  private has(key: string): boolean {
+    return this.prefixes.some((prefix) => key.startsWith(prefix));
+  }
+}
+
+/** For messages: `keys that begin with "a/" or "b/"`. */
+export function describePrefixes(prefixes: readonly string[]): string {
+  return `keys that begin with ${prefixes.map((prefix) => JSON.stringify(prefix)).join(' or ')}`;
+}

@@ -1,0 +1,146 @@
+/**
+ * The one place that confines a token to its prefixes. The routes get a node that checks each call, and never the real one. So
+ * a new route cannot forget the check, and a new call of the node is missing for such a token until it is added here.
+ *
+ * A call beyond the prefixes throws at once, and returns no rejected promise. So an ordered request stops before its next line.
+ */
+import type {
+  Db,
+  NodePairs,
+  NodeTransactions,
+  PushApi,
+  RenewalApi,
+  ServedNode,
+  StoredLogs,
+  TransactionApi,
+} from '../../api';
+import { InvariantError } from '../../errors';
+import type { RouteContext } from '../contract/Route';
+import { ConfinedKeys } from './ConfinedKeys';
+
+/** The context of the routes for a token with these prefixes. */
+export function confinedContext(context: RouteContext, prefixes: readonly string[]): RouteContext {
+  const keys = new ConfinedKeys(prefixes);
+  const { node, writtenLogs, bytes, readBytes, unread, keepAlives, metrics, memberUrls } = context;
+  return {
+    node: confinedNode(node, keys),
+    writtenLogs: {
+      page: async (options) => {
+        const page = await writtenLogs.page(options);
+        for (const entry of page.entries) keys.entry(entry);
+        return page;
+      },
+    },
+    bytes,
+    readBytes,
+    unread,
+    keepAlives,
+    metrics,
+    memberUrls,
+  };
+}
+
+function confinedNode(node: ServedNode, keys: ConfinedKeys): ServedNode {
+  const { logApi, storedLogs, pairs, transactions, renewals, orderedApi } = node;
+  return {
+    logApi: {
+      ...confinedPushes(logApi, keys),
+      get since() {
+        return logApi.since;
+      },
+    },
+    storedLogs: confinedLogs(storedLogs, keys),
+    getDb: () => confinedDb(node.getDb(), keys),
+    trim: unused,
+    ...(pairs && { pairs: confinedPairs(pairs, keys) }),
+    ...(transactions && { transactions: confinedTransactions(transactions, keys) }),
+    ...(renewals && { renewals: confinedRenewals(renewals, keys) }),
+    ...(orderedApi && { orderedApi: confinedOrder(orderedApi, keys) }),
+  };
+}
+
+/** For calls that no route makes with such a token: it cannot have the scope admin, and routes read through `storedLogs`. */
+function unused(): never {
+  throw new InvariantError('a route made a call that has no check of prefixes');
+}
+
+function confinedPushes(api: PushApi, keys: ConfinedKeys): PushApi {
+  return { push: (key, value, options) => api.push(keys.key(key), value, options) };
+}
+
+function confinedTransact(api: TransactionApi, keys: ConfinedKeys): TransactionApi {
+  return {
+    transact: (transaction, options) => {
+      keys.each(transaction.logs);
+      keys.each(transaction.conditions);
+      return api.transact(transaction, options);
+    },
+  };
+}
+
+type OrderedApi = NonNullable<ServedNode['orderedApi']>;
+
+function confinedOrder(api: OrderedApi, keys: ConfinedKeys): OrderedApi {
+  return {
+    sequence: (skipsConflicts) => {
+      const sequence = api.sequence(skipsConflicts);
+      return { ...confinedPushes(sequence, keys), ...confinedTransact(sequence, keys) };
+    },
+    get leads() {
+      return api.leads;
+    },
+  };
+}
+
+function confinedTransactions(api: NodeTransactions, keys: ConfinedKeys): NodeTransactions {
+  return {
+    ...confinedTransact(api, keys),
+    check: (conditions) => {
+      keys.each(conditions.conditions);
+      return api.check(conditions);
+    },
+    latest: (key) => api.latest(keys.key(key)),
+  };
+}
+
+function confinedRenewals(api: RenewalApi, keys: ConfinedKeys): RenewalApi {
+  return {
+    renew: (renewal) => {
+      keys.each(renewal.pairs);
+      return api.renew(renewal);
+    },
+  };
+}
+
+function confinedPairs(pairs: NodePairs, keys: ConfinedKeys): NodePairs {
+  return {
+    get: (key) => pairs.get(keys.key(key)),
+    getMany: (asked) => pairs.getMany(asked.map((key) => keys.key(key))),
+    page: (options) => pairs.page(keys.selection(options)),
+  };
+}
+
+function confinedLogs(logs: StoredLogs, keys: ConfinedKeys): StoredLogs {
+  return {
+    get: async (index) => {
+      const entry = await logs.get(index);
+      if (entry !== null) keys.entry(entry);
+      return entry;
+    },
+    page: (options) => logs.page(keys.selection(options)),
+    follow: (options) => logs.follow(keys.selection(options)),
+    latest: (key) => logs.latest(keys.key(key)),
+    history: (key, options) => logs.history(keys.key(key), options),
+    takePlace: () => logs.takePlace(),
+  };
+}
+
+function confinedDb(db: Db, keys: ConfinedKeys): Db {
+  return {
+    getEntry: unused,
+    getState: () => ({
+      getInfo: async () => ({ ...(await db.getState().getInfo()), prefixes: keys.prefixes }),
+      getStatus: () => db.getState().getStatus(),
+    }),
+  };
+}
