@@ -1,4 +1,5 @@
 /** Sends HTTP requests to the node that served the page. */
+import { visible } from './words.js';
 
 /**
  * How long the page waits for an answer, ms: longer than the node's own timeouts, so that the node's message is shown.
@@ -24,6 +25,11 @@ export class Refusal extends Error {
     /** With TRIMMED: index of the last trimmed log; otherwise 0. */
     this.floor = typeof floor === 'number' ? floor : 0;
   }
+}
+
+/** Why a request failed, as a part of a sentence. @param {unknown} thrown */
+export function reason(thrown) {
+  return thrown instanceof Refusal ? visible(thrown.message) : 'this node does not answer';
 }
 
 /** Takes the token out of the address, where it must not stay. Returns whether there was one. */
@@ -121,46 +127,18 @@ export async function mayAppend() {
   }
 }
 
-/** One push. It may be sent again and again, and is stored once. */
-export class Push {
-  /** @param {string} key @param {string} value */
-  constructor(key, value) {
-    this.key = key;
-    this.value = value;
-    const bytes = crypto.getRandomValues(new Uint8Array(16));
-    this.name = Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
-    this.since = since;
-    /** Whether a try ended without an answer that says if the log was stored. */
-    this.mayBeStored = false;
-  }
-
-  /** @returns {Promise<import('./words.js').Entry>} */
-  async send() {
-    // As long as no try can have stored the log, the next one sends the newest `since`.
-    if (!this.mayBeStored) this.since = since;
-    try {
-      return await requestJson('/v1/log', {
-        method: 'POST',
-        headers: {
-          'Content-Type': 'application/json',
-          'Idempotency-Key': this.name,
-          ...(this.since === null ? {} : { 'Mokka-Since': this.since }),
-        },
-        body: JSON.stringify({ key: this.key, value: this.value }),
-      });
-    } catch (thrown) {
-      if (!storedNothing(thrown)) this.mayBeStored = true;
-      throw thrown;
-    }
-  }
+/** The `since` of the last answer. */
+export function lastSince() {
+  return since;
 }
 
-/**
- * Whether the failed try certainly stored nothing. An answer without a code comes from a proxy, which may have lost the
- * node after it passed the push on.
- */
-function storedNothing(/** @type {unknown} */ thrown) {
-  return thrown instanceof Refusal && thrown.status !== 504 && (thrown.status < 500 || thrown.code !== '');
+/** @param {object} log @param {Record<string, string>} headers @returns {Promise<import('./words.js').Entry>} */
+export function append(log, headers) {
+  return requestJson('/v1/log', {
+    method: 'POST',
+    headers: { 'Content-Type': 'application/json', ...headers },
+    body: JSON.stringify(log),
+  });
 }
 
 /**

@@ -1,7 +1,9 @@
 /** Looks up a key: shows its latest log whole, and its logs page by page. */
 import * as api from './api.js';
-import { field, part, say, shortKey, showEntry, showKeyLogs } from './show.js';
-import { keyPageSentence, noneBefore, noneOfKey, timeOfDay, visible } from './words.js';
+import { button, field, part, say } from './elements.js';
+import { whole } from './logLookUp.js';
+import { shortKey, showEntry, showKeyLogs } from './logRows.js';
+import { keyPageSentence, noneBefore, noneOfKey, timeOfDay } from './words.js';
 
 /** The key that is shown, the `before` of each page so far, and that of the next page. */
 let shown = {
@@ -11,12 +13,9 @@ let shown = {
 };
 /** Changes with each look-up, and when the section is closed. Answers to earlier look-ups are not shown. */
 let generation = 0;
-/** Shows a log whole. @type {(index: number) => void} */
-let whole = () => undefined;
 
-/** Listens to the buttons. @param {(index: number) => void} showWhole */
-export function listenForKeys(showWhole) {
-  whole = showWhole;
+/** Listens to the buttons. */
+export function listenForKeys() {
   part('key-earlier').addEventListener('click', () => void turn([...shown.befores, shown.next]));
   part('key-later').addEventListener('click', () => void turn(shown.befores.slice(0, -1)));
   part('key-close').addEventListener('click', leave);
@@ -69,7 +68,7 @@ export async function lookUpKey(key) {
     part('key-section').scrollIntoView();
     part('key-shown').focus();
   } catch (thrown) {
-    if (mine === generation) failed(reason(thrown));
+    if (mine === generation) failed(api.reason(thrown));
   }
 }
 
@@ -98,7 +97,7 @@ async function turn(befores) {
     }
     keepFocus();
   } catch (thrown) {
-    if (mine === generation) say('key-note', `Not shown: ${reason(thrown)}.`, 'bad');
+    if (mine === generation) say('key-note', `Not shown: ${api.reason(thrown)}.`, 'bad');
   }
 }
 
@@ -138,14 +137,4 @@ function keepFocus() {
   if (focused === null || (focused !== document.body && !focused.matches(':disabled'))) return;
   const other = [earlier, later].find(({ disabled }) => !disabled) ?? part('key-shown');
   other.focus();
-}
-
-/** @param {string} id */
-function button(id) {
-  return /** @type {HTMLButtonElement} */ (part(id));
-}
-
-/** @param {unknown} thrown */
-function reason(thrown) {
-  return thrown instanceof api.Refusal ? visible(thrown.message) : 'this node does not answer';
 }

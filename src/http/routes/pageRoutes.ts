@@ -11,16 +11,17 @@ import { noQuerySchema } from '../contract/schemas';
 /** null in a bundle that is an ES module, which has no `__dirname`. */
 const PAGE = typeof __dirname === 'string' ? join(__dirname, '..', 'page') : null;
 
+const SCRIPTS = [
+  ...['page', 'api', 'Push', 'repeat', 'elements', 'words', 'members', 'rates'],
+  ...['addLog', 'keyHistory', 'lastLogs', 'logLookUp', 'logRows'],
+];
+
 /** The files of the page, with their types. No other file of the folder is served. */
 const TYPES: Readonly<Record<string, string>> = {
   'index.html': 'text/html; charset=utf-8',
   'page.css': 'text/css; charset=utf-8',
   'icon.svg': 'image/svg+xml',
-  'page.js': 'text/javascript; charset=utf-8',
-  'api.js': 'text/javascript; charset=utf-8',
-  'keyHistory.js': 'text/javascript; charset=utf-8',
-  'show.js': 'text/javascript; charset=utf-8',
-  'words.js': 'text/javascript; charset=utf-8',
+  ...Object.fromEntries(SCRIPTS.map((name) => [`${name}.js`, 'text/javascript; charset=utf-8'])),
 };
 
 /** Headers that restrict what the page can do in a browser, whatever text a log contains. */
