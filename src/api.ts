@@ -146,6 +146,8 @@ export interface PushOptions {
    * CONDITION_FAILED, and the pair's index or 0.
    */
   readonly ifIndex?: number;
+  /** @internal Only for a put or a delete: the cluster that `ifIndex` is of. Any other refuses the push with POSITION_FOREIGN. */
+  readonly identity?: string;
   /** @internal Only for a put: the pair expires after this time, ms. It fails with CHANGE_REFUSED while a member cannot keep that. */
   readonly ttlMs?: number;
   /** @internal Instead of `ifIndex`: the pair exists, with any index. A leader of 0.5.0 always fails this condition. */

@@ -1,4 +1,5 @@
 import { contentOf, sinceIn } from './answers/answers';
+import { clusterIn } from './answers/clusterIn';
 import { isInfo, isTrimmed } from './answers/answerShapes';
 import { NO_APPENDS } from './appends/appendRequests';
 import { AppendSender } from './appends/AppendSender';
@@ -11,7 +12,7 @@ import {
   wholeNumber,
   wrongType,
 } from './arguments/checkArguments';
-import { checkOptions } from './arguments/checkOptions';
+import { checkOptions, identityOfLog } from './arguments/checkOptions';
 import { namedSession, randomSession } from './arguments/sessions';
 import { ClientCalls } from './calls/ClientCalls';
 import { badArgument } from './clientErrors';
@@ -156,10 +157,11 @@ export class LogClient {
       const { key, idempotencyKey, nonce, ifLast, ifKeyLast, ifIndex, ttlMs } = log;
       // For earlier releases: the type keeps its value, since programs read it. But a delete needs none.
       const value = kv === 'delete' ? ((log as Partial<NewLog>).value ?? '') : log.value;
+      const identity = kv === undefined ? undefined : identityOfLog(log);
       const since = log.since ?? ((idempotencyKey ?? nonce) === undefined ? undefined : options.since);
       return this[CALLS].appendOf(
         { key, value, kv },
-        { idempotencyKey, nonce, since, ifLast, ifKeyLast, ifIndex, ttlMs, deadline },
+        { idempotencyKey, nonce, since, ifLast, ifKeyLast, ifIndex, identity, ttlMs, deadline },
         resolve,
         reject,
       );
@@ -237,6 +239,17 @@ export class LogClient {
   async info(options: RequestOptions = {}): Promise<NodeInfo> {
     this[CALLS].check('info', options);
     return this[CALLS].read('/v1/info', options, isInfo);
+  }
+
+  /**
+   * The cluster's identity, which a restore changes. Unlike `info`, it waits for a node that knows it. Take it before you read a pair,
+   * and pass it to a put or delete with that pair's index.
+   *
+   * @throws RequestError; the signal's reason.
+   */
+  async identity(options: RequestOptions = {}): Promise<string> {
+    this[CALLS].check('identity', options);
+    return this[CALLS].request({ path: '/v1/info' }, options, clusterIn);
   }
 
   /**

@@ -187,6 +187,8 @@ export interface NewLog extends Omit<AppendOptions, keyof RequestOptions> {
   readonly kv?: 'put' | 'delete' | undefined;
   /** The only condition of a log with `kv`: the pair has this index; 0: there is none. */
   readonly ifIndex?: number;
+  /** Only with `ifIndex`: the cluster that this index is of. In any other, the log fails with POSITION_FOREIGN. */
+  readonly identity?: string | null | undefined;
   /** Only with `kv: 'put'`: the pair expires after this many ms. */
   readonly ttlMs?: number | undefined;
 }

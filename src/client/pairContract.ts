@@ -42,6 +42,11 @@ export interface PutOptions extends Omit<AppendOptions, 'ifLast' | 'ifKeyLast'> 
    * `lastIndex` is the pair's index, or 0.
    */
   readonly ifIndex?: number;
+  /**
+   * The cluster that `ifIndex` is of: the result of `log.identity()` from before the pair was read. In any other cluster, as after a
+   * restore, the call fails with POSITION_FOREIGN. null means no such check.
+   */
+  readonly identity?: string | null | undefined;
   /** Only for a put: the pair is deleted after this many ms, from 1,000 to ten years. A later put replaces the time, or removes it. */
   readonly ttlMs?: number | undefined;
 }

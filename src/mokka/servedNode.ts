@@ -60,7 +60,18 @@ function withDeadline(api: PushApi): PushApi['push'] {
   return (
     key,
     value,
-    { session, since, ifLast, ifKeyLast, kv, ttlMs, ifIndex, ifPresent, deadline = PUSH_DEADLINE_MS } = {},
+    {
+      session,
+      since,
+      ifLast,
+      ifKeyLast,
+      kv,
+      ttlMs,
+      ifIndex,
+      ifPresent,
+      identity,
+      deadline = PUSH_DEADLINE_MS,
+    } = {},
   ) =>
     api.push(key, value, {
       session,
@@ -71,6 +82,7 @@ function withDeadline(api: PushApi): PushApi['push'] {
       ttlMs,
       ifIndex,
       ifPresent,
+      identity,
       deadline,
     } as PushOptions);
 }

@@ -15,6 +15,15 @@ export function explainPairRefusal(cause: RequestError): RequestError {
       'the node runs a release before 0.6.0, whose pairs do not expire; nothing was stored: upgrade all members',
       { cause },
     );
+  if (
+    code === 'BAD_ARGUMENT' &&
+    /Unrecognized keys?: .*"identity"|header mokka-if-identity is not/.test(message)
+  )
+    return new RequestError(
+      'CHANGE_REFUSED',
+      'the node runs a release before 0.6.0, which cannot check the identity of a put or delete; nothing was stored: upgrade all members',
+      { cause },
+    );
   if (code === 'BAD_COMMAND' && message.includes('/openapi.json'))
     return new RequestError(
       code,

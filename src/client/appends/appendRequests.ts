@@ -38,6 +38,8 @@ export interface NamedLog extends LogContent, Name {
   readonly ifLast: number | undefined;
   readonly ifKeyLast: number | undefined;
   readonly ifIndex?: number | undefined;
+  /** The cluster that `ifIndex` is of. */
+  readonly identity?: string | undefined;
   /** Whether no later log of its request may be stored if its condition fails, as for `appendMany`. */
   readonly stopsRest?: boolean;
   readonly logs?: undefined;
@@ -99,10 +101,11 @@ export async function requestForOne(
   if (since !== undefined) headers['mokka-since'] = since;
   if (knowsPrefer) headers['prefer'] = 'return=minimal';
   if (write.logs !== undefined) return { ...POST, headers, body: `{${write.fields}}` };
-  const { key, value, ifLast, ifKeyLast, kv, ttlMs, ifIndex } = write;
+  const { key, value, ifLast, ifKeyLast, kv, ttlMs, ifIndex, identity } = write;
   if (ifLast !== undefined) headers['mokka-if-last'] = String(ifLast);
   if (ifKeyLast !== undefined) headers['mokka-if-key-last'] = String(ifKeyLast);
   if (ifIndex !== undefined) headers['mokka-if-index'] = String(ifIndex);
+  if (identity !== undefined) headers['mokka-if-identity'] = identity;
   return { ...POST, headers, body: JSON.stringify({ key, value, kv, ttlMs }) };
 }
 
@@ -163,13 +166,14 @@ export function linesOf(writes: readonly NamedWrite[], shared: string): string {
 }
 
 /** The line of an append, up to its name. */
-function beginningOf({ key, value, ifLast, ifKeyLast, kv, ttlMs, ifIndex }: NamedLog): string {
+function beginningOf({ key, value, ifLast, ifKeyLast, kv, ttlMs, ifIndex, identity }: NamedLog): string {
   let line = `{"key":${JSON.stringify(key)},"value":${JSON.stringify(value)}`;
   if (ifLast !== undefined) line += `,"ifLast":${ifLast}`;
   if (ifKeyLast !== undefined) line += `,"ifKeyLast":${ifKeyLast}`;
   if (kv !== undefined) line += `,"kv":"${kv}"`;
   if (ttlMs !== undefined) line += `,"ttlMs":${ttlMs}`;
   if (ifIndex !== undefined) line += `,"ifIndex":${ifIndex}`;
+  if (identity !== undefined) line += `,"identity":"${identity}"`;
   return line;
 }
 

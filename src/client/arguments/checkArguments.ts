@@ -142,9 +142,13 @@ export function idempotencyKeyOf(given: unknown): string {
   return given;
 }
 
+export function isIdentity(given: unknown): given is string {
+  return typeof given === 'string' && /^[0-9a-f]{32}$/.test(given);
+}
+
 /** @throws RequestError BAD_ARGUMENT */
 export function checkIdentity(identity: string | null): void {
-  if (identity !== null && !/^[0-9a-f]{32}$/.test(identity))
+  if (identity !== null && !isIdentity(identity))
     throw badArgument('identity must be a cluster’s identity, as info() returns it');
 }
 

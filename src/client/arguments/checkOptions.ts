@@ -1,6 +1,6 @@
 /** Checks the names in an object of options. The object may have other fields too, which are the program's own. */
 import { badArgument } from '../clientErrors';
-import { msOf, wholeNumberIn, wrongType } from './checkArguments';
+import { checkIdentity, isIdentity, msOf, wholeNumberIn, wrongType } from './checkArguments';
 import { showsLock } from './misplacedLocks';
 import {
   OF_APPENDS,
@@ -17,8 +17,8 @@ const KEYS = ['key', 'keyPrefix'];
 const NAME = ['idempotencyKey', 'nonce', 'since'];
 const OF_PAIRS = ['kv', 'ifIndex', 'ttlMs'];
 const PAIR_WRITE = {
-  foreign: [...CONDITIONS, 'identity'],
-  doubtful: ['ttlMs'],
+  foreign: CONDITIONS,
+  doubtful: ['ttlMs', 'identity'],
   missing: OF_PAIR_WRITES,
 };
 const OF_RANGES = ['keyPrefix', 'prefix', 'from', 'to', 'after', 'before', 'limit', 'identity'];
@@ -62,10 +62,8 @@ const OPTIONS = {
     missing: OF_APPENDS,
   },
   'a put or delete of appendMany': {
-    own: ['key', 'value', ...OF_PAIRS, ...NAME],
-    foreign: CONDITIONS,
-    doubtful: ['ttlMs'],
-    missing: OF_PAIR_WRITES,
+    ...PAIR_WRITE,
+    own: ['key', 'value', ...OF_PAIRS, 'identity', ...NAME],
   },
   transaction: {
     own: [...REQUEST, 'holding'],
@@ -73,8 +71,8 @@ const OPTIONS = {
     instead: 'its reads are its conditions; to act once across restarts, read and put a pair in it',
     missing: OF_TRANSACTIONS,
   },
-  put: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', 'ttlMs', ...NAME] },
-  delete: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', ...NAME] },
+  put: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', 'identity', 'ttlMs', ...NAME] },
+  delete: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', 'identity', ...NAME] },
   hold: { own: ['ttlMs', ...REQUEST], foreign: [...NAME, ...CONDITIONS, 'ifIndex', 'identity', ...OF_WAITS] },
   list: { own: [...REQUEST], foreign: ['key', ...OF_RANGES] },
   watch: { own: [...REQUEST, 'key'], foreign: OF_RANGES, doubtful: ['key'], missing: OF_READERS },
@@ -100,6 +98,7 @@ const OPTIONS = {
   },
   trim: { own: REQUEST, foreign: CONDITIONS, doubtful: ['identity'] },
   info: { own: REQUEST },
+  identity: { own: REQUEST },
   since: { own: REQUEST },
 } satisfies Record<string, CallOptions>;
 
@@ -190,6 +189,52 @@ export function toOf(call: 'entries' | 'scan', { to }: { readonly to?: unknown }
   const index = to == null || to === Infinity ? Infinity : wholeNumberIn(to);
   if (index === null) warnOnce(`${call} to`, `the option to of ${call} must be the index of a log`);
   return index ?? Infinity;
+}
+
+/**
+ * The cluster that a put or a delete requires; undefined if it names none.
+ *
+ * For earlier releases: an `identity` that is no text may be the program's own field, so it is not refused.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function identityOf(
+  call: 'put' | 'delete' | undefined,
+  { identity }: { readonly identity?: unknown },
+): string | undefined {
+  if (call === undefined || identity == null) return undefined;
+  if (typeof identity === 'string') {
+    checkIdentity(identity);
+    return identity;
+  }
+  warnOnce(
+    `${call} identity type`,
+    `the option identity of ${call} must be the result of await log.identity()`,
+  );
+  return undefined;
+}
+
+/**
+ * The same for a put or a delete of `appendMany`.
+ *
+ * For earlier releases: such a log may be a row with an `identity` of its own. So the field counts only beside `ifIndex`, and only
+ * in the form of a cluster's.
+ */
+export function identityOfLog({
+  identity,
+  ifIndex,
+}: {
+  readonly identity?: unknown;
+  readonly ifIndex?: unknown;
+}): string | undefined {
+  if (identity == null) return undefined;
+  if (ifIndex !== undefined && isIdentity(identity)) return identity;
+  if (ifIndex !== undefined || isIdentity(identity))
+    warnOnce(
+      'appendMany identity',
+      'the identity in a log of appendMany needs ifIndex, and must be the result of await log.identity()',
+    );
+  return undefined;
 }
 
 function checkOtherField(call: keyof typeof OPTIONS, name: string, fields: Record<string, unknown>): void {

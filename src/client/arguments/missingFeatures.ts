@@ -15,6 +15,7 @@ export const OF_PAIR_WRITES = featuresOf({
   [EXPIRY]: GIVE_TTL,
   [IF_ABSENT]: 'to write only if there is no pair, pass ifIndex: 0',
   [IF_UNCHANGED]: 'to write only if the pair exists and is unchanged, pass its index as ifIndex',
+  ifIdentity: 'to write only in the cluster that ifIndex is of, pass identity',
 });
 
 export const OF_APPENDS = featuresOf({

@@ -13,7 +13,7 @@ import {
   ttlMsOf,
   wholeNumber,
 } from '../arguments/checkArguments';
-import { checkOptions, checkSession } from '../arguments/checkOptions';
+import { checkOptions, checkSession, identityOf } from '../arguments/checkOptions';
 import { randomSession } from '../arguments/sessions';
 import { badArgument, RequestError } from '../clientErrors';
 import { CLIENT_POLL_START_MS, CLIENT_POLL_STARTS_MAX, CLIENT_WAITING_MAX } from '../clientLimits';
@@ -317,6 +317,7 @@ export class ClientCalls {
         kv === undefined || options.ifIndex === undefined
           ? undefined
           : wholeNumber('ifIndex', options.ifIndex),
+      identity: identityOf(kv, options),
       sequence,
       deadline,
       endsAt: performance.now() + msOf(deadline),

@@ -196,6 +196,7 @@ export const appendLineSchema = appendSchema
     ifLast: z.int().min(0).optional().describe('same as the header Mokka-If-Last'),
     ifKeyLast: z.int().min(0).optional().describe('same as the header Mokka-If-Key-Last'),
     ifIndex: z.int().min(0).optional().describe('same as the header Mokka-If-Index'),
+    identity: identitySchema.optional().describe('same as the header Mokka-If-Identity'),
   })
   .describe('One line of NDJSON: a log to append, with its options.');
 

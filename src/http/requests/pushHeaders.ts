@@ -3,9 +3,9 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { SESSION } from '../../entry/Entry';
 import { sha256OfText } from '../../entry/sha256';
 import { RequestError } from '../../errors';
-import type { PushOptions, ServedNode, TransactionLog } from '../../api';
+import type { Conditions, PushOptions, ServedNode, TransactionLog } from '../../api';
 import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../limits/http';
-import { isWholeNumber } from '../contract/schemas';
+import { identitySchema, isWholeNumber } from '../contract/schemas';
 import type { Incoming } from '../answers/messages';
 
 /** Identifies the push of a request, and holds its conditions. */
@@ -24,6 +24,7 @@ export const PUSH_HEADERS = [
   'mokka-if-key-last',
   'idempotency-key',
   'mokka-if-index',
+  'mokka-if-identity',
 ] as const;
 
 /** The values that identify a push and its conditions, from headers or from a line of NDJSON. */
@@ -92,10 +93,10 @@ function ignoredParameter(query: Readonly<Record<string, string>>): string | und
 
 /** Identifies the push of a request by its headers. @throws RequestError BAD_ARGUMENT */
 export function pushNameOf(headers: IncomingHttpHeaders): PushName {
-  const [session, nonce, since, ifLast, ifKeyLast, idempotencyKey, ifIndex] = PUSH_HEADERS.map((name) =>
-    headerOf(headers, name),
+  const [session, nonce, since, ifLast, ifKeyLast, idempotencyKey, ifIndex, identity] = PUSH_HEADERS.map(
+    (name) => headerOf(headers, name),
   );
-  return namedBy({
+  const name = namedBy({
     idempotencyKey,
     session,
     nonce: numberOf('Mokka-Nonce', nonce),
@@ -104,6 +105,10 @@ export function pushNameOf(headers: IncomingHttpHeaders): PushName {
     ifKeyLast: numberOf('Mokka-If-Key-Last', ifKeyLast),
     ifIndex: numberOf('Mokka-If-Index', ifIndex),
   });
+  if (identity === undefined) return name;
+  if (!identitySchema.safeParse(identity).success)
+    throw badArgument('Mokka-If-Identity must be 32 hex digits, as the identity in /v1/info');
+  return { ...name, options: { ...name.options, identity } };
 }
 
 /**
@@ -122,23 +127,29 @@ export function lineNameOf(line: PushFields, shared: Pick<PushFields, 'session' 
 }
 
 /**
- * Adds the mark of a put or a delete, and its time, to the options of a push. A program's own node would ignore these, and `ifIndex`.
+ * Adds the mark of a put or a delete, its time, and the identity in its line to the options of a push. A program's own node would
+ * ignore these, and `ifIndex`.
  *
  * @throws RequestError BAD_ARGUMENT, CHANGE_REFUSED
  */
 export function markedAs(
-  { kv, ttlMs }: Pick<TransactionLog, 'kv' | 'ttlMs'>,
+  { kv, ttlMs, identity }: Pick<TransactionLog, 'kv' | 'ttlMs'> & Pick<Conditions, 'identity'>,
   options: PushOptions,
   node: ServedNode,
 ): PushOptions {
   if (ttlMs !== undefined && kv !== 'put')
     throw badArgument('ttlMs is only for a put, and nothing was stored: send "kv":"put", or leave it out');
   if (kv === undefined) {
+    if ((identity ?? options.identity) !== undefined)
+      throw badArgument(
+        'identity (the header mokka-if-identity) is only for a put or a delete, and nothing was stored: leave it out',
+      );
     if (options.ifIndex === undefined) return options;
     throw badArgument(
       'ifIndex (the header mokka-if-index) is only for a put or a delete, and nothing was stored: use mokka-if-last or mokka-if-key-last',
     );
   }
+  if (identity !== undefined) Object.assign(options, { identity });
   if (node.pairs !== undefined) return Object.assign(options, ttlMs === undefined ? { kv } : { kv, ttlMs });
   throw new RequestError(
     'CHANGE_REFUSED',

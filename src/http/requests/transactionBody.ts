@@ -40,7 +40,8 @@ function conditionOf(fields: z.output<typeof checkSchema>['conditions'][number])
 
 /** The name of a transaction. @throws RequestError BAD_ARGUMENT if it comes with the condition of an append */
 export function transactionOptions({ nonce, options }: PushName): TransactionOptions {
-  if ((options.ifLast ?? options.ifKeyLast ?? options.ifIndex) === undefined) return { nonce, ...options };
+  if ((options.ifLast ?? options.ifKeyLast ?? options.ifIndex ?? options.identity) === undefined)
+    return { nonce, ...options };
   throw new RequestError(
     'BAD_ARGUMENT',
     'a transaction takes no Mokka-If header, and nothing was stored: send its conditions in the body',

@@ -80,6 +80,8 @@ export const WRITE_HEADERS = {
   ...NAME_HEADERS,
   'Mokka-If-Index':
     'for a put or a delete: store only if the pair has this index (0: only if there is no pair)',
+  'Mokka-If-Identity':
+    'for a put or a delete: the identity (see /v1/info) of the cluster that Mokka-If-Index is of; any other answers POSITION_FOREIGN',
 };
 
 /** The answer of {@link appendOne}. */
@@ -266,7 +268,7 @@ function appendLines(exchange: HttpExchange, context: RouteContext): Promise<voi
     throw new StatusError(
       400,
       'BAD_ARGUMENT',
-      `the header ${found} cannot be used with NDJSON: put idempotencyKey, session, nonce, since, ifIndex, ifLast or ifKeyLast in each line`,
+      `the header ${found} cannot be used with NDJSON: put idempotencyKey, session, nonce, since, ifIndex, identity, ifLast or ifKeyLast in each line`,
     );
   const [session, since] = SHARED_HEADERS.map((name) => headerOf(headers, name));
   const sequence = preferences.ordered ? node.orderedApi?.sequence(preferences.skipsConflicts) : undefined;

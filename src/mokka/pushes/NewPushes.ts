@@ -41,6 +41,7 @@ export class NewPushes {
     const { deadline = null, kv = null, ifLast = null } = options;
     const id = this.idOf(options.session, nonce);
     const bytes = payloadBytes(id, key, value);
+    if (kv !== null && options.identity !== undefined) requireIdentity(options.identity, this.identity);
     const { named, since, isForeign } = this.admit(options, nonce);
     const ifKeyLast = kv === null ? (options.ifKeyLast ?? null) : requiredPair(options);
     const ttlMs = kv === null ? null : (options.ttlMs ?? null);

@@ -6,6 +6,7 @@ import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
 const PUT = { method: 'PUT', body: '{"value":""}' };
 const DELETE = { method: 'DELETE' };
+const OTHER_CLUSTER = { 'mokka-if-identity': 'ab'.repeat(16) };
 const READ = { method: 'POST', body: '{"keys":[]}' };
 
 describe('a node with pairs', () => {
@@ -39,6 +40,34 @@ describe('a node with pairs', () => {
       { code: 'CONDITION_FAILED', lastIndex: first[1]['index'] },
     ]);
   });
+
+  test('a put and a delete with Mokka-If-Identity get 409 in another cluster, and 201 in their own', async () => {
+    const own = { 'mokka-if-identity': await node.log.identity() };
+    for (const init of [PUT, DELETE]) {
+      const refused = await send('/v1/kv/own', { ...init, headers: OTHER_CLUSTER });
+      expect(refused).toMatchObject([409, { code: 'POSITION_FOREIGN' }]);
+      expect((await send('/v1/kv/own', { ...init, headers: own }))[0]).toBe(201);
+    }
+  });
+
+  test.each([
+    ['', 'put', ['POSITION_FOREIGN', undefined]],
+    ['ordered, conflicts=skip', 'put', ['POSITION_FOREIGN', 'BUSY']],
+    ['', undefined, ['BAD_ARGUMENT', undefined]],
+  ])(
+    'with Prefer: %s, a line with kv: %s and another identity, and the next line, get %j',
+    async (prefer, kv, codes) => {
+      const log = { key: 'line', value: '', kv };
+      const lines = [{ ...log, identity: OTHER_CLUSTER['mokka-if-identity'] }, log];
+      const answer = await node.fetch('/v1/log', {
+        method: 'POST',
+        headers: { 'content-type': 'application/x-ndjson', prefer },
+        body: lines.map((line) => JSON.stringify(line)).join('\n'),
+      });
+      const answers = (await answer.text()).trim().split('\n');
+      expect(answers.map((line) => /"code":"(\w+)"/.exec(line)?.[1])).toEqual(codes);
+    },
+  );
 
   test('a put with If-Match: * gets 412 without a pair, and its repeat gets the first answer', async () => {
     const put = (headers = {}) => send('/v1/kv/match', { ...PUT, headers: { 'if-match': '*', ...headers } });
@@ -87,6 +116,10 @@ describe('a node with pairs', () => {
     ['/v1/kv/a', { ...DELETE, headers: { 'mokka-ifindex': '0' } }],
     ['/v1/log', { method: 'POST', body: '{"key":"a","value":"b","kv":"delete"}' }],
     ['/v1/log', { method: 'POST', body: '{"key":"a","value":"b"}', headers: { 'mokka-if-index': '0' } }],
+    ['/v1/kv/a', { ...PUT, headers: { 'mokka-if-identity': '' } }],
+    ['/v1/log', { method: 'POST', body: '{"key":"a","value":"b"}', headers: OTHER_CLUSTER }],
+    ['/v1/log', { method: 'POST', body: '{"logs":[{"key":"a","value":"b"}]}', headers: OTHER_CLUSTER }],
+    ['/v1/log', { method: 'POST', headers: { ...OTHER_CLUSTER, 'content-type': 'application/x-ndjson' } }],
     ['/v1/kv?prefix=a', {}],
     ['/v1/kv?after=%ff', {}],
     ['/v1/kv?key=', {}],

@@ -2,7 +2,8 @@ import { RequestError } from '../../../../src/errors';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { RefusedAnswer } from '../../../../src/mokka/messages/LogMessage';
 import type { LogApi } from '../../../../src/mokka/pushes/LogApi';
-import { COMMITTED, follower, SESSION } from './follower';
+import { NewPushes } from '../../../../src/mokka/pushes/NewPushes';
+import { COMMITTED, follower, IDENTITY, SESSION } from './follower';
 
 const put = (api: LogApi, options: object = {}) =>
   api.push('key', { value: 'v', nonce: 1 }, { session: SESSION, kv: 'put', ...options });
@@ -24,6 +25,26 @@ test.each([
   const pushed = put(api, options);
   expect(sent).toEqual([]);
   await expect(pushed).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
+});
+
+test('a put with another identity is POSITION_FOREIGN and is not sent, whatever its since', async () => {
+  const { api, sent } = follower();
+  const identity = '0f'.repeat(16);
+  for (const since of [`${IDENTITY}-1`, `${identity}-1`])
+    await expect(put(api, { identity, since })).rejects.toMatchObject({ code: 'POSITION_FOREIGN' });
+  expect(sent).toEqual([]);
+});
+
+test('at a node that does not know its identity, a put with one is NO_LEADER, and a plain push ignores it', () => {
+  const pushes = new NewPushes(SESSION, {
+    log: { localLog: { identity: null } },
+    gate: { isNotYetOpen: false, refusal: () => null },
+    wallClock: { now: () => 1 },
+  });
+  expect(() => pushes.ofPush('key', { value: '' }, { kv: 'put', identity: IDENTITY })).toThrow(
+    expect.objectContaining({ code: 'NO_LEADER' }) as Error,
+  );
+  expect(pushes.ofPush('key', { value: '' }, { identity: IDENTITY })).toMatchObject({ key: 'key' });
 });
 
 test('a repeat of a waiting put with another time is NONCE_REUSED, and a delete takes no time', async () => {
