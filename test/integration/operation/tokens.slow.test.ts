@@ -77,6 +77,57 @@ async function holder(): Promise<StartedProgram> {
   return program;
 }
 
+describe('token create --prefix', () => {
+  const confine = (...prefixes: string[]): Promise<Ending> =>
+    token(
+      'create',
+      '--scope',
+      'read',
+      '--name',
+      'billing',
+      ...prefixes.map((prefix) => `--prefix=${prefix}`),
+    );
+
+  test('stores and lists each prefix once, warns of earlier nodes, and leaves other tokens as they were', async () => {
+    expect(await create('plain')).toMatchObject({ stderr: '' });
+    const [plain] = readTokenFile(file);
+    const { stdout, stderr } = await confine('billing/', 'é \u202e', 'billing/');
+    expect(stderr).toMatch(/^warning: upgrade all nodes.*0\.5\.0.*removed ones.*cannot restart\.\n$/);
+    const sha256 = hashToken(stdout.trim()).toString('hex');
+    expect(JSON.parse(readFileSync(file, 'utf8'))).toStrictEqual({
+      tokens: [
+        { sha256: plain?.sha256, scopes: ['read'], name: 'plain' },
+        { sha256, scopes: ['read'], prefixes: ['billing/', 'é \u202e'], name: 'billing' },
+      ],
+    });
+    expect((await token('list')).stdout).toBe('plain  read\nbilling  read  "billing/"  "é \\u202e"\n');
+  });
+
+  test('warns of a prefix that looks like a pattern or a list', async () => {
+    const { stderr } = await confine('a/*', 'b/,c/', 'd/');
+    expect(stderr.match(/"[^"]+"(?= is one prefix)/g)).toEqual(['"a/*"', '"b/,c/"']);
+  });
+
+  test.each([
+    [['create', '--scope', 'read,admin', '--prefix', 'a'], 'takes no prefix'],
+    [['create', '--scope', 'read', '--prefix', 'a', '--prefix', ''], 'must not be empty'],
+    [['create', '--scope', 'read', '--prefix', 'é'.repeat(513)], 'at most 1024 bytes'],
+    [
+      ['create', '--scope', 'read', '--prefix', 'a'.repeat(1024), '--prefix', 'b'.repeat(1024)],
+      '2048 bytes together',
+    ],
+    [['create', '--scope', 'read', '--name', 'a'.repeat(65_536)], 'at most 65536 bytes'],
+    [['remove', 'a', '--prefix', 'a'], 'create another token'],
+  ])('refuses case %#, and writes no file', async (args, reason) => {
+    expect(await token(...args)).toMatchObject({
+      status: 2,
+      stdout: '',
+      stderr: expect.stringContaining(reason) as string,
+    });
+    expect(readdirSync(directory)).toEqual([]);
+  });
+});
+
 describe('the lock of the token file', () => {
   test('keeps every token of six concurrent token create commands', async () => {
     const endings = await Promise.all(['a', 'b', 'c', 'd', 'e', 'f'].map(create));

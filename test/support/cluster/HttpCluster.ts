@@ -5,7 +5,8 @@ import type { LogEntry } from '../../../src/entry/Entry';
 import { SCOPES, randomToken, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import { MOKKA_CLUSTER } from '../processes/programs';
 import { runToEnd } from '../processes/StartedProgram';
-import { CALM, Cluster, type FileSettings } from './Cluster';
+import { until } from '../until';
+import { CALM, Cluster, SERVES_WITHIN_MS, type FileSettings } from './Cluster';
 import type { NodeProcess } from './NodeProcess';
 
 /** Three real nodes, asked over HTTP with a token that may do all. */
@@ -60,8 +61,23 @@ export class HttpCluster {
     return this.cluster.start(index, { HTTP_PORT: String(this.portOf(index)) }, program);
   }
 
-  backUp(file: string): Promise<void> {
-    return this.run(0, 'backup', file);
+  /** Runs `token create` with these options. Resolves with the token when the running members accept it. */
+  async createToken(...options: string[]): Promise<string> {
+    const token = (await this.run(0, 'token', 'create', ...options)).trim();
+    const init = { headers: { authorization: `Bearer ${token}` } };
+    for (const {
+      options: { index },
+    } of this.cluster.running)
+      await until(
+        SERVES_WITHIN_MS,
+        'the token is known',
+        async () => (await this.fetch(index, '/v1/info', init)).status !== 401 || undefined,
+      );
+    return token;
+  }
+
+  async backUp(file: string): Promise<void> {
+    await this.run(0, 'backup', file);
   }
 
   /** Kills all members, replaces their data by a backup, and starts them again. */
@@ -126,10 +142,11 @@ export class HttpCluster {
     }
   }
 
-  private async run(index: number, ...words: string[]): Promise<void> {
+  private async run(index: number, ...words: string[]): Promise<string> {
     const command = [process.execPath, ...MOKKA_CLUSTER, ...words];
-    const { status, stderr } = await runToEnd(command, { env: this.cluster.environmentOf(index) });
+    const { status, stdout, stderr } = await runToEnd(command, { env: this.cluster.environmentOf(index) });
     if (status !== 0) throw new Error(`${words.join(' ')} failed: ${stderr}`);
+    return stdout;
   }
 
   private async *logsOf(index: number, from: number): AsyncGenerator<LogEntry> {

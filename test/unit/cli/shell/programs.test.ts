@@ -10,7 +10,7 @@ import { FileError, InvariantError, RequestError, StartError } from '../../../..
 import { temporaryFolder } from '../../../support/temporaryFolder';
 import { runInProcess as run } from '../../../support/processes/runInProcess';
 
-const BY_NPM = { npm_package_name: 'mokka-cluster', npm_lifecycle_event: 'cli' };
+const BY_NPM = { npm_package_name: 'mokka-cluster', npm_lifecycle_event: 'cli', npm_config_prefix: '/usr' };
 
 const variableOf = (option: string): string => `npm_config_${option.replaceAll('-', '_')}`;
 const refusal = (text: string): object => ({ status: 2, stderr: expect.stringContaining(text) as string });
@@ -66,7 +66,7 @@ describe.each(PROGRAMS)('$name', (listed) => {
   test('refuses to run without an option that npm took, except --json of a local program', async () => {
     const code = name === 'gen-keys' ? 'BAD_CONFIG' : 'BAD_ARGUMENT';
     for (const script of ['cli', listed.script ?? 'cli'])
-      for (const option of options.filter((each) => each !== 'progress')) {
+      for (const option of options.filter((each) => each !== 'progress' && each !== 'prefix')) {
         const env = { ...BY_NPM, npm_lifecycle_event: script, [variableOf(option)]: 'typed' };
         const isHarmless = option === 'json' && listed.local !== undefined;
         expect(await run([name], { env })).toEqual(

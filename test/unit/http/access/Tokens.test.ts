@@ -181,3 +181,16 @@ describe('the cached authorization of a connection', () => {
     expect(outcomeOf('Bearer token-of-read')).toBe('UNAUTHENTICATED');
   });
 });
+
+test.each([
+  [{ scopes: ['read'], prefixes: [] }, 'must not be empty'],
+  [{ scopes: ['read'], prefixes: [''] }, 'must not be empty'],
+  [{ scopes: ['read'], prefixes: ['\ud83d'] }, 'the beginning of a key'],
+  [{ scopes: ['admin'], prefixes: ['a'] }, 'takes no prefix'],
+  [{ scopes: ['read'], prefixes: 'a' }, 'must hold'],
+  [{ scopes: ['read'], prefixes: null }, 'must hold'],
+  [{ scopes: ['read'], prefix: 'a' }, 'must hold'],
+])('a file with the token %j is refused, and never grants all keys', (grant, reason) => {
+  writeFileSync(path, JSON.stringify({ tokens: [{ sha256: '0'.repeat(64), ...grant }] }), { mode: 0o600 });
+  expect(() => readTokenFile(path)).toThrow(reason);
+});

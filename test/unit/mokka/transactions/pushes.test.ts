@@ -189,6 +189,14 @@ test('a repeat joins a waiting transaction only with the same logs, and shares a
   expect(codes).toEqual(['CONDITION_FAILED', 'CONDITION_FAILED', 'BUSY', 'NONCE_REUSED', 'NONCE_REUSED']);
 });
 
+test('a repeat with other conditions learns no key of the waiting transaction from a refusal in doubt', async () => {
+  const { api, sent } = follower();
+  const calls = [ORDER, { ...ORDER, conditions: [] }].map((each) => api.transact(each, ID).catch(String));
+  api.leaderChanged();
+  refuse(api, sent, { position: 1, reason: 'unreached' }, 5);
+  expect((await Promise.all(calls))[1]).toMatch(/^RequestError: condition 1 failed: [^é]+$/);
+});
+
 test('a transaction is not sent while a member cannot keep it, and a put is', async () => {
   const obstacle = new RequestError('CHANGE_REFUSED', 'node 1 cannot keep transactions');
   const obstacleTo = ({ name }: { name: string }) => (name === 'transactions' ? obstacle : null);
