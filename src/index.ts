@@ -4,7 +4,7 @@ import type { Db, MemberStatus } from './api';
 export { startNode, type EmbeddedNode } from './embedded/startNode';
 export type { StartOptions } from './embedded/startOptions';
 export { AppendManyError, type LogClient } from './client';
-export type { Codec, Pair, PairChange, Pairs, PutOptions, WatchOptions } from './client';
+export type { Codec, ListOptions, Pair, PairChange, Pairs, PutOptions, WatchOptions } from './client';
 export type { Transaction, TransactionPairs, TransactionResult } from './client';
 export type { HoldOptions, Lock, TransactionOptions } from './client';
 export { openCommandSocket, type CommandSocketOptions } from './cli/socket/openCommandSocket';

@@ -8,7 +8,8 @@ const log = connect({ endpoints: MOKKA_URL, token: MOKKA_TOKEN });
 async function serve(): Promise<void> {
   const settings = new Map<string, unknown>();
   let isReady = false;
-  for await (const change of log.kv<unknown>('config/', JSON).watch({ deadline: Infinity })) {
+  const onInvalid = (key: string, error: Error): void => console.error(`ignored ${key}: ${error.message}`);
+  for await (const change of log.kv<unknown>('config/', JSON).watch({ deadline: Infinity, onInvalid })) {
     if (change.type === 'put') settings.set(change.key, change.value);
     else if (change.type === 'delete') settings.delete(change.key);
     else isReady = true;

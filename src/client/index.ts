@@ -36,6 +36,7 @@ export { LogClient } from './LogClient';
 export type {
   Codec,
   HoldOptions,
+  ListOptions,
   Lock,
   Pair,
   PairChange,

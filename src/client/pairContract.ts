@@ -1,4 +1,5 @@
 /** The types of `log.kv`, which docs/pairs.md describes. */
+import type { RequestError } from './clientErrors';
 import type { AppendOptions, LogEntry, RequestOptions } from './contract';
 
 /** Turns values into texts, and back. `JSON` is one. */
@@ -75,8 +76,20 @@ export interface Lock {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
+/** The options that `list` and `watch` share. */
+interface ManyPairsOptions extends RequestOptions {
+  /**
+   * Is called for each value that the codec refuses, with its key without the prefix. The call then goes on without that value, so a
+   * watcher keeps the last valid one. A returned promise is awaited. If the function fails, the call fails with that error.
+   */
+  readonly onInvalid?: ((key: string, error: RequestError) => unknown) | undefined;
+}
+
+/** Which pairs are listed. */
+export type ListOptions = ManyPairsOptions;
+
 /** Which pairs are watched. */
-export interface WatchOptions extends RequestOptions {
+export interface WatchOptions extends ManyPairsOptions {
   /** Only the pair of this key, which is without the prefix. By default, all pairs under the prefix. */
   readonly key?: string | undefined;
 }
@@ -102,7 +115,7 @@ export interface Pairs<Value = string> {
    * Yields the pairs, sorted by the UTF-8 bytes of their keys. Each page of up to 1000 pairs and 1 MiB is as of its own moment. So
    * a pair that changes during the loop comes in its old or its new state.
    */
-  list(options?: RequestOptions): AsyncGenerator<Pair<Value>, void, undefined>;
+  list(options?: RequestOptions | ListOptions): AsyncGenerator<Pair<Value>, void, undefined>;
   /**
    * Yields each present pair, then `ready`, then each change. If a trim overtakes it, it yields the differences, and `ready` again.
    * It ends as `follow` does, and fails with POSITION_FOREIGN after a restore.

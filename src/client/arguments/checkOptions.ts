@@ -74,9 +74,14 @@ const OPTIONS = {
   put: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', 'identity', 'ttlMs', ...NAME] },
   delete: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', 'identity', ...NAME] },
   hold: { own: ['ttlMs', ...REQUEST], foreign: [...NAME, ...CONDITIONS, 'ifIndex', 'identity', ...OF_WAITS] },
-  list: { own: [...REQUEST], foreign: ['key', ...OF_RANGES] },
-  watch: { own: [...REQUEST, 'key'], foreign: OF_RANGES, doubtful: ['key'], missing: OF_READERS },
-  get: { own: REQUEST, doubtful: ['identity'] },
+  list: { own: [...REQUEST, 'onInvalid'], foreign: ['key', ...OF_RANGES], doubtful: ['onInvalid'] },
+  watch: {
+    own: [...REQUEST, 'key', 'onInvalid'],
+    foreign: OF_RANGES,
+    doubtful: ['key', 'onInvalid'],
+    missing: OF_READERS,
+  },
+  get: { own: REQUEST, doubtful: ['identity', 'onInvalid'] },
   latest: { own: REQUEST, foreign: ['before'], doubtful: ['from', 'identity'] },
   history: { own: [...REQUEST, 'limit', 'before'], foreign: ['from'], doubtful: ['identity'] },
   entries: {

@@ -1,13 +1,24 @@
 import { lockMsOf } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
+import { RequestError } from '../clientErrors';
 import type { LogEntry, RequestOptions } from '../contract';
 import type { HeldLock, LockPut } from '../locks/HeldLock';
-import type { HoldOptions, Lock, Pair, PairChange, Pairs, PutOptions, WatchOptions } from '../pairContract';
+import type {
+  HoldOptions,
+  ListOptions,
+  Lock,
+  Pair,
+  PairChange,
+  Pairs,
+  PutOptions,
+  WatchOptions,
+} from '../pairContract';
 import { interruptible } from '../reads/readers';
 import type { GetQueue } from './GetQueue';
 import type { PairCodec } from './PairCodec';
 import { PairPages } from './PairPages';
 import { PairWatch } from './PairWatch';
+import { ValidPairs } from './ValidPairs';
 
 type Changes = AsyncGenerator<PairChange<unknown>, void, undefined>;
 
@@ -40,22 +51,27 @@ export class PairClient implements Pairs<unknown> {
     this.calls.check('hold', options);
     const whole = codec.wholeKey(key);
     const put = { key: whole, value: codec.encode(whole, value), ttlMs: lockMsOf(options.ttlMs) };
-    return (await this.locks.hold(put, options)).forCaller(whole.slice(codec.prefix.length));
+    return (await this.locks.hold(put, options)).forCaller(codec.shortKey(whole));
   }
 
-  async *list(options: RequestOptions = {}): AsyncGenerator<Pair<unknown>, void, undefined> {
+  async *list(options: ListOptions = {}): AsyncGenerator<Pair<unknown>, void, undefined> {
     const { calls } = this;
     calls.check('list', options);
     const { signal, deadline = calls.deadline } = options;
+    const valid = new ValidPairs(this.codec, options.onInvalid);
     const stop = new AbortController();
     const pages = new PairPages(calls, { keyPrefix: this.codec.prefix }, { deadline, signal: stop.signal });
     let after: string | null = null;
     do {
-      // A program may drop a list between two pairs. So it is linked only while it waits for a node.
+      // A program may drop a list between two pairs. So it is linked only while it waits.
       const { pairs, next } = await calls.linked(stop, signal, () => pages.read(after));
       for (const pair of pairs) {
         calls.throwIfEnded(signal);
-        yield this.codec.decode(pair);
+        const decoded = valid.decode(pair);
+        if (decoded instanceof RequestError) {
+          await calls.linked(stop, signal, () => valid.report(pair, decoded, stop.signal));
+          calls.throwIfEnded(signal);
+        } else yield decoded;
       }
       after = next;
     } while (after !== null);
@@ -73,14 +89,17 @@ export class PairClient implements Pairs<unknown> {
     const { key, deadline = calls.deadline } = options;
     // For earlier releases: null is no key either.
     const keys = key == null ? { keyPrefix: prefix } : { key: this.codec.wholeKey(key) };
+    const valid = new ValidPairs(this.codec, options.onInvalid);
     const { signal } = stop;
     const unlink = calls.link(stop, options.signal);
     try {
-      for await (const change of new PairWatch(calls, keys, { deadline, signal }).changes()) {
-        if (signal.aborted) break;
-        if (change.type === 'put') yield { ...change, ...this.codec.decode(change) };
-        else yield change.type === 'ready' ? change : { ...change, key: change.key.slice(prefix.length) };
-      }
+      const items = new PairWatch(calls, keys, { deadline, signal }).changes();
+      if (valid.skipsInvalid) yield* valid.onlyValid(items, signal);
+      else
+        for await (const item of items) {
+          if (signal.aborted) break;
+          yield valid.decodeItem(item);
+        }
       calls.throwIfFailed(signal);
     } finally {
       unlink();

@@ -20,9 +20,16 @@ export class PairCodec {
     return this.prefix + textOf('key', key);
   }
 
+  shortKey(whole: string): string {
+    return whole.slice(this.prefix.length);
+  }
+
   encode(key: string, value: unknown): string {
     const { codec } = this;
-    const text = codec === undefined ? value : namingKey('stringify', key, () => codec.stringify(value));
+    const text =
+      codec === undefined
+        ? value
+        : namingKey('stringify', key, 'nothing was sent', () => codec.stringify(value));
     if (typeof text === 'string') return text;
     const subject = `the value of ${JSON.stringify(key)}`;
     throw wrongType(
@@ -33,11 +40,12 @@ export class PairCodec {
     );
   }
 
-  decode(pair: Pair): Pair<unknown> {
+  /** @param advice ends the message if the codec fails */
+  decode(pair: Pair, advice = 'put another value, or delete the pair'): Pair<unknown> {
     const { key, value: text, index } = pair;
     const { codec } = this;
-    const value = codec === undefined ? text : namingKey('parse', key, () => codec.parse(text));
-    return { key: key.slice(this.prefix.length), value, index, ...timeOf(pair) };
+    const value = codec === undefined ? text : namingKey('parse', key, advice, () => codec.parse(text));
+    return { key: this.shortKey(key), value, index, ...timeOf(pair) };
   }
 }
 
@@ -54,14 +62,13 @@ function isCodec(codec: Partial<Codec<unknown>> | null): boolean {
 }
 
 /** Runs a function of a codec. @throws RequestError BAD_ARGUMENT, with the codec's error as its cause */
-function namingKey(name: keyof Codec<unknown>, key: string, run: () => unknown): unknown {
+function namingKey(name: keyof Codec<unknown>, key: string, ending: string, run: () => unknown): unknown {
   try {
     return run();
   } catch (cause) {
-    const outcome = name === 'parse' ? 'put another value, or delete the pair' : 'nothing was sent';
     throw new RequestError(
       'BAD_ARGUMENT',
-      `${name} refused the value of ${JSON.stringify(key)} (${describeCause(cause)}): ${outcome}`,
+      `${name} refused the value of ${JSON.stringify(key)} (${describeCause(cause)}): ${ending}`,
       { cause },
     );
   }

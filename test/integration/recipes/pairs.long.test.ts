@@ -1,6 +1,6 @@
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
 import { textOf } from '../../support/pages';
-import { BY_TS_NODE } from '../../support/processes/programs';
+import { BY_TS_NODE, MOKKA_CLUSTER } from '../../support/processes/programs';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
 import { until } from '../../support/until';
@@ -42,6 +42,26 @@ test('three instances share their settings, although one starts after a trim', a
   expect(await start(remove).ended).toMatchObject({ status: 0 });
   await allPrint('{"size":12}');
   expect(instances.flatMap(({ lines }) => lines)).not.toContain('{"dark":true}');
+});
+
+test('a value that is not JSON ends no instance, and a new one starts without it', async () => {
+  const [instance] = commandsOf('Shared settings');
+  const config = node.log.kv('config/');
+  await config.put('theme', '"light"');
+  const running = start(instance);
+  await eventually('it is ready', () => running.lines.length > 0);
+  const env = { ...process.env, MOKKA_URL: node.url, MOKKA_TOKEN: node.token };
+  const put = [process.execPath, ...MOKKA_CLUSTER, 'kv', 'put', 'config/theme', 'dark'];
+  expect(await runToEnd(put, { env })).toMatchObject({ status: 0 });
+  const late = start(instance);
+  await config.put('size', '14');
+  const prints = ({ lines, printed }: StartedProgram): boolean =>
+    lines.at(-1)?.includes('"size":14') === true && printed.includes('ignored theme');
+  await eventually('both go on', () => [running, late].every(prints));
+  expect([running, late].map(({ lines }) => JSON.parse(lines.at(-1) ?? '') as unknown)).toEqual([
+    { size: 14, theme: 'light' },
+    { size: 14 },
+  ]);
 });
 
 test.each(['docs/pairs.md', 'docs/transactions.md', 'docs/locks.md'])(

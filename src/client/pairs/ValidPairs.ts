@@ -1,0 +1,102 @@
+import { wrongType } from '../arguments/checkArguments';
+import { RequestError } from '../clientErrors';
+import type { ListOptions, Pair, PairChange } from '../pairContract';
+import { NOTHING, waitAtMost } from '../waits';
+import type { PairCodec } from './PairCodec';
+
+type Change = Exclude<PairChange<unknown>, { type: 'ready' }>;
+
+const SKIP_ADVICE = 'put another value, delete the pair, or pass onInvalid to go on without such values';
+
+/** Decodes the pairs of one `list` or `watch`, and applies its `onInvalid`. */
+export class ValidPairs {
+  /** @throws RequestError BAD_ARGUMENT */
+  constructor(
+    private readonly codec: PairCodec,
+    private readonly onInvalid: ListOptions['onInvalid'] | null,
+  ) {
+    if (onInvalid != null && typeof onInvalid !== 'function')
+      throw wrongType(
+        'onInvalid must be a function, such as (key, error) => console.error(error)',
+        onInvalid,
+      );
+  }
+
+  /** Returns the error of the codec if it is for {@link report}. @throws that error without `onInvalid` */
+  decode(pair: Pair): Pair<unknown> | RequestError {
+    if (!this.skipsInvalid) return this.codec.decode(pair, SKIP_ADVICE);
+    try {
+      return this.codec.decode(pair);
+    } catch (thrown) {
+      if (thrown instanceof RequestError) return thrown;
+      throw thrown;
+    }
+  }
+
+  /** Calls `onInvalid`, and waits for its promise until the signal is aborted. @throws its error */
+  async report({ key }: Pair, error: RequestError, signal: AbortSignal): Promise<void> {
+    const { onInvalid, codec } = this;
+    const result = Promise.resolve(onInvalid?.(codec.shortKey(key), error));
+    const settled = result.then(NOTHING, NOTHING);
+    if (!signal.aborted) await waitAtMost(settled, Infinity, signal);
+    if (!signal.aborted) await result;
+  }
+
+  get skipsInvalid(): boolean {
+    return this.onInvalid != null;
+  }
+
+  /** Decodes an item of a watch without `onInvalid`. @throws RequestError BAD_ARGUMENT */
+  decodeItem(item: PairChange): PairChange<unknown> {
+    if (item.type === 'put') return { ...item, ...this.codec.decode(item, SKIP_ADVICE) };
+    return item.type === 'ready' ? item : { ...item, key: this.codec.shortKey(item.key) };
+  }
+
+  /**
+   * The items of a watch with `onInvalid`. They end when the signal is aborted.
+   *
+   * A change with `more` is held until the next valid one shows that it is not the last of its group. That needs no request, since
+   * a watch has a whole group before it yields any of it.
+   */
+  async *onlyValid(
+    items: AsyncIterable<PairChange>,
+    signal: AbortSignal,
+  ): AsyncGenerator<PairChange<unknown>> {
+    // The whole keys of which the caller has a value. The cluster limits their number.
+    const yielded = new Set<string>();
+    const hasEnded = (): boolean => signal.aborted;
+    let held: Change | null = null;
+    for await (const item of items) {
+      if (hasEnded()) return;
+      if (item.type === 'ready') {
+        yield item;
+        continue;
+      }
+      const { more, ...change } = item;
+      const valid = await this.validChange(change, yielded, signal);
+      if (valid !== null && held !== null) yield { ...held, more: true };
+      held = valid ?? held;
+      if (more === true || held === null || hasEnded()) continue;
+      yield held;
+      held = null;
+    }
+  }
+
+  /** null: the change is an invalid put, or the delete of a key that has only had such puts. */
+  private async validChange(
+    change: Exclude<PairChange, { type: 'ready' }>,
+    yielded: Set<string>,
+    signal: AbortSignal,
+  ): Promise<Change | null> {
+    const { key } = change;
+    if (change.type === 'delete')
+      return yielded.delete(key) ? { ...change, key: this.codec.shortKey(key) } : null;
+    const decoded = this.decode(change);
+    if (decoded instanceof RequestError) {
+      await this.report(change, decoded, signal);
+      return null;
+    }
+    yielded.add(key);
+    return { ...change, ...decoded };
+  }
+}
