@@ -86,7 +86,12 @@ interface ManyPairsOptions extends RequestOptions {
 }
 
 /** Which pairs are listed. */
-export type ListOptions = ManyPairsOptions;
+export interface ListOptions extends ManyPairsOptions {
+  /** Only the pairs whose keys come after this one, which is without the prefix. It need not have a pair. */
+  readonly after?: string | null | undefined;
+  /** The most pairs to yield in all, from 1 on. By default there is no limit. */
+  readonly limit?: number | undefined;
+}
 
 /** Which pairs are watched. */
 export interface WatchOptions extends ManyPairsOptions {
@@ -114,6 +119,9 @@ export interface Pairs<Value = string> {
   /**
    * Yields the pairs, sorted by the UTF-8 bytes of their keys. Each page of up to 1000 pairs and 1 MiB is as of its own moment. So
    * a pair that changes during the loop comes in its old or its new state.
+   *
+   * Later pages also have the pairs that the loop itself has put. A loop that puts new keys under the listed prefix must skip them,
+   * or collect the pairs before it writes. Otherwise it may never end.
    */
   list(options?: RequestOptions | ListOptions): AsyncGenerator<Pair<Value>, void, undefined>;
   /**

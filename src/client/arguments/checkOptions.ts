@@ -74,7 +74,11 @@ const OPTIONS = {
   put: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', 'identity', 'ttlMs', ...NAME] },
   delete: { ...PAIR_WRITE, own: [...REQUEST, 'ifIndex', 'identity', ...NAME] },
   hold: { own: ['ttlMs', ...REQUEST], foreign: [...NAME, ...CONDITIONS, 'ifIndex', 'identity', ...OF_WAITS] },
-  list: { own: [...REQUEST, 'onInvalid'], foreign: ['key', ...OF_RANGES], doubtful: ['onInvalid'] },
+  list: {
+    own: [...REQUEST, 'after', 'limit', 'onInvalid'],
+    foreign: ['key', ...OF_RANGES],
+    doubtful: ['after', 'limit', 'onInvalid'],
+  },
   watch: {
     own: [...REQUEST, 'key', 'onInvalid'],
     foreign: OF_RANGES,
@@ -194,6 +198,23 @@ export function toOf(call: 'entries' | 'scan', { to }: { readonly to?: unknown }
   const index = to == null || to === Infinity ? Infinity : wholeNumberIn(to);
   if (index === null) warnOnce(`${call} to`, `the option to of ${call} must be the index of a log`);
   return index ?? Infinity;
+}
+
+/**
+ * The most pairs that a list yields; Infinity if it has no limit.
+ *
+ * For earlier releases: a `limit` that is no number may be the program's own field, so it is not refused.
+ *
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function limitOf({ limit }: { readonly limit?: unknown }): number {
+  if (limit == null || limit === Infinity) return Infinity;
+  const rule = 'the limit of list must be a whole number of at least 1';
+  const count = wholeNumberIn(limit) ?? 0;
+  if (count > 0) return count;
+  if (isNumber(limit)) throw wrongType(rule, limit);
+  warnOnce('list limit type', rule);
+  return Infinity;
 }
 
 /**

@@ -1,6 +1,8 @@
-import { lockMsOf } from '../arguments/checkArguments';
+import { checkKey, lockMsOf, wrongType } from '../arguments/checkArguments';
+import { limitOf } from '../arguments/checkOptions';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError } from '../clientErrors';
+import { PAGE_LOGS_MAX } from '../clientLimits';
 import type { LogEntry, RequestOptions } from '../contract';
 import type { HeldLock, LockPut } from '../locks/HeldLock';
 import type {
@@ -61,20 +63,37 @@ export class PairClient implements Pairs<unknown> {
     const valid = new ValidPairs(this.codec, options.onInvalid);
     const stop = new AbortController();
     const pages = new PairPages(calls, { keyPrefix: this.codec.prefix }, { deadline, signal: stop.signal });
-    let after: string | null = null;
+    let after = this.wholeAfter(options.after);
+    let left = limitOf(options);
     do {
       // A program may drop a list between two pairs. So it is linked only while it waits.
-      const { pairs, next } = await calls.linked(stop, signal, () => pages.read(after));
+      const { pairs, next } = await calls.linked(stop, signal, () =>
+        pages.read(after, Math.min(left, PAGE_LOGS_MAX)),
+      );
       for (const pair of pairs) {
         calls.throwIfEnded(signal);
         const decoded = valid.decode(pair);
         if (decoded instanceof RequestError) {
           await calls.linked(stop, signal, () => valid.report(pair, decoded, stop.signal));
           calls.throwIfEnded(signal);
-        } else yield decoded;
+        } else {
+          yield decoded;
+          if (--left === 0) return;
+        }
       }
       after = next;
     } while (after !== null);
+  }
+
+  /** The whole key after which a list begins; null: it begins with the first. @throws RequestError BAD_ARGUMENT */
+  private wholeAfter(after: unknown): string | null {
+    if (after == null) return null;
+    if (typeof after !== 'string')
+      throw wrongType('the option after of list must be a key, as a string', after);
+    const whole = this.codec.wholeKey(after);
+    if (whole === '') return null;
+    checkKey(whole);
+    return whole;
   }
 
   watch(options: WatchOptions = {}): Changes {
