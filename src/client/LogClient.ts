@@ -247,8 +247,8 @@ export class LogClient {
    *
    * @throws RequestError; the signal's reason.
    */
-  async identity(options: RequestOptions = {}): Promise<string> {
-    this[CALLS].check('identity', options);
+  async clusterIdentity(options: RequestOptions = {}): Promise<string> {
+    this[CALLS].check('clusterIdentity', options);
     return this[CALLS].request({ path: '/v1/info' }, options, clusterIn);
   }
 

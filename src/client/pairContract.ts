@@ -44,7 +44,7 @@ export interface PutOptions extends Omit<AppendOptions, 'ifLast' | 'ifKeyLast'> 
    */
   readonly ifIndex?: number;
   /**
-   * The cluster that `ifIndex` is of: the result of `log.identity()` from before the pair was read. In any other cluster, as after a
+   * The cluster that `ifIndex` is of: the result of `log.clusterIdentity()` from before the pair was read. In any other cluster, as after a
    * restore, the call fails with POSITION_FOREIGN. null means no such check.
    */
   readonly identity?: string | null | undefined;

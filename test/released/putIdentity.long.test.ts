@@ -11,7 +11,7 @@ test('a node of 0.5.0 refuses the identity of a put clearly, and an upgraded fol
     connect({ endpoints: `http://127.0.0.1:${http.portOf(at)}`, token: http.token });
   try {
     const old = (await cluster.leader()).options.index;
-    const identity = await logAt(old).identity();
+    const identity = await logAt(old).clusterIdentity();
     const pairs = logAt(old).kv();
     const put = () => errorOf(pairs.put('a', '', { ifIndex: 0, identity }));
     const refused = { code: 'CHANGE_REFUSED', message: expect.stringContaining('identity') as string };

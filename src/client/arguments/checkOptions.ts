@@ -107,7 +107,7 @@ const OPTIONS = {
   },
   trim: { own: REQUEST, foreign: CONDITIONS, doubtful: ['identity'] },
   info: { own: REQUEST },
-  identity: { own: REQUEST },
+  clusterIdentity: { own: REQUEST },
   since: { own: REQUEST },
 } satisfies Record<string, CallOptions>;
 
@@ -235,7 +235,7 @@ export function identityOf(
   }
   warnOnce(
     `${call} identity type`,
-    `the option identity of ${call} must be the result of await log.identity()`,
+    `the option identity of ${call} must be the result of await log.clusterIdentity()`,
   );
   return undefined;
 }
@@ -258,7 +258,7 @@ export function identityOfLog({
   if (ifIndex !== undefined || isIdentity(identity))
     warnOnce(
       'appendMany identity',
-      'the identity in a log of appendMany needs ifIndex, and must be the result of await log.identity()',
+      'the identity in a log of appendMany needs ifIndex, and must be the result of await log.clusterIdentity()',
     );
   return undefined;
 }

@@ -11,7 +11,7 @@ test('after a restore in which the same index is a repair, a write with the earl
   try {
     await config.put('flags', 'backed up');
     await http.backUp(file);
-    const identity = await log.identity();
+    const identity = await log.clusterIdentity();
     const { index: ifIndex } = await config.put('flags', 'lost');
     await http.restore(file);
     expect(await config.put('flags', 'repair')).toMatchObject({ index: ifIndex });
@@ -23,7 +23,7 @@ test('after a restore in which the same index is a repair, a write with the earl
     );
     for (const { code } of [alone, ...asLines]) expect(code).toBe('POSITION_FOREIGN');
     expect(await config.get('flags')).toEqual({ key: 'flags', value: 'repair', index: ifIndex });
-    await config.put('flags', 'next', { ifIndex, identity: await log.identity() });
+    await config.put('flags', 'next', { ifIndex, identity: await log.clusterIdentity() });
   } finally {
     await http.cluster.end();
   }

@@ -120,7 +120,7 @@ test('a client has no named member but its calls, so a subclass may use any othe
       .sort()
       .join(' '),
   ).toBe(
-    'append appendMany close constructor entries follow get history info kv latest scan since transaction trim',
+    'append appendMany close clusterIdentity constructor entries follow get history info kv latest scan since transaction trim',
   );
 });
 

@@ -10,7 +10,7 @@ let node: ServedNode;
 let identity: string;
 beforeAll(async () => {
   node = await servedNode();
-  identity = await node.log.identity();
+  identity = await node.log.clusterIdentity();
 });
 afterAll(() => node.stop());
 afterEach(stopFakes);
@@ -82,7 +82,7 @@ test('a field that release 0.5.0 ignored is not refused, and gets a warning if i
   await log.kv().put('own', '', { ifIdentity: OTHER } as never);
   await log.append('own', '', { identity: OTHER } as never);
   expect(warn.mock.calls.flat()).toEqual(
-    ['needs ifIndex', 'await log.identity()', 'pass identity', 'not an option of append'].map(
+    ['needs ifIndex', 'await log.clusterIdentity()', 'pass identity', 'not an option of append'].map(
       (text) => expect.stringContaining(text) as string,
     ),
   );
@@ -99,10 +99,10 @@ test('a put whose first answer is lost, and whose retry meets another cluster, e
   expect(error).toMatchObject({ code: 'UNKNOWN_OUTCOME', cause: FOREIGN });
 });
 
-test('identity() goes on to another node if the first does not know its cluster, and fails with NO_LEADER alone', async () => {
+test('clusterIdentity goes on to another node if the first does not know its cluster, and fails with NO_LEADER alone', async () => {
   const info = { ...(await node.log.info()), identity: null };
   const joining = await fake((_, answer) => respond(answer, 200, info));
   const log = connect({ endpoints: [joining.url, node.url], token: node.token });
-  expect(await log.identity()).toBe(identity);
-  expect((await errorOf(clientOf([joining]).identity({ deadline: 300 }))).code).toBe('NO_LEADER');
+  expect(await log.clusterIdentity()).toBe(identity);
+  expect((await errorOf(clientOf([joining]).clusterIdentity({ deadline: 300 }))).code).toBe('NO_LEADER');
 });

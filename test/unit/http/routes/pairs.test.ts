@@ -42,7 +42,7 @@ describe('a node with pairs', () => {
   });
 
   test('a put and a delete with Mokka-If-Identity get 409 in another cluster, and 201 in their own', async () => {
-    const own = { 'mokka-if-identity': await node.log.identity() };
+    const own = { 'mokka-if-identity': await node.log.clusterIdentity() };
     for (const init of [PUT, DELETE]) {
       const refused = await send('/v1/kv/own', { ...init, headers: OTHER_CLUSTER });
       expect(refused).toMatchObject([409, { code: 'POSITION_FOREIGN' }]);
