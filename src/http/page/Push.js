@@ -5,13 +5,15 @@ import { pause, PAUSE_MS_MIN } from './repeat.js';
 /** How often a push is sent before the page gives up. */
 const PUSH_TRIES_MAX = 5;
 
-/** @typedef {{ key: string, value: string }} Log */
+/** @typedef {{ key: string, value: string, kv?: 'put' | 'delete', ttlMs?: number }} Log */
+/** @typedef {{ ifIndex: number, identity: string | null }} Condition the index that the pair must have, and the cluster that it is of */
 
 /** One push. It may be sent again and again, and is stored once. */
 export class Push {
-  /** @param {Log} log */
-  constructor(log) {
+  /** @param {Log} log @param {Condition | null} condition */
+  constructor(log, condition = null) {
     this.log = log;
+    this.condition = condition;
     const bytes = crypto.getRandomValues(new Uint8Array(16));
     this.name = Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
     this.since = lastSince();
@@ -21,9 +23,11 @@ export class Push {
     this.isPending = false;
   }
 
-  /** Whether another push would store the same. @param {Push} other */
-  equals(other) {
-    return JSON.stringify(this.log) === JSON.stringify(other.log);
+  /** This push, or an earlier one of the same content whose outcome is unknown. @param {Push | null} earlier */
+  orPending(earlier) {
+    /** @param {Push} push */
+    const contentOf = ({ log, condition }) => JSON.stringify([log, condition]);
+    return earlier?.isPending && contentOf(earlier) === contentOf(this) ? earlier : this;
   }
 
   /**
@@ -36,10 +40,11 @@ export class Push {
     for (let tries = 1, wait = PAUSE_MS_MIN; ; tries++, wait *= 2) {
       try {
         const entry = await this.#send();
-        this.isPending = false;
+        this.isPending = this.mayBeStored = false;
         return entry;
       } catch (thrown) {
         if (!storedNothing(thrown)) this.mayBeStored = true;
+        if (this.#isFinal(thrown)) this.mayBeStored = false;
         const isStale = thrown instanceof Refusal && thrown.code === 'STALE_NONCE';
         this.isPending = this.mayBeStored && !isStale;
         if (tries === PUSH_TRIES_MAX || !(isStale ? !this.mayBeStored : mayPass(thrown))) throw thrown;
@@ -49,12 +54,19 @@ export class Push {
     }
   }
 
+  /** Whether the pair is past the condition, so that no try can ever be stored. @param {unknown} thrown */
+  #isFinal(thrown) {
+    const ifIndex = this.condition?.ifIndex ?? 0;
+    return thrown instanceof Refusal && ifIndex > 0 && thrown.lastIndex > ifIndex;
+  }
+
   #send() {
     // As long as no try can have stored the log, the next one sends the newest `since`.
     if (!this.mayBeStored) this.since = lastSince();
     return append(this.log, {
       'Idempotency-Key': this.name,
       ...(this.since === null ? {} : { 'Mokka-Since': this.since }),
+      ...(this.condition === null ? {} : { 'Mokka-If-Index': String(this.condition.ifIndex) }),
     });
   }
 }

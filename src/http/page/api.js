@@ -12,18 +12,23 @@ const ANSWER_MS_MAX = 15_000;
 const SILENCE_MS_MAX = 25_000;
 /** Logs on one page of a key: as many as in the list. */
 const KEY_LOGS_MAX = 50;
+/** Pairs on one page: as many as a person reads. */
+const PAIRS_MAX = 50;
+const HALF_CHARACTER = /\p{Surrogate}/u;
 const TOKEN_KEY = 'mokka-cluster token';
 const TOKEN = /^[\w.~+/-]+=*$/;
 
 /** An answer that is not a success, with the node's own message. */
 export class Refusal extends Error {
-  /** @param {number} status @param {string} message @param {string} code @param {unknown} [floor] */
-  constructor(status, message, code, floor) {
+  /** @param {number} status @param {string} message @param {string} code @param {{ floor?: unknown, lastIndex?: unknown }} fields */
+  constructor(status, message, code, { floor, lastIndex } = {}) {
     super(message);
     this.status = status;
     this.code = code;
     /** With TRIMMED: index of the last trimmed log; otherwise 0. */
     this.floor = typeof floor === 'number' ? floor : 0;
+    /** With CONDITION_FAILED: index of the pair; otherwise 0. */
+    this.lastIndex = typeof lastIndex === 'number' ? lastIndex : 0;
   }
 }
 
@@ -68,13 +73,36 @@ async function request(path, options = {}) {
   const answer = await fetch(path, { ...options, headers, cache: 'no-store', credentials: 'omit' });
   since = answer.headers.get('Mokka-Since') ?? since;
   if (answer.ok) return answer;
-  const { detail = answer.statusText, code = '', floor } = await answer.json().catch(() => ({}));
-  throw new Refusal(answer.status, String(detail), String(code), floor);
+  const { detail = answer.statusText, code = '', ...fields } = await answer.json().catch(() => ({}));
+  throw new Refusal(answer.status, String(detail), String(code), fields);
 }
 
 /** @param {string} path @param {RequestInit} [options] */
-async function requestJson(path, options) {
-  return (await request(path, { signal: AbortSignal.timeout(ANSWER_MS_MAX), ...options })).json();
+async function requestJson(path, options = {}) {
+  const either = new AbortController();
+  const end = () => either.abort();
+  const timer = setTimeout(end, ANSWER_MS_MAX);
+  options.signal?.throwIfAborted();
+  options.signal?.addEventListener('abort', end);
+  try {
+    return await (await request(path, { ...options, signal: either.signal })).json();
+  } finally {
+    clearTimeout(timer);
+    options.signal?.removeEventListener('abort', end);
+  }
+}
+
+/**
+ * A query, in which every key is safe. Empty texts are left out.
+ *
+ * @param {Record<string, string | number>} parameters
+ * @throws Refusal for half a surrogate pair, which would silently become another key
+ */
+function query(parameters) {
+  const given = Object.entries(parameters).filter(([, value]) => value !== '');
+  if (given.some(([, value]) => HALF_CHARACTER.test(String(value))))
+    throw new Refusal(400, 'the key has half a surrogate pair', 'BAD_ARGUMENT');
+  return given.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&');
 }
 
 /** @returns {Promise<import('./words.js').Info>} */
@@ -99,7 +127,7 @@ export function entry(index) {
  * @param {string} key
  */
 export function fitsInPath(key) {
-  return key !== '.' && key !== '..' && !/\p{Surrogate}/u.test(key);
+  return key !== '.' && key !== '..' && !HALF_CHARACTER.test(key);
 }
 
 /**
@@ -112,6 +140,40 @@ export function fitsInPath(key) {
 export function keyPage(key, before) {
   const range = before === null ? '' : `&before=${before}`;
   return requestJson(`/v1/keys/${encodeURIComponent(key)}/log?limit=${KEY_LOGS_MAX}${range}`);
+}
+
+/**
+ * The first logs of a prefix from an index on.
+ *
+ * @param {string} keyPrefix
+ * @param {number} from
+ * @param {number} limit
+ * @param {AbortSignal} signal
+ * @returns {Promise<{ logs: import('./words.js').Entry[], next: number }>}
+ */
+export function logPage(keyPrefix, from, limit, signal) {
+  return requestJson(`/v1/log?${query({ keyPrefix, from, limit })}`, { signal });
+}
+
+/**
+ * @param {string} keyPrefix
+ * @param {string} after '' for the first page
+ * @param {AbortSignal} signal
+ * @returns {Promise<import('./pairWords.js').PairPage>}
+ */
+export function pairPage(keyPrefix, after, signal) {
+  return requestJson(`/v1/kv?${query({ keyPrefix, after, limit: PAIRS_MAX })}`, { signal });
+}
+
+/** @param {string} key @param {AbortSignal | null} signal @returns {Promise<import('./pairWords.js').Pair | null>} */
+export async function pair(key, signal = null) {
+  try {
+    return (await requestJson(`/v1/kv?${query({ key })}`, { signal })).pairs[0] ?? null;
+  } catch (thrown) {
+    // A node whose store has no pairs.
+    if (thrown instanceof Refusal && thrown.code === 'BAD_COMMAND') return null;
+    throw thrown;
+  }
 }
 
 /** Whether the token may append. The page tries it with an NDJSON request without a log, which stores nothing. */
@@ -142,13 +204,15 @@ export function append(log, headers) {
 }
 
 /**
- * Yields the logs from an index on, and new ones as they come. Ends when the node ends the stream.
+ * Yields the logs from an index on, and new ones as they come. With a prefix, it also yields the position after skipped
+ * logs. Ends when the node ends the stream.
  *
+ * @param {string} keyPrefix
  * @param {number} from
  * @param {AbortSignal} signal
- * @returns {AsyncGenerator<import('./words.js').Entry>}
+ * @returns {AsyncGenerator<import('./words.js').Entry | { next: number }>}
  */
-export async function* follow(from, signal) {
+export async function* follow(keyPrefix, from, signal) {
   const silence = new AbortController();
   let timer = setTimeout(() => silence.abort(), SILENCE_MS_MAX);
   const either = new AbortController();
@@ -157,7 +221,9 @@ export async function* follow(from, signal) {
   silence.signal.addEventListener('abort', end);
   try {
     if (signal.aborted) return;
-    const { body } = await request(`/v1/log?from=${from}&follow=ndjson`, { signal: either.signal });
+    const { body } = await request(`/v1/log?${query({ keyPrefix, from, follow: 'ndjson' })}`, {
+      signal: either.signal,
+    });
     if (body === null) return;
     const reader = body.pipeThrough(new TextDecoderStream()).getReader();
     let rest = '';
@@ -172,7 +238,7 @@ export async function* follow(from, signal) {
         if (line === '') continue;
         const parsed = JSON.parse(line);
         if (parsed.error !== undefined)
-          throw new Refusal(503, parsed.error.message, parsed.error.code, parsed.error.floor);
+          throw new Refusal(503, parsed.error.message, parsed.error.code, parsed.error);
         yield parsed;
       }
     }

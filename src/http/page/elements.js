@@ -41,6 +41,33 @@ export function button(id) {
   return /** @type {HTMLButtonElement} */ (part(id));
 }
 
+/** @param {string} text @param {string} className @param {() => void} onClick */
+export function newButton(text, className, onClick) {
+  const element = newElement('button', text, className);
+  element.type = 'button';
+  element.addEventListener('click', onClick);
+  return element;
+}
+
+/**
+ * Fills a description list, or hides it.
+ *
+ * @param {string} id
+ * @param {Record<string, string | undefined> | null} fields those without a text are left out
+ */
+export function showFields(id, fields) {
+  const list = part(id);
+  list.hidden = fields === null;
+  list.replaceChildren();
+  for (const [name, text] of Object.entries(fields ?? {})) {
+    if (text === undefined) continue;
+    const shown = newElement('dd', text);
+    // A long value scrolls, so the keyboard must be able to reach it.
+    if (name === 'value') shown.tabIndex = 0;
+    list.append(newElement('dt', name), shown);
+  }
+}
+
 /** Handles the submissions of a form, one at a time. @param {string} id @param {() => Promise<void> | void} submit */
 export function onSubmit(id, submit) {
   let busy = false;

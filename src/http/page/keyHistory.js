@@ -1,9 +1,13 @@
-/** Looks up a key: shows its latest log whole, and its logs page by page. */
+/** Looks up a key: shows its pair and its latest log whole, and its logs page by page. */
 import * as api from './api.js';
 import { button, field, part, say } from './elements.js';
 import { whole } from './logLookUp.js';
-import { shortKey, showEntry, showKeyLogs } from './logRows.js';
-import { keyPageSentence, noneBefore, noneOfKey, timeOfDay } from './words.js';
+import { showEntry, showKeyLogs } from './logRows.js';
+import { showPair } from './pairRows.js';
+import { keyPageSentence, noneBefore, noneOfKey, putTrimmed, shortKey, timeOfDay } from './words.js';
+
+const NOT_IN_PATH =
+  'Not shown: a browser cannot ask for this key’s logs. get and history of the command line can.';
 
 /** The key that is shown, the `before` of each page so far, and that of the next page. */
 let shown = {
@@ -14,8 +18,9 @@ let shown = {
 /** Changes with each look-up, and when the section is closed. Answers to earlier look-ups are not shown. */
 let generation = 0;
 
-/** Listens to the buttons. */
-export function listenForKeys() {
+/** Listens to the buttons. @param {(key: string) => void} showInPairs */
+export function listenForKeys(showInPairs) {
+  part('key-to-pair').addEventListener('click', () => showInPairs(shown.key));
   part('key-earlier').addEventListener('click', () => void turn([...shown.befores, shown.next]));
   part('key-later').addEventListener('click', () => void turn(shown.befores.slice(0, -1)));
   part('key-close').addEventListener('click', leave);
@@ -29,6 +34,7 @@ export function closeKey() {
   generation++;
   part('key-section').hidden = true;
   showEntry('key-entry', null);
+  showPair('key-pair', null);
   showKeyLogs([], whole);
   say('key-result', '');
 }
@@ -38,7 +44,7 @@ function leave() {
   field('key').focus();
 }
 
-/** Shows the latest logs of a key, or says why not. @param {string} key */
+/** Shows the pair and the latest logs of a key, or says why not. @param {string} key */
 export async function lookUpKey(key) {
   closeKey();
   const mine = generation;
@@ -46,23 +52,22 @@ export async function lookUpKey(key) {
   input.value = key;
   // An input field drops line ends. What remains would be another key, so the field is left empty.
   if (input.value !== key) input.value = '';
-  if (!api.fitsInPath(key)) {
-    failed('a browser cannot ask for this key: get and history of the command line can');
-    return;
-  }
   say('key-result', 'Looking…');
   try {
-    const page = await pageOf(key, null);
+    const [pair, page] = await Promise.all([api.pair(key), api.fitsInPath(key) ? pageOf(key, null) : null]);
     if (mine !== generation) return;
-    const [latest = null] = page.logs;
-    if (latest === null) {
-      say('key-result', noneOfKey(page.floor ?? 0), 'bad');
+    const hasLogs = page !== null && page.logs.length > 0;
+    const whyNone = page === null ? NOT_IN_PATH : noneOfKey(page.floor ?? 0);
+    if (pair === null && !hasLogs) {
+      say('key-result', whyNone, 'bad');
       input.focus();
       return;
     }
     say('key-result', '');
-    say('key-shown', `Logs of the key ${shortKey(key)}`);
-    show(key, [null], page);
+    say('key-shown', `${pair === null ? 'Logs' : 'Pair and logs'} of the key ${shortKey(key)}`);
+    show(key, [null], page ?? { logs: [], next: null });
+    if (!hasLogs) say('key-note', page === null ? whyNone : putTrimmed(page.floor ?? 0), 'hint');
+    showItsPair(pair, page?.logs[0]);
     part('key-section').hidden = false;
     // With the title in view, the logs below it are in view too.
     part('key-section').scrollIntoView();
@@ -70,6 +75,19 @@ export async function lookUpKey(key) {
   } catch (thrown) {
     if (mine === generation) failed(api.reason(thrown));
   }
+}
+
+/** @param {import('./pairWords.js').Pair | null} pair @param {import('./words.js').Entry | undefined} latest */
+function showItsPair(pair, latest) {
+  part('key-has-pair').hidden = pair === null;
+  showPair('key-pair', pair);
+  const isPlain = latest !== undefined && latest.kv === undefined;
+  say(
+    'key-pair-note',
+    `This key has a pair.${isPlain ? ' Its latest log is no put, and did not change the pair.' : ''}`,
+  );
+  // The same value need not be shown twice.
+  if (pair !== null && pair.index === latest?.index) showEntry('key-entry', null);
 }
 
 /** @param {string} why */

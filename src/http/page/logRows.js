@@ -1,12 +1,18 @@
 /** Draws logs: as the rows of a list, or one log whole. */
-import { newElement, part } from './elements.js';
-import { beginning, counted, dayAndTime, keyWords, timeOfDay, visible } from './words.js';
+import { newButton, newElement, part, showFields } from './elements.js';
+import { durationWords } from './pairWords.js';
+import {
+  counted,
+  dayAndTime,
+  KEY_LENGTH_MAX,
+  keyWords,
+  shortKey,
+  shortValue,
+  timeOfDay,
+  VALUE_LENGTH_MAX,
+  wholeValue,
+} from './words.js';
 
-/** Characters of a key and of a value that the list shows. A button shows the whole log. */
-const KEY_LENGTH_MAX = 80;
-const VALUE_LENGTH_MAX = 200;
-/** Characters that are shown of the value of a log that was looked up. More make a browser slow. */
-const WHOLE_LENGTH_MAX = 2_000_000;
 /** Logs in the list: as many as a person reads. */
 export const LOGS_SHOWN_MAX = 50;
 
@@ -37,17 +43,10 @@ export function showKeyLogs(entries, whole) {
   );
 }
 
-/** A key as rows and titles show it. @param {string} key */
-export function shortKey(key) {
-  return keyWords(key, KEY_LENGTH_MAX);
-}
-
 /** @param {import('./words.js').Entry} entry @param {LogActions} actions */
 function keyButton({ log: { key } }, { ofKey }) {
-  const button = newElement('button', shortKey(key), 'key');
-  button.type = 'button';
+  const button = newButton(shortKey(key), 'key', () => ofKey(key));
   button.title = 'Look up this key';
-  button.addEventListener('click', () => ofKey(key));
   return button;
 }
 
@@ -57,16 +56,19 @@ function keyButton({ log: { key } }, { ofKey }) {
  * @param {HTMLElement | null} ofKey null if all logs have the same key
  * @param {(index: number) => void} whole
  */
-function logItem({ index, log: { key, value } }, time, ofKey, whole) {
-  const item = document.createElement('li');
-  const isCut = (ofKey !== null && key.length > KEY_LENGTH_MAX) || value.value.length > VALUE_LENGTH_MAX;
-  const mark = value.value.length > VALUE_LENGTH_MAX ? '…' : '';
-  const shown = newElement('span', visible(beginning(value.value, VALUE_LENGTH_MAX)) + mark, 'value');
-  if (isCut) {
-    const button = newElement('button', `whole (${counted(value.value.length, 'character')})`, 'quiet');
-    button.type = 'button';
+function logItem(entry, time, ofKey, whole) {
+  const { index, log, transaction } = entry;
+  const { value } = log.value;
+  const item = newElement('li', '', transactionClass(entry));
+  const shown = newElement('span', '', 'value');
+  shown.append(...pairMarks(entry), shortValue(value));
+  if (transaction !== undefined)
+    shown.append(
+      newElement('small', `transaction #${transaction.first}–${transaction.last}`, 'mark together'),
+    );
+  if ((ofKey !== null && log.key.length > KEY_LENGTH_MAX) || value.length > VALUE_LENGTH_MAX) {
+    const button = newButton(`whole (${counted(value.length, 'character')})`, 'quiet', () => whole(index));
     button.setAttribute('aria-label', `See log ${index} whole`);
-    button.addEventListener('click', () => whole(index));
     shown.append(' ', button);
   }
   item.append(
@@ -78,31 +80,38 @@ function logItem({ index, log: { key, value } }, time, ofKey, whole) {
   return item;
 }
 
+/** A bar joins the rows of one transaction. @param {import('./words.js').Entry} entry */
+function transactionClass({ index, transaction }) {
+  if (transaction === undefined) return '';
+  return index === transaction.first ? 'joined first' : 'joined';
+}
+
+/** @param {import('./words.js').Entry} entry */
+function pairMarks({ kv, expired, ttlMs }) {
+  if (kv === undefined) return [];
+  const kind = expired ? 'expired' : kv;
+  return [
+    newElement('small', ttlMs === undefined ? kind : `put for ${durationWords(ttlMs)}`, `mark ${kind}`),
+  ];
+}
+
 /** Shows a log whole. @param {'look-entry' | 'key-entry'} id @param {import('./words.js').Entry | null} entry null for none */
 export function showEntry(id, entry) {
-  const list = part(id);
-  list.hidden = entry === null;
-  list.replaceChildren();
-  if (entry === null) return;
-  const { index, term, hash, createdAt, log, kv, transaction } = entry;
-  const { value } = log.value;
-  const rows = [
-    ['index', String(index)],
-    ['key', keyWords(log.key)],
-    ['value', visible(beginning(value, WHOLE_LENGTH_MAX), true)],
-    ...(kv === undefined ? [] : [['kv', kv]]),
-    ...(transaction === undefined
-      ? []
-      : [['transaction', `logs ${transaction.first} to ${transaction.last}`]]),
-    ['term', String(term)],
-    ['createdAt', new Date(createdAt).toISOString()],
-    ['nonce', String(log.value.nonce)],
-    ['hash', hash],
-  ];
-  for (const [name = '', text = ''] of rows) {
-    const shown = newElement('dd', text);
-    // A long value scrolls, so the keyboard must be able to reach it.
-    if (name === 'value') shown.tabIndex = 0;
-    list.append(newElement('dt', name), shown);
+  if (entry === null) {
+    showFields(id, null);
+    return;
   }
+  const { index, term, hash, createdAt, log, kv, expired, ttlMs, transaction } = entry;
+  showFields(id, {
+    index: String(index),
+    key: keyWords(log.key),
+    value: kv === 'delete' ? undefined : wholeValue(log.value.value),
+    kv: expired ? 'delete, because the pair expired' : kv,
+    ttlMs: ttlMs?.toString(),
+    transaction: transaction && `logs ${transaction.first} to ${transaction.last}`,
+    term: String(term),
+    createdAt: new Date(createdAt).toISOString(),
+    nonce: String(log.value.nonce),
+    hash,
+  });
 }

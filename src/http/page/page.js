@@ -3,19 +3,32 @@ import { listenForAdds } from './addLog.js';
 import * as api from './api.js';
 import { field, onSubmit, part, say } from './elements.js';
 import { closeKey, listenForKeys, lookUpKey } from './keyHistory.js';
-import { followLogs, listenForPauses, skipIfBehind } from './lastLogs.js';
+import { followLogs, forgetLogs, listenForPauses, skipIfBehind } from './lastLogs.js';
 import { lookUpLog } from './logLookUp.js';
 import { showMembers } from './members.js';
+import { closePair } from './pairDialog.js';
+import { forgetPairs, listenForPairs, listPairs, refreshPairs } from './pairList.js';
 import { showRate } from './rates.js';
 import { repeat } from './repeat.js';
+import { offerPrefixes } from './tokenPrefixes.js';
+import { drawView, showView } from './views.js';
 import { beginSentence, leaderSentence, levelSentence, problemSentence, timeOfDay } from './words.js';
 
 /** Ends everything that uses the current token, when another one replaces it. */
 let session = new AbortController();
 
+function endSession() {
+  session.abort();
+  closePair();
+  closeKey();
+  forgetLogs();
+  forgetPairs();
+}
+
 /** Asks for a token. @param {string} why */
 function askForToken(why) {
-  session.abort();
+  endSession();
+  part('views').hidden = true;
   part('cluster').hidden = true;
   part('token-form').hidden = false;
   say('token-why', why);
@@ -24,19 +37,18 @@ function askForToken(why) {
 }
 
 function start() {
-  session.abort();
+  endSession();
   session = new AbortController();
   if (api.keptToken() === null) {
     askForToken('The page needs a token to read the log.');
     return;
   }
   part('token-form').hidden = true;
-  closeKey();
+  part('views').hidden = false;
   part('cluster').hidden = false;
   const { signal } = session;
   void pollState(signal);
-  void followLogs(signal);
-  void showAdding(signal);
+  void showWriting(signal);
 }
 
 /** Only this poll decides that a token is refused. Other requests may be refused for their key. @param {AbortSignal} signal */
@@ -45,6 +57,7 @@ function pollState(signal) {
   const once = async () => {
     const [info, members] = await Promise.all([api.info(), api.members()]);
     if (signal.aborted) return;
+    if (seenAt === 0) offerPrefixes(info.prefixes ?? [], followPrefix);
     seenAt = Date.now();
     document.title = `node ${info.node} – mokka-cluster`;
     say('connection', `connected to node ${info.node}`, 'well');
@@ -56,6 +69,7 @@ function pollState(signal) {
     say('logs-begin', beginSentence(info.floor), 'hint');
     showRate(info.committedIndex);
     skipIfBehind(info.committedIndex);
+    refreshPairs(info);
   };
   return repeat(signal, once, (thrown) => {
     const isRefusal = thrown instanceof api.Refusal;
@@ -66,15 +80,29 @@ function pollState(signal) {
   });
 }
 
-/** @param {AbortSignal} signal */
-function showAdding(signal) {
-  part('add-form').hidden = true;
+/** @param {string} prefix '' for all keys */
+function followPrefix(prefix) {
+  followLogs(prefix);
+  listPairs(prefix);
+}
+
+/** @param {string} key */
+function showInPairs(key) {
+  showView('pairs');
+  // A key is the first of those that begin with it.
+  listPairs(key);
+  part('pairs-title').focus();
+}
+
+/** Shows the forms and buttons that write, if the token allows it. @param {AbortSignal} signal */
+function showWriting(signal) {
+  part('cluster').className = '';
   let isKnown = false;
   const once = async () => {
     if (isKnown) return;
     const may = await api.mayAppend();
     isKnown = true;
-    if (!signal.aborted) part('add-form').hidden = !may;
+    if (!signal.aborted) part('cluster').className = may ? 'may-write' : 'read-only';
   };
   return repeat(signal, once, () => undefined);
 }
@@ -88,11 +116,15 @@ onSubmit('token-form', () => {
 });
 onSubmit('look-form', () => lookUpLog(field('look-index').value));
 onSubmit('key-form', () => lookUpKey(field('key').value));
-listenForAdds();
-listenForKeys();
+listenForAdds(showInPairs);
+listenForKeys(showInPairs);
+listenForPairs();
 listenForPauses();
 addEventListener('hashchange', () => {
   if (api.takeTokenFromAddress()) start();
+  drawView();
+  refreshPairs();
 });
 api.takeTokenFromAddress();
+drawView();
 start();

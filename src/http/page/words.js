@@ -7,9 +7,15 @@ const UNSEEN_ON_LINES =
 /** Spaces that look like an ordinary space. */
 const OTHER_SPACES = /(?! )\p{Zs}/gu;
 
-/** @typedef {{ node: number, leader: number | null, currentTerm: number, identity: string | null, level: number, committedIndex: number, floor: number, problem: string | null }} Info */
+/** Characters of a key and of a value that a row shows. A button shows the rest. */
+export const KEY_LENGTH_MAX = 80;
+export const VALUE_LENGTH_MAX = 200;
+/** Characters that are shown of a whole value. More make a browser slow. */
+const WHOLE_LENGTH_MAX = 2_000_000;
+
+/** @typedef {{ node: number, leader: number | null, currentTerm: number, identity: string | null, level: number, committedIndex: number, floor: number, problem: string | null, pairs?: number, prefixes?: string[] }} Info */
 /** @typedef {{ node: number, address: string, role: string, reachable: boolean, reason?: string, behind: number | null, clockOffset: number | null, version: string | null, http: string | null }} Member */
-/** @typedef {{ index: number, term: number, hash: string, createdAt: number, log: { key: string, value: { value: string, nonce: number } }, kv?: string, transaction?: { first: number, last: number } }} Entry */
+/** @typedef {{ index: number, term: number, hash: string, createdAt: number, log: { key: string, value: { value: string, nonce: number } }, kv?: 'put' | 'delete', expired?: true, ttlMs?: number, transaction?: { first: number, last: number } }} Entry */
 
 /** @typedef {{ logs: Entry[], next: number | null, floor?: number }} KeyPage */
 
@@ -42,6 +48,21 @@ export function keyWords(key, length = Infinity) {
   const cut = key.length > length ? '…' : '';
   if (!/^$|^[" ]| $| {2}/.test(key)) return shown + cut;
   return `"${shown.replace(/["\\]/g, String.raw`\$&`)}${cut}"`;
+}
+
+/** A key as rows and titles show it. @param {string} key */
+export function shortKey(key) {
+  return keyWords(key, KEY_LENGTH_MAX);
+}
+
+/** A value as a row shows it. @param {string} value */
+export function shortValue(value) {
+  return visible(beginning(value, VALUE_LENGTH_MAX)) + (value.length > VALUE_LENGTH_MAX ? '…' : '');
+}
+
+/** @param {string} value */
+export function wholeValue(value) {
+  return visible(beginning(value, WHOLE_LENGTH_MAX), true);
 }
 
 /**
@@ -108,10 +129,20 @@ export function beginSentence(floor) {
   return `The log begins with #${number(floor + 1)}. What came before was trimmed.`;
 }
 
+/** Where the search for the last logs of a prefix ended. @param {number} from */
+export function searchSentence(from) {
+  return `Logs before #${number(from)} are not listed. Look up a key to see its earlier logs.`;
+}
+
 /** Why a key has no logs. @param {number} floor as of beginSentence */
 export function noneOfKey(floor) {
   if (floor === 0) return 'There is no log of this key.';
   return `There is no log of this key from #${number(floor + 1)} on. What came before was trimmed.`;
+}
+
+/** Why a key with a pair has no logs. @param {number} floor as of beginSentence */
+export function putTrimmed(floor) {
+  return `The logs of this key were trimmed, with all before #${number(floor + 1)}. A pair outlasts a trim.`;
 }
 
 /** Why a key has no earlier page. @param {number} floor as of beginSentence */

@@ -12,8 +12,9 @@ import { noQuerySchema } from '../contract/schemas';
 const PAGE = typeof __dirname === 'string' ? join(__dirname, '..', 'page') : null;
 
 const SCRIPTS = [
-  ...['page', 'api', 'Push', 'repeat', 'elements', 'words', 'members', 'rates'],
-  ...['addLog', 'keyHistory', 'lastLogs', 'logLookUp', 'logRows'],
+  ...['page', 'api', 'Push', 'repeat', 'elements', 'words', 'members', 'rates', 'views', 'tokenPrefixes'],
+  ...['addLog', 'keyHistory', 'lastLogs', 'logLookUp', 'logRows', 'prefixSearch'],
+  ...['pairDialog', 'pairFields', 'pairList', 'pairRows', 'pairText', 'pairWords'],
 ];
 
 /** The files of the page, with their types. No other file of the folder is served. */

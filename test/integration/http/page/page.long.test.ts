@@ -8,11 +8,9 @@ import { runToEnd } from '../../../support/processes/StartedProgram';
 import { Cluster, SERVES_WITHIN_MS } from '../../../support/cluster/Cluster';
 import { until } from '../../../support/until';
 import { CHROMIUM, startBrowser, WITHOUT_BROWSER } from '../../../../scripts/transcripts/chromium';
-import { focusByTab, openPage as openPageIn, WIDE } from './openPage';
+import { faintOf, isDark, overflowing } from './looks';
+import { focusByTab, NARROW, openPage as openPageIn, WIDE } from './openPage';
 
-/** As at any other text: WCAG 2.2, 1.4.3. */
-const CONTRAST_MIN = 4.5;
-const NARROW = { width: 400, height: 900 };
 /** A browser's viewport on a screen of 1366 by 768. */
 const LAPTOP = { width: 1366, height: 620 };
 const NASTY = '<img src=x onerror="document.title=1">\u0007\u001b[31m\u202e<script>document.title=1</script>';
@@ -266,11 +264,7 @@ describe('the files of the page', () => {
     await page.locator('#logs li', { hasText: 'vvv' }).first().getByRole('button', { name: 'kkk' }).click();
     await page.locator('#key-entry').getByText('hash').waitFor();
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(size.width);
-    const out = `[...document.querySelectorAll('body *')].filter((e) => {
-      const { left, right } = e.getBoundingClientRect();
-      return right > innerWidth + 1 || left < -1;
-    }).map((e) => e.tagName)`;
-    expect(await page.evaluate(out)).toEqual([]);
+    expect(await overflowing(page)).toEqual([]);
     await page.close();
   });
 
@@ -280,20 +274,9 @@ describe('the files of the page', () => {
       const page = await openPage(`${addressOf(0)}/#token=${token}`);
       await page.emulateMedia({ colorScheme });
       await comes(page, '#1');
-      const colours = await page.evaluate<[string, string, string][]>(
-        `['body', '.hint', '.well', 'a', 'th', 'label', 'button', '#pause', '.at'].map((name) => {
-        const element = document.querySelector('#cluster ' + name) ?? document.querySelector(name);
-        let ground = element;
-        const isClear = () => getComputedStyle(ground).backgroundColor === 'rgba(0, 0, 0, 0)';
-        while (isClear()) ground = ground.parentElement;
-        return [name, getComputedStyle(element).color, getComputedStyle(ground).backgroundColor];
-      })`,
-      );
-      expect(colours.length).toBe(9);
-      for (const [name, text, ground] of colours)
-        expect({ name, enough: contrast(text, ground) >= CONTRAST_MIN }).toEqual({ name, enough: true });
-      const [, , ground = ''] = colours[0] ?? [];
-      expect(luminance(ground) < 0.5).toBe(colorScheme === 'dark');
+      const names = ['body', '.hint', '.well', 'a', 'th', 'label', 'button', '#pause', '.at'];
+      expect(await faintOf(page, names)).toEqual([]);
+      expect(await isDark(page)).toBe(colorScheme === 'dark');
       await page.close();
     },
   );
@@ -360,17 +343,3 @@ describe('the files of the page', () => {
     await page.close();
   });
 });
-
-/** Of WCAG 2. */
-function contrast(one: string, other: string): number {
-  const [dark = 0, light = 0] = [luminance(one), luminance(other)].sort((a, b) => a - b);
-  return (light + 0.05) / (dark + 0.05);
-}
-
-function luminance(colour: string): number {
-  const [red = 0, green = 0, blue = 0] = (colour.match(/[\d.]+/g) ?? []).map((text) => {
-    const part = Number(text) / 255;
-    return part <= 0.04045 ? part / 12.92 : ((part + 0.055) / 1.055) ** 2.4;
-  });
-  return 0.2126 * red + 0.7152 * green + 0.0722 * blue;
-}

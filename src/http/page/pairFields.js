@@ -1,0 +1,54 @@
+/** The fields in which a person enters a pair. */
+import { field, part } from './elements.js';
+import { textOf, valueOf } from './pairText.js';
+
+/** @typedef {import('./pairWords.js').Pair} Pair */
+
+const FIELDS = ['pair-key', 'pair-value', 'pair-ttl'];
+
+/** Whether the text of the value has escapes. */
+let hasEscapes = false;
+
+/** @param {string} key @param {Pair | null} pair */
+export function fillFields(key, pair) {
+  field('pair-key').value = key;
+  fillValue(pair?.value ?? '');
+  field('pair-ttl').value = ttlText(pair);
+  lockFields(false);
+}
+
+/**
+ * After a conflict, fills the fields that the person has not changed from the newer pair.
+ *
+ * @param {Pair | null} read
+ * @param {Pair} now
+ */
+export function refillFields(read, now) {
+  if (valueOf(field('pair-value').value, hasEscapes) === read?.value) fillValue(now.value);
+  if (field('pair-ttl').value === ttlText(read)) field('pair-ttl').value = ttlText(now);
+}
+
+/** Text that is typed while a put is on its way would be lost. @param {boolean} isLocked */
+export function lockFields(isLocked) {
+  for (const id of FIELDS) field(id).readOnly = isLocked;
+}
+
+/** @returns {{ value: string, ttlMs?: number } | null} null if the value has a wrong escape */
+export function enteredFields() {
+  const value = valueOf(field('pair-value').value, hasEscapes);
+  const ttl = field('pair-ttl').value;
+  return value === null ? null : { value, ...(ttl === '' ? {} : { ttlMs: Number(ttl) }) };
+}
+
+/** @param {string} value */
+function fillValue(value) {
+  const edited = textOf(value);
+  hasEscapes = edited.hasEscapes;
+  field('pair-value').value = edited.text;
+  part('pair-escapes').hidden = !hasEscapes;
+}
+
+/** @param {Pair | null} pair */
+function ttlText(pair) {
+  return String(pair?.ttlMs ?? '');
+}
