@@ -63,10 +63,12 @@ export class Push {
   #send() {
     // As long as no try can have stored the log, the next one sends the newest `since`.
     if (!this.mayBeStored) this.since = lastSince();
+    const identity = this.condition?.identity ?? null;
     return append(this.log, {
       'Idempotency-Key': this.name,
       ...(this.since === null ? {} : { 'Mokka-Since': this.since }),
       ...(this.condition === null ? {} : { 'Mokka-If-Index': String(this.condition.ifIndex) }),
+      ...(identity === null ? {} : { 'Mokka-If-Identity': identity }),
     });
   }
 }

@@ -237,11 +237,11 @@ const HOLDER_LOSES = 'that holder loses it';
 
   test.each([
     ['..', '..', `a\r\nb\rc\0\\x41\u202e${MARKUP}\ufeff`],
-    ['a//b\0\u202e<b>', String.raw`a//b\x00\u202e<b>`, '\n back\\slash \t\n'],
+    [String.raw`a//b\x00\u202e<b>`, 'a//b\0\u202e<b>', '\n back\\slash \t\n'],
     ['%2F+?#&', '%2F+?#&', `${'x'.repeat(1023)}\n`.repeat(1024).slice(1)],
   ])(
-    'an edit of the key %j changes only what was typed, and shows markup as text',
-    async (key, name, value) => {
+    'an edit of the key %s changes only what was typed, and shows markup as text',
+    async (name, key, value) => {
       await putAll([key], value);
       await list(key.slice(0, 2));
       await button(`Edit ${name}`).press('Enter');
@@ -375,6 +375,10 @@ const HOLDER_LOSES = 'that holder loses it';
     const repair = await http.fetch(0, '/v1/kv/restored', { method: 'PUT', headers, body });
     expect(await repair.json()).toMatchObject({ index });
     await says('pair-rows', 'repair');
-    //RESTORE
+    await button('Save').press('Enter');
+    await says('pair-conflict', 'Not saved. The cluster’s data were restored');
+    await says('pair-stored', 'repair');
+    await submit('Overwrite');
+    await says('pair-rows', 'lost and edited');
   });
 });
