@@ -86,6 +86,7 @@ const CALLS: Record<string, (log: LogClient, options?: RequestOptions) => Promis
   scan: (log, options) => all(log.scan(options)),
   trim: (log, options) => log.trim(1, options),
   info: (log, options) => log.info(options),
+  clusterIdentity: (log, options) => log.clusterIdentity(options),
   since: (log, options) => log.since(options),
   'kv.put': (log, options) => log.kv().put('key', 'value', options),
   'kv.get': (log, options) => log.kv().get('key', options),
@@ -426,6 +427,13 @@ describe.each([
         expect(await added()).toEqual([]);
       },
     );
+
+    test('a put accepts the cluster’s identity, and refuses another with POSITION_FOREIGN', async () => {
+      const put = (identity: string) => log.kv().put('of one cluster', '', { ifIndex: 0, identity });
+      await refused(put(OTHER_IDENTITY), 'POSITION_FOREIGN');
+      expect(await put(await log.clusterIdentity())).toMatchObject({ index: from });
+      await log.kv().delete('of one cluster');
+    });
 
     test('readers accept the cluster’s identity, and refuse another with POSITION_FOREIGN', async () => {
       const logs = await add('a');
