@@ -20,8 +20,8 @@ const ROWS: Readonly<Record<RequestErrorCode, readonly [number, string, string]>
   ],
   POSITION_FOREIGN: [
     409,
-    'The position belongs to another cluster',
-    'find where the logs differ, and follow from there with the new identity: GET /v1/info has it',
+    'The position or index belongs to another cluster',
+    'GET /v1/info has the new identity. Before a write, read again; to follow, find where the logs differ, and continue there',
   ],
   STALE_NONCE: [
     409,
