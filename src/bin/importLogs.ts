@@ -7,6 +7,7 @@ import { badArgument, oneFile } from '../cli/shell/parseOptions';
 import { defineProgram, JSON_OPTION, type Shell } from '../cli/shell/Program';
 import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { CheckedFile } from '../cli/transfer/CheckedFile';
+import { checkPrefixes } from '../cli/transfer/checkPrefixes';
 import { FileImport } from '../cli/transfer/FileImport';
 import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { importStream } from '../cli/transfer/importStream';
@@ -92,10 +93,12 @@ async function fromFile(
     const cluster = await findCluster(values, env);
     const progressFile = new ProgressFile(values.progress ?? file.path + PROGRESS_ENDING);
     const logs = file.logCount;
+    const signal = stopSignal();
     line.restart();
     const skipped = await new FileImport(file, progressFile, {
       connect: (session) => connectTo(cluster, { deadline: TRANSFER_DEADLINE_MS, session }),
-      signal: stopSignal(),
+      signal,
+      checkRest: (storedTo) => checkPrefixes(file, storedTo, connectTo(cluster, {}), signal),
       onProgress: (stored, before) =>
         stored === before ? line.restart(before) : line.count(stored, logs, 'logs'),
       note: (text) => line.note(text),

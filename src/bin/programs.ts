@@ -95,7 +95,7 @@ export const PROGRAMS: readonly ListedProgram[] = [
   {
     name: 'export',
     usage: 'export',
-    summary: 'write the logs to stdout as NDJSON',
+    summary: 'write the logs, or the present pairs, to stdout as NDJSON',
     load: async () => (await import('./exportLogs')).program,
   },
   {

@@ -44,3 +44,9 @@ export const TRANSFER_YOUNG_BYTES = 12 * MiB;
 
 /** Its size is checked this often, ms. It takes longer to fill and double. */
 export const TRANSFER_HEAP_CHECK_MS = 10;
+
+/** Bytes of pairs that `export --pairs` keeps in memory before it needs a temporary file. The settings of most clusters fit. */
+export const EXPORT_MEMORY_BYTES_MAX = 8 * MiB;
+
+/** How often it reads all pairs while trims remove the logs between two pages. Only frequent trims of the newest logs do that. */
+export const EXPORT_PAIRS_TRIES_MAX = 10;

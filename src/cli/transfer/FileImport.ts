@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { AppendManyError, type Appended, type AppendManyOptions, type LogClient } from '../../client';
-import { FileError, isFromClient, RequestError } from '../../errors';
+import { FileError, ForbiddenKeyError, isFromClient, RequestError } from '../../errors';
 import {
   IMPORT_PART_LENGTH_MAX,
   IMPORT_PART_LOGS_MAX,
@@ -24,6 +24,8 @@ export interface ImportParts {
   /** A client of the cluster, with this session. */
   connect(session: string): ImportClient;
   readonly signal: AbortSignal;
+  /** May refuse the lines after this one, before any of them is sent and before a new progress is saved. */
+  checkRest?(storedTo: number): Promise<void>;
   /** Is called with the number of logs that are stored, and of those that an earlier run has stored. */
   onProgress(stored: number, skipped: number): void;
   /** Is called with a sentence for the user. */
@@ -74,8 +76,12 @@ export class FileImport {
     const isThisImport = (saved: Progress): boolean =>
       saved.fingerprint === file.fingerprint && identityIn(saved.since) === identityIn(since);
     const earlier = progressFile.read();
-    if (earlier !== null && isThisImport(earlier)) return earlier;
+    if (earlier !== null && isThisImport(earlier)) {
+      if (!earlier.isComplete) await parts.checkRest?.(earlier.storedTo);
+      return earlier;
+    }
     if (earlier !== null) await this.checkNewImport(earlier, client, identityIn(since));
+    await parts.checkRest?.(0);
     const { bytes, fingerprint, firstLog } = file;
     return progressFile.change((saved) => {
       if (saved !== null && isThisImport(saved)) return saved;
@@ -207,6 +213,8 @@ export class FileImport {
         'STALE_NONCE',
         `the log was trimmed or restored since the next lines were first sent, and cannot show whether they are stored; ${state}, and ${this.progressFile.name} has the last line that was sent as sentTo: import the lines that are missing from another file`,
       );
+    if (cause instanceof ForbiddenKeyError)
+      return withEnding(cause, `${state}, and the same command continues with a token for the other keys`);
     const canContinue = isFromClient(cause) || this.parts.signal.aborted;
     return withEnding(cause, canContinue ? `${state}, and the same command continues the import` : state);
   }

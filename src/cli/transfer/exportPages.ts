@@ -15,6 +15,7 @@ export interface Selection {
   /** The last index or time; undefined: up to the end of the log. */
   readonly to: number | Date | undefined;
   readonly key: string | undefined;
+  readonly keyPrefix?: string | undefined;
 }
 
 /** The indexes of a selection. */
@@ -45,7 +46,7 @@ export async function exportPages(
   selection: Selection,
   output: ExportOutput,
 ): Promise<void> {
-  const { key } = selection;
+  const { key, keyPrefix } = selection;
   let outcome = 'nothing was exported';
   try {
     const info = await client.info({ deadline: TRANSFER_FIRST_DEADLINE_MS });
@@ -61,6 +62,7 @@ export async function exportPages(
         limit: LIST_ENTRIES_MAX,
         identity,
         ...(key === undefined ? {} : { key }),
+        ...(keyPrefix === undefined ? {} : { keyPrefix }),
       });
     };
     const { from, page: first } = await firstPage(read, range);

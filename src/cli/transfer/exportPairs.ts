@@ -1,5 +1,5 @@
 import type { NodeInfo, Pair, PairPage } from '../../api';
-import type { LogClient } from '../../client';
+import type { KeyOptions, LogClient } from '../../client';
 import { CALLS } from '../../client/LogClient';
 import { PairPages } from '../../client/pairs/PairPages';
 import { RequestError } from '../../errors';
@@ -17,9 +17,9 @@ export interface ExportedLog {
   readonly ttlMs?: number;
 }
 
-/** Reads all pairs, or that of one key. */
-export function pairsOverHttp(client: LogClient, key: string | undefined): ReadPairs {
-  const pages = new PairPages(client[CALLS], { key }, {});
+/** Reads all pairs, or those of a key or prefix. */
+export function pairsOverHttp(client: LogClient, keys: KeyOptions): ReadPairs {
+  const pages = new PairPages(client[CALLS], keys, {});
   return async (after) => ({ ...(await pages.read(after)), identity: pages.logs.cluster });
 }
 
@@ -50,7 +50,8 @@ export async function exportPairs(
   }
 }
 
-function putOf({ index, createdAt, key, value, ttlMs }: Pair): ExportedLog {
+/** The line of a pair. */
+export function putOf({ index, createdAt, key, value, ttlMs }: Pair): ExportedLog {
   return {
     index,
     createdAt,

@@ -89,7 +89,7 @@ function exportOf(client: LogClient, written: unknown[] = []): Promise<void> {
   const write = (logs: readonly unknown[]): Promise<void> => Promise.resolve(void written.push(...logs));
   return exportPages(
     client,
-    pairsOverHttp(client, undefined),
+    pairsOverHttp(client, {}),
     { from: undefined, to: 5, key: undefined },
     { write, onProgress: jest.fn(), note: jest.fn() },
   );

@@ -1,0 +1,12 @@
+import { keyBytes } from '../../entry/Entry';
+import { badArgument } from './parseOptions';
+
+/**
+ * Checks the value of --prefix. An empty one is mostly a variable that is not set, and would select every key.
+ *
+ * @throws RequestError BAD_ARGUMENT or TOO_LARGE
+ */
+export function checkPrefix(prefix: string, advice: string): void {
+  if (prefix === '') throw badArgument(`--prefix is empty, and would select every key: ${advice}`);
+  keyBytes(prefix);
+}

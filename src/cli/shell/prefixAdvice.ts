@@ -1,0 +1,16 @@
+/** Advice for a token with prefixes, after a command that reads all keys. */
+import { ForbiddenKeyError } from '../../errors';
+
+const WITH_PREFIX: Readonly<Partial<Record<string, string>>> = {
+  list: 'use export --prefix P --from INDEX, history KEY or get_log INDEX',
+  tail: 'use tail --key KEY, or tail --follow --prefix P',
+  'kv list': 'use kv list PREFIX',
+  export: 'add --prefix P or --key KEY',
+};
+
+/** Adds to a refusal how this command can name its keys. Other errors stay as they are. */
+export function withPrefixAdvice(thrown: unknown, command: string): unknown {
+  const advice = WITH_PREFIX[command];
+  if (!(thrown instanceof ForbiddenKeyError) || advice === undefined) return thrown;
+  return new ForbiddenKeyError(thrown.prefixes, `${thrown.message}; ${advice}`);
+}

@@ -1,0 +1,44 @@
+import type { LogClient } from '../../client';
+import { ForbiddenKeyError, RequestError } from '../../errors';
+import { describePrefixes } from '../../http/access/ConfinedKeys';
+import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
+import type { CheckedFile } from './CheckedFile';
+
+/**
+ * Refuses a file with a key beyond the prefixes of the client's token.
+ *
+ * @param storedTo the lines up to this one are stored, perhaps with another token
+ * @throws ForbiddenKeyError; the errors of the file; the signal's reason
+ */
+export async function checkPrefixes(
+  file: Pick<CheckedFile, 'logs' | 'name'>,
+  storedTo: number,
+  client: Pick<LogClient, 'info'>,
+  signal: AbortSignal,
+): Promise<void> {
+  const prefixes = await prefixesOf(client, signal);
+  if (prefixes === undefined) return;
+  for await (const logs of file.logs()) {
+    signal.throwIfAborted();
+    for (const { key, line } of logs)
+      if (line > storedTo && !prefixes.some((prefix) => key.startsWith(prefix)))
+        throw new ForbiddenKeyError(
+          prefixes,
+          `line ${line} of ${file.name}: the key ${JSON.stringify(key)} is not allowed: this token is only for ${describePrefixes(prefixes)}`,
+        );
+  }
+}
+
+/** An import needs no `info`: its token or a proxy may allow only appends. The node then refuses the line itself. */
+async function prefixesOf(
+  client: Pick<LogClient, 'info'>,
+  signal: AbortSignal,
+): Promise<readonly string[] | undefined> {
+  try {
+    return (await client.info({ signal, deadline: TRANSFER_FIRST_DEADLINE_MS })).prefixes;
+  } catch (thrown) {
+    if (thrown instanceof ForbiddenKeyError) return thrown.prefixes;
+    if (signal.aborted || !(thrown instanceof RequestError)) throw thrown;
+    return undefined;
+  }
+}
