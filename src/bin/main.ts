@@ -1,5 +1,6 @@
 /** Connects {@link runProgram} with this process. */
 import { once } from 'node:events';
+import { isatty } from 'node:tty';
 import { ProgressLine } from '../cli/process/ProgressLine';
 import { watchOutput } from '../cli/process/watchOutput';
 import { shellStyle } from '../cli/render/render';
@@ -21,6 +22,11 @@ const shell: Shell = {
   drained: async (signal) => {
     if (stdout.writableNeedDrain) await once(stdout, 'drain', { signal });
   },
+  ...(isatty(0) &&
+    stderr.isTTY && {
+      ask: async (question, signal) =>
+        (await import('../cli/process/askAtTerminal')).askAtTerminal(question, signal),
+    }),
   catchSignals: () => {
     const caught = new AbortController();
     for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => caught.abort());

@@ -3,6 +3,7 @@ import { COMMANDS, isCommand, shownCommands, unknownCommand } from '../cli/comma
 import { isPairCommand, KV, PAIR_OPTIONS } from '../cli/commands/pairWords';
 import { runOneShot } from '../cli/shell/oneShot';
 import { parseOptions } from '../cli/shell/parseOptions';
+import { withPrefixAdvice } from '../cli/shell/prefixAdvice';
 import type { Program, Shell } from '../cli/shell/Program';
 import { requireUtf8 } from '../cli/shell/requireUtf8';
 import { shellHelp } from '../cli/shell/shellHelp';
@@ -19,7 +20,7 @@ export function commandProgram({ name, leading, args }: Call, shell: Shell): Pro
     takesWords: true,
     npmMayTake: [
       ...(name === 'trim' ? [] : ['yes']),
-      ...(isPairCommand(name) ? [] : Object.keys(PAIR_OPTIONS)),
+      ...(isPairCommand(name) ? [] : Object.keys(PAIR_OPTIONS).filter((option) => option !== 'identity')),
     ],
     check: () => {
       requireUtf8();
@@ -31,6 +32,11 @@ export function commandProgram({ name, leading, args }: Call, shell: Shell): Pro
         parseOptions(args, COMMAND_OPTIONS, 'put -- before a key or value that begins with a dash');
       if (name !== undefined && !isCommand(name) && !isHelpOfKv) throw unknownCommand(name, names);
     },
-    run: (values, words) => runOneShot(oneShotOf(values, [...named, ...words]), shell, PROGRAMS),
+    run: (values, words) =>
+      runOneShot(oneShotOf(values, [...named, ...words]), shell, PROGRAMS).catch((thrown: unknown) => {
+        const namesKeys =
+          (values.key ?? values.prefix) !== undefined || (isPairCommand(name) && words.length > 0);
+        throw namesKeys ? thrown : withPrefixAdvice(thrown, name ?? '');
+      }),
   };
 }

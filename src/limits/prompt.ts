@@ -114,3 +114,6 @@ export const REMOTE_RETRY_MS_MAX = 8000;
 
 /** The deadline of each request of such a command, ms: 20 s at a node that falls silent, and 10 s at the next one. */
 export const REMOTE_DEADLINE_MS = 35_000;
+
+/** After Ctrl-C, `kv delete --prefix` waits this long for the deletes that it has sent, ms. A working cluster answers them sooner. */
+export const DELETE_LAST_ANSWERS_MS = 2000;

@@ -66,11 +66,11 @@ export class SocketNode implements ClusterNode, WatchedNode {
   /** The node picks the nonce of each push. A given nonce is not sent. */
   readonly logApi: PushApi = {
     push: async (key, { value }, condition = {}) => {
-      const { kv, ifIndex, ttlMs } = condition;
+      const { kv, ifIndex, identity, ttlMs } = condition;
       const line =
         kv === undefined
           ? exactAddLine({ key, value, condition })
-          : exactPairLine(`kv ${kv}`, { key, value, ifIndex, ttlMs });
+          : exactPairLine(`kv ${kv}`, { key, value, ifIndex, identity, ttlMs });
       return (await this.writes.request(line, { writes: true })) as LogEntry;
     },
   };

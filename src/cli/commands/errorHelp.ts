@@ -92,7 +92,7 @@ const ROWS: Rows = {
   ],
   FORBIDDEN: [
     null,
-    'HTTP only: the token lacks the required scope, or the Host header names another machine',
+    'HTTP only: the token lacks the required scope, a key is beyond its prefixes, or the Host header names another machine',
     'the detail says which',
   ],
   NODE_UNREACHABLE: [

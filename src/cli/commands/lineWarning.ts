@@ -11,12 +11,16 @@ const OTHER_SPACE = /[^\S ]/;
 const STORED_TTL =
   '--ttl after the key is part of the value, and gives the pair no time: put it before the key';
 
+const STORED_IDENTITY =
+  '--identity after the key is part of the value, and was not checked: put it before the key';
+
 /** The key and value of a line. */
 export interface StoredWords {
   readonly key: string;
   readonly value?: string | undefined;
   /** See `PairWords`. */
   readonly storesTtl?: true;
+  readonly storesIdentity?: true;
 }
 
 /**
@@ -25,12 +29,13 @@ export interface StoredWords {
  * @param text the line after the command's name
  */
 export function lineWarning(
-  { key, value = '', storesTtl }: StoredWords,
+  { key, value = '', storesTtl, storesIdentity }: StoredWords,
   text: string,
   joined: JoinedCommands,
 ): string | null {
   const ofKey = keyMistake(key);
-  const ofValue = storesTtl ? STORED_TTL : (joined.warningFor(key, value) ?? valueMistake(value));
+  const ofOption = storesIdentity ? STORED_IDENTITY : storesTtl ? STORED_TTL : null;
+  const ofValue = ofOption ?? joined.warningFor(key, value) ?? valueMistake(value);
   // Most lines are right, and a value may have a million characters. So the text is searched last.
   if (ofKey !== null && ` ${text} `.includes(` ${key} `))
     return ofValue === null ? ofKey : `${ofKey}; ${ofValue}`;

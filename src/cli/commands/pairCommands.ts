@@ -14,7 +14,7 @@ import { parsePairLine, type PairWords } from './pairWords';
 const KEYS =
   'Put a KEY with spaces, or with -- at its start, in double quotes. With --base64, keys and values are given in base64.';
 const CONDITION =
-  'With --if-index INDEX before KEY, it fails with CONDITION_FAILED unless the pair has this index; 0: unless there is none.';
+  'With --if-index INDEX before KEY, it fails with CONDITION_FAILED unless the pair has this index; 0: unless there is none. With --identity ID, it fails with POSITION_FOREIGN unless info shows this identity.';
 
 export const kvPut: Command<PairWords, LogEntry> = {
   name: 'kv put',
@@ -78,13 +78,18 @@ function pairsOf({ pairs }: CommandNode): PairReader {
 function write(
   node: CommandNode,
   kv: PairWrite,
-  { key, value = '', ifIndex, ttlMs }: PairWords,
+  { key, value = '', ifIndex, identity, ttlMs }: PairWords,
 ): Promise<LogEntry> {
   pairsOf(node);
   return node.logApi.push(
     key,
     { value },
-    { kv, ...(ifIndex !== undefined && { ifIndex }), ...(ttlMs !== undefined && { ttlMs }) },
+    {
+      kv,
+      ...(ifIndex !== undefined && { ifIndex }),
+      ...(identity !== undefined && { identity }),
+      ...(ttlMs !== undefined && { ttlMs }),
+    },
   );
 }
 

@@ -10,6 +10,7 @@ export const KV = 'kv';
 
 export const PAIR_OPTIONS = {
   'if-index': { type: 'string' },
+  identity: { type: 'string' },
   ttl: { type: 'string' },
   empty: { type: 'boolean' },
   after: { type: 'string' },
@@ -26,10 +27,10 @@ export type PairOptions = Partial<Record<OptionName, string | boolean>>;
 const SYNTAX = {
   'kv put': {
     usage: '[--if-index INDEX] [--ttl TIME] KEY VALUE…',
-    options: ['if-index', 'ttl', 'empty', 'base64'],
+    options: ['if-index', 'identity', 'ttl', 'empty', 'base64'],
   },
   'kv get': { usage: 'KEY', options: ['base64', 'raw'] },
-  'kv delete': { usage: '[--if-index INDEX] KEY', options: ['if-index', 'base64'] },
+  'kv delete': { usage: '[--if-index INDEX] KEY', options: ['if-index', 'identity', 'base64'] },
   'kv list': { usage: '[PREFIX] [--after KEY] [--limit COUNT]', options: ['after', 'limit', 'base64'] },
 };
 
@@ -41,11 +42,15 @@ export interface PairWords {
   readonly key: string;
   readonly value?: string | undefined;
   readonly ifIndex?: number | undefined;
+  /** The cluster that `ifIndex` is of. */
+  readonly identity?: string | undefined;
   readonly ttlMs?: number | undefined;
   readonly after?: string | undefined;
   readonly limit?: number | undefined;
   /** Set if the value of a line has the word --ttl, which was probably meant as the option. */
   readonly storesTtl?: true;
+  /** The same for --identity. */
+  readonly storesIdentity?: true;
 }
 
 export function isPairCommand(name: string | undefined): name is PairCommandName {
@@ -95,7 +100,12 @@ export function parsePairLine(name: PairCommandName, text: string): PairWords {
     );
   const given = pairWords(name, words, options);
   // For earlier releases: they stored such a value, so it is not refused.
-  return takesOptions && /(?:^| )--ttl(?![^ =])/.test(words[1] ?? '') ? { ...given, storesTtl: true } : given;
+  return takesOptions ? { ...given, ...storedOptions(words[1]) } : given;
+}
+
+function storedOptions(value = ''): Pick<PairWords, 'storesTtl' | 'storesIdentity'> {
+  if (/(?:^| )--identity(?![^ =])/.test(value)) return { storesIdentity: true };
+  return /(?:^| )--ttl(?![^ =])/.test(value) ? { storesTtl: true } : {};
 }
 
 /** Checks a command's key or prefix, the value of a put, and the options. @throws RequestError BAD_ARGUMENT */
@@ -107,11 +117,12 @@ export function pairWords(name: PairCommandName, words: readonly string[], optio
   if (name === 'kv put') checkValue(value, options.empty === true);
   else if (value !== undefined)
     throw bad(`there are too many words: ${usageOf(name)}; put a key with spaces in double quotes`);
-  const { 'if-index': index, ttl, after, limit } = options;
+  const { 'if-index': index, identity, ttl, after, limit } = options;
   return {
     key,
     value,
     ifIndex: typeof index === 'string' ? parseIndex(index) : undefined,
+    identity: typeof identity === 'string' ? parseIdentity(identity) : undefined,
     ttlMs: typeof ttl === 'string' ? parseTtl(ttl) : undefined,
     after: typeof after === 'string' && after !== '' ? decode(after) : undefined,
     limit: typeof limit === 'string' ? parseLimit(limit) : undefined,
@@ -121,10 +132,11 @@ export function pairWords(name: PairCommandName, words: readonly string[], optio
 /** A line with exactly these arguments, whatever characters they contain. */
 export function exactPairLine(
   name: PairCommandName,
-  { key, value = '', ifIndex, ttlMs, after, limit }: PairWords,
+  { key, value = '', ifIndex, identity, ttlMs, after, limit }: PairWords,
 ): string {
   const words = [name, '--base64'];
   if (ifIndex !== undefined) words.push(`--if-index ${ifIndex}`);
+  if (identity !== undefined) words.push(`--identity ${identity}`);
   if (ttlMs !== undefined) words.push(`--ttl ${ttlMs}ms`);
   if (after !== undefined) words.push(`--after "${toBase64(after)}"`);
   if (limit !== undefined) words.push(`--limit ${limit}`);
@@ -134,6 +146,8 @@ export function exactPairLine(
 
 /** Adds an option to `options`. `text` follows its name. Returns the text after its value. */
 function readOption(name: PairCommandName, option: string, text: string, options: PairOptions): string {
+  if (option === 'prefix' && name === 'kv delete')
+    throw bad('--prefix only works at a shell: npx mokka-cluster kv delete --prefix PREFIX');
   if (!isOption(option))
     throw bad(`there is no such option: ${usageOf(name)}; put a key that begins with -- in double quotes`);
   if (option in options) throw bad(`--${option} is given twice: give it once`);
@@ -167,6 +181,12 @@ function parseIndex(word: string): number {
   throw bad('--if-index needs the index of the pair, which kv get shows, or 0 for none');
 }
 
+/** The value of --identity. @throws RequestError BAD_ARGUMENT */
+export function parseIdentity(word: string): string {
+  if (/^[0-9a-f]{32}$/.test(word)) return word;
+  throw bad('--identity must be 32 hex digits: copy it from the output of info');
+}
+
 /** The value of --ttl, ms. @throws RequestError BAD_ARGUMENT */
 export function parseTtl(word: string, max = TTL_MS_MAX): number {
   const ms = durationMs(word);
@@ -184,7 +204,8 @@ function parseLimit(word: string): number {
   throw bad(`--limit must be a whole number from 1 to ${LIST_ENTRIES_MAX}`);
 }
 
-function decoded(base64: string): string {
+/** A word under --base64. @throws RequestError BAD_ARGUMENT */
+export function decoded(base64: string): string {
   const text = fromBase64(base64);
   if (text !== null) return text;
   throw bad('with --base64, each key and value must be UTF-8 in base64');

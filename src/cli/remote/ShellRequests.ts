@@ -1,8 +1,14 @@
 import http from 'node:http';
 import https from 'node:https';
 import { LogClient, type ConnectOptions } from '../../client';
-import { refusalOf, unreachable, type NodeAnswer, type AnswerHead } from '../../client/answers/answers';
-import { Fault, RequestError } from '../../client/clientErrors';
+import {
+  answerOf,
+  refusalOf,
+  unreachable,
+  type NodeAnswer,
+  type AnswerHead,
+} from '../../client/answers/answers';
+import { Fault, ForbiddenKeyError, RequestError } from '../../client/clientErrors';
 import { CLIENT_IDLE_MS } from '../../client/clientLimits';
 import { Endpoints } from '../../client/nodes/Endpoints';
 import { NodeRequests, type RequestContent } from '../../client/nodes/NodeRequests';
@@ -12,6 +18,8 @@ import { sharedLookup } from '../../client/transports/sharedLookup';
 import type { Transport } from '../../client/transports/Transport';
 import { LookupProcess } from './LookupProcess';
 import { bestOf, describeProbes, probeNodes, type Probe } from './probeNodes';
+
+const TOKEN_OPTION = 'in MOKKA_TOKEN or with --token-file FILE';
 
 /** A cluster that is reached over HTTP. */
 export interface RemoteCluster {
@@ -76,6 +84,9 @@ export class ShellRequests extends NodeRequests {
   override async begin(request: HttpRequest, content: RequestContent, ms: number): Promise<AnswerHead> {
     if (!this.endpoints.isChecked && request.node === this.endpoints.current) await this.check(request);
     const head = await super.begin(request, content, ms);
+    const scope = /scope="(\w+)"/.exec(head.header('www-authenticate') ?? '')?.[1];
+    if (head.status === 403 && scope !== undefined)
+      throw lackOfScope(scope, refusalOf(answerOf(request.node, head, await request.readAll(() => ms))));
     const refusal = this.refusalIn(head, request.node);
     if (refusal !== null) throw refusal;
     return head;
@@ -123,19 +134,11 @@ export class ShellRequests extends NodeRequests {
 
   /** The error for an answer that other options would avoid; null for all other answers. */
   private refusalIn(head: AnswerHead, node: string): RequestError | null {
-    const option = 'in MOKKA_TOKEN or with --token-file FILE';
     if (head.status === 401)
       return new RequestError(
         'UNAUTHENTICATED',
-        `${node} ${this.hasToken ? 'does not know the token' : 'needs a token'}: give a token for this cluster ${option}; ` +
+        `${node} ${this.hasToken ? 'does not know the token' : 'needs a token'}: give a token for this cluster ${TOKEN_OPTION}; ` +
           'mokka-cluster token create makes one on a node’s machine, and the demo cluster’s token is in data/token',
-      );
-    const scope = /scope="(\w+)"/.exec(head.header('www-authenticate') ?? '')?.[1];
-    if (head.status === 403 && scope !== undefined)
-      return new RequestError(
-        'FORBIDDEN',
-        `the token lacks the scope ${scope}: give another ${option}; ` +
-          `mokka-cluster token create --scope ${scope} makes one on a node’s machine`,
       );
     const location = head.status >= 300 && head.status < 400 ? head.header('location') : null;
     // The token goes to no address that the user has not given.
@@ -146,6 +149,17 @@ export class ShellRequests extends NodeRequests {
       );
     return null;
   }
+}
+
+/** @param refusal the node's own, which names the prefixes of a token that has some */
+function lackOfScope(scope: string, refusal: Error): RequestError {
+  const keys = /, for (keys that begin with .*)/.exec(refusal.message)?.[1];
+  const message =
+    `the token lacks the scope ${scope}${keys === undefined ? '' : `, and is only for ${keys}`}: give another ${TOKEN_OPTION}; ` +
+    `mokka-cluster token create --scope ${scope}${keys === undefined || scope === 'admin' ? '' : ' --prefix P'} makes one on a node’s machine`;
+  return refusal instanceof ForbiddenKeyError
+    ? new ForbiddenKeyError(refusal.prefixes, message)
+    : new RequestError('FORBIDDEN', message);
 }
 
 /**

@@ -109,6 +109,7 @@ export function renderInfo(info: NodeInfo, style: Style): string {
       ['committedIndex', String(info.committedIndex)],
       ...floorField(info),
       ...pairsField(info),
+      ...prefixesField(info),
       ['term', String(info.term)],
       ['createdAt', createdWords(info)],
       ['hash', info.hash],
@@ -138,6 +139,13 @@ function levelField({ level = 0 }: NodeInfo): [string, string][] {
 /** A cluster's level, with its meaning. */
 export function levelWords(level: number): string {
   return `${level} (the cluster uses features that some earlier releases do not know)`;
+}
+
+/** The field is only shown over HTTP, for a token with prefixes. */
+function prefixesField({ prefixes }: NodeInfo): [string, string][] {
+  if (prefixes === undefined) return [];
+  const all = prefixes.map((prefix) => escapeControls(JSON.stringify(prefix))).join(', ');
+  return [['prefixes', `${all} (this token is only for keys that begin so)`]];
 }
 
 /** The field is only shown for a trimmed log. */
@@ -206,9 +214,9 @@ function renderErrorHelp({ code, status, happened, advice }: ErrorHelp, style: S
   return `${paint(title, 'bold', style)}\n${wrap(`${happened}: ${advice}`, style.columns, '  ')}`;
 }
 
-/** Formats an error, with advice. */
-export function renderError(error: { code: string; message: string }, style: Style): string {
-  const hint = HINTS[error.code];
+/** Formats an error, with advice. The advice says what is stored, so an error that says that itself goes without. */
+export function renderError(error: { code: string; message: string }, style: Style, hasHint = true): string {
+  const hint = hasHint ? HINTS[error.code] : undefined;
   const first = wrap(escapeControls(`${error.code}: ${error.message}`), style.columns);
   const lines = [paint(first, 'red', style)];
   if (hint !== undefined) lines.push(paint(wrap(hint, style.columns, '  '), 'dim', style));

@@ -17,6 +17,8 @@ export interface Following {
   readonly identity: string | null;
   /** Only the logs of this key are shown. */
   readonly key: string | undefined;
+  /** Only the logs with this prefix are shown. Without `from`, they begin at the end of the log. */
+  readonly prefix?: string | undefined;
   /** Resolves when more logs may follow. */
   readonly show: (logs: readonly LogEntry[]) => Promise<void>;
   /** Gets the reason when no node answers, and the note that logs of the key may be trimmed. */
@@ -25,7 +27,7 @@ export interface Following {
 
 /** How the shell reaches a node: its socket, or HTTP. */
 export interface CommandRunner {
-  /** Resolves with a command's result. It need not settle after `signal` is aborted, but keeps no connection. */
+  /** Resolves with a command's result. It need not settle after `signal` is aborted, but keeps no connection. Calls may overlap. */
   run(parsed: ParsedCommand, signal: AbortSignal): Promise<unknown>;
   /** The node's `info`, while a command waits. */
   info(signal: AbortSignal): Promise<NodeInfo>;

@@ -14,6 +14,8 @@ export interface Shell {
   readonly progress: ProgressLine;
   /** Resolves when `out` can take more. Rejects if `signal` is aborted first. */
   readonly drained: (signal: AbortSignal) => Promise<void>;
+  /** Asks the user, and resolves with the answer. Missing without a terminal. */
+  readonly ask?: (question: string, signal: AbortSignal) => Promise<string>;
   /** After this call, Ctrl-C and SIGTERM abort the returned signal instead of ending the process. */
   readonly catchSignals: () => AbortSignal;
 }

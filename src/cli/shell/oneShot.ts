@@ -16,11 +16,12 @@ import {
   storesItsWords,
   toBase64,
 } from '../commands/addWords';
-import { isPairCommand, KV } from '../commands/pairWords';
+import { isPairCommand, KV, type PairCommandName } from '../commands/pairWords';
 import { exactTailLine } from '../commands/tailCommands';
 import { TRANSACTION } from '../commands/transactionWords';
 import { chosenNode, type ChosenNode } from './chosenNode';
 import type { CommandRunner, ParsedCommand } from './CommandRunner';
+import { PrefixDeletion } from './PrefixDeletion';
 import type { Output, Shell } from './Program';
 import { ResultPrinter } from './ResultPrinter';
 import { shellHelp, type HelpRow } from './shellHelp';
@@ -50,21 +51,31 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   const transaction = name === TRANSACTION ? await readTransaction(shot) : null;
   const environment = { ...shell, signal: shell.catchSignals() };
   // Wrong options are reported before an add waits for its value on stdin.
-  const runner = await runnerFor(chosen, shot, plain?.command.name === 'trim', environment);
+  const deletedPrefix = name === 'kv delete' ? shot.prefix : undefined;
+  const runner = await runnerFor(chosen, shot, name === 'trim' || deletedPrefix !== undefined, environment);
+  if (deletedPrefix !== undefined)
+    return new PrefixDeletion(runner, deletedPrefix, shell, environment.signal).run(shot);
   if (transaction !== null) return answer(runner, transaction, shot, environment).catch(explainEarlierNode);
-  if (isPairCommand(name)) {
-    const given = await readPairWords(name, shot, environment.signal);
-    if (name !== 'kv list' || given.limit !== undefined)
-      return answer(runner, pairCommand(name, given), shot, environment);
-    await waitFor(
-      (done) => printPairs(runner, given, { ...shell, json: shot.json }, done),
-      null,
-      environment,
-    );
-    return {};
-  }
+  if (isPairCommand(name)) return answerOfPairs(runner, name, shot, environment);
   const parsed = plain ?? (await parseAdd(shot, environment));
   return (shot.follow ? follow : answer)(runner, parsed, shot, environment);
+}
+
+async function answerOfPairs(
+  runner: CommandRunner,
+  name: PairCommandName,
+  shot: OneShot,
+  environment: OneShotEnvironment,
+): Promise<Output> {
+  const given = await readPairWords(name, shot, environment.signal);
+  if (name !== 'kv list' || given.limit !== undefined)
+    return answer(runner, pairCommand(name, given), shot, environment);
+  await waitFor(
+    (done) => printPairs(runner, given, { ...environment, json: shot.json }, done),
+    null,
+    environment,
+  );
+  return {};
 }
 
 async function answer(
@@ -190,7 +201,7 @@ async function waitFor(
 async function follow(
   runner: CommandRunner,
   parsed: ParsedCommand,
-  { json, from, identity, key }: OneShot,
+  { json, from, identity, key, prefix }: OneShot,
   environment: OneShotEnvironment,
 ): Promise<Output> {
   const { out, err, drained, signal } = environment;
@@ -203,7 +214,7 @@ async function follow(
     return drained(signal);
   };
   try {
-    await runner.follow(parsed, { from, identity, key, show, notify: err }, signal);
+    await runner.follow(parsed, { from, identity, key, prefix, show, notify: err }, signal);
   } catch (thrown) {
     if (!signal.aborted) throw thrown;
   }

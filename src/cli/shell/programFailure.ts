@@ -10,9 +10,22 @@ export interface ProgramFailure extends ReturnType<typeof errorFields> {
   readonly status: number;
 }
 
+/** The failure of work in many steps. Its JSON has that of its cause, and the counts of what was done. */
+export class PartialFailure extends Error {
+  override readonly name = 'PartialFailure';
+  constructor(
+    cause: Error,
+    message: string,
+    readonly counts: Readonly<Record<string, number>>,
+  ) {
+    super(message, { cause });
+  }
+}
+
 export function programFailure(thrown: unknown): ProgramFailure {
   const error = toError(thrown);
   const { message } = error;
+  if (error instanceof PartialFailure) return { ...programFailure(error.cause), message, ...error.counts };
   if (error instanceof FileError || error instanceof StartError)
     return { code: error.code, message, status: error.exitStatus };
   const known =

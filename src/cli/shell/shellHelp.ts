@@ -20,8 +20,9 @@ const OPTIONS = [
   { usage: '--version', summary: 'print the version' },
 ];
 
-const IF_INDEX =
-  '--if-index INDEX  fail with CONDITION_FAILED unless the pair has this index; 0: unless there is none';
+const CONDITIONS = `--if-index INDEX  fail with CONDITION_FAILED unless the pair has this index; 0: unless there is none
+--identity ID     fail with POSITION_FOREIGN unless the cluster has this identity. Take it from info before you
+                  read the pair: after a restore, the same index may be another put`;
 const ANY_KEY = `--base64          the keys and values among the arguments are in base64
 --                ends the options: put it before a key or value that begins with a dash`;
 
@@ -39,12 +40,16 @@ Put options before add_log, because everything after it is stored.`,
   'kv put': `The words after KEY are joined with spaces to make VALUE.
 Use - as VALUE to read it from stdin unchanged, and "" for an empty value.
 --ttl TIME        the pair expires after a time such as ${DURATION_FORMS}. A put without it removes the time
-${IF_INDEX}
+${CONDITIONS}
 ${ANY_KEY}`,
   'kv get': `It fails with NOT_FOUND if there is none. A long value is shortened, except with --json or --raw.
 --raw             print exactly the value, and no line end after it
 ${ANY_KEY}`,
-  'kv delete': `${IF_INDEX}\n${ANY_KEY}`,
+  'kv delete': `--prefix P        instead of KEY: delete all pairs whose keys begin with P. It shows their number, and asks.
+                  Pairs that are put after the count has begun stay
+--yes             with --prefix: do not ask. Without a terminal it is required
+${CONDITIONS}
+${ANY_KEY}`,
   'kv list': `It shows all pairs whose keys begin with PREFIX. With --json, each page is one line.
 --after KEY       begin after this key
 --limit COUNT     show only one page, of at most COUNT pairs (1 to ${LIST_ENTRIES_MAX})
@@ -63,6 +68,7 @@ Take that index before you read a missing pair or a key’s last log, and give i
   tail: `N is ${LIST_ENTRIES_DEFAULT} by default.
 --key KEY       show only the logs of this key, oldest first
 --follow        keep printing new logs until Ctrl-C, even if the node restarts
+--prefix P      with --follow: show only the keys that begin with P, from now on or from --from
 --from INDEX    with --follow: start at this log, for example to resume after an interruption
 --from TIME     with --follow: start at the first log at or after a time such as
                 ${TIME_FORMS}

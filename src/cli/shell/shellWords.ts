@@ -1,7 +1,16 @@
 import { parseArgs } from 'node:util';
 import { storesItsWords } from '../commands/addWords';
-import { checkPairOptions, isPairCommand, KV, PAIR_OPTIONS, type PairOptions } from '../commands/pairWords';
+import {
+  checkPairOptions,
+  decoded,
+  isPairCommand,
+  KV,
+  PAIR_OPTIONS,
+  parseIdentity,
+  type PairOptions,
+} from '../commands/pairWords';
 import { REMOTE_OPTIONS } from '../remote/remoteCluster';
+import { checkPrefix } from './checkPrefix';
 import { NODE_OPTION, type NodeChoice } from './chosenNode';
 import { indexOrTime } from './indexOrTime';
 import { badArgument, type Values } from './parseOptions';
@@ -15,10 +24,14 @@ export interface OneShot {
   readonly follow: boolean;
   /** Index or time of the first log for a `tail` that follows; null: it begins with the last logs. */
   readonly from: number | Date | null;
-  /** The cluster that the logs before `from` were read from; null: not given. */
+  /** The cluster that the logs before `from` were read from, or that a write of pairs is for; null: not given. */
   readonly identity: string | null;
   /** For a `tail` of one key. */
   readonly key: string | undefined;
+  /** For `kv delete` of many keys, and a `tail` that follows them. It is not empty. */
+  readonly prefix?: string;
+  /** Whether a `kv delete` with a prefix need not ask. */
+  readonly isConfirmed?: boolean;
   /** For the `kv` commands. */
   readonly pairOptions?: PairOptions;
   /** The command's name and its arguments, each word as the shell passed it. */
@@ -33,8 +46,8 @@ export const COMMAND_OPTIONS = {
   ...PAIR_OPTIONS,
   follow: { type: 'boolean' },
   from: { type: 'string' },
-  identity: { type: 'string' },
   key: { type: 'string' },
+  prefix: { type: 'string' },
   before: { type: 'string' },
   yes: { type: 'boolean' },
 } as const;
@@ -68,23 +81,26 @@ export function splitCall(given: readonly string[]): Call {
 export function oneShotOf(values: Values<typeof COMMAND_OPTIONS>, words: readonly string[]): OneShot {
   const { json = false, follow = false, yes = false, from, identity, key, before, ...choice } = values;
   checkOptionsFit(values, words);
+  const prefix = prefixOf(values, words);
   if (json && values.raw === true) throw badArgument('give either --raw or --json');
   return {
     choice,
     json,
     follow,
     from: from === undefined ? null : indexOrTime('--from', from),
-    identity: identity ?? null,
+    identity: identity === undefined ? null : parseIdentity(identity),
     key,
+    ...(prefix !== undefined && { prefix, isConfirmed: yes }),
     ...(isPairCommand(words[0]) && { pairOptions: values }),
     words: [...words, ...(before === undefined ? [] : ['--before', before]), ...(yes ? ['--yes'] : [])],
   };
 }
 
 function checkOptionsFit(values: Values<typeof COMMAND_OPTIONS>, words: readonly string[]): void {
-  const { follow = false, yes = false, from, identity, key, before } = values;
+  const { identity, ...others } = values;
+  const { follow = false, from, key, before } = others;
   const [name] = words;
-  checkPairOptions(name, values);
+  checkPairOptions(name, others);
   if (follow && name !== 'tail') throw badArgument('--follow only works with tail: tail [N] --follow');
   if (from !== undefined && !follow)
     throw badArgument(
@@ -92,13 +108,33 @@ function checkOptionsFit(values: Values<typeof COMMAND_OPTIONS>, words: readonly
     );
   if (from !== undefined && words.length > 1)
     throw badArgument('tail takes either a count or --from: leave one of them out');
-  if (identity !== undefined && from === undefined)
-    throw badArgument('--identity needs --from: tail --follow --from INDEX --identity ID');
-  if (identity !== undefined && !/^[0-9a-f]{32}$/.test(identity))
-    throw badArgument('--identity must be 32 hex digits: copy it from the output of info');
+  if (identity !== undefined && from === undefined && name !== 'kv put' && name !== 'kv delete')
+    throw badArgument('--identity only works with kv put, kv delete, and tail --follow --from INDEX');
   if (key !== undefined && name !== 'tail')
     throw badArgument('--key only works with tail and export: history KEY also shows the logs of a key');
   if (before !== undefined && name !== 'history')
     throw badArgument('--before only works with history: history KEY --before INDEX');
-  if (yes && name !== 'trim') throw badArgument('--yes only works with trim: leave it out');
+}
+
+/** Checks --prefix and --yes. Returns the prefix. */
+function prefixOf(
+  values: Values<typeof COMMAND_OPTIONS>,
+  [name, word]: readonly string[],
+): string | undefined {
+  if (values.yes === true && name !== 'trim' && (name !== 'kv delete' || values.prefix === undefined))
+    throw badArgument('--yes only works with trim and kv delete --prefix: leave it out');
+  if (values.prefix === undefined) return undefined;
+  if (name === 'kv delete') {
+    if ((word ?? values['if-index']) !== undefined)
+      throw badArgument('--prefix takes neither a key nor --if-index: put a prefix with spaces in quotes');
+  } else if (name === 'kv list') throw badArgument('kv list takes its prefix as an argument: kv list PREFIX');
+  else if (values.follow !== true)
+    throw badArgument('--prefix only works with kv delete, tail --follow and export: leave it out');
+  else if ((word ?? values.key) !== undefined)
+    throw badArgument(
+      'tail --follow --prefix takes neither a count nor --key: for earlier logs, give --from',
+    );
+  const prefix = values.base64 === true ? decoded(values.prefix) : values.prefix;
+  checkPrefix(prefix, 'give at least one character');
+  return prefix;
 }

@@ -2,32 +2,29 @@ import type { NodeInfo } from '../../api';
 import { RequestError } from '../../errors';
 import { FollowedNode } from '../local/FollowedNode';
 import { NodeClient, NodeUnreachableError } from '../local/NodeClient';
-import { connectToChosen } from '../local/runningNodes';
+import { SharedConnection } from '../local/SharedConnection';
 import { trimmedNote } from '../commands/keyCommands';
 import { followLogs } from '../commands/logLists';
-import { isPairCommand } from '../commands/pairWords';
+import { isPairCommand, type PairWords } from '../commands/pairWords';
 import { exactTail, type TailedList } from '../commands/tailCommands';
 import type { CommandRunner } from './CommandRunner';
 
 /** Sends commands to the node of this machine that has this data directory. */
 export function socketRunner(directory: string): CommandRunner {
+  const connections = new WeakMap<AbortSignal, SharedConnection>();
   return {
-    run: async ({ command, line }, signal) => {
-      const client = await connectToChosen(directory);
-      const close = (): void => client.close();
-      signal.addEventListener('abort', close);
+    run: async ({ command, line, given }, signal) => {
+      const shared = connections.get(signal) ?? new SharedConnection(directory, signal);
+      connections.set(signal, shared);
       try {
-        signal.throwIfAborted();
-        return await client.request(line);
+        return await shared.request(line);
       } catch (thrown) {
         if (command === exactTail && thrown instanceof RequestError) checkKnowsKeys(thrown);
-        if (isPairCommand(command.name) && thrown instanceof RequestError) checkKnowsPairs(thrown);
+        if (isPairCommand(command.name) && thrown instanceof RequestError)
+          checkKnowsPairs(thrown, given as PairWords);
         if (command.effect === 'write' && thrown instanceof NodeUnreachableError && thrown.sent)
           throw new RequestError('UNKNOWN_OUTCOME', `${thrown.message}; it may or may not be committed`);
         throw thrown;
-      } finally {
-        signal.removeEventListener('abort', close);
-        close();
       }
     },
     // On the connection of an add, the answer would wait for that of the add.
@@ -40,14 +37,16 @@ export function socketRunner(directory: string): CommandRunner {
       }
     },
     follow: async ({ line }, following, signal) => {
-      const { from, show, notify } = following;
+      const { from, prefix, show, notify } = following;
       const node = new FollowedNode(directory, notify, signal, following);
       try {
         const first: TailedList =
           from === null ? await node.logsOf(line) : { logs: [], next: await node.indexOf(from) };
         trimmedNote(first.floor).forEach((note) => notify(note));
-        await show(first.logs);
-        await followLogs(node, first.next, show, signal);
+        if (prefix === undefined) await show(first.logs);
+        const showSelected: typeof show = (logs) =>
+          show(logs.filter(({ log }) => log.key.startsWith(prefix ?? '')));
+        await followLogs(node, first.next, showSelected, signal);
       } catch (thrown) {
         if (following.key !== undefined && thrown instanceof RequestError) checkKnowsKeys(thrown);
         throw thrown;
@@ -67,9 +66,15 @@ function checkKnowsKeys({ code }: { readonly code: string }): void {
     );
 }
 
-/** For earlier releases: their nodes do not know `kv`, or its newest option. @throws RequestError BAD_COMMAND */
-function checkKnowsPairs({ code, message }: RequestError): void {
-  if (message.startsWith('there is no such option'))
+/** For earlier releases: their nodes do not know `kv`, or its newer options. @throws RequestError */
+function checkKnowsPairs({ code, message }: RequestError, { identity }: PairWords): void {
+  const lacksOption = message.startsWith('there is no such option');
+  if (lacksOption && identity !== undefined)
+    throw new RequestError(
+      'CHANGE_REFUSED',
+      'the node runs an earlier release, which has no --identity; nothing was stored: upgrade all members',
+    );
+  if (lacksOption)
     throw new RequestError(
       'BAD_COMMAND',
       'the node runs an earlier release, which has no --ttl; nothing was stored: upgrade all members',

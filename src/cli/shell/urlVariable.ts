@@ -14,7 +14,7 @@ import { programFailure } from './programFailure';
 /**
  * As {@link chosenNode}, after a comparison of MOKKA_URL with the nodes that run on this machine.
  *
- * @param isIrreversible whether the command is a trim or a change of members
+ * @param isIrreversible whether the command is a trim, a delete by prefix, or a change of members
  * @param chosen for a caller that has read the options already
  * @throws RequestError BAD_ARGUMENT; the client's error if MOKKA_URL must be checked and does not answer
  */

@@ -1,0 +1,34 @@
+import type { NodeClient } from './NodeClient';
+import { connectToChosen } from './runningNodes';
+
+/** Sends lines to a node of this machine. Lines that overlap share a connection, since a node accepts only a few. */
+export class SharedConnection {
+  private client: Promise<NodeClient> | null = null;
+  private waiting = 0;
+
+  /** @param signal closes the connection */
+  constructor(
+    private readonly directory: string,
+    private readonly signal: AbortSignal,
+  ) {
+    signal.addEventListener('abort', () => this.close(), { once: true });
+  }
+
+  /** As {@link NodeClient.request}. */
+  async request(line: string): Promise<unknown> {
+    this.waiting++;
+    try {
+      const client = await (this.client ??= connectToChosen(this.directory));
+      this.signal.throwIfAborted();
+      return await client.request(line);
+    } finally {
+      if (--this.waiting === 0) this.close();
+    }
+  }
+
+  private close(): void {
+    // A failure to connect is reported by the requests.
+    this.client?.then((client) => client.close()).catch(() => undefined);
+    this.client = null;
+  }
+}

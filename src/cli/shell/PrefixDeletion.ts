@@ -1,0 +1,230 @@
+/** `kv delete --prefix` at a shell: it counts the pairs, asks, and deletes them page by page. */
+import type { NodeInfo, Pair, PairPage } from '../../api';
+import { withoutOutcome } from '../../client/clientErrors';
+import { NOTHING, onAbort, onTimeout } from '../../client/waits';
+import { ConditionFailedError, RequestError, toError } from '../../errors';
+import { DELETE_LAST_ANSWERS_MS } from '../../limits';
+import { escapeControls } from '../../text/escapeControls';
+import { findCommand } from '../commands/CommandTable';
+import { NodeUnreachableError } from '../local/NodeClient';
+import { grouped } from '../process/ProgressLine';
+import type { CommandRunner, ParsedCommand } from './CommandRunner';
+import { badArgument } from './parseOptions';
+import type { Output, Shell } from './Program';
+import { PartialFailure } from './programFailure';
+import { pairCommand } from './shellPairs';
+import type { OneShot } from './shellWords';
+
+const INFO: ParsedCommand = { command: findCommand('info'), line: 'info', given: undefined };
+
+/** The pairs that the user is asked about. */
+interface Count {
+  /** They were put up to this log. No later put is deleted. */
+  readonly index: number;
+  readonly pairs: number;
+  /** Those with `ttlMs`. */
+  readonly timed: number;
+  readonly firstKey: string;
+  readonly lastKey: string;
+}
+
+/**
+ * One run of the command. It keeps one page in memory, and reads all pages twice. Each delete has its pair's index as a condition.
+ *
+ * It uses no transactions. Those would close the way back to 0.5.0, and a full cluster refuses them.
+ */
+export class PrefixDeletion {
+  private counted = 0;
+  private deleted = 0;
+  /** Pairs that were put after the count began. */
+  private kept = 0;
+  /** Deletes that were sent, and have no certain answer. */
+  private uncertain = 0;
+  /** The cluster of the count. */
+  private identity: string | null = null;
+  /** Whether each delete can name that cluster. */
+  private sendsIdentity = false;
+  /** Ends all requests. */
+  private readonly done = new AbortController();
+
+  /** @param interrupt is aborted by Ctrl-C */
+  constructor(
+    private readonly runner: CommandRunner,
+    private readonly prefix: string,
+    private readonly shell: Pick<Shell, 'ask' | 'progress'>,
+    private readonly interrupt: AbortSignal,
+  ) {}
+
+  /** @throws PartialFailure */
+  async run({ isConfirmed, identity }: Pick<OneShot, 'isConfirmed' | 'identity'>): Promise<Output> {
+    this.identity = identity;
+    try {
+      const count = await this.count();
+      this.counted = count.pairs;
+      if (count.pairs > 0) {
+        if (isConfirmed !== true) await this.confirm(count);
+        await this.deleteUpTo(count.index);
+      }
+      return this.output(count.index);
+    } catch (thrown) {
+      throw this.failure(toError(thrown));
+    } finally {
+      this.done.abort();
+    }
+  }
+
+  private async count(): Promise<Count> {
+    let count: Count | undefined;
+    for await (const page of this.pages()) {
+      count ??= { index: page.index, pairs: 0, timed: 0, firstKey: '', lastKey: '' };
+      const pairs = putUpTo(count.index, page.pairs);
+      count = {
+        index: count.index,
+        pairs: count.pairs + pairs.length,
+        timed: count.timed + pairs.filter(({ ttlMs }) => ttlMs !== undefined).length,
+        firstKey: count.firstKey || (pairs[0]?.key ?? ''),
+        lastKey: pairs.at(-1)?.key ?? count.lastKey,
+      };
+      this.shell.progress.show(`${pairsInWords(count.pairs)} counted`);
+    }
+    return count ?? { index: 0, pairs: 0, timed: 0, firstKey: '', lastKey: '' };
+  }
+
+  private async confirm({ pairs, timed, firstKey, lastKey }: Count): Promise<void> {
+    const { ask, progress } = this.shell;
+    const keys = pairs === 1 ? quoted(firstKey) : `${quoted(firstKey)} to ${quoted(lastKey)}`;
+    const locks = timed === 0 ? '' : `; ${grouped(timed)} with a time, which may be locks in use`;
+    const subject = `${pairsInWords(pairs)} with the prefix ${quoted(this.prefix)} (${keys}${locks})`;
+    if (ask === undefined) throw badArgument(`this would delete ${subject}: to confirm, add --yes`);
+    progress.clear();
+    const answer = await ask(`Delete ${subject}? [y/N] `, this.interrupt);
+    if (!/^\s*y(es)?\s*$/i.test(answer)) throw badArgument('the answer was not yes');
+  }
+
+  private async deleteUpTo(index: number): Promise<void> {
+    const { progress } = this.shell;
+    progress.restart();
+    for await (const page of this.pages()) {
+      const pairs = putUpTo(index, page.pairs);
+      this.kept += page.pairs.length - pairs.length;
+      const all = Promise.allSettled(pairs.map((pair) => this.delete(pair)));
+      const results = await this.untilInterrupt(all, DELETE_LAST_ANSWERS_MS);
+      const failed = results.find((result) => result.status === 'rejected');
+      if (failed !== undefined) throw failed.reason;
+      progress.count(this.deleted, this.counted, 'pairs');
+    }
+  }
+
+  private async delete({ key, index }: Pair): Promise<void> {
+    const identity = this.sendsIdentity ? (this.identity ?? undefined) : undefined;
+    this.uncertain++;
+    try {
+      await this.runner.run(pairCommand('kv delete', { key, ifIndex: index, identity }), this.done.signal);
+      this.deleted++;
+      this.uncertain--;
+    } catch (thrown) {
+      if (!mayBeDone(thrown)) this.uncertain--;
+      if (!(thrown instanceof ConditionFailedError)) throw thrown;
+      // With 0, the pair has expired or was deleted by someone else.
+      if (thrown.lastIndex > 0) this.kept++;
+    }
+  }
+
+  /** Yields at least one page. All pages of both readings are of one cluster, so their indexes can be compared. */
+  private async *pages(): AsyncGenerator<PairPage> {
+    await this.checkCluster();
+    for (let after: string | undefined; ;) {
+      const list = pairCommand('kv list', { key: this.prefix, after });
+      const page = (await this.read(list)) as PairPage;
+      await this.checkCluster();
+      yield page;
+      if (page.next === null) return;
+      after = page.next;
+    }
+  }
+
+  private async checkCluster(): Promise<void> {
+    const info = (await this.read(INFO)) as NodeInfo;
+    const { identity = null } = info;
+    this.sendsIdentity = [info, ...info.peers].every(knowsIdentity);
+    // A node that has just started may not know it yet.
+    this.identity ??= identity;
+    if (identity !== null && identity !== this.identity)
+      throw new RequestError(
+        'POSITION_FOREIGN',
+        `the cluster is ${identity}, and not ${this.identity ?? ''}: it was restored or replaced`,
+      );
+  }
+
+  private async read(command: ParsedCommand): Promise<unknown> {
+    const result = await this.untilInterrupt(this.runner.run(command, this.done.signal), 0);
+    if (this.interrupt.aborted) throw interrupted();
+    return result;
+  }
+
+  /** After Ctrl-C, the work has `ms` more to end. */
+  private untilInterrupt<T>(work: Promise<T>, ms: number): Promise<T> {
+    const { interrupt } = this;
+    let cancel = NOTHING;
+    const givenUp = new Promise<never>((_resolve, reject) => {
+      const start = (): void => {
+        cancel();
+        cancel = onTimeout(ms, () => reject(interrupted()));
+      };
+      if (interrupt.aborted) start();
+      else cancel = onAbort(interrupt, start);
+    });
+    return Promise.race([work, givenUp]).finally(() => cancel());
+  }
+
+  private output(index: number): Output {
+    const { prefix, counted, deleted, kept } = this;
+    const others = counted === deleted ? '' : `, of ${grouped(counted)} that were counted`;
+    const note = `note: ${pairsInWords(kept)} with this prefix ${kept === 1 ? 'was' : 'were'} put after log ${index}, when the count began, and not deleted`;
+    return {
+      lines: [`${pairsInWords(deleted)} with the prefix ${quoted(prefix)} deleted${others}`],
+      result: { prefix, index, counted, deleted, kept },
+      warnings: kept === 0 ? [] : [note],
+    };
+  }
+
+  private failure(error: Error): Error {
+    const { counted, deleted, uncertain } = this;
+    if (!(error instanceof RequestError || error instanceof NodeUnreachableError)) return error;
+    const perhaps = uncertain === 0 ? '' : `, and perhaps ${grouped(uncertain)} more`;
+    const outcome =
+      deleted + uncertain === 0
+        ? 'nothing was deleted'
+        : `${grouped(deleted)} of ${pairsInWords(counted)} deleted${perhaps}: the same command counts and deletes the rest`;
+    const message = `${withoutOutcome(error.message)}; ${outcome}`;
+    return new PartialFailure(error, message, { counted, deleted, uncertain });
+  }
+}
+
+/** For earlier releases: a node before 0.6.0 refuses a delete with an identity, and a request may move to any member. */
+function knowsIdentity({ version }: Pick<NodeInfo, 'version'>): boolean {
+  return typeof version === 'string' && !/^0\.[0-5]\./.test(version);
+}
+
+function interrupted(): RequestError {
+  return new RequestError('UNKNOWN_OUTCOME', 'the command was interrupted');
+}
+
+function putUpTo(index: number, pairs: readonly Pair[]): Pair[] {
+  return pairs.filter((pair) => pair.index <= index);
+}
+
+function mayBeDone(thrown: unknown): boolean {
+  if (thrown instanceof NodeUnreachableError) return thrown.sent;
+  return (
+    !(thrown instanceof RequestError) || ['UNKNOWN_OUTCOME', 'INTERNAL', 'STALE_NONCE'].includes(thrown.code)
+  );
+}
+
+function pairsInWords(count: number): string {
+  return `${grouped(count)} ${count === 1 ? 'pair' : 'pairs'}`;
+}
+
+function quoted(key: string): string {
+  return escapeControls(JSON.stringify(key));
+}
