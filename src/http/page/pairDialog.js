@@ -5,7 +5,7 @@ import { enteredFields, fillFields, lockFields, refillFields } from './pairField
 import { showPair } from './pairRows.js';
 import { conflictSentence, holderWarning } from './pairWords.js';
 import { Push } from './Push.js';
-import { number, shortKey } from './words.js';
+import { keyWords, number, shortKey } from './words.js';
 
 /** @typedef {import('./pairWords.js').Pair} Pair */
 /**
@@ -33,6 +33,10 @@ export function listenToDialog(changed) {
   part('pair-cancel').addEventListener('click', closePair);
   dialog().addEventListener('close', () => {
     if (!dialog().open) closePair();
+  });
+  part('pair-submit').addEventListener('click', (event) => {
+    // The second click of a double click could come after a conflict, and overwrite it unread.
+    if (event.detail > 1) event.preventDefault();
   });
   part('pair-form').addEventListener('submit', (event) => {
     event.preventDefault();
@@ -82,7 +86,8 @@ function open(given) {
 /** @param {Task} task */
 function draw({ action, key, pair, conflict }) {
   const puts = action === 'create' || action === 'edit';
-  const name = action === 'create' ? '' : ` ${shortKey(key)}`;
+  // An edit has the key nowhere else, and long keys may differ only at their end.
+  const name = action === 'create' ? '' : ` ${puts ? keyWords(key) : shortKey(key)}`;
   say('pair-title', `${TITLES[action]}${name}${action === 'delete' ? '?' : ''}`);
   say('pair-conflict', conflict, 'notice');
   showPair('pair-stored', puts && conflict === '' ? null : pair);

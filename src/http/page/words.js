@@ -38,16 +38,20 @@ function escaped(character) {
 
 /**
  * Writes a key so that no two keys look the same. A key that could be misread is in quotes, as in a command. Examples
- * are keys with spaces at an end, or several side by side.
+ * are keys with spaces at an end, or with a text that looks like an escape.
  *
  * @param {string} key
  * @param {number} length the most characters of the key; an ellipsis replaces the rest
  */
 export function keyWords(key, length = Infinity) {
-  const shown = visible(beginning(key, length)).replace(OTHER_SPACES, escaped);
+  const isQuoted = /^$|^[" ]| $| {2}|\\[xu]/.test(key);
+  const first = beginning(key, length);
+  const shown = visible(isQuoted ? first.replace(/["\\]/g, String.raw`\$&`) : first).replace(
+    OTHER_SPACES,
+    escaped,
+  );
   const cut = key.length > length ? '…' : '';
-  if (!/^$|^[" ]| $| {2}/.test(key)) return shown + cut;
-  return `"${shown.replace(/["\\]/g, String.raw`\$&`)}${cut}"`;
+  return isQuoted ? `"${shown}${cut}"` : shown + cut;
 }
 
 /** A key as rows and titles show it. @param {string} key */

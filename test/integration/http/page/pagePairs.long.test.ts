@@ -190,6 +190,8 @@ const HOLDER_LOSES = 'that holder loses it';
       'pair-conflict',
       'theirs',
     ]);
+    await button('Overwrite').dispatchEvent('click', { detail: 2 });
+    expect(await page.textContent('#pair-result')).toBe('');
     await submit('Overwrite');
     expect(await log.kv().get('conflict')).toMatchObject({ value: 'mine', ttlMs: RENEWABLE_MS_MAX });
   });

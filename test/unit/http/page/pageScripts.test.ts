@@ -15,6 +15,12 @@ function load(name: string): unknown {
   return exported;
 }
 
+test('a key with a control character looks different from one with the text of its escape', () => {
+  const { keyWords } = load('words.js') as { keyWords: (key: string) => string };
+  const shown = ['a\0', 'a\\x00', ' \0', ' \\x00'].map((key) => keyWords(key));
+  expect(shown).toEqual(['a\\x00', '"a\\\\x00"', '" \\x00"', '" \\\\x00"']);
+});
+
 describe('the text by which a value is edited', () => {
   const { textOf, valueOf } = load('pairText.js') as {
     textOf: (value: string) => { text: string; hasEscapes: boolean };
