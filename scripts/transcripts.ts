@@ -1,6 +1,6 @@
 /**
  * `npm run transcripts`: runs the commands that the pages in docs show, in real terminals and temporary directories, and
- * writes their output into the pages. It also takes the README's screenshot. Needs tmux, and chromium for the screenshot.
+ * writes their output into the pages. It also takes the page's screenshots. Needs tmux, and chromium for those.
  * Status 1 when a command does not do what its page shows.
  */
 import { writeFileSync } from 'node:fs';
@@ -11,11 +11,11 @@ import { toError } from '../src/errors';
 import { CHROMIUM } from './transcripts/chromium';
 import { transcriptsOf, withTranscripts, readPages } from './transcripts/pages';
 import { record } from './transcripts/record';
-import { takeScreenshot } from './transcripts/screenshot';
+import { takeScreenshots } from './transcripts/screenshot';
 import { hasTerminals } from './transcripts/Terminal';
 
 const ROOT = resolve(__dirname, '..');
-const SCREENSHOT = 'docs/pictures/page.png';
+const PICTURES = 'docs/pictures';
 
 /** The pages show the default ports. */
 const PORTS = { terminals: 2000, failover: 2010, pipe: 2020 };
@@ -28,8 +28,8 @@ async function main(): Promise<void> {
   for (const [path, text] of readPages())
     if (transcriptsOf(text).size > 0) writeFileSync(join(ROOT, path), withTranscripts(text, recorded));
   console.log(`wrote ${recorded.size} transcripts`);
-  if (CHROMIUM === null) console.error(`chromium is not installed, so ${SCREENSHOT} is unchanged`);
-  else writeFileSync(join(ROOT, SCREENSHOT), await takeScreenshot(PORTS.terminals));
+  if (CHROMIUM === null) console.error(`chromium is not installed, so ${PICTURES} is unchanged`);
+  else await takeScreenshots(PORTS.terminals, join(ROOT, PICTURES));
 }
 
 function checkFree(port: number): Promise<void> {
