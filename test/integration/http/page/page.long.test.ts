@@ -83,10 +83,10 @@ describe('the files of the page', () => {
 
   test('asks for a token, explains a wrong one, and keeps the right one out of the URL', async () => {
     const page = await openPage(`${addressOf(0)}/`);
-    await page.getByLabel('Token').fill('no-such-token');
+    await page.getByLabel('Token', { exact: true }).fill('no-such-token');
     await page.keyboard.press('Enter');
     await page.getByText('this node does not know the token').waitFor();
-    await page.getByLabel('Token').fill(token);
+    await page.getByLabel('Token', { exact: true }).fill(token);
     await page.keyboard.press('Enter');
     await page.getByText(/^Node \d leads, term \d+$/).waitFor();
     await page.close();
@@ -173,7 +173,7 @@ describe('the files of the page', () => {
   test('the command shown on the token form creates a token that the page accepts', async () => {
     const page = await openPage(`${addressOf(0)}/`);
     const command = await page.locator('#token-form code').first().innerText();
-    await page.getByLabel('Token').fill(await tokenFrom(command));
+    await page.getByLabel('Token', { exact: true }).fill(await tokenFrom(command));
     await page.keyboard.press('Enter');
     await page.locator('#add-key').waitFor();
     await page.close();
