@@ -196,7 +196,9 @@ export class PrefixDeletion {
       deleted + uncertain === 0
         ? 'nothing was deleted'
         : `${grouped(deleted)} of ${pairsInWords(counted)} deleted${perhaps}: the same command counts and deletes the rest`;
-    const message = `${withoutOutcome(error.message)}; ${outcome}`;
+    // The advice for a single write does not apply: the command can be repeated.
+    const cause = withoutOutcome(error.message).replace(/; it may or may not be committed.*/, '');
+    const message = `${cause}; ${outcome}`;
     return new PartialFailure(error, message, { counted, deleted, uncertain });
   }
 }

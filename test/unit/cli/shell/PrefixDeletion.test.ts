@@ -114,7 +114,11 @@ test.each([
   'a delete by prefix stops at %s, and says how far it has come',
   async (code, uncertain, words) => {
     node.beforeDelete = (key) => {
-      if (key === 'c') throw new RequestError(code, 'it failed; nothing was stored');
+      if (key === 'c')
+        throw new RequestError(
+          code,
+          `it failed; ${uncertain === 0 ? 'nothing was stored' : 'it may or may not be committed: check with get_log'}`,
+        );
     };
     const message = expect.stringContaining(`it failed; ${words}`) as string;
     expect(await node.delete()).toMatchObject({ code, message, counted: 5, deleted: 3, uncertain });
