@@ -240,7 +240,14 @@ export class NdjsonAppends {
       this.pushed++;
     } catch (thrown) {
       this.fail(slot, this.skipsRest ? SKIPPED : thrown);
+      // A refusal that lists the prefixes of a token may be many times as long as its line.
+      this.enlarge(slot, Math.max(0, (slot.answer?.text.length ?? 0) - slot.bytes));
     }
+  }
+
+  private enlarge(slot: Slot, bytes: number): void {
+    this.window.enlarge(bytes);
+    slot.bytes += bytes;
   }
 
   private push(slot: Slot, content: unknown): void {
@@ -259,9 +266,7 @@ export class NdjsonAppends {
     const options = transactionOptions(lineNameOf(fields, this.request));
     const api = requireTransactions(this.request.transactions);
     // Each log takes as much memory as a line of its own.
-    const more = NDJSON_LINE_BYTES_OWN * (Math.min(fields.logs.length, TRANSACTION_LOGS_MAX) - 1);
-    this.window.enlarge(more);
-    slot.bytes += more;
+    this.enlarge(slot, NDJSON_LINE_BYTES_OWN * (Math.min(fields.logs.length, TRANSACTION_LOGS_MAX) - 1));
     api.transact(transactionOf(fields), options).then(
       (logs) => this.answer(slot, this.answerOf(logs, options.session !== undefined)),
       (thrown: unknown) => this.fail(slot, thrown),

@@ -8,9 +8,11 @@ import {
 } from 'node:http';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
+import { RequestError } from '../../../../src/errors';
 import {
   HTTP_BODY_BYTES_MAX,
   HTTP_BYTES_OWN,
+  HTTP_DETAIL_LENGTH_MAX,
   HTTP_UNREAD_STEP_BYTES,
   NDJSON_LINE_BYTES_OWN,
   NDJSON_WINDOW_BYTES_MAX,
@@ -132,6 +134,28 @@ describe('the window of unanswered lines', () => {
     expect(node.stored).toHaveLength(fitting + 50);
     others?.();
     expect(bytes.tryTake(sharedBytes + MAX)).not.toBeNull();
+  });
+
+  test('counts the refusal of a line if that is longer than the line, and releases it afterwards', async () => {
+    const others = bytes.tryTake(MAX);
+    const error = new RequestError('FORBIDDEN', 'e'.repeat(HTTP_DETAIL_LENGTH_MAX));
+    let release: () => void = () => undefined;
+    const held = new Promise<never>((_, reject) => (release = () => reject(error)));
+    const push = jest.spyOn(node.logApi, 'push').mockReturnValueOnce(held);
+    push.mockImplementation(() => {
+      throw error;
+    });
+    const fitting = HTTP_BYTES_OWN / HTTP_DETAIL_LENGTH_MAX;
+    const { lines, answer } = await begun();
+    lines.end(`${LINE}\n`.repeat(5 * fitting));
+    await until(() => push.mock.calls.length >= fitting);
+    for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
+    expect(push).toHaveBeenCalledTimes(1 + fitting);
+    others?.();
+    release();
+    await once(answer.resume(), 'end');
+    expect(push).toHaveBeenCalledTimes(5 * fitting);
+    await until(isFree);
   });
 });
 
