@@ -1,4 +1,5 @@
 import type { KeyOptions } from '../../api';
+import { quote } from '../../config/input/faults';
 import { logParts, type Entry } from '../../entry/Entry';
 import { ForbiddenKeyError } from '../../errors';
 
@@ -9,7 +10,7 @@ export class ConfinedKeys {
   /** Checks a key of the request, and returns it. */
   key(key: string): string {
     if (this.has(key)) return key;
-    throw this.refusal(`the key ${JSON.stringify(key)} is not allowed`);
+    throw this.refusal(`the key ${quote(key)} is not allowed`);
   }
 
   /** Checks the logs, conditions or pairs of a request. */
@@ -23,8 +24,7 @@ export class ConfinedKeys {
     if (key !== undefined) this.key(key);
     else if (keyPrefix === '')
       throw this.refusal('the request is for all keys, but must name a key or a prefix');
-    else if (!this.has(keyPrefix))
-      throw this.refusal(`the prefix ${JSON.stringify(keyPrefix)} is not allowed`);
+    else if (!this.has(keyPrefix)) throw this.refusal(`the prefix ${quote(keyPrefix)} is not allowed`);
     return options;
   }
 

@@ -173,6 +173,14 @@ test.each([
   ]);
 });
 
+test.each([
+  ['key', post('/v1/log', { key: 'x'.repeat(5000), value: '' })],
+  ['prefix', get(`/v1/kv?keyPrefix=${'%01'.repeat(1000)}`)],
+])('the refusal of a very long %s still names the prefixes in its text', async (_, request) => {
+  const { detail } = JSON.parse((await send(request)).text) as { detail: string };
+  expect(detail).toContain(ALLOWED);
+});
+
 test('an own key beside another prefix reads nothing', async () => {
   for (const path of ['/v1/log', '/v1/kv'])
     expect(await send(get(`${path}?key=${OWN}&keyPrefix=h`))).toMatchObject({ status: 400 });
