@@ -1,5 +1,6 @@
 /** Checks the names in an object of options. The object may have other fields too, which are the program's own. */
 import { badArgument } from '../clientErrors';
+import type { ListOptions } from '../pairContract';
 import { checkIdentity, isIdentity, msOf, wholeNumberIn, wrongType } from './checkArguments';
 import { showsLock } from './misplacedLocks';
 import {
@@ -215,6 +216,21 @@ export function limitOf({ limit }: { readonly limit?: unknown }): number {
   if (isNumber(limit)) throw wrongType(rule, limit);
   warnOnce('list limit type', rule);
   return Infinity;
+}
+
+/**
+ * The function that gets the invalid values of a list or a watch; undefined if it has none.
+ *
+ * For earlier releases: an `onInvalid` that is no function may be the program's own field, so it is not refused.
+ */
+export function onInvalidOf(call: 'list' | 'watch', { onInvalid }: ListOptions): ListOptions['onInvalid'] {
+  if (typeof onInvalid === 'function') return onInvalid;
+  if ((onInvalid as unknown) != null)
+    warnOnce(
+      `${call} onInvalid type`,
+      `the option onInvalid of ${call} must be a function of the key and the error`,
+    );
+  return undefined;
 }
 
 /**

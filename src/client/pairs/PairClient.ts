@@ -1,5 +1,5 @@
 import { checkKey, lockMsOf, wrongType } from '../arguments/checkArguments';
-import { limitOf } from '../arguments/checkOptions';
+import { limitOf, onInvalidOf } from '../arguments/checkOptions';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError } from '../clientErrors';
 import { PAGE_LOGS_MAX } from '../clientLimits';
@@ -60,7 +60,7 @@ export class PairClient implements Pairs<unknown> {
     const { calls } = this;
     calls.check('list', options);
     const { signal, deadline = calls.deadline } = options;
-    const valid = new ValidPairs(this.codec, options.onInvalid);
+    const valid = new ValidPairs(this.codec, onInvalidOf('list', options));
     const stop = new AbortController();
     const pages = new PairPages(calls, { keyPrefix: this.codec.prefix }, { deadline, signal: stop.signal });
     let after = this.wholeAfter(options.after);
@@ -108,7 +108,7 @@ export class PairClient implements Pairs<unknown> {
     const { key, deadline = calls.deadline } = options;
     // For earlier releases: null is no key either.
     const keys = key == null ? { keyPrefix: prefix } : { key: this.codec.wholeKey(key) };
-    const valid = new ValidPairs(this.codec, options.onInvalid);
+    const valid = new ValidPairs(this.codec, onInvalidOf('watch', options));
     const { signal } = stop;
     const unlink = calls.link(stop, options.signal);
     try {

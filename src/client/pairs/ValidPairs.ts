@@ -1,4 +1,3 @@
-import { wrongType } from '../arguments/checkArguments';
 import { RequestError } from '../clientErrors';
 import type { ListOptions, Pair, PairChange } from '../pairContract';
 import { NOTHING, waitAtMost } from '../waits';
@@ -10,17 +9,10 @@ const SKIP_ADVICE = 'put another value, delete the pair, or pass onInvalid to go
 
 /** Decodes the pairs of one `list` or `watch`, and applies its `onInvalid`. */
 export class ValidPairs {
-  /** @throws RequestError BAD_ARGUMENT */
   constructor(
     private readonly codec: PairCodec,
-    private readonly onInvalid: ListOptions['onInvalid'] | null,
-  ) {
-    if (onInvalid != null && typeof onInvalid !== 'function')
-      throw wrongType(
-        'onInvalid must be a function, such as (key, error) => console.error(error)',
-        onInvalid,
-      );
-  }
+    private readonly onInvalid: ListOptions['onInvalid'],
+  ) {}
 
   /** Returns the error of the codec if it is for {@link report}. @throws that error without `onInvalid` */
   decode(pair: Pair): Pair<unknown> | RequestError {
@@ -43,7 +35,7 @@ export class ValidPairs {
   }
 
   get skipsInvalid(): boolean {
-    return this.onInvalid != null;
+    return this.onInvalid !== undefined;
   }
 
   /** Decodes an item of a watch without `onInvalid`. @throws RequestError BAD_ARGUMENT */

@@ -139,12 +139,15 @@ describe.each(CALLS)('%s', (call) => {
     },
   );
 
-  test.each(['skip', true, {}])('refuses %j as onInvalid', async (given) => {
-    const error = await errorOf(pairs[call]({ onInvalid: given } as object).next());
-    expect([error.code, error.message]).toEqual([
-      'BAD_ARGUMENT',
-      expect.stringContaining('must be a function'),
-    ]);
+  test('ignores an onInvalid that is no function, as 0.5.0 did, and warns once', async () => {
+    const warn = jest.spyOn(console, 'warn').mockImplementation();
+    for (const given of ['skip', false, true, {}]) {
+      const items = node.log.kv(prefix)[call]({ onInvalid: given } as object);
+      expect((await items.next()).value).toMatchObject({ key: 'a' });
+      await items.return();
+    }
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('must be a function')]]);
+    warn.mockRestore();
   });
 
   test('only warns of a misspelt onInvalid', async () => {
