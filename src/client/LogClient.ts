@@ -29,6 +29,7 @@ import type {
   LogHistory,
   LogPage,
   NewLog,
+  OrOwnIdentity,
   NodeInfo,
   PageOptions,
   RequestOptions,
@@ -144,7 +145,7 @@ export class LogClient {
    * @throws AppendManyError, which says how many logs are stored; RequestError BAD_ARGUMENT before the first log.
    */
   async appendMany(
-    logs: Iterable<NewLog> | AsyncIterable<NewLog>,
+    logs: Iterable<OrOwnIdentity<NewLog>> | AsyncIterable<OrOwnIdentity<NewLog>>,
     options: AppendManyOptions = {},
   ): Promise<Appended> {
     this[CALLS].check('appendMany', options);

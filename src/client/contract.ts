@@ -179,6 +179,9 @@ export interface AppendOptions extends RequestOptions {
   readonly since?: string;
 }
 
+/** For earlier releases: a program's object may have a field `identity` of its own, with another type. */
+export type OrOwnIdentity<Fields> = Fields | Omit<Fields, 'identity'>;
+
 /** One log of {@link LogClient.appendMany}. */
 export interface NewLog extends Omit<AppendOptions, keyof RequestOptions> {
   readonly key: string;

@@ -1,6 +1,6 @@
 /** The types of `log.kv`, which docs/pairs.md describes. */
 import type { RequestError } from './clientErrors';
-import type { AppendOptions, LogEntry, RequestOptions } from './contract';
+import type { AppendOptions, LogEntry, OrOwnIdentity, RequestOptions } from './contract';
 
 /** Turns values into texts, and back. `JSON` is one. */
 export interface Codec<Value> {
@@ -105,11 +105,11 @@ export interface WatchOptions extends ManyPairsOptions {
  */
 export interface Pairs<Value = string> {
   /** Sets the value of a key, and resolves with the log that did it. It is stored once, in order with the client's appends. */
-  put(key: string, value: Value, options?: PutOptions): Promise<LogEntry>;
+  put(key: string, value: Value, options?: OrOwnIdentity<PutOptions>): Promise<LogEntry>;
   /** The pair of a key; null if there is none. A quorum confirms both. */
   get(key: string, options?: RequestOptions): Promise<Pair<Value> | null>;
   /** Removes the pair of a key, by a log as `put` does. A missing pair is no error. */
-  delete(key: string, options?: PutOptions): Promise<LogEntry>;
+  delete(key: string, options?: OrOwnIdentity<PutOptions>): Promise<LogEntry>;
   /**
    * Waits until the key has no pair, and puts one. The client renews it until `release` or `close`.
    *

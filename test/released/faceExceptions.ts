@@ -25,6 +25,18 @@ const PAIR_CHANGES = [
   "library ./client PairChange | { readonly type: 'ready'; readonly index: number; }",
 ];
 
+/** They also accept an object with an `identity` of its own, as before. library.long.test.ts compiles such calls. */
+const APPEND_MANY =
+  'library ./client LogClient#.appendMany: (logs: Iterable<NewLog> | AsyncIterable<NewLog>, options?: AppendManyOptions) => Promise<Appended>';
+const WRITES = [
+  APPEND_MANY,
+  'LogClient#.appendMany',
+  'Pairs.put',
+  'Pairs.delete',
+  'library ./client Pairs.put: (key: string, value: Value, options?: PutOptions) => Promise<LogEntry>',
+  'library ./client Pairs.delete: (key: string, options?: PutOptions) => Promise<LogEntry>',
+];
+
 /** Released lines that are not held, and lines of today that ask for more. docs/upgrading.md lists those that break a program. */
 export const EXCEPTIONS: Readonly<Record<Version, readonly string[]>> = {
   '0.1.0': [
@@ -60,6 +72,6 @@ export const EXCEPTIONS: Readonly<Record<Version, readonly string[]>> = {
     // The same type, written in other words.
     'DbFace.getState',
   ],
-  '0.4.0': [],
-  '0.5.0': PAIR_CHANGES,
+  '0.4.0': [APPEND_MANY],
+  '0.5.0': [...PAIR_CHANGES, ...WRITES],
 };

@@ -106,10 +106,30 @@ export class Watching extends TCPMokka {
 }
 `;
 
+/** A program of 0.5.0 whose own fields have the names of later options. */
+const OWN_FIELDS = `
+import type { LogClient } from 'mokka-cluster/client';
+
+export async function write(log: LogClient): Promise<void> {
+  const rows = [{ key: 'a', value: '', identity: 17 }];
+  await log.appendMany(rows);
+  const context = { deadline: 1000, identity: { user: 'me' }, limit: { calls: 1 }, onInvalid: 'skip' };
+  const pairs = log.kv();
+  await pairs.put('a', '', context);
+  await pairs.delete('a', context);
+  pairs.list(context);
+  pairs.watch(context);
+  // @ts-expect-error A missing await is still reported.
+  await pairs.put('a', '', { ifIndex: 1, identity: log.clusterIdentity() });
+  // @ts-expect-error The same.
+  await log.appendMany([{ key: 'a', value: '', kv: 'put', ifIndex: 1, identity: log.clusterIdentity() }]);
+}
+`;
+
 let directory: string;
 beforeAll(() => (directory = temporaryFolder()));
 
-test('the program of the README of 0.1.0, one that uses each name, and one of 0.2.0 compile', async () => {
+test('the program of the README of 0.1.0, one that uses each name, and those of 0.2.0 and 0.5.0 compile', async () => {
   linkPackages(directory, ['bunyan', '@types/bunyan', '@types/node']);
   writeFileSync(join(directory, 'package.json'), JSON.stringify({ type: 'module' }));
   const compilerOptions = {
@@ -120,6 +140,7 @@ test('the program of the README of 0.1.0, one that uses each name, and one of 0.
   writeFileSync(join(directory, 'program.ts'), earlierProgram(2000));
   writeFileSync(join(directory, 'names.ts'), NAMES);
   writeFileSync(join(directory, 'later.ts'), LATER);
+  writeFileSync(join(directory, 'ownFields.ts'), OWN_FIELDS);
   const run = await runToEnd([process.execPath, TSC], { cwd: directory });
   expect(run).toMatchObject({ status: 0, stdout: '' });
 });
