@@ -12,7 +12,8 @@ import {
   wholeNumber,
   wrongType,
 } from './arguments/checkArguments';
-import { checkOptions, identityOfLog } from './arguments/checkOptions';
+import { checkOptions } from './arguments/checkOptions';
+import { identityOfLog } from './arguments/laterOptions';
 import { namedSession, randomSession } from './arguments/sessions';
 import { ClientCalls } from './calls/ClientCalls';
 import { badArgument } from './clientErrors';
@@ -29,8 +30,8 @@ import type {
   LogHistory,
   LogPage,
   NewLog,
-  OrOwnIdentity,
   NodeInfo,
+  OrOwnIdentity,
   PageOptions,
   RequestOptions,
   ScanOptions,

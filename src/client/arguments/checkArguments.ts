@@ -166,3 +166,9 @@ export function wrongType(rule: string, given: unknown): RequestError {
         : `a ${typeof given}`;
   return badArgument(`${rule}, not ${type}`);
 }
+
+/** Whether a value is meant as a number, also a wrong one. */
+export function isNumber(value: unknown): boolean {
+  if (typeof value === 'string') return /^\s*\d+\s*$/.test(value);
+  return typeof value === 'number' || typeof value === 'bigint';
+}

@@ -1,7 +1,6 @@
 /** Checks the names in an object of options. The object may have other fields too, which are the program's own. */
 import { badArgument } from '../clientErrors';
-import type { ListOptions } from '../pairContract';
-import { checkIdentity, isIdentity, msOf, wholeNumberIn, wrongType } from './checkArguments';
+import { isNumber, msOf, wrongType } from './checkArguments';
 import { showsLock } from './misplacedLocks';
 import {
   OF_APPENDS,
@@ -11,6 +10,7 @@ import {
   OF_TRANSACTIONS,
   type MissingFeatures,
 } from './missingFeatures';
+import { warnOnce } from './warnOnce';
 
 const REQUEST = ['signal', 'deadline'];
 const CONDITIONS = ['ifLast', 'ifKeyLast'];
@@ -125,10 +125,6 @@ const WRITES: ReadonlySet<keyof typeof OPTIONS> = new Set([
 ] as const);
 
 const isText = (value: unknown): boolean => typeof value === 'string';
-const isNumber = (value: unknown): boolean =>
-  typeof value === 'string'
-    ? /^\s*\d+\s*$/.test(value)
-    : typeof value === 'number' || typeof value === 'bigint';
 
 /**
  * The values of the options whose names are everyday words. A field with another value is the program's own, as in
@@ -151,9 +147,6 @@ const TAKES: Readonly<Partial<Record<string, (value: unknown) => boolean>>> = {
   signal: isSignal,
   fetch: (value) => typeof value === 'function',
 };
-
-/** Each call and option that this process has warned of. {@link OPTIONS} limits their number. */
-const warned = new Set<string>();
 
 /**
  * Refuses a misspelt option, and one of another call that would change the result.
@@ -190,95 +183,6 @@ export function checkSession(
   warnOnce('append session', message);
 }
 
-/**
- * The last index that a call reads; Infinity if it has none.
- *
- * For earlier releases: a `to` that is no index may be the program's own field, so it is not refused.
- */
-export function toOf(call: 'entries' | 'scan', { to }: { readonly to?: unknown }): number {
-  const index = to == null || to === Infinity ? Infinity : wholeNumberIn(to);
-  if (index === null) warnOnce(`${call} to`, `the option to of ${call} must be the index of a log`);
-  return index ?? Infinity;
-}
-
-/**
- * The most pairs that a list yields; Infinity if it has no limit.
- *
- * For earlier releases: a `limit` that is no number may be the program's own field, so it is not refused.
- *
- * @throws RequestError BAD_ARGUMENT
- */
-export function limitOf({ limit }: { readonly limit?: unknown }): number {
-  if (limit == null || limit === Infinity) return Infinity;
-  const rule = 'the limit of list must be a whole number of at least 1';
-  const count = wholeNumberIn(limit) ?? 0;
-  if (count > 0) return count;
-  if (isNumber(limit)) throw wrongType(rule, limit);
-  warnOnce('list limit type', rule);
-  return Infinity;
-}
-
-/**
- * The function that gets the invalid values of a list or a watch; undefined if it has none.
- *
- * For earlier releases: an `onInvalid` that is no function may be the program's own field, so it is not refused.
- */
-export function onInvalidOf(call: 'list' | 'watch', { onInvalid }: ListOptions): ListOptions['onInvalid'] {
-  if (typeof onInvalid === 'function') return onInvalid;
-  if ((onInvalid as unknown) != null)
-    warnOnce(
-      `${call} onInvalid type`,
-      `the option onInvalid of ${call} must be a function of the key and the error`,
-    );
-  return undefined;
-}
-
-/**
- * The cluster that a put or a delete requires; undefined if it names none.
- *
- * For earlier releases: an `identity` that is no text may be the program's own field, so it is not refused.
- *
- * @throws RequestError BAD_ARGUMENT
- */
-export function identityOf(
-  call: 'put' | 'delete' | undefined,
-  { identity }: { readonly identity?: unknown },
-): string | undefined {
-  if (call === undefined || identity == null) return undefined;
-  if (typeof identity === 'string') {
-    checkIdentity(identity);
-    return identity;
-  }
-  warnOnce(
-    `${call} identity type`,
-    `the option identity of ${call} must be the result of await log.clusterIdentity()`,
-  );
-  return undefined;
-}
-
-/**
- * The same for a put or a delete of `appendMany`.
- *
- * For earlier releases: such a log may be a row with an `identity` of its own. So the field counts only beside `ifIndex`, and only
- * in the form of a cluster's.
- */
-export function identityOfLog({
-  identity,
-  ifIndex,
-}: {
-  readonly identity?: unknown;
-  readonly ifIndex?: unknown;
-}): string | undefined {
-  if (identity == null) return undefined;
-  if (ifIndex !== undefined && isIdentity(identity)) return identity;
-  if (ifIndex !== undefined || isIdentity(identity))
-    warnOnce(
-      'appendMany identity',
-      'the identity in a log of appendMany needs ifIndex, and must be the result of await log.clusterIdentity()',
-    );
-  return undefined;
-}
-
 function checkOtherField(call: keyof typeof OPTIONS, name: string, fields: Record<string, unknown>): void {
   const { own, foreign = [], doubtful = [], missing, instead }: CallOptions = OPTIONS[call];
   checkNoLock(call, name, fields);
@@ -301,12 +205,6 @@ function checkNoLock(call: keyof typeof OPTIONS, name: string, fields: Record<st
   const isUnfenced = WRITES.has(call) && (call !== 'transaction' || fields['holding'] === undefined);
   if ((isUnfenced || name === 'holding') && showsLock(name, fields[name]))
     throw badArgument(`${call} would ignore this lock: use transaction(fn, { holding: lock })`);
-}
-
-function warnOnce(subject: string, message: string): void {
-  if (warned.has(subject)) return;
-  warned.add(subject);
-  console.warn(`mokka-cluster: ${message}. The field is ignored.`);
 }
 
 function isSignal(value: unknown): boolean {

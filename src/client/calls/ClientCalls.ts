@@ -13,7 +13,8 @@ import {
   ttlMsOf,
   wholeNumber,
 } from '../arguments/checkArguments';
-import { checkOptions, checkSession, identityOf } from '../arguments/checkOptions';
+import { checkOptions, checkSession } from '../arguments/checkOptions';
+import { identityOf } from '../arguments/laterOptions';
 import { randomSession } from '../arguments/sessions';
 import { badArgument, RequestError } from '../clientErrors';
 import { CLIENT_POLL_START_MS, CLIENT_POLL_STARTS_MAX, CLIENT_WAITING_MAX } from '../clientLimits';

@@ -1,5 +1,5 @@
 import { checkKey, lockMsOf, wrongType } from '../arguments/checkArguments';
-import { limitOf, onInvalidOf } from '../arguments/checkOptions';
+import { limitOf, onInvalidOf } from '../arguments/laterOptions';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError } from '../clientErrors';
 import { PAGE_LOGS_MAX } from '../clientLimits';

@@ -2,7 +2,7 @@
 import { contentOf } from '../answers/answers';
 import { isInfo } from '../answers/answerShapes';
 import { checkIdentity, isDate, wholeNumber, wrongType } from '../arguments/checkArguments';
-import { toOf } from '../arguments/checkOptions';
+import { toOf } from '../arguments/laterOptions';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { badArgument } from '../clientErrors';
 import { PAGE_LOGS_DEFAULT, PAGE_LOGS_MAX } from '../clientLimits';
