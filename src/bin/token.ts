@@ -94,9 +94,10 @@ function grantOf(scopes: readonly Scope[], prefixes: readonly string[] | undefin
 function warningsOf({ prefixes }: Grant): string[] {
   if (prefixes === undefined) return [];
   const literal = prefixes
-    .filter((prefix) => /[*,]/.test(prefix))
+    .filter((prefix) => /[*,]|^\s|\s$/.test(prefix))
     .map(
-      (prefix) => `warning: ${quote(prefix)} is one prefix, and no pattern or list: repeat --prefix for each`,
+      (prefix) =>
+        `warning: ${quote(prefix)} is one prefix, exactly as written: it is no pattern or list, and white space counts`,
     );
   return [...literal, EARLIER_NODES];
 }

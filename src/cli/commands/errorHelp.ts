@@ -30,8 +30,8 @@ const ROWS: Rows = {
   ],
   POSITION_FOREIGN: [
     17,
-    'the position to continue from belongs to another cluster, because the data were restored from a backup or removed',
-    'find where the logs differ, and follow from there with the new identity, which info shows',
+    'a position or index belongs to another cluster, because the data were restored from a backup or removed',
+    'info shows the new identity: before a write, read again; to follow, find where the logs differ, and continue there',
   ],
   NO_LEADER: [4, 'nothing was committed', 'try again; info says what is missing'],
   UNKNOWN_OUTCOME: [

@@ -8,7 +8,7 @@ import {
   type NodeAnswer,
   type AnswerHead,
 } from '../../client/answers/answers';
-import { Fault, ForbiddenKeyError, RequestError } from '../../client/clientErrors';
+import { Fault, RequestError } from '../../client/clientErrors';
 import { CLIENT_IDLE_MS } from '../../client/clientLimits';
 import { Endpoints } from '../../client/nodes/Endpoints';
 import { NodeRequests, type RequestContent } from '../../client/nodes/NodeRequests';
@@ -151,15 +151,14 @@ export class ShellRequests extends NodeRequests {
   }
 }
 
-/** @param refusal the node's own, which names the prefixes of a token that has some */
+/** @param refusal the node's own, which also names the prefixes of a token that has some */
 function lackOfScope(scope: string, refusal: Error): RequestError {
-  const keys = /, for (keys that begin with .*)/.exec(refusal.message)?.[1];
-  const message =
-    `the token lacks the scope ${scope}${keys === undefined ? '' : `, and is only for ${keys}`}: give another ${TOKEN_OPTION}; ` +
-    `mokka-cluster token create --scope ${scope}${keys === undefined || scope === 'admin' ? '' : ' --prefix P'} makes one on a node’s machine`;
-  return refusal instanceof ForbiddenKeyError
-    ? new ForbiddenKeyError(refusal.prefixes, message)
-    : new RequestError('FORBIDDEN', message);
+  const isOfNode = refusal instanceof RequestError && refusal.code === 'FORBIDDEN';
+  return new RequestError(
+    'FORBIDDEN',
+    `${isOfNode ? refusal.message : `the token lacks the scope ${scope}`}; give another ${TOKEN_OPTION}; ` +
+      `mokka-cluster token create --scope ${scope} makes one on a node’s machine`,
+  );
 }
 
 /**

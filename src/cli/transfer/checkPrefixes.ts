@@ -37,7 +37,6 @@ async function prefixesOf(
   try {
     return (await client.info({ signal, deadline: TRANSFER_FIRST_DEADLINE_MS })).prefixes;
   } catch (thrown) {
-    if (thrown instanceof ForbiddenKeyError) return thrown.prefixes;
     if (signal.aborted || !(thrown instanceof RequestError)) throw thrown;
     return undefined;
   }

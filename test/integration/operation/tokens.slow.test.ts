@@ -103,9 +103,9 @@ describe('token create --prefix', () => {
     expect((await token('list')).stdout).toBe('plain  read\nbilling  read  "billing/"  "é \\u202e"\n');
   });
 
-  test('warns of a prefix that looks like a pattern or a list', async () => {
-    const { stderr } = await confine('a/*', 'b/,c/', 'd/');
-    expect(stderr.match(/"[^"]+"(?= is one prefix)/g)).toEqual(['"a/*"', '"b/,c/"']);
+  test('warns of a prefix that looks like a pattern or a list, or has a stray line end', async () => {
+    const { stderr } = await confine('a/*', 'b/,c/', 'd/', 'e/\r');
+    expect(stderr.match(/"[^"]+"(?= is one prefix)/g)).toEqual(['"a/*"', '"b/,c/"', '"e/\\r"']);
   });
 
   test.each([
