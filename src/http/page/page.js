@@ -11,7 +11,7 @@ import { forgetPairs, listenForPairs, listPairs, refreshPairs } from './pairList
 import { showRate } from './rates.js';
 import { repeat } from './repeat.js';
 import { offerPrefixes } from './tokenPrefixes.js';
-import { drawView, showView } from './views.js';
+import { drawView, isInView, showView } from './views.js';
 import { beginSentence, leaderSentence, levelSentence, problemSentence, timeOfDay } from './words.js';
 
 /** Ends everything that uses the current token, when another one replaces it. */
@@ -112,7 +112,11 @@ onSubmit('token-form', () => {
   field('token').value = '';
   if (api.keptToken() === null)
     say('token-why', 'That is not a token. A token has only letters, digits, - and _.');
-  else start();
+  else {
+    start();
+    // The field that had the focus is hidden now.
+    part(isInView('log') ? 'log-link' : 'pairs-link').focus();
+  }
 });
 onSubmit('look-form', () => lookUpLog(field('look-index').value));
 onSubmit('key-form', () => lookUpKey(field('key').value));

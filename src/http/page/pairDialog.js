@@ -1,7 +1,7 @@
 /** The dialog that shows, creates, edits or deletes one pair. Each change has the condition that the pair is as shown. */
 import * as api from './api.js';
 import { field, part, say } from './elements.js';
-import { enteredFields, fillFields, lockFields, refillFields } from './pairFields.js';
+import { enteredFields, fillFields, lockFields, refillFields, warnOfJson } from './pairFields.js';
 import { showPair } from './pairRows.js';
 import { conflictSentence, holderWarning } from './pairWords.js';
 import { Push } from './Push.js';
@@ -42,6 +42,7 @@ export function listenToDialog(changed) {
     event.preventDefault();
     if (current !== null && !current.isBusy) void submit(current);
   });
+  part('pair-value').addEventListener('input', warnOfJson);
   part('pair-key').addEventListener('input', () => {
     if (current === null) return;
     Object.assign(current, { key: field('pair-key').value, pair: null, conflict: '' });

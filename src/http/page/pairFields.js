@@ -1,5 +1,5 @@
 /** The fields in which a person enters a pair. */
-import { field, part } from './elements.js';
+import { field, part, say } from './elements.js';
 import { textOf, valueOf } from './pairText.js';
 
 /** @typedef {import('./pairWords.js').Pair} Pair */
@@ -8,6 +8,8 @@ const FIELDS = ['pair-key', 'pair-value', 'pair-ttl'];
 
 /** Whether the text of the value has escapes. */
 let hasEscapes = false;
+/** Whether the stored value is JSON. */
+let wasJson = false;
 
 /** @param {string} key @param {Pair | null} pair */
 export function fillFields(key, pair) {
@@ -46,6 +48,28 @@ function fillValue(value) {
   hasEscapes = edited.hasEscapes;
   field('pair-value').value = edited.text;
   part('pair-escapes').hidden = !hasEscapes;
+  wasJson = isJson(value);
+  warnOfJson();
+}
+
+/** A program that parses the value may end at one that is no JSON. */
+export function warnOfJson() {
+  const isBroken = wasJson && !isJson(enteredFields()?.value ?? '');
+  say(
+    'pair-json',
+    isBroken ? 'The stored value is JSON, and this text is not. Programs may refuse it.' : '',
+    'notice',
+  );
+}
+
+/** @param {string} text */
+function isJson(text) {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** @param {Pair | null} pair */

@@ -89,6 +89,7 @@ describe('the files of the page', () => {
     await page.getByLabel('Token', { exact: true }).fill(token);
     await page.keyboard.press('Enter');
     await page.getByText(/^Node \d leads, term \d+$/).waitFor();
+    expect(await page.locator(':focus').textContent()).toBe('Log');
     await page.close();
     const other = await openPage(`${addressOf(1)}/#token=${token}`);
     await other.getByText('connected to node 1').waitFor();

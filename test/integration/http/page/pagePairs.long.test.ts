@@ -257,6 +257,19 @@ const HOLDER_LOSES = 'that holder loses it';
     },
   );
 
+  test('an edit warns while a value that was JSON is none, and of no other', async () => {
+    await Promise.all([putAll(['json'], '{"a":1}'), putAll(['plain'], 'text')]);
+    await edit('json');
+    await page.fill('#pair-value', '{"a":');
+    await says('pair-json', 'this text is not');
+    await page.fill('#pair-value', '{"a":2}');
+    expect(await page.textContent('#pair-json')).toBe('');
+    await page.keyboard.press('Escape');
+    await edit('plain');
+    await page.fill('#pair-value', 'other');
+    expect(await page.textContent('#pair-json')).toBe('');
+  });
+
   test('a wrong escape and a wrong time are refused, and the text stays', async () => {
     await putAll(['wrong'], '\r');
     await edit('wrong');
