@@ -43,7 +43,7 @@ Manages the access tokens for HTTP. create prints the new token only once: the t
 Running nodes pick up a change within a second or two. Copy the file to the nodes on other machines.`;
 
 const EARLIER_NODES =
-  'warning: upgrade all nodes before they get this file. A node of 0.5.0 or earlier refuses a file with a prefix: it keeps its previous tokens, even removed ones, and cannot restart.';
+  'warning: if a node runs 0.5.0 or earlier, upgrade it before it gets this file. It refuses a file with a prefix: it keeps its previous tokens, even removed ones, and cannot restart.';
 
 export const program = defineProgram(USAGE, {
   options: {
@@ -74,6 +74,8 @@ export const program = defineProgram(USAGE, {
       const grant = grantOf(scopesOf(scope), prefix);
       return { lines: [await createToken(path, grant, name)], warnings: warningsOf(grant) };
     }
+    if (prefix !== undefined)
+      throw badArgument('token create takes only options: repeat --prefix for each prefix');
     if (action === 'list' && words.length === 0) return { lines: stored(path).map(row) };
     if (action !== 'remove' || words.length !== 1)
       throw badArgument('token takes create, list or remove NAME: see token --help');

@@ -48,7 +48,11 @@ const NO_TEXT = refusing(
 );
 
 const NO_SUCH_PATH = refusing(
-  () => new RequestError('BAD_COMMAND', 'there is no such path: /openapi.json lists them'),
+  () =>
+    new RequestError(
+      'BAD_COMMAND',
+      'there is no such path: /openapi.json lists them; after /v1/keys/, write a / in the key as %2F',
+    ),
 );
 
 /**

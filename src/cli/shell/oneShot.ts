@@ -61,6 +61,8 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   return (shot.follow ? follow : answer)(runner, parsed, shot, environment);
 }
 
+const ONE_KEY_NOTE = 'note: this deletes only that one key: for all that begin with a text, use --prefix';
+
 async function answerOfPairs(
   runner: CommandRunner,
   name: PairCommandName,
@@ -68,8 +70,10 @@ async function answerOfPairs(
   environment: OneShotEnvironment,
 ): Promise<Output> {
   const given = await readPairWords(name, shot, environment.signal);
-  if (name !== 'kv list' || given.limit !== undefined)
-    return answer(runner, pairCommand(name, given), shot, environment);
+  if (name !== 'kv list' || given.limit !== undefined) {
+    const output = await answer(runner, pairCommand(name, given), shot, environment);
+    return name === 'kv delete' && /[/*]$/.test(given.key) ? { ...output, warnings: [ONE_KEY_NOTE] } : output;
+  }
   await waitFor(
     (done) => printPairs(runner, given, { ...environment, json: shot.json }, done),
     null,

@@ -4,6 +4,7 @@ import { isNumber, msOf, wrongType } from './checkArguments';
 import { showsLock } from './misplacedLocks';
 import {
   OF_APPENDS,
+  OF_CONNECT,
   OF_BATCHES,
   OF_PAIR_WRITES,
   OF_READERS,
@@ -45,6 +46,7 @@ const OPTIONS = {
     own: ['endpoints', 'token', 'session', 'deadline', 'idle', 'underWay', 'fetch'],
     foreign: [...CONDITIONS, 'idempotencyKey'],
     doubtful: ['session'],
+    missing: OF_CONNECT,
   },
   append: {
     own: [...REQUEST, ...CONDITIONS, ...NAME],

@@ -18,6 +18,10 @@ export const OF_PAIR_WRITES = featuresOf({
   ifIdentity: 'to write only in the cluster that ifIndex is of, pass identity',
 });
 
+export const OF_CONNECT = featuresOf({
+  'prefix keyPrefix': 'give whole keys to each call, and the prefix to kv, or to a reader as keyPrefix',
+});
+
 export const OF_APPENDS = featuresOf({
   [EXPIRY]: 'only a pair can expire, but trim and settings.retain remove the oldest logs',
   [IF_ABSENT]: 'to append only if the key has no log, pass ifKeyLast: 0',

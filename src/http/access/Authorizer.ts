@@ -106,7 +106,7 @@ export class Authorizer {
     const grant = this.tokens.grantOf(token);
     if (grant === null)
       throw unauthenticated(
-        'this node does not know the token: mokka-cluster token create makes one; the demo’s is in DATA_DIR/token',
+        'this node does not know the token, which may have been removed: mokka-cluster token create makes one; the demo’s is in DATA_DIR/token',
         `${CHALLENGE}, error="invalid_token"`,
       );
     return grant;

@@ -392,14 +392,29 @@ export const pairPathSchema = z.strictObject({
   key: z.string().describe('percent-encoded UTF-8; a / may stay as it is'),
 });
 
-export const pairQuerySchema = z.strictObject({
-  key: z.string().min(1, 'must not be empty').optional().describe('only the pair of this key; use it alone'),
-  keyPrefix: z.string().optional().describe('only the pairs whose keys begin with this text'),
-  after: z.string().optional().describe('only the pairs whose keys come after this one'),
-  limit: numberIn(1, LIST_ENTRIES_MAX)
-    .optional()
-    .describe(`the maximum number of pairs; ${HTTP_PAGE_DEFAULT} by default`),
-});
+/** The shell calls it `prefix`, so people guess that name. */
+const ADVISES_KEY_PREFIX = {
+  error: (issue: z.core.$ZodRawIssue) =>
+    issue.code === 'unrecognized_keys' && issue.keys.includes('prefix')
+      ? 'prefix is no parameter: write keyPrefix'
+      : undefined,
+};
+
+export const pairQuerySchema = z.strictObject(
+  {
+    key: z
+      .string()
+      .min(1, 'must not be empty')
+      .optional()
+      .describe('only the pair of this key; use it alone'),
+    keyPrefix: z.string().optional().describe('only the pairs whose keys begin with this text'),
+    after: z.string().optional().describe('only the pairs whose keys come after this one'),
+    limit: numberIn(1, LIST_ENTRIES_MAX)
+      .optional()
+      .describe(`the maximum number of pairs; ${HTTP_PAGE_DEFAULT} by default`),
+  },
+  ADVISES_KEY_PREFIX,
+);
 
 export const historyQuerySchema = z.strictObject({
   limit: numberIn(1, LIST_ENTRIES_MAX)
@@ -410,31 +425,34 @@ export const historyQuerySchema = z.strictObject({
     .describe('only logs before the one with this index'),
 });
 
-export const readQuerySchema = z.strictObject({
-  from: numberIn(1, Number.MAX_SAFE_INTEGER)
-    .optional()
-    .describe('index of the first log; 1 by default. It need not exist yet'),
-  limit: numberIn(1, LIST_ENTRIES_MAX)
-    .optional()
-    .describe(`the maximum number of logs; ${HTTP_PAGE_DEFAULT} by default`),
-  key: z.string().optional().describe('only the logs of this key; they are looked up in an index'),
-  keyPrefix: z
-    .string()
-    .optional()
-    .describe('only the logs whose keys begin with this text; the log is scanned'),
-  wait: numberIn(0, HTTP_WAIT_S_MAX)
-    .optional()
-    .describe('seconds to wait if there is no log yet; 503 if none arrives and no leader can confirm that'),
-  follow: z
-    .enum(['sse', 'ndjson'], 'must be sse or ndjson')
-    .optional()
-    .describe('stream the existing logs and then new ones, until the connection is closed'),
-  identity: identitySchema
-    .optional()
-    .describe(
-      'the identity (see /v1/info) of the cluster that the earlier logs were read from; 409 POSITION_FOREIGN if this cluster has another',
-    ),
-});
+export const readQuerySchema = z.strictObject(
+  {
+    from: numberIn(1, Number.MAX_SAFE_INTEGER)
+      .optional()
+      .describe('index of the first log; 1 by default. It need not exist yet'),
+    limit: numberIn(1, LIST_ENTRIES_MAX)
+      .optional()
+      .describe(`the maximum number of logs; ${HTTP_PAGE_DEFAULT} by default`),
+    key: z.string().optional().describe('only the logs of this key; they are looked up in an index'),
+    keyPrefix: z
+      .string()
+      .optional()
+      .describe('only the logs whose keys begin with this text; the log is scanned'),
+    wait: numberIn(0, HTTP_WAIT_S_MAX)
+      .optional()
+      .describe('seconds to wait if there is no log yet; 503 if none arrives and no leader can confirm that'),
+    follow: z
+      .enum(['sse', 'ndjson'], 'must be sse or ndjson')
+      .optional()
+      .describe('stream the existing logs and then new ones, until the connection is closed'),
+    identity: identitySchema
+      .optional()
+      .describe(
+        'the identity (see /v1/info) of the cluster that the earlier logs were read from; 409 POSITION_FOREIGN if this cluster has another',
+      ),
+  },
+  ADVISES_KEY_PREFIX,
+);
 
 export const readyQuerySchema = z.strictObject({
   verbose: z.string().optional().describe('lists the checks'),

@@ -58,7 +58,7 @@ export function refusalError(refusal: 'STALE_NONCE' | 'NONCE_REUSED'): RequestEr
   if (refusal === 'NONCE_REUSED')
     return new RequestError(
       'NONCE_REUSED',
-      'another log has this idempotency key, or this session and nonce: a retry must send the same key and value as the first try; only a new log needs a new idempotency key or nonce',
+      'another log has this idempotency key, or this session and nonce: a retry must send the same key and value as the first try; only a new log needs a new idempotency key or nonce; all programs share these names, so begin yours with your program’s',
     );
   return new RequestError(
     'STALE_NONCE',

@@ -97,6 +97,15 @@ describe('a token with prefixes', () => {
     expect(stdout + stderr).not.toContain('secret');
   });
 
+  test('is told that kv delete of its prefix as a key deletes no other', async () => {
+    for (const [key, notes] of [
+      ['tax/', true],
+      ['tax/*', true],
+      ['tax/a', false],
+    ] as const)
+      expect((await run('billing', `kv delete ${key}`)).stderr?.includes('use --prefix')).toBe(notes);
+  });
+
   test.each([
     ['add_log other 1', ''],
     ['get_log 2', ''],

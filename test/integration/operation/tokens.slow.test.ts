@@ -92,7 +92,7 @@ describe('token create --prefix', () => {
     expect(await create('plain')).toMatchObject({ stderr: '' });
     const [plain] = readTokenFile(file);
     const { stdout, stderr } = await confine('billing/', 'é \u202e', 'billing/');
-    expect(stderr).toMatch(/^warning: upgrade all nodes.*0\.5\.0.*removed ones.*cannot restart\.\n$/);
+    expect(stderr).toMatch(/^warning: if a node runs 0\.5\.0.*removed ones.*cannot restart\.\n$/);
     const sha256 = hashToken(stdout.trim()).toString('hex');
     expect(JSON.parse(readFileSync(file, 'utf8'))).toStrictEqual({
       tokens: [
@@ -117,6 +117,7 @@ describe('token create --prefix', () => {
       '2048 bytes together',
     ],
     [['create', '--scope', 'read', '--name', 'a'.repeat(65_536)], 'at most 65536 bytes'],
+    [['create', '--scope', 'read', '--prefix', 'a', 'b'], 'repeat --prefix'],
     [['remove', 'a', '--prefix', 'a'], 'create another token'],
   ])('refuses case %#, and writes no file', async (args, reason) => {
     expect(await token(...args)).toMatchObject({

@@ -181,6 +181,10 @@ test.each([
   expect(detail).toContain(ALLOWED);
 });
 
+test.each(['/v1/log', '/v1/kv'])('%s with the parameter prefix names keyPrefix', async (path) => {
+  expect((await send(get(`${path}?prefix=billing/`))).text).toContain('write keyPrefix');
+});
+
 test('an own key beside another prefix reads nothing', async () => {
   for (const path of ['/v1/log', '/v1/kv'])
     expect(await send(get(`${path}?key=${OWN}&keyPrefix=h`))).toMatchObject({ status: 400 });
