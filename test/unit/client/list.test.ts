@@ -72,15 +72,14 @@ test('list only warns of fields that release 0.5.0 ignored: a limit that is no n
 });
 
 test('the manual’s copying loop copies each pair once, although one is overwritten and the log is trimmed between pages', async () => {
-  const own = node.log.kv('copy/');
+  const own = node.log.kv('config/');
   await Promise.all(['a', 'b', 'c', 'x', 'y'].map((key) => own.put(key, 'old')));
   const send: typeof fetch = async (url, init) => {
-    if ((url as string).endsWith('after=copy%2Fb')) await node.log.trim((await own.put('y', 'new')).index);
+    if ((url as string).endsWith('after=config%2Fb')) await node.log.trim((await own.put('y', 'new')).index);
     return fetch((url as string).replace('limit=1000', 'limit=2'), init);
   };
   const code = /## List[^]*?```js\n([^]*?)```/.exec(textOf('docs/pairs.md'))?.[1] ?? '';
-  const config = node.connect({ fetch: send }).kv('copy/');
-  await runInNewContext(`(async () => { ${code} })()`, { config });
-  const copies = await all(node.log.kv('copy/v2/').list());
+  await runInNewContext(`(async () => { ${code} })()`, { log: node.connect({ fetch: send }) });
+  const copies = await all(node.log.kv('config-v2/').list());
   expect(copies.map(({ key, value }) => `${key}=${value}`).join(' ')).toBe('a=old b=old c=old x=old y=new');
 });
