@@ -103,6 +103,12 @@ describe('token create --prefix', () => {
     expect((await token('list')).stdout).toBe('plain  read\nbilling  read  "billing/"  "é \\u202e"\n');
   });
 
+  test('refuses a token that makes the file too long together with the others', async () => {
+    await create('a'.repeat(64_500));
+    expect((await confine('b'.repeat(1024))).stderr).toContain('at most 65536 bytes');
+    expect(readTokenFile(file)).toHaveLength(1);
+  });
+
   test('warns of a prefix that looks like a pattern or a list, or has a stray line end', async () => {
     const { stderr } = await confine('a/*', 'b/,c/', 'd/', 'e/\r');
     expect(stderr.match(/"[^"]+"(?= is one prefix)/g)).toEqual(['"a/*"', '"b/,c/"', '"e/\\r"']);

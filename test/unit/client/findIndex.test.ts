@@ -1,5 +1,5 @@
-import { TrimmedError } from '../../../src/client';
-import { indexAt, type GetLog } from '../../../src/client/reads/findIndex';
+import { ForbiddenKeyError, RequestError, TrimmedError } from '../../../src/client';
+import { indexAt, lastIndex, type GetLog } from '../../../src/client/reads/findIndex';
 
 function logOf(times: readonly number[], floor = 0): GetLog {
   return (index) => {
@@ -34,4 +34,14 @@ test('a time among a billion logs takes at most 31 reads', async () => {
   const get = jest.fn((index: number) => Promise.resolve(index > 1e9 ? null : { createdAt: index }));
   expect(await indexAt(123_456_789, 1e9, get)).toBe(123_456_789);
   expect(get.mock.calls.length).toBeLessThanOrEqual(31);
+});
+
+test('a search takes another token’s log for present, and fails at a refusal without a time', async () => {
+  const hidden: GetLog = (index) =>
+    index > 5
+      ? Promise.resolve(null)
+      : Promise.reject(new ForbiddenKeyError(['a'], '', { index, createdAt: 1 }));
+  expect(await lastIndex(0, hidden)).toBe(5);
+  const refusal = new RequestError('FORBIDDEN', 'the token lacks the scope read');
+  await expect(lastIndex(0, () => Promise.reject(refusal), 5)).rejects.toBe(refusal);
 });

@@ -158,3 +158,23 @@ describe.each(CALLS)('%s', (call) => {
     await items.return();
   });
 });
+
+test('onInvalid: null is as no onInvalid', async () => {
+  await write('a=x');
+  expect((await errorOf(all(pairs.list({ onInvalid: null } as object)))).message).toContain('pass onInvalid');
+});
+
+test('a list fails if onInvalid aborts its signal at the last pair, and does not wait for that call', async () => {
+  await write('a=x');
+  const stop = new AbortController();
+  const aborts = (): Promise<never> => new Promise(() => stop.abort('stopped'));
+  await expect(all(pairs.list({ signal: stop.signal, onInvalid: aborts }))).rejects.toBe('stopped');
+});
+
+test('a watch yields no held change after onInvalid has aborted its signal', async () => {
+  const stop = new AbortController();
+  const watch = pairs.watch({ signal: stop.signal, onInvalid: () => stop.abort() });
+  await upTo('ready', watch);
+  await write('a=1 b=x');
+  expect(await watch.next()).toMatchObject({ done: true });
+});

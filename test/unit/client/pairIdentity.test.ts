@@ -106,3 +106,13 @@ test('clusterIdentity goes on to another node if the first does not know its clu
   expect(await log.clusterIdentity()).toBe(identity);
   expect((await errorOf(clientOf([joining]).clusterIdentity({ deadline: 300 }))).code).toBe('NO_LEADER');
 });
+
+test('a malformed identity is not sent, since it could add fields to its line', async () => {
+  const served = await fake((_, answer) => refuse(answer, 400, 'BAD_ARGUMENT'));
+  await errorOf(
+    clientOf([served])
+      .kv()
+      .put('a', '', { identity: `${OTHER}","kv":"delete` }),
+  );
+  expect(served.requests).toEqual([]);
+});

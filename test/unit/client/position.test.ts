@@ -9,6 +9,8 @@ afterEach(stopFakes);
 
 const FIRST = 'ab'.repeat(16);
 const RESTORED = 'cd'.repeat(16);
+/** Stands for a log beyond the prefixes of the token. */
+const HIDDEN = 'hidden';
 
 /** A node whose log can be replaced, as by a restore. */
 class Restorable {
@@ -38,6 +40,7 @@ class Restorable {
     if (Number.isNaN(from)) {
       const index = Number(url.split('/').at(-1));
       if (index > this.logs.length) refuse(answer, 404, 'NOT_FOUND');
+      else if (this.logs[index - 1] === HIDDEN) refuse(answer, 403, 'FORBIDDEN', { prefixes: ['key'] });
       else respond(answer, 200, this.entryAt(index));
       return;
     }
@@ -107,6 +110,12 @@ describe('when the cluster is restored, a follower', () => {
   test('fails with POSITION_FOREIGN if its last log is gone', async () => {
     const [node, served] = await Restorable.start(logsTo(20));
     const following = follow(clientOf([served]), {}, 20, () => node.restore(RESTORED, logsTo(10)));
+    expect(await errorOf(following)).toMatchObject({ code: 'POSITION_FOREIGN' });
+  });
+
+  test('fails with POSITION_FOREIGN if its last log is now beyond its prefixes', async () => {
+    const [node, served] = await Restorable.start(logsTo(1));
+    const following = follow(clientOf([served]), {}, 1, () => node.restore(RESTORED, [HIDDEN, 'end']));
     expect(await errorOf(following)).toMatchObject({ code: 'POSITION_FOREIGN' });
   });
 

@@ -2,8 +2,9 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { TOKENS_MAX } from '../../../../src/limits/http';
-import { Authorizer } from '../../../../src/http/access/Authorizer';
+import { Authorizer, type AdmittedRequest } from '../../../../src/http/access/Authorizer';
 import {
+  type Grant,
   type Scope,
   randomToken,
   formatTokenFile,
@@ -193,4 +194,29 @@ test.each([
 ])('a file with the token %j is refused, and never grants all keys', (grant, reason) => {
   writeFileSync(path, JSON.stringify({ tokens: [{ sha256: '0'.repeat(64), ...grant }] }), { mode: 0o600 });
   expect(() => readTokenFile(path)).toThrow(reason);
+});
+
+function writeGrants(...grants: Partial<Grant>[]): void {
+  const sha256 = hashToken('token').toString('hex');
+  const stored = grants.map((grant) => ({ sha256, scopes: ['read' as const], ...grant }));
+  writeFileSync(path, formatTokenFile(stored), { mode: 0o600 });
+}
+
+test('a prefix may be as long as a key, and the prefixes of a later token are counted in bytes too', () => {
+  const longest = { prefixes: ['é'.repeat(512)] };
+  writeGrants(longest, { prefixes: [...longest.prefixes, 'ü'.repeat(512)] });
+  expect(() => readTokenFile(path)).toThrow(/token 2: .*2048 bytes together/);
+});
+
+test('of the requests of one token, those end that began with other prefixes than it has now', async () => {
+  writeGrants({ prefixes: ['new/'] });
+  await tokens.open();
+  const incoming = { headers: { authorization: 'Bearer token' }, socket: new Socket() };
+  const requests = [['new/'], ['old/'], ['new/', 'old/'], undefined].map((prefixes) => ({
+    exchange: { incoming, refuse: jest.fn() },
+    scope: 'read',
+    prefixes,
+  }));
+  new Authorizer(tokens).checkAgain(requests as unknown as AdmittedRequest[]);
+  expect(requests.map(({ exchange }) => exchange.refuse.mock.calls.length)).toEqual([0, 1, 1, 1]);
 });

@@ -288,3 +288,19 @@ test('a stream ends when an edit of the file gives its token other prefixes, and
     await edited.stop();
   }
 });
+
+test('two tokens at one node each have only their own prefixes', async () => {
+  const shared = await servedNode({
+    a: { scopes: ['read'], prefixes: ['a'] },
+    b: { scopes: ['read'], prefixes: ['b'] },
+  });
+  try {
+    const statuses: number[] = [];
+    for (const token of ['a', 'b'])
+      for (const key of ['a', 'b'])
+        statuses.push((await shared.fetch(`/v1/kv?key=${key}`, {}, token)).status);
+    expect(statuses).toEqual([200, 403, 403, 200]);
+  } finally {
+    await shared.stop();
+  }
+});

@@ -1,28 +1,13 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { runInThisContext } from 'node:vm';
-import { ModuleKind, ScriptTarget, transpileModule } from 'typescript';
-import { REPOSITORY } from '../../../support/repository';
-
-/** Loads a script of the page that needs no browser. */
-function load(name: string): unknown {
-  const source = readFileSync(join(REPOSITORY, 'src', 'http', 'page', name), 'utf8');
-  const compilerOptions = { module: ModuleKind.CommonJS, target: ScriptTarget.ES2022 };
-  const { outputText } = transpileModule(source, { compilerOptions });
-  const exported = {};
-  const run = runInThisContext(`(exports, require) => {${outputText}}`) as (...given: unknown[]) => void;
-  run(exported, load);
-  return exported;
-}
+import { loadScript } from './loadScript';
 
 test('a key with a control character looks different from one with the text of its escape', () => {
-  const { keyWords } = load('words.js') as { keyWords: (key: string) => string };
+  const { keyWords } = loadScript('words.js') as { keyWords: (key: string) => string };
   const shown = ['a\0', 'a\\x00', ' \0', ' \\x00'].map((key) => keyWords(key));
   expect(shown).toEqual(['a\\x00', '"a\\\\x00"', '" \\x00"', '" \\\\x00"']);
 });
 
 describe('the text by which a value is edited', () => {
-  const { textOf, valueOf } = load('pairText.js') as {
+  const { textOf, valueOf } = loadScript('pairText.js') as {
     textOf: (value: string) => { text: string; hasEscapes: boolean };
     valueOf: (text: string, hasEscapes: boolean) => string | null;
   };
@@ -48,7 +33,7 @@ describe('the text by which a value is edited', () => {
 });
 
 describe('the search for the last logs of a prefix', () => {
-  const { searchLast } = load('prefixSearch.js') as {
+  const { searchLast } = loadScript('prefixSearch.js') as {
     searchLast: (
       range: { first: number; last: number; count: number },
       pageFrom: (from: number) => Promise<{ logs: number[]; next: number }>,

@@ -50,6 +50,11 @@ describe('a node with pairs', () => {
     }
   });
 
+  test('a put with the identity of its cluster keeps its condition', async () => {
+    const headers = { 'mokka-if-identity': await node.log.clusterIdentity(), 'mokka-if-index': '1' };
+    expect((await send('/v1/kv/absent', { ...PUT, headers }))[0]).toBe(412);
+  });
+
   test.each([
     ['', 'put', ['POSITION_FOREIGN', undefined]],
     ['ordered, conflicts=skip', 'put', ['POSITION_FOREIGN', 'BUSY']],
