@@ -140,6 +140,7 @@ describe('a token with prefixes', () => {
       expect.stringMatching(/^FORBIDDEN: .*"billing\/" or "tax\/"/),
     ]);
     expect(stderr).toContain(advice);
+    expect(/; (use|add) /.test(stderr)).toBe(/^(use|add) /.test(advice));
     expect(stderr).not.toContain('secret');
   });
 
@@ -154,7 +155,7 @@ describe('a token with prefixes', () => {
   );
 
   test('imports nothing of a file with another key, and leaves no progress that would refuse the mended file', async () => {
-    const file = fileOf(linesOf('tax/in/1', 'other'));
+    const file = fileOf(linesOf('tax/in/1', 'other/tax/'));
     expect((await run('billing', `import ${file}`)).stderr).toMatch(
       /^FORBIDDEN: line 2 .*"tax\/"; this run has stored nothing/,
     );
@@ -168,6 +169,8 @@ describe('a token with prefixes', () => {
     const file = fileOf(linesOf('other', 'tax/again'));
     await run('admin', `import ${file}`);
     const progress = JSON.parse(readFileSync(`${file}.progress`, 'utf8')) as object;
+    writeFileSync(`${file}.progress`, JSON.stringify({ ...progress, storedTo: 0, isComplete: false }));
+    expect((await run('billing', `import ${file}`)).stderr).toMatch(/^FORBIDDEN: line 1 of /);
     writeFileSync(`${file}.progress`, JSON.stringify({ ...progress, storedTo: 1, isComplete: false }));
     expect(await run('billing', `import ${file}`)).toMatchObject({ status: 0 });
     expect((await node.log.history('tax/again')).logs).toHaveLength(1);

@@ -1,5 +1,6 @@
 import type { Pair } from '../../../../src/api';
 import { parsePairLine, type PairWords } from '../../../../src/cli/commands/pairWords';
+import { NodeUnreachableError } from '../../../../src/cli/local/NodeClient';
 import { ProgressLine } from '../../../../src/cli/process/ProgressLine';
 import type { CommandRunner } from '../../../../src/cli/shell/CommandRunner';
 import { PrefixDeletion } from '../../../../src/cli/shell/PrefixDeletion';
@@ -16,7 +17,9 @@ class PairNode implements Pick<CommandRunner, 'run'> {
   readonly deletes: PairWords[] = [];
   readonly interrupt = new AbortController();
   index = 5;
-  identity = 'a'.repeat(32);
+  identity: string | null = 'a'.repeat(32);
+  version = '0.10.0';
+  readonly signals: (AbortSignal | undefined)[] = [];
   peerVersion: string | null = '0.6.0';
   beforePage: (after: string) => void = () => undefined;
   beforeDelete: (key: string) => Promise<void> | void = () => undefined;
@@ -25,10 +28,11 @@ class PairNode implements Pick<CommandRunner, 'run'> {
     this.pairs.set(key, ++this.index);
   }
 
-  run: CommandRunner['run'] = async ({ command, given }) => {
+  run: CommandRunner['run'] = async ({ command, given }, signal) => {
+    this.signals.push(signal);
     const { identity, pairs, index } = this;
     if (command.name === 'info')
-      return { identity, version: '0.10.0', peers: [{ version: this.peerVersion }] };
+      return { identity, version: this.version, peers: [{ version: this.peerVersion }] };
     const words = given as PairWords;
     const { key, after = '', ifIndex } = words;
     if (command.name === 'kv list') {
@@ -135,6 +139,46 @@ test('after Ctrl-C, a delete by prefix counts the answers of a short time, and s
   await jest.advanceTimersByTimeAsync(DELETE_LAST_ANSWERS_MS);
   expect(await output).toMatchObject({ code: 'UNKNOWN_OUTCOME', deleted: 1, uncertain: 1 });
   expect(node.deletes).toHaveLength(PAGE);
+  expect(node.signals.at(-1)?.aborted).toBe(true);
+});
+
+test('after Ctrl-C, a delete by prefix sends no further page, even if all answers come at once', async () => {
+  node.beforeDelete = () => node.interrupt.abort();
+  expect(await node.delete()).toMatchObject({ code: 'UNKNOWN_OUTCOME', deleted: PAGE, uncertain: 0 });
+});
+
+test.each([
+  [1, 0],
+  [5, PAGE],
+])('a restore during the read of page %i ends a delete by prefix after %i deletes', async (page, deleted) => {
+  let pages = 0;
+  node.beforePage = () => {
+    if (++pages === page) node.identity = 'b'.repeat(32);
+  };
+  expect(await node.delete()).toMatchObject({ code: 'POSITION_FOREIGN', deleted });
+});
+
+test('a delete by prefix goes on at a node that does not know its cluster yet', async () => {
+  node.beforePage = () => (node.identity = null);
+  expect(await node.delete()).toMatchObject({ result: { deleted: 5 } });
+});
+
+test('a node of 0.5.0 gets no identity, although its peers are newer', async () => {
+  node.version = '0.5.0';
+  await node.delete();
+  expect(node.deletes.map((each) => each.identity)).toEqual(Array(5).fill(undefined));
+});
+
+test('when the node is lost, only the deletes that were sent are uncertain', async () => {
+  node.beforeDelete = (key) => Promise.reject(new NodeUnreachableError('lost', key === 'a'));
+  expect(await node.delete()).toMatchObject({ code: 'NODE_UNREACHABLE', deleted: 0, uncertain: 1 });
+});
+
+test('the question of a delete by prefix shows the controls in a key as escapes', async () => {
+  node.put('z\u009b\u202e');
+  const ask = jest.fn(() => 'n');
+  await node.delete(ask);
+  expect(ask).toHaveBeenCalledWith(expect.stringMatching(/^[ -~]+202e[ -~]+$/));
 });
 
 test.each([
@@ -152,6 +196,7 @@ test.each([
   ['kv list --prefix a', 'kv list PREFIX'],
   [`kv get a --identity ${'a'.repeat(32)}`, '--identity only works'],
   ['tail --prefix a', '--prefix only works'],
+  ['tail --follow --prefix a --key a', 'neither a count nor --key'],
   ['tail 5 --follow --prefix a', 'neither a count'],
   ['export --pairs --from 1', 'leave out --from'],
   ['export --pairs --to 1h', 'leave out --from'],

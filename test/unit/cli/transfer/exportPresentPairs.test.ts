@@ -4,14 +4,14 @@ import type { Pair } from '../../../../src/api';
 import type { ExportedLog } from '../../../../src/cli/transfer/exportPairs';
 import { exportPresentPairs, type PairSource } from '../../../../src/cli/transfer/exportPresentPairs';
 import { PairSpool } from '../../../../src/cli/transfer/PairSpool';
-import { TrimmedError, type LogEntry } from '../../../../src/client';
-import { EXPORT_PAIRS_TRIES_MAX } from '../../../../src/limits';
+import { RequestError, TrimmedError, type LogEntry } from '../../../../src/client';
+import { EXPORT_PAIRS_TRIES_MAX, LIST_BYTES_MAX, LIST_ENTRIES_MAX } from '../../../../src/limits';
 import { all } from '../../../support/all';
 import { Random } from '../../../support/Random';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 
-/** The last two sort the other way round in UTF-16. */
-const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', '\uffff', '🗝'];
+/** In UTF-16, U+FFFF sorts after those that follow it here. */
+const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', '\uffff', '🗝', '🗞', '🗟'];
 const PAGE = 2;
 
 /** Pairs and their logs, which may change before each page. */
@@ -130,6 +130,32 @@ test('an export of pairs whose index goes back ends with POSITION_FOREIGN', asyn
   await expect(exported(source)).rejects.toMatchObject({ code: 'POSITION_FOREIGN' });
 });
 
+test('an export of pairs ends with POSITION_FOREIGN if the logs between two pages are gone', async () => {
+  const source = new ChangingPairs();
+  source.beforePage = () => source.write('a', 'put');
+  const read = jest.fn().mockResolvedValueOnce({ logs: [], next: KEYS.length + 2 });
+  source.logs = { read };
+  await expect(exported(source)).rejects.toMatchObject({ code: 'POSITION_FOREIGN' });
+});
+
+test.each([
+  ['many', LIST_ENTRIES_MAX, ''],
+  ['large', 2, 'v'.repeat(LIST_BYTES_MAX / 2)],
+])(
+  '%s pairs are written in parts, and a failure then calls the export incomplete',
+  async (_, count, value) => {
+    const pairs = Array<Pair>(count + 1).fill({ key: 'k', value, index: 1, createdAt: 1 });
+    const source = new ChangingPairs();
+    source.read = () => Promise.resolve({ pairs, next: null, index: 1 });
+    const lengths: number[] = [];
+    const write = ({ length }: readonly ExportedLog[]): Promise<void> =>
+      lengths.push(length) === 1 ? Promise.resolve() : Promise.reject(new RequestError('BUSY', 'it failed'));
+    const exporting = exportPresentPairs(source, { write, onProgress: jest.fn(), note: jest.fn() });
+    await expect(exporting).rejects.toThrow('the export is incomplete');
+    expect(lengths).toEqual([count, 1]);
+  },
+);
+
 describe('a spool', () => {
   const pages = ['a', 'ä'.repeat(200), '\n', 'd'].map((value) => [
     { key: 'k', value, index: 1, createdAt: 1 },
@@ -146,6 +172,7 @@ describe('a spool', () => {
   test('needs its directory only beyond its memory, and then names TMPDIR', async () => {
     const spool = new PairSpool(join(temporaryFolder(), 'missing'), 120);
     await spool.add(pages[0] ?? []);
-    await expect(spool.add(pages[1] ?? [])).rejects.toThrow(/set TMPDIR/);
+    await spool.add(pages[0] ?? []);
+    await expect(spool.add(pages[0] ?? [])).rejects.toThrow(/set TMPDIR/);
   });
 });
