@@ -103,7 +103,7 @@ describe('a token with prefixes', () => {
       ['tax/*', true],
       ['tax/a', false],
     ] as const)
-      expect((await run('billing', `kv delete ${key}`)).stderr?.includes('use --prefix')).toBe(notes);
+      expect((await run('billing', `kv delete ${key}`)).stderr.includes('use --prefix')).toBe(notes);
   });
 
   test.each([
