@@ -96,15 +96,15 @@ async function* logsBetween(
   }
 }
 
-/** Merges the changes into the pages. Both are sorted by the UTF-8 bytes of their keys. */
+/** Merges the changes into the pages. Both are sorted by the UTF-8 bytes of their keys, and no change is after the last page. */
 async function* corrected(pages: AsyncIterable<readonly Pair[]>, changes: Changes): AsyncGenerator<Pair[]> {
   // The lowest key is last.
   const puts = [...changes.values()]
     .flatMap((pair) => (pair === null ? [] : { pair, bytes: Buffer.from(pair.key) }))
     .sort((one, other) => other.bytes.compare(one.bytes));
-  function* putsUpTo(key: string | null): Generator<Pair> {
+  function* putsUpTo(key: string): Generator<Pair> {
     for (let put = puts.at(-1); put !== undefined; put = puts.at(-1)) {
-      if (key !== null && put.bytes.compare(Buffer.from(key)) > 0) return;
+      if (put.bytes.compare(Buffer.from(key)) > 0) return;
       puts.pop();
       yield put.pair;
     }
@@ -116,7 +116,6 @@ async function* corrected(pages: AsyncIterable<readonly Pair[]>, changes: Change
     }
   }
   for await (const page of pages) yield* inPages(merged(page));
-  yield* inPages(putsUpTo(null));
 }
 
 /** The changes may have made a page far too long for one write. */

@@ -1,5 +1,6 @@
 import type { Grant } from '../../../../src/http/access/tokenFile';
 import { allRoutes } from '../../../../src/http/routes/allRoutes';
+import { HELD_TEXT_LENGTH_MAX } from '../../../../src/limits/earlyAnswers';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
 import { until } from '../../../support/until';
 
@@ -243,13 +244,23 @@ test.each([
 });
 
 test('held answers that are read again from the log are whole', async () => {
-  const lines = Array.from({ length: 6 }, (_, at) => ({ key: OWN, value: String(at).repeat(1_000_000) }));
-  const { text } = await send(
-    post('/v1/log', [...lines, ...Array<object>(2000).fill({ key: OWN, value: '' })], {
-      prefer: 'answers=last',
-    }),
+  const { index } = await node.log.info();
+  const count = Math.ceil(HELD_TEXT_LENGTH_MAX / 1_000_000) + 2;
+  async function* body(): AsyncGenerator<Buffer> {
+    yield Buffer.from(`${JSON.stringify({ key: OWN, value: 'v'.repeat(1_000_000) })}\n`.repeat(count));
+    await until(
+      60_000,
+      'all are stored',
+      async () => (await node.log.info()).committedIndex === index + count || undefined,
+    );
+  }
+  const headers = { 'content-type': 'application/x-ndjson', prefer: 'answers=last' };
+  const answer = await node.fetch(
+    '/v1/log',
+    { method: 'POST', headers, body: body(), duplex: 'half' },
+    'confined',
   );
-  expect(text.split(`"log":{"key":"${OWN}"`)).toHaveLength(2007);
+  expect((await answer.text()).split(`"log":{"key":"${OWN}"`).length - 1).toBe(count);
 });
 
 test('the name of another token’s append is refused, and does not show that log', async () => {
