@@ -13,10 +13,10 @@ import type {
   ServedNode,
   StoredLogs,
   TransactionApi,
-} from '../../api';
-import { InvariantError } from '../../errors';
-import type { RouteContext } from '../contract/Route';
-import { ConfinedKeys } from './ConfinedKeys';
+} from '../api';
+import { InvariantError } from '../errors';
+import { ConfinedKeys } from './access/ConfinedKeys';
+import type { RouteContext } from './contract/Route';
 
 /** The context of the routes for a token with these prefixes. */
 export function confinedContext(context: RouteContext, prefixes: readonly string[]): RouteContext {

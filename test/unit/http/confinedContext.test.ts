@@ -1,7 +1,7 @@
-import type { ServedNode } from '../../../../src/api';
-import { confinedContext } from '../../../../src/http/access/confinedContext';
-import type { RouteContext } from '../../../../src/http/contract/Route';
-import { startNode, type EmbeddedNode } from '../../../../src';
+import type { ServedNode } from '../../../src/api';
+import { confinedContext } from '../../../src/http/confinedContext';
+import type { RouteContext } from '../../../src/http/contract/Route';
+import { startNode, type EmbeddedNode } from '../../../src';
 
 /** The calls of a confined node that no request shows, or only a rare one. */
 
