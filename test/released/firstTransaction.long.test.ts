@@ -32,10 +32,22 @@ function clientOf(index: number, connectBy = connect): LogClient {
   return connectBy({ endpoints, token: http.token, deadline: SERVES_WITHIN_MS });
 }
 
-async function restart(index: number, { node }: Release): Promise<void> {
+async function restart(index: number, release: Release): Promise<void> {
   await http.cluster.node(index).kill();
+  await start(index, release);
+}
+
+/** A node knows a member's release only by its link. Before that it sends a write on, and cannot be sure of its outcome. */
+async function start(index: number, { node }: Release): Promise<void> {
   http.start(index, node);
   await healthy(http.cluster);
+  await until(
+    SERVES_WITHIN_MS,
+    'all members are linked',
+    async () =>
+      (await http.cluster.infos()).every(({ peers }) => peers.every(({ connected }) => connected)) ||
+      undefined,
+  );
 }
 
 function order(index: number): Promise<unknown> {
@@ -69,8 +81,7 @@ test('while a member runs 0.5.0, a transaction, a timed put and a lock are refus
   await expect(clientOf(old).kv().hold('lock', '', { ttlMs: 5000 })).rejects.toThrow('0.6.0');
   await http.cluster.node(old).kill();
   await http.cluster.leader();
-  http.start(old, RELEASED.node);
-  await healthy(http.cluster);
+  await start(old, RELEASED);
   for (const index of [one, other]) await expect(order(index)).rejects.toMatchObject(refusal);
   for (const index of [one, other]) await expect(putTimed(index)).rejects.toMatchObject(refusal);
   await expect(putTimed(old)).rejects.toThrow('0.6.0');

@@ -74,7 +74,7 @@ export const SENDERS = {
   import: async (url, token, logs) => {
     const env = { ...process.env, MOKKA_URL: url, MOKKA_TOKEN: token };
     const ending = await runToEnd([process.execPath, ...MOKKA_CLUSTER, 'import', fileOf(logs)], { env });
-    expect(ending).toMatchObject({ status: 0 });
+    if (ending.status !== 0) throw new Error(ending.stderr);
   },
   'curl --data-binary': async (url, token, logs) => {
     const { stdout, stderr } = await curl(url, token, '--data-binary', `@${fileOf(logs)}`).ended;
