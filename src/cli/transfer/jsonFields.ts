@@ -1,3 +1,5 @@
+import { jsonStringEnd } from '../../text/jsonStringEnd';
+
 /** A field of a JSON object, with its value as the text has it. */
 export interface JsonField {
   readonly name: string;
@@ -6,7 +8,6 @@ export interface JsonField {
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;
-const BACKSLASH = 0x5c;
 const OPEN_LIST = 0x5b;
 const CLOSE_LIST = 0x5d;
 const OPEN_OBJECT = 0x7b;
@@ -21,7 +22,7 @@ const CLOSE_OBJECT = 0x7d;
 export function jsonFields(text: string): JsonField[] {
   const fields: JsonField[] = [];
   for (let start = text.indexOf('"'); start !== -1;) {
-    const nameEnd = stringEnd(text, start);
+    const nameEnd = jsonStringEnd(text, start);
     const valueStart = text.indexOf(':', nameEnd) + 1;
     const end = valueEnd(text, valueStart);
     fields.push({ name: stringOf(text.slice(start, nameEnd)), source: text.slice(valueStart, end).trim() });
@@ -35,21 +36,12 @@ export function stringOf(source: string): string {
   return source.includes('\\') ? (JSON.parse(source) as string) : source.slice(1, -1);
 }
 
-/** The position after the string that begins at `start`. */
-function stringEnd(text: string, start: number): number {
-  for (let quote = text.indexOf('"', start + 1); ; quote = text.indexOf('"', quote + 1)) {
-    let backslashes = 0;
-    while (text.charCodeAt(quote - 1 - backslashes) === BACKSLASH) backslashes++;
-    if (backslashes % 2 === 0) return quote + 1;
-  }
-}
-
 /** The position of the comma or brace that follows the value of a field. */
 function valueEnd(text: string, start: number): number {
   let depth = 0;
   for (let at = start; at < text.length; at++) {
     const code = text.charCodeAt(at);
-    if (code === QUOTE) at = stringEnd(text, at) - 1;
+    if (code === QUOTE) at = jsonStringEnd(text, at) - 1;
     else if (code === OPEN_OBJECT || code === OPEN_LIST) depth++;
     else if (depth === 0 && (code === COMMA || code === CLOSE_OBJECT)) return at;
     else if (code === CLOSE_OBJECT || code === CLOSE_LIST) depth--;

@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { type Stats, closeSync, constants, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { toError } from '../../errors';
 import { CONFIG_FILE_BYTES_MAX, PIPE_POLL_MS, PIPE_WAIT_MS_MAX } from '../../limits';
+import { jsonStringEnd } from '../../text/jsonStringEnd';
 
 /** Reads the text and JSON files that people write, with errors that name the line. */
 
@@ -129,19 +130,20 @@ interface RepeatedName {
   readonly at: number;
 }
 
-/** The tokens of JSON that are needed to find each object's names. */
-const TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\]:]/g;
-
 /** The first name that occurs twice in one object of a valid JSON text; null: there is none. */
 export function findRepeatedName(text: string): RepeatedName | null {
   /** For each open object or list, the innermost last: the names of the object so far. */
   const open: Set<string>[] = [];
   let last: RepeatedName | null = null;
-  for (const { 0: token, index: at } of text.matchAll(TOKEN)) {
+  for (let at = 0; at < text.length; at++) {
+    const token = text[at];
     if (token === '{' || token === '[') open.push(new Set());
     else if (token === '}' || token === ']') open.pop();
-    else if (token !== ':') last = { name: String(JSON.parse(token)), at };
-    else if (last !== null) {
+    else if (token === '"') {
+      const end = jsonStringEnd(text, at);
+      last = { name: String(JSON.parse(text.slice(at, end))), at };
+      at = end - 1;
+    } else if (token === ':' && last !== null) {
       const names = open.at(-1);
       if (names?.has(last.name) === true) return last;
       names?.add(last.name);

@@ -118,3 +118,7 @@ test('a stray character at the beginning or end of any line of any JSON is refus
     ),
   );
 });
+
+test('findRepeatedName finds a name after a string of 20 million characters', () => {
+  expect(findRepeatedName(`{"a":"${'v'.repeat(20_000_000)}","a":1}`)?.name).toBe('a');
+});
