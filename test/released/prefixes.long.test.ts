@@ -8,7 +8,7 @@ import { servedNode } from '../support/embedded/servedNode';
 import { refusalOf } from '../support/refusalOf';
 import { unpackRelease } from './Release';
 
-/** A token with a prefix meets release 0.5.0. What docs/upgrading.md says of that is true. */
+/** Checks the warnings of the manual: a token with a prefix meets a node and a client of release 0.5.0. */
 
 test('a node of 0.5.0 refuses the whole file: it never takes the token for all keys, and starts again without it', async () => {
   const { node: old } = unpackRelease('0.5.0');

@@ -1,6 +1,6 @@
 import type { LogClient } from '../../client';
 import { ForbiddenKeyError, RequestError } from '../../errors';
-import { describePrefixes } from '../../http/access/ConfinedKeys';
+import { ConfinedKeys, describePrefixes } from '../../http/access/ConfinedKeys';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
 import type { CheckedFile } from './CheckedFile';
 
@@ -18,10 +18,11 @@ export async function checkPrefixes(
 ): Promise<void> {
   const prefixes = await prefixesOf(client, signal);
   if (prefixes === undefined) return;
+  const keys = new ConfinedKeys(prefixes);
   for await (const logs of file.logs()) {
     signal.throwIfAborted();
     for (const { key, line } of logs)
-      if (line > storedTo && !prefixes.some((prefix) => key.startsWith(prefix)))
+      if (line > storedTo && !keys.has(key))
         throw new ForbiddenKeyError(
           prefixes,
           `line ${line} of ${file.name}: the key ${JSON.stringify(key)} is not allowed: this token is only for ${describePrefixes(prefixes)}`,

@@ -7,6 +7,10 @@ import { ForbiddenKeyError } from '../../errors';
 export class ConfinedKeys {
   constructor(readonly prefixes: readonly string[]) {}
 
+  has(key: string): boolean {
+    return this.prefixes.some((prefix) => key.startsWith(prefix));
+  }
+
   /** Checks a key of the request, and returns it. */
   key(key: string): string {
     if (this.has(key)) return key;
@@ -41,10 +45,6 @@ export class ConfinedKeys {
   ): ForbiddenKeyError {
     const message = `${what}: this token is only for ${describePrefixes(this.prefixes)}`;
     return new ForbiddenKeyError(this.prefixes, message, log);
-  }
-
-  private has(key: string): boolean {
-    return this.prefixes.some((prefix) => key.startsWith(prefix));
   }
 }
 

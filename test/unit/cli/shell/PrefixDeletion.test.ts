@@ -6,7 +6,6 @@ import type { CommandRunner } from '../../../../src/cli/shell/CommandRunner';
 import { PrefixDeletion } from '../../../../src/cli/shell/PrefixDeletion';
 import { programFailure } from '../../../../src/cli/shell/programFailure';
 import { ConditionFailedError, RequestError } from '../../../../src/errors';
-import { DELETE_LAST_ANSWERS_MS } from '../../../../src/limits';
 import { runInProcess } from '../../../support/processes/runInProcess';
 
 const PAGE = 2;
@@ -129,14 +128,14 @@ test.each([
   },
 );
 
-test('after Ctrl-C, a delete by prefix counts the answers of a short time, and sends no further page', async () => {
+test('after Ctrl-C, a delete by prefix counts the answers of 2 s, and sends no further page', async () => {
   jest.useFakeTimers();
   node.beforeDelete = (key) => {
     node.interrupt.abort();
-    return new Promise((resolve) => setTimeout(resolve, DELETE_LAST_ANSWERS_MS + (key === 'a' ? -1 : 1000)));
+    return new Promise((resolve) => setTimeout(resolve, key === 'a' ? 1999 : 3000));
   };
   const output = node.delete();
-  await jest.advanceTimersByTimeAsync(DELETE_LAST_ANSWERS_MS);
+  await jest.advanceTimersByTimeAsync(2000);
   expect(await output).toMatchObject({ code: 'UNKNOWN_OUTCOME', deleted: 1, uncertain: 1 });
   expect(node.deletes).toHaveLength(PAGE);
   expect(node.signals.at(-1)?.aborted).toBe(true);
