@@ -3,7 +3,7 @@ import { NODE } from '../../support/processes/programs';
 import { freeStartPort } from '../../support/ports';
 import { Operator } from '../../support/cluster/Operator';
 
-/** Real nodes whose cluster.json and register disagree, and the cures of docs/members.md. */
+/** Real nodes whose cluster.json and register disagree, and the cures of docs/recovery.md. */
 
 let person: Operator;
 afterEach(() => person.cluster.end());

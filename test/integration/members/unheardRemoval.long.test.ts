@@ -5,7 +5,7 @@ import { openStore } from '../../../src/storage/durable/openStore';
 import { NODE } from '../../support/processes/programs';
 import { Operator } from '../../support/cluster/Operator';
 
-/** The steps of docs/members.md, "A removal and a lost disk". */
+/** The steps of docs/recovery.md, "A removal and a lost disk". */
 
 const [AWARE, WIPED, REMOVED] = [0, 1, 2];
 const UNAWARE = [WIPED, REMOVED];

@@ -203,7 +203,7 @@ test('after a removal that only its leader saved, and a lost disk, info names th
     for (const node of [leader, removed])
       expect(it.info(node).problem).toMatch(/backup --all .* also on removed members/);
 
-    // docs/members.md, "A removal and a lost disk"
+    // docs/recovery.md, "A removal and a lost disk"
     it.crash(leader);
     it.wipe(wiped);
     it.start(wiped);

@@ -322,7 +322,7 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
 
   /**
    * Whether the founders could form a second cluster if this one lost its disk: none of them would have data, and all may run with
-   * their first cluster.json. Only the call of a later member prevents that, and random faults may cut it off (docs/members.md).
+   * their first cluster.json. Only the call of a later member prevents that, and random faults may cut it off (docs/recovery.md).
    */
   wouldFoundAgain(victim: number): boolean {
     const { newest, founders } = this.electorates;
