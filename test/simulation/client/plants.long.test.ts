@@ -1,4 +1,4 @@
-import { table } from '../../support/pages';
+import { section } from '../../support/pages';
 import { casesOfShare } from '../../support/share';
 import { runClientSchedule } from './ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from './plants';
@@ -50,9 +50,9 @@ test.each(casesOfShare(CLIENT_PLANTS))('$name is caught by the rule $rule: $stor
   expect(await failureOf(seed)).toBeNull();
 });
 
-test('docs/developing.md lists each planted bug of the client with its rule', () => {
-  const listed = table('docs/developing.md', 'The client in the simulator', 'rule').flatMap(
-    ([rule, , bugs = '']) => [...bugs.matchAll(/`([\w-]+)`/g)].map(([, name]) => ({ rule, name })),
-  );
-  expect(listed).toEqual(CLIENT_PLANTS.map(({ rule, name }) => ({ rule, name })));
+test('docs/developing.md names the rules of the planted bugs, and each of its rules has one', () => {
+  const [, names = ''] =
+    /these rules: (.*)/.exec(section('docs/developing.md', 'The client in the simulator')) ?? [];
+  const listed = [...names.matchAll(/`(.+?)`/g)].map(([, rule]) => rule);
+  expect(listed).toEqual([...new Set(CLIENT_PLANTS.map(({ rule }) => rule))]);
 });

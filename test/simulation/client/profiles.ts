@@ -48,7 +48,7 @@ const BALANCER: Profile = {
 /** Slow is not dead: each call succeeds within its default deadline. */
 const SLOW: Profile = { ...DIRECT, faults: 'none', lasts: 40_000, callWithin: 60_000, logWithin: 60_000 };
 
-/** Seeds take these in turn. */
+/** Seeds take these in turn, so the last digit of a seed chooses its profile. */
 export const PROFILES: readonly Profile[] = [
   DIRECT,
   DIRECT,
@@ -66,22 +66,25 @@ export function profileOf(seed: number): Profile {
   return PROFILES[seed % PROFILES.length] ?? DIRECT;
 }
 
-/** The programs of each fourth round of profiles use pairs too. */
+/** The programs of each fourth round of profiles use pairs too: the seeds 10 to 19, 50 to 59, and so on. */
 export function usesPairs(seed: number): boolean {
   return Math.floor(seed / PROFILES.length) % 4 === 1;
 }
 
-/** Those of another such round use pairs and transactions. */
+/** Those of another such round use pairs and transactions: 30 to 39, 70 to 79, and so on. */
 export function usesTransactions(seed: number): boolean {
   return Math.floor(seed / PROFILES.length) % 4 === 3;
 }
 
-/** The programs of a hundred seeds in each thousand hold locks instead. */
+/**
+ * With the seeds 600 to 699, 1600 to 1699, and so on, the programs hold locks instead. Their clocks are then up to 5 % slow. Further
+ * faults stop the whole cluster, cut off one program, or set wall clocks.
+ */
 export function usesLocks(seed: number): boolean {
   return Math.floor(seed / 100) % 10 === 6;
 }
 
-/** In each third of those hundreds, the key of a lock also gets plain logs. */
+/** In each third of those hundreds, the key of a lock also gets plain logs: 2600 to 2699, 5600 to 5699, and so on. */
 export function appendsToLock(seed: number): boolean {
   return usesLocks(seed) && Math.floor(seed / 1000) % 3 === 2;
 }

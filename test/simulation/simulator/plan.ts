@@ -158,7 +158,14 @@ const DURABLE_PER_MILLE = 500;
 /** One schedule in so many runs with Mokka's own arithmetic. */
 const REAL_ARITHMETIC_EVERY = 100;
 
-/** Makes the plan of a seed. `size` null: the seed chooses it, from 1 to 7. */
+/**
+ * Makes the plan of a seed. `size` null: the seed chooses it, from 1 to 7.
+ *
+ * - In half of the schedules, the nodes use the store that users run. After each crash it is compared with one in memory.
+ * - From seed 10,000 on, members may change. A fifth of these schedules aim their faults at the moments when a node saves another
+ *   register, term or level. Some others have round trips of 100 to 400 ms.
+ * - Later seeds also have pairs (pairs/pairPlan.ts), transactions (transactions/bankPlan.ts) and expiry (expiry/expiryPlan.ts).
+ */
 export function planOf(seed: number, size: number | null): SchedulePlan {
   const near = withPairSteps(nearPlanOf(seed, size));
   const plan =

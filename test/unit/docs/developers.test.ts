@@ -2,14 +2,14 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { REMEMBERED_PUSHES_MAX } from '../../../src/limits';
 import { plants } from '../../simulation/plants/plants';
-import { section, table, textOf } from '../../support/pages';
+import { section, textOf } from '../../support/pages';
 import { REPOSITORY } from '../../support/repository';
 
 /** What the pages for developers say of the code. */
 
 test('every bug that docs/consensus.md names is planted', () => {
-  const named = table('docs/consensus.md', 'What must hold', 'rule').flatMap(([, , bugs = '']) =>
-    [...bugs.matchAll(/`([\w-]+)`/g)].map(([, name = '']) => name),
+  const named = [...section('docs/consensus.md', 'What must hold').matchAll(/^- .*\): (.*)$/gm)].flatMap(
+    ([, bugs = '']) => [...bugs.matchAll(/`([\w-]+)`/g)].map(([, name = '']) => name),
   );
   expect(named.length).toBeGreaterThan(10);
   for (const name of named) expect([...plants.keys()]).toContain(name);
