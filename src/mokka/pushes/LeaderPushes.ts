@@ -8,7 +8,7 @@ import { Deque } from '../../collections/Deque';
 import { RecentMap } from '../../collections/RecentMap';
 import type { LogLimits, NodeContext } from '../context';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import type { Leader } from '../replication/Leader';
+import type { LeaderSends } from '../replication/LeaderSends';
 import { isFailedCondition, type Proposal, type ProposalResult } from '../replication/Proposal';
 import {
   type ForwardedPush,
@@ -235,7 +235,7 @@ export class LeaderAnswers {
   constructor(
     private readonly context: NodeContext,
     private readonly log: Pick<ReplicatedLog, 'term'> & {
-      readonly leading: Pick<Leader, 'wasSent'> | null;
+      readonly leading: { readonly sends: Pick<LeaderSends, 'wasSent'> } | null;
       readonly localLog: Pick<ReadableLog, 'commitIndex' | 'entryAt'>;
     },
     private readonly leadership: LeadershipProof,
@@ -279,7 +279,7 @@ export class LeaderAnswers {
         this.refuse(pusher, refusal);
         continue;
       }
-      const findsEntry = pusher === null || this.log.leading?.wasSent(pusher, index) === true;
+      const findsEntry = pusher === null || this.log.leading?.sends.wasSent(pusher, index) === true;
       const entry = findsEntry ? null : localLog.entryAt(index);
       if (entry !== null) this.answer(pusher, storedAs(entry, call, isRun));
     }

@@ -78,7 +78,7 @@ export class ReplicatedLog {
 
   /** Whether {@link flush} has something to do. */
   get needsFlush(): boolean {
-    return this.localLog.hasStaged || this.leading?.owesEntries === true;
+    return this.localLog.hasStaged || this.leading?.sends.owesEntries === true;
   }
 
   /**

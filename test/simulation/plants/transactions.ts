@@ -25,9 +25,9 @@ export const runSentInPart: Plant = {
   needsTransactions: true,
   onStart(mokka) {
     plantInLeaders(mokka, (leader) => {
-      const sendAppend = leader['sendAppend'].bind(leader);
-      leader['sendAppend'] = (peer, progress, entries, now) =>
-        sendAppend(peer, progress, entries.slice(0, localLogOf(mokka).limits.APPEND_ENTRIES_MAX), now);
+      const sendAppend = leader.sends['sendAppend'].bind(leader.sends);
+      leader.sends['sendAppend'] = (progress, entries, now) =>
+        sendAppend(progress, entries.slice(0, localLogOf(mokka).limits.APPEND_ENTRIES_MAX), now);
     });
   },
 };

@@ -24,7 +24,11 @@ function leaderAnswers(): {
   const localLog = { commitIndex: 0, entryAt };
   const answers = new LeaderAnswers(
     contextWith({ send: (peer, message) => sent.push([peer, message]) }),
-    { term: TERM, localLog, leading: { wasSent: (peer, index) => peer === 'peer' && index <= SENT_TO } },
+    {
+      term: TERM,
+      localLog,
+      leading: { sends: { wasSent: (peer, index) => peer === 'peer' && index <= SENT_TO } },
+    },
     { confirmLeadership: (done) => confirmations.push(done) },
     { answered: (message) => sent.push(['own', message]) },
   );

@@ -27,7 +27,7 @@ class Leader {
     term: 3,
     leads: true,
     hasCapacity: true,
-    leading: { wasSent: () => false },
+    leading: { sends: { wasSent: () => false } },
     takesPushes: true,
     agreedLeader: null,
     agreesWithLeader: true,

@@ -102,14 +102,14 @@ test('an entry was sent to a follower when an append holds it, until the link is
   bus.propose('a', 1);
   const { last } = bus.log('a').localLog;
   const index = last?.index ?? 0;
-  expect(bus.leader('a').wasSent('b', index)).toBe(false);
+  expect(bus.leader('a').sends.wasSent('b', index)).toBe(false);
   bus.log('a').flush(bus.now);
-  expect(bus.leader('a').wasSent('b', index)).toBe(true);
-  expect(bus.leader('a').wasSent('b', index + 1)).toBe(false);
+  expect(bus.leader('a').sends.wasSent('b', index)).toBe(true);
+  expect(bus.leader('a').sends.wasSent('b', index + 1)).toBe(false);
   // Not heard: what it holds is not known.
-  expect(bus.leader('a').wasSent('c', index)).toBe(false);
+  expect(bus.leader('a').sends.wasSent('c', index)).toBe(false);
   bus.leader('a').lost('b');
-  expect(bus.leader('a').wasSent('b', index)).toBe(false);
+  expect(bus.leader('a').sends.wasSent('b', index)).toBe(false);
   expect(bus.log('b').leading).toBeNull();
 });
 
