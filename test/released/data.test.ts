@@ -41,7 +41,7 @@ function logOfPush(store: DurableLogStore, id: { session: string; nonce: number 
     LOG_LIMITS,
     () => undefined,
   );
-  while (!log.remembersAll) log.rememberOlder();
+  while (!log.readBack.remembersAll) log.readBack.rememberOlder();
   const found = log.pushes.find(id);
   return found === undefined ? undefined : log.logNumberAt(found);
 }

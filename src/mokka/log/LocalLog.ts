@@ -1,12 +1,11 @@
 import { invariant } from '../../errors';
-import { FLUSH_BYTES_MAX, RECEIPTS_SENT_MAX, REMEMBER_STEP_BYTES } from '../../limits/log';
-import { AMPLE_SPACE_BYTES, TRIM_SEARCH_STEP_ENTRIES } from '../../limits/trims';
+import { FLUSH_BYTES_MAX } from '../../limits/log';
+import { AMPLE_SPACE_BYTES } from '../../limits/trims';
 import { encodeCopy, type StoredPair } from '../../entry/copy';
 import {
   buildEntry,
   buildFirstEntry,
   entryHash,
-  entryHasPayload,
   entryIdentity,
   entryPushId,
   EntryKind,
@@ -15,7 +14,7 @@ import {
   type Entry,
   type PushId,
 } from '../../entry/Entry';
-import { decodePoint, encodePoint, type LogPoint, type PushedEntry } from '../../entry/LogPoint';
+import { decodePoint, encodePoint, type LogPoint } from '../../entry/LogPoint';
 import type { Receipts } from '../../entry/Receipts';
 import { restoredIdentity } from '../../entry/RestoredEnd';
 import { continuesRun, endsRun, runEnd, wholeLength } from '../../entry/run';
@@ -25,8 +24,9 @@ import type { LogStore, Room, Space, Told } from '../../storage/LogStore';
 import { chainFault } from '../../storage/storeRules';
 import type { LogLimits } from '../context';
 import { PAIRS, saveLevel, TRANSACTIONS } from '../members/ClusterLevel';
-import type { PushedTransaction } from '../messages/LogMessage';
 import { PendingTrims } from './PendingTrims';
+import { firstRemembered, PushEntries } from './PushEntries';
+import { ReadBack } from './ReadBack';
 import { RecentEntries } from './RecentEntries';
 import { RememberedPushes } from './RememberedPushes';
 import { UncommittedBytes } from './UncommittedBytes';
@@ -34,18 +34,6 @@ import { WatchedKeys } from './WatchedKeys';
 
 const NO_SPACE: Space = { freeBytes: 0, keptBytes: 0, isFreeing: false };
 const AMPLE_SPACE: Space = { ...NO_SPACE, freeBytes: AMPLE_SPACE_BYTES };
-
-/** A push on its way into the log. */
-export interface StagedPush {
-  readonly id: PushId;
-  readonly payload: Buffer;
-  readonly transaction?: Pick<PushedTransaction, 'later'> | undefined;
-}
-
-/** The payloads of all logs of a push. */
-export function payloadsOf({ payload, transaction }: Omit<StagedPush, 'id'>): Buffer[] {
-  return transaction === undefined ? [payload] : [payload, ...transaction.later];
-}
 
 /** The part of a node's log that everything except replication may use, for reading. */
 export type ReadableLog = Readonly<
@@ -61,9 +49,7 @@ export type ReadableLog = Readonly<
     | 'logNumberAt'
     | 'committedLog'
     | 'lastOfKey'
-    | 'answerTo'
-    | 'rememberedEntry'
-    | 'hasCommitted'
+    | 'pushEntries'
   >
 >;
 
@@ -81,6 +67,8 @@ export class LocalLog {
   savedIndex: number;
   /** The pushes that made the last entries. */
   readonly pushes: RememberedPushes;
+  readonly pushEntries: PushEntries;
+  readonly readBack: ReadBack;
   /** On a leader: the last logs of the keys that conditional pushes name. */
   readonly watchedKeys: WatchedKeys;
   private readonly recent: RecentEntries;
@@ -88,8 +76,6 @@ export class LocalLog {
   private stagedBytes = 0;
   private readonly uncommitted = new UncommittedBytes();
   private readonly trims = new PendingTrims();
-  /** Entries up to this index are from before this node's start, and may have trims that it has not seen. */
-  private unseenTo: number;
   /** Counts replacements. A save callback from before a replacement must not mark the new entries as saved. */
   private replacements = 0;
   /** The number of appends that the store has not reported yet. */
@@ -106,8 +92,10 @@ export class LocalLog {
     readonly limits: LogLimits,
     private readonly onSaved: Told,
   ) {
-    this.savedIndex = this.unseenTo = this.writtenIndex;
+    this.savedIndex = this.writtenIndex;
     this.pushes = new RememberedPushes(limits.REMEMBERED_PUSHES_MAX);
+    this.pushEntries = new PushEntries(this, store, this.pushes);
+    this.readBack = new ReadBack(this, store, this.pushes, this.trims);
     this.watchedKeys = new WatchedKeys(store);
     this.recent = new RecentEntries(limits);
     this.commitIndex = this.runEndAt(store.commitIndex);
@@ -116,7 +104,7 @@ export class LocalLog {
       () => `commitIndex ${this.commitIndex}, last position ${this.lastIndex}`,
     );
     this.committedLogNumber = this.logNumberAt(this.commitIndex);
-    this.pushes.restart(this.lastIndex + 1, this.firstRemembered);
+    this.pushes.restart(this.lastIndex + 1, firstRemembered(this.store));
   }
 
   /** The cluster's identity, 32 hex digits; null until the node knows it. */
@@ -136,7 +124,7 @@ export class LocalLog {
 
   /**
    * The floor's log number once all trims in this log are carried out. It depends only on the entries, so it is the same on every
-   * node that has them. It may be too low until {@link findOlderTrims} has returned true.
+   * node that has them. It may be too low until {@link ReadBack.findOlderTrims} has returned true.
    */
   get comingFloor(): number {
     return Math.max(this.floor.logNumber, this.trims.highestLogNumber);
@@ -284,90 +272,6 @@ export class LocalLog {
   runEndAt(index: number): number {
     const next = this.level < TRANSACTIONS.level || index >= this.lastIndex ? null : this.entryAt(index + 1);
     return next !== null && continuesRun(next) ? runEnd(next) : index;
-  }
-
-  /** Whether {@link pushes} has all pushes that it can remember, and older ones need not be read back any more. */
-  get remembersAll(): boolean {
-    return this.pushes.isComplete;
-  }
-
-  /**
-   * After a start, reads some older pushes back from the store. This is done in steps, so that a node with a long log
-   * serves at once.
-   */
-  rememberOlder(): void {
-    let bytes = 0;
-    for (let count = 0; count < this.limits.REMEMBER_STEP_ENTRIES && bytes < REMEMBER_STEP_BYTES; count++) {
-      if (this.pushes.isComplete) return;
-      const index = this.pushes.firstIndex - 1;
-      if (index <= this.floor.index) {
-        this.rememberTrimmed(index);
-        return;
-      }
-      const entry = this.entryAt(index);
-      invariant(entry !== null, () => `no entry at ${index}, last is ${this.lastIndex}`);
-      this.pushes.addOlder(index, entryPushId(entry));
-      this.trims.addOlder(entry);
-      bytes += entry.bytes.length;
-    }
-  }
-
-  /**
-   * One step of the search for trims that an earlier process did not carry out. Returns whether all are found. It skips the logs, so
-   * it ends long before {@link rememberOlder}, and reaches further back.
-   */
-  findOlderTrims(): boolean {
-    this.unseenTo = Math.min(this.unseenTo, this.pushes.firstIndex - 1, this.writtenIndex);
-    for (let count = 0; count < TRIM_SEARCH_STEP_ENTRIES && this.unseenTo > this.floor.index; count++) {
-      const entry = this.entryAt(this.unseenTo);
-      invariant(entry !== null, () => `no entry at ${this.unseenTo}, last is ${this.lastIndex}`);
-      this.trims.addOlder(entry);
-      this.unseenTo = (entry.kind === EntryKind.Log ? firstOfLogs(this.store, entry) : entry.index) - 1;
-    }
-    return this.unseenTo <= this.floor.index;
-  }
-
-  /**
-   * Returns the entry that a push made, if {@link pushes} found the push's id at this index. Returns null if another
-   * push had that id. If the entry is trimmed, returns its receipt. Of a transaction it compares all logs, and returns the first.
-   */
-  answerTo(push: Omit<StagedPush, 'id'>, index: number): PushedEntry | null {
-    const first = this.entryWith(push.payload, index);
-    // The first payload has the number of logs. So if it matches, the others exist.
-    const differs = (payload: Buffer, at: number): boolean =>
-      this.entryWith(payload, index + 1 + at) === null;
-    return first === null || push.transaction?.later.some(differs) === true ? null : first;
-  }
-
-  private entryWith(payload: Buffer, index: number): PushedEntry | null {
-    if (index > this.floor.index) {
-      const entry = this.entryAt(index);
-      invariant(entry !== null, () => `a remembered push has no entry at ${index}`);
-      return entryHasPayload(entry, payload) ? entry : null;
-    }
-    const receipts = this.store.receipts?.read(index, 1);
-    return receipts?.hasPayload(index, payload) === true ? receipts.at(index) : null;
-  }
-
-  /** Whether {@link pushes} has a committed entry with this id, whatever its payload. */
-  hasCommitted(id: PushId): boolean {
-    return (this.pushes.find(id) ?? Infinity) <= this.commitIndex;
-  }
-
-  /** The committed entry or the receipt of a push, if {@link pushes} has it; else null. */
-  rememberedEntry(push: StagedPush): PushedEntry | null {
-    const index = this.pushes.find(push.id);
-    return index === undefined || index > this.commitIndex ? null : this.answerTo(push, index);
-  }
-
-  /**
-   * Returns receipts of trimmed entries from an index on, for a follower whose log will begin at this floor; null if
-   * there are none.
-   */
-  receiptsFrom(index: number): Receipts | null {
-    const from = Math.max(index, this.firstRemembered);
-    if (from > this.floor.index) return null;
-    return this.store.receipts?.read(from, RECEIPTS_SENT_MAX) ?? null;
   }
 
   /** Makes a leader's next entry, which is empty if there is no push. An expiry has no id. It is in the store after {@link save}. */
@@ -560,7 +464,8 @@ export class LocalLog {
     this.recent.trimTo(floor.index);
     // Without receipts, the pushes of trimmed entries are forgotten. The pushes of the other entries are read back in
     // steps.
-    if (this.store.receipts === undefined) this.pushes.restart(this.lastIndex + 1, this.firstRemembered);
+    if (this.store.receipts === undefined)
+      this.pushes.restart(this.lastIndex + 1, firstRemembered(this.store));
   }
 
   /** Raises commitIndex, inside a run to its end. Returns whether it rose. */
@@ -595,20 +500,6 @@ export class LocalLog {
     const first = this.entryAt(index);
     if (first === null) return this.trims.identityTo(this.commitIndex, restored?.origin);
     return restored === null ? entryIdentity(first) : restoredIdentity(restored, first);
-  }
-
-  /** The lowest index of an entry whose push can be remembered. */
-  private get firstRemembered(): number {
-    return this.store.receipts?.first ?? this.floor.index + 1;
-  }
-
-  /** Like {@link rememberOlder}, for trimmed entries from this index down. */
-  private rememberTrimmed(last: number): void {
-    const { store, limits } = this;
-    const from = Math.max(this.firstRemembered, last + 1 - limits.REMEMBER_STEP_ENTRIES);
-    const receipts = store.receipts?.read(from, last + 1 - from);
-    for (let index = last; index >= from && !this.pushes.isComplete; index--)
-      this.pushes.addOlder(index, receipts?.at(index)?.push ?? null);
   }
 
   /** Gives entries to the store. Raises {@link savedIndex} when the store reports them to be on disk. */
@@ -667,16 +558,4 @@ function follow(entries: readonly Entry[], after: LogPoint | null): boolean {
     previous = entry;
   }
   return true;
-}
-
-/** Returns the lowest index from which all entries up to this log are logs. It bisects, and reads no entry. */
-function firstOfLogs(store: LogStore, { index, logNumber }: Entry): number {
-  const othersBefore = index - logNumber;
-  let [low, high] = [store.floor.logNumber + 1, logNumber];
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    if (store.indexOfLog(middle) === middle + othersBefore) high = middle;
-    else low = middle + 1;
-  }
-  return low + othersBefore;
 }

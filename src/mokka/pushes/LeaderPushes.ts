@@ -20,7 +20,8 @@ import {
   type RefusedAnswer,
   type AnswersMessage,
 } from '../messages/LogMessage';
-import { payloadsOf, type ReadableLog } from '../log/LocalLog';
+import type { ReadableLog } from '../log/LocalLog';
+import { payloadsOf } from '../log/PushEntries';
 import { pushBytes } from './transactions';
 
 /** A push that waits for the leader's log. */

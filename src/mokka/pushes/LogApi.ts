@@ -12,6 +12,7 @@ import type {
 } from '../../api';
 import type { LogLimits, NodeContext } from '../context';
 import type { ReadableLog } from '../log/LocalLog';
+import type { PushEntries } from '../log/PushEntries';
 import type { StoredFeature } from '../members/ClusterLevel';
 import type { FeatureLevels } from '../members/FeatureLevels';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
@@ -62,17 +63,9 @@ export type PushLog = Pick<
   | 'canPropose'
   | 'prefetchKey'
 > & {
-  readonly localLog: Pick<
-    ReadableLog,
-    | 'commitIndex'
-    | 'entryAt'
-    | 'floor'
-    | 'identity'
-    | 'lastOfKey'
-    | 'hasCommitted'
-    | 'answerTo'
-    | 'rememberedEntry'
-  >;
+  readonly localLog: Pick<ReadableLog, 'commitIndex' | 'entryAt' | 'floor' | 'identity' | 'lastOfKey'> & {
+    readonly pushEntries: Pick<PushEntries, 'hasCommitted' | 'answerTo' | 'rememberedEntry'>;
+  };
 };
 
 /** The parts of a node that LogApi works with. */
@@ -491,7 +484,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
       return;
     }
     const { log, clock } = this.parts;
-    const receipt = log.localLog.rememberedEntry(push);
+    const receipt = log.localLog.pushEntries.rememberedEntry(push);
     if (receipt !== null) this.answer(push, receipt, clock.now());
     else if (push.isForeign) this.reject(push, foreignSince());
     else if (!push.named || (push.attempts > 0 && push.mayStore)) this.reject(push, forgottenPush());
@@ -519,7 +512,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     const isStored = 'committed' in answer;
     if (!isStored && answer.refused !== 'NONCE_REUSED') return true;
     const { localLog } = this.parts.log;
-    if (localLog.hasCommitted(push.id)) return isStored === (localLog.rememberedEntry(push) !== null);
+    if (localLog.pushEntries.hasCommitted(push.id))
+      return isStored === (localLog.pushEntries.rememberedEntry(push) !== null);
     return !push.named && !this.unanswered.has(push.id);
   }
 
@@ -555,7 +549,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     const isSame =
       push.transaction === undefined
         ? entryHasPayload(entry, push.payload)
-        : this.parts.log.localLog.answerTo(push, entry.index) !== null;
+        : this.parts.log.localLog.pushEntries.answerTo(push, entry.index) !== null;
     if (isSame) this.answer(push, entry, now);
     else this.reject(push, refusalError('NONCE_REUSED'));
   }

@@ -1,7 +1,8 @@
 import { entryPushId, hasKey, payloadKey, type Entry, type PushId } from '../../entry/Entry';
 import { INDEX_PARTS_MAX, INDEX_TURN_BYTES } from '../../limits/pushes';
 import { KEY_STEP_BYTES } from '../../limits/reads';
-import type { ReadableLog, StagedPush } from '../log/LocalLog';
+import type { ReadableLog } from '../log/LocalLog';
+import type { StagedPush } from '../log/PushEntries';
 
 /** The ids of the entries after `from`, up to `to`. */
 interface Part {

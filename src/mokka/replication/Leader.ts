@@ -180,7 +180,7 @@ export class Leader {
     if (refused !== null) return refused;
     const feature = found === undefined ? featureOf(push) : null;
     if (feature !== null && !this.level.allows(feature)) return 'NO_LEADER';
-    const entry = found === undefined ? this.stagePush(push) : log.answerTo(push, found);
+    const entry = found === undefined ? this.stagePush(push) : log.pushEntries.answerTo(push, found);
     if (entry === null) return 'NONCE_REUSED';
     if (pusher !== null && entry.index > log.commitIndex)
       this.progress.get(pusher)?.usersWaitFor(entry.index);
@@ -273,7 +273,11 @@ export class Leader {
 
   /** Sends a follower receipts of trimmed entries, from an index on. */
   sendReceipts(peer: string, from: number): void {
-    this.outbox.send(peer, { type: 'receipts', term: this.term, receipts: this.log.receiptsFrom(from) });
+    this.outbox.send(peer, {
+      type: 'receipts',
+      term: this.term,
+      receipts: this.log.pushEntries.receiptsFrom(from),
+    });
   }
 
   /**

@@ -24,7 +24,7 @@ export class LeaderConditions {
   search(transaction: PushedTransaction): boolean {
     const { log } = this;
     const needsLogs = transaction.conditions.some(({ ofPair }) => !ofPair);
-    return !needsLogs || (log.findOlderTrims() && this.searchOf(transaction).step(log.writtenIndex));
+    return !needsLogs || (log.readBack.findOlderTrims() && this.searchOf(transaction).step(log.writtenIndex));
   }
 
   /** Returns null if all conditions hold. */

@@ -2,7 +2,8 @@ import { ENTRY_BYTES_MIN, payloadKey, payloadPairWrite } from '../../entry/Entry
 import { LENGTH_BYTES } from '../../entry/entryFrames';
 import type { PushedEntry } from '../../entry/LogPoint';
 import { invariant } from '../../errors';
-import { payloadsOf, type LocalLog } from '../log/LocalLog';
+import type { LocalLog } from '../log/LocalLog';
+import { payloadsOf } from '../log/PushEntries';
 import type { LeaderLevel } from '../pairs/LeaderLevel';
 import type { LeaderPairs } from '../pairs/LeaderPairs';
 import { LeaderConditions } from './LeaderConditions';
@@ -30,7 +31,7 @@ export class PushChecks {
     const { log, level } = this;
     const feature = featureOf(push);
     if (feature === null)
-      return push.ifKeyLast === null || (log.watchKey(push.payload, true) && log.findOlderTrims());
+      return push.ifKeyLast === null || (log.watchKey(push.payload, true) && log.readBack.findOlderTrims());
     if (push.transaction !== undefined && !this.conditions.search(push.transaction)) return false;
     if (level.allows(feature)) return true;
     // The level rises for good, so it is not raised for a push that will store nothing.
@@ -46,7 +47,7 @@ export class PushChecks {
     const { id, since, ifLast, payload, transaction } = push;
     // While older pushes are still read back from the store, the answer is NO_LEADER: the pusher tries again, and by
     // then they may be known.
-    if (!log.pushes.wouldKnow(id, since)) return log.remembersAll ? 'STALE_NONCE' : 'NO_LEADER';
+    if (!log.pushes.wouldKnow(id, since)) return log.readBack.remembersAll ? 'STALE_NONCE' : 'NO_LEADER';
     if (ifLast !== null && ifLast !== log.lastLogNumber)
       return this.failedCondition(ifLast, log.lastLogNumber);
     if (featureOf(push) !== null && !pairs.isKnown) return 'NO_LEADER';

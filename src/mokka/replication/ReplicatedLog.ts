@@ -274,7 +274,7 @@ export class ReplicatedLog {
 
   /** Whether the next {@link tick} is needed within a few ms. */
   get needsTicks(): boolean {
-    return !this.localLog.remembersAll || this.leading?.needsTicks === true;
+    return !this.localLog.readBack.remembersAll || this.leading?.needsTicks === true;
   }
 
   /** Called every few ms. */
@@ -286,7 +286,7 @@ export class ReplicatedLog {
     if (this.leading?.expiry.tick(now) === true) this.expirePairs(now);
     this.copyPairs(now);
     this.following.reportRoom(now);
-    this.localLog.rememberOlder();
+    this.localLog.readBack.rememberOlder();
   }
 
   /** Called every few ms while readers follow the log of this node. */

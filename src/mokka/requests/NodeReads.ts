@@ -155,7 +155,7 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
           const count = Math.min(BACKUP_PAGE_ENTRIES_MAX, localLog[end] - from + 1);
           return count <= 0 ? [] : localLog.read(from, BACKUP_PAGE_BYTES_MAX, count);
         }),
-      receipts: (from) => this.reading(() => this.parts.log.localLog.receiptsFrom(from)),
+      receipts: (from) => this.reading(() => this.parts.log.localLog.pushEntries.receiptsFrom(from)),
     };
   }
 

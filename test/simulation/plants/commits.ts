@@ -23,8 +23,8 @@ export const remembersAllAtOnce: Plant = {
   story: 'A leader refuses pushes as too old that it has only not read back yet (Raft dissertation, 6.3).',
   scenario: 'retry-after-start',
   onStart(mokka) {
-    const name: keyof ReturnType<typeof localLogOf> = 'remembersAll';
-    Object.defineProperty(localLogOf(mokka), name, { value: true });
+    const { readBack } = localLogOf(mokka);
+    Object.defineProperty(readBack, 'remembersAll' satisfies keyof typeof readBack, { value: true });
   },
 };
 

@@ -71,7 +71,7 @@ export const restartHidesTrim: Plant = {
   story: 'A leader checks the condition on a key without the trims from before its start.',
   scenario: 'refused-as-trimmed-after-start',
   onStart(mokka) {
-    localLogOf(mokka).findOlderTrims = () => true;
+    localLogOf(mokka).readBack.findOlderTrims = () => true;
   },
 };
 
@@ -130,7 +130,7 @@ export const answerOverridesLog: Plant = {
     const { logApi } = mokka;
     const fits = logApi['fits'].bind(logApi);
     logApi['fits'] = (answer, push) =>
-      mokka['replicatedLog'].localLog.hasCommitted(push.id) || fits(answer, push);
+      mokka['replicatedLog'].localLog.pushEntries.hasCommitted(push.id) || fits(answer, push);
   },
 };
 

@@ -136,7 +136,7 @@ export function retryAfterStart(it: Scenario): boolean {
   it.crash(...it.nodes);
   it.start(...it.nodes);
   const next = it.leader();
-  const remembersAll = it.cluster.processAt(next)?.mokka['replicatedLog'].localLog.remembersAll;
+  const remembersAll = it.cluster.processAt(next)?.mokka['replicatedLog'].localLog.readBack.remembersAll;
   expect(it.push(next, name, 'again')).toBe(index);
   return remembersAll === false;
 }

@@ -117,11 +117,11 @@ describe('a trim', () => {
     expect([3, 4].map((number) => log.committedLog(number)?.index)).toEqual([undefined, 5]);
     const push = { session: SESSION, nonce: 2 };
     expect(log.pushes.find(push)).toBe(2);
-    expect(log.answerTo({ payload: encodePayload(push, 'key', 'value') }, 2)).toMatchObject({
+    expect(log.pushEntries.answerTo({ payload: encodePayload(push, 'key', 'value') }, 2)).toMatchObject({
       index: 2,
       logNumber: 1,
     });
-    expect(log.answerTo({ payload: encodePayload(push, 'key', 'another') }, 2)).toBeNull();
+    expect(log.pushEntries.answerTo({ payload: encodePayload(push, 'key', 'another') }, 2)).toBeNull();
     expect(log.hasTrim(Infinity)).toBe(false);
   });
 
@@ -152,7 +152,7 @@ describe('a trim', () => {
     log.trim(Infinity);
     log.saveCommitIndex();
     const again = open(MemoryLogStore.from(store.snapshot()));
-    while (!again.remembersAll) again.rememberOlder();
+    while (!again.readBack.remembersAll) again.readBack.rememberOlder();
     expect(again.hasTrim(Infinity)).toBe(true);
     again.trim(Infinity);
     expect([again.hasTrim(Infinity), again.floor.index]).toEqual([false, 4]);
@@ -191,7 +191,7 @@ describe('a trim', () => {
       store.append([trimBehind(last, pointOf(other[6] ?? null))], 10);
       store.setMembership(membership);
       const log = open(store);
-      while (!log.remembersAll) log.rememberOlder();
+      while (!log.readBack.remembersAll) log.readBack.rememberOlder();
       log.trim(Infinity);
       expect([log.floor.index, log.identity]).toEqual([7, membership === 'voter' ? IDENTITY : null]);
     }
@@ -217,7 +217,7 @@ describe('a log that begins at a leader’s floor', () => {
     // A push of what is forgotten may be one of the new log's, too.
     expect([log.pushes.find(push), log.pushes.firstIndex]).toEqual([undefined, 21]);
     expect([log.pushes.wouldKnow(push, 8), log.pushes.wouldKnow(push, 20)]).toEqual([false, true]);
-    expect(log.remembersAll).toBe(true);
+    expect(log.readBack.remembersAll).toBe(true);
   });
 
   test('refuses entries that do not follow the floor, and changes nothing then', () => {
@@ -233,7 +233,7 @@ describe('a log that begins at a leader’s floor', () => {
     const store = votingStore();
     filled(8, 6, store).beginAt(floor, behind);
     const log = open(MemoryLogStore.from(store.snapshot()));
-    while (!log.remembersAll) log.rememberOlder();
+    while (!log.readBack.remembersAll) log.readBack.rememberOlder();
     expect(log.pushes.firstIndex).toBe(21);
   });
 });
@@ -288,11 +288,11 @@ test('the entry of a remembered push is returned only once it is committed', () 
   const log = filled(3, 2);
   const id = { session: SESSION, nonce: 3 };
   const push = { id, payload: encodePayload(id, 'key', 'value') };
-  expect(log.rememberedEntry(push)).toBeNull();
-  expect(log.hasCommitted(id)).toBe(false);
+  expect(log.pushEntries.rememberedEntry(push)).toBeNull();
+  expect(log.pushEntries.hasCommitted(id)).toBe(false);
   log.commitTo(3);
-  expect([id, { ...id, nonce: 4 }].map((each) => log.hasCommitted(each))).toEqual([true, false]);
-  expect(log.rememberedEntry(push)).toMatchObject({ index: 3 });
+  expect([id, { ...id, nonce: 4 }].map((each) => log.pushEntries.hasCommitted(each))).toEqual([true, false]);
+  expect(log.pushEntries.rememberedEntry(push)).toMatchObject({ index: 3 });
 });
 
 test('after a start, a trim that was not carried out is found in steps, without reading the logs after it', () => {
@@ -306,8 +306,8 @@ test('after a start, a trim that was not carried out is found in steps, without 
   before.save(before.lastIndex);
   const log = open(store);
   const reads = jest.spyOn(store, 'entryAt');
-  expect([log.findOlderTrims(), log.comingFloor]).toEqual([false, 0]);
-  while (!log.findOlderTrims());
+  expect([log.readBack.findOlderTrims(), log.comingFloor]).toEqual([false, 0]);
+  while (!log.readBack.findOlderTrims());
   expect([log.floor.logNumber, log.comingFloor]).toEqual([0, 3]);
   expect(reads.mock.calls.length).toBeLessThan(50);
 });

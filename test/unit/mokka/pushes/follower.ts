@@ -77,9 +77,11 @@ export function follower(
       },
       entryAt: (index) => entries[index - COMMITTED - 1] ?? null,
       lastOfKey: (key, below) => entries.findLast((entry) => entry.index < below && hasKey(entry, key)) ?? 1,
-      answerTo: (_push, index) => entries[index - COMMITTED - 1] ?? null,
-      hasCommitted: (id) => remembered.some((entry) => isDeepStrictEqual(entryPushId(entry), id)),
-      rememberedEntry: ({ payload }) => remembered.find((entry) => entryHasPayload(entry, payload)) ?? null,
+      pushEntries: {
+        answerTo: (_push, index) => entries[index - COMMITTED - 1] ?? null,
+        hasCommitted: (id) => remembered.some((entry) => isDeepStrictEqual(entryPushId(entry), id)),
+        rememberedEntry: ({ payload }) => remembered.find((entry) => entryHasPayload(entry, payload)) ?? null,
+      },
     },
   };
   const counts = new AddCounts();

@@ -47,9 +47,7 @@ class Leader {
       floor: GENESIS,
       entryAt: (index: number): Entry => buildEntry({ index, ...HEADER }, null, null),
       lastOfKey: () => 1,
-      hasCommitted: () => false,
-      answerTo: () => null,
-      rememberedEntry: () => null,
+      pushEntries: { hasCommitted: () => false, answerTo: () => null, rememberedEntry: () => null },
     },
   };
   private now = 0;

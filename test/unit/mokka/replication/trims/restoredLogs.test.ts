@@ -51,7 +51,7 @@ function identities(bus: LogBus): (string | null)[] {
 function readBack(bus: LogBus, name: string): void {
   const { localLog } = bus.log(name);
   localLog.learnIdentity();
-  while (!localLog.remembersAll) localLog.rememberOlder();
+  while (!localLog.readBack.remembersAll) localLog.readBack.rememberOlder();
   localLog.trim(Infinity);
 }
 

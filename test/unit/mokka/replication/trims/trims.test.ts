@@ -156,7 +156,7 @@ test('a trim that was committed before a restart is carried out after it', () =>
   bus.log('b').saveAll();
   bus.start('b', bus.store('b'), run(2));
   const { localLog } = bus.log('b');
-  while (!localLog.remembersAll) localLog.rememberOlder();
+  while (!localLog.readBack.remembersAll) localLog.readBack.rememberOlder();
   expect(localLog.hasTrim(localLog.commitIndex)).toBe(true);
   carryOut(bus, 'b');
   expect(bus.store('b').floor.index).toBe(4);

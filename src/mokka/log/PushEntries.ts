@@ -1,0 +1,85 @@
+import { invariant } from '../../errors';
+import { RECEIPTS_SENT_MAX } from '../../limits/log';
+import { entryHasPayload, type Entry, type PushId } from '../../entry/Entry';
+import type { LogPoint, PushedEntry } from '../../entry/LogPoint';
+import type { Receipts } from '../../entry/Receipts';
+import type { LogStore } from '../../storage/LogStore';
+import type { PushedTransaction } from '../messages/LogMessage';
+import type { RememberedPushes } from './RememberedPushes';
+
+/** A push on its way into the log. */
+export interface StagedPush {
+  readonly id: PushId;
+  readonly payload: Buffer;
+  readonly transaction?: Pick<PushedTransaction, 'later'> | undefined;
+}
+
+/** The payloads of all logs of a push. */
+export function payloadsOf({ payload, transaction }: Omit<StagedPush, 'id'>): Buffer[] {
+  return transaction === undefined ? [payload] : [payload, ...transaction.later];
+}
+
+/** The lowest index of an entry whose push can be remembered. */
+export function firstRemembered({ receipts, floor }: LogStore): number {
+  return receipts?.first ?? floor.index + 1;
+}
+
+/** The entries of a node's log, staged ones included. */
+export interface IndexedEntries {
+  readonly floor: LogPoint;
+  readonly lastIndex: number;
+  readonly commitIndex: number;
+  entryAt(index: number): Entry | null;
+}
+
+/** Finds the entry that a push has made, or its receipt if that entry is trimmed. So a retry gets the first answer. */
+export class PushEntries {
+  constructor(
+    private readonly log: IndexedEntries,
+    private readonly store: LogStore,
+    private readonly pushes: RememberedPushes,
+  ) {}
+
+  /**
+   * Returns the entry that a push made, if {@link pushes} found the push's id at this index. Returns null if another
+   * push had that id. If the entry is trimmed, returns its receipt. Of a transaction it compares all logs, and returns the first.
+   */
+  answerTo(push: Omit<StagedPush, 'id'>, index: number): PushedEntry | null {
+    const first = this.entryWith(push.payload, index);
+    // The first payload has the number of logs. So if it matches, the others exist.
+    const differs = (payload: Buffer, at: number): boolean =>
+      this.entryWith(payload, index + 1 + at) === null;
+    return first === null || push.transaction?.later.some(differs) === true ? null : first;
+  }
+
+  private entryWith(payload: Buffer, index: number): PushedEntry | null {
+    if (index > this.log.floor.index) {
+      const entry = this.log.entryAt(index);
+      invariant(entry !== null, () => `a remembered push has no entry at ${index}`);
+      return entryHasPayload(entry, payload) ? entry : null;
+    }
+    const receipts = this.store.receipts?.read(index, 1);
+    return receipts?.hasPayload(index, payload) === true ? receipts.at(index) : null;
+  }
+
+  /** Whether {@link pushes} has a committed entry with this id, whatever its payload. */
+  hasCommitted(id: PushId): boolean {
+    return (this.pushes.find(id) ?? Infinity) <= this.log.commitIndex;
+  }
+
+  /** The committed entry or the receipt of a push, if {@link pushes} has it; else null. */
+  rememberedEntry(push: StagedPush): PushedEntry | null {
+    const index = this.pushes.find(push.id);
+    return index === undefined || index > this.log.commitIndex ? null : this.answerTo(push, index);
+  }
+
+  /**
+   * Returns receipts of trimmed entries from an index on, for a follower whose log will begin at this floor; null if
+   * there are none.
+   */
+  receiptsFrom(index: number): Receipts | null {
+    const from = Math.max(index, firstRemembered(this.store));
+    if (from > this.log.floor.index) return null;
+    return this.store.receipts?.read(from, RECEIPTS_SENT_MAX) ?? null;
+  }
+}

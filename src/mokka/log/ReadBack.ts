@@ -1,0 +1,90 @@
+import { invariant } from '../../errors';
+import { REMEMBER_STEP_BYTES } from '../../limits/log';
+import { TRIM_SEARCH_STEP_ENTRIES } from '../../limits/trims';
+import { entryPushId, EntryKind, type Entry } from '../../entry/Entry';
+import type { LogStore } from '../../storage/LogStore';
+import type { LogLimits } from '../context';
+import type { PendingTrims } from './PendingTrims';
+import { firstRemembered, type IndexedEntries } from './PushEntries';
+import type { RememberedPushes } from './RememberedPushes';
+
+/**
+ * Reads the log backwards after a start, to find the pushes and the pending trims that the last process had in memory.
+ * It works in steps, so that a node with a long log serves at once.
+ */
+export class ReadBack {
+  /** Entries up to this index are from before this node's start, and may have trims that it has not seen. */
+  private unseenTo: number;
+
+  constructor(
+    private readonly log: IndexedEntries & { readonly writtenIndex: number; readonly limits: LogLimits },
+    private readonly store: LogStore,
+    private readonly pushes: RememberedPushes,
+    private readonly trims: PendingTrims,
+  ) {
+    this.unseenTo = log.writtenIndex;
+  }
+
+  /** Whether {@link pushes} has all pushes that it can remember, and older ones need not be read back any more. */
+  get remembersAll(): boolean {
+    return this.pushes.isComplete;
+  }
+
+  /** One step: reads some older pushes back from the store. */
+  rememberOlder(): void {
+    let bytes = 0;
+    for (
+      let count = 0;
+      count < this.log.limits.REMEMBER_STEP_ENTRIES && bytes < REMEMBER_STEP_BYTES;
+      count++
+    ) {
+      if (this.pushes.isComplete) return;
+      const index = this.pushes.firstIndex - 1;
+      if (index <= this.log.floor.index) {
+        this.rememberTrimmed(index);
+        return;
+      }
+      const entry = this.log.entryAt(index);
+      invariant(entry !== null, () => `no entry at ${index}, last is ${this.log.lastIndex}`);
+      this.pushes.addOlder(index, entryPushId(entry));
+      this.trims.addOlder(entry);
+      bytes += entry.bytes.length;
+    }
+  }
+
+  /**
+   * One step of the search for trims that an earlier process did not carry out. Returns whether all are found. It skips the logs, so
+   * it ends long before {@link rememberOlder}, and reaches further back.
+   */
+  findOlderTrims(): boolean {
+    this.unseenTo = Math.min(this.unseenTo, this.pushes.firstIndex - 1, this.log.writtenIndex);
+    for (let count = 0; count < TRIM_SEARCH_STEP_ENTRIES && this.unseenTo > this.log.floor.index; count++) {
+      const entry = this.log.entryAt(this.unseenTo);
+      invariant(entry !== null, () => `no entry at ${this.unseenTo}, last is ${this.log.lastIndex}`);
+      this.trims.addOlder(entry);
+      this.unseenTo = (entry.kind === EntryKind.Log ? firstOfLogs(this.store, entry) : entry.index) - 1;
+    }
+    return this.unseenTo <= this.log.floor.index;
+  }
+
+  /** Like {@link rememberOlder}, for trimmed entries from this index down. */
+  private rememberTrimmed(last: number): void {
+    const { store } = this;
+    const from = Math.max(firstRemembered(this.store), last + 1 - this.log.limits.REMEMBER_STEP_ENTRIES);
+    const receipts = store.receipts?.read(from, last + 1 - from);
+    for (let index = last; index >= from && !this.pushes.isComplete; index--)
+      this.pushes.addOlder(index, receipts?.at(index)?.push ?? null);
+  }
+}
+
+/** Returns the lowest index from which all entries up to this log are logs. It bisects, and reads no entry. */
+function firstOfLogs(store: LogStore, { index, logNumber }: Entry): number {
+  const othersBefore = index - logNumber;
+  let [low, high] = [store.floor.logNumber + 1, logNumber];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if (store.indexOfLog(middle) === middle + othersBefore) high = middle;
+    else low = middle + 1;
+  }
+  return low + othersBefore;
+}
