@@ -1,5 +1,5 @@
-import { ConditionFailedError, RequestError, toError, TrimmedError } from '../../errors';
-import { PUSH_BYTES_OWN, PUSH_CHECK_MS, PUSH_CHECK_STEP, WATCHED_KEYS_MAX } from '../../limits/pushes';
+import { ConditionFailedError, type RequestError, toError, TrimmedError } from '../../errors';
+import { PUSH_CHECK_MS, PUSH_CHECK_STEP, WATCHED_KEYS_MAX } from '../../limits/pushes';
 import { encodePayload, entryHasPayload, entryPushId, type Entry, type LogEntry } from '../../entry/Entry';
 import type { PushedEntry } from '../../entry/LogPoint';
 import type {
@@ -16,7 +16,7 @@ import type { PushEntries } from '../log/PushEntries';
 import type { StoredFeature } from '../members/ClusterLevel';
 import type { FeatureLevels } from '../members/FeatureLevels';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import type { AnswersMessage, PushAnswer, RefusedAnswer } from '../messages/LogMessage';
+import type { AnswersMessage } from '../messages/LogMessage';
 import type { AddCounts } from './AddCounts';
 import type { AnsweredLogs } from './AnsweredLogs';
 import { formatSince } from './checkPush';
@@ -32,7 +32,6 @@ import {
   UnansweredPushes,
 } from './PendingPushes';
 import {
-  conditionError,
   earlierFailed,
   foreignSince,
   forgottenPush,
@@ -41,16 +40,16 @@ import {
   neverSent,
   otherConditionFailed,
   refusalError,
-  storeFull,
   staleSince,
   stillSearched,
   stoppedBefore,
-  tooManyWait,
 } from './pushErrors';
 import type { PushSource } from './LeaderPushes';
 import { logsOf } from './logsOf';
 import { NewPushes, type NewPushesParts } from './NewPushes';
 import { OldPushes } from './OldPushes';
+import { ReceivedAnswers } from './ReceivedAnswers';
+import { WaitingCallers } from './WaitingCallers';
 
 /** The part of the replicated log that LogApi uses. */
 export type PushLog = Pick<
@@ -96,10 +95,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   private readonly deadlines: PushDeadlines;
   private readonly searches: OldPushes;
   private readonly unanswered = new UnansweredPushes();
-  /** Calls of {@link push} without an answer. Several may wait for the same push. */
-  private waitingCallers = 0;
-  /** Estimated memory of the pushes that wait, bytes. */
-  private waitingBytes = 0;
+  private readonly answers: ReceivedAnswers;
+  private readonly callers: WaitingCallers;
   private lastSerial: number;
   private lastSequence: number;
   /** When {@link tick} next checks the pushes, monotonic ms. */
@@ -110,10 +107,6 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   private answeredAt = -Infinity;
   /** Of all answered pushes, the latest time at which one was sent, monotonic ms. */
   private lastAnsweredSentAt = -Infinity;
-  /**
-   * One error for all pushes that are refused until a waiting push ends. Thousands of stack traces would take seconds.
-   */
-  private busy: { readonly error: RequestError; readonly answer: Promise<never> } | null = null;
 
   /** Index up to which the node's own log was searched for its pushes. Only this class sets it. */
   searchedTo: number;
@@ -132,6 +125,12 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     this.searches = new OldPushes(parts.log.localLog, parts.limits.REMEMBERED_PUSHES_MAX, seed, {
       found: (push, entry) => this.committedAs(push, entry, parts.clock.now()),
       missing: (push, searchedTo) => this.notInLog(push, searchedTo),
+    });
+    this.callers = new WaitingCallers(parts.limits.PUSHES_WAITING_BYTES_MAX);
+    this.answers = new ReceivedAnswers(parts.log.localLog, this.pending, this.unsent, this.unanswered, {
+      answer: (push, entry, now) => this.answer(push, entry, now),
+      reject: (push, error) => this.reject(push, error),
+      search: (push) => this.beginSearch(push),
     });
     // Serials and the ids of sequences begin at random, as the session does. So no other process has the same.
     this.lastSerial = this.lastSequence = Number.parseInt(session.slice(-12), 16);
@@ -169,8 +168,8 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     // This check comes first, so that it costs next to nothing to refuse a program that pushes without end. `then()`
     // returns a promise that is rejected a little later, when the caller has added a handler. For a promise that is
     // rejected before that, Node keeps a record, which costs more than the promise itself.
-    if (this.waitingBytes + PUSH_BYTES_OWN > this.limits.PUSHES_WAITING_BYTES_MAX) {
-      const { error, answer } = this.refuseMore();
+    if (this.callers.isFull) {
+      const { error, answer } = this.callers.refusal;
       this.parts.counts.refused(error);
       sequence?.fail(position);
       return answer.then();
@@ -229,20 +228,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
 
   /** The leader answered pushes of this node. LeaderAnswers says when it does that. */
   answered(message: AnswersMessage): void {
-    const now = this.parts.clock.now();
-    for (const answer of message.committed) {
-      const push = this.pushOf(answer);
-      if (push === undefined) continue;
-      // Only the logs of a transaction need Raft's index.
-      const { committed, runIndex = 0 } = answer;
-      this.answer(push, { ...committed, index: runIndex, bytes: committed.hash }, now);
-    }
-    for (const answer of message.refused) {
-      const push = this.pushOf(answer);
-      if (push?.since !== answer.since) continue;
-      if (answer.lastLogNumber !== null) this.rejectByCondition(push, answer);
-      else this.refuse(push, answer, message.commitIndex);
-    }
+    this.answers.receive(message, this.parts.clock.now());
   }
 
   /**
@@ -305,7 +291,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
 
   /** How many callers wait for their answers. */
   get waitingCount(): number {
-    return this.waitingCallers;
+    return this.callers.count;
   }
 
   /** Ends all pushes, because the node stops. */
@@ -339,7 +325,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
       this.join(same, content, answer);
       return;
     }
-    this.countCaller(content.bytes);
+    this.callers.add(content.bytes);
     const now = this.parts.clock.now();
     this.begin(new PendingPush(content, ++this.lastSerial, now, answer));
   }
@@ -347,17 +333,9 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   /** A call repeats a push that still waits, and gets its answer too. */
   private join(push: PendingPush, content: PushContent, answer: PushAnswers): void {
     if (!push.hasLogsOf(content)) throw refusalError('NONCE_REUSED');
-    this.countCaller(0);
+    this.callers.add(0);
     push.answers.push(push.hasConditionsOf(content) ? answer : ofOtherCondition(answer));
     answer.sequence?.add(push);
-  }
-
-  /** @throws RequestError BUSY when the waiting pushes have no memory for this caller and its bytes */
-  private countCaller(bytes: number): void {
-    const memory = PUSH_BYTES_OWN + bytes;
-    if (this.waitingBytes + memory > this.limits.PUSHES_WAITING_BYTES_MAX) throw this.refuseMore().error;
-    this.waitingCallers++;
-    this.waitingBytes += memory;
   }
 
   private begin(push: PendingPush): void {
@@ -380,14 +358,6 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     if (ifKeyLast === null || kv !== null || this.unsent.length > WATCHED_KEYS_MAX) return;
     // Only the key matters here. The value may be long, and is encoded when the push is sent.
     this.parts.log.prefetchKey({ ifKeyLast, payload: encodePayload(id, key, '') });
-  }
-
-  private refuseMore(): NonNullable<typeof this.busy> {
-    if (this.busy !== null) return this.busy;
-    const error = tooManyWait();
-    const answer = Promise.reject(error);
-    answer.catch(() => undefined);
-    return (this.busy = { error, answer });
   }
 
   /**
@@ -436,40 +406,6 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     return gate.isNotYetOpen ? neverConnected() : neverSent(log.takesPushes || log.agreedLeader !== null);
   }
 
-  private refuse(
-    push: PendingPush,
-    { refused: refusal, atPairLimit }: RefusedAnswer,
-    leaderCommitIndex: number,
-  ): void {
-    // The push stays in flight, and is sent again when its answer is overdue.
-    if (refusal === 'NO_LEADER' || refusal === 'CONDITION_FAILED' || refusal === 'TRIMMED') return;
-    if (refusal === 'STORE_FULL') this.reject(push, storeFull(this.hasOtherTry(push), atPairLimit));
-    else if (refusal === 'NONCE_REUSED') this.reject(push, refusalError(refusal));
-    else if (push.since !== null) this.tooOld(push, push.since, leaderCommitIndex);
-    else this.reject(push, push.attempts > 1 ? forgottenPush() : refusalError(refusal));
-  }
-
-  /** The leader no longer remembers enough pushes to know whether this one is in the log: `since` is too low. */
-  private tooOld(push: PendingPush, since: number, leaderCommitIndex: number): void {
-    if (push.heldFor === 'search') return;
-    const isFirstTry = push.attempts === 1 && !this.hasOtherTry(push);
-    if (isFirstTry) push.attempts = 0;
-    // A push with its caller's name may be the retry of one that was made on another node. Any other first try is not among
-    // the leader's committed entries, so `since` may rise to the leader's commitIndex. It must not rise higher: entries
-    // above that may still be replaced, and another leader may append the push in their place.
-    const isNew = isFirstTry && !push.named;
-    const knownTo = isNew ? leaderCommitIndex : this.parts.log.localLog.commitIndex;
-    if (knownTo <= since) return; // Sent again when overdue, after more commits.
-    if (isNew) {
-      push.since = knownTo;
-      this.unsent.sendAgain(push);
-    } else this.beginSearch(push);
-    // The leader drops the later pushes of the sequence. Those that are as old share the search.
-    for (const later of push.sequence?.after(push.position) ?? [])
-      if (!isNew && later.since !== null && later.since <= since) this.beginSearch(later);
-      else this.unsent.sendAgain(later);
-  }
-
   private beginSearch(push: PendingPush): void {
     if (push.heldFor === 'search' || push.since === null) return;
     this.unsent.hold(push, 'search');
@@ -489,37 +425,6 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     else if (push.isForeign) this.reject(push, foreignSince());
     else if (!push.named || (push.attempts > 0 && push.mayStore)) this.reject(push, forgottenPush());
     else this.reject(push, staleSince());
-  }
-
-  private rejectByCondition(push: PendingPush, answer: RefusedAnswer): void {
-    const error = conditionError(push, answer, this.hasOtherTry(push));
-    if (error !== null) this.reject(push, error);
-  }
-
-  /** The waiting push that an answer is for. A late answer may be for an earlier call with the same id, and another value. */
-  private pushOf(answer: PushAnswer): PendingPush | undefined {
-    const push = this.pending.find(answer);
-    if (push === undefined) return undefined;
-    const isForPush = answer.serial === undefined ? this.fits(answer, push) : answer.serial === push.serial;
-    return isForPush ? push : undefined;
-  }
-
-  /**
-   * For earlier releases: the answer of a leader before protocol 11 has no serial. Its success or NONCE_REUSED counts if this node's
-   * log agrees, or if no earlier call can have had the id. Otherwise the push waits until that log has the entry.
-   */
-  private fits(answer: PushAnswer, push: PendingPush): boolean {
-    const isStored = 'committed' in answer;
-    if (!isStored && answer.refused !== 'NONCE_REUSED') return true;
-    const { localLog } = this.parts.log;
-    if (localLog.pushEntries.hasCommitted(push.id))
-      return isStored === (localLog.pushEntries.rememberedEntry(push) !== null);
-    return !push.named && !this.unanswered.has(push.id);
-  }
-
-  /** Whether a try other than the refused one may be in flight, of this call or an earlier one. Links never repeat a packet. */
-  private hasOtherTry({ id, attempts }: PendingPush): boolean {
-    return attempts > 1 || this.unanswered.has(id);
   }
 
   private reject(push: PendingPush, error: RequestError): void {
@@ -577,10 +482,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     push.ended = true;
     this.pending.delete(push);
     this.deadlines.delete(push);
-    const callers = push.answers.length;
-    this.waitingCallers -= callers;
-    this.waitingBytes -= callers * PUSH_BYTES_OWN + push.bytes;
-    this.busy = null;
+    this.callers.remove(push.answers.length, push.bytes);
   }
 }
 

@@ -81,9 +81,9 @@ export const sinceRises: Plant = {
     'A node that was refused a push as too old tries it with a later `since`, though its caller named one.',
   scenario: 'retry-with-since',
   onStart(mokka) {
-    const { logApi } = mokka;
-    const refuse = logApi['refuse'].bind(logApi);
-    logApi['refuse'] = (push, refusal, leaderCommitIndex) => {
+    const answers = mokka.logApi['answers'];
+    const refuse = answers['refuse'].bind(answers);
+    answers['refuse'] = (push, refusal, leaderCommitIndex) => {
       const { named } = push;
       Object.assign(push, { named: false });
       refuse(push, refusal, leaderCommitIndex);
@@ -117,7 +117,7 @@ export const repeatHasSameValue: Plant = {
   story: 'A node acknowledges a push by the late answer to an earlier call with its name and another value.',
   scenario: 'late-answer-after-deadline',
   onStart({ logApi }) {
-    logApi['pushOf'] = (answer) => logApi['pending'].find(answer);
+    logApi['answers']['pushOf'] = (answer) => logApi['pending'].find(answer);
   },
 };
 
@@ -127,9 +127,9 @@ export const answerOverridesLog: Plant = {
     'A node acknowledges a push by an answer without a serial, although its own log has another value with that name.',
   scenario: 'old-answer-after-own-log',
   onStart(mokka) {
-    const { logApi } = mokka;
-    const fits = logApi['fits'].bind(logApi);
-    logApi['fits'] = (answer, push) =>
+    const answers = mokka.logApi['answers'];
+    const fits = answers['fits'].bind(answers);
+    answers['fits'] = (answer, push) =>
       mokka['replicatedLog'].localLog.pushEntries.hasCommitted(push.id) || fits(answer, push);
   },
 };
@@ -140,6 +140,6 @@ export const oldAnswerIsTrusted: Plant = {
     'A node acknowledges a named push by an answer without a serial, although its own log lacks that name.',
   scenario: 'old-answer-after-restart',
   onStart(mokka) {
-    mokka.logApi['fits'] = () => true;
+    mokka.logApi['answers']['fits'] = () => true;
   },
 };

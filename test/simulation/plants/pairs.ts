@@ -78,8 +78,9 @@ export const ifIndexZeroIsFinal: Plant = {
   story: 'A node takes a refusal of `ifIndex: 0` as final. After a delete, its other try is stored.',
   scenario: 'refused-before-delete',
   onStart({ logApi }) {
-    const hasOtherTry = logApi['hasOtherTry'].bind(logApi);
-    logApi['hasOtherTry'] = (push) => !(push.kv !== null && push.ifKeyLast === 0) && hasOtherTry(push);
+    const answers = logApi['answers'];
+    const hasOtherTry = answers['hasOtherTry'].bind(answers);
+    answers['hasOtherTry'] = (push) => !(push.kv !== null && push.ifKeyLast === 0) && hasOtherTry(push);
   },
 };
 

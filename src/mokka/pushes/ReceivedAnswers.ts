@@ -1,0 +1,113 @@
+import type { RequestError } from '../../errors';
+import type { PushedEntry } from '../../entry/LogPoint';
+import type { PushEntries } from '../log/PushEntries';
+import type { AnswersMessage, PushAnswer, RefusedAnswer } from '../messages/LogMessage';
+import type { OutgoingPushes, PendingPush, PendingPushes, UnansweredPushes } from './PendingPushes';
+import { conditionError, forgottenPush, refusalError, storeFull } from './pushErrors';
+
+/** The ways on for a push that has got an answer. */
+interface PushOutcomes {
+  answer(push: PendingPush, entry: PushedEntry, now: number): void;
+  reject(push: PendingPush, error: RequestError): void;
+  /** Holds the push back, and searches this node's own log for it. */
+  search(push: PendingPush): void;
+}
+
+interface OwnLog {
+  readonly commitIndex: number;
+  readonly pushEntries: Pick<PushEntries, 'hasCommitted' | 'rememberedEntry'>;
+}
+
+/**
+ * Decides what a leader's answer means for a push of this node. An answer may be late, and so be for an earlier call.
+ * A refusal is final only if no other try of the push can still be stored.
+ */
+export class ReceivedAnswers {
+  constructor(
+    private readonly log: OwnLog,
+    private readonly pending: PendingPushes,
+    private readonly unsent: OutgoingPushes,
+    private readonly unanswered: UnansweredPushes,
+    private readonly outcomes: PushOutcomes,
+  ) {}
+
+  receive(message: AnswersMessage, now: number): void {
+    for (const answer of message.committed) {
+      const push = this.pushOf(answer);
+      if (push === undefined) continue;
+      // Only the logs of a transaction need Raft's index.
+      const { committed, runIndex = 0 } = answer;
+      this.outcomes.answer(push, { ...committed, index: runIndex, bytes: committed.hash }, now);
+    }
+    for (const answer of message.refused) {
+      const push = this.pushOf(answer);
+      if (push?.since !== answer.since) continue;
+      if (answer.lastLogNumber !== null) this.rejectByCondition(push, answer);
+      else this.refuse(push, answer, message.commitIndex);
+    }
+  }
+
+  private refuse(
+    push: PendingPush,
+    { refused: refusal, atPairLimit }: RefusedAnswer,
+    leaderCommitIndex: number,
+  ): void {
+    // The push stays in flight, and is sent again when its answer is overdue.
+    if (refusal === 'NO_LEADER' || refusal === 'CONDITION_FAILED' || refusal === 'TRIMMED') return;
+    if (refusal === 'STORE_FULL') this.outcomes.reject(push, storeFull(this.hasOtherTry(push), atPairLimit));
+    else if (refusal === 'NONCE_REUSED') this.outcomes.reject(push, refusalError(refusal));
+    else if (push.since !== null) this.tooOld(push, push.since, leaderCommitIndex);
+    else this.outcomes.reject(push, push.attempts > 1 ? forgottenPush() : refusalError(refusal));
+  }
+
+  /** The leader no longer remembers enough pushes to know whether this one is in the log: `since` is too low. */
+  private tooOld(push: PendingPush, since: number, leaderCommitIndex: number): void {
+    if (push.heldFor === 'search') return;
+    const isFirstTry = push.attempts === 1 && !this.hasOtherTry(push);
+    if (isFirstTry) push.attempts = 0;
+    // A push with its caller's name may be the retry of one that was made on another node. Any other first try is not among
+    // the leader's committed entries, so `since` may rise to the leader's commitIndex. It must not rise higher: entries
+    // above that may still be replaced, and another leader may append the push in their place.
+    const isNew = isFirstTry && !push.named;
+    const knownTo = isNew ? leaderCommitIndex : this.log.commitIndex;
+    if (knownTo <= since) return; // Sent again when overdue, after more commits.
+    if (isNew) {
+      push.since = knownTo;
+      this.unsent.sendAgain(push);
+    } else this.outcomes.search(push);
+    // The leader drops the later pushes of the sequence. Those that are as old share the search.
+    for (const later of push.sequence?.after(push.position) ?? [])
+      if (!isNew && later.since !== null && later.since <= since) this.outcomes.search(later);
+      else this.unsent.sendAgain(later);
+  }
+
+  private rejectByCondition(push: PendingPush, answer: RefusedAnswer): void {
+    const error = conditionError(push, answer, this.hasOtherTry(push));
+    if (error !== null) this.outcomes.reject(push, error);
+  }
+
+  /** The waiting push that an answer is for. A late answer may be for an earlier call with the same id, and another value. */
+  private pushOf(answer: PushAnswer): PendingPush | undefined {
+    const push = this.pending.find(answer);
+    if (push === undefined) return undefined;
+    const isForPush = answer.serial === undefined ? this.fits(answer, push) : answer.serial === push.serial;
+    return isForPush ? push : undefined;
+  }
+
+  /**
+   * For earlier releases: the answer of a leader before protocol 11 has no serial. Its success or NONCE_REUSED counts if this node's
+   * log agrees, or if no earlier call can have had the id. Otherwise the push waits until that log has the entry.
+   */
+  private fits(answer: PushAnswer, push: PendingPush): boolean {
+    const isStored = 'committed' in answer;
+    if (!isStored && answer.refused !== 'NONCE_REUSED') return true;
+    const { pushEntries } = this.log;
+    if (pushEntries.hasCommitted(push.id)) return isStored === (pushEntries.rememberedEntry(push) !== null);
+    return !push.named && !this.unanswered.has(push.id);
+  }
+
+  /** Whether a try other than the refused one may be in flight, of this call or an earlier one. Links never repeat a packet. */
+  private hasOtherTry({ id, attempts }: PendingPush): boolean {
+    return attempts > 1 || this.unanswered.has(id);
+  }
+}
