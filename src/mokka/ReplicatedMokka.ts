@@ -16,7 +16,6 @@ import type {
 import type { LogEntry } from '../entry/Entry';
 import { IDENTITY_BYTES } from '../entry/LogPoint';
 import type { RequestError, StartError } from '../errors';
-import { KEY_STEPS_A_TURN } from '../limits';
 import { ArchiveLog } from '../storage/watch/ArchiveLog';
 import { PROTOCOL_VERSION } from '../transport/hello';
 import { Handover } from './changes/Handover';
@@ -24,6 +23,7 @@ import { changedOf, JoinedMembers } from './changes/JoinedMembers';
 import { LeaderOfMembers, MemberChanges } from './changes/MemberChanges';
 import { MemberRequests } from './changes/MemberRequests';
 import { limitsFor, type LogLimits, type NodeContext } from './context';
+import { Flusher } from './Flusher';
 import { EarlyTicks, FlushTurn } from './FlushTurn';
 import { GroupCommit } from './GroupCommit';
 import { ClusterLevel } from './members/ClusterLevel';
@@ -74,9 +74,8 @@ export interface JoiningSettings extends Omit<ReplicatedMokkaSettings, 'members'
  * npm's Mokka with the interface of the tutorial: `logApi`, `getDb()` and the 'data' event. It connects election, log,
  * pushes and reads, and has no rule of consensus of its own.
  *
- * Every packet, tick and callback is handled in a step (see {@link SafeElection.step}). A step may leave work that is done
- * faster for many pushes at once: to forward them, to propose them, to send and write their entries. `afterStep` finds such
- * work, and requests a flush. One `flush` does the work of all steps since the last one.
+ * Every packet, tick and callback is handled in a step (see {@link SafeElection.step}). {@link Flusher} does the work that
+ * steps leave.
  *
  * A subclass provides the links. It implements `write(address, packet)`, and emits 'data' (packet, publicKey of the member
  * that sent it) and 'link' (publicKey, connected). `identityLearned` is called when this node has learned which cluster it
@@ -109,15 +108,15 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly receiver: MessageReceiver;
   /** The parts that get each tick, in this order. */
   private readonly timed: readonly { tick(now: number): void }[];
-  private readonly flushes = new FlushTurn(() => this.flushOrWait());
+  private readonly flushes = new FlushTurn(() => this.flusher.flushOrWait());
   private readonly groupCommit = new GroupCommit(
     performance,
     this.flushes,
     () => this.replicatedLog.localLog.isSaving,
   );
   private readonly earlyTicks: EarlyTicks;
-  private readonly keySearches = new FlushTurn(() => this.step(this.searchKeys));
-  private readonly pairSteps = new FlushTurn(() => this.step(() => this.replicatedLog.pairs.step()));
+  /** @internal */
+  private readonly flusher: Flusher;
   /** The protocol version of the link that brought the last packet. It is set before 'data' is emitted. */
   protected receivedVersion: number = PROTOCOL_VERSION;
   private knownLeader: string | null = null;
@@ -199,6 +198,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       ...retention,
     ];
     this.earlyTicks = new EarlyTicks([logApi, reads], clock);
+    this.flusher = this.newFlusher();
     this.listen();
   }
 
@@ -465,7 +465,26 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       links: this,
       clock: performance,
       logger: this.log,
-      flush: () => this.step(this.flush),
+      flush: () => this.flusher.flushNow(),
+    });
+  }
+
+  /** @internal */
+  private newFlusher(): Flusher {
+    return new Flusher({
+      log: this.replicatedLog,
+      logApi: this.logApi,
+      intake: this.intake,
+      leaderAnswers: this.leaderAnswers,
+      readerReports: this.readerReports,
+      gate: this.gate,
+      flushes: this.flushes,
+      groupCommit: this.groupCommit,
+      earlyTicks: this.earlyTicks,
+      clock: performance,
+      step: (work) => this.step(work),
+      isStopped: () => this.isStopped,
+      wakeTicks: () => this.nodeTicks.wake(),
     });
   }
 
@@ -550,41 +569,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   protected override afterStep(): void {
     this.handover.step();
-    if (this.hasWork) this.flushes.schedule();
-    if (this.gate.isOpen && this.logApi.isSearching) this.keySearches.schedule();
-    if (this.gate.isOpen && this.replicatedLog.pairs.isBehind) this.pairSteps.schedule();
+    this.flusher.afterStep();
     this.emitCommit();
-  }
-
-  /**
-   * Whether a flush would do something now. This must be exact: a flush that does nothing and leaves this true would be
-   * followed by the next one for ever.
-   */
-  private get hasWork(): boolean {
-    // Before `connect`, EarlyTicks end the requests of the node's program.
-    return this.gate.isOpen && (this.hasUrgentWork || this.hasOwnProposals);
-  }
-
-  /** All work of a flush but the proposals of this leader's own users. */
-  private get hasUrgentWork(): boolean {
-    const { replicatedLog, leaderAnswers, logApi, intake } = this;
-    if (replicatedLog.needsFlush || leaderAnswers.hasAnswers || logApi.hasWork) return true;
-    return replicatedLog.hasCapacity && intake.holdsForwarded;
-  }
-
-  private get hasOwnProposals(): boolean {
-    return this.replicatedLog.hasCapacity && this.logApi.hasUnsent;
-  }
-
-  /** A wait is no step, so it requests no next flush. */
-  private flushOrWait(): void {
-    const flush = (): void => this.step(this.flush);
-    if (!this.isStopped && this.hasOwnProposals && !this.hasUrgentWork) {
-      this.groupCommit.flushOrWait(this.logApi.unsentCount, flush);
-    } else {
-      this.groupCommit.endWait();
-      flush();
-    }
   }
 
   /** Emits 'commit'. Called after a step, so that a listener finds nothing half done. */
@@ -595,36 +581,6 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.nodeReads.subscriptions.committedTo(committedLogNumber);
     leaveUncaught(() => this.emit('commit', committedLogNumber));
   }
-
-  /**
-   * Follows the steps that left work, see `afterStep`. On a follower it forwards new pushes to the leader. On the leader it
-   * proposes the waiting pushes, sends their entries to the followers, and writes them to disk.
-   */
-  private readonly flush = (): void => {
-    if (this.gate.isNotYetOpen) {
-      this.earlyTicks.schedule();
-      return;
-    }
-    const { replicatedLog, leaderAnswers, logApi } = this;
-    // Answers leave before the next entries are saved, which takes some time.
-    leaderAnswers.send();
-    logApi.findCommitted();
-    const now = performance.now();
-    replicatedLog.expirePairs(now);
-    this.intake.step(now);
-    logApi.forward();
-    if (replicatedLog.searchesKeys) this.keySearches.schedule();
-    this.readerReports.matchStaged();
-    if (replicatedLog.needsFlush) replicatedLog.flush(performance.now());
-    leaderAnswers.send();
-    this.nodeTicks.wake();
-  };
-
-  /** Searches in turns of their own. Pushes that need no search continue meanwhile. */
-  private readonly searchKeys = (): void => {
-    this.replicatedLog.searchKeys(KEY_STEPS_A_TURN);
-    this.logApi.search(KEY_STEPS_A_TURN);
-  };
 
   private linkChanged(publicKey: string, connected: boolean): void {
     this.view.linkChanged(publicKey, connected);

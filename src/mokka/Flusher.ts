@@ -1,0 +1,103 @@
+import { KEY_STEPS_A_TURN } from '../limits';
+import type { Clock, FlushRequests } from './context';
+import { FlushTurn, type EarlyTicks } from './FlushTurn';
+import type { GroupCommit } from './GroupCommit';
+import type { LeaderAnswers, PushIntake } from './pushes/LeaderPushes';
+import type { LogApi } from './pushes/LogApi';
+import type { ReplicatedLog } from './replication/ReplicatedLog';
+import type { ReaderReports } from './requests/ReaderReports';
+import type { RequestGate } from './requests/RequestGate';
+
+export interface FlusherParts {
+  readonly log: ReplicatedLog;
+  readonly logApi: LogApi;
+  readonly intake: PushIntake;
+  readonly leaderAnswers: LeaderAnswers;
+  readonly readerReports: ReaderReports;
+  readonly gate: RequestGate;
+  /** Calls {@link Flusher.flushOrWait} in the next turn of the event loop. */
+  readonly flushes: FlushRequests;
+  readonly groupCommit: GroupCommit;
+  readonly earlyTicks: EarlyTicks;
+  readonly clock: Clock;
+  /** Does work as a step of the node. */
+  readonly step: (work: () => void) => void;
+  readonly isStopped: () => boolean;
+  readonly wakeTicks: () => void;
+}
+
+/**
+ * A step of a node may leave work that is done faster for many pushes at once: to forward them, to propose them, to send
+ * and write their entries. One flush does the work of all steps since the last one.
+ */
+export class Flusher {
+  private readonly keySearches = new FlushTurn(() => this.parts.step(this.searchKeys));
+  private readonly pairSteps = new FlushTurn(() => this.parts.step(() => this.parts.log.pairs.step()));
+
+  constructor(private readonly parts: FlusherParts) {}
+
+  /** Finds the work that a step has left, and requests a turn of the event loop for it. */
+  afterStep(): void {
+    const { gate, flushes, logApi, log } = this.parts;
+    // Before `connect`, EarlyTicks end the requests of the node's program.
+    if (!gate.isOpen) return;
+    // These two must be exact: a flush that does nothing and leaves one true would be followed by the next one for ever.
+    if (this.hasUrgentWork || this.hasOwnProposals) flushes.schedule();
+    if (logApi.isSearching) this.keySearches.schedule();
+    if (log.pairs.isBehind) this.pairSteps.schedule();
+  }
+
+  /** Flushes, unless a group commit waits for more pushes. A wait is no step, so it requests no next flush. */
+  flushOrWait(): void {
+    const { isStopped, groupCommit, logApi } = this.parts;
+    if (!isStopped() && this.hasOwnProposals && !this.hasUrgentWork) {
+      groupCommit.flushOrWait(logApi.unsentCount, this.flushNow);
+    } else {
+      groupCommit.endWait();
+      this.flushNow();
+    }
+  }
+
+  readonly flushNow = (): void => this.parts.step(this.flush);
+
+  /** All work of a flush but the proposals of this leader's own users. */
+  private get hasUrgentWork(): boolean {
+    const { log, leaderAnswers, logApi, intake } = this.parts;
+    if (log.needsFlush || leaderAnswers.hasAnswers || logApi.hasWork) return true;
+    return log.hasCapacity && intake.holdsForwarded;
+  }
+
+  private get hasOwnProposals(): boolean {
+    return this.parts.log.hasCapacity && this.parts.logApi.hasUnsent;
+  }
+
+  /**
+   * A follower forwards new pushes to the leader. The leader proposes the waiting pushes, sends their entries to the
+   * followers, and writes them to disk.
+   */
+  private readonly flush = (): void => {
+    const { gate, earlyTicks, log, leaderAnswers, logApi, intake, readerReports, clock } = this.parts;
+    if (gate.isNotYetOpen) {
+      earlyTicks.schedule();
+      return;
+    }
+    // Answers leave before the next entries are saved, which takes some time.
+    leaderAnswers.send();
+    logApi.findCommitted();
+    const now = clock.now();
+    log.expirePairs(now);
+    intake.step(now);
+    logApi.forward();
+    if (log.searchesKeys) this.keySearches.schedule();
+    readerReports.matchStaged();
+    if (log.needsFlush) log.flush(clock.now());
+    leaderAnswers.send();
+    this.parts.wakeTicks();
+  };
+
+  /** Searches in turns of their own. Pushes that need no search continue meanwhile. */
+  private readonly searchKeys = (): void => {
+    this.parts.log.searchKeys(KEY_STEPS_A_TURN);
+    this.parts.logApi.search(KEY_STEPS_A_TURN);
+  };
+}
