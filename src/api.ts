@@ -1,5 +1,6 @@
 import type { Receipts } from './entry/Receipts';
-import type { Entry, LogEntry, PairWrite } from './entry/Entry';
+import type { Entry, LogEntry } from './entry/Entry';
+import type { PairWrite } from './entry/payload';
 import type { LogPoint } from './entry/LogPoint';
 import type { RequestError, TrimmedError } from './errors';
 

@@ -17,7 +17,7 @@ import { withEnding } from '../cli/transfer/transferErrors';
 import type { KeyOptions, LogClient } from '../client';
 import { CALLS } from '../client/LogClient';
 import { PairPages } from '../client/pairs/PairPages';
-import { keyBytes } from '../entry/Entry';
+import { keyBytes } from '../entry/payload';
 import { TRANSFER_DEADLINE_MS, TRANSFER_FIRST_DEADLINE_MS } from '../limits';
 
 const USAGE = `npx mokka-cluster export [--from N] [--to N] [--key K | --prefix P] > FILE

@@ -1,12 +1,5 @@
-import {
-  buildEntry,
-  entryHash,
-  entryPushId,
-  readSession,
-  writeSession,
-  type Entry,
-  type PushId,
-} from './Entry';
+import { buildEntry, entryHash, entryPushId, type Entry } from './Entry';
+import { readSession, writeSession, type PushId } from './payload';
 import { HASH_BYTES, NUMBER_BYTES, type PushedEntry } from './LogPoint';
 import { MalformedEntryError } from '../errors';
 

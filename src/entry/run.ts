@@ -1,7 +1,8 @@
 /** A run: the consecutive entries of one transaction. No log, message or journal record ends inside a run. */
 import { MalformedEntryError } from '../errors';
 import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../limits/transactions';
-import { payloadId, payloadPairBytes, payloadRun, RUN_ENTRY_BYTES_OWN, runOf, type Entry } from './Entry';
+import { RUN_ENTRY_BYTES_OWN, runOf, type Entry } from './Entry';
+import { payloadId, payloadPairBytes, payloadRun } from './payload';
 import { LENGTH_BYTES } from './entryFrames';
 
 /** The largest run, with the length before each entry, bytes. */

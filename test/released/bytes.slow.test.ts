@@ -7,7 +7,6 @@ import { takeBackup } from '../../src/storage/backup/takeBackup';
 import {
   buildEntry,
   buildFirstEntry,
-  encodePayload,
   entryHashHex,
   entryIdentity,
   entryPushId,
@@ -18,6 +17,7 @@ import {
   toLogEntry,
   type Entry,
 } from '../../src/entry/Entry';
+import { encodePayload } from '../../src/entry/payload';
 import { decodePoint, encodePoint, GENESIS_HASH, POINT_BYTES, type LogPoint } from '../../src/entry/LogPoint';
 import { decodeEntries } from '../../src/entry/entryFrames';
 import { Receipts } from '../../src/entry/Receipts';

@@ -1,4 +1,5 @@
-import { buildEntry, encodePayload } from '../../src/entry/Entry';
+import { buildEntry } from '../../src/entry/Entry';
+import { encodePayload } from '../../src/entry/payload';
 import { GENESIS_HASH } from '../../src/entry/LogPoint';
 import { Receipts } from '../../src/entry/Receipts';
 import type { LogMessage } from '../../src/mokka/messages/LogMessage';

@@ -1,7 +1,8 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { backupOutput } from '../../src/bin/backupOutput';
-import { buildEntry, encodePayload, EntryKind, type Entry } from '../../src/entry/Entry';
+import { buildEntry, EntryKind, type Entry } from '../../src/entry/Entry';
+import { encodePayload } from '../../src/entry/payload';
 import { GENESIS } from '../../src/entry/LogPoint';
 import { encodeTrim } from '../../src/entry/trim';
 import { restoreBackup } from '../../src/storage/backup/restoreBackup';

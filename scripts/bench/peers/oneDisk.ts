@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
-import { buildEntry, encodePayload, type Entry } from '../../../src/entry/Entry';
+import { buildEntry, type Entry } from '../../../src/entry/Entry';
+import { encodePayload } from '../../../src/entry/payload';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
 import { levelLength } from '../load/fill';
 import { Payloads } from '../load/requests';

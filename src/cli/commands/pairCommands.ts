@@ -1,6 +1,7 @@
 /** The commands `kv put`, `kv get`, `kv delete` and `kv list`. */
 import type { Pair, PairPage, PairReader } from '../../api';
-import type { LogEntry, PairWrite } from '../../entry/Entry';
+import type { LogEntry } from '../../entry/Entry';
+import type { PairWrite } from '../../entry/payload';
 import { RequestError } from '../../errors';
 import { LIST_ENTRIES_MAX } from '../../limits';
 import { DURATION_FORMS } from '../../text/duration';

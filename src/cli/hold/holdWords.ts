@@ -1,5 +1,5 @@
 /** The arguments of `hold`. */
-import { keyBytes } from '../../entry/Entry';
+import { keyBytes } from '../../entry/payload';
 import { RENEWABLE_MS_MAX } from '../../limits/expiry';
 import { HOLD_TTL_MS_DEFAULT } from '../../limits/hold';
 import { DURATION_FORMS, durationMs } from '../../text/duration';

@@ -1,4 +1,4 @@
-import { keyBytes } from '../../entry/Entry';
+import { keyBytes } from '../../entry/payload';
 import { badArgument } from './parseOptions';
 
 /**

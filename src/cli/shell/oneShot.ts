@@ -1,5 +1,6 @@
 import type { Pair } from '../../api';
-import { encodePayload, type LogEntry } from '../../entry/Entry';
+import type { LogEntry } from '../../entry/Entry';
+import { encodePayload } from '../../entry/payload';
 import { RequestError } from '../../errors';
 import { findCommand, helpOf, isCommand, parseArguments, splitLine } from '../commands/CommandTable';
 import { NodeUnreachableError } from '../local/NodeClient';

@@ -1,6 +1,6 @@
 /** The `kv` commands at a shell: a value may come from stdin, and a list prints all its pages. */
 import type { PairPage } from '../../api';
-import { keyBytes } from '../../entry/Entry';
+import { keyBytes } from '../../entry/payload';
 import { findCommand } from '../commands/CommandTable';
 import { kvList } from '../commands/pairCommands';
 import { exactPairLine, pairWords, type PairCommandName, type PairWords } from '../commands/pairWords';

@@ -1,6 +1,6 @@
 /** Reads the log in one line of an import. It refuses all that a node would refuse. */
 import type { NewLog } from '../../client';
-import type { PairWrite } from '../../entry/Entry';
+import type { PairWrite } from '../../entry/payload';
 import { RequestError, toError } from '../../errors';
 import { TTL_MS_MAX, TTL_MS_MIN } from '../../limits/expiry';
 import { HTTP_BODY_BYTES_MAX } from '../../limits/http';

@@ -1,6 +1,6 @@
 /** Reads the headers of an append: the name that makes a retry safe, the conditions, and the preferences. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { SESSION } from '../../entry/Entry';
+import { SESSION } from '../../entry/payload';
 import { sha256OfText } from '../../entry/sha256';
 import { RequestError } from '../../errors';
 import type { Conditions, PushOptions, ServedNode, TransactionLog } from '../../api';

@@ -12,8 +12,8 @@ import {
   isPairEntry,
   isRunOrTimed,
   type Entry,
-  type PushId,
 } from '../../entry/Entry';
+import type { PushId } from '../../entry/payload';
 import { decodePoint, encodePoint, type LogPoint } from '../../entry/LogPoint';
 import type { Receipts } from '../../entry/Receipts';
 import { restoredIdentity } from '../../entry/RestoredEnd';

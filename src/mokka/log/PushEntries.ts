@@ -1,6 +1,7 @@
 import { invariant } from '../../errors';
 import { RECEIPTS_SENT_MAX } from '../../limits/log';
-import { entryHasPayload, type Entry, type PushId } from '../../entry/Entry';
+import { entryHasPayload, type Entry } from '../../entry/Entry';
+import type { PushId } from '../../entry/payload';
 import type { LogPoint, PushedEntry } from '../../entry/LogPoint';
 import type { Receipts } from '../../entry/Receipts';
 import type { LogStore } from '../../storage/LogStore';

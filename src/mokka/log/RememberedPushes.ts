@@ -1,5 +1,5 @@
 import { invariant } from '../../errors';
-import type { PushId } from '../../entry/Entry';
+import type { PushId } from '../../entry/payload';
 
 /** A session that has pushes in the window. */
 interface Session {

@@ -1,5 +1,6 @@
 import { WATCHED_KEYS_MAX } from '../../limits/pushes';
-import { EntryKind, KEY_AT, keyEnd, payloadKey, type Entry } from '../../entry/Entry';
+import { EntryKind, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
+import { payloadKey } from '../../entry/payload';
 import type { LogStore } from '../../storage/LogStore';
 import { Deque } from '../../collections/Deque';
 

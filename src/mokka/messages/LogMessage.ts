@@ -1,5 +1,6 @@
 import type { MemberChange, RenewalResult } from '../../api';
-import { type Entry, ENTRY_NUMBER_MAX, entryHash, type PushId } from '../../entry/Entry';
+import { type Entry, ENTRY_NUMBER_MAX, entryHash } from '../../entry/Entry';
+import type { PushId } from '../../entry/payload';
 import type { Receipts } from '../../entry/Receipts';
 import type { Room, Space } from '../../storage/LogStore';
 import type { PushedEntry } from '../../entry/LogPoint';

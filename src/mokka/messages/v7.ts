@@ -1,13 +1,7 @@
 /** Protocol version 7, which release 0.2.0 speaks. A released version never changes (docs/developing.md). */
 import { z } from 'zod';
-import {
-  type Entry,
-  PAYLOAD_BYTES_MAX,
-  readSession,
-  SESSION,
-  SESSION_BYTES,
-  writeSession,
-} from '../../entry/Entry';
+import type { Entry } from '../../entry/Entry';
+import { PAYLOAD_BYTES_MAX, readSession, SESSION, SESSION_BYTES, writeSession } from '../../entry/payload';
 import { HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES } from '../../entry/LogPoint';
 import { decodeEntries, encodeEntries } from '../../entry/entryFrames';
 import { ProtocolError } from '../../errors';

@@ -1,4 +1,5 @@
-import { payloadKey, payloadPairBytes, payloadPairWrite, type Entry } from '../../entry/Entry';
+import type { Entry } from '../../entry/Entry';
+import { payloadKey, payloadPairBytes, payloadPairWrite } from '../../entry/payload';
 import type { LogLimits } from '../context';
 import type { CommittedPairs } from './CommittedPairs';
 import { nameOf, type PairLocation } from './PairIndex';

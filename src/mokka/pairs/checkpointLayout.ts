@@ -9,7 +9,7 @@
  *
  * A pair with a time has TIMED added to the length of its key. After its key come createdAt and ttlMs.
  */
-import { readNumber, writeNumber } from '../../entry/Entry';
+import { readNumber, writeNumber } from '../../entry/numbers';
 import { encodePoint, NUMBER_BYTES, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
 import type { PairIndex, PairLocation, PairSnapshot, PairTime } from './PairIndex';
 

@@ -1,7 +1,7 @@
 /** The leader's work for the pushes of all nodes: PushIntake proposes them to the log, and LeaderAnswers answers them. */
 import { FORWARD_BYTES_WAITING_MAX, SEQUENCES_MAX } from '../../limits/pushes';
 import { FLUSH_CONDITIONS_MAX } from '../../limits/transactions';
-import { payloadId, payloadRun, type PushId } from '../../entry/Entry';
+import { payloadId, payloadRun, type PushId } from '../../entry/payload';
 import type { PushedEntry } from '../../entry/LogPoint';
 import { checkRun } from '../../entry/run';
 import { Deque } from '../../collections/Deque';

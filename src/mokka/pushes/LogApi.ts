@@ -1,6 +1,7 @@
 import { ConditionFailedError, type RequestError, toError, TrimmedError } from '../../errors';
 import { PUSH_CHECK_MS, PUSH_CHECK_STEP, WATCHED_KEYS_MAX } from '../../limits/pushes';
-import { encodePayload, entryHasPayload, entryPushId, type Entry, type LogEntry } from '../../entry/Entry';
+import { entryHasPayload, entryPushId, type Entry, type LogEntry } from '../../entry/Entry';
+import { encodePayload } from '../../entry/payload';
 import type { PushedEntry } from '../../entry/LogPoint';
 import type {
   PushApi,

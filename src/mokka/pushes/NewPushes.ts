@@ -1,5 +1,5 @@
 import type { PushOptions, Transaction, TransactionOptions } from '../../api';
-import { payloadBytes, payloadKey, type PushId } from '../../entry/Entry';
+import { payloadBytes, payloadKey, type PushId } from '../../entry/payload';
 import type { RequestError } from '../../errors';
 import type { Clock } from '../context';
 import type { ReadableLog } from '../log/LocalLog';

@@ -2,7 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Deque } from '../../collections/Deque';
 import { RecentMap } from '../../collections/RecentMap';
-import { encodePayload, type LogEntry, type PairWrite, type PushId } from '../../entry/Entry';
+import type { LogEntry } from '../../entry/Entry';
+import { encodePayload, type PairWrite, type PushId } from '../../entry/payload';
 import { SortedList } from '../../collections/SortedList';
 import {
   FORWARD_BYTES_MAX,

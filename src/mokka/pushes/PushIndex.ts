@@ -1,4 +1,5 @@
-import { entryPushId, hasKey, payloadKey, type Entry, type PushId } from '../../entry/Entry';
+import { entryPushId, hasKey, type Entry } from '../../entry/Entry';
+import { payloadKey, type PushId } from '../../entry/payload';
 import { INDEX_PARTS_MAX, INDEX_TURN_BYTES } from '../../limits/pushes';
 import { KEY_STEP_BYTES } from '../../limits/reads';
 import type { ReadableLog } from '../log/LocalLog';

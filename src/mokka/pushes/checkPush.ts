@@ -1,6 +1,6 @@
 /** Checks and parses the arguments of `push`. */
 import { conversionAdvice } from '../../client/arguments/checkArguments';
-import { SESSION } from '../../entry/Entry';
+import { SESSION } from '../../entry/payload';
 import { IDENTITY_BYTES } from '../../entry/LogPoint';
 import { RequestError } from '../../errors';
 import { TTL_MS_MAX, TTL_MS_MIN } from '../../limits/expiry';

@@ -1,6 +1,6 @@
 /** A transaction as a push: its arguments, its bytes and its refusals. */
 import type { Condition, Transaction, TransactionLog } from '../../api';
-import { encodePayload, keyBytes, payloadBytes, payloadPairBytes, type PushId } from '../../entry/Entry';
+import { encodePayload, keyBytes, payloadBytes, payloadPairBytes, type PushId } from '../../entry/payload';
 import { RequestError, TransactionRefusedError } from '../../errors';
 import {
   TRANSACTION_BYTES_MAX,

@@ -1,6 +1,7 @@
 import { ProtocolError } from '../../errors';
 import { FLUSH_BYTES_MAX } from '../../limits/log';
-import { encodeExpiry, payloadPairWrite, type Entry, type PushId } from '../../entry/Entry';
+import type { Entry } from '../../entry/Entry';
+import { encodeExpiry, payloadPairWrite, type PushId } from '../../entry/payload';
 import type { LogStore } from '../../storage/LogStore';
 import type { AppendedMessage } from '../messages/LogMessage';
 import type { Outbox, Clock } from '../context';

@@ -1,11 +1,6 @@
 /** A push as a leader takes it, and what may come of it. */
-import {
-  ENTRY_NUMBER_MAX,
-  payloadPairWrite,
-  payloadTtlMs,
-  type PairWrite,
-  type PushId,
-} from '../../entry/Entry';
+import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
+import { payloadPairWrite, payloadTtlMs, type PairWrite, type PushId } from '../../entry/payload';
 import type { PushedEntry } from '../../entry/LogPoint';
 import { EXPIRY, PAIRS, TRANSACTIONS, type StoredFeature } from '../members/ClusterLevel';
 import type { PushedTransaction, Refusal, Unmet } from '../messages/LogMessage';

@@ -1,4 +1,5 @@
-import { ENTRY_BYTES_MIN, payloadKey, payloadPairWrite } from '../../entry/Entry';
+import { ENTRY_BYTES_MIN } from '../../entry/Entry';
+import { payloadKey, payloadPairWrite } from '../../entry/payload';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
 import type { PushedEntry } from '../../entry/LogPoint';
 import { invariant } from '../../errors';

@@ -1,6 +1,7 @@
 import { invariant } from '../../errors';
 import { COMMIT_INDEX_SAVE_MS } from '../../limits/log';
-import { payloadPairWrite, type Entry } from '../../entry/Entry';
+import type { Entry } from '../../entry/Entry';
+import { payloadPairWrite } from '../../entry/payload';
 import type { Told } from '../../storage/LogStore';
 import type { ReplicationMessage } from '../messages/LogMessage';
 import type { LogLimits } from '../context';

@@ -11,7 +11,8 @@ import {
   SCAN_TURN_ENTRIES_MAX,
 } from '../../limits';
 import type { HistoryOptions, LatestLog, StoredHistory, StoredPage } from '../../api';
-import { hasKeyPrefix, keyBytes, type Entry } from '../../entry/Entry';
+import { hasKeyPrefix, type Entry } from '../../entry/Entry';
+import { keyBytes } from '../../entry/payload';
 import type { LogPoint } from '../../entry/LogPoint';
 import { checkIndex, checkLimit, checkObject } from './checkRead';
 import type { KeyFilter, Selected } from './keyFilter';

@@ -1,6 +1,7 @@
 import type { NodePairs, Pair, PairPage, PairPageOptions, PairsOfKeys } from '../../api';
 import { RecentMap } from '../../collections/RecentMap';
-import { entryPairs, keyBytes, type Entry } from '../../entry/Entry';
+import { entryPairs, type Entry } from '../../entry/Entry';
+import { keyBytes } from '../../entry/payload';
 import { invariant, RequestError } from '../../errors';
 import {
   CACHED_PAIR_BYTES_MAX,

@@ -1,6 +1,7 @@
 /** Reads forwards that return only the logs of a key, or of the keys with a prefix. */
 import type { KeyOptions } from '../../api';
-import { keyBytes, type Entry } from '../../entry/Entry';
+import type { Entry } from '../../entry/Entry';
+import { keyBytes } from '../../entry/payload';
 import { RequestError } from '../../errors';
 import { KEY_STEP_BYTES, KEY_STEPS_A_TURN } from '../../limits';
 import type { LocalLog } from '../log/LocalLog';

@@ -1,7 +1,8 @@
 import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
 import type { AppendMessage, LogMessage } from '../../../src/mokka/messages/LogMessage';
 import { encodeLogMessage } from '../../../src/mokka/messages/codec';
-import { buildEntry, encodePayload, ENTRY_NUMBER_MAX, entryHash, type Entry } from '../../../src/entry/Entry';
+import { buildEntry, ENTRY_NUMBER_MAX, entryHash, type Entry } from '../../../src/entry/Entry';
+import { encodePayload } from '../../../src/entry/payload';
 import { HASH_BYTES } from '../../../src/entry/LogPoint';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
 import { encodeRequest } from '../../../src/transport/frames';

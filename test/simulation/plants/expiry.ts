@@ -1,4 +1,4 @@
-import { encodeExpiry } from '../../../src/entry/Entry';
+import { encodeExpiry } from '../../../src/entry/payload';
 import type { PairExpiry } from '../../../src/mokka/expiry/PairExpiry';
 import { EXPIRY, PAIRS } from '../../../src/mokka/members/ClusterLevel';
 import { nameOf } from '../../../src/mokka/pairs/PairIndex';

@@ -19,16 +19,13 @@ import type {
 import type { HttpSettings } from '../../../src/config/HttpSettings';
 import {
   buildEntry,
-  encodePayload,
   hasKey,
   hasKeyPrefix,
-  keyBytes,
   toLogEntry,
   type Entry,
   type LogEntry,
-  type PairWrite,
-  type RunPosition,
 } from '../../../src/entry/Entry';
+import { encodePayload, keyBytes, type PairWrite, type RunPosition } from '../../../src/entry/payload';
 import { ConditionFailedError, RequestError, TrimmedError, type RequestErrorCode } from '../../../src/errors';
 import { type Scope, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import type { HttpNode } from '../../../src/http/contract/Route';

@@ -1,6 +1,7 @@
 import type { Pair, PairPageOptions } from '../../../src/api';
 import { passableIndex } from '../../../src/client/appends/isPassed';
-import type { LogEntry, PairWrite } from '../../../src/entry/Entry';
+import type { LogEntry } from '../../../src/entry/Entry';
+import type { PairWrite } from '../../../src/entry/payload';
 
 /** The last committed logs when a call began and when it ended. Its answer must hold after one of the logs from one to the other. */
 interface Span {

@@ -1,12 +1,7 @@
 import fc from 'fast-check';
 import { KEY_BYTES_MAX } from '../../../src/limits';
-import {
-  buildEntry,
-  encodePayload,
-  type Entry,
-  type PairWrite,
-  type RunPosition,
-} from '../../../src/entry/Entry';
+import { buildEntry, type Entry } from '../../../src/entry/Entry';
+import { encodePayload, type PairWrite, type RunPosition } from '../../../src/entry/payload';
 import type { LogPoint } from '../../../src/entry/LogPoint';
 import { firstOfKey } from '../../../src/storage/firstOfKey';
 import type { LogStore } from '../../../src/storage/LogStore';

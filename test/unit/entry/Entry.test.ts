@@ -1,11 +1,6 @@
-import {
-  buildEntry,
-  encodePayload,
-  parseEntry,
-  toLogEntry,
-  readNumber,
-  writeNumber,
-} from '../../../src/entry/Entry';
+import { buildEntry, parseEntry, toLogEntry } from '../../../src/entry/Entry';
+import { readNumber, writeNumber } from '../../../src/entry/numbers';
+import { encodePayload } from '../../../src/entry/payload';
 
 const TEXTS = ['plain', 'café', 'ключ', '🦊'];
 

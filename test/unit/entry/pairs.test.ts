@@ -1,12 +1,6 @@
 import { encodeCopy } from '../../../src/entry/copy';
-import {
-  buildEntry,
-  encodePayload,
-  EntryKind,
-  entryPairs,
-  isPairEntry,
-  parseEntry,
-} from '../../../src/entry/Entry';
+import { buildEntry, EntryKind, entryPairs, isPairEntry, parseEntry } from '../../../src/entry/Entry';
+import { encodePayload } from '../../../src/entry/payload';
 import { MalformedEntryError } from '../../../src/errors';
 
 const ID = { session: '00000000000000aa', nonce: 1 };

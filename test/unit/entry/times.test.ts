@@ -1,17 +1,14 @@
 import { encodeCopy } from '../../../src/entry/copy';
 import {
   buildEntry,
-  encodeExpiry,
-  encodePayload,
   EntryKind,
   entryPairs,
   entryPushId,
   isRunOrTimed,
   parseEntry,
-  payloadId,
-  payloadPairBytes,
   toLogEntry,
 } from '../../../src/entry/Entry';
+import { encodeExpiry, encodePayload, payloadId, payloadPairBytes } from '../../../src/entry/payload';
 import { MalformedEntryError } from '../../../src/errors';
 
 const ID = { session: '00000000000000aa', nonce: 1 };

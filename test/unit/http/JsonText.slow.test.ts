@@ -1,5 +1,6 @@
 import fc from 'fast-check';
-import { buildEntry, encodePayload, toLogEntry, type Entry } from '../../../src/entry/Entry';
+import { buildEntry, toLogEntry, type Entry } from '../../../src/entry/Entry';
+import { encodePayload } from '../../../src/entry/payload';
 import { JsonText } from '../../../src/http/answers/JsonText';
 import { LOG_TEXT_LENGTH_MAX } from '../../../src/limits/http';
 

@@ -1,5 +1,6 @@
 import type { KeyOptions } from '../../../../src/client/contract';
-import { entryPairWrite, entryTransaction, logParts, type PairWrite } from '../../../../src/entry/Entry';
+import { entryPairWrite, entryTransaction, logParts } from '../../../../src/entry/Entry';
+import type { PairWrite } from '../../../../src/entry/payload';
 import type { SimulatedCluster } from '../../simulator/SimulatedCluster';
 import { MS } from '../ClientProcess';
 

@@ -1,7 +1,8 @@
 import { decodeLogMessage } from '../../../../src/mokka/messages/codec';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../../../src/transport/hello';
-import { EntryKind, payloadId, type PushId } from '../../../../src/entry/Entry';
+import { EntryKind } from '../../../../src/entry/Entry';
+import { payloadId, type PushId } from '../../../../src/entry/payload';
 import { isElectionPacket, PacketType } from '../../../../src/mokka/messages/ElectionPacket';
 
 const names = new Map<number, string>(Object.entries(PacketType).map(([name, type]) => [type, name]));

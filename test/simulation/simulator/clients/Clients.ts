@@ -1,6 +1,7 @@
 import { ConditionFailedError, toError, TrimmedError } from '../../../../src/errors';
 import type { PushApi, PushOptions } from '../../../../src/api';
-import type { LogEntry, PairWrite } from '../../../../src/entry/Entry';
+import type { LogEntry } from '../../../../src/entry/Entry';
+import type { PairWrite } from '../../../../src/entry/payload';
 import { History, type AttemptOutcome, type PushRecord } from '../../../support/history/History';
 import { nameOfEmpty } from '../../../support/history/pairs';
 import type { SimulatedCluster } from '../SimulatedCluster';

@@ -1,4 +1,5 @@
-import { EntryKind, type PairWrite } from '../../../../src/entry/Entry';
+import { EntryKind } from '../../../../src/entry/Entry';
+import type { PairWrite } from '../../../../src/entry/payload';
 import { RENEWABLE_MS_MAX } from '../../../../src/limits';
 import type { Clients } from '../clients/Clients';
 import type { SimulatedCluster } from '../SimulatedCluster';

@@ -1,6 +1,7 @@
 import { FLUSH_BYTES_MAX } from '../../../../src/limits';
 import { InvariantError } from '../../../../src/errors';
-import { buildEntry, encodePayload, EntryKind, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, EntryKind, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
 import type { LogPoint } from '../../../../src/entry/LogPoint';
 import { encodeTrim } from '../../../../src/entry/trim';
 import { LocalLog } from '../../../../src/mokka/log/LocalLog';

@@ -1,6 +1,7 @@
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { RecentEntries } from '../../../../src/mokka/log/RecentEntries';
-import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
 import { decodeEntries, encodeEntries } from '../../../../src/entry/entryFrames';
 
 function entryOf(index: number, valueBytes: number): Entry {

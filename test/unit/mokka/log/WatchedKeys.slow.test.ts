@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { WATCHED_KEYS_MAX } from '../../../../src/limits';
-import { encodePayload, hasKey, type Entry } from '../../../../src/entry/Entry';
+import { hasKey, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { WatchedKeys } from '../../../../src/mokka/log/WatchedKeys';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';

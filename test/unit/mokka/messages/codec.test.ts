@@ -5,13 +5,8 @@ import { APPEND_ENTRIES_MAX, FOLLOWERS_MAX, FORWARD_PUSHES_MAX, MEMBERS_MAX } fr
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../../../src/transport/hello';
-import {
-  buildEntry,
-  encodePayload,
-  ENTRY_NUMBER_MAX,
-  PAYLOAD_BYTES_MAX,
-  type Entry,
-} from '../../../../src/entry/Entry';
+import { buildEntry, ENTRY_NUMBER_MAX, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload, PAYLOAD_BYTES_MAX } from '../../../../src/entry/payload';
 import { HASH_BYTES } from '../../../../src/entry/LogPoint';
 import { encodeEntries } from '../../../../src/entry/entryFrames';
 

@@ -1,5 +1,6 @@
 import type { Condition, TransactionLog } from '../../../../src/api';
-import { encodePayload, EntryKind, entryPairs, type PairWrite } from '../../../../src/entry/Entry';
+import { EntryKind, entryPairs } from '../../../../src/entry/Entry';
+import { encodePayload, type PairWrite } from '../../../../src/entry/payload';
 import { framedBytes } from '../../../../src/entry/entryFrames';
 import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
 import { encodeTransaction } from '../../../../src/mokka/pushes/transactions';

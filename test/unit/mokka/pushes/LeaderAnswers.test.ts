@@ -1,7 +1,8 @@
 import { FORWARD_PUSHES_MAX } from '../../../../src/limits';
 import { LeaderAnswers } from '../../../../src/mokka/pushes/LeaderPushes';
 import { type LogMessage, committedPush } from '../../../../src/mokka/messages/LogMessage';
-import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
 import { contextWith } from '../contextWith';
 
 const ID = { session: '00000000000000aa', nonce: 7 };

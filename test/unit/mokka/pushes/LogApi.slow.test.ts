@@ -11,7 +11,8 @@ import {
 } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { LogApi } from '../../../../src/mokka/pushes/LogApi';
-import { buildEntry, entryHashHex, payloadId } from '../../../../src/entry/Entry';
+import { buildEntry, entryHashHex } from '../../../../src/entry/Entry';
+import { payloadId } from '../../../../src/entry/payload';
 import { COMMITTED, entryOf, FEW, FEW_MAX, follower, IDENTITY, SESSION } from './follower';
 
 function sinceOf(message: LogMessage | undefined): number | null | undefined {

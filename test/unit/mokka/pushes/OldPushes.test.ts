@@ -1,4 +1,5 @@
-import { buildEntry, encodePayload, hasKey, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, hasKey, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { INDEX_IDLE_MS, INDEX_PART_WINDOWS, INDEX_PARTS_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';

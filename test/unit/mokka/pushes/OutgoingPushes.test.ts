@@ -1,4 +1,4 @@
-import { payloadId } from '../../../../src/entry/Entry';
+import { payloadId } from '../../../../src/entry/payload';
 import { FORWARD_BYTES_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { type PendingPush, OutgoingPushes } from '../../../../src/mokka/pushes/PendingPushes';

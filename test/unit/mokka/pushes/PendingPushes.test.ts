@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { type PendingPush, PendingPushes } from '../../../../src/mokka/pushes/PendingPushes';
-import type { PushId } from '../../../../src/entry/Entry';
+import type { PushId } from '../../../../src/entry/payload';
 import { makePush } from './makePush';
 
 const OWN = '000000000000000a';

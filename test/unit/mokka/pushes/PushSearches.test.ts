@@ -1,4 +1,5 @@
-import { buildEntry, encodePayload, hasKey, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, hasKey, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { PUSH_SEARCHES_MAX } from '../../../../src/limits';
 import { PushSearches } from '../../../../src/mokka/pushes/PushSearches';

@@ -1,14 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { AddCounts } from '../../../../src/mokka/pushes/AddCounts';
-import {
-  buildEntry,
-  encodePayload,
-  entryHasPayload,
-  entryPushId,
-  hasKey,
-  type Entry,
-  type PushId,
-} from '../../../../src/entry/Entry';
+import { buildEntry, entryHasPayload, entryPushId, hasKey, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload, type PushId } from '../../../../src/entry/payload';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { FORWARDS_IN_FLIGHT_MAX, PUSH_BYTES_OWN } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';

@@ -1,5 +1,6 @@
 import { AddCounts } from '../../../../src/mokka/pushes/AddCounts';
-import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
 import { GENESIS } from '../../../../src/entry/LogPoint';
 import { PUSH_RETRY_MS } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';

@@ -1,5 +1,6 @@
 import type { PushApi } from '../../../../src/api';
-import { buildEntry, encodePayload, payloadId } from '../../../../src/entry/Entry';
+import { buildEntry } from '../../../../src/entry/Entry';
+import { encodePayload, payloadId } from '../../../../src/entry/payload';
 import { PUSH_BYTES_OWN, PUSH_RETRY_MS, SEQUENCES_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { Refusal } from '../../../../src/mokka/messages/LogMessage';

@@ -4,7 +4,8 @@ import { DIVERGENCE_PROBE_MS, PROCESS_MET_MS_MIN } from '../../../../src/limits'
 import type { AppendedMessage, AppendMessage, LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
-import { buildEntry, encodePayload, entryHash, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, entryHash, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
 import { GENESIS_HASH } from '../../../../src/entry/LogPoint';
 import { LogBus, run, SESSION } from './LogBus';
 import { runs } from '../../../support/runs';

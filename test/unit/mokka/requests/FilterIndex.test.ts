@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { PageFollowOptions, StoredPages } from '../../../../src/api';
-import { buildEntry, encodePayload, hasKey, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, hasKey, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
 import { RequestError, TrimmedError } from '../../../../src/errors';
 import {
   LOOKUP_STEP_BYTES_MAX,

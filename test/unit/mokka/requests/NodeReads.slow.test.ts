@@ -1,6 +1,7 @@
 import { RequestError } from '../../../../src/errors';
 import { LIST_BYTES_MAX, LIST_ENTRIES_MAX } from '../../../../src/limits';
-import { buildEntry, encodePayload, hasKey, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, hasKey, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
 import { GENESIS, type LogPoint } from '../../../../src/entry/LogPoint';
 import { NodeReads, type NodeReadsParts } from '../../../../src/mokka/requests/NodeReads';
 import { LoneNode } from '../LoneNode';

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
-import { buildEntry, encodePayload, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
 import {
   NEW_FILTERS_REPORT_MS,
   READERS_REPORT_MS,

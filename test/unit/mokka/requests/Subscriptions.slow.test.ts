@@ -8,7 +8,8 @@ import {
   FOLLOW_TURN_PAGES_MAX,
   FOLLOWERS_MAX,
 } from '../../../../src/limits';
-import { buildEntry, encodePayload, toLogEntry, type Entry } from '../../../../src/entry/Entry';
+import { buildEntry, toLogEntry, type Entry } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
 import type { FollowedLogs } from '../../../../src/mokka/requests/FollowedPages';
 import { Subscriptions } from '../../../../src/mokka/requests/Subscriptions';
 

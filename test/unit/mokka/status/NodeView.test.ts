@@ -1,4 +1,4 @@
-import { encodePayload } from '../../../../src/entry/Entry';
+import { encodePayload } from '../../../../src/entry/payload';
 import { MEMBER_REPORT_MS } from '../../../../src/limits';
 import { CHANGING_MEMBERS } from '../../../../src/mokka/members/ClusterLevel';
 import { packageVersion } from '../../../../src/system/packageVersion';

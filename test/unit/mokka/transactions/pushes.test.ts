@@ -1,5 +1,6 @@
 import type { Transaction } from '../../../../src/api';
-import { encodePayload, entryHash, payloadId, toLogEntry } from '../../../../src/entry/Entry';
+import { entryHash, toLogEntry } from '../../../../src/entry/Entry';
+import { encodePayload, payloadId } from '../../../../src/entry/payload';
 import { checkRun } from '../../../../src/entry/run';
 import { isConflict, MalformedEntryError, ProtocolError, RequestError } from '../../../../src/errors';
 import { FLUSH_CONDITIONS_MAX, TRANSACTION_BYTES_MAX } from '../../../../src/limits';

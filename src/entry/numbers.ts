@@ -1,0 +1,27 @@
+/** The numbers in an entry's bytes. The caller checks that they lie within the buffer. */
+
+const HALF = 0x1000000;
+
+/** Reads a number of 6 bytes, big-endian. Unlike readUIntBE, it gives V8 an integer, which needs no object of its own. */
+export function readNumber(bytes: Buffer, at: number): number {
+  return readHalf(bytes, at) * HALF + readHalf(bytes, at + 3);
+}
+
+/** Writes a number of 6 bytes, big-endian. @throws RangeError when it does not fit. */
+export function writeNumber(number: number, into: Buffer, at: number): void {
+  if (!(number >= 0 && number < HALF * HALF)) throw new RangeError(`${number} does not fit into an entry`);
+  writeHalf(number / HALF, into, at);
+  writeHalf(number, into, at + 3);
+}
+
+/** Reads a number of 3 bytes, big-endian. */
+export function readHalf(bytes: Buffer, at: number): number {
+  return ((bytes[at] ?? 0) << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
+}
+
+/** Writes the lowest 3 bytes of a number's whole part. */
+function writeHalf(number: number, into: Buffer, at: number): void {
+  into[at] = number >>> 16;
+  into[at + 1] = number >>> 8;
+  into[at + 2] = number;
+}
