@@ -1,6 +1,6 @@
 /**
  * Decides when a request of lines may get an early answer: one that begins while the body still arrives. Some senders need that, and
- * some proxies cannot carry it (docs/consensus.md, proxies). docs/services.md has the cases that no rule can tell apart.
+ * some proxies cannot carry it (docs/consensus.md, proxies). docs/network.md#early-answers has the cases that no rule can tell apart.
  *
  * In doubt the answers are held, because a hang is better than a splice. Add no further guess about proxies: a new case gets a
  * `Prefer` header, or a setting of the proxy.

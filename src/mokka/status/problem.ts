@@ -88,12 +88,12 @@ export const FILE_OLDER =
 
 /** A warning while the cluster works. Only a stranger says so. */
 export const SECOND_CLUSTER =
-  'A node that is not a member has connected, and claims to belong to another cluster with the same founders. If this node lost its data and started with an old cluster.json, it has begun a second cluster: send it no more logs, and see docs/members.md#a-second-cluster. Otherwise stop that node.';
+  'A node that is not a member has connected, and claims to belong to another cluster with the same founders. If this node lost its data and started with an old cluster.json, it has begun a second cluster: send it no more logs, and see docs/recovery.md#a-second-cluster. Otherwise stop that node.';
 
 const COPY_CURRENT_FILE =
   'Run npx mokka-cluster members --write FILE at a current member, copy FILE over this node’s cluster.json, and restart this node.';
 
-const UNHEARD_REMOVAL = 'docs/members.md#a-removal-and-a-lost-disk';
+const UNHEARD_REMOVAL = 'docs/recovery.md#a-removal-and-a-lost-disk';
 
 const KEEP_DATA = 'Keep its data directory until the other members have a leader, and all are up to date.';
 
