@@ -90,7 +90,8 @@ export class Hold {
         if (!mayReadAgain(thrown)) throw thrown;
         this.failure = thrown;
         this.step = 'waiting';
-        if (this.isLate) throw this.lateError();
+        // After a stop of the process the timer waits a moment more, but another read would have no time.
+        if (this.isLate || performance.now() >= this.limit.endsAt) throw this.lateError();
         await wait(pauseAfter(faults++, CLIENT_LOCK_RETRY_SHARE * this.put.ttlMs), this.signal);
       }
   }

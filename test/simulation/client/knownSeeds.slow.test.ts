@@ -10,6 +10,7 @@ test.each([
   ['on slow disks, the write that raises the level goes to no third node', 77],
   ['locks keep their rules through single faults', 610],
   ['a hold takes a lock whose key gets plain logs', 2601],
+  ['a hold that was paused past its deadline ends in time', 236964643],
   ['a replaced leader does not refuse the trim of a committed log', 1614],
   ['transactions keep their rules in a storm', 34],
 ])('%s', async (_, seed) => {

@@ -219,6 +219,16 @@ describe('hold', () => {
     expect(call.error).toMatchObject({ code: 'NO_LEADER' });
   });
 
+  test('that was stopped past its deadline ends with its failed read, and sends no more', async () => {
+    const read = jest.spyOn(TransactionReads.prototype, 'pair').mockImplementation(() => {
+      jest.spyOn(performance, 'now').mockReturnValue(5000);
+      return Promise.reject(new RequestError('NO_LEADER', 'none'));
+    });
+    const call = track(hold(log, { deadline: 500 }));
+    await pass(400);
+    expect([call.error, read.mock.calls.length]).toMatchObject([{ code: 'NO_LEADER' }, 1]);
+  });
+
   test('repeats a put without an answer under its name, and renews it before it returns', async () => {
     cluster.fate = ({ kind, at }) =>
       kind === 'commit' && at === 0 ? 1e6 : kind === 'probe' && at < 2000 ? 'down' : 0;
