@@ -162,7 +162,7 @@ export class Program {
       await times.during(work, () => {
         if (times.since(begunAt) > within)
           process.violated(`In time: ${name} has not ended within ${within} ms`);
-        if (times.since(begunAt) > deadline + CLIENT_WAKE_MS_MAX + wait)
+        if (process.clockRate * times.since(begunAt) > deadline + CLIENT_WAKE_MS_MAX + wait)
           process.violated(`In time: ${name} has passed its deadline`);
         if (signal !== undefined && getEventListeners(signal, 'abort').length > LISTENERS_MAX)
           process.violated(`Nothing left: a signal has more than ${LISTENERS_MAX} listeners`);
