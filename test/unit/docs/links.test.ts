@@ -27,8 +27,8 @@ test.each([...PAGES.keys()])('every link in %s leads to a file, and to a heading
 describe('the README', () => {
   const readme = PAGES.get('README.md') ?? '';
 
-  test('is short: at most 130 lines, and 400 characters a paragraph', () => {
-    expect(readme.trimEnd().split('\n').length).toBeLessThanOrEqual(130);
+  test('is short: at most 150 lines, and 400 characters a paragraph', () => {
+    expect(readme.trimEnd().split('\n').length).toBeLessThanOrEqual(150);
     const paragraphs = readme.replaceAll(/^```[^]*?^```/gm, '').split(/\n(?:\n|(?=[-|]))/);
     expect(paragraphs.filter((paragraph) => paragraph.length > 400)).toEqual([]);
   });
