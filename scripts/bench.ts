@@ -24,6 +24,7 @@ import { measureTransfer } from './bench/measures/transfer';
 import { type BenchOptions, readOptions, USAGE } from './bench/options';
 import { measurePairs } from './bench/pairs/measurePairs';
 import { measureWatches } from './bench/pairs/watches';
+import { barPlotSvg } from './bench/report/barPlot';
 import { panelsOf, plotSvg } from './bench/report/plot';
 import type { Row, Run } from './bench/Run';
 import { RunLife } from './bench/RunLife';
@@ -64,7 +65,7 @@ async function measure(options: BenchOptions, life: RunLife, progress: ProgressL
   };
   await runMeasures({ options, directory, life, progress, report });
   if (!options.json) process.stdout.write(formatTables(rows));
-  if (options.plot !== undefined) writeFileSync(options.plot, plotSvg(panelsOf(rows)));
+  if (options.plot !== undefined) writeFileSync(options.plot, barPlotSvg(rows) ?? plotSvg(panelsOf(rows)));
 }
 
 async function runMeasures(run: Run): Promise<void> {

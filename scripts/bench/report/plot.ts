@@ -18,9 +18,9 @@ const PANEL = { width: 460, height: 300, left: 62, right: 16, top: 64, bottom: 5
 const PANELS_A_ROW = 2;
 
 /** Mid-tones, on no background of their own: readable on white and on dark pages. */
-const INK = '#7a828c';
+export const INK = '#7a828c';
 const GRID_OPACITY = 0.3;
-const COLORS = ['#3b82f6', '#d9730d', '#2e9e5b', '#a855f7', '#db2777', '#0891b2', '#a16207'];
+export const COLORS = ['#3b82f6', '#d9730d', '#2e9e5b', '#a855f7', '#db2777', '#0891b2', '#a16207'];
 
 /** The largest value over the smallest, up to which both can be read off a linear axis; beyond, it has powers of ten. */
 const LINEAR_SPAN_MAX = 50;

@@ -1,9 +1,14 @@
+import { barPlotSvg } from '../../../scripts/bench/report/barPlot';
 import { panelsOf, plotSvg } from '../../../scripts/bench/report/plot';
 import type { Row } from '../../../scripts/bench/Run';
 
 function add(system: string, inflight: number, rate: number): Row {
   return { measure: 'add', system, inflight, rate, p50_ms: 1, p99_ms: null };
 }
+
+/** The texts in the picture, in order. */
+const textsOf = (svg: string): string[] =>
+  [...svg.matchAll(/<text [^>]*>([^<]*)</g)].map(([, text]) => text ?? '');
 
 describe('panelsOf', () => {
   test('has a line for each system, with the mean of its rounds', () => {
@@ -33,10 +38,6 @@ describe('panelsOf', () => {
 });
 
 describe('plotSvg', () => {
-  /** The texts in the picture, in order. */
-  const textsOf = (svg: string): string[] =>
-    [...svg.matchAll(/<text [^>]*>([^<]*)</g)].map(([, text]) => text ?? '');
-
   /** The points of its lines, in pixels from the left and from the top. */
   const linesOf = (svg: string): number[][][] =>
     [...svg.matchAll(/<path d="M([^"A]*)" fill="none" [^>]*stroke-width="2"/g)].map(([, path]) =>
@@ -75,5 +76,34 @@ describe('plotSvg', () => {
 
   test('returns a valid image when there are no panels', () => {
     expect(plotSvg([])).toMatch(/^<svg [^]*<\/svg>\n$/);
+  });
+});
+
+describe('barPlotSvg', () => {
+  const median = (system: string, inflight: number, rate: number): Row => ({
+    ...add(system, inflight, rate),
+    measure: 'median',
+  });
+
+  test('has a group for each number in flight, with the fastest system first and each rounded rate', () => {
+    const rows = [
+      median('mokka-cluster', 1, 800),
+      median('nats-sync', 1, 900),
+      median('mokka-cluster', 64, 12_345),
+      median('nats-sync', 64, 7000),
+    ];
+    const texts = textsOf(barPlotSvg([add('etcd', 1, 5), ...rows]) ?? '');
+    expect(texts.filter((text) => /^[a-zJ]/.test(text))).toEqual([
+      'JetStream',
+      'mokka-cluster',
+      'mokka-cluster',
+      'JetStream',
+    ]);
+    expect(texts.filter((text) => /^\d/.test(text))).toEqual(['900', '800', '12,300', '7,000']);
+    expect(texts).toContain('Appends a second, with 64 in flight');
+  });
+
+  test('returns null for a run without peers', () => {
+    expect(barPlotSvg([add('mokka-cluster', 1, 5)])).toBeNull();
   });
 });
