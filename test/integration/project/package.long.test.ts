@@ -2,8 +2,9 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
+import { section } from '../../support/pages';
 import { freeStartPort } from '../../support/ports';
-import { StartedProgram } from '../../support/processes/StartedProgram';
+import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
 import { until } from '../../support/until';
@@ -220,6 +221,41 @@ describe.each(['module', 'commonjs'] as const)('in a project of type %s', (type)
       stderr: expect.stringMatching(/^NODE_UNREACHABLE: /) as string,
     });
   });
+});
+
+test('the examples of the README run as one program, against the installed command', async () => {
+  const directory = join(home, 'readme');
+  install(packed, directory, 'module');
+  const startPort = await freeStartPort();
+  const command = join(directory, 'node_modules', '.bin', PACKAGE);
+  const env = { ...process.env, START_PORT: String(startPort) };
+  const cluster = new StartedProgram([command, 'start'], { cwd: directory, env, input: true });
+  running.push(cluster);
+  cluster.child.stdin?.write('add_log super test\n');
+  await until(
+    SERVES_WITHIN_MS,
+    'the cluster stores a log',
+    () => cluster.lines[0],
+    () => cluster.printed,
+  );
+
+  const blocks = [...section('README.md', 'From a program').matchAll(/```js\n([^]*?)```/g)];
+  const code = blocks
+    .map(([, block]) => block)
+    .join('')
+    .replace(':2100', `:${startPort + 100}`);
+  const report = 'for await (const { log: { key } } of log.scan()) console.log(`stored ${key}`);';
+  writeFileSync(join(directory, 'try.mjs'), code + report);
+  const token = readFileSync(join(directory, 'data', 'token'), 'utf8').trim();
+  const run = await runToEnd([process.execPath, 'try.mjs', token], { cwd: directory });
+  cluster.child.stdin?.end();
+  await cluster.ended;
+
+  expect(run).toMatchObject({ status: 0, stderr: '' });
+  expect(run.stdout).toContain("{ key: 'tea', value: 5, index: 3 }");
+  expect(run.stdout.match(/(?<=^stored ).*/gm)?.join(' ')).toBe(
+    'super order/16 stock/tea stock/tea order/17 locks/billing invoice/17 locks/billing',
+  );
 });
 
 function start(directory: string, index: number, startPort: number): StartedProgram {
