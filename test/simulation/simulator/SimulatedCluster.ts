@@ -27,7 +27,7 @@ import {
   type NetworkSurroundings,
   type Way,
 } from './SimulatedNetwork';
-import { SimulatedProcess, type ProcessSurroundings } from './SimulatedProcess';
+import { SimulatedProcess, type ProcessSurroundings, type Send } from './SimulatedProcess';
 import { plantIn, type Plant } from './Plant';
 import type { Trace } from './checks/Trace';
 import { describePacket } from './checks/describePacket';
@@ -423,18 +423,24 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
     this.current = process;
   }
 
-  send(
-    process: SimulatedProcess,
-    address: string,
-    packet: Buffer,
-    at: number,
-    asker: SimulatedProcess | null,
-  ): void {
-    const to = this.machines.findIndex((_, node) => placeOf(node) === address);
+  send(process: SimulatedProcess, { address, packet, version, at, asker }: Send): void {
+    const to = this.nodeAt(address);
     const isVote = this.checks.sent(process, packet, to);
-    this.network.send(process, to, packet, at, asker?.node === to ? asker : null);
+    // The peer may have restarted with another release during a long event. A real packet went to its earlier process.
+    if ((this.versionBetween(process, to) ?? version) === version)
+      this.network.send(process, to, packet, at, asker?.node === to ? asker : null);
     const { afterVote } = this.machine(process.node);
     if (isVote && afterVote !== null) this.soon(process, afterVote);
+  }
+
+  private nodeAt(address: string): number {
+    return this.machines.findIndex((_, node) => placeOf(node) === address);
+  }
+
+  /** The protocol version of a link; null while the peer does not run. */
+  private versionBetween(process: SimulatedProcess, node: number): number | null {
+    const peer = node < 0 ? null : this.processAt(node);
+    return peer === null ? null : Math.min(process.version, peer.version);
   }
 
   stepped(process: SimulatedProcess): void {
@@ -540,12 +546,14 @@ export class SimulatedCluster implements ProcessSurroundings, NetworkSurrounding
         },
       },
       {
-        send: (address, packet) => process.send(address, packet),
+        send: (address, packet) =>
+          process.send(
+            address,
+            packet,
+            this.versionBetween(process, this.nodeAt(address)) ?? PROTOCOL_VERSION,
+          ),
         isLinked: (publicKey) => this.network.isLinked(node, this.nodeOf(publicKey) ?? node),
-        versionTo: (publicKey) => {
-          const peer = this.processAt(this.nodeOf(publicKey) ?? node);
-          return peer === null ? null : Math.min(process.version, peer.version);
-        },
+        versionTo: (publicKey) => this.versionBetween(process, this.nodeOf(publicKey) ?? node),
         levelRaised: () => this.at(this.now, () => this.network.reviewAll(node)),
       },
       limits,

@@ -11,15 +11,19 @@ import type { DiskWrite } from './DiskWrite';
 import type { SimulatedDisk } from './SimulatedDisk';
 import type { SimulatedMokka } from './SimulatedMokka';
 
+/** A packet that a process has written. */
+export interface Send {
+  readonly at: number;
+  readonly address: string;
+  readonly packet: Buffer;
+  /** The protocol version in which it is encoded. */
+  readonly version: number;
+  readonly asker: SimulatedProcess | null;
+}
+
 /** What a process does to the world outside, in order, each at the time of its own clock (µs). */
 type Effect =
-  | {
-      readonly kind: 'send';
-      readonly at: number;
-      readonly address: string;
-      readonly packet: Buffer;
-      readonly asker: SimulatedProcess | null;
-    }
+  | ({ readonly kind: 'send' } & Send)
   | { readonly kind: 'disk'; readonly at: number }
   | { readonly kind: 'answer'; readonly at: number; readonly answer: (at: number) => void };
 
@@ -30,13 +34,7 @@ export interface ProcessSurroundings {
   /** Makes this process the one whose machine the globals are; null when it is done. */
   enter(process: SimulatedProcess | null): void;
   /** @param asker the process whose request was being handled, if any: if it is who is sent to, this is its answer. */
-  send(
-    process: SimulatedProcess,
-    address: string,
-    packet: Buffer,
-    at: number,
-    asker: SimulatedProcess | null,
-  ): void;
+  send(process: SimulatedProcess, send: Send): void;
   /** An event of this process is over and all that it did is done. */
   stepped(process: SimulatedProcess): void;
   /** The process ended by itself. */
@@ -209,9 +207,9 @@ export class SimulatedProcess implements Host {
   }
 
   /** A packet leaves with the other effects of the event. */
-  send(address: string, packet: Buffer): void {
+  send(address: string, packet: Buffer, version: number): void {
     const { alive, localTime: at, asker } = this;
-    if (alive) this.effects.push({ kind: 'send', at, address, packet, asker });
+    if (alive) this.effects.push({ kind: 'send', at, address, packet, version, asker });
   }
 
   /** Tells someone outside something, unless the process dies before. */
@@ -333,8 +331,7 @@ export class SimulatedProcess implements Host {
 
   private release(effects: readonly Effect[]): void {
     for (const effect of effects)
-      if (effect.kind === 'send')
-        this.world.send(this, effect.address, effect.packet, effect.at, effect.asker);
+      if (effect.kind === 'send') this.world.send(this, effect);
       else if (effect.kind === 'answer') effect.answer(effect.at);
   }
 }

@@ -226,6 +226,7 @@ export class Clients {
     const process = cluster.processAt(node);
     if (process === null) return;
     if (record.pair !== undefined && !process.knowsPairs) return;
+    if (record.pair?.ttlMs !== undefined && !process.knowsTransactions) return;
     const { length } = record.attempts;
     cluster.trace.add(
       cluster.now,
