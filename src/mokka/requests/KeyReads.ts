@@ -174,7 +174,7 @@ export class KeyReads {
     if (before !== undefined) return before <= floor + 1 ? new TrimmedError(floor) : null;
     return new TrimmedError(
       floor,
-      `the log was trimmed: from ${floor + 1} on there is no log of this key; earlier logs are only in backups and archives; if the key has a pair, read it with kv`,
+      `the log was trimmed: from ${floor + 1} on there is no log of this key; earlier logs are only in backups and archives; if the key has a pair, read it with kv get`,
     );
   }
 
