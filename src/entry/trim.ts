@@ -11,7 +11,9 @@ export interface Trim {
 /** Version of the layout. A later version may need more data, such as the members at the floor. */
 const LAYOUT = 1;
 const IDENTITY_AT = 1 + POINT_BYTES;
-const TRIM_BYTES = IDENTITY_AT + IDENTITY_BYTES;
+
+/** Bytes of the content of a trim's entry. */
+export const TRIM_BYTES = IDENTITY_AT + IDENTITY_BYTES;
 
 /** Encodes the content of a trim's entry: layout (1 byte), floor ({@link encodePoint}), identity (16). */
 export function encodeTrim({ floor, identity }: Trim): Buffer {

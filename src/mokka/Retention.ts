@@ -7,6 +7,9 @@ import {
   COPIED_PER_FREED_MAX,
 } from '../limits';
 import type { Retain } from '../api';
+import { ENTRY_BYTES_MIN } from '../entry/Entry';
+import { LENGTH_BYTES } from '../entry/entryFrames';
+import { TRIM_BYTES } from '../entry/trim';
 import type { LogStore, LogPart } from '../storage/LogStore';
 import type { LogLimits, Clock } from './context';
 import type { ReplicatedLog } from './replication/ReplicatedLog';
@@ -133,8 +136,12 @@ export class Retention {
   }
 }
 
+/** The bytes that a trim's own entry adds to the log. */
+export const TRIM_ENTRY_BYTES = LENGTH_BYTES + ENTRY_BYTES_MIN + TRIM_BYTES;
+
+/** The trim's entry counts against the freed bytes. Otherwise the entry of one trim could make the next one worthwhile. */
 function isWorthCopies(freedBytes: number, copiedBytes: number): boolean {
-  return copiedBytes <= COPIED_PER_FREED_MAX * freedBytes;
+  return copiedBytes <= COPIED_PER_FREED_MAX * Math.max(0, freedBytes - TRIM_ENTRY_BYTES);
 }
 
 /** Two leaders date entries by their own clocks up to this far apart: each may be CLOCK_APART_MS from the median. */

@@ -1,6 +1,7 @@
 import { EntryKind, entryTrim, type Entry } from '../../../../src/entry/Entry';
 import type { Retain } from '../../../../src/api';
 import { COPIED_PER_FREED_MAX } from '../../../../src/limits';
+import { TRIM_ENTRY_BYTES } from '../../../../src/mokka/Retention';
 import { WALL_START } from '../Machine';
 import { PAUSE_MS } from '../SimulatedMokka';
 import type { SimulatedProcess } from '../SimulatedProcess';
@@ -115,7 +116,7 @@ function sumOf(parts: readonly Part[], bytes: 'held' | 'freed'): number {
 }
 
 function isWorthCopies(parts: readonly Part[]): boolean {
-  return sumOf(parts, 'held') <= COPIED_PER_FREED_MAX * sumOf(parts, 'freed');
+  return sumOf(parts, 'held') <= COPIED_PER_FREED_MAX * Math.max(0, sumOf(parts, 'freed') - TRIM_ENTRY_BYTES);
 }
 
 function nameOf({ index, term }: { readonly index: number; readonly term: number }): string {
