@@ -1,3 +1,4 @@
+import { memoryOf } from '../cluster/resources';
 import { servedCluster, type ServedCluster } from '../cluster/servedCluster';
 import { countOf, repeat } from '../load/calls';
 import { ratioOf } from '../report/comparison';
@@ -30,7 +31,7 @@ export async function compareLatencies(run: Run, turns: Record<string, Turn>): P
 }
 
 /** One append at a time: alone, and during a trim of the whole log, which must copy every pair. */
-export async function measureCopies(run: Run, { connect }: ServedCluster): Promise<void> {
+export async function measureCopies(run: Run, { cluster, connect }: ServedCluster): Promise<void> {
   const [log, operator] = [connect(), connect()];
   const payloads = payloadsOf(run);
   const append = (): Promise<{ index: number }> => log.append(payloads.key(0), payloads.value(0));
@@ -48,7 +49,8 @@ export async function measureCopies(run: Run, { connect }: ServedCluster): Promi
       trimMs.push(rounded(ms, 0));
     },
   });
-  run.report({ measure: 'kv', call: 'trim', copied_pairs: run.options.kvPairs, all_ms: trimMs });
+  const rss_mb = Math.max(...cluster.running.map(({ process }) => memoryOf(process.pid).rss_mb ?? 0));
+  run.report({ measure: 'kv', call: 'trim', copied_pairs: run.options.kvPairs, all_ms: trimMs, rss_mb });
 }
 
 /** Lists the same pairs in a log that has nothing else, and in a long one. */
