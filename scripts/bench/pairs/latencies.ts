@@ -44,7 +44,7 @@ export async function measureCopies(run: Run, { cluster, connect }: ServedCluste
       const appending = async (): Promise<void> => {
         while (!stop.signal.aborted) latencies.add(await msOf(append));
       };
-      const trimming = msOf(() => operator.trim(index)).finally(() => stop.abort());
+      const trimming = msOf(() => operator.trim(index, { deadline: Infinity })).finally(() => stop.abort());
       const [ms] = await Promise.all([trimming, appending()]);
       trimMs.push(rounded(ms, 0));
     },
