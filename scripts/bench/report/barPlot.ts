@@ -20,9 +20,11 @@ const rounded = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
 /** An SVG image of a comparison with peers: for each number in flight, a bar for each system. null if the rows have none. */
 export function barPlotSvg(rows: readonly Row[]): string | null {
   const medians = rows.filter(({ measure }) => measure === 'median');
-  const groups = [...new Set(medians.map((row) => row['inflight']))].map((inflight) =>
-    medians.filter((row) => row['inflight'] === inflight).sort((a, b) => rateOf(b) - rateOf(a)),
-  );
+  const groups = [...new Set(medians.map((row) => Number(row['inflight'])))]
+    .sort((a, b) => a - b)
+    .map((inflight) =>
+      medians.filter((row) => row['inflight'] === inflight).sort((a, b) => rateOf(b) - rateOf(a)),
+    );
   if (groups.length === 0) return null;
   const barsHeight = BAR_HEIGHT * Math.max(...groups.map(({ length }) => length));
   const topOf = (group: number): number => group * (TITLE_HEIGHT + barsHeight);

@@ -92,7 +92,7 @@ describe('barPlotSvg', () => {
       median('mokka-cluster', 64, 12_345),
       median('nats-sync', 64, 7000),
     ];
-    const texts = textsOf(barPlotSvg([add('etcd', 1, 5), ...rows]) ?? '');
+    const texts = textsOf(barPlotSvg([add('etcd', 1, 5), ...rows.toReversed()]) ?? '');
     expect(texts.filter((text) => /^[a-zJ]/.test(text))).toEqual([
       'JetStream',
       'mokka-cluster',
