@@ -33,8 +33,7 @@ export class QuorumRoom {
    */
   get fullness(): 'leader' | 'quorum' | null {
     const isFull = this.own.room !== 'some';
-    if (this.hasQuorum(({ room }) => room === 'some', !isFull) || !this.hasQuorum(() => true))
-      return isFull ? 'leader' : null;
+    if (this.hasQuorum(takesLogs, !isFull) || !this.hasQuorum(() => true)) return isFull ? 'leader' : null;
     const isStuck = rankOf(this.own) === Rank.Stuck;
     return isStuck && this.hasQuorum((disk) => rankOf(disk) > Rank.Stuck, false) ? 'leader' : 'quorum';
   }
@@ -53,14 +52,20 @@ export class QuorumRoom {
   /**
    * Whether users may add to this many uncommitted bytes. A follower's report lags behind the entries in flight, and it must store
    * them before the next trim. So they may take only a part of the space that the trim does not need.
+   *
+   * The report of a short disk that still lacks committed entries is out of date. If a quorum has room only by such a report,
+   * users wait for the next one. Otherwise their logs would use up the reserve of the follower that commits them.
    */
-  allowsInFlight(bytes: number): boolean {
-    if (
-      bytes === 0 ||
-      this.hasQuorum(({ space }) => space === null || SPARE_PER_UNCOMMITTED * bytes < spareOf(space))
-    )
-      return true;
-    return !this.hasQuorumWithRoom;
+  allowsInFlight(bytes: number, commitIndex: number): boolean {
+    const isCurrent = ({ space, matchIndex }: Progress): boolean =>
+      space === null || matchIndex >= commitIndex;
+    if (!this.hasQuorum((each) => takesLogs(each) && isCurrent(each)) && this.hasQuorum(takesLogs))
+      return false;
+    const hasSpare = ({ space }: Disk): boolean =>
+      space === null || SPARE_PER_UNCOMMITTED * bytes < spareOf(space);
+    return (
+      bytes === 0 || this.hasQuorum((each) => hasSpare(each) && isCurrent(each)) || !this.hasQuorumWithRoom
+    );
   }
 
   /** Whether the space of a quorum is known, and meets a condition. */
@@ -78,7 +83,7 @@ export class QuorumRoom {
     return Math.min(own, quorumValue(this.members, this.followers, ofFollower, own));
   }
 
-  private hasQuorum(holds: (disk: Disk) => boolean, holdsForLeader = true): boolean {
+  private hasQuorum(holds: (follower: Progress) => boolean, holdsForLeader = true): boolean {
     const { members, followers } = this;
     return hasQuorum(
       members,
@@ -92,6 +97,10 @@ export class QuorumRoom {
 /** The bytes that the next trim does not need. Negative if it needs more than there are. */
 export function spareOf({ freeBytes, keptBytes }: Space): number {
   return freeBytes - keptBytes;
+}
+
+function takesLogs({ room }: Disk): boolean {
+  return room === 'some';
 }
 
 function rankOf({ room, space }: Disk): number {

@@ -190,7 +190,7 @@ export class ReplicatedLog {
     const { leading, localLog } = this;
     if (leading === null || this.handsOver || !localLog.hasCapacity || leading.level.isPreparing)
       return false;
-    return !this.awaitsSync && leading.room.allowsInFlight(localLog.uncommittedBytes);
+    return !this.awaitsSync && leading.room.allowsInFlight(localLog.uncommittedBytes, localLog.commitIndex);
   }
 
   /**

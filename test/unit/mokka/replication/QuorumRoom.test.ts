@@ -36,7 +36,8 @@ test('a leader that lacks space only until its trimmed files are gone need not h
 });
 
 test('pushes wait for short disks only while those have room, so that a refusal comes at once', () => {
-  const allows = (room: Room) => quorumRoom(AMPLE, disk(room, 100), disk(room, 100)).room.allowsInFlight(1);
+  const allows = (room: Room) =>
+    quorumRoom(AMPLE, disk(room, 100), disk(room, 100)).room.allowsInFlight(1, 0);
   expect([allows('full'), allows('none')]).toEqual([false, true]);
 });
 
@@ -54,4 +55,17 @@ test('the space that a follower reported is forgotten when another process of it
   progress.roomReported('none', disk('none', 0).space, 0);
   progress.metIncarnation('second', 0);
   expect(progress).toMatchObject(AMPLE);
+});
+
+test('pushes wait while the only follower with room lacks committed entries, unless its space is ample', () => {
+  const allows = (lagging: Disk, commitIndex: number) =>
+    quorumRoom(AMPLE, disk('full', 1_000_000), lagging).room.allowsInFlight(0, commitIndex);
+  const short = disk('some', 1_000_000);
+  expect([allows(short, 0), allows(short, 1), allows(AMPLE, 1)]).toEqual([true, false, true]);
+});
+
+test('the spare space of a follower that lacks committed entries allows no more in flight', () => {
+  const { room, followers } = quorumRoom(AMPLE, disk('some', 100), disk('some', 1_000_000));
+  Object.assign(followers[0] ?? {}, { matchIndex: 1 });
+  expect([room.allowsInFlight(1, 0), room.allowsInFlight(1, 1)]).toEqual([true, false]);
 });
