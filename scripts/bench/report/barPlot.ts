@@ -17,9 +17,11 @@ const LABELS: Readonly<Record<string, string>> = {
 
 const rounded = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
 
-/** An SVG image of a comparison with peers: for each number in flight, a bar for each system. null if the rows have none. */
+/** An SVG image of compared appends: for each number in flight, a bar for each system. null if the rows have none. */
 export function barPlotSvg(rows: readonly Row[]): string | null {
-  const medians = rows.filter(({ measure }) => measure === 'median');
+  // Puts, gets and transactions have medians too, but no rows of adds.
+  const appenders = new Set(rows.filter(({ measure }) => measure === 'add').map(({ system }) => system));
+  const medians = rows.filter(({ measure, system }) => measure === 'median' && appenders.has(system));
   const groups = [...new Set(medians.map((row) => Number(row['inflight'])))]
     .sort((a, b) => a - b)
     .map((inflight) =>

@@ -92,7 +92,8 @@ describe('barPlotSvg', () => {
       median('mokka-cluster', 64, 12_345),
       median('nats-sync', 64, 7000),
     ];
-    const texts = textsOf(barPlotSvg([add('etcd', 1, 5), ...rows.toReversed()]) ?? '');
+    const adds = ['etcd', 'mokka-cluster', 'nats-sync'].map((system) => add(system, 1, 5));
+    const texts = textsOf(barPlotSvg([...adds, ...rows.toReversed()]) ?? '');
     expect(texts.filter((text) => /^[a-zJ]/.test(text))).toEqual([
       'JetStream',
       'mokka-cluster',
@@ -101,6 +102,10 @@ describe('barPlotSvg', () => {
     ]);
     expect(texts.filter((text) => /^\d/.test(text))).toEqual(['900', '800', '12,300', '7,000']);
     expect(texts).toContain('Appends a second, with 64 in flight');
+  });
+
+  test('returns null for medians of other calls than appends', () => {
+    expect(barPlotSvg([median('get', 1, 900), { ...median('etcd', 1, 136), on: 'one key' }])).toBeNull();
   });
 
   test('returns null for a run without peers', () => {
