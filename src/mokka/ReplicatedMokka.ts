@@ -516,6 +516,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.joined.follow();
     this.clocks.keep(this.electorate.peers);
     this.replicatedLog.membersChanged();
+    this.clusterLevel.membersChanged();
   }
 
   private listen(): void {

@@ -186,6 +186,12 @@ export class ClusterLevel {
     for (const { done } of failed) done({ reason: 'no leader' });
   }
 
+  /** Other members have another quorum. If the leader is left alone, no packet will come to complete it. */
+  membersChanged(): void {
+    this.follow();
+    this.settle();
+  }
+
   /** This node has joined the cluster, so its store can save a level now. */
   joined(): void {
     if (this.unsaved > this.level) this.raise(this.unsaved);

@@ -20,13 +20,15 @@ class Member {
   /** The saved level whenever the links were to be looked through. */
   readonly raisedTo: number[] = [];
   readonly results: (LevelRefusal | null)[] = [];
+  readonly members: ReturnType<typeof votersOf>;
   readonly level: ClusterLevel;
 
   constructor(membership: 'none' | 'voter' = 'voter', peers = PEERS) {
     if (membership === 'voter') this.store.setMembership('voter');
+    this.members = votersOf(peers);
     this.level = new ClusterLevel({
       store: this.store,
-      members: votersOf(peers),
+      members: this.members,
       protocolVersionOf: (peer) => this.versions.get(peer) ?? null,
       node: this.node,
       onRaised: () => this.raisedTo.push(this.store.level),
@@ -64,6 +66,16 @@ test('a feature is used once a quorum has saved its level, this leader included'
   expect(leader.results).toEqual([null]);
   leader.use();
   expect([leader.results, leader.raisedTo]).toEqual([[null, null], [1]]);
+});
+
+test('a use that waits for the only follower ends when that follower is removed', () => {
+  const leader = new Member('voter', ['b']);
+  leader.use();
+  leader.level.membersChanged();
+  expect(leader.results).toEqual([]);
+  Object.assign(leader.members, votersOf([]));
+  leader.level.membersChanged();
+  expect(leader.results).toEqual([null]);
 });
 
 test('a member that may not vote does not count, nor an answer of a later term', () => {
