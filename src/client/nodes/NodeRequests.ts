@@ -134,8 +134,8 @@ export class NodeRequests {
     const since = method === 'POST' ? head.header('mokka-since') : null;
     if (since !== null) Object.assign(state, { since, sinceAt: now });
     if (since !== null && path === '/v1/log') state.keepOpenMs = keepOpenMsOf(head);
-    // A proxy may hold keep-alives back until the answer is whole.
-    if (waitMs > 0) state.keepsAlive = request.quietMs > 0 && now - sentAt < waitMs;
+    // A proxy may hold keep-alives back until the answer is whole. A refusal never has any.
+    if (waitMs > 0 && head.status === 200) state.keepsAlive = request.quietMs > 0 && now - sentAt < waitMs;
     return head;
   }
 

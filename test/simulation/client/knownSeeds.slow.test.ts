@@ -5,6 +5,7 @@ test.each([
   ['a stream that a proxy has refused does not stay open', 255189261],
   ['on slow disks, a batch whose second try follows a slow search goes to no third node', 152974417],
   ['on slow disks, a third node that wins a probe does not get the batch at once', 203093347],
+  ['a long poll leaves a silent node although a proxy has refused an earlier one', 912321563],
   ['puts and watches keep their rules through single faults', 11],
   ['puts and watches keep their rules in a storm', 14],
   ['on slow disks, the write that raises the level goes to no third node', 77],

@@ -147,6 +147,15 @@ describe('a bad node', () => {
     expect(calls().map(({ node }) => node)).toEqual(['a', 'a', 'b']);
   });
 
+  test.each([429, 502])(
+    'that passes probes is left by a long poll within 3 s after a proxy’s %d',
+    async (status) => {
+      const page = { ...KEEPS_ALIVE, text: JSON.stringify({ logs: [entry(1)], next: 2, upToDate: true }) };
+      const log = clientOf({ a: withRole(answering({ status }, SILENT, page)) });
+      expect(await within(3000, log.entries({ wait: 8000 }))).toMatchObject({ next: 2 });
+    },
+  );
+
   test('is left within 1 s after one answer that waited for an election', async () => {
     const nodes: Record<string, Node> = { a: answering({ ms: 1000 }), b: healthy };
     const log = clientOf(nodes);
