@@ -222,7 +222,12 @@ export class Program {
     this.lingersMs = 0;
     // In steps, so that a pause of the process does not use up the time.
     const step = 10;
-    for (let ms = 0; ms < lingerMs + roundTrip + 2 * sync; ms += step) await process.sleep(step);
+    for (let leftMs = lingerMs + roundTrip + 2 * sync; leftMs > 0; leftMs -= step) {
+      const dueAt = process.now() + step;
+      await process.sleep(step);
+      // A time limit that has passed during a pause goes on for as long as it is late.
+      leftMs += Math.min(CLIENT_WAKE_MS_MAX, Math.max(0, Math.floor(process.now() - dueAt)));
+    }
     const left = [
       ...process.liveTimers.map((ms) => `a timer of ${ms} ms`),
       ...network.open.flatMap(({ name, answer }) => (answer === null ? [] : `${answer.request} on ${name}`)),
