@@ -106,7 +106,7 @@ export abstract class SafeElection extends Mokka {
     const writeTimes = new WriteTimes(quickWriteMs(settings));
     const observed = new ObservedStore(store, {
       call: (kind, write) => this.timeCall(kind, write),
-      told: () => this.wrote('append', this.lateAppends.told(performance.now())),
+      reported: () => this.wrote('append', this.lateAppends.reported(performance.now())),
     });
     super({
       address,

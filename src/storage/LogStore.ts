@@ -43,7 +43,7 @@ export interface Space {
  * Called when appended entries are on disk, or with the failure because of which they may never be. After a failure
  * every other call throws it.
  */
-export type Told = (failure: StartError | null) => void;
+export type OnDurable = (failure: StartError | null) => void;
 
 /** The smallest part of a log that a trim can remove: a file. */
 export interface LogPart {
@@ -92,7 +92,7 @@ export interface PairSupport {
 
 /**
  * The durable part of a node: hard state and entries. When a call returns, its data and all earlier data are on disk.
- * For appended entries that is true when `told` is called. After a call has thrown {@link StartError} STORE_FAILED,
+ * For appended entries that is true when `onDurable` is called. After a call has thrown {@link StartError} STORE_FAILED,
  * the node must end, since nobody knows which part of the data is on disk. Indexes are 1, 2, 3, … without gaps.
  *
  * Implementations: MemoryLogStore (tests, simulation) and DurableLogStore (users, simulation).
@@ -173,10 +173,10 @@ export interface LogStore {
    * it are replaced. The first index must be from 1 to last + 1, and the others must follow without a gap. An empty
    * list only saves commitIndex. The caller must have checked the hashes.
    *
-   * The entries can be read at once. `told` is called when they are on disk: during this call, or in a later turn of
-   * the event loop. The order is that of the calls. After a close it is not called. Without `told` they are on disk on return.
+   * The entries can be read at once. `onDurable` is called when they are on disk: during this call, or in a later turn of
+   * the event loop. The order is that of the calls. After a close it is not called. Without `onDurable` they are on disk on return.
    */
-  append(entries: readonly Entry[], commitIndex: number, told?: Told): void;
+  append(entries: readonly Entry[], commitIndex: number, onDurable?: OnDurable): void;
 
   /**
    * Marks the last write as complete. Later damage to it is then reported, and not mistaken for a write that a crash

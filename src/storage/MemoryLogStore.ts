@@ -6,7 +6,7 @@ import { GENESIS, IDENTITY_BYTES, type LogPoint } from '../entry/LogPoint';
 import { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { Membership } from '../api';
-import type { HardState, LogPart, LogStore, PairSupport, Room, StoredReceipts, Told } from './LogStore';
+import type { HardState, LogPart, LogStore, PairSupport, Room, StoredReceipts, OnDurable } from './LogStore';
 import type { MemberRegister } from './MemberRegister';
 import {
   checkAppend,
@@ -149,7 +149,7 @@ export class MemoryLogStore implements LogStore {
     this.state = { ...this.state, hardState };
   }
 
-  append(entries: readonly Entry[], commitIndex: number, told?: Told): void {
+  append(entries: readonly Entry[], commitIndex: number, onDurable?: OnDurable): void {
     this.checkOpen();
     checkAppend(this, entries, commitIndex);
     const first = entries[0]?.index;
@@ -159,7 +159,7 @@ export class MemoryLogStore implements LogStore {
     }
     this.add(entries);
     this.state = { ...this.state, commitIndex };
-    told?.(null);
+    onDurable?.(null);
   }
 
   /** Does nothing: memory is never damaged. */

@@ -13,7 +13,7 @@ import type {
   Room,
   Space,
   StoredReceipts,
-  Told,
+  OnDurable,
 } from './LogStore';
 import type { MemberRegister } from './MemberRegister';
 
@@ -26,7 +26,7 @@ export interface WriteObserver {
   /** Runs `write` once. That returns true for a late append: one that the store will report after the call. */
   call(kind: WriteKind, write: () => boolean): void;
   /** The store has reported the oldest late append. */
-  told(): void;
+  reported(): void;
 }
 
 /** Passes each write of a store through an observer. Everything else is unchanged. */
@@ -145,20 +145,20 @@ export class ObservedStore implements LogStore {
     this.observe('hardState', () => this.store.saveHardState(hardState));
   }
 
-  append(entries: readonly Entry[], commitIndex: number, told?: Told): void {
-    if (told === undefined) {
+  append(entries: readonly Entry[], commitIndex: number, onDurable?: OnDurable): void {
+    if (onDurable === undefined) {
       this.observe('append', () => this.store.append(entries, commitIndex));
       return;
     }
-    const append = { isTold: false, hasReturned: false };
+    const append = { isReported: false, hasReturned: false };
     this.observer.call('append', () => {
       this.store.append(entries, commitIndex, (failure) => {
-        if (append.hasReturned && !append.isTold) this.observer.told();
-        append.isTold = true;
-        told(failure);
+        if (append.hasReturned && !append.isReported) this.observer.reported();
+        append.isReported = true;
+        onDurable(failure);
       });
       append.hasReturned = true;
-      return !append.isTold;
+      return !append.isReported;
     });
   }
 

@@ -5,6 +5,7 @@ export const RENAMED: ReadonlyMap<string, string> = new Map([
   ['DbFace', 'Db'],
   ['LmdbLogStore', 'DurableLogStore'],
   ['LmdbLogStoreOptions', 'DurableLogStoreOptions'],
+  ['Told', 'OnDurable'],
 ]);
 
 /** Listed as optional, and read as before (src/index.ts). library.long.test.ts compiles such reads. */

@@ -30,7 +30,7 @@ export class LateAppends {
   }
 
   /** The store has reported the first waiting append. Returns how long that took. */
-  told(now: number): number {
+  reported(now: number): number {
     this.firstSince = this.clock(now);
     return this.firstSince - (this.beganAt.shift() ?? this.firstSince);
   }

@@ -20,7 +20,7 @@ import { restoredIdentity } from '../../entry/RestoredEnd';
 import { continuesRun, endsRun, runEnd, wholeLength } from '../../entry/run';
 import { encodeTrim } from '../../entry/trim';
 import { firstOfKey } from '../../storage/firstOfKey';
-import type { LogStore, Room, Space, Told } from '../../storage/LogStore';
+import type { LogStore, Room, Space, OnDurable } from '../../storage/LogStore';
 import { chainFault } from '../../storage/storeRules';
 import type { LogLimits } from '../context';
 import { PAIRS, saveLevel, TRANSACTIONS } from '../members/ClusterLevel';
@@ -79,7 +79,7 @@ export class LocalLog {
   /** Counts replacements. A save callback from before a replacement must not mark the new entries as saved. */
   private replacements = 0;
   /** The number of appends that the store has not reported yet. */
-  private untold = 0;
+  private unreported = 0;
 
   /**
    * @param onSaved called when entries are on disk, or cannot be written, if the store reports that after the call that
@@ -90,7 +90,7 @@ export class LocalLog {
     /** Draws the identity of a cluster, 32 hex digits. */
     private readonly drawIdentity: () => string,
     readonly limits: LogLimits,
-    private readonly onSaved: Told,
+    private readonly onSaved: OnDurable,
   ) {
     this.savedIndex = this.writtenIndex;
     this.pushes = new RememberedPushes(limits.REMEMBERED_PUSHES_MAX);
@@ -150,7 +150,7 @@ export class LocalLog {
 
   /** Whether the store has yet to report an append. */
   get isSaving(): boolean {
-    return this.untold > 0;
+    return this.unreported > 0;
   }
 
   /** Which entries this node's disk has room for. */
@@ -507,9 +507,9 @@ export class LocalLog {
     const { replacements } = this;
     const last = entries.at(-1);
     let hasReturned = false;
-    this.untold++;
+    this.unreported++;
     this.store.append(entries, commitIndex, (failure) => {
-      this.untold--;
+      this.unreported--;
       if (failure === null && replacements === this.replacements)
         this.savedIndex = last?.index ?? this.savedIndex;
       if (hasReturned) this.onSaved(failure);

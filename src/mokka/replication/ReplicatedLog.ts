@@ -2,7 +2,7 @@ import { invariant } from '../../errors';
 import { COMMIT_INDEX_SAVE_MS } from '../../limits/log';
 import type { Entry } from '../../entry/Entry';
 import { payloadPairWrite } from '../../entry/payload';
-import type { Told } from '../../storage/LogStore';
+import type { OnDurable } from '../../storage/LogStore';
 import type { ReplicationMessage } from '../messages/LogMessage';
 import type { LogLimits } from '../context';
 import { type Divergence, Follower, type FollowerOptions } from './Follower';
@@ -20,7 +20,7 @@ export interface ReplicatedLogOptions extends LeaderOptions, FollowerOptions {
    * Called when the store reports an append after the call that made it has returned. {@link ReplicatedLog.saved} must
    * then be called, in a step of its own.
    */
-  readonly onSaved: Told;
+  readonly onSaved: OnDurable;
 }
 
 /**

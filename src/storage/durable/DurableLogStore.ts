@@ -17,7 +17,7 @@ import { convertEarlier, type ConversionListener } from '../earlier/convertEarli
 import { entryRoomOf, type JournalState } from '../journal/Journal';
 import { recordPieces } from '../journal/recordPieces';
 import { UnsyncedAppends, type AppendingStore } from '../journal/UnsyncedAppends';
-import type { HardState, LogPart, LogStore, PairSupport, Room, Space, Told } from '../LogStore';
+import type { HardState, LogPart, LogStore, PairSupport, Room, Space, OnDurable } from '../LogStore';
 import type { MemberRegister } from '../MemberRegister';
 import { KeptReceipts } from '../receipts/KeptReceipts';
 import { ReceiptFiles } from '../receipts/ReceiptFiles';
@@ -66,7 +66,7 @@ const NO_LOCK = { release: (): void => undefined };
 
 /**
  * The LogStore that users run. Changes are written to the journal, and are on disk when the call returns. On a slow disk,
- * an append with `told` returns earlier ({@link UnsyncedAppends}). Committed entries are later written to segments, some at a time, which are synced on another thread. When the segments have
+ * an append with `onDurable` returns earlier ({@link UnsyncedAppends}). Committed entries are later written to segments, some at a time, which are synced on another thread. When the segments have
  * all entries of a journal file, that file can be reused.
  *
  * The directory contains the marker ({@link MarkerFile}), the journal files, the folder of segments, and the socket
@@ -307,7 +307,7 @@ export class DurableLogStore implements LogStore {
     this.loaded.hardState = hardState;
   }
 
-  append(entries: readonly Entry[], commitIndex: number, told?: Told): void {
+  append(entries: readonly Entry[], commitIndex: number, onDurable?: OnDurable): void {
     this.checkUsable();
     checkAppend(this, entries, commitIndex);
     const pieces = entries.length === 0 && commitIndex === this.commitIndex ? [] : this.piecesOf(entries);
@@ -317,9 +317,9 @@ export class DurableLogStore implements LogStore {
       this.remember(piece, committed);
       this.unsynced.add(piece, committed);
     }
-    this.writing(() => (told === undefined ? this.unsynced.finish() : this.unsynced.begin()));
+    this.writing(() => (onDurable === undefined ? this.unsynced.finish() : this.unsynced.begin()));
     this.writeCommittedSoon();
-    if (told !== undefined) this.unsynced.tellWhenSynced(told);
+    if (onDurable !== undefined) this.unsynced.reportWhenSynced(onDurable);
   }
 
   seal(): void {

@@ -2,7 +2,7 @@ import { Deque } from '../../collections/Deque';
 import type { Entry } from '../../entry/Entry';
 import { framedBytes } from '../../entry/entryFrames';
 import type { StartError } from '../../errors';
-import type { Told } from '../LogStore';
+import type { OnDurable } from '../LogStore';
 import type { RunningSync } from '../StoreDisk';
 import { UNSYNCED_BYTES_MAX, type StoreLimits } from '../StoreLimits';
 import { entryRoomOf, type Journal, type JournalState } from './Journal';
@@ -43,7 +43,7 @@ export class UnsyncedAppends {
   private added = 0;
   private synced = 0;
   /** Each waits until that number of appends is on disk. */
-  private readonly untold = new Deque<{ readonly count: number; readonly told: Told }>();
+  private readonly unreported = new Deque<{ readonly count: number; readonly onDurable: OnDurable }>();
 
   constructor(
     private readonly journal: Journal,
@@ -68,14 +68,14 @@ export class UnsyncedAppends {
     }
   }
 
-  /** Calls `told` when all appends so far are on disk, and after the earlier ones were told. */
-  tellWhenSynced(told: Told): void {
-    if (this.synced === this.added && this.untold.length === 0) told(null);
-    else this.untold.push({ count: this.added, told });
+  /** Calls `onDurable` when all appends so far are on disk, and after the earlier ones were told. */
+  reportWhenSynced(onDurable: OnDurable): void {
+    if (this.synced === this.added && this.unreported.length === 0) onDurable(null);
+    else this.unreported.push({ count: this.added, onDurable });
   }
 
   /**
-   * Puts all appends on disk. It calls no `told`, because its caller is in the middle of other work. The callback of the running
+   * Puts all appends on disk. It calls no `onDurable`, because its caller is in the middle of other work. The callback of the running
    * sync does that later.
    */
   finish(): void {
@@ -89,7 +89,7 @@ export class UnsyncedAppends {
 
   /** Nobody is told any more. */
   close(): void {
-    this.untold.cut(0);
+    this.unreported.cut(0);
   }
 
   private writeUntilSyncRuns(): void {
@@ -155,19 +155,19 @@ export class UnsyncedAppends {
       this.endSync();
       this.writeUntilSyncRuns();
     });
-    this.tell(failure);
+    this.report(failure);
   }
 
-  /** Tells the appends that are on disk, or all of them of a failure. A `told` that throws does not keep the others from it. */
-  private tell(failure: StartError | null): void {
+  /** Tells the appends that are on disk, or all of them of a failure. A `onDurable` that throws does not keep the others from it. */
+  private report(failure: StartError | null): void {
     const isDue = (): boolean => {
-      const next = this.untold.at(0);
+      const next = this.unreported.at(0);
       return next !== undefined && (failure !== null || next.count <= this.synced);
     };
     try {
-      while (isDue()) this.untold.shift()?.told(failure);
+      while (isDue()) this.unreported.shift()?.onDurable(failure);
     } finally {
-      if (isDue()) this.tell(failure);
+      if (isDue()) this.report(failure);
     }
   }
 }

@@ -7,7 +7,7 @@ export interface WriteCounts {
   readonly calls: Int32Array;
   /** Count the appends that the store reports after their calls, and those that it has reported. */
   readonly lateAppends: Int32Array;
-  readonly told: Int32Array;
+  readonly reported: Int32Array;
   /** Counts the main thread's answers to the worker's messages. */
   readonly answers: Int32Array;
 }
@@ -92,17 +92,25 @@ function watchCalls(
  * The report of a late append needs the main thread. So its time counts only while that thread is in a call of the store, or answers
  * `ask`. Otherwise a terminal that blocks the node's output would be mistaken for a disk that hangs.
  */
-export function waitTimer({ calls, lateAppends, told, answers }: WriteCounts, ask: () => void): WaitTimer {
-  let last = { calls: 0, told: 0, answers: 0, isLate: false };
+export function waitTimer(
+  { calls, lateAppends, reported, answers }: WriteCounts,
+  ask: () => void,
+): WaitTimer {
+  let last = { calls: 0, reported: 0, answers: 0, isLate: false };
   let callMs = 0;
   let lateMs = 0;
   return (passedMs) => {
-    const reports = Atomics.load(told, 0);
+    const reports = Atomics.load(reported, 0);
     const isLate = Atomics.load(lateAppends, 0) !== reports;
-    const now = { calls: Atomics.load(calls, 0), told: reports, answers: Atomics.load(answers, 0), isLate };
+    const now = {
+      calls: Atomics.load(calls, 0),
+      reported: reports,
+      answers: Atomics.load(answers, 0),
+      isLate,
+    };
     const isInCall = now.calls % 2 !== 0;
     callMs = isInCall && now.calls === last.calls ? callMs + passedMs : 0;
-    if (!isLate || !last.isLate || now.told !== last.told) lateMs = 0;
+    if (!isLate || !last.isLate || now.reported !== last.reported) lateMs = 0;
     else if (isInCall || now.answers !== last.answers) lateMs += passedMs;
     if (isLate) ask();
     last = now;

@@ -24,10 +24,10 @@ export function watchedStore(store: LogStore, { node, unwatched }: WatchedStoreO
   const counts: WriteCounts = {
     calls: sharedNumber(),
     lateAppends: sharedNumber(),
-    told: sharedNumber(),
+    reported: sharedNumber(),
     answers: sharedNumber(),
   };
-  const { calls, lateAppends, told, answers } = counts;
+  const { calls, lateAppends, reported, answers } = counts;
   const workerData: HangLoopData = {
     ...counts,
     directory: store.place,
@@ -43,7 +43,7 @@ export function watchedStore(store: LogStore, { node, unwatched }: WatchedStoreO
   worker.on('message', () => Atomics.add(answers, 0, 1)).unref();
   // An exit waits for the running sync, as a call would.
   const exiting = (): void => {
-    if (lateAppends[0] !== told[0]) Atomics.or(calls, 0, 1);
+    if (lateAppends[0] !== reported[0]) Atomics.or(calls, 0, 1);
   };
   process.prependListener('exit', exiting);
   const stop = (): void => {
@@ -60,6 +60,6 @@ export function watchedStore(store: LogStore, { node, unwatched }: WatchedStoreO
         if (kind === 'close') stop();
       }
     },
-    told: () => void Atomics.add(told, 0, 1),
+    reported: () => void Atomics.add(reported, 0, 1),
   });
 }

@@ -5,7 +5,7 @@ import { createLogger } from 'bunyan';
 import { generateKeyPair } from '../../../src/config/members/keyPair';
 import { StartError } from '../../../src/errors';
 import type { Entry } from '../../../src/entry/Entry';
-import type { Told } from '../../../src/storage/LogStore';
+import type { OnDurable } from '../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 import { TCPMokka } from '../../../src/TCPMokka';
 import { freeStartPort, isFree } from '../../support/ports';
@@ -113,7 +113,7 @@ describe('an embedded node', () => {
   test('rejects disconnect when the last save fails, and still frees its port', async () => {
     let broken = false;
     class BreakingStore extends MemoryLogStore {
-      override append(entries: readonly Entry[], commitIndex: number, onDurable?: Told): void {
+      override append(entries: readonly Entry[], commitIndex: number, onDurable?: OnDurable): void {
         if (broken) throw new StartError('STORE_FAILED', 'a broken disk');
         super.append(entries, commitIndex, onDurable);
       }

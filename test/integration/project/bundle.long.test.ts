@@ -33,8 +33,8 @@ main();`;
 /** Runs the thread of watchedStore during a write that never ends, with limits of a few ms. */
 const HANGING_PROGRAM = `
 const { HANG_LOOP } = require(${JSON.stringify(join(dirname(LIBRARY), 'storage', 'watch', 'hangLoop.js'))});
-const [calls, lateAppends, told, answers] = [1, 0, 0, 0].map((count) => Int32Array.of(count));
-const workerData = { calls, lateAppends, told, answers, directory: 'data', pid: process.pid, pollMs: 1, slowMs: 2, hungMs: 5 };
+const [calls, lateAppends, reported, answers] = [1, 0, 0, 0].map((count) => Int32Array.of(count));
+const workerData = { calls, lateAppends, reported, answers, directory: 'data', pid: process.pid, pollMs: 1, slowMs: 2, hungMs: 5 };
 new (require('node:worker_threads').Worker)(HANG_LOOP, { eval: true, workerData });`;
 
 /** An ES module needs this code to run bundled CommonJS packages. */

@@ -19,14 +19,14 @@ function followAtFollowers(it: Scenario, options: PageFollowOptions): void {
 
 /** How many followers the leader tells at once that a put is committed. */
 function commitMessagesOf(it: Scenario, key: string): number {
-  const told = new Set<number>();
+  const receivers = new Set<number>();
   it.intercept((_from, to, words) => {
-    if (words.startsWith('commit ')) told.add(to);
+    if (words.startsWith('commit ')) receivers.add(to);
     return null;
   });
   it.expectAnswered(it.beginPut(it.leader(), key));
   it.wait(100);
-  return told.size;
+  return receivers.size;
 }
 
 test.each([{ key: 'user/1/name' }, { keyPrefix: 'user/1/' }])(

@@ -13,7 +13,7 @@ import type {
   Room,
   Space,
   StoredReceipts,
-  Told,
+  OnDurable,
 } from '../../../src/storage/LogStore';
 import type { MemberRegister } from '../../../src/storage/MemberRegister';
 import type { Receipts } from '../../../src/entry/Receipts';
@@ -50,7 +50,7 @@ interface Progress {
 /** An append that waits for its report. */
 interface Unreported {
   readonly write: DiskWrite;
-  readonly onDurable: Told;
+  readonly onDurable: OnDurable;
 }
 
 /**
@@ -184,14 +184,14 @@ export class SimulatedDisk implements LogStore {
     this.write({ kind: 'hardState', hardState });
   }
 
-  append(entries: readonly Entry[], commitIndex: number, onDurable?: Told): void {
+  append(entries: readonly Entry[], commitIndex: number, onDurable?: OnDurable): void {
     const write = { kind: 'append', entries: [...entries], commitIndex } as const;
     if (onDurable === undefined) this.write(write);
     else if (this.durable === null) this.appendInMemory(write, onDurable);
     else this.appendDurably(write, onDurable);
   }
 
-  private appendInMemory(write: DiskWrite, onDurable: Told): void {
+  private appendInMemory(write: DiskWrite, onDurable: OnDurable): void {
     const delay = this.health.reportDelay();
     const isLate = delay > 0 || this.unreported.length > 0;
     if (isLate) this.unreported.push({ write, onDurable });
@@ -200,16 +200,16 @@ export class SimulatedDisk implements LogStore {
     else onDurable(null);
   }
 
-  private appendDurably(write: DiskWrite & { readonly kind: 'append' }, onDurable: Told): void {
+  private appendDurably(write: DiskWrite & { readonly kind: 'append' }, onDurable: OnDurable): void {
     const append = { write, onDurable };
     const reportsInCall: (StartError | null)[] = [];
-    const told: Told = (failure) => {
+    const onReport: OnDurable = (failure) => {
       if (this.inCall === write) reportsInCall.push(failure);
       else this.reportedLate(append, failure);
     };
     this.unreported.push(append);
     this.write(write, (store) => {
-      store.append(write.entries, write.commitIndex, told);
+      store.append(write.entries, write.commitIndex, onReport);
       for (const failure of reportsInCall) this.reported(append, failure);
     });
     // The node goes on only when the model has the entries too.
@@ -372,7 +372,7 @@ export class SimulatedDisk implements LogStore {
     }
   }
 
-  /** The store that users run has called a `told` outside the call of its append. */
+  /** The store that users run has called a `onDurable` outside the call of its append. */
   private reportedLate(append: Unreported, failure: StartError | null): void {
     if (this.inCall !== null)
       this.health.violated(`a store reports an append during another call, ${this.inCall.kind}`);

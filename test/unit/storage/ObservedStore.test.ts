@@ -1,7 +1,7 @@
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 import { ObservedStore, type WriteKind } from '../../../src/storage/ObservedStore';
 
-const kinds: (WriteKind | 'late' | 'told')[] = [];
+const kinds: (WriteKind | 'late' | 'reported')[] = [];
 
 function observed(store: MemoryLogStore): ObservedStore {
   return new ObservedStore(store, {
@@ -9,7 +9,7 @@ function observed(store: MemoryLogStore): ObservedStore {
       kinds.push(kind);
       if (write()) kinds.push('late');
     },
-    told: () => kinds.push('told'),
+    reported: () => kinds.push('reported'),
   });
 }
 
@@ -55,20 +55,20 @@ test('runs are kept if the store says so and can keep pairs', () => {
 });
 
 test('an append that the store reports after its call is late until then, and no other is', () => {
-  const told = jest.fn();
-  observed(store).append([], 0, told);
+  const onDurable = jest.fn();
+  observed(store).append([], 0, onDurable);
   observed(store).append([], 0);
   expect(kinds.splice(0)).toEqual(['append', 'append']);
   const append = jest.spyOn(store, 'append').mockImplementation(() => undefined);
-  observed(store).append([], 0, told);
-  expect([kinds, told.mock.calls.length]).toEqual([['append', 'late'], 1]);
+  observed(store).append([], 0, onDurable);
+  expect([kinds, onDurable.mock.calls.length]).toEqual([['append', 'late'], 1]);
   append.mock.calls[0]?.[2]?.(null);
-  expect([kinds, told.mock.calls.length]).toEqual([['append', 'late', 'told'], 2]);
+  expect([kinds, onDurable.mock.calls.length]).toEqual([['append', 'late', 'reported'], 2]);
 });
 
 test('a late append that a store reports twice is counted once', () => {
   const append = jest.spyOn(store, 'append').mockImplementation(() => undefined);
   observed(store).append([], 0, () => undefined);
   for (let count = 0; count < 2; count++) append.mock.calls[0]?.[2]?.(null);
-  expect(kinds).toEqual(['append', 'late', 'told']);
+  expect(kinds).toEqual(['append', 'late', 'reported']);
 });

@@ -4,36 +4,37 @@ import type { Plant } from '../../simulator/Plant';
 
 /** Bugs of a store whose journal syncs beside the thread. */
 
-export const toldBeforeSync: Plant = {
+export const reportedBeforeSync: Plant = {
   name: 'told-before-sync',
   story: 'A store reports an append when its sync has begun, before that has ended.',
   onStore(store) {
-    store['unsynced'].tellWhenSynced = (told) => told(null);
+    store['unsynced'].reportWhenSynced = (onDurable) => onDurable(null);
   },
 };
 
-export const toldOfQueued: Plant = {
+export const reportedOfQueued: Plant = {
   name: 'told-of-queued',
   story: 'At the end of a sync a store also reports the appends that came during it.',
   onStore(store) {
     const unsynced = store['unsynced'];
-    const untold = unsynced['untold'];
-    const push = untold.push.bind(untold);
-    untold.push = ({ told }) => push({ count: 0, told });
+    const unreported = unsynced['unreported'];
+    const push = unreported.push.bind(unreported);
+    unreported.push = ({ onDurable }) => push({ count: 0, onDurable });
   },
 };
 
-export const toldOutOfOrder: Plant = {
+export const reportedOutOfOrder: Plant = {
   name: 'told-out-of-order',
   story: 'An append that is synced in its call is reported at once, before an earlier one.',
   onStore(store) {
     const unsynced = store['unsynced'];
-    const tellWhenSynced = unsynced.tellWhenSynced.bind(unsynced);
-    unsynced.tellWhenSynced = (told) => (unsynced['running'] === null ? told(null) : tellWhenSynced(told));
+    const reportWhenSynced = unsynced.reportWhenSynced.bind(unsynced);
+    unsynced.reportWhenSynced = (onDurable) =>
+      unsynced['running'] === null ? onDurable(null) : reportWhenSynced(onDurable);
   },
 };
 
-export const toldInOtherCall: Plant = {
+export const reportedInOtherCall: Plant = {
   name: 'told-in-other-call',
   story: 'A write that has waited for earlier appends reports them, in the middle of its caller’s work.',
   onStore(store) {
@@ -41,7 +42,7 @@ export const toldInOtherCall: Plant = {
     const finish = unsynced.finish.bind(unsynced);
     unsynced.finish = () => {
       finish();
-      while (unsynced['untold'].length > 0) unsynced['untold'].shift()?.told(null);
+      while (unsynced['unreported'].length > 0) unsynced['unreported'].shift()?.onDurable(null);
     };
   },
 };

@@ -2,7 +2,7 @@ import { StartError } from '../../../../src/errors';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { LocalLog } from '../../../../src/mokka/log/LocalLog';
 import { entryHash, type Entry } from '../../../../src/entry/Entry';
-import type { Told } from '../../../../src/storage/LogStore';
+import type { OnDurable } from '../../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 import { buildLog, logs } from '../../../support/storage/logFixture';
 import { LogBus, run } from './LogBus';
@@ -11,14 +11,18 @@ import { LogBus, run } from './LogBus';
 
 class LateStore extends MemoryLogStore {
   isLate = false;
-  private unreported: Told[] = [];
+  private unreported: OnDurable[] = [];
 
   constructor() {
     super();
     this.setMembership('voter');
   }
 
-  override append(entries: readonly Entry[], commitIndex: number, onDurable: Told = () => undefined): void {
+  override append(
+    entries: readonly Entry[],
+    commitIndex: number,
+    onDurable: OnDurable = () => undefined,
+  ): void {
     super.append(entries, commitIndex, this.isLate ? undefined : onDurable);
     if (this.isLate) this.unreported.push(onDurable);
   }

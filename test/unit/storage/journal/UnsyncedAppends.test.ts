@@ -20,13 +20,13 @@ let store: DurableLogStore;
 let syncEnds: (() => void)[];
 let onWait: jest.Mock;
 /** For each report: the last index of the append, or the code of its failure. */
-let told: (number | string)[];
+let reported: (number | string)[];
 
 function open(limits: StoreLimits = LIMITS): void {
   disk = new CrashingDisk();
   store = openOn(disk, limits);
   store.setMembership('voter');
-  [syncEnds, onWait, told] = [[], jest.fn(), []];
+  [syncEnds, onWait, reported] = [[], jest.fn(), []];
   disk.chooseSync = (end) => {
     syncEnds.push(end);
     return { onWait };
@@ -36,7 +36,7 @@ function open(limits: StoreLimits = LIMITS): void {
 const next = (valueBytes = 5): Entry[] => buildLog(logs(1, 1, valueBytes), store.last);
 
 function append(entries = next(), commitIndex = store.commitIndex): void {
-  store.append(entries, commitIndex, (failure) => told.push(failure?.code ?? entries.at(-1)?.index ?? 0));
+  store.append(entries, commitIndex, (failure) => reported.push(failure?.code ?? entries.at(-1)?.index ?? 0));
 }
 
 function endSyncs(count = Infinity): void {
@@ -61,13 +61,13 @@ function fail(): never {
 beforeEach(() => open());
 
 describe('appends during a sync', () => {
-  test('share the next record, and each is told when its record is on disk', () => {
+  test('share the next record, and each is reported when its record is on disk', () => {
     for (let count = 0; count < 3; count++) append();
-    expect([records(), told, store.last?.index]).toEqual([[[1]], [], 3]);
+    expect([records(), reported, store.last?.index]).toEqual([[[1]], [], 3]);
     endSyncs(1);
-    expect([records(), told]).toEqual([[[1], [2, 3]], [1]]);
+    expect([records(), reported]).toEqual([[[1], [2, 3]], [1]]);
     endSyncs(1);
-    expect([told, syncEnds, onWait.mock.calls]).toEqual([[1, 2, 3], [], []]);
+    expect([reported, syncEnds, onWait.mock.calls]).toEqual([[1, 2, 3], [], []]);
   });
 
   test('share a record only as far as they fit into it', () => {
@@ -95,16 +95,16 @@ describe('appends during a sync', () => {
     expect([records(), openOn(disk.copy(), LIMITS).commitIndex]).toEqual([[[1], [2]], 2]);
   });
 
-  test('are on disk when another write returns, and are told later, before any later append', () => {
+  test('are on disk when another write returns, and are reported later, before any later append', () => {
     append();
     append();
     store.saveHardState({ term: 1, votedFor: null });
     const afterCrash = disk.crash(() => 0);
-    expect([openOn(afterCrash, LIMITS).last?.index, told]).toEqual([2, []]);
+    expect([openOn(afterCrash, LIMITS).last?.index, reported]).toEqual([2, []]);
     disk.chooseSync = () => null;
     append();
     endSyncs();
-    expect(told).toEqual([1, 2, 3]);
+    expect(reported).toEqual([1, 2, 3]);
   });
 
   test.each([
@@ -137,20 +137,20 @@ describe('appends during a sync', () => {
     expect(disk.names('log')).toHaveLength(1);
   });
 
-  test('are not told by the late callback of a sync that a call has waited for', () => {
+  test('are not reported by the late callback of a sync that a call has waited for', () => {
     append();
     store.seal();
     append();
     endSyncs(1);
-    expect(told).toEqual([1]);
+    expect(reported).toEqual([1]);
   });
 
-  test('are saved by a close, and are not told after it', () => {
+  test('are saved by a close, and are not reported after it', () => {
     append();
     append();
     store.close();
     endSyncs();
-    expect([told, openOn(disk.copy(), LIMITS).last?.index]).toEqual([[], 2]);
+    expect([reported, openOn(disk.copy(), LIMITS).last?.index]).toEqual([[], 2]);
   });
 
   test.each([
@@ -163,11 +163,11 @@ describe('appends during a sync', () => {
         expect(() => store.seal()).toThrow('I/O error');
       },
     ],
-  ])('are all told of the failure if %s', (_, breakDisk) => {
+  ])('are all reported of the failure if %s', (_, breakDisk) => {
     for (let count = 0; count < 3; count++) append();
     breakDisk();
     endSyncs();
-    expect(told).toEqual(['STORE_FAILED', 'STORE_FAILED', 'STORE_FAILED']);
+    expect(reported).toEqual(['STORE_FAILED', 'STORE_FAILED', 'STORE_FAILED']);
     expect(() => append()).toThrow('I/O error');
   });
 });
@@ -189,7 +189,7 @@ describe('an append waits for the disk', () => {
     });
     expect(waits).toEqual([0, 0, 0, 1, 2, 2, 2]);
     endSyncs();
-    expect(told).toEqual([1, 2, 3, 4, 5, 6, 7]);
+    expect(reported).toEqual([1, 2, 3, 4, 5, 6, 7]);
   });
 
   test('for as many records as it takes to get below UNSYNCED_BYTES_MAX', () => {
@@ -220,7 +220,7 @@ test('appends that take a file of the journal each wait for no sync, once it has
   const changes: string[] = [];
   disk.beforeChange = (what) => changes.push(what);
   for (let count = 0; count < 10; count++) appendLarge();
-  expect([changes.filter((what) => what.startsWith('sync journal')), told.length]).toEqual([[], 15]);
+  expect([changes.filter((what) => what.startsWith('sync journal')), reported.length]).toEqual([[], 15]);
   expect(
     openOn(
       disk.crash(() => 0),
@@ -229,10 +229,10 @@ test('appends that take a file of the journal each wait for no sync, once it has
   ).toBe(15);
 });
 
-test('a told that throws does not keep later appends of its record from being told', () => {
+test('a reported that throws does not keep later appends of its record from being reported', () => {
   append();
   store.append(next(), 0, fail);
   append();
   expect(endSyncs).toThrow('I/O error');
-  expect(told).toEqual([1, 3]);
+  expect(reported).toEqual([1, 3]);
 });

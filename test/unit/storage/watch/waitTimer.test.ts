@@ -2,7 +2,7 @@ import { waitTimer } from '../../../../src/storage/watch/hangLoop';
 
 const POLL_MS = 250;
 
-let counts: Record<'calls' | 'lateAppends' | 'told' | 'answers', Int32Array>;
+let counts: Record<'calls' | 'lateAppends' | 'reported' | 'answers', Int32Array>;
 let isMainThreadFree: boolean;
 let timer: (passedMs: number) => number;
 
@@ -15,7 +15,7 @@ function poll(times: number): number {
 
 beforeEach(() => {
   const zero = () => Int32Array.of(0);
-  counts = { calls: zero(), lateAppends: zero(), told: zero(), answers: zero() };
+  counts = { calls: zero(), lateAppends: zero(), reported: zero(), answers: zero() };
   isMainThreadFree = true;
   timer = waitTimer(counts, () => isMainThreadFree && count('answers'));
 });
@@ -35,9 +35,9 @@ test('a late append is timed until its report, whatever calls come meanwhile', (
   count('calls', 2);
   count('lateAppends');
   expect(poll(2)).toBe(1000);
-  count('told');
+  count('reported');
   expect(poll(2)).toBe(250);
-  count('told');
+  count('reported');
   expect(poll(5)).toBe(0);
 });
 

@@ -46,7 +46,7 @@ const step = fc.oneof(
       kind: fc.constant('append' as const),
       cut: fc.oneof({ weight: 3, arbitrary: fc.constant(0) }, { weight: 1, arbitrary: fc.nat(30) }),
       commit: fc.nat(8),
-      hasTold: fc.oneof(
+      hasCallback: fc.oneof(
         { weight: 5, arbitrary: fc.constant(true) },
         { weight: 1, arbitrary: fc.constant(false) },
       ),
@@ -121,8 +121,8 @@ function endOf({ floor, log }: Model): number {
 class Seen {
   crashes = 0;
   /** Crashes while appends waited for their reports, and reports of a failure. */
-  untoldCrashes = 0;
-  toldFailures = 0;
+  unreportedCrashes = 0;
+  reportedFailures = 0;
   segments = 0;
   trims = 0;
 }
@@ -134,7 +134,7 @@ class Run {
   /** What a crash may leave: the content after the last acknowledged call, and then after each later one. */
   private possible: Model[];
   /** The content after each append that is not reported yet. */
-  private untold: Model[] = [];
+  private unreported: Model[] = [];
   private syncEnds: (() => void)[] = [];
   private syncs = 0;
   private armed: Draw | null = null;
@@ -163,7 +163,7 @@ class Run {
         if (!(cause instanceof Killed) || this.armed === null) throw error;
         const crashed = this.disk.crash(this.armed);
         this.endSyncs();
-        expect(this.untold.length).toBe(0);
+        expect(this.unreported.length).toBe(0);
         this.recover(crashed);
       }
       expect(this.violations).toEqual([]);
@@ -193,30 +193,31 @@ class Run {
     if (change.kind === 'vote') store.saveHardState(wanted.hardState);
     else if (change.kind === 'trim') store.trimTo(wanted.floor);
     else if (change.kind === 'begin') store.beginAt(wanted.floor, wanted.log);
-    else if (!change.hasTold) store.append(wanted.log.slice(keptOf(model, change)), wanted.committed);
+    else if (!change.hasCallback) store.append(wanted.log.slice(keptOf(model, change)), wanted.committed);
     else {
-      this.appendWithTold(wanted.log.slice(keptOf(model, change)), wanted);
+      this.appendWithCallback(wanted.log.slice(keptOf(model, change)), wanted);
       return;
     }
     this.possible = [wanted];
   }
 
-  private appendWithTold(entries: readonly Entry[], wanted: Model): void {
-    this.untold.push(wanted);
+  private appendWithCallback(entries: readonly Entry[], wanted: Model): void {
+    this.unreported.push(wanted);
     try {
       this.store.append(entries, wanted.committed, (failure) => {
-        if (this.untold.shift() !== wanted) this.violations.push('a report out of order, or after a close');
-        if (failure !== null) this.seen.toldFailures++;
+        if (this.unreported.shift() !== wanted)
+          this.violations.push('a report out of order, or after a close');
+        if (failure !== null) this.seen.reportedFailures++;
         else this.possible = this.possible.slice(Math.max(0, this.possible.indexOf(wanted)));
       });
     } catch (error) {
-      this.untold.pop();
+      this.unreported.pop();
       throw error;
     }
   }
 
   private restart(): void {
-    this.untold = [];
+    this.unreported = [];
     this.store.close();
     this.possible = [this.model];
     this.endSyncs();
@@ -235,9 +236,9 @@ class Run {
 
   private recover(crashed: CrashingDisk): void {
     this.seen.crashes++;
-    if (this.untold.length > 0) this.seen.untoldCrashes++;
+    if (this.unreported.length > 0) this.seen.unreportedCrashes++;
     this.disk = crashed;
-    this.untold = [];
+    this.unreported = [];
     this.syncEnds = [];
     this.reopen();
   }
@@ -274,7 +275,7 @@ class Run {
     this.disarm();
     this.endSyncs();
     disk.endLater();
-    expect([this.untold.length, this.violations]).toEqual([0, []]);
+    expect([this.unreported.length, this.violations]).toEqual([0, []]);
     for (const kept of [0, 1]) {
       const crashed = disk.crash(drawOf([kept]));
       expect(textOf(stateOf(openOn(crashed, LIMITS)))).toBe(textOf(model));
@@ -303,8 +304,8 @@ test('a crash at any write, or during a sync, loses nothing that was acknowledge
     { numRuns: RUNS, seed: SEED, endOnFailure: true },
   );
   expect(seen.crashes).toBeGreaterThan(100);
-  expect(seen.untoldCrashes).toBeGreaterThan(30);
-  expect(seen.toldFailures).toBeGreaterThan(30);
+  expect(seen.unreportedCrashes).toBeGreaterThan(30);
+  expect(seen.reportedFailures).toBeGreaterThan(30);
   expect(seen.segments).toBeGreaterThan(3);
   expect(seen.trims).toBeGreaterThan(100);
 });
