@@ -41,7 +41,7 @@ Runs clusters in a simulated world, with faults, and checks that nothing committ
   --events N      how many of the last events a failure shows (default ${SHOWN_EVENTS})
   --pairs         skips the seeds whose schedules have no pairs
   --transactions  the same for transactions
-  --expiry        the same for pairs with a time
+  --expiry        the same for pairs with a TTL
   --client        runs the JavaScript client against three nodes instead. It takes no --size, --shrink, --pairs, --transactions, --expiry or --only.
                   Its bugs for --plant are ${CLIENT_PLANT_NAMES}`;
 

@@ -182,7 +182,7 @@ export const CLIENT_LOCK_LIVE_SHARE = 0.9;
 /** A lock is renewed after this part of its time. So a lock of 1 s has 700 ms left for an election. */
 export const CLIENT_LOCK_RENEW_SHARE = 0.2;
 
-/** A lock's requests are repeated after this part of its time at most. After an outage, several tries then fit into the pair's time. */
+/** A lock's requests are repeated after this part of its time at most. After an outage, several tries then fit into the pair's TTL. */
 export const CLIENT_LOCK_RETRY_SHARE = 0.1;
 
 /** A lock looks at the clock at least this often, ms. Timers do not count the time in which a machine was suspended. */

@@ -17,9 +17,9 @@ export interface LogEntry {
   };
   /** Only in a log that puts or deletes a pair. The value of a delete is empty. */
   readonly kv?: 'put' | 'delete';
-  /** Only in a put with a time: its pair expires after this many ms. */
+  /** Only in a put with a TTL: its pair expires after this many ms. */
   readonly ttlMs?: number;
-  /** Only in a delete that the leader has made, because the pair's time was over. */
+  /** Only in a delete that the leader has made, because the pair's TTL was over. */
   readonly expired?: true;
   /** Only in a log of a transaction: the indexes of its first and last log. */
   readonly transaction?: { readonly first: number; readonly last: number };

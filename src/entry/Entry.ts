@@ -1,11 +1,11 @@
 import { MalformedEntryError } from '../errors';
-import { checkCopy, decodeCopy, hasTimedPair, TTL_BYTES, type StoredPair } from './copy';
+import { checkCopy, decodeCopy, hasPairWithTtl, TTL_BYTES, type StoredPair } from './copy';
 import { GENESIS_HASH, HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES, type LogPoint } from './LogPoint';
 import { readNumber, writeNumber } from './numbers';
 import {
   checkPayload,
   isExpiryAt,
-  isRunOrTimedAt,
+  isRunOrTtlAt,
   PAYLOAD_BYTES_MAX,
   PAYLOAD_HEADER_BYTES,
   readPairWrite,
@@ -64,7 +64,7 @@ export interface LogEntry {
   readonly kv?: PairWrite;
   /** Only in the put of a pair that expires: its time, ms. */
   readonly ttlMs?: number;
-  /** Only in a delete that the leader has made, because the pair's time had passed. */
+  /** Only in a delete that the leader has made, because the pair's TTL had passed. */
   readonly expired?: true;
   /** Only in a log of a transaction: the indexes of its first and last log. */
   readonly transaction?: TransactionRange;
@@ -184,7 +184,7 @@ export function entryTtlMs({ kind, bytes }: Entry): number | null {
   return kind === EntryKind.Log ? readTtl(bytes, HEADER_BYTES, bytes.length - HASH_BYTES) : null;
 }
 
-/** Whether an entry is the delete of a pair whose time had passed. */
+/** Whether an entry is the delete of a pair whose TTL had passed. */
 export function isExpiry({ kind, bytes }: Entry): boolean {
   return kind === EntryKind.Log && isExpiryAt(bytes, HEADER_BYTES);
 }
@@ -207,10 +207,10 @@ export function isPairEntry(entry: Entry): boolean {
   return entry.kind === EntryKind.Copy || entryPairWrite(entry) !== null;
 }
 
-/** Whether an entry is of a transaction, is an expiry, or holds a pair with a time. Releases before 0.6.0 cannot read these. */
-export function isRunOrTimed({ kind, bytes }: Entry): boolean {
-  if (kind === EntryKind.Copy) return hasTimedPair(contentOf(bytes));
-  return kind === EntryKind.Log && isRunOrTimedAt(bytes, HEADER_BYTES);
+/** Whether an entry is of a transaction, is an expiry, or holds a pair with a TTL. Releases before 0.6.0 cannot read these. */
+export function isRunOrTtl({ kind, bytes }: Entry): boolean {
+  if (kind === EntryKind.Copy) return hasPairWithTtl(contentOf(bytes));
+  return kind === EntryKind.Log && isRunOrTtlAt(bytes, HEADER_BYTES);
 }
 
 /** The pairs that a put or a copy holds. `only`: see {@link decodeCopy}. */

@@ -16,19 +16,19 @@ export interface StoredPair {
 
 const CREATED_AT_AT = NUMBER_BYTES;
 const KEY_LENGTH_AT = CREATED_AT_AT + NUMBER_BYTES;
-const IS_TIMED_AT = KEY_LENGTH_AT + 2;
-const VALUE_LENGTH_AT = IS_TIMED_AT + 1;
+const HAS_TTL_AT = KEY_LENGTH_AT + 2;
+const VALUE_LENGTH_AT = HAS_TTL_AT + 1;
 const VALUE_LENGTH_BYTES = 3;
 /** Bytes of a pair in a copy before its key. A put has more, so a copy of the largest pair fits into an entry. */
 export const PAIR_HEADER_BYTES = VALUE_LENGTH_AT + VALUE_LENGTH_BYTES;
 
-/** Bytes of a pair's time, in its put and in a copy. */
+/** Bytes of a pair's TTL, in its put and in a copy. */
 export const TTL_BYTES = NUMBER_BYTES;
 
 /** @throws MalformedEntryError */
 export function checkTtl(ttlMs: number | null): void {
   if (ttlMs !== null && (ttlMs < TTL_MS_MIN || ttlMs > TTL_MS_MAX))
-    throw new MalformedEntryError(`a pair's time of ${ttlMs} ms is out of range`);
+    throw new MalformedEntryError(`a pair's TTL of ${ttlMs} ms is out of range`);
 }
 
 /** The bytes that a pair takes in a copy. */
@@ -48,7 +48,7 @@ export function encodeCopy(pairs: readonly StoredPair[]): Buffer {
     content.writeUIntBE(logNumber, at, NUMBER_BYTES);
     content.writeUIntBE(createdAt, at + CREATED_AT_AT, NUMBER_BYTES);
     content.writeUInt16BE(key.length, at + KEY_LENGTH_AT);
-    content[at + IS_TIMED_AT] = Number(ttlMs !== null);
+    content[at + HAS_TTL_AT] = Number(ttlMs !== null);
     content.writeUIntBE(value.length, at + VALUE_LENGTH_AT, VALUE_LENGTH_BYTES);
     content.set(key, at + PAIR_HEADER_BYTES);
     content.set(value, at + PAIR_HEADER_BYTES + key.length);
@@ -69,9 +69,9 @@ export function checkCopy(content: Buffer): void {
 }
 
 /** Whether a pair in the content of a copy has a time. */
-export function hasTimedPair(content: Buffer): boolean {
+export function hasPairWithTtl(content: Buffer): boolean {
   for (let at = 0; at < content.length; at = endOfPair(content, at))
-    if (content[at + IS_TIMED_AT] === 1) return true;
+    if (content[at + HAS_TTL_AT] === 1) return true;
   return false;
 }
 
@@ -96,20 +96,20 @@ export function decodeCopy(content: Buffer, only?: number): StoredPair[] {
 }
 
 function ttlOf(content: Buffer, at: number, end: number): number | null {
-  return content[at + IS_TIMED_AT] === 1 ? content.readUIntBE(end - TTL_BYTES, TTL_BYTES) : null;
+  return content[at + HAS_TTL_AT] === 1 ? content.readUIntBE(end - TTL_BYTES, TTL_BYTES) : null;
 }
 
 function endOfPair(content: Buffer, at: number): number {
   if (content.length - at < PAIR_HEADER_BYTES) throw new MalformedEntryError('a copy is cut short');
   const keyBytes = content.readUInt16BE(at + KEY_LENGTH_AT);
   const valueBytes = content.readUIntBE(at + VALUE_LENGTH_AT, VALUE_LENGTH_BYTES);
-  const isTimed = content[at + IS_TIMED_AT] ?? 0;
-  if (isTimed > 1) throw new MalformedEntryError('a copied pair is of no known kind');
+  const hasTtl = content[at + HAS_TTL_AT] ?? 0;
+  if (hasTtl > 1) throw new MalformedEntryError('a copied pair is of no known kind');
   if (keyBytes === 0 || keyBytes > KEY_BYTES_MAX || valueBytes > VALUE_BYTES_MAX)
     throw new MalformedEntryError(
       `a copied key of ${keyBytes} or value of ${valueBytes} bytes is out of range`,
     );
-  const end = at + PAIR_HEADER_BYTES + keyBytes + valueBytes + isTimed * TTL_BYTES;
+  const end = at + PAIR_HEADER_BYTES + keyBytes + valueBytes + hasTtl * TTL_BYTES;
   if (end > content.length) throw new MalformedEntryError('a copy is cut short');
   return end;
 }

@@ -23,14 +23,14 @@ export interface PushId {
 }
 
 export const PAYLOAD_HEADER_BYTES = 22;
-/** The offset of a payload's kind. Its lowest two bits select one of PAIR_WRITES. The next ones are IN_RUN, TIMED and EXPIRED. */
+/** The offset of a payload's kind. Its lowest two bits select one of PAIR_WRITES. The next ones are IN_RUN, HAS_TTL and EXPIRED. */
 const KIND_AT = 18;
 const PAIR_WRITES = [null, 'put', 'delete'] as const;
 const PAIR_WRITE_BITS = 3;
 const IN_RUN = 4;
-const TIMED = 8;
+const HAS_TTL = 8;
 const EXPIRED = 16;
-const TIMED_PUT = PAIR_WRITES.indexOf('put') | TIMED;
+const PUT_WITH_TTL = PAIR_WRITES.indexOf('put') | HAS_TTL;
 const EXPIRY = PAIR_WRITES.indexOf('delete') | EXPIRED;
 /** The end of a payload with IN_RUN: its position, and that of its transaction's last log. */
 export const RUN_POSITION_BYTES = 2;
@@ -93,7 +93,7 @@ function isBroken(text: string): boolean {
  * Encodes a push, for messages and for its entry: session (8 bytes), nonce (8, a double), length of the key (2), kind (1: 0 for a
  * plain append, 1 a put, 2 a delete), length of the value (3), key, value, both in UTF-8.
  *
- * - A put with a time has 8 added to its kind. After its value comes the time (6).
+ * - A put with a TTL has 8 added to its kind. After its value comes the time (6).
  * - A log of a transaction has 4 added. It ends with its position (1) and that of the last log (1).
  * - An expiry has 16 added: see {@link encodeExpiry}.
  *
@@ -114,7 +114,9 @@ export function encodePayload(
   const keyBytes = isAscii ? key.length : Buffer.byteLength(key);
   const valueAt = PAYLOAD_HEADER_BYTES + keyBytes;
   const kind =
-    (kv === null ? 0 : PAIR_WRITES.indexOf(kv)) | (run === null ? 0 : IN_RUN) | (ttlMs === null ? 0 : TIMED);
+    (kv === null ? 0 : PAIR_WRITES.indexOf(kv)) |
+    (run === null ? 0 : IN_RUN) |
+    (ttlMs === null ? 0 : HAS_TTL);
   const payload = Buffer.allocUnsafe(bytes + trailerBytes(kind));
   writeSession(id.session, payload, 0);
   payload.writeDoubleBE(id.nonce, 8);
@@ -129,7 +131,7 @@ export function encodePayload(
   return payload;
 }
 
-/** The payload of the delete that a leader makes when a pair's time has passed. It is no push, so its session and nonce are 0. */
+/** The payload of the delete that a leader makes when a pair's TTL has passed. It is no push, so its session and nonce are 0. */
 export function encodeExpiry(key: Buffer): Buffer {
   const payload = Buffer.allocUnsafe(PAYLOAD_HEADER_BYTES + key.length).fill(0);
   payload.writeUInt16BE(key.length, 16);
@@ -145,7 +147,7 @@ export function checkPayload(bytes: Buffer, start: number, end: number): void {
   const keyBytes = bytes.readUInt16BE(start + 16);
   const valueBytes = readHalf(bytes, start + KIND_AT + 1);
   const kind = kindOf(bytes, start);
-  if ((kind & ~IN_RUN) >= PAIR_WRITES.length && (kind & ~IN_RUN) !== TIMED_PUT && kind !== EXPIRY)
+  if ((kind & ~IN_RUN) >= PAIR_WRITES.length && (kind & ~IN_RUN) !== PUT_WITH_TTL && kind !== EXPIRY)
     throw new MalformedEntryError('a payload is of no known kind');
   if (!Number.isSafeInteger(nonce) || nonce < 0) throw new MalformedEntryError('a nonce is out of range');
   if (keyBytes === 0 || keyBytes > KEY_BYTES_MAX || valueBytes > VALUE_BYTES_MAX)
@@ -165,7 +167,7 @@ function kindOf(bytes: Buffer, start: number): number {
 
 /** The number of bytes after the value in a payload of this kind. */
 function trailerBytes(kind: number): number {
-  return ((kind & TIMED) === 0 ? 0 : TTL_BYTES) + ((kind & IN_RUN) === 0 ? 0 : RUN_POSITION_BYTES);
+  return ((kind & HAS_TTL) === 0 ? 0 : TTL_BYTES) + ((kind & IN_RUN) === 0 ? 0 : RUN_POSITION_BYTES);
 }
 
 // The next functions read a payload inside other bytes, such as those of its entry.
@@ -179,13 +181,13 @@ export function isExpiryAt(bytes: Buffer, start: number): boolean {
 }
 
 /** Whether the payload is of a transaction, has a time, or is an expiry. */
-export function isRunOrTimedAt(bytes: Buffer, start: number): boolean {
+export function isRunOrTtlAt(bytes: Buffer, start: number): boolean {
   return kindOf(bytes, start) > PAIR_WRITE_BITS;
 }
 
 export function readTtl(bytes: Buffer, start: number, end: number): number | null {
   const kind = kindOf(bytes, start);
-  return (kind & TIMED) === 0 ? null : readNumber(bytes, end - trailerBytes(kind));
+  return (kind & HAS_TTL) === 0 ? null : readNumber(bytes, end - trailerBytes(kind));
 }
 
 export function readRun(bytes: Buffer, start: number, end: number): RunPosition | null {

@@ -25,7 +25,7 @@ export const RENEWED_PAIRS_WAITING_MAX = 65_536;
 export const QUORUM_GAP_MS_MAX = 150;
 export const QUORUM_GAP_HEARTBEATS_MAX = 3;
 
-/** Expiries that a leader appends in a ms, and one more for each put with a time. More would delay the logs of users. */
+/** Expiries that a leader appends in a ms, and one more for each put with a TTL. More would delay the logs of users. */
 export const EXPIRIES_A_MS = 8;
 
 /** Expiries of one flush. They leave half of FLUSH_ENTRIES_MAX to users. */

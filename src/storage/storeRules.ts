@@ -1,5 +1,5 @@
 import { invariant } from '../errors';
-import { EntryKind, entryHash, followsHash, isRunOrTimed, type Entry } from '../entry/Entry';
+import { EntryKind, entryHash, followsHash, isRunOrTtl, type Entry } from '../entry/Entry';
 import { GENESIS, type LogPoint } from '../entry/LogPoint';
 import { continuesRun, endsRun, runEnd } from '../entry/run';
 import type { Membership } from '../api';
@@ -184,7 +184,7 @@ function checkRuns({ level = 0 }: LogStore, entries: readonly Entry[]): void {
   if (last === undefined) return;
   invariant(endsRun(last), () => `entries end at ${last.index}, inside a run`);
   invariant(
-    level >= TRANSACTIONS_LEVEL || !entries.some(isRunOrTimed),
+    level >= TRANSACTIONS_LEVEL || !entries.some(isRunOrTtl),
     () => `a run or a time at level ${level}`,
   );
 }

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../support/temporaryFolder';
 import { until } from '../support/until';
 import { TODAY, unpackRelease, type Release } from './Release';
 
-/** A cluster of release 0.5.0 is upgraded, and gets its first transaction and timed put. The tests are steps, in this order. */
+/** A cluster of release 0.5.0 is upgraded, and gets its first transaction and put with a TTL. The tests are steps, in this order. */
 
 const RELEASED = unpackRelease('0.5.0');
 
@@ -58,7 +58,7 @@ function order(index: number): Promise<unknown> {
   });
 }
 
-function putTimed(index: number): Promise<{ index: number }> {
+function putWithTtl(index: number): Promise<{ index: number }> {
   return clientOf(index).kv().put('sessions/17', 'alice', { ttlMs: 1000 });
 }
 
@@ -71,24 +71,24 @@ async function levelsAndEnds(): Promise<unknown[]> {
   return (await http.cluster.infos()).map(({ level, index }) => [level, index]);
 }
 
-test('while a member runs 0.5.0, a transaction, a timed put and a lock are refused at each node, whoever leads, and nothing changes', async () => {
+test('while a member runs 0.5.0, a transaction, a put with a TTL and a lock are refused at each node, whoever leads, and nothing changes', async () => {
   const refusal = { code: 'CHANGE_REFUSED', message: expect.stringContaining(`node ${old}`) as string };
   await expect(order(one)).rejects.toMatchObject(refusal);
   await expect(order(old)).rejects.toThrow('0.6.0');
-  await expect(putTimed(one)).rejects.toMatchObject(refusal);
-  await expect(putTimed(old)).rejects.toThrow('0.6.0');
+  await expect(putWithTtl(one)).rejects.toMatchObject(refusal);
+  await expect(putWithTtl(old)).rejects.toThrow('0.6.0');
   await expect(clientOf(one).kv().hold('lock', '', { ttlMs: 5000 })).rejects.toMatchObject(refusal);
   await expect(clientOf(old).kv().hold('lock', '', { ttlMs: 5000 })).rejects.toThrow('0.6.0');
   await http.cluster.node(old).kill();
   await http.cluster.leader();
   await start(old, RELEASED);
   for (const index of [one, other]) await expect(order(index)).rejects.toMatchObject(refusal);
-  for (const index of [one, other]) await expect(putTimed(index)).rejects.toMatchObject(refusal);
-  await expect(putTimed(old)).rejects.toThrow('0.6.0');
+  for (const index of [one, other]) await expect(putWithTtl(index)).rejects.toMatchObject(refusal);
+  await expect(putWithTtl(old)).rejects.toThrow('0.6.0');
   expect(await levelsAndEnds()).toEqual(Array(3).fill([2, 1]));
 });
 
-test('a put with a time is refused on each way, by 0.5.0 and by the nodes beside it, and nothing changes', async () => {
+test('a put with a TTL is refused on each way, by 0.5.0 and by the nodes beside it, and nothing changes', async () => {
   const log = { key: 'timed', value: 'v', kv: 'put', ttlMs: 30_000 };
   const file = join(temporaryFolder(), 'timed.ndjson');
   writeFileSync(file, JSON.stringify(log));
@@ -201,12 +201,12 @@ test('today’s import stores the export of 0.5.0 as single logs', async () => {
   expect([imported?.index, imported?.transaction]).toEqual([14, undefined]);
 });
 
-test('the client of 0.5.0 watches a timed put as a put and its expiry as a delete, and gives no pair a time', async () => {
+test('the client of 0.5.0 watches a put with a TTL as a put and its expiry as a delete, and gives no pair a time', async () => {
   const log = clientOf(one, jest.requireActual<{ connect: typeof connect }>(RELEASED.client).connect);
   const watched: unknown[] = [];
   let index = NaN;
   for await (const change of log.kv('sessions/').watch()) {
-    if (change.type === 'ready') ({ index } = await putTimed(one));
+    if (change.type === 'ready') ({ index } = await putWithTtl(one));
     else if (watched.push(change) === 2) break;
   }
   expect(watched).toEqual([

@@ -9,7 +9,7 @@ import { msOf } from '../report/timing';
 import type { Run } from '../Run';
 import { until } from '../until';
 
-/** The timed puts may take this many times as long as the same puts without a time. */
+/** The puts with a TTL may take this many times as long as the same puts without a TTL. */
 const FILL_FACTOR = 2;
 
 /** All pairs are due at one moment. One append at a time runs before it, and from then until they are gone. */

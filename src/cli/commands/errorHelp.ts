@@ -73,7 +73,7 @@ const ROWS: Rows = {
   LOCK_LOST: [
     19,
     'the lock was not renewed in time, or its pair was changed; another holder may have it',
-    'hold it again; if this is frequent, give it a longer time',
+    'hold it again; if this is frequent, give it a longer TTL',
   ],
   STALE_NONCE: [
     null,

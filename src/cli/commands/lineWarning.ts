@@ -9,7 +9,7 @@ export const BEGINS_WITH_MARK = new RegExp(`^[${MARKS}]`);
 const OTHER_SPACE = /[^\S ]/;
 
 const STORED_TTL =
-  '--ttl after the key is part of the value, and gives the pair no time: put it before the key';
+  '--ttl after the key is part of the value, and gives the pair no TTL: put it before the key';
 
 const STORED_IDENTITY =
   '--identity after the key is part of the value, and was not checked: put it before the key';
@@ -44,7 +44,7 @@ export function lineWarning(
 
 function keyMistake(key: string): string | null {
   if (BEGINS_WITH_MARK.test(key)) return 'the quotation mark is part of the key: only " quotes a key';
-  if (/^--ttl(?:=|$)/.test(key)) return '--ttl is the key here: only kv put takes a time';
+  if (/^--ttl(?:=|$)/.test(key)) return '--ttl is the key here: only kv put takes a TTL';
   if (!OTHER_SPACE.test(key)) return null;
   return 'a tab, no-break space or other white space is part of the key: only a plain space ends a key';
 }

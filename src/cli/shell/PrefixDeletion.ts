@@ -23,7 +23,7 @@ interface Count {
   readonly index: number;
   readonly pairs: number;
   /** Those with `ttlMs`. */
-  readonly timed: number;
+  readonly withTtl: number;
   readonly firstKey: string;
   readonly lastKey: string;
 }
@@ -76,24 +76,24 @@ export class PrefixDeletion {
   private async count(): Promise<Count> {
     let count: Count | undefined;
     for await (const page of this.pages()) {
-      count ??= { index: page.index, pairs: 0, timed: 0, firstKey: '', lastKey: '' };
+      count ??= { index: page.index, pairs: 0, withTtl: 0, firstKey: '', lastKey: '' };
       const pairs = putUpTo(count.index, page.pairs);
       count = {
         index: count.index,
         pairs: count.pairs + pairs.length,
-        timed: count.timed + pairs.filter(({ ttlMs }) => ttlMs !== undefined).length,
+        withTtl: count.withTtl + pairs.filter(({ ttlMs }) => ttlMs !== undefined).length,
         firstKey: count.firstKey || (pairs[0]?.key ?? ''),
         lastKey: pairs.at(-1)?.key ?? count.lastKey,
       };
       this.shell.progress.show(`${pairsInWords(count.pairs)} counted`);
     }
-    return count ?? { index: 0, pairs: 0, timed: 0, firstKey: '', lastKey: '' };
+    return count ?? { index: 0, pairs: 0, withTtl: 0, firstKey: '', lastKey: '' };
   }
 
-  private async confirm({ pairs, timed, firstKey, lastKey }: Count): Promise<void> {
+  private async confirm({ pairs, withTtl, firstKey, lastKey }: Count): Promise<void> {
     const { ask, progress } = this.shell;
     const keys = pairs === 1 ? quoted(firstKey) : `${quoted(firstKey)} to ${quoted(lastKey)}`;
-    const locks = timed === 0 ? '' : `; ${grouped(timed)} with a time, which may be locks in use`;
+    const locks = withTtl === 0 ? '' : `; ${grouped(withTtl)} with a TTL, which may be locks in use`;
     const subject = `${pairsInWords(pairs)} with the prefix ${quoted(this.prefix)} (${keys}${locks})`;
     if (ask === undefined) throw badArgument(`this would delete ${subject}: to confirm, add --yes`);
     progress.clear();

@@ -39,7 +39,7 @@ Put options before add_log, because everything after it is stored.`,
   history: `COUNT is ${LIST_ENTRIES_DEFAULT} by default. Quote a KEY that contains spaces: "my key"`,
   'kv put': `The words after KEY are joined with spaces to make VALUE.
 Use - as VALUE to read it from stdin unchanged, and "" for an empty value.
---ttl TIME        the pair expires after a time such as ${DURATION_FORMS}. A put without it removes the time
+--ttl TIME        the pair expires after a time such as ${DURATION_FORMS}. A put without it removes the TTL
 ${CONDITIONS}
 ${ANY_KEY}`,
   'kv get': `It fails with NOT_FOUND if there is none. A long value is shortened, except with --json or --raw.

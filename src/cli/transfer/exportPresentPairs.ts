@@ -38,15 +38,15 @@ export async function exportPresentPairs(source: PairSource, output: PairOutput)
     let outcome = 'nothing was exported';
     try {
       const { index, changes } = await readAll(source, spool, output);
-      let [count, timed] = [0, 0];
+      let [count, withTtl] = [0, 0];
       for await (const pairs of corrected(spool.read(), changes)) {
         outcome = 'the export is incomplete: it has only some pairs';
         await output.write(pairs.map(putOf));
         count += pairs.length;
-        timed += pairs.filter(({ ttlMs }) => ttlMs !== undefined).length;
+        withTtl += pairs.filter(({ ttlMs }) => ttlMs !== undefined).length;
         output.onProgress(`${grouped(count)} pairs written`);
       }
-      output.note(resultInWords(count, timed, index));
+      output.note(resultInWords(count, withTtl, index));
       return;
     } catch (thrown) {
       if (!(thrown instanceof TrimmedError)) throw withEnding(thrown, outcome);
@@ -134,9 +134,9 @@ function pairOf({ index, createdAt, log, ttlMs }: LogEntry): Pair {
   return { key: log.key, value: log.value.value, index, createdAt, ...(ttlMs !== undefined && { ttlMs }) };
 }
 
-function resultInWords(count: number, timed: number, index: number): string {
+function resultInWords(count: number, withTtl: number, index: number): string {
   const result = `${grouped(count)} ${count === 1 ? 'pair' : 'pairs'} exported, as of log ${index}`;
-  return timed === 0 ? result : `${result}; ${grouped(timed)} with a time, which an import begins anew`;
+  return withTtl === 0 ? result : `${result}; ${grouped(withTtl)} with a TTL, which an import begins anew`;
 }
 
 function overtaken({ floor }: TrimmedError): TrimmedError {

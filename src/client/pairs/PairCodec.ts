@@ -45,12 +45,12 @@ export class PairCodec {
     const { key, value: text, index } = pair;
     const { codec } = this;
     const value = codec === undefined ? text : namingKey('parse', key, advice, () => codec.parse(text));
-    return { key: this.shortKey(key), value, index, ...timeOf(pair) };
+    return { key: this.shortKey(key), value, index, ...ttlOf(pair) };
   }
 }
 
 /** The fields of a pair that expires. For earlier releases: other pairs have none of them, since programs compare whole results. */
-export function timeOf({
+export function ttlOf({
   ttlMs,
   createdAt = 0,
 }: Pick<Pair, 'ttlMs' | 'createdAt'>): Pick<Pair, 'ttlMs' | 'createdAt'> | null {

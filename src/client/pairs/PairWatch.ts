@@ -6,7 +6,7 @@ import { pauseAfter } from '../nodes/Deadline';
 import type { Pair, PairChange } from '../pairContract';
 import { followTogether } from '../reads/readers';
 import { wait } from '../waits';
-import { timeOf } from './PairCodec';
+import { ttlOf } from './PairCodec';
 import { PairPages } from './PairPages';
 
 type Change = Exclude<PairChange, { type: 'ready' }>;
@@ -103,7 +103,7 @@ export class PairWatch {
   private put(pair: Pair): Change {
     const { key, value, index } = pair;
     this.reported.set(key, index);
-    return { type: 'put', key, value, index, ...timeOf(pair) };
+    return { type: 'put', key, value, index, ...ttlOf(pair) };
   }
 
   /** Each page has its own index. The logs between two pages bring the earlier pairs up to the later index. */
@@ -135,5 +135,5 @@ export class PairWatch {
 }
 
 function pairOf(put: LogEntry): Pair {
-  return { key: put.log.key, value: put.log.value.value, index: put.index, ...timeOf(put) };
+  return { key: put.log.key, value: put.log.value.value, index: put.index, ...ttlOf(put) };
 }

@@ -40,11 +40,11 @@ export const entrySchema = z
       }),
     }),
     kv: pairWrite.describe('only if the log puts or deletes the pair of its key'),
-    ttlMs: z.int().optional().describe('only in the put of a pair that expires: its time, ms'),
+    ttlMs: z.int().optional().describe('only in the put of a pair that expires: its TTL, ms'),
     expired: z
       .literal(true)
       .optional()
-      .describe('only in a delete that the leader made when the time of the pair had passed'),
+      .describe('only in a delete that the leader made when the TTL of the pair had passed'),
     transaction: z
       .object({ first: index, last: index })
       .optional()
@@ -100,7 +100,7 @@ export const pairSchema = z
     value: z.string(),
     index: index.describe('index of the last put, which may be trimmed'),
     createdAt: z.int().describe('when the leader created that put, in ms since 1970'),
-    ttlMs: z.int().optional().describe('only if the pair expires: the time that its put gave it, ms'),
+    ttlMs: z.int().optional().describe('only if the pair expires: the TTL that its put gave it, ms'),
   })
   .describe('A key with the value of its last put. No trim removes it.');
 

@@ -38,7 +38,7 @@ export function renewRoute(): Route {
       if (Object.keys(exchange.query).length > 0)
         throw new RequestError(
           'BAD_ARGUMENT',
-          'a renewal takes no query, and nothing was renewed: send identity in the body, and put a pair again to change its time',
+          'a renewal takes no query, and nothing was renewed: send identity in the body, and put a pair again to change its TTL',
         );
       requireJson(exchange, RENEWAL_EXAMPLE);
       const renewal = checked(parseJson(await readBody(exchange, bytes), FEWER_PARTS), bodySchema);

@@ -4,7 +4,7 @@ import type { Clock, LogLimits } from '../context';
 import type { RenewedPair } from '../messages/LogMessage';
 import type { CommittedPairs } from '../pairs/CommittedPairs';
 import type { LeaderPairs } from '../pairs/LeaderPairs';
-import { isRenewable, nameOf, type PairTime } from '../pairs/PairIndex';
+import { isRenewable, nameOf, type PairTtl } from '../pairs/PairIndex';
 import { QuorumTime } from './QuorumTime';
 import { Timers } from './Timers';
 
@@ -29,7 +29,7 @@ export interface PairExpiryParts extends ExpiryClocks {
 }
 
 /**
- * On a leader, for one term: deletes the pairs whose time has passed (docs/consensus.md, Expiry). Each committed pair with a time has a
+ * On a leader, for one term: deletes the pairs whose TTL has passed (docs/consensus.md, Expiry). Each committed pair with a TTL has a
  * timer. Those of renewable pairs run by {@link QuorumTime}, and the others by the date.
  */
 export class PairExpiry {
@@ -60,9 +60,9 @@ export class PairExpiry {
     if (!pairs.isKnown) return;
     this.renewable.delete(name);
     this.dated.delete(name);
-    const time = committed.index.times.get(name);
-    if (time === undefined) return;
-    this.start(name, time);
+    const ttl = committed.index.ttls.get(name);
+    if (ttl === undefined) return;
+    this.start(name, ttl);
     this.allowance++;
   }
 
@@ -98,7 +98,7 @@ export class PairExpiry {
   }
 
   private get isStarting(): boolean {
-    return this.unstartedFrom !== null && this.parts.committed.index.times.size > 0;
+    return this.unstartedFrom !== null && this.parts.committed.index.ttls.size > 0;
   }
 
   /** This leader may have dated a put by a clock that is minutes behind the cluster's. So both must have reached its end. */
@@ -124,9 +124,9 @@ export class PairExpiry {
     if (logNumber === 0 || pairs.logNumberOf(key) !== logNumber) return 'changed';
     const name = nameOf(key);
     if (committed.index.get(name)?.logNumber !== logNumber) return null;
-    const time = committed.index.times.get(name);
-    if (time === undefined || !isRenewable(time)) return 'unrenewable';
-    this.start(name, time);
+    const ttl = committed.index.ttls.get(name);
+    if (ttl === undefined || !isRenewable(ttl)) return 'unrenewable';
+    this.start(name, ttl);
     return 'renewed';
   }
 
@@ -135,17 +135,17 @@ export class PairExpiry {
     const { committed, limits } = this.parts;
     if (this.unstartedFrom === null) return;
     let count = 0;
-    for (const [name, time] of committed.index.times.entries(this.unstartedFrom)) {
+    for (const [name, ttl] of committed.index.ttls.entries(this.unstartedFrom)) {
       this.unstartedFrom = name;
       if (++count > limits.PAIR_STEP_ENTRIES) return;
-      this.start(name, time);
+      this.start(name, ttl);
     }
     this.unstartedFrom = null;
   }
 
-  private start(name: string, time: PairTime): void {
-    const { logNumber, createdAt, ttlMs } = time;
-    if (isRenewable(time)) this.renewable.set({ name, logNumber, dueAt: this.time.now() + ttlMs });
+  private start(name: string, ttl: PairTtl): void {
+    const { logNumber, createdAt, ttlMs } = ttl;
+    if (isRenewable(ttl)) this.renewable.set({ name, logNumber, dueAt: this.time.now() + ttlMs });
     else this.dated.set({ name, logNumber, dueAt: createdAt + ttlMs });
   }
 }

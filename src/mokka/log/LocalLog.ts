@@ -10,7 +10,7 @@ import {
   entryPushId,
   EntryKind,
   isPairEntry,
-  isRunOrTimed,
+  isRunOrTtl,
   type Entry,
 } from '../../entry/Entry';
 import type { PushId } from '../../entry/payload';
@@ -530,7 +530,7 @@ export class LocalLog {
   /** Remembers a leader's entries, and returns them as they are kept in memory. */
   private keep(entries: readonly Entry[]): readonly Entry[] {
     // They may come before the heartbeat that has the level.
-    if (this.level < TRANSACTIONS.level && entries.some(isRunOrTimed))
+    if (this.level < TRANSACTIONS.level && entries.some(isRunOrTtl))
       saveLevel(this.store, TRANSACTIONS.level);
     if (this.level < PAIRS.level && entries.some(isPairEntry)) saveLevel(this.store, PAIRS.level);
     for (const entry of entries) {

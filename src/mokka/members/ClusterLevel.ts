@@ -47,7 +47,7 @@ export const TRANSACTIONS: StoredFeature = {
   storeAdvice: 'a program’s own LogStore needs keepsRuns, pairs, level and setLevel (docs/library.md)',
 };
 
-/** Pairs with a time, and their expiries. They came with the same release as transactions, and share their level. */
+/** Pairs with a TTL, and their expiries. They came with the same release as transactions, and share their level. */
 export const EXPIRY: StoredFeature = { ...TRANSACTIONS, name: 'pairs that expire' };
 
 /**

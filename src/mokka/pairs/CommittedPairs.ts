@@ -12,7 +12,7 @@ import { PAIR_STEP_BYTES } from '../../limits/pairs';
 import { PAIRS_LEVEL, type LogStore } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
 import { Checkpoints, type Loading } from './Checkpoints';
-import { nameOf, PairIndex, type PairTime } from './PairIndex';
+import { nameOf, PairIndex, type PairTtl } from './PairIndex';
 
 /**
  * The pairs of this node: the result of its committed entries from the floor to `indexedTo` (docs/consensus.md, Pairs). Entries are
@@ -134,7 +134,7 @@ export class CommittedPairs {
       this.index.set(
         name,
         { holder, logNumber, bytes: valueEnd(bytes) - KEY_AT },
-        timeOf(logNumber, createdAt, entryTtlMs(entry)),
+        ttlOf(logNumber, createdAt, entryTtlMs(entry)),
       );
     this.onWrite?.(name);
   }
@@ -143,11 +143,11 @@ export class CommittedPairs {
     this.lastCopy = entry.index;
     for (const { key, value, logNumber, createdAt, ttlMs } of entryPairs(entry)) {
       const location = { holder: entry.index, logNumber, bytes: key.length + value.length };
-      this.index.set(nameOf(key), location, timeOf(logNumber, createdAt, ttlMs));
+      this.index.set(nameOf(key), location, ttlOf(logNumber, createdAt, ttlMs));
     }
   }
 }
 
-function timeOf(logNumber: number, createdAt: number, ttlMs: number | null): PairTime | null {
+function ttlOf(logNumber: number, createdAt: number, ttlMs: number | null): PairTtl | null {
   return ttlMs === null ? null : { logNumber, createdAt, ttlMs };
 }

@@ -16,14 +16,14 @@ export interface PairLocation {
 }
 
 /** The put of a pair that expires. */
-export interface PairTime {
+export interface PairTtl {
   readonly logNumber: number;
   readonly createdAt: number;
   readonly ttlMs: number;
 }
 
-/** Whether a pair's time begins again with each renewal, and each leader. A longer one counts from the date of its put. */
-export function isRenewable({ ttlMs }: PairTime): boolean {
+/** Whether a pair's TTL begins again with each renewal, and each leader. A longer one counts from the date of its put. */
+export function isRenewable({ ttlMs }: PairTtl): boolean {
   return ttlMs <= RENEWABLE_MS_MAX;
 }
 
@@ -39,7 +39,7 @@ export function nameOf(key: Buffer): string {
 export interface PairSnapshot {
   readonly holders: Holders;
   readonly pairs: Iterable<[string, PairLocation]>;
-  readonly times: Pick<ReadonlyMap<string, PairTime>, 'get'>;
+  readonly ttls: Pick<ReadonlyMap<string, PairTtl>, 'get'>;
 }
 
 /** The numbers of a location. */
@@ -68,7 +68,7 @@ export class PairIndex {
   private readonly freeSlots: number[] = [];
   readonly holders = new Holders();
   /** The pairs that expire. */
-  readonly times = new BTree<string, PairTime>([], byName);
+  readonly ttls = new BTree<string, PairTtl>([], byName);
 
   get count(): number {
     return this.slots.size;
@@ -94,7 +94,7 @@ export class PairIndex {
     return {
       holders: this.holders.clone(),
       pairs: located(this.sortedSlots.clone().entries(), this.locations.slice()),
-      times: this.times.clone(),
+      ttls: this.ttls.clone(),
     };
   }
 
@@ -111,12 +111,12 @@ export class PairIndex {
   }
 
   /** A pair has a new holder. No other pair has a later one. */
-  set(name: string, location: PairLocation, time: PairTime | null = null): void {
+  set(name: string, location: PairLocation, ttl: PairTtl | null = null): void {
     const slot = this.slots.get(name);
     if (slot !== undefined) this.release(name, slot);
     this.fill(slot ?? this.newSlot(name), location);
-    if (time !== null) this.setTime(name, time);
-    this.changeHeld(location.holder, PAIR_HEADER_BYTES + location.bytes + (time === null ? 0 : TTL_BYTES));
+    if (ttl !== null) this.setTtl(name, ttl);
+    this.changeHeld(location.holder, PAIR_HEADER_BYTES + location.bytes + (ttl === null ? 0 : TTL_BYTES));
   }
 
   delete(name: string): void {
@@ -135,14 +135,14 @@ export class PairIndex {
   }
 
   /** Adds a pair of a snapshot. */
-  loadPair(name: string, location: PairLocation, time: PairTime | null): void {
-    if (time !== null) this.setTime(name, time);
+  loadPair(name: string, location: PairLocation, ttl: PairTtl | null): void {
+    if (ttl !== null) this.setTtl(name, ttl);
     this.fill(this.newSlot(name), location);
   }
 
-  private setTime(name: string, time: PairTime): void {
-    this.times.set(name, time);
-    this.usesDates ||= !isRenewable(time);
+  private setTtl(name: string, ttl: PairTtl): void {
+    this.ttls.set(name, ttl);
+    this.usesDates ||= !isRenewable(ttl);
   }
 
   private newSlot(name: string): number {
@@ -168,8 +168,8 @@ export class PairIndex {
   private release(name: string, slot: number): void {
     const { holder, bytes } = locationAt(this.locations, slot);
     this.bytes -= bytes;
-    const hadTime = this.times.size > 0 && this.times.delete(name);
-    this.changeHeld(holder, -PAIR_HEADER_BYTES - bytes - (hadTime ? TTL_BYTES : 0));
+    const hadTtl = this.ttls.size > 0 && this.ttls.delete(name);
+    this.changeHeld(holder, -PAIR_HEADER_BYTES - bytes - (hadTtl ? TTL_BYTES : 0));
   }
 
   private changeHeld(holder: number, change: number): void {

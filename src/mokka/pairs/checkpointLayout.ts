@@ -7,11 +7,11 @@
  * | each holder | index, bytes |
  * | each pair | holder, logNumber, bytes, length of the key, key |
  *
- * A pair with a time has TIMED added to the length of its key. After its key come createdAt and ttlMs.
+ * A pair with a TTL has HAS_TTL added to the length of its key. After its key come createdAt and ttlMs.
  */
 import { readNumber, writeNumber } from '../../entry/numbers';
 import { encodePoint, NUMBER_BYTES, POINT_BYTES, type LogPoint } from '../../entry/LogPoint';
-import type { PairIndex, PairLocation, PairSnapshot, PairTime } from './PairIndex';
+import type { PairIndex, PairLocation, PairSnapshot, PairTtl } from './PairIndex';
 
 const HEAD_BYTES = POINT_BYTES + NUMBER_BYTES;
 const HOLDER_BYTES = 2 * NUMBER_BYTES;
@@ -19,24 +19,24 @@ const LOG_NUMBER_AT = NUMBER_BYTES;
 const BYTES_AT = 2 * NUMBER_BYTES;
 const KEY_LENGTH_AT = 3 * NUMBER_BYTES;
 const KEY_AT = 4 * NUMBER_BYTES;
-const TIMED = 0x10000;
-const TIME_BYTES = 2 * NUMBER_BYTES;
+const HAS_TTL = 0x10000;
+const TTL_FIELDS_BYTES = 2 * NUMBER_BYTES;
 
-export function checkpointBytes({ holders, count, keyBytes, times }: PairIndex): number {
-  return HEAD_BYTES + holders.count * HOLDER_BYTES + count * KEY_AT + keyBytes + times.size * TIME_BYTES;
+export function checkpointBytes({ holders, count, keyBytes, ttls }: PairIndex): number {
+  return HEAD_BYTES + holders.count * HOLDER_BYTES + count * KEY_AT + keyBytes + ttls.size * TTL_FIELDS_BYTES;
 }
 
 /** Yields pieces of `stepLength` holders or pairs. */
 export function* encodeCheckpoint(
   point: LogPoint,
-  { holders, pairs, times }: PairSnapshot,
+  { holders, pairs, ttls }: PairSnapshot,
   stepLength: number,
 ): Generator<Buffer> {
   const head = Buffer.concat([encodePoint(point)], HEAD_BYTES);
   writeNumber(holders.count, head, POINT_BYTES);
   yield head;
   for (const some of inGroups(holders, stepLength)) yield encodeHolders(some);
-  for (const some of inGroups(pairs, stepLength)) yield encodePairs(some, times);
+  for (const some of inGroups(pairs, stepLength)) yield encodePairs(some, ttls);
 }
 
 /**
@@ -58,21 +58,21 @@ export function* loadCheckpoint(
   }
   for (let at = pairsAt, end; at < content.length; at = end) {
     const keyLength = readNumber(content, at + KEY_LENGTH_AT);
-    const keyEnd = at + KEY_AT + (keyLength % TIMED);
-    end = keyLength < TIMED ? keyEnd : keyEnd + TIME_BYTES;
+    const keyEnd = at + KEY_AT + (keyLength % HAS_TTL);
+    end = keyLength < HAS_TTL ? keyEnd : keyEnd + TTL_FIELDS_BYTES;
     const location = {
       holder: readNumber(content, at),
       logNumber: readNumber(content, at + LOG_NUMBER_AT),
       bytes: readNumber(content, at + BYTES_AT),
     };
-    const time = end === keyEnd ? null : readTime(content, keyEnd, location.logNumber);
+    const ttl = end === keyEnd ? null : readTtl(content, keyEnd, location.logNumber);
     if (location.holder > floorIndex)
-      index.loadPair(content.toString('latin1', at + KEY_AT, keyEnd), location, time);
+      index.loadPair(content.toString('latin1', at + KEY_AT, keyEnd), location, ttl);
     if (++count % stepLength === 0) yield;
   }
 }
 
-function readTime(content: Buffer, at: number, logNumber: number): PairTime {
+function readTtl(content: Buffer, at: number, logNumber: number): PairTtl {
   return { logNumber, createdAt: readNumber(content, at), ttlMs: readNumber(content, at + NUMBER_BYTES) };
 }
 
@@ -93,20 +93,22 @@ function encodeHolders(holders: readonly [number, number][]): Buffer {
   return piece;
 }
 
-function encodePairs(pairs: readonly [string, PairLocation][], times: PairSnapshot['times']): Buffer {
-  const piece = Buffer.allocUnsafe(pairs.reduce((sum, [name]) => sum + KEY_AT + name.length + TIME_BYTES, 0));
+function encodePairs(pairs: readonly [string, PairLocation][], ttls: PairSnapshot['ttls']): Buffer {
+  const piece = Buffer.allocUnsafe(
+    pairs.reduce((sum, [name]) => sum + KEY_AT + name.length + TTL_FIELDS_BYTES, 0),
+  );
   let at = 0;
   for (const [name, { holder, logNumber, bytes }] of pairs) {
     writeNumber(holder, piece, at);
     writeNumber(logNumber, piece, at + LOG_NUMBER_AT);
     writeNumber(bytes, piece, at + BYTES_AT);
-    const time = times.get(name);
-    writeNumber(name.length + (time === undefined ? 0 : TIMED), piece, at + KEY_LENGTH_AT);
+    const ttl = ttls.get(name);
+    writeNumber(name.length + (ttl === undefined ? 0 : HAS_TTL), piece, at + KEY_LENGTH_AT);
     at += KEY_AT + piece.write(name, at + KEY_AT, 'latin1');
-    if (time === undefined) continue;
-    writeNumber(time.createdAt, piece, at);
-    writeNumber(time.ttlMs, piece, at + NUMBER_BYTES);
-    at += TIME_BYTES;
+    if (ttl === undefined) continue;
+    writeNumber(ttl.createdAt, piece, at);
+    writeNumber(ttl.ttlMs, piece, at + NUMBER_BYTES);
+    at += TTL_FIELDS_BYTES;
   }
   return piece.subarray(0, at);
 }

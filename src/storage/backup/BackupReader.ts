@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
-import { entryHash, parseEntry, isRunOrTimed, type Entry } from '../../entry/Entry';
+import { entryHash, parseEntry, isRunOrTtl, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { MalformedEntryError, FileError, toError } from '../../errors';
 import { LENGTH_BYTES, readEntryLength } from '../../entry/entryFrames';
@@ -85,7 +85,7 @@ export class BackupReader {
   }
 
   private runFault(entry: Entry): string | null {
-    if (!isRunOrTimed(entry)) return null;
+    if (!isRunOrTtl(entry)) return null;
     if (this.head.hasTransactions !== true) return 'its format has no transactions, and no pairs that expire';
     return entry.index === lastIndexOf(this.head) && !endsRun(entry) ? 'a transaction lacks its end' : null;
   }

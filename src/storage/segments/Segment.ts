@@ -1,12 +1,5 @@
 import { invariant, MalformedEntryError } from '../../errors';
-import {
-  EntryKind,
-  entryHashHex,
-  isPairEntry,
-  parseEntry,
-  isRunOrTimed,
-  type Entry,
-} from '../../entry/Entry';
+import { EntryKind, entryHashHex, isPairEntry, parseEntry, isRunOrTtl, type Entry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
 import { encodeEntries, LENGTH_BYTES, readEntryLength, entryBounds } from '../../entry/entryFrames';
 import { countLeading } from '../countLeading';
@@ -198,7 +191,7 @@ export class Segment {
       content.blockStarts.push(content.bytes);
     }
     if (entry.kind !== EntryKind.Log) content.empties.push(content.last);
-    if (isRunOrTimed(entry)) content.needs = TRANSACTIONS_RELEASE;
+    if (isRunOrTtl(entry)) content.needs = TRANSACTIONS_RELEASE;
     else if (isPairEntry(entry)) content.needs ??= PAIRS_RELEASE;
     content.bytes = end;
   }

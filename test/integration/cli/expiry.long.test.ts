@@ -6,7 +6,7 @@ import { clientOf, fileOf, start } from '../../support/cluster/transferShell';
 import { until } from '../../support/until';
 import { RemoteShell } from './RemoteShell';
 
-/** Pairs with a time at a shell. The tests are steps, in this order. */
+/** Pairs with a TTL at a shell. The tests are steps, in this order. */
 
 let http: HttpCluster;
 let shell: RemoteShell;

@@ -92,13 +92,13 @@ mounting(
       await log.appendMany(pairs(200));
       await log.appendMany(events(100));
       // Their expiries are as long as their puts, and do not fit into the reserve.
-      const timed = times(Infinity, (at) => ({
+      const withTtl = times(Infinity, (at) => ({
         kv: 'put' as const,
         key: `${at}`.padEnd(1000, '.'),
         value: '',
         ttlMs: 5000,
       }));
-      await expect(log.appendMany(timed)).rejects.toThrow('no space');
+      await expect(log.appendMany(withTtl)).rejects.toThrow('no space');
       let { index: last } = await log.info();
       await until(SERVES_WITHIN_MS, 'no more pairs expire', async () => {
         const before = last;

@@ -61,8 +61,8 @@ async function expectOnlyUnrenewedToExpire(http: HttpCluster, outage: Outage): P
       { type: 'delete', key: 'unrenewed', expired: true },
     ]);
     await healthy(http.cluster);
-    await log.kv().put('outage/renewed', 'without a time', { ifIndex: index });
-    expect(await next()).toEqual({ type: 'put', key: 'renewed', value: 'without a time', index: index + 3 });
+    await log.kv().put('outage/renewed', 'without a TTL', { ifIndex: index });
+    expect(await next()).toEqual({ type: 'put', key: 'renewed', value: 'without a TTL', index: index + 3 });
   } finally {
     stopRenewing();
     await log.close();

@@ -87,7 +87,7 @@ async function hold(program: Program, key: string, options: RequestOptions): Pro
     times.during(take, () => locks.waits(PREFIX + key, begunAt, LASTING_MS)),
   );
   const [lock] = got;
-  // Its put may be in flight for a second, and the delete is tried for the lock's time.
+  // Its put may be in flight for a second, and the delete is tried for the lock's TTL.
   if (lock === undefined) program.lingersMs = Math.max(program.lingersMs, 1.1 * (1000 + ttlMs));
   const release = (): Promise<unknown> => {
     isReleased = true;

@@ -155,7 +155,7 @@ export const copyDropsTime: Plant = {
 
 export const checkpointDropsTime: Plant = {
   name: 'checkpoint-drops-time',
-  story: 'A node that starts takes no times from its checkpoint.',
+  story: 'A node that starts takes no TTLs from its checkpoint.',
   needsExpiry: true,
   onStore: () => undefined,
   onStart(mokka) {
@@ -168,7 +168,7 @@ export const checkpointDropsTime: Plant = {
 export const timeBeforeLevel: Plant = {
   name: 'time-before-level',
   story:
-    'A leader stores the first put with a time at the level of pairs. Release 0.5.0 would open its store.',
+    'A leader stores the first put with a TTL at the level of pairs. Release 0.5.0 would open its store.',
   needsExpiry: true,
   onStart(mokka) {
     plantInLeaders(mokka, ({ level }) => {

@@ -37,7 +37,7 @@ export interface Plant {
   readonly needsPairs?: true;
   /** The same for transactions. */
   readonly needsTransactions?: true;
-  /** The same for pairs with a time. */
+  /** The same for pairs with a TTL. */
   readonly needsExpiry?: true;
   /** The store that the node is given in place of its disk. */
   store?(disk: SimulatedDisk, publicKey: string): LogStore;

@@ -1,4 +1,4 @@
-import { EntryKind, entryPairWrite, isPairEntry, isRunOrTimed } from '../../../src/entry/Entry';
+import { EntryKind, entryPairWrite, isPairEntry, isRunOrTtl } from '../../../src/entry/Entry';
 import { framedBytes } from '../../../src/entry/entryFrames';
 import { StartError } from '../../../src/errors';
 import { PAIRS, TRANSACTIONS } from '../../../src/mokka/members/ClusterLevel';
@@ -130,7 +130,7 @@ export class SimulatedProcess implements Host {
   /** An earlier release must refuse a store with pairs at its start, so the level comes first. */
   private checkLevel(write: DiskWrite): void {
     if (!('entries' in write)) return;
-    const isLatest = write.entries.some(isRunOrTimed);
+    const isLatest = write.entries.some(isRunOrTtl);
     if (!isLatest && !write.entries.some(isPairEntry)) return;
     const { name, level, protocolVersion } = isLatest ? TRANSACTIONS : PAIRS;
     if (this.version < protocolVersion || this.disk.level < level)

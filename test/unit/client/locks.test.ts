@@ -373,7 +373,7 @@ describe('renewals', () => {
     expect(tries()).toEqual(['a 200', 'b 300', 'a 400']);
   });
 
-  test('without an answer are closed after the lock’s time', async () => {
+  test('without an answer are closed after the lock’s TTL', async () => {
     await hold();
     cluster.fate = ({ node }) => (node === 'a' ? 'frozen' : 0);
     await pass(1199);
@@ -565,7 +565,7 @@ describe('release', () => {
     expect(cluster.logs).toHaveLength(2);
   });
 
-  test('resolves after the lock’s time if no node answers', async () => {
+  test('resolves after the lock’s TTL if no node answers', async () => {
     const lock = await hold();
     cluster.fate = () => 'down';
     const released = track(lock.release().then(() => true));

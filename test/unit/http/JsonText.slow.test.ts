@@ -40,7 +40,7 @@ test.each([0, 1])('a long log at position %i of a transaction has the JSON of a 
 });
 
 test.each([null, { position: 0, count: 2 }])(
-  'a long put with a time, in the run %j, has the JSON of a short one',
+  'a long put with a TTL, in the run %j, has the JSON of a short one',
   (run) => {
     const [id, value] = [{ session: '00000000000000aa', nonce: 5 }, 'v'.repeat(LOG_TEXT_LENGTH_MAX)];
     const payload = encodePayload(id, 'key', value, undefined, 'put', run, 30_000);

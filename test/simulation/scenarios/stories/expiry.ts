@@ -116,7 +116,7 @@ export function renewalAfterExpiry(it: Scenario): boolean {
   return result === 'changed';
 }
 
-/** A put without a time is on its way when the pair before it is due. */
+/** A put without a TTL is on its way when the pair before it is due. */
 export function putBeforeExpiry(it: Scenario): boolean {
   const leader = it.leader();
   put(it, leader, 1000);

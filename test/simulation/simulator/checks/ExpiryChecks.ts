@@ -7,7 +7,7 @@ const MS = 1000;
 /** The logs of one flush have the date of the first, which may be a slow write earlier, ms. */
 const FLUSH_MS_MAX = 1000;
 
-/** The rule of expiry (docs/consensus.md, Expiry): only a pair with a time expires, and never earlier than a client may think. */
+/** The rule of expiry (docs/consensus.md, Expiry): only a pair with a TTL expires, and never earlier than a client may think. */
 export class ExpiryChecks {
   /** By the value of a put: when it was first sent, or its last confirmed renewal, µs. */
   private readonly sentAt = new Map<string, number>();
@@ -27,7 +27,7 @@ export class ExpiryChecks {
     const { key } = logParts(entry);
     const pair = before.get(key);
     if (pair?.ttlMs === undefined) {
-      this.world.violated(`the log ${entry.logNumber} expires ${key}, which has no pair with a time`);
+      this.world.violated(`the log ${entry.logNumber} expires ${key}, which has no pair with a TTL`);
       return;
     }
     const { value, ttlMs, createdAt } = pair;

@@ -62,14 +62,14 @@ export class PairChecks {
     this.compared.set(process, state);
     const due = [...(this.after[indexedTo] ?? NONE).values()].filter(({ holder }) => holder > floor);
     const wanted = describeIndex(
-      due.map((pair) => `${pair.key}@${pair.index} in ${pair.holder}${describeTime(pair)}`),
+      due.map((pair) => `${pair.key}@${pair.index} in ${pair.holder}${describeTtl(pair)}`),
       bytesOf(due),
       heldBytesOf(due),
     );
     const found = describeIndex(
       [...index.from('')].map(
         ([name, at]) =>
-          `${Buffer.from(name, 'latin1').toString()}@${at.logNumber} in ${at.holder}${describeTime(index.times.get(name))}`,
+          `${Buffer.from(name, 'latin1').toString()}@${at.logNumber} in ${at.holder}${describeTtl(index.ttls.get(name))}`,
       ),
       index.bytes,
       index.heldBytes(0, Infinity),
@@ -109,8 +109,8 @@ function describeIndex(pairs: readonly string[], bytes: number, heldBytes: numbe
   return `[${pairs.toSorted().join(', ')}] of ${bytes} bytes, held in ${heldBytes}`;
 }
 
-function describeTime(time: Pick<HeldPair, 'createdAt' | 'ttlMs'> | undefined): string {
-  return time?.ttlMs === undefined ? '' : ` for ${time.ttlMs} ms from ${time.createdAt}`;
+function describeTtl(ttl: Pick<HeldPair, 'createdAt' | 'ttlMs'> | undefined): string {
+  return ttl?.ttlMs === undefined ? '' : ` for ${ttl.ttlMs} ms from ${ttl.createdAt}`;
 }
 
 function bytesOf(pairs: readonly HeldPair[]): number {
@@ -119,8 +119,8 @@ function bytesOf(pairs: readonly HeldPair[]): number {
 
 function heldBytesOf(pairs: readonly HeldPair[]): number {
   const holders = new Set(pairs.map(({ holder }) => holder)).size;
-  const timeBytes = pairs.filter(({ ttlMs }) => ttlMs !== undefined).length * TTL_BYTES;
+  const ttlBytes = pairs.filter(({ ttlMs }) => ttlMs !== undefined).length * TTL_BYTES;
   return (
-    bytesOf(pairs) + timeBytes + pairs.length * PAIR_HEADER_BYTES + holders * (LENGTH_BYTES + ENTRY_BYTES_MIN)
+    bytesOf(pairs) + ttlBytes + pairs.length * PAIR_HEADER_BYTES + holders * (LENGTH_BYTES + ENTRY_BYTES_MIN)
   );
 }

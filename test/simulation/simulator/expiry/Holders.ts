@@ -6,10 +6,10 @@ import { MAY_FAIL_WITH } from '../clients/ListClients';
 import type { SimulatedCluster } from '../SimulatedCluster';
 import type { HolderPlan } from './expiryPlan';
 
-/** A pair with a time, as its holder knows it. The index is 0 until the put is answered. */
+/** A pair with a TTL, as its holder knows it. The index is 0 until the put is answered. */
 export type Held = Pick<Pair, 'key' | 'value'> & { readonly ttlMs: number; index: number };
 
-/** Clients that put pairs with a time, and renew them. `ExpiryChecks` learns what they may rely on. */
+/** Clients that put pairs with a TTL, and renew them. `ExpiryChecks` learns what they may rely on. */
 export class Holders {
   constructor(
     private readonly cluster: SimulatedCluster,

@@ -4,14 +4,14 @@ import type { PushPlan } from '../clients/Clients';
 
 const MS = 1000;
 
-/** Schedules have pairs with a time from this seed on, if it ends with one of these digits. Those with 2 have transactions too. */
+/** Schedules have pairs with a TTL from this seed on, if it ends with one of these digits. Those with 2 have transactions too. */
 const EXPIRY_FROM_SEED = 60_000;
 const LAST_DIGITS = [2, 6];
 
 /** Other clients put and delete the first two as well. */
 const KEYS = ['a/1', 'b', 'lock/1', 'lock/2', 'lock/3', 'lock/é'];
 
-/** A put with a time, and its renewals. */
+/** A put with a TTL, and its renewals. */
 export interface HolderPlan {
   readonly put: PushPlan & { readonly key: string; readonly ttlMs: number };
   /** Each is sent this long after the one before, or after the answer to the put, µs. */

@@ -56,7 +56,7 @@ test.each([
   ['k v --ttl=30s', 'v --ttl=30s', true],
   ['k v --ttls', 'v --ttls', false],
   ['-- k --ttl 30s', '--ttl 30s', false],
-])('kv put %s stores %j without a time, and its warning is %s', (text, value, warns) => {
+])('kv put %s stores %j without a TTL, and its warning is %s', (text, value, warns) => {
   const command = findCommand('kv put');
   const given = command.parse(text);
   expect(given).toMatchObject({ key: 'k', value, ttlMs: undefined });

@@ -15,7 +15,7 @@ test.each([
 });
 
 test.each([`{${ENTRY},"kv":"put","ttlMs":1000}`, '{"ttlMs":1e3,"key":"k","value":"","kv":"put"}'])(
-  'the line %s is a put with a time',
+  'the line %s is a put with a TTL',
   (text) => expect(logOfLine(text, 1)).toEqual({ key: 'k', value: '', kv: 'put', ttlMs: 1000, line: 1 }),
 );
 
@@ -24,7 +24,7 @@ test('the client gets the time of a put', () => {
   expect(newLogOf(logOfLine(JSON.stringify(put), 1))).toEqual(put);
 });
 
-test('a put that just fits into a request is too long with a time', () => {
+test('a put that just fits into a request is too long with a TTL', () => {
   const line = { key: 'kk', value: '"'.repeat(2 ** 20 - 66), kv: 'put' };
   expect(logOfLine(JSON.stringify(line), 1).kv).toBe('put');
   expect(() => logOfLine(JSON.stringify({ ...line, ttlMs: 1000 }), 1)).toThrow('can be sent over HTTP');

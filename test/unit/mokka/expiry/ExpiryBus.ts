@@ -3,7 +3,7 @@ import { PairBus } from '../pairs/PairBus';
 
 /** Three logs with pairs that expire. */
 export class ExpiryBus extends PairBus {
-  /** Commits puts with a time, and returns the index of the last one. */
+  /** Commits puts with a TTL, and returns the index of the last one. */
   put(ttlMs: number, ...keys: string[]): number {
     for (const key of keys) this.transact([{ key, value: 'v', kv: 'put', ttlMs }]);
     this.settle(this.leading);

@@ -260,7 +260,7 @@ describe('many pairs that are due', () => {
     expect(bus.leader('a').expiry.needsTicks).toBe(true);
   });
 
-  test('go at 8 a ms, and one more for each new put with a time', () => {
+  test('go at 8 a ms, and one more for each new put with a TTL', () => {
     const bus = due();
     bus.log('a').expirePairs(bus.now);
     bus.settle('a');

@@ -75,12 +75,12 @@ test('a checkpoint has the pairs of its moment, without those that a later floor
 
 test('a checkpoint has the times of its moment, and the size that was announced', () => {
   const index = emptyIndex();
-  const time = { logNumber: 1, createdAt: 1_700_000_000_000, ttlMs: 3_600_000 };
-  index.set('timed', { holder: 1, logNumber: 1, bytes: 5 }, time);
+  const ttl = { logNumber: 1, createdAt: 1_700_000_000_000, ttlMs: 3_600_000 };
+  index.set('timed', { holder: 1, logNumber: 1, bytes: 5 }, ttl);
   index.set('untimed', { holder: 2, logNumber: 2, bytes: 7 });
   const [pieces, bytes] = [encodeCheckpoint(GENESIS, index.snapshot(), 100), checkpointBytes(index)];
   index.delete('timed');
   const [content, loaded] = [Buffer.concat([...pieces]), emptyIndex()];
   Array.from(loadCheckpoint(content, loaded, 0, 100));
-  expect([content.length, loaded.count, loaded.times.toArray()]).toEqual([bytes, 2, [['timed', time]]]);
+  expect([content.length, loaded.count, loaded.ttls.toArray()]).toEqual([bytes, 2, [['timed', ttl]]]);
 });

@@ -47,7 +47,7 @@ test('at a node that does not know its identity, a put with one is NO_LEADER, an
   expect(pushes.ofPush('key', { value: '' }, { identity: IDENTITY })).toMatchObject({ key: 'key' });
 });
 
-test('a repeat of a waiting put with another time is NONCE_REUSED, and a delete takes no time', async () => {
+test('a repeat of a waiting put with another TTL is NONCE_REUSED, and a delete takes no TTL', async () => {
   const { api } = follower();
   const first = put(api, { ttlMs: 1000 });
   await expect(put(api, { ttlMs: 2000 })).rejects.toMatchObject({ code: 'NONCE_REUSED' });

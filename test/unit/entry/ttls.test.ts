@@ -4,7 +4,7 @@ import {
   EntryKind,
   entryPairs,
   entryPushId,
-  isRunOrTimed,
+  isRunOrTtl,
   parseEntry,
   toLogEntry,
 } from '../../../src/entry/Entry';
@@ -14,8 +14,8 @@ import { MalformedEntryError } from '../../../src/errors';
 const ID = { session: '00000000000000aa', nonce: 1 };
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex');
 const payload = (rest: string) => hex(`${ID.session} 3ff0000000000000 ${rest}`);
-const copy = (isTimed: string, time: string) =>
-  hex(`000000000002 000000000105 0001 ${isTimed} 000001 6b 76 ${time}`);
+const copy = (hasTtl: string, ttl: string) =>
+  hex(`000000000002 000000000105 0001 ${hasTtl} 000001 6b 76 ${ttl}`);
 const PAIR = { key: Buffer.from('k'), value: Buffer.from('v'), logNumber: 2, createdAt: 261, ttlMs: 1000 };
 
 function parsed(content: Buffer, kind = EntryKind.Log) {
@@ -27,10 +27,10 @@ function parsed(content: Buffer, kind = EntryKind.Log) {
 test.each([
   ['alone', null, '0001 09 000001 6b 76 0000000003e8'],
   ['in a transaction', { position: 0, count: 2 }, '0001 0d 000001 6b 76 0000000003e8 00 01'],
-])('a put with a time, %s, has the bytes that stores keep', (_, run, rest) => {
+])('a put with a TTL, %s, has the bytes that stores keep', (_, run, rest) => {
   expect(encodePayload(ID, 'k', 'v', undefined, 'put', run, 1000)).toEqual(payload(rest));
   const entry = parsed(payload(rest));
-  expect([entryPairs(entry), isRunOrTimed(entry)]).toEqual([[PAIR], true]);
+  expect([entryPairs(entry), isRunOrTtl(entry)]).toEqual([[PAIR], true]);
   expect(toLogEntry(entry)).toMatchObject({ kv: 'put', ttlMs: 1000, log: { value: { value: 'v' } } });
 });
 
@@ -38,7 +38,7 @@ test('an expiry is a delete that no push has made, and cannot be forwarded', () 
   const expiry = encodeExpiry(Buffer.from('k'));
   expect(expiry).toEqual(hex(`${'00'.repeat(16)} 0001 12 000000 6b`));
   const entry = parsed(expiry);
-  expect([entryPushId(entry), isRunOrTimed(entry)]).toEqual([null, true]);
+  expect([entryPushId(entry), isRunOrTtl(entry)]).toEqual([null, true]);
   expect(toLogEntry(entry)).toMatchObject({
     kv: 'delete',
     expired: true,
@@ -52,7 +52,7 @@ test('a copy keeps the time, and only then needs release 0.6.0', () => {
   const content = Buffer.concat([copy('00', ''), copy('01', '0000000003e8')]);
   expect(encodeCopy([plain, PAIR])).toEqual(content);
   expect(entryPairs(parsed(content, EntryKind.Copy))).toEqual([plain, PAIR]);
-  expect([content, copy('00', '')].map((each) => isRunOrTimed(parsed(each, EntryKind.Copy)))).toEqual([
+  expect([content, copy('00', '')].map((each) => isRunOrTtl(parsed(each, EntryKind.Copy)))).toEqual([
     true,
     false,
   ]);
@@ -63,14 +63,14 @@ test('a put may have a time of ten years, which does not count as bytes of its p
   expect([toLogEntry(parsed(put)).ttlMs, payloadPairBytes(put)]).toEqual([315_619_200_000, 2]);
 });
 
-test('the largest pair with a time fits into an entry, and into a copy', () => {
+test('the largest pair with a TTL fits into an entry, and into a copy', () => {
   const put = parsed(encodePayload(ID, 'k'.repeat(1024), 'v'.repeat(2 ** 20), undefined, 'put', null, 1000));
   expect(entryPairs(parsed(encodeCopy(entryPairs(put)), EntryKind.Copy))[0]?.ttlMs).toBe(1000);
 });
 
 test.each([
-  ['a plain append with a time', payload('0001 08 000000 6b 0000000003e8')],
-  ['a delete with a time', payload('0001 0a 000000 6b 0000000003e8')],
+  ['a plain append with a TTL', payload('0001 08 000000 6b 0000000003e8')],
+  ['a delete with a TTL', payload('0001 0a 000000 6b 0000000003e8')],
   ['a put that has expired', payload('0001 11 000000 6b')],
   ['an expiry in a transaction', payload('0001 16 000000 6b 00 00')],
   ['a put whose time is missing', payload('0001 09 000000 6b')],

@@ -5,7 +5,7 @@ import { refuse } from '../../support/fakes/FakeNode';
 import { LockCluster } from './LockCluster';
 
 const HOUR = { ttlMs: 3_600_000 };
-const TIMED = { ...HOUR, createdAt: expect.any(Number) as number };
+const WITH_TTL = { ...HOUR, createdAt: expect.any(Number) as number };
 
 let node: EmbeddedNode;
 let log: LogClient;
@@ -18,7 +18,7 @@ afterAll(() => node.stop());
 afterEach(stopFakes);
 afterEach(() => jest.restoreAllMocks());
 
-test('get, list and watch show ttlMs and createdAt only for a pair with a time', async () => {
+test('get, list and watch show ttlMs and createdAt only for a pair with a TTL', async () => {
   const pairs = log.kv('shown/');
   const [a, b] = await Promise.all([pairs.put('a', '1', HOUR), pairs.put('b', '2')]);
   const expected = [
@@ -33,7 +33,7 @@ test('get, list and watch show ttlMs and createdAt only for a pair with a time',
     expect((await watch.next()).value).toEqual({ type: 'put', ...pair });
   }
   await Promise.all([watch.next(), pairs.put('b', '3', HOUR), pairs.put('a', '4')]);
-  expect((await watch.next()).value).toMatchObject({ key: 'b', ...TIMED });
+  expect((await watch.next()).value).toMatchObject({ key: 'b', ...WITH_TTL });
   expect((await watch.next()).value).not.toHaveProperty('createdAt');
   await watch.return();
 });
@@ -45,11 +45,11 @@ test('a put of a transaction or of appendMany gives its pair a time', async () =
   });
   await log.appendMany([{ key: 'many', value: '', kv: 'put', ...HOUR }]);
   expect([result, logs[0], await log.kv().get('tx'), await log.kv().get('many')]).toMatchObject(
-    Array(4).fill(TIMED),
+    Array(4).fill(WITH_TTL),
   );
 });
 
-test('a put with a time of ten years is stored', async () => {
+test('a put with a TTL of ten years is stored', async () => {
   expect(await log.kv().put('decade', '', { ttlMs: 315_619_200_000 })).toMatchObject({
     ttlMs: 315_619_200_000,
   });
@@ -86,7 +86,7 @@ test('a watch marks an expiry', async () => {
   await watch.return();
 });
 
-test('the refusal of a timed put by a node of 0.5.0 names the cause', async () => {
+test('the refusal of a put with a TTL by a node of 0.5.0 names the cause', async () => {
   const old = await fake((_, answer) =>
     refuse(answer, 400, 'BAD_ARGUMENT', { detail: 'Unrecognized key: "ttlMs"' }),
   );

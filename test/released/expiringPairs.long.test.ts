@@ -6,7 +6,7 @@ import { unpackRelease } from './Release';
 
 const RELEASED = unpackRelease('0.5.0');
 
-test('release 0.5.0 refuses a store and a backup with a timed pair and no transaction, and names 0.6.0', async () => {
+test('release 0.5.0 refuses a store and a backup with a pair with a TTL and no transaction, and names 0.6.0', async () => {
   const operator = await Operator.ofFounders(1);
   const { cluster } = operator;
   const file = join(temporaryFolder(), 'backup');
