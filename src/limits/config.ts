@@ -46,7 +46,7 @@ export const ELECTION_TIMEOUT_HEARTBEATS_MIN = 3;
 
 /**
  * How long a process may hold the lock of the token file before another one takes it, ms. A change takes one sync. A
- * holder that was only slow loses nothing, so this can be as short as a person likes to wait after a killed one.
+ * process that was only slow loses nothing, so this can be as short as a person likes to wait after a killed one.
  */
 export const FILE_LOCK_HELD_MS = 2000;
 

@@ -62,7 +62,7 @@ export const PAIR_WAIT_ENTRIES_MAX = 262_144;
 export const CHECKPOINT_AFTER_BYTES = 4 * MiB;
 export const CHECKPOINT_FACTOR = 3;
 
-/** Holders or pairs that a node writes to a checkpoint in one turn of the event loop. An append waits for several turns. */
+/** Entries or pairs that a node writes to a checkpoint in one turn of the event loop. An append waits for several turns. */
 export const CHECKPOINT_STEP_LENGTH = 256;
 
 /** Bytes that a page of pairs reads from the log in one turn of the event loop: about a ms of work. */

@@ -41,7 +41,7 @@ export const TRIMS_WAITING_MAX = 16;
 
 /**
  * How often a leader trims by `settings.retain` while disks are full, or by `retain.bytes` while the log grows, ms. Each
- * check is a walk over file names and holders in memory.
+ * check is a walk over file names and the index of pairs in memory.
  */
 export const RETAIN_FULL_POLL_MS = 1000;
 

@@ -15,7 +15,7 @@ import {
   CLIENT_SILENT_MS,
   TRIM_ANSWER_MS_MAX,
 } from '../../limits';
-import { lockHolder } from '../../storage/directory/DirectoryLock';
+import { lockingPid } from '../../storage/directory/DirectoryLock';
 import { localSockets } from '../../system/localSockets';
 import { eachLine } from '../lines/eachLine';
 import { SOCKET_NAME } from '../socket/CommandSocket';
@@ -194,7 +194,7 @@ export function whyUnreachable(directory: string, error: NodeJS.ErrnoException):
 }
 
 function whySilent(directory: string): string {
-  const pid = lockHolder(directory);
+  const pid = lockingPid(directory);
   return `the process${pid === null ? '' : ` ${pid}`} of the node on ${directory} is running but does not answer; it may be suspended (Ctrl-Z), or its disk may be stuck: see its log`;
 }
 

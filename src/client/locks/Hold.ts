@@ -22,7 +22,7 @@ import type { Claim, LockWrites } from './LockWrites';
 import { Moment } from './Moment';
 
 /** The parts of its client that a hold uses. */
-interface Holder {
+interface HoldParts {
   readonly calls: ClientCalls;
   readonly gets: GetQueue;
   readonly writes: LockWrites;
@@ -52,20 +52,20 @@ export class Hold {
   private readonly cancels: readonly Cancel[];
 
   constructor(
-    private readonly holder: Holder,
+    private readonly parts: HoldParts,
     private readonly put: LockPut,
     { deadline, signal }: HoldOptions,
   ) {
     const waitMs = msOf(deadline ?? Infinity);
     this.triesOnce = waitMs <= 0;
-    const ms = this.triesOnce ? msOf(holder.calls.deadline) : waitMs;
+    const ms = this.triesOnce ? msOf(parts.calls.deadline) : waitMs;
     this.limit = { deadline: ms, endsAt: performance.now() + ms, signal: this.signal };
     const late = (): void => {
       this.isLate = true;
       // A read fails by itself at the deadline, and can say why.
       if (this.step !== 'reading') this.late();
     };
-    this.cancels = [holder.calls.link(this.stop, signal), onTimeout(ms, late)];
+    this.cancels = [parts.calls.link(this.stop, signal), onTimeout(ms, late)];
   }
 
   /** Removes its timer and its listener. */
@@ -98,7 +98,7 @@ export class Hold {
 
   /** null: the key must be read again. */
   private async takeWhenFree(): Promise<HeldLock | null> {
-    const { calls, gets } = this.holder;
+    const { calls, gets } = this.parts;
     this.step = 'reading';
     const { found, asOf } = await new TransactionReads(calls, gets, this.limit).pair(this.put.key);
     const { identity, index, since } = asOf;
@@ -136,7 +136,7 @@ export class Hold {
       this.signal.throwIfAborted();
       // A node may have no place for another stream. With a deadline, the key is then read once in a while.
       const options = { key, from, identity, deadline: ttlMs, signal: following.signal };
-      for await (const logs of followTogether(this.holder.calls, options)) {
+      for await (const logs of followTogether(this.parts.calls, options)) {
         cancelEnd();
         const last = logs.findLast(({ kv }) => kv !== undefined);
         if (last !== undefined) [this.takenAt, this.refusals] = [last.kv === 'put' ? last.index : 0, 0];
@@ -164,8 +164,8 @@ export class Hold {
     });
     this.step = 'putting';
     try {
-      const index = await this.holder.writes.put(this.put, claim, givingUp.signal);
-      return await this.whenFresh(this.holder.renewing(index, claim.identity, sent));
+      const index = await this.parts.writes.put(this.put, claim, givingUp.signal);
+      return await this.whenFresh(this.parts.renewing(index, claim.identity, sent));
     } catch (thrown) {
       if (!isRefusal(thrown)) throw thrown;
       this.refusals++;
@@ -207,7 +207,7 @@ export class Hold {
   }
 
   private lateError(): RequestError {
-    const { endpoints } = this.holder.calls.requests;
+    const { endpoints } = this.parts.calls.requests;
     const { deadline } = this.limit;
     if (this.failure !== null && this.takenAt === 0) return this.failure;
     if (this.step !== 'putting') return this.notTaken(deadline);

@@ -57,18 +57,19 @@ export class CommittedPairs {
 
   /** The key of the pair that a trim copies first; null if there is none. */
   get firstKey(): string | null {
-    const { firstHolder } = this.index;
-    const entry = firstHolder === Infinity ? null : this.log.entryAt(firstHolder);
+    const { firstEntryIndex } = this.index;
+    const entry = firstEntryIndex === Infinity ? null : this.log.entryAt(firstEntryIndex);
     const pairs = entry === null ? [] : entryPairs(entry);
     return (
-      pairs.find(({ key }) => this.index.get(nameOf(key))?.holder === firstHolder)?.key.toString() ?? null
+      pairs.find(({ key }) => this.index.get(nameOf(key))?.entryIndex === firstEntryIndex)?.key.toString() ??
+      null
     );
   }
 
   /** Indexes some more entries. Call this whenever commitIndex or the floor has risen, and while {@link isBehind}. */
   step(): void {
     const { floor, commitIndex } = this.log;
-    if (floor.index > this.indexedTo || floor.index >= this.index.firstHolder) {
+    if (floor.index > this.indexedTo || floor.index >= this.index.firstEntryIndex) {
       this.gaps++;
       this.beginAtFloor();
     }
@@ -127,13 +128,13 @@ export class CommittedPairs {
   private applyWrite(entry: Entry): void {
     const write = entryPairWrite(entry);
     if (write === null) return;
-    const { index: holder, logNumber, createdAt, bytes } = entry;
+    const { index: entryIndex, logNumber, createdAt, bytes } = entry;
     const name = bytes.toString('latin1', KEY_AT, keyEnd(bytes));
     if (write === 'delete') this.index.delete(name);
     else
       this.index.set(
         name,
-        { holder, logNumber, bytes: valueEnd(bytes) - KEY_AT },
+        { entryIndex, logNumber, bytes: valueEnd(bytes) - KEY_AT },
         ttlOf(logNumber, createdAt, entryTtlMs(entry)),
       );
     this.onWrite?.(name);
@@ -142,7 +143,7 @@ export class CommittedPairs {
   private applyCopy(entry: Entry): void {
     this.lastCopy = entry.index;
     for (const { key, value, logNumber, createdAt, ttlMs } of entryPairs(entry)) {
-      const location = { holder: entry.index, logNumber, bytes: key.length + value.length };
+      const location = { entryIndex: entry.index, logNumber, bytes: key.length + value.length };
       this.index.set(nameOf(key), location, ttlOf(logNumber, createdAt, ttlMs));
     }
   }

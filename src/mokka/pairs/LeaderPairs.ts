@@ -7,7 +7,7 @@ import { nameOf, type PairLocation } from './PairIndex';
 /** A put or delete of this leader. A delete has the log number 0, and no bytes. */
 type Write = PairLocation;
 
-const NO_PAIR: Write = { holder: 0, logNumber: 0, bytes: 0 };
+const NO_PAIR: Write = { entryIndex: 0, logNumber: 0, bytes: 0 };
 
 /** On a leader, for one term: the pairs at the end of its log. These are the committed pairs, and its own later puts and deletes. */
 export class LeaderPairs {
@@ -35,14 +35,14 @@ export class LeaderPairs {
   }
 
   /** The index of the last put, delete or committed copy of a key. */
-  holderOf(key: Buffer): number {
-    return this.pairOf(nameOf(key)).holder;
+  entryIndexOf(key: Buffer): number {
+    return this.pairOf(nameOf(key)).entryIndex;
   }
 
   /** The bytes of the pair that a push names, if the next trim must copy it; else 0. */
   keptBytesOf(payload: Buffer): number {
-    const { holder, bytes } = this.pairOf(nameOf(payloadKey(payload)));
-    return holder <= this.committed.index.firstFileEnd ? bytes : 0;
+    const { entryIndex, bytes } = this.pairOf(nameOf(payloadKey(payload)));
+    return entryIndex <= this.committed.index.firstFileEnd ? bytes : 0;
   }
 
   /** Whether the pairs stay within their limits after a put. */
@@ -70,19 +70,21 @@ export class LeaderPairs {
   }
 
   /** The leader has made the entry of a payload. */
-  staged({ index: holder, logNumber }: Entry, payload: Buffer): void {
+  staged({ index: entryIndex, logNumber }: Entry, payload: Buffer): void {
     const kind = payloadPairWrite(payload);
     if (kind === null) return;
     const name = nameOf(payloadKey(payload));
     const write =
-      kind === 'put' ? { holder, logNumber, bytes: payloadPairBytes(payload) } : { ...NO_PAIR, holder };
+      kind === 'put'
+        ? { entryIndex, logNumber, bytes: payloadPairBytes(payload) }
+        : { ...NO_PAIR, entryIndex };
     const [size, before] = [this.presentSize, this.pairOf(name)];
     size.count += Math.sign(write.logNumber) - Math.sign(before.logNumber);
     size.bytes += write.bytes - before.bytes;
     this.newer.set(name, write);
     if (this.lastOlder > this.committed.indexedTo) return;
     [this.older, this.newer] = [this.newer, new Map<string, Write>()];
-    this.lastOlder = holder;
+    this.lastOlder = entryIndex;
   }
 
   private get presentSize(): { count: number; bytes: number } {
@@ -93,6 +95,6 @@ export class LeaderPairs {
   private pairOf(name: string): Write {
     const { index, indexedTo } = this.committed;
     const write = this.newer.get(name) ?? this.older.get(name);
-    return write !== undefined && write.holder > indexedTo ? write : (index.get(name) ?? NO_PAIR);
+    return write !== undefined && write.entryIndex > indexedTo ? write : (index.get(name) ?? NO_PAIR);
   }
 }

@@ -89,14 +89,14 @@ export class PairCopies {
     if (now - (this.failedAt ?? now) > COPY_FAILURE_KEPT_MS) this.failedAt = null;
     if (!this.isTrimming || !pairs.isKnown) return;
     if (committed.indexedTo < Math.max(this.wantedFloor, this.lastCopy)) return;
-    const { firstHolder } = committed.index;
-    if (this.nextFloor <= log.floor.index) this.nextFloor = this.floorFor(firstHolder);
+    const { firstEntryIndex } = committed.index;
+    if (this.nextFloor <= log.floor.index) this.nextFloor = this.floorFor(firstEntryIndex);
     const shortSince = this.shortSince ?? now;
     this.shortSince = null;
-    if (firstHolder > this.nextFloor) stageTrim(this.nextFloor);
+    if (firstEntryIndex > this.nextFloor) stageTrim(this.nextFloor);
     else if (this.missingBytes(this.wantedFloor, 'now') === 0) this.copyIfDue(now);
     // The files of a follower may end elsewhere than this node's, so this may free one.
-    else if (firstHolder - 1 > log.floor.index) stageTrim(firstHolder - 1);
+    else if (firstEntryIndex - 1 > log.floor.index) stageTrim(firstEntryIndex - 1);
     else if (this.missingBytes(this.wantedFloor, 'later') === 0) return;
     else if (now - shortSince < COPY_SPACE_WAIT_MS) this.shortSince = shortSince;
     else {
@@ -112,22 +112,22 @@ export class PairCopies {
   private missingBytes(floorIndex: number, when: 'now' | 'later'): number {
     const { committed, leastSpace } = this.parts;
     const { index } = committed;
-    if (index.firstHolder > floorIndex) return 0;
-    const first = index.holders.get(index.firstHolder);
+    if (index.firstEntryIndex > floorIndex) return 0;
+    const first = index.entries.get(index.firstEntryIndex);
     const leftBy = (wanted: number): number =>
       leastSpace(({ freeBytes, keptBytes, isFreeing }) =>
         isFreeing && when === 'later' ? Infinity : freeBytes - Math.max(first, Math.min(keptBytes, wanted)),
       );
-    // The sum walks over all holders, so it is left out while whole files fit.
+    // The sum walks over all entries, so it is left out while whole files fit.
     return leftBy(Infinity) >= 0 ? 0 : Math.max(0, -leftBy(index.heldBytes(0, floorIndex)));
   }
 
   /** Files without pairs go first, because that frees space for the copies. */
-  private floorFor(firstHolder: number): number {
+  private floorFor(firstEntryIndex: number): number {
     const { log, store } = this.parts;
-    if (firstHolder > this.wantedFloor) return this.wantedFloor;
+    if (firstEntryIndex > this.wantedFloor) return this.wantedFloor;
     const files = store.trimmable().filter(({ last }) => last > log.floor.index);
-    const file = files.findLast(({ last }) => last < firstHolder) ?? files[0];
+    const file = files.findLast(({ last }) => last < firstEntryIndex) ?? files[0];
     return Math.min(this.wantedFloor, file?.last ?? Infinity);
   }
 
@@ -160,18 +160,18 @@ export class PairCopies {
     if (bytes > 0) this.lastCopy = stageCopy(chosen);
   }
 
-  /** The pairs that the next trim would remove, from the first holders, as far as their copies fit. */
+  /** The pairs that the next trim would remove, from the first entries, as far as their copies fit. */
   private *presentPairs(readBytesMax: number): Generator<StoredPair> {
     const { log, committed, pairs, leastSpace } = this.parts;
     let readBytes = 0;
     let spaceLeft = leastSpace(({ freeBytes }) => freeBytes);
-    for (const [holder, heldBytes] of committed.index.holders) {
+    for (const [entryIndex, heldBytes] of committed.index.entries) {
       spaceLeft -= heldBytes;
-      if (holder > this.nextFloor || readBytes >= readBytesMax || spaceLeft < 0) return;
-      const entry = log.entryAt(holder);
-      invariant(entry !== null, () => `the holder ${holder} is trimmed`);
+      if (entryIndex > this.nextFloor || readBytes >= readBytesMax || spaceLeft < 0) return;
+      const entry = log.entryAt(entryIndex);
+      invariant(entry !== null, () => `the entry ${entryIndex} is trimmed`);
       readBytes += entry.bytes.length;
-      for (const pair of entryPairs(entry)) if (pairs.holderOf(pair.key) === holder) yield pair;
+      for (const pair of entryPairs(entry)) if (pairs.entryIndexOf(pair.key) === entryIndex) yield pair;
     }
   }
 }

@@ -3,12 +3,12 @@ import { PAIR_HEADER_BYTES, TTL_BYTES } from '../../entry/copy';
 import { ENTRY_BYTES_MIN } from '../../entry/Entry';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
 import { RENEWABLE_MS_MAX } from '../../limits/expiry';
-import { Holders } from './Holders';
+import { PairEntries } from './PairEntries';
 
 /** Where a pair is in the log. Its value stays there. */
 export interface PairLocation {
   /** The index of its last put or copy. */
-  readonly holder: number;
+  readonly entryIndex: number;
   /** The number of its put, which users call the pair's index. */
   readonly logNumber: number;
   /** The bytes of its key and value. */
@@ -27,8 +27,8 @@ export function isRenewable({ ttlMs }: PairTtl): boolean {
   return ttlMs <= RENEWABLE_MS_MAX;
 }
 
-/** Bytes of a holder in a file, apart from its pairs. */
-const HOLDER_BYTES = LENGTH_BYTES + ENTRY_BYTES_MIN;
+/** Bytes of an entry in a file, apart from its pairs. */
+const ENTRY_OVERHEAD_BYTES = LENGTH_BYTES + ENTRY_BYTES_MIN;
 
 /** The name of a key has one character for each byte of its UTF-8. So names are sorted as those bytes are. */
 export function nameOf(key: Buffer): string {
@@ -37,7 +37,7 @@ export function nameOf(key: Buffer): string {
 
 /** The content of an index at one moment. */
 export interface PairSnapshot {
-  readonly holders: Holders;
+  readonly entries: PairEntries;
   readonly pairs: Iterable<[string, PairLocation]>;
   readonly ttls: Pick<ReadonlyMap<string, PairTtl>, 'get'>;
 }
@@ -46,7 +46,7 @@ export interface PairSnapshot {
 const SLOT_LENGTH = 3;
 
 /**
- * The locations of pairs, by the names of their keys and by their holders. Only this class sets its fields.
+ * The locations of pairs, by the names of their keys and by their entries. Only this class sets its fields.
  *
  * A key keeps its slot in an array of numbers until it is deleted. So a put or a copy of a known key leaves no garbage, and does not
  * search the tree.
@@ -66,7 +66,7 @@ export class PairIndex {
   private readonly slots = new Map<string, number>();
   private readonly sortedSlots = new BTree<string, number>([], byName);
   private readonly freeSlots: number[] = [];
-  readonly holders = new Holders();
+  readonly entries = new PairEntries();
   /** The pairs that expire. */
   readonly ttls = new BTree<string, PairTtl>([], byName);
 
@@ -75,8 +75,8 @@ export class PairIndex {
   }
 
   /** Infinity if there are no pairs. */
-  get firstHolder(): number {
-    return this.holders.first;
+  get firstEntryIndex(): number {
+    return this.entries.first;
   }
 
   get(name: string): PairLocation | undefined {
@@ -92,7 +92,7 @@ export class PairIndex {
   /** It stays as it is, whatever changes later. */
   snapshot(): PairSnapshot {
     return {
-      holders: this.holders.clone(),
+      entries: this.entries.clone(),
       pairs: located(this.sortedSlots.clone().entries(), this.locations.slice()),
       ttls: this.ttls.clone(),
     };
@@ -100,7 +100,7 @@ export class PairIndex {
 
   /** The bytes that present pairs take in a range of entries. Their copies take no more. */
   heldBytes(from: number, to: number): number {
-    return this.holders.sum(from, to);
+    return this.entries.sum(from, to);
   }
 
   /** Sets the last index of the log's first file; Infinity while that file grows. */
@@ -110,13 +110,13 @@ export class PairIndex {
     this.heldInFirstFile = this.heldBytes(0, index);
   }
 
-  /** A pair has a new holder. No other pair has a later one. */
+  /** A pair has a new entry. No other pair has a later one. */
   set(name: string, location: PairLocation, ttl: PairTtl | null = null): void {
     const slot = this.slots.get(name);
     if (slot !== undefined) this.release(name, slot);
     this.fill(slot ?? this.newSlot(name), location);
     if (ttl !== null) this.setTtl(name, ttl);
-    this.changeHeld(location.holder, PAIR_HEADER_BYTES + location.bytes + (ttl === null ? 0 : TTL_BYTES));
+    this.changeHeld(location.entryIndex, PAIR_HEADER_BYTES + location.bytes + (ttl === null ? 0 : TTL_BYTES));
   }
 
   delete(name: string): void {
@@ -129,9 +129,9 @@ export class PairIndex {
     this.keyBytes -= name.length;
   }
 
-  /** Adds the next holder of a snapshot. */
-  loadHolder(holder: number, bytes: number): void {
-    this.changeHeld(holder, bytes - HOLDER_BYTES);
+  /** Adds the next entry of a snapshot. */
+  loadEntry(entryIndex: number, bytes: number): void {
+    this.changeHeld(entryIndex, bytes - ENTRY_OVERHEAD_BYTES);
   }
 
   /** Adds a pair of a snapshot. */
@@ -158,26 +158,26 @@ export class PairIndex {
     return slot;
   }
 
-  private fill(slot: number, { holder, logNumber, bytes }: PairLocation): void {
-    this.locations[slot] = holder;
+  private fill(slot: number, { entryIndex, logNumber, bytes }: PairLocation): void {
+    this.locations[slot] = entryIndex;
     this.locations[slot + 1] = logNumber;
     this.locations[slot + 2] = bytes;
     this.bytes += bytes;
   }
 
   private release(name: string, slot: number): void {
-    const { holder, bytes } = locationAt(this.locations, slot);
+    const { entryIndex, bytes } = locationAt(this.locations, slot);
     this.bytes -= bytes;
     const hadTtl = this.ttls.size > 0 && this.ttls.delete(name);
-    this.changeHeld(holder, -PAIR_HEADER_BYTES - bytes - (hadTtl ? TTL_BYTES : 0));
+    this.changeHeld(entryIndex, -PAIR_HEADER_BYTES - bytes - (hadTtl ? TTL_BYTES : 0));
   }
 
-  private changeHeld(holder: number, change: number): void {
-    const before = this.holders.get(holder);
-    const sum = Math.max(before, HOLDER_BYTES) + change;
-    const after = sum > HOLDER_BYTES ? sum : 0;
-    this.holders.set(holder, after);
-    if (holder <= this.firstFileEnd) this.heldInFirstFile += after - before;
+  private changeHeld(entryIndex: number, change: number): void {
+    const before = this.entries.get(entryIndex);
+    const sum = Math.max(before, ENTRY_OVERHEAD_BYTES) + change;
+    const after = sum > ENTRY_OVERHEAD_BYTES ? sum : 0;
+    this.entries.set(entryIndex, after);
+    if (entryIndex <= this.firstFileEnd) this.heldInFirstFile += after - before;
   }
 }
 
@@ -187,7 +187,7 @@ function byName(a: string, b: string): number {
 
 function locationAt(locations: Float64Array, slot: number): PairLocation {
   return {
-    holder: locations[slot] ?? 0,
+    entryIndex: locations[slot] ?? 0,
     logNumber: locations[slot + 1] ?? 0,
     bytes: locations[slot + 2] ?? 0,
   };

@@ -3,9 +3,9 @@
  *
  * | part | fields |
  * | --- | --- |
- * | head | the last indexed entry ({@link encodePoint}), the number of holders |
- * | each holder | index, bytes |
- * | each pair | holder, logNumber, bytes, length of the key, key |
+ * | head | the last indexed entry ({@link encodePoint}), the number of entries |
+ * | each entry | index, bytes |
+ * | each pair | entryIndex, logNumber, bytes, length of the key, key |
  *
  * A pair with a TTL has HAS_TTL added to the length of its key. After its key come createdAt and ttlMs.
  */
@@ -14,7 +14,7 @@ import { encodePoint, NUMBER_BYTES, POINT_BYTES, type LogPoint } from '../../ent
 import type { PairIndex, PairLocation, PairSnapshot, PairTtl } from './PairIndex';
 
 const HEAD_BYTES = POINT_BYTES + NUMBER_BYTES;
-const HOLDER_BYTES = 2 * NUMBER_BYTES;
+const ENTRY_ROW_BYTES = 2 * NUMBER_BYTES;
 const LOG_NUMBER_AT = NUMBER_BYTES;
 const BYTES_AT = 2 * NUMBER_BYTES;
 const KEY_LENGTH_AT = 3 * NUMBER_BYTES;
@@ -22,25 +22,27 @@ const KEY_AT = 4 * NUMBER_BYTES;
 const HAS_TTL = 0x10000;
 const TTL_FIELDS_BYTES = 2 * NUMBER_BYTES;
 
-export function checkpointBytes({ holders, count, keyBytes, ttls }: PairIndex): number {
-  return HEAD_BYTES + holders.count * HOLDER_BYTES + count * KEY_AT + keyBytes + ttls.size * TTL_FIELDS_BYTES;
+export function checkpointBytes({ entries, count, keyBytes, ttls }: PairIndex): number {
+  return (
+    HEAD_BYTES + entries.count * ENTRY_ROW_BYTES + count * KEY_AT + keyBytes + ttls.size * TTL_FIELDS_BYTES
+  );
 }
 
-/** Yields pieces of `stepLength` holders or pairs. */
+/** Yields pieces of `stepLength` entries or pairs. */
 export function* encodeCheckpoint(
   point: LogPoint,
-  { holders, pairs, ttls }: PairSnapshot,
+  { entries, pairs, ttls }: PairSnapshot,
   stepLength: number,
 ): Generator<Buffer> {
   const head = Buffer.concat([encodePoint(point)], HEAD_BYTES);
-  writeNumber(holders.count, head, POINT_BYTES);
+  writeNumber(entries.count, head, POINT_BYTES);
   yield head;
-  for (const some of inGroups(holders, stepLength)) yield encodeHolders(some);
+  for (const some of inGroups(entries, stepLength)) yield encodeEntryRows(some);
   for (const some of inGroups(pairs, stepLength)) yield encodePairs(some, ttls);
 }
 
 /**
- * Fills an empty index, and yields after each `stepLength` holders or pairs. It leaves out those at or below the floor: a later
+ * Fills an empty index, and yields after each `stepLength` entries or pairs. It leaves out those at or below the floor: a later
  * entry copies, replaces or deletes such a pair.
  */
 export function* loadCheckpoint(
@@ -49,11 +51,11 @@ export function* loadCheckpoint(
   floorIndex: number,
   stepLength: number,
 ): Generator<void> {
-  const pairsAt = HEAD_BYTES + readNumber(content, POINT_BYTES) * HOLDER_BYTES;
+  const pairsAt = HEAD_BYTES + readNumber(content, POINT_BYTES) * ENTRY_ROW_BYTES;
   let count = 0;
-  for (let at = HEAD_BYTES; at < pairsAt; at += HOLDER_BYTES) {
-    const holder = readNumber(content, at);
-    if (holder > floorIndex) index.loadHolder(holder, readNumber(content, at + NUMBER_BYTES));
+  for (let at = HEAD_BYTES; at < pairsAt; at += ENTRY_ROW_BYTES) {
+    const entryIndex = readNumber(content, at);
+    if (entryIndex > floorIndex) index.loadEntry(entryIndex, readNumber(content, at + NUMBER_BYTES));
     if (++count % stepLength === 0) yield;
   }
   for (let at = pairsAt, end; at < content.length; at = end) {
@@ -61,12 +63,12 @@ export function* loadCheckpoint(
     const keyEnd = at + KEY_AT + (keyLength % HAS_TTL);
     end = keyLength < HAS_TTL ? keyEnd : keyEnd + TTL_FIELDS_BYTES;
     const location = {
-      holder: readNumber(content, at),
+      entryIndex: readNumber(content, at),
       logNumber: readNumber(content, at + LOG_NUMBER_AT),
       bytes: readNumber(content, at + BYTES_AT),
     };
     const ttl = end === keyEnd ? null : readTtl(content, keyEnd, location.logNumber);
-    if (location.holder > floorIndex)
+    if (location.entryIndex > floorIndex)
       index.loadPair(content.toString('latin1', at + KEY_AT, keyEnd), location, ttl);
     if (++count % stepLength === 0) yield;
   }
@@ -82,13 +84,13 @@ function* inGroups<Item>(items: Iterable<Item>, length: number): Generator<Item[
   if (group.length > 0) yield group;
 }
 
-function encodeHolders(holders: readonly [number, number][]): Buffer {
-  const piece = Buffer.allocUnsafe(holders.length * HOLDER_BYTES);
+function encodeEntryRows(entries: readonly [number, number][]): Buffer {
+  const piece = Buffer.allocUnsafe(entries.length * ENTRY_ROW_BYTES);
   let at = 0;
-  for (const [index, bytes] of holders) {
+  for (const [index, bytes] of entries) {
     writeNumber(index, piece, at);
     writeNumber(bytes, piece, at + NUMBER_BYTES);
-    at += HOLDER_BYTES;
+    at += ENTRY_ROW_BYTES;
   }
   return piece;
 }
@@ -98,8 +100,8 @@ function encodePairs(pairs: readonly [string, PairLocation][], ttls: PairSnapsho
     pairs.reduce((sum, [name]) => sum + KEY_AT + name.length + TTL_FIELDS_BYTES, 0),
   );
   let at = 0;
-  for (const [name, { holder, logNumber, bytes }] of pairs) {
-    writeNumber(holder, piece, at);
+  for (const [name, { entryIndex, logNumber, bytes }] of pairs) {
+    writeNumber(entryIndex, piece, at);
     writeNumber(logNumber, piece, at + LOG_NUMBER_AT);
     writeNumber(bytes, piece, at + BYTES_AT);
     const ttl = ttls.get(name);

@@ -44,7 +44,7 @@ export class PairReads implements NodePairs {
   /** The pairs that were read last, by the numbers of their puts. A committed put never changes. */
   private readonly cached = new RecentMap<number, Pair>(CACHED_PAIR_BYTES_MAX);
   /** Neighbours are often in the same copy. */
-  private lastHolder: Entry | null = null;
+  private lastEntry: Entry | null = null;
 
   constructor(
     private readonly logs: ConfirmedLogs,
@@ -154,12 +154,12 @@ export class PairReads implements NodePairs {
     return { locations, hasMore: false, index };
   }
 
-  /** Reads pairs in several turns. It ends before one whose holder was trimmed meanwhile. */
+  /** Reads pairs in several turns. It ends before one whose entry was trimmed meanwhile. */
   private async pairsAt(locations: readonly PairLocation[]): Promise<Pair[]> {
     const pairs: Pair[] = [];
     for (const location of locations) {
       if (this.readBytes >= PAIR_TURN_BYTES_MAX) await this.turn();
-      if (location.holder <= this.log.localLog.floor.index) break;
+      if (location.entryIndex <= this.log.localLog.floor.index) break;
       pairs.push(this.logs.readNow(() => this.pairAt(location)));
     }
     return pairs;
@@ -173,13 +173,16 @@ export class PairReads implements NodePairs {
     return pair;
   }
 
-  private readFromLog({ holder, logNumber }: PairLocation): Pair {
-    if (this.lastHolder?.index !== holder) {
-      this.lastHolder = this.log.localLog.entryAt(holder);
-      this.readBytes += this.lastHolder?.bytes.length ?? 0;
+  private readFromLog({ entryIndex, logNumber }: PairLocation): Pair {
+    if (this.lastEntry?.index !== entryIndex) {
+      this.lastEntry = this.log.localLog.entryAt(entryIndex);
+      this.readBytes += this.lastEntry?.bytes.length ?? 0;
     }
-    const [pair] = this.lastHolder === null ? [] : entryPairs(this.lastHolder, logNumber);
-    invariant(pair?.logNumber === logNumber, () => `the entry ${holder} does not hold the put ${logNumber}`);
+    const [pair] = this.lastEntry === null ? [] : entryPairs(this.lastEntry, logNumber);
+    invariant(
+      pair?.logNumber === logNumber,
+      () => `the entry ${entryIndex} does not hold the put ${logNumber}`,
+    );
     const { key, value, createdAt, ttlMs } = pair;
     const read = { key: key.toString(), value: value.toString(), index: logNumber, createdAt };
     return ttlMs === null ? read : { ...read, ttlMs };

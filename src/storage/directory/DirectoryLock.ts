@@ -34,9 +34,9 @@ export class DirectoryLock {
     for (let tries = 1; ; tries += 1) {
       const lock = await DirectoryLock.announce(directory);
       try {
-        const holder = await findHolder(directory, lock.path);
-        if (holder === null) return lock;
-        if (tries === LOCK_TRIES_MAX) throw locked(directory, holder);
+        const other = await findLockingProcess(directory, lock.path);
+        if (other === null) return lock;
+        if (tries === LOCK_TRIES_MAX) throw locked(directory, other);
       } catch (error) {
         lock.release();
         throw error;
@@ -49,9 +49,9 @@ export class DirectoryLock {
   /** Checks the lock without taking it. @throws StartError DATA_LOCKED as {@link acquire} */
   static async check(directory: string): Promise<void> {
     for (let tries = 1; existsSync(directory); tries += 1) {
-      const holder = await findHolder(directory, '');
-      if (holder === null) return;
-      if (tries === LOCK_TRIES_MAX) throw locked(directory, holder);
+      const other = await findLockingProcess(directory, '');
+      if (other === null) return;
+      if (tries === LOCK_TRIES_MAX) throw locked(directory, other);
       await pause(randomInt(LOCK_RETRY_MS_MAX));
     }
   }
@@ -88,7 +88,7 @@ export class DirectoryLock {
 }
 
 /** The pid of the process that uses the directory, according to the names of the sockets there; null: none does. */
-export function lockHolder(directory: string): string | null {
+export function lockingPid(directory: string): string | null {
   for (const name of readdirSync(directory)) {
     const pid = LOCK_NAME.exec(name)?.[1];
     if (pid !== undefined && isRunning(Number(pid))) return pid;
@@ -96,13 +96,13 @@ export function lockHolder(directory: string): string | null {
   return null;
 }
 
-interface Holder {
+interface LockingProcess {
   readonly pid: string;
   readonly isThisProcess: boolean;
 }
 
 /** The living process that has another lock in the directory; null: none has. Sockets of dead processes are removed. */
-async function findHolder(directory: string, own: string): Promise<Holder | null> {
+async function findLockingProcess(directory: string, own: string): Promise<LockingProcess | null> {
   for (const name of readdirSync(directory)) {
     const pid = LOCK_NAME.exec(name)?.[1];
     const path = join(directory, name);
@@ -129,7 +129,7 @@ async function isListening(directory: string, name: string): Promise<boolean> {
   }
 }
 
-function locked(directory: string, { pid, isThisProcess }: Holder): StartError {
+function locked(directory: string, { pid, isThisProcess }: LockingProcess): StartError {
   const user = isThisProcess ? 'another node of this process' : `another process (pid ${pid})`;
   return new StartError(
     'DATA_LOCKED',

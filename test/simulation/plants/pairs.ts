@@ -45,10 +45,10 @@ export const copyOfDeletedPair: Plant = {
 
 function copyDespite(mokka: SimulatedMokka, ignored: 'put' | 'delete'): void {
   plantInLeaders(mokka, ({ pairs }) => {
-    pairs.holderOf = (key) => {
+    pairs.entryIndexOf = (key) => {
       const last = pairs['pairOf'](nameOf(key));
       const isIgnored = ignored === (last.logNumber === 0 ? 'delete' : 'put');
-      return isIgnored ? (pairs['committed'].index.get(nameOf(key))?.holder ?? 0) : last.holder;
+      return isIgnored ? (pairs['committed'].index.get(nameOf(key))?.entryIndex ?? 0) : last.entryIndex;
     };
   });
 }

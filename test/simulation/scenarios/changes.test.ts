@@ -114,9 +114,9 @@ describe('a second cluster', () => {
           to === wiped && words.startsWith('MEMBERS') && votersOn(it, from) === five ? [] : null,
         );
         it.cluster.operators.ask(leader, { type: 'add', address: it.cluster.addressOf(E) });
-        const holders = [leader, D, E];
+        const replicas = [leader, D, E];
         it.until('three have the register of five', () =>
-          holders.every((node) => votersOn(it, node) === five),
+          replicas.every((node) => votersOn(it, node) === five),
         );
         expect(votersOn(it, wiped)).not.toBe(five);
         it.wipe(wiped);
@@ -124,7 +124,7 @@ describe('a second cluster', () => {
         it.start(wiped);
         it.until('it votes again', () => it.membership(wiped) === 'voter');
         it.heal();
-        it.cut([wiped, old], holders);
+        it.cut([wiped, old], replicas);
         it.wait(5000);
         expect(it.cluster.leaders).toEqual([leader]);
         it.heal();

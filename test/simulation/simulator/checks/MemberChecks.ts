@@ -13,7 +13,7 @@ export interface CheckedMembers {
   /** Whether an entry of this term is committed. */
   hasCommittedIn(term: number): boolean;
   /** How many of these nodes hold the committed entry at an index. */
-  holdersOf(index: number, nodes: readonly number[]): number;
+  replicasOf(index: number, nodes: readonly number[]): number;
   /** A node has another register: for people. */
   trace(node: number, words: () => string): void;
   violated(message: string): void;
@@ -133,10 +133,10 @@ export class MemberChecks {
     if (inTerm < quorum) this.fail(`${what}, with ${inTerm} of ${voters.length} voters in its term`);
     if (!this.world.hasCommittedIn(version.term))
       this.fail(`${what} before an entry of its term is committed`);
-    const holders = this.world.holdersOf(commitBefore, voters);
-    if (holders < quorum)
+    const replicas = this.world.replicasOf(commitBefore, voters);
+    if (replicas < quorum)
       this.fail(
-        `${what}, and the committed entry ${commitBefore} is on ${holders} disks of ${voters.length}`,
+        `${what}, and the committed entry ${commitBefore} is on ${replicas} disks of ${voters.length}`,
       );
   }
 

@@ -17,7 +17,7 @@ import type { SimulatedProcess } from '../SimulatedProcess';
 const NONE: HeldPairs = new Map();
 
 /**
- * The rules of pairs (docs/consensus.md, Pairs): a copy changes no pair, no trim passes a holder, the limits hold, and the index of
+ * The rules of pairs (docs/consensus.md, Pairs): a copy changes no pair, no trim passes the entry of a pair, the limits hold, and the index of
  * each node is that of the model.
  */
 export class PairChecks {
@@ -39,7 +39,9 @@ export class PairChecks {
 
   /** The bytes of a range of entries that no trim frees. */
   heldBytes(from: number, to: number): number {
-    return heldBytesOf([...this.present.values()].filter(({ holder }) => holder >= from && holder <= to));
+    return heldBytesOf(
+      [...this.present.values()].filter(({ entryIndex }) => entryIndex >= from && entryIndex <= to),
+    );
   }
 
   /** The next entry is committed. */
@@ -51,7 +53,7 @@ export class PairChecks {
     if (runOf(entry) === null ? isPairEntry(entry) : endsRun(entry)) this.checkLimits();
   }
 
-  /** After an event of a process. It may lack only the pairs whose holders it has trimmed. */
+  /** After an event of a process. It may lack only the pairs whose entries it has trimmed. */
   check(process: SimulatedProcess): void {
     if (this.present === NONE) return;
     const { pairs, localLog } = process.mokka['replicatedLog'];
@@ -60,16 +62,16 @@ export class PairChecks {
     const state = `${indexedTo} ${floor} ${gaps}`;
     if (pairs['loading'] !== null || this.compared.get(process) === state) return;
     this.compared.set(process, state);
-    const due = [...(this.after[indexedTo] ?? NONE).values()].filter(({ holder }) => holder > floor);
+    const due = [...(this.after[indexedTo] ?? NONE).values()].filter(({ entryIndex }) => entryIndex > floor);
     const wanted = describeIndex(
-      due.map((pair) => `${pair.key}@${pair.index} in ${pair.holder}${describeTtl(pair)}`),
+      due.map((pair) => `${pair.key}@${pair.index} in ${pair.entryIndex}${describeTtl(pair)}`),
       bytesOf(due),
       heldBytesOf(due),
     );
     const found = describeIndex(
       [...index.from('')].map(
         ([name, at]) =>
-          `${Buffer.from(name, 'latin1').toString()}@${at.logNumber} in ${at.holder}${describeTtl(index.ttls.get(name))}`,
+          `${Buffer.from(name, 'latin1').toString()}@${at.logNumber} in ${at.entryIndex}${describeTtl(index.ttls.get(name))}`,
       ),
       index.bytes,
       index.heldBytes(0, Infinity),
@@ -90,9 +92,9 @@ export class PairChecks {
   }
 
   private checkTrim(floor: number): void {
-    for (const { key, holder } of this.present.values())
-      if (holder <= floor)
-        this.world.violated(`a trim up to ${floor} passes ${holder}, which holds the pair ${key}`);
+    for (const { key, entryIndex } of this.present.values())
+      if (entryIndex <= floor)
+        this.world.violated(`a trim up to ${floor} passes ${entryIndex}, which holds the pair ${key}`);
   }
 
   private checkLimits(): void {
@@ -118,9 +120,9 @@ function bytesOf(pairs: readonly HeldPair[]): number {
 }
 
 function heldBytesOf(pairs: readonly HeldPair[]): number {
-  const holders = new Set(pairs.map(({ holder }) => holder)).size;
+  const entries = new Set(pairs.map(({ entryIndex }) => entryIndex)).size;
   const ttlBytes = pairs.filter(({ ttlMs }) => ttlMs !== undefined).length * TTL_BYTES;
   return (
-    bytesOf(pairs) + ttlBytes + pairs.length * PAIR_HEADER_BYTES + holders * (LENGTH_BYTES + ENTRY_BYTES_MIN)
+    bytesOf(pairs) + ttlBytes + pairs.length * PAIR_HEADER_BYTES + entries * (LENGTH_BYTES + ENTRY_BYTES_MIN)
   );
 }

@@ -98,9 +98,9 @@ export class SafetyChecks {
     this.members = new MemberChecks({
       electorates: world.electorates,
       hasCommittedIn: (wanted) => this.committed.findLast(({ term }) => term <= wanted)?.term === wanted,
-      holdersOf: (index, nodes) => {
+      replicasOf: (index, nodes) => {
         const entry = this.committed[index - 1];
-        return entry === undefined ? nodes.length : this.holders(index, entry.hash, nodes);
+        return entry === undefined ? nodes.length : this.replicas(index, entry.hash, nodes);
       },
       trace: (node, words) => world.trace.add(world.now, 'register', node, 0, words),
       violated: (message) => this.fail(message),
@@ -173,7 +173,7 @@ export class SafetyChecks {
   }
 
   /** How many of these nodes hold a committed entry, those that lost it with a disk included. */
-  holders(index: number, hash: string, nodes: readonly number[] = this.world.nodes): number {
+  replicas(index: number, hash: string, nodes: readonly number[] = this.world.nodes): number {
     let count = 0;
     for (const node of nodes) {
       const lost = this.world.machine(node).lostDisks;
@@ -265,10 +265,10 @@ export class SafetyChecks {
       if (committed?.hash !== hash) return;
       if (this.held.get(node)?.[index - 1] === hash) continue;
       const { voters, quorum } = committed.electorate;
-      const holders = this.holders(index, hash, voters);
-      if (holders < quorum)
+      const replicas = this.replicas(index, hash, voters);
+      if (replicas < quorum)
         this.fail(
-          `node ${node} replaces the committed entry ${index}, which is on ${holders} disks of ${voters.length} then (State Machine Safety, Raft 5.4.3)`,
+          `node ${node} replaces the committed entry ${index}, which is on ${replicas} disks of ${voters.length} then (State Machine Safety, Raft 5.4.3)`,
         );
     }
   }
@@ -358,11 +358,11 @@ export class SafetyChecks {
   /** The voters by whom an entry was counted: a majority of them must hold it. */
   private countedBy(process: SimulatedProcess, index: number, hash: string): Electorate {
     const electorates = this.members.countedBy(process);
-    const counted = electorates.find(({ voters, quorum }) => this.holders(index, hash, voters) >= quorum);
+    const counted = electorates.find(({ voters, quorum }) => this.replicas(index, hash, voters) >= quorum);
     if (counted !== undefined) return counted;
     const [{ voters }] = electorates;
     this.fail(
-      `node ${process.node} holds ${index} for committed, which is on ${this.holders(index, hash, voters)} disks of ${voters.length}`,
+      `node ${process.node} holds ${index} for committed, which is on ${this.replicas(index, hash, voters)} disks of ${voters.length}`,
     );
     return electorates[0];
   }

@@ -3,7 +3,7 @@ import { entryPairs, entryPairWrite, logParts, type Entry } from '../../../../sr
 
 /** A pair, with the position of its last put or copy. */
 export interface HeldPair extends Pair {
-  readonly holder: number;
+  readonly entryIndex: number;
 }
 
 export type HeldPairs = ReadonlyMap<string, HeldPair>;
@@ -16,7 +16,7 @@ export function heldBy(entry: Entry): HeldPair[] {
     index: logNumber,
     createdAt,
     ...(ttlMs !== null && { ttlMs }),
-    holder: entry.index,
+    entryIndex: entry.index,
   }));
 }
 

@@ -108,8 +108,8 @@ export class PairBus extends LogBus {
   pairsOf(name: string) {
     const { pairs, localLog } = this.log(name);
     while (pairs.isBehind) pairs.step();
-    return [...pairs.index.from('')].map(([, { holder, logNumber }]) => {
-      const entry = localLog.entryAt(holder);
+    return [...pairs.index.from('')].map(([, { entryIndex, logNumber }]) => {
+      const entry = localLog.entryAt(entryIndex);
       const [pair] = entry === null ? [] : entryPairs(entry, logNumber);
       return `${String(pair?.key)}=${String(pair?.value)}@${logNumber}`;
     });

@@ -8,11 +8,11 @@ import { PairIndex, type PairLocation } from '../../../../src/mokka/pairs/PairIn
 
 const FILE_END = 900;
 
-/** Changes an index and a Map alike. Some holders get several pairs, as a copy does. */
+/** Changes an index and a Map alike. Some entries get several pairs, as a copy does. */
 function change(index: PairIndex, model: Map<string, PairLocation>, from: number, to: number) {
   for (let step = from; step < to; step++) {
     const name = `k${(step * step) % 1009}`;
-    const location = { holder: Math.ceil(0.4 * step), logNumber: step, bytes: 5 + (step % 13) };
+    const location = { entryIndex: Math.ceil(0.4 * step), logNumber: step, bytes: 5 + (step % 13) };
     for (const each of [index, model])
       if (step % 5 === 0) each.delete(name);
       else each.set(name, location);
@@ -22,23 +22,25 @@ function change(index: PairIndex, model: Map<string, PairLocation>, from: number
 function expectPairs(index: PairIndex, expected: Iterable<[string, PairLocation]>) {
   const pairs = [...expected].sort(([a], [b]) => (a < b ? -1 : 1));
   const held = (from: number, to: number) => {
-    const within = pairs.map(([, each]) => each).filter(({ holder }) => holder >= from && holder <= to);
+    const within = pairs
+      .map(([, each]) => each)
+      .filter(({ entryIndex }) => entryIndex >= from && entryIndex <= to);
     return within.reduce(
       (sum, { bytes }) => sum + 18 + bytes,
-      61 * new Set(within.map(({ holder }) => holder)).size,
+      61 * new Set(within.map(({ entryIndex }) => entryIndex)).size,
     );
   };
   expect([...index.from('')]).toEqual(pairs);
   expect([
     index.count,
     index.bytes,
-    index.firstHolder,
+    index.firstEntryIndex,
     index.heldInFirstFile,
     index.heldBytes(850, 950),
   ]).toEqual([
     pairs.length,
     pairs.reduce((sum, [, { bytes }]) => sum + bytes, 0),
-    Math.min(...pairs.map(([, { holder }]) => holder)),
+    Math.min(...pairs.map(([, { entryIndex }]) => entryIndex)),
     held(0, FILE_END),
     held(850, 950),
   ]);
@@ -69,15 +71,15 @@ test('a checkpoint has the pairs of its moment, without those that a later floor
   expect(content).toHaveLength(bytes);
   expectPairs(
     loaded,
-    [...model].filter(([, { holder }]) => holder > 860),
+    [...model].filter(([, { entryIndex }]) => entryIndex > 860),
   );
 });
 
 test('a checkpoint has the times of its moment, and the size that was announced', () => {
   const index = emptyIndex();
   const ttl = { logNumber: 1, createdAt: 1_700_000_000_000, ttlMs: 3_600_000 };
-  index.set('timed', { holder: 1, logNumber: 1, bytes: 5 }, ttl);
-  index.set('untimed', { holder: 2, logNumber: 2, bytes: 7 });
+  index.set('timed', { entryIndex: 1, logNumber: 1, bytes: 5 }, ttl);
+  index.set('untimed', { entryIndex: 2, logNumber: 2, bytes: 7 });
   const [pieces, bytes] = [encodeCheckpoint(GENESIS, index.snapshot(), 100), checkpointBytes(index)];
   index.delete('timed');
   const [content, loaded] = [Buffer.concat([...pieces]), emptyIndex()];

@@ -22,7 +22,7 @@ test('a start reads only the entries after the checkpoint', () => {
   expect(entriesReadAtStart(withCheckpoint())).toBe(1);
 });
 
-test('a checkpoint serves after a trim of its holders', () => {
+test('a checkpoint serves after a trim of its entries', () => {
   const bus = withCheckpoint();
   bus.leader('a').proposeTrim(4);
   bus.run();

@@ -270,8 +270,10 @@ describe('a follower that lies', () => {
           else if (next.do === 'wait') bus.now += next.ms;
           else bus.settle('a');
           const { commitIndex } = bus.log('a').localLog;
-          const holders = ['b', 'c', 'd'].filter((name) => (bus.store(name).last?.index ?? 0) >= commitIndex);
-          expect(holders.length).toBeGreaterThan(0);
+          const replicas = ['b', 'c', 'd'].filter(
+            (name) => (bus.store(name).last?.index ?? 0) >= commitIndex,
+          );
+          expect(replicas.length).toBeGreaterThan(0);
         }
       }),
       { numRuns: runs(300, 60) },

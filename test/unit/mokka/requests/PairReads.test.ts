@@ -59,7 +59,7 @@ test('a page ends before the pair that exceeds its bytes', async () => {
   expect([pairs.length, next]).toEqual([2, 'k1']);
 });
 
-test('a page ends before a holder that is trimmed meanwhile, and the next page has the rest', async () => {
+test('a page ends before an entry that is trimmed meanwhile, and the next page has the rest', async () => {
   const { bus, reads, onTurn } = started('v'.repeat(PAIR_TURN_BYTES_MAX));
   bus.run();
   onTurn.mockImplementationOnce(() => {
@@ -80,7 +80,7 @@ test('a read of many keys sees a put that is committed while it waits for the co
   expect(await reads.getMany(['k0'])).toMatchObject({ results: [{ value: 'new' }], index: 4 });
 });
 
-test('a read of many keys ends before a holder that is trimmed between two turns, and keeps its index', async () => {
+test('a read of many keys ends before an entry that is trimmed between two turns, and keeps its index', async () => {
   const { bus, reads, onTurn } = started('v'.repeat(PAIR_TURN_BYTES_MAX));
   bus.run();
   bus.write('put', 'late', 'v');
@@ -93,7 +93,7 @@ test('a read of many keys ends before a holder that is trimmed between two turns
   expect([results, index]).toMatchObject([[{ key: 'k0', index: 1 }, null], 4]);
 });
 
-test('a read of many keys begins again if its first holder is trimmed while it waits for a slot', async () => {
+test('a read of many keys begins again if its first entry is trimmed while it waits for a slot', async () => {
   const { bus, reads, onPageSlot } = started('v'.repeat(PAIR_TURN_BYTES_MAX));
   bus.run();
   onPageSlot.mockImplementationOnce(() => {

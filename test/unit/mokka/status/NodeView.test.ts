@@ -140,7 +140,7 @@ test('info names pairs that are near their limit, and pairs that fill the store'
   for (const peer of node.memberAddresses.slice(1)) node.nodeApi.join(peer);
   node['store'].setMembership('voter');
   jest.spyOn(node['node'], 'leader', 'get').mockReturnValue([...node.nodes.keys()][0] ?? '');
-  node['replicatedLog'].pairs.index.set('key', { holder: 1, logNumber: 1, bytes: 250 * 2 ** 20 });
+  node['replicatedLog'].pairs.index.set('key', { entryIndex: 1, logNumber: 1, bytes: 250 * 2 ** 20 });
   expect(node['view'].info().problem).toMatch(/^The pairs use 97 % of their limit/);
   jest.spyOn(node['store'], 'room', 'get').mockReturnValue('full');
   expect(node['view'].info().problem).toContain('Pairs hold 250 MiB, which no trim frees');

@@ -4,11 +4,11 @@ import { invariant } from '../../errors';
 const ROWS_MIN = 16;
 
 /**
- * The entries that hold present pairs, each with the bytes that these pairs take there. New holders come in the order of the log. So
- * this is a sorted array, which is faster than a tree. A holder without bytes keeps its row until the array is full.
+ * The entries that hold present pairs, each with the bytes that these pairs take there. New entries come in the order of the log. So
+ * this is a sorted array, which is faster than a tree. An entry without bytes keeps its row until the array is full.
  */
-export class Holders {
-  /** The number of holders. Only this class sets it. */
+export class PairEntries {
+  /** The number of entries. Only this class sets it. */
   count = 0;
   private indexes = new Float64Array(ROWS_MIN);
   private bytes = new Int32Array(ROWS_MIN);
@@ -21,7 +21,7 @@ export class Holders {
     return this.start < this.end ? (this.indexes[this.start] ?? 0) : Infinity;
   }
 
-  /** The index and the bytes of each holder, in order. */
+  /** The index and the bytes of each entry, in order. */
   *[Symbol.iterator](): Generator<[number, number]> {
     for (let row = this.start; row < this.end; row++) {
       const bytes = this.bytes[row] ?? 0;
@@ -29,32 +29,32 @@ export class Holders {
     }
   }
 
-  /** 0 for an entry that is no holder. */
+  /** 0 for an entry that has no present pair. */
   get(index: number): number {
     const row = this.rowOf(index);
     return row < this.end && this.indexes[row] === index ? (this.bytes[row] ?? 0) : 0;
   }
 
-  /** Changes the bytes of a holder, or adds one after all others. 0 removes it. */
+  /** Changes the bytes of an entry, or adds one after all others. 0 removes it. */
   set(index: number, bytes: number): void {
     if (this.end === this.indexes.length) this.compact();
     const row = this.rowOf(index);
     if (row === this.end) this.indexes[this.end++] = index;
-    invariant(this.indexes[row] === index, () => `the holder ${index} comes after a later one`);
+    invariant(this.indexes[row] === index, () => `the entry ${index} comes after a later one`);
     this.count += Math.sign(bytes) - Math.sign(this.bytes[row] ?? 0);
     this.bytes[row] = bytes;
     while (this.start < this.end && this.bytes[this.start] === 0) this.start++;
   }
 
-  /** The bytes of the holders in a range of indexes. */
+  /** The bytes of the entries in a range of indexes. */
   sum(from: number, to: number): number {
     let sum = 0;
     for (let row = this.rowOf(from), end = this.rowOf(to + 1); row < end; row++) sum += this.bytes[row] ?? 0;
     return sum;
   }
 
-  clone(): Holders {
-    const clone = Object.assign(new Holders(), this);
+  clone(): PairEntries {
+    const clone = Object.assign(new PairEntries(), this);
     clone.compact();
     return clone;
   }
@@ -72,7 +72,7 @@ export class Holders {
     return low;
   }
 
-  /** Moves the holders to new arrays, which they fill by half. */
+  /** Moves the entries to new arrays, which they fill by half. */
   private compact(): void {
     const { indexes, bytes, start, end } = this;
     this.indexes = new Float64Array(ROWS_MIN + 2 * this.count);
