@@ -151,12 +151,12 @@ export const TRANSACTION_CONDITIONS_MAX = 256;
 export const TRANSACTION_BYTES_MAX = 1024 * 1024;
 
 /**
- * The pause after a conflict is random. Its maximum is this many times the duration of the run, so it grows with the load. It does not
+ * The pause after a conflict is random. Its maximum is this many times the duration of the attempt, so it grows with the load. It does not
  * grow with each conflict: those who have lost often would then wait longest.
  */
-export const CLIENT_CONFLICT_PAUSE_RUNS = 16;
+export const CLIENT_CONFLICT_PAUSE_ATTEMPTS = 16;
 
-/** The longest such pause, ms. A run that has waited for an election must not pause many times as long. */
+/** The longest such pause, ms. An attempt that has waited for an election must not pause many times as long. */
 export const CLIENT_CONFLICT_PAUSE_MS_MAX = 1_000;
 
 /** A repeated transaction holds up the others of its client and key for at most this time, ms. Its function may wait for anything. */

@@ -4,7 +4,7 @@ import { NOTHING, onTimeout, type Cancel } from '../waits';
 
 /**
  * Lets the transactions of one client that have lost on the same key run again one after the other. If they ran together, all but
- * one would lose again, and n of them would take n² runs.
+ * one would lose again, and n of them would take n² attempts.
  */
 export class KeyTurns {
   /** Only keys whose turn is taken. */

@@ -3,7 +3,7 @@ import type { ClientCalls } from '../calls/ClientCalls';
 import { ConditionFailedError, RequestError, TransactionRefusedError } from '../clientErrors';
 import {
   CLIENT_CONFLICT_PAUSE_MS_MAX,
-  CLIENT_CONFLICT_PAUSE_RUNS,
+  CLIENT_CONFLICT_PAUSE_ATTEMPTS,
   CLIENT_LAST_SHARE_OF_DEADLINE,
   CLIENT_TURN_MS_MAX,
 } from '../clientLimits';
@@ -14,23 +14,23 @@ import { WaitingCalls, type TimeLimit } from '../WaitingCalls';
 import { NOTHING, onAbort, wait, type Cancel } from '../waits';
 import { KeyTurns } from './KeyTurns';
 import { TransactionReads } from './TransactionReads';
-import { TransactionRun, type Ending } from './TransactionRun';
+import { TransactionAttempt, type Ending } from './TransactionAttempt';
 import { txOf } from './txOf';
 
 type Work<Result> = (tx: Transaction) => Result | PromiseLike<Result>;
 
-/** The outcome of one run: the result, or the conflict after which the function may run again. */
+/** The outcome of one attempt: the result, or the conflict after which the function may run again. */
 type Outcome<Result> = TransactionResult<Result> | TransactionRefusedError;
 
 /**
- * Runs the transactions of one client. A run collects its writes, and commits them on the condition that its reads are current.
+ * Runs the transactions of one client. An attempt collects its writes, and commits them on the condition that its reads are current.
  * The commit is retried as an append is. The function runs again only when no try of that commit can ever be stored.
  */
 export class Transactions {
-  /** The runs whose functions have not ended. */
-  private readonly running = new WaitingCalls<TransactionRun>({
-    late: (run) => run.late(),
-    aborted: (run) => run.fail(run.signal?.reason),
+  /** The attempts whose functions have not ended. */
+  private readonly running = new WaitingCalls<TransactionAttempt>({
+    late: (attempt) => attempt.late(),
+    aborted: (attempt) => attempt.fail(attempt.signal?.reason),
   });
   private readonly turns = new KeyTurns();
 
@@ -49,19 +49,19 @@ export class Transactions {
       throw wrongType('transaction takes a function, as in transaction(async (tx) => { … })', work);
     const lock = holding === undefined ? null : heldLockOf(holding);
     let endTurn = NOTHING;
-    for (let runs = 1; ; runs++) {
+    for (let attempts = 1; ; attempts++) {
       const begunAt = performance.now();
-      const outcome = await this.runOnce(work, limit, lock).finally(endTurn);
+      const outcome = await this.attemptOnce(work, limit, lock).finally(endTurn);
       if (!(outcome instanceof TransactionRefusedError)) return outcome;
       const turn = await this.nextTurn(outcome.key, pauseAfter(performance.now() - begunAt), limit);
       if (turn === null)
-        throw limit.signal?.aborted === true ? limit.signal.reason : keptChanging(outcome, runs, limit);
+        throw limit.signal?.aborted === true ? limit.signal.reason : keptChanging(outcome, attempts, limit);
       endTurn = turn;
     }
   }
 
   /** Its steps follow the function's end without a delay. So the commit has its place in the client's order at once. */
-  private runOnce<Result>(
+  private attemptOnce<Result>(
     work: Work<Result>,
     limit: TimeLimit,
     lock: HeldLock | null,
@@ -72,36 +72,39 @@ export class Transactions {
       gone.throwIfAborted();
       lock?.signal.throwIfAborted();
       const reads = new TransactionReads(this.calls, this.gets, limit);
-      const run = new TransactionRun(reads, limit, lock);
-      const unlisten = onAbort(gone, () => run.fail(gone.reason));
+      const attempt = new TransactionAttempt(reads, limit, lock);
+      const unlisten = onAbort(gone, () => attempt.fail(gone.reason));
       const end = (): boolean => {
         unlisten();
-        return this.running.end(run);
+        return this.running.end(attempt);
       };
       const refuse: (reason: unknown) => void = reject;
-      run.fail = (reason) => {
+      attempt.fail = (reason) => {
         if (end()) refuse(withLock(reason, lock));
       };
-      this.running.add(run);
-      whenEnded(work, txOf(run), (ending) => {
-        if (end()) this.finish(run, reads, ending).then(resolve, reject);
+      this.running.add(attempt);
+      whenEnded(work, txOf(attempt), (ending) => {
+        if (end()) this.finish(attempt, reads, ending).then(resolve, reject);
       });
     });
   }
 
   private async finish<Result>(
-    run: TransactionRun,
+    attempt: TransactionAttempt,
     reads: TransactionReads,
     given: Ending<Result>,
   ): Promise<Outcome<Result>> {
-    const { lock } = run;
+    const { lock } = attempt;
     lock?.signal.throwIfAborted();
-    const ending = run.judge(given);
-    const isCommit = 'result' in ending && run.writes.length > 0;
+    const ending = attempt.judge(given);
+    const isCommit = 'result' in ending && attempt.writes.length > 0;
     try {
       if (isCommit)
-        return { result: ending.result, logs: await this.calls.commit(run.writes, run.conditions, run) };
-      if (lock !== null || !run.hasReadOneState) await reads.check(run.conditions);
+        return {
+          result: ending.result,
+          logs: await this.calls.commit(attempt.writes, attempt.conditions, attempt),
+        };
+      if (lock !== null || !attempt.hasReadOneState) await reads.check(attempt.conditions);
     } catch (thrown) {
       if (!(thrown instanceof TransactionRefusedError && (thrown.final || !isCommit)))
         throw withLock(thrown, lock);
@@ -152,18 +155,18 @@ function isPromise<Result>(given: Result | PromiseLike<Result>): given is Promis
   return typeof (given as Partial<PromiseLike<Result>> | null | undefined)?.then === 'function';
 }
 
-/** The pause after a run that took this time, and had a conflict, ms. */
-function pauseAfter(runMs: number): number {
-  return Math.random() * Math.min(CLIENT_CONFLICT_PAUSE_MS_MAX, CLIENT_CONFLICT_PAUSE_RUNS * runMs);
+/** The pause after an attempt that took this time, and had a conflict, ms. */
+function pauseAfter(attemptMs: number): number {
+  return Math.random() * Math.min(CLIENT_CONFLICT_PAUSE_MS_MAX, CLIENT_CONFLICT_PAUSE_ATTEMPTS * attemptMs);
 }
 
 function keptChanging(
   { key, lastIndex }: TransactionRefusedError,
-  runs: number,
+  attempts: number,
   { deadline }: TimeLimit,
 ): Error {
   return new ConditionFailedError(
     lastIndex,
-    `what the transaction had read was changed in each of its runs, last the key ${JSON.stringify(key)} (runs: ${runs}, within ${deadline} ms); nothing was stored: raise the deadline, or spread the work over more keys; if the function itself writes that key through log, use tx instead`,
+    `what the transaction had read was changed in each of its runs, last the key ${JSON.stringify(key)} (runs: ${attempts}, within ${deadline} ms); nothing was stored: raise the deadline, or spread the work over more keys; if the function itself writes that key through log, use tx instead`,
   );
 }

@@ -4,35 +4,35 @@ import type { LogEntry } from '../contract';
 import type { Codec, Pair } from '../pairContract';
 import { PairCodec } from '../pairs/PairCodec';
 import type { Transaction, TransactionPairs } from '../transactionContract';
-import type { TransactionRun } from './TransactionRun';
+import type { TransactionAttempt } from './TransactionAttempt';
 
-/** The `tx` that the function of a run gets. It checks and converts the arguments. */
-export function txOf(run: TransactionRun): Transaction {
+/** The `tx` that the function of an attempt gets. It checks and converts the arguments. */
+export function txOf(attempt: TransactionAttempt): Transaction {
   async function latest(key: string, options: unknown): Promise<LogEntry | null> {
     refuseOptions('latest', options);
-    return await run.latest(askedKeyOf(key));
+    return await attempt.latest(askedKeyOf(key));
   }
   return {
     append(key: string, value: string, options?: unknown) {
       refuseOptions('append', options);
-      run.write({ key: textOf('key', key), value: textOf('value', value) });
+      attempt.write({ key: textOf('key', key), value: textOf('value', value) });
     },
-    latest: (key: string, options?: unknown) => run.whileOpen(latest(key, options)),
+    latest: (key: string, options?: unknown) => attempt.whileOpen(latest(key, options)),
     kv<Value>(prefix = '', codec?: Codec<Value>) {
-      run.checkOpen();
-      return pairsOf(run, new PairCodec(prefix, codec)) as TransactionPairs<Value>;
+      attempt.checkOpen();
+      return pairsOf(attempt, new PairCodec(prefix, codec)) as TransactionPairs<Value>;
     },
   };
 }
 
-function pairsOf(run: TransactionRun, codec: PairCodec): TransactionPairs<unknown> {
+function pairsOf(attempt: TransactionAttempt, codec: PairCodec): TransactionPairs<unknown> {
   async function get(key: string, options: unknown): Promise<Pair<unknown> | null> {
     refuseOptions('get', options);
-    const pair = await run.get(codec.wholeKey(key));
+    const pair = await attempt.get(codec.wholeKey(key));
     return pair && codec.decode(pair);
   }
   return {
-    get: (key: string, options?: unknown) => run.whileOpen(get(key, options)),
+    get: (key: string, options?: unknown) => attempt.whileOpen(get(key, options)),
     put(key: string, value: unknown, options?: unknown) {
       // `put(key, value, 5000)` is meant as a time.
       if (options !== undefined && options !== false && typeof options !== 'object')
@@ -40,11 +40,11 @@ function pairsOf(run: TransactionRun, codec: PairCodec): TransactionPairs<unknow
       refuseOptions('put', options, 'ttlMs');
       const whole = codec.wholeKey(key);
       const ttlMs = ttlMsOf((options as Partial<Pair> | null | undefined)?.ttlMs);
-      run.write({ key: whole, value: codec.encode(whole, value), kv: 'put', ttlMs });
+      attempt.write({ key: whole, value: codec.encode(whole, value), kv: 'put', ttlMs });
     },
     delete(key: string, options?: unknown) {
       refuseOptions('delete', options);
-      run.write({ key: codec.wholeKey(key), value: '', kv: 'delete' });
+      attempt.write({ key: codec.wholeKey(key), value: '', kv: 'delete' });
     },
   };
 }

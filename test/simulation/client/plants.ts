@@ -34,7 +34,7 @@ export type { ClientPlant };
  * - Slow is not dead: without faults, few bodies are sent twice, and none more often.
  * - Nothing left: soon after the last call, there is no listener, timer or open request; without `close`, a second later.
  * - Pairs: a read of pairs is never stale. A watch never goes back, and at each mark has the pairs of that index.
- * - Transactions: one run at most is stored, under its own name, and its reads are current then. Results and watches show only
+ * - Transactions: one attempt at most is stored, under its own name, and its reads are current then. Results and watches show only
  *   states that existed.
  * - Holding: a write under a lock is stored only while the pair is that lock's, and its function runs once.
  * - One holder: no two signals of a lock are live at once, unless a program is paused.
@@ -205,10 +205,10 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
   },
   {
     name: 'rerun-keeps-name',
-    story: 'The next run of a transaction has the name of the refused one.',
+    story: 'The next attempt of a transaction has the name of the refused one.',
     rule: 'Transactions',
     plant: () => {
-      // The runs of one call have the same end of their deadline.
+      // The attempts of one call have the same end of their deadline.
       const refused: { queue: AppendQueue; endsAt: number; nonce: number }[] = [];
       return wrap(AppendQueue.prototype, 'add', (add, queue, append) => {
         const { logs, endsAt } = append;

@@ -12,8 +12,8 @@ import { TransactionSize } from './TransactionSize';
 /** How a function has ended. */
 export type Ending<Result> = { readonly result: Result } | { readonly thrown: unknown };
 
-/** One run of a transaction's function: what it has read, and what it wants to write. Keys are whole, and values are texts. */
-export class TransactionRun implements WaitingCall {
+/** One attempt of a transaction's function: what it has read, and what it wants to write. Keys are whole, and values are texts. */
+export class TransactionAttempt implements WaitingCall {
   readonly deadline: number;
   readonly endsAt: number;
   readonly signal: AbortSignal | undefined;
