@@ -215,6 +215,11 @@ export function payloadKey(payload: Buffer): Buffer {
   return payload.subarray(PAYLOAD_HEADER_BYTES, PAYLOAD_HEADER_BYTES + payload.readUInt16BE(16));
 }
 
+/** A key as a string for maps and trees. It has one character for each byte, so it sorts as the bytes do. */
+export function keyTextOf(key: Buffer): string {
+  return key.toString('latin1');
+}
+
 /** Whether a push's payload is a put or a delete; null for a plain append. */
 export function payloadPairWrite(payload: Buffer): PairWrite | null {
   return readPairWrite(payload, 0);

@@ -1,10 +1,11 @@
 import type { RenewalResult } from '../../api';
+import { keyTextOf } from '../../entry/payload';
 import { EXPIRIES_A_MS, EXPIRY_WAIT_MS, FLUSH_EXPIRIES_MAX } from '../../limits/expiry';
 import type { Clock, LogLimits } from '../context';
 import type { RenewedPair } from '../messages/LogMessage';
 import type { CommittedPairs } from '../pairs/CommittedPairs';
 import type { LeaderPairs } from '../pairs/LeaderPairs';
-import { isRenewable, nameOf, type PairTtl } from '../pairs/PairIndex';
+import { isRenewable, type PairTtl } from '../pairs/PairIndex';
 import { QuorumTime } from './QuorumTime';
 import { Timers } from './Timers';
 
@@ -38,7 +39,7 @@ export class PairExpiry {
   private readonly time: QuorumTime;
   /** The quorum's time at the tick before the last. The renewals that came until then have been read since. */
   private readUntil = 0;
-  /** The pairs of earlier terms get their timers from this name on; null: all have one. */
+  /** The pairs of earlier terms get their timers from this key on; null: all have one. */
   private unstartedFrom: string | null = '';
   /** How many expiries the last step has left unused. */
   private allowance = 0;
@@ -55,14 +56,14 @@ export class PairExpiry {
   }
 
   /** A put or delete of this key was indexed. */
-  changed(name: string): void {
+  changed(keyText: string): void {
     const { committed, pairs } = this.parts;
     if (!pairs.isKnown) return;
-    this.renewable.delete(name);
-    this.dated.delete(name);
-    const ttl = committed.index.ttls.get(name);
+    this.renewable.delete(keyText);
+    this.dated.delete(keyText);
+    const ttl = committed.index.ttls.get(keyText);
     if (ttl === undefined) return;
-    this.start(name, ttl);
+    this.start(keyText, ttl);
     this.allowance++;
   }
 
@@ -112,9 +113,9 @@ export class PairExpiry {
     for (let timer = timers.dueBy(time); timer !== undefined; timer = timers.dueBy(time)) {
       this.isBehind = this.allowance < 1 || !hasCapacity();
       if (this.isBehind) return;
-      const key = Buffer.from(timer.name, 'latin1');
+      const key = Buffer.from(timer.keyText, 'latin1');
       if (pairs.logNumberOf(key) === timer.logNumber && !stageExpiry(key)) return;
-      timers.delete(timer.name);
+      timers.delete(timer.keyText);
       this.allowance--;
     }
   }
@@ -122,11 +123,11 @@ export class PairExpiry {
   private renewPair({ key, logNumber }: RenewedPair): RenewalResult | null {
     const { committed, pairs } = this.parts;
     if (logNumber === 0 || pairs.logNumberOf(key) !== logNumber) return 'changed';
-    const name = nameOf(key);
-    if (committed.index.get(name)?.logNumber !== logNumber) return null;
-    const ttl = committed.index.ttls.get(name);
+    const keyText = keyTextOf(key);
+    if (committed.index.get(keyText)?.logNumber !== logNumber) return null;
+    const ttl = committed.index.ttls.get(keyText);
     if (ttl === undefined || !isRenewable(ttl)) return 'unrenewable';
-    this.start(name, ttl);
+    this.start(keyText, ttl);
     return 'renewed';
   }
 
@@ -135,17 +136,17 @@ export class PairExpiry {
     const { committed, limits } = this.parts;
     if (this.unstartedFrom === null) return;
     let count = 0;
-    for (const [name, ttl] of committed.index.ttls.entries(this.unstartedFrom)) {
-      this.unstartedFrom = name;
+    for (const [keyText, ttl] of committed.index.ttls.entries(this.unstartedFrom)) {
+      this.unstartedFrom = keyText;
       if (++count > limits.PAIR_STEP_ENTRIES) return;
-      this.start(name, ttl);
+      this.start(keyText, ttl);
     }
     this.unstartedFrom = null;
   }
 
-  private start(name: string, ttl: PairTtl): void {
+  private start(keyText: string, ttl: PairTtl): void {
     const { logNumber, createdAt, ttlMs } = ttl;
-    if (isRenewable(ttl)) this.renewable.set({ name, logNumber, dueAt: this.time.now() + ttlMs });
-    else this.dated.set({ name, logNumber, dueAt: createdAt + ttlMs });
+    if (isRenewable(ttl)) this.renewable.set({ keyText, logNumber, dueAt: this.time.now() + ttlMs });
+    else this.dated.set({ keyText, logNumber, dueAt: createdAt + ttlMs });
   }
 }

@@ -2,22 +2,22 @@ import BTree from 'sorted-btree';
 
 /** When the pair of a put expires. */
 export interface Timer {
-  /** See `nameOf`. */
-  readonly name: string;
+  /** The pair's key: see `keyTextOf`. */
+  readonly keyText: string;
   readonly logNumber: number;
   readonly dueAt: number;
 }
 
 /** At most one timer for each key, in the order in which they are due. */
 export class Timers {
-  private readonly byName = new Map<string, Timer>();
+  private readonly byKeyText = new Map<string, Timer>();
   private readonly sorted = new BTree<Timer, undefined>(
     [],
     (a, b) => a.dueAt - b.dueAt || a.logNumber - b.logNumber,
   );
 
   get isEmpty(): boolean {
-    return this.byName.size === 0;
+    return this.byKeyText.size === 0;
   }
 
   /** The first timer, if it is due at this time. */
@@ -27,15 +27,15 @@ export class Timers {
   }
 
   set(timer: Timer): void {
-    this.delete(timer.name);
-    this.byName.set(timer.name, timer);
+    this.delete(timer.keyText);
+    this.byKeyText.set(timer.keyText, timer);
     this.sorted.set(timer, undefined);
   }
 
-  delete(name: string): void {
-    const timer = this.byName.get(name);
+  delete(keyText: string): void {
+    const timer = this.byKeyText.get(keyText);
     if (timer === undefined) return;
-    this.byName.delete(name);
+    this.byKeyText.delete(keyText);
     this.sorted.delete(timer);
   }
 }

@@ -1,12 +1,12 @@
 import { WATCHED_KEYS_MAX } from '../../limits/pushes';
 import { EntryKind, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
-import { payloadKey } from '../../entry/payload';
+import { keyTextOf, payloadKey } from '../../entry/payload';
 import type { LogStore } from '../../storage/LogStore';
 import { Deque } from '../../collections/Deque';
 
 /** A key whose last log is known or searched for. */
 interface WatchedKey {
-  readonly name: string;
+  readonly keyText: string;
   readonly key: Buffer;
   /** The search continues below this index. From here up to the start of the watch, the key has no log. */
   below: number;
@@ -44,7 +44,7 @@ export class WatchedKeys {
    * is trimmed, and the key has no log after the floor, returns `trimmed`.
    */
   lastOf(payload: Buffer): number | 'trimmed' | null {
-    const last = this.watched.get(nameOf(payloadKey(payload)))?.last ?? null;
+    const last = this.watched.get(keyTextOf(payloadKey(payload)))?.last ?? null;
     const { logNumber: floor } = this.store.floor;
     return last !== null && floor > 0 && last <= floor ? 'trimmed' : last;
   }
@@ -58,8 +58,8 @@ export class WatchedKeys {
    */
   watch(payload: Buffer, staged: readonly Entry[], isNext: boolean): boolean {
     const key = payloadKey(payload);
-    const name = nameOf(key);
-    const known = this.watched.get(name);
+    const keyText = keyTextOf(key);
+    const known = this.watched.get(keyText);
     if (known !== undefined) {
       known.isEvictable = false;
       return known.last !== null;
@@ -67,13 +67,13 @@ export class WatchedKeys {
     if (!this.evict(isNext)) return false;
     // This is a copy, because the payload may be a piece of a larger buffer.
     const watch = {
-      name,
+      keyText,
       key: Buffer.from(key),
       below: (this.store.last?.index ?? 0) + 1,
       last: null,
       isEvictable: false,
     };
-    this.watched.set(name, watch);
+    this.watched.set(keyText, watch);
     if (isNext) this.searches.insert(0, watch);
     else this.searches.push(watch);
     for (const entry of staged) this.staged(entry);
@@ -82,7 +82,7 @@ export class WatchedKeys {
 
   /** A push's condition was checked, so the watch of its key may be dropped. */
   checked(payload: Buffer): void {
-    const watch = this.watched.get(nameOf(payloadKey(payload)));
+    const watch = this.watched.get(keyTextOf(payloadKey(payload)));
     if (watch !== undefined) watch.isEvictable = true;
   }
 
@@ -98,7 +98,7 @@ export class WatchedKeys {
     for (let left = steps; left > 0;) {
       const watch = this.searches.at(0);
       if (watch === undefined) return;
-      if (watch.last !== null || this.watched.get(watch.name) !== watch) {
+      if (watch.last !== null || this.watched.get(watch.keyText) !== watch) {
         this.searches.shift();
         continue;
       }
@@ -120,7 +120,7 @@ export class WatchedKeys {
     if (this.watched.size < WATCHED_KEYS_MAX) return true;
     // A watch is dropped too if no push has asked for it between two of these loops, because its push may have ended.
     for (const watch of this.watched.values())
-      if (watch.isEvictable) this.watched.delete(watch.name);
+      if (watch.isEvictable) this.watched.delete(watch.keyText);
       else watch.isEvictable = true;
     if (this.watched.size < WATCHED_KEYS_MAX) return true;
     const [oldest] = this.watched.keys();
@@ -128,9 +128,4 @@ export class WatchedKeys {
     this.watched.delete(oldest);
     return true;
   }
-}
-
-/** Returns a string with one character for each byte. */
-function nameOf(key: Buffer): string {
-  return key.toString('latin1');
 }

@@ -8,11 +8,12 @@ import {
   valueEnd,
   type Entry,
 } from '../../entry/Entry';
+import { keyTextOf } from '../../entry/payload';
 import { PAIR_STEP_BYTES } from '../../limits/pairs';
 import { PAIRS_LEVEL, type LogStore } from '../../storage/LogStore';
 import type { LocalLog } from '../log/LocalLog';
 import { Checkpoints, type Loading } from './Checkpoints';
-import { nameOf, PairIndex, type PairTtl } from './PairIndex';
+import { PairIndex, type PairTtl } from './PairIndex';
 
 /**
  * The pairs of this node: the result of its committed entries from the floor to `indexedTo` (docs/consensus.md, Pairs). Entries are
@@ -32,8 +33,8 @@ export class CommittedPairs {
   constructor(
     private readonly log: LocalLog,
     private readonly store: LogStore,
-    /** Gets the name of the key after each put or delete that was indexed. */
-    private readonly onWrite?: (name: string) => void,
+    /** Gets the key's text after each put or delete that was indexed. */
+    private readonly onWrite?: (keyText: string) => void,
   ) {
     this.checkpoints = new Checkpoints(log, store);
     this.indexedTo = log.commitIndex;
@@ -61,8 +62,9 @@ export class CommittedPairs {
     const entry = firstEntryIndex === Infinity ? null : this.log.entryAt(firstEntryIndex);
     const pairs = entry === null ? [] : entryPairs(entry);
     return (
-      pairs.find(({ key }) => this.index.get(nameOf(key))?.entryIndex === firstEntryIndex)?.key.toString() ??
-      null
+      pairs
+        .find(({ key }) => this.index.get(keyTextOf(key))?.entryIndex === firstEntryIndex)
+        ?.key.toString() ?? null
     );
   }
 
@@ -129,22 +131,22 @@ export class CommittedPairs {
     const write = entryPairWrite(entry);
     if (write === null) return;
     const { index: entryIndex, logNumber, createdAt, bytes } = entry;
-    const name = bytes.toString('latin1', KEY_AT, keyEnd(bytes));
-    if (write === 'delete') this.index.delete(name);
+    const keyText = bytes.toString('latin1', KEY_AT, keyEnd(bytes));
+    if (write === 'delete') this.index.delete(keyText);
     else
       this.index.set(
-        name,
+        keyText,
         { entryIndex, logNumber, bytes: valueEnd(bytes) - KEY_AT },
         ttlOf(logNumber, createdAt, entryTtlMs(entry)),
       );
-    this.onWrite?.(name);
+    this.onWrite?.(keyText);
   }
 
   private applyCopy(entry: Entry): void {
     this.lastCopy = entry.index;
     for (const { key, value, logNumber, createdAt, ttlMs } of entryPairs(entry)) {
       const location = { entryIndex: entry.index, logNumber, bytes: key.length + value.length };
-      this.index.set(nameOf(key), location, ttlOf(logNumber, createdAt, ttlMs));
+      this.index.set(keyTextOf(key), location, ttlOf(logNumber, createdAt, ttlMs));
     }
   }
 }

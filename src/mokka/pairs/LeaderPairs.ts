@@ -1,8 +1,8 @@
 import type { Entry } from '../../entry/Entry';
-import { payloadKey, payloadPairBytes, payloadPairWrite } from '../../entry/payload';
+import { keyTextOf, payloadKey, payloadPairBytes, payloadPairWrite } from '../../entry/payload';
 import type { LogLimits } from '../context';
 import type { CommittedPairs } from './CommittedPairs';
-import { nameOf, type PairLocation } from './PairIndex';
+import type { PairLocation } from './PairIndex';
 
 /** A put or delete of this leader. A delete has the log number 0, and no bytes. */
 type Write = PairLocation;
@@ -31,17 +31,17 @@ export class LeaderPairs {
 
   /** The index of a key's pair, as users see it; 0 if there is none. */
   logNumberOf(key: Buffer): number {
-    return this.pairOf(nameOf(key)).logNumber;
+    return this.pairOf(keyTextOf(key)).logNumber;
   }
 
   /** The index of the last put, delete or committed copy of a key. */
   entryIndexOf(key: Buffer): number {
-    return this.pairOf(nameOf(key)).entryIndex;
+    return this.pairOf(keyTextOf(key)).entryIndex;
   }
 
   /** The bytes of the pair that a push names, if the next trim must copy it; else 0. */
   keptBytesOf(payload: Buffer): number {
-    const { entryIndex, bytes } = this.pairOf(nameOf(payloadKey(payload)));
+    const { entryIndex, bytes } = this.pairOf(keyTextOf(payloadKey(payload)));
     return entryIndex <= this.committed.index.firstFileEnd ? bytes : 0;
   }
 
@@ -51,7 +51,7 @@ export class LeaderPairs {
     const { PAIRS_MAX, PAIR_BYTES_MAX } = this.limits;
     const after = bytes + payloadPairBytes(payload);
     if (count < PAIRS_MAX && after <= PAIR_BYTES_MAX) return true;
-    const replaced = this.pairOf(nameOf(payloadKey(payload)));
+    const replaced = this.pairOf(keyTextOf(payloadKey(payload)));
     return replaced.logNumber > 0 && after - replaced.bytes <= PAIR_BYTES_MAX;
   }
 
@@ -59,10 +59,10 @@ export class LeaderPairs {
   allFit(payloads: readonly Buffer[]): boolean {
     const lastWrites = new Map<string, Buffer>();
     for (const payload of payloads)
-      if (payloadPairWrite(payload) !== null) lastWrites.set(nameOf(payloadKey(payload)), payload);
+      if (payloadPairWrite(payload) !== null) lastWrites.set(keyTextOf(payloadKey(payload)), payload);
     let { count, bytes } = this.presentSize;
-    for (const [name, payload] of lastWrites) {
-      const [before, isPut] = [this.pairOf(name), payloadPairWrite(payload) === 'put'];
+    for (const [keyText, payload] of lastWrites) {
+      const [before, isPut] = [this.pairOf(keyText), payloadPairWrite(payload) === 'put'];
       count += Number(isPut) - Math.sign(before.logNumber);
       bytes += (isPut ? payloadPairBytes(payload) : 0) - before.bytes;
     }
@@ -73,15 +73,15 @@ export class LeaderPairs {
   staged({ index: entryIndex, logNumber }: Entry, payload: Buffer): void {
     const kind = payloadPairWrite(payload);
     if (kind === null) return;
-    const name = nameOf(payloadKey(payload));
+    const keyText = keyTextOf(payloadKey(payload));
     const write =
       kind === 'put'
         ? { entryIndex, logNumber, bytes: payloadPairBytes(payload) }
         : { ...NO_PAIR, entryIndex };
-    const [size, before] = [this.presentSize, this.pairOf(name)];
+    const [size, before] = [this.presentSize, this.pairOf(keyText)];
     size.count += Math.sign(write.logNumber) - Math.sign(before.logNumber);
     size.bytes += write.bytes - before.bytes;
-    this.newer.set(name, write);
+    this.newer.set(keyText, write);
     if (this.lastOlder > this.committed.indexedTo) return;
     [this.older, this.newer] = [this.newer, new Map<string, Write>()];
     this.lastOlder = entryIndex;
@@ -92,9 +92,9 @@ export class LeaderPairs {
     return (this.size ??= { count: index.count, bytes: index.bytes });
   }
 
-  private pairOf(name: string): Write {
+  private pairOf(keyText: string): Write {
     const { index, indexedTo } = this.committed;
-    const write = this.newer.get(name) ?? this.older.get(name);
-    return write !== undefined && write.entryIndex > indexedTo ? write : (index.get(name) ?? NO_PAIR);
+    const write = this.newer.get(keyText) ?? this.older.get(keyText);
+    return write !== undefined && write.entryIndex > indexedTo ? write : (index.get(keyText) ?? NO_PAIR);
   }
 }

@@ -30,11 +30,6 @@ export function isRenewable({ ttlMs }: PairTtl): boolean {
 /** Bytes of an entry in a file, apart from its pairs. */
 const ENTRY_OVERHEAD_BYTES = LENGTH_BYTES + ENTRY_BYTES_MIN;
 
-/** The name of a key has one character for each byte of its UTF-8. So names are sorted as those bytes are. */
-export function nameOf(key: Buffer): string {
-  return key.toString('latin1');
-}
-
 /** The content of an index at one moment. */
 export interface PairSnapshot {
   readonly entries: PairEntries;
@@ -46,7 +41,7 @@ export interface PairSnapshot {
 const SLOT_LENGTH = 3;
 
 /**
- * The locations of pairs, by the names of their keys and by their entries. Only this class sets its fields.
+ * The locations of pairs, by the texts of their keys and by their entries. Only this class sets its fields.
  *
  * A key keeps its slot in an array of numbers until it is deleted. So a put or a copy of a known key leaves no garbage, and does not
  * search the tree.
@@ -64,11 +59,11 @@ export class PairIndex {
 
   private locations = new Float64Array(SLOT_LENGTH);
   private readonly slots = new Map<string, number>();
-  private readonly sortedSlots = new BTree<string, number>([], byName);
+  private readonly sortedSlots = new BTree<string, number>([], byKeyText);
   private readonly freeSlots: number[] = [];
   readonly entries = new PairEntries();
   /** The pairs that expire. */
-  readonly ttls = new BTree<string, PairTtl>([], byName);
+  readonly ttls = new BTree<string, PairTtl>([], byKeyText);
 
   get count(): number {
     return this.slots.size;
@@ -79,14 +74,14 @@ export class PairIndex {
     return this.entries.first;
   }
 
-  get(name: string): PairLocation | undefined {
-    const slot = this.slots.get(name);
+  get(keyText: string): PairLocation | undefined {
+    const slot = this.slots.get(keyText);
     return slot === undefined ? undefined : locationAt(this.locations, slot);
   }
 
-  /** The pairs from a name on, in order. The index must not change during the loop. */
-  from(name: string): Iterable<[string, PairLocation]> {
-    return located(this.sortedSlots.entries(name), this.locations);
+  /** The pairs from a key on, in order. The index must not change during the loop. */
+  from(keyText: string): Iterable<[string, PairLocation]> {
+    return located(this.sortedSlots.entries(keyText), this.locations);
   }
 
   /** It stays as it is, whatever changes later. */
@@ -111,22 +106,22 @@ export class PairIndex {
   }
 
   /** A pair has a new entry. No other pair has a later one. */
-  set(name: string, location: PairLocation, ttl: PairTtl | null = null): void {
-    const slot = this.slots.get(name);
-    if (slot !== undefined) this.release(name, slot);
-    this.fill(slot ?? this.newSlot(name), location);
-    if (ttl !== null) this.setTtl(name, ttl);
+  set(keyText: string, location: PairLocation, ttl: PairTtl | null = null): void {
+    const slot = this.slots.get(keyText);
+    if (slot !== undefined) this.release(keyText, slot);
+    this.fill(slot ?? this.newSlot(keyText), location);
+    if (ttl !== null) this.setTtl(keyText, ttl);
     this.changeHeld(location.entryIndex, PAIR_HEADER_BYTES + location.bytes + (ttl === null ? 0 : TTL_BYTES));
   }
 
-  delete(name: string): void {
-    const slot = this.slots.get(name);
+  delete(keyText: string): void {
+    const slot = this.slots.get(keyText);
     if (slot === undefined) return;
-    this.release(name, slot);
-    this.slots.delete(name);
-    this.sortedSlots.delete(name);
+    this.release(keyText, slot);
+    this.slots.delete(keyText);
+    this.sortedSlots.delete(keyText);
     this.freeSlots.push(slot);
-    this.keyBytes -= name.length;
+    this.keyBytes -= keyText.length;
   }
 
   /** Adds the next entry of a snapshot. */
@@ -135,26 +130,26 @@ export class PairIndex {
   }
 
   /** Adds a pair of a snapshot. */
-  loadPair(name: string, location: PairLocation, ttl: PairTtl | null): void {
-    if (ttl !== null) this.setTtl(name, ttl);
-    this.fill(this.newSlot(name), location);
+  loadPair(keyText: string, location: PairLocation, ttl: PairTtl | null): void {
+    if (ttl !== null) this.setTtl(keyText, ttl);
+    this.fill(this.newSlot(keyText), location);
   }
 
-  private setTtl(name: string, ttl: PairTtl): void {
-    this.ttls.set(name, ttl);
+  private setTtl(keyText: string, ttl: PairTtl): void {
+    this.ttls.set(keyText, ttl);
     this.usesDates ||= !isRenewable(ttl);
   }
 
-  private newSlot(name: string): number {
+  private newSlot(keyText: string): number {
     const { locations } = this;
     const slot = this.freeSlots.pop() ?? SLOT_LENGTH * this.slots.size;
     if (slot === locations.length) {
       this.locations = new Float64Array(2 * locations.length);
       this.locations.set(locations);
     }
-    this.slots.set(name, slot);
-    this.sortedSlots.set(name, slot);
-    this.keyBytes += name.length;
+    this.slots.set(keyText, slot);
+    this.sortedSlots.set(keyText, slot);
+    this.keyBytes += keyText.length;
     return slot;
   }
 
@@ -165,10 +160,10 @@ export class PairIndex {
     this.bytes += bytes;
   }
 
-  private release(name: string, slot: number): void {
+  private release(keyText: string, slot: number): void {
     const { entryIndex, bytes } = locationAt(this.locations, slot);
     this.bytes -= bytes;
-    const hadTtl = this.ttls.size > 0 && this.ttls.delete(name);
+    const hadTtl = this.ttls.size > 0 && this.ttls.delete(keyText);
     this.changeHeld(entryIndex, -PAIR_HEADER_BYTES - bytes - (hadTtl ? TTL_BYTES : 0));
   }
 
@@ -181,7 +176,7 @@ export class PairIndex {
   }
 }
 
-function byName(a: string, b: string): number {
+function byKeyText(a: string, b: string): number {
   return a < b ? -1 : a === b ? 0 : 1;
 }
 
@@ -197,5 +192,5 @@ function* located(
   slots: Iterable<[string, number]>,
   locations: Float64Array,
 ): Generator<[string, PairLocation]> {
-  for (const [name, slot] of slots) yield [name, locationAt(locations, slot)];
+  for (const [keyText, slot] of slots) yield [keyText, locationAt(locations, slot)];
 }

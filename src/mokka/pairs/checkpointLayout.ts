@@ -97,16 +97,16 @@ function encodeEntryRows(entries: readonly [number, number][]): Buffer {
 
 function encodePairs(pairs: readonly [string, PairLocation][], ttls: PairSnapshot['ttls']): Buffer {
   const piece = Buffer.allocUnsafe(
-    pairs.reduce((sum, [name]) => sum + KEY_AT + name.length + TTL_FIELDS_BYTES, 0),
+    pairs.reduce((sum, [keyText]) => sum + KEY_AT + keyText.length + TTL_FIELDS_BYTES, 0),
   );
   let at = 0;
-  for (const [name, { entryIndex, logNumber, bytes }] of pairs) {
+  for (const [keyText, { entryIndex, logNumber, bytes }] of pairs) {
     writeNumber(entryIndex, piece, at);
     writeNumber(logNumber, piece, at + LOG_NUMBER_AT);
     writeNumber(bytes, piece, at + BYTES_AT);
-    const ttl = ttls.get(name);
-    writeNumber(name.length + (ttl === undefined ? 0 : HAS_TTL), piece, at + KEY_LENGTH_AT);
-    at += KEY_AT + piece.write(name, at + KEY_AT, 'latin1');
+    const ttl = ttls.get(keyText);
+    writeNumber(keyText.length + (ttl === undefined ? 0 : HAS_TTL), piece, at + KEY_LENGTH_AT);
+    at += KEY_AT + piece.write(keyText, at + KEY_AT, 'latin1');
     if (ttl === undefined) continue;
     writeNumber(ttl.createdAt, piece, at);
     writeNumber(ttl.ttlMs, piece, at + NUMBER_BYTES);

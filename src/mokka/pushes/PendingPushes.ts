@@ -563,18 +563,18 @@ function dueAt(push: PendingPush): number {
  * push, a refusal of the repeat may not be final.
  */
 export class UnansweredPushes {
-  private readonly names = new RecentMap<string, true>(UNANSWERED_PUSHES_MAX);
+  private readonly idTexts = new RecentMap<string, true>(UNANSWERED_PUSHES_MAX);
 
   add(id: PushId): void {
-    this.names.set(nameOf(id), true);
+    this.idTexts.set(idTextOf(id), true);
   }
 
   has(id: PushId): boolean {
-    return this.names.get(nameOf(id)) !== undefined;
+    return this.idTexts.get(idTextOf(id)) !== undefined;
   }
 }
 
 /** A push's id as the key of a map. */
-export function nameOf({ session, nonce }: PushId): string {
+export function idTextOf({ session, nonce }: PushId): string {
   return `${session} ${nonce}`;
 }

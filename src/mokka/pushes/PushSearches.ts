@@ -2,7 +2,7 @@ import { entryPushId, type Entry } from '../../entry/Entry';
 import { PUSH_SEARCHES_MAX, SEARCH_RANGE_GROWTH_MAX, UNFINISHED_SEARCHES_MAX } from '../../limits/pushes';
 import { KEY_STEP_BYTES } from '../../limits/reads';
 import type { ReadableLog } from '../log/LocalLog';
-import { nameOf, type PendingPush } from './PendingPushes';
+import { idTextOf, type PendingPush } from './PendingPushes';
 
 /** Receives the result of each search. */
 export interface SearchResults {
@@ -25,7 +25,7 @@ export interface Wanted {
 /** One search through the logs of a key, range by range. The store searches each range backwards. */
 interface KeySearch {
   readonly key: Buffer;
-  /** By the names of their ids. */
+  /** By the texts of their ids. */
   readonly wanted: Map<string, Wanted>;
   /** The present range has the entries after `from`, up to `to`. Those from `below` on are searched. */
   from: number;
@@ -72,7 +72,7 @@ export class PushSearches {
 
   /** Begins to search for a push among the entries after `since`. It is in none up to `knownTo`. */
   add(push: PendingPush, since: number, knownTo = since): Wanted {
-    const earlier = this.unfinished.size === 0 ? undefined : this.unfinished.get(nameOf(push.id));
+    const earlier = this.unfinished.size === 0 ? undefined : this.unfinished.get(idTextOf(push.id));
     const after = earlier?.key === push.key && earlier.since === since ? earlier.searchedTo : since;
     const wanted = { push, after: Math.max(after, knownTo), isDone: false, search: null };
     const others = this.waiting.get(push.key);
@@ -84,7 +84,7 @@ export class PushSearches {
   /** Ends the search for a push. */
   drop(wanted: Wanted): void {
     wanted.isDone = true;
-    wanted.search?.wanted.delete(nameOf(wanted.push.id));
+    wanted.search?.wanted.delete(idTextOf(wanted.push.id));
   }
 
   /** Goes on with the searches in turn, for at most this number of steps. */
@@ -104,7 +104,7 @@ export class PushSearches {
       this.waiting.delete(key);
       const live = all.filter(({ push, isDone }) => !push.ended && !isDone);
       if (live.length === 0) continue;
-      const wanted = new Map(live.map((each) => [nameOf(each.push.id), each]));
+      const wanted = new Map(live.map((each) => [idTextOf(each.push.id), each]));
       const to = live.reduce((lowest, { after }) => Math.min(lowest, after), Infinity);
       const search = {
         key: Buffer.from(key),
@@ -136,7 +136,7 @@ export class PushSearches {
     search.below = found.index;
     if (found.index > search.from) search.span = this.rangeEntries;
     const id = entryPushId(found);
-    const wanted = id === null ? undefined : search.wanted.get(nameOf(id));
+    const wanted = id === null ? undefined : search.wanted.get(idTextOf(id));
     if (wanted !== undefined) {
       this.drop(wanted);
       if (!wanted.push.ended) this.results.found(wanted.push, found);
@@ -147,13 +147,13 @@ export class PushSearches {
   private endRange(search: KeySearch): void {
     const { floor } = this.log;
     if (floor.index > search.from) search.trimmedTo = floor.index;
-    for (const [name, wanted] of search.wanted) {
+    for (const [idText, wanted] of search.wanted) {
       const { push, after } = wanted;
       if (!push.ended && !search.isLast) continue;
       this.drop(wanted);
       const searchedTo = after < search.trimmedTo ? null : Math.max(after, search.to);
       if (!push.ended) this.results.missing(push, searchedTo);
-      else if (searchedTo !== null) this.keepUnfinished(name, push, searchedTo);
+      else if (searchedTo !== null) this.keepUnfinished(idText, push, searchedTo);
     }
     this.nextRange(search);
   }
@@ -167,10 +167,10 @@ export class PushSearches {
     search.isLast = search.to === commitIndex;
   }
 
-  private keepUnfinished(name: string, { key, since, isCommitted }: PendingPush, searchedTo: number): void {
+  private keepUnfinished(idText: string, { key, since, isCommitted }: PendingPush, searchedTo: number): void {
     if (since === null || isCommitted) return;
-    this.unfinished.delete(name);
-    this.unfinished.set(name, { key, since, searchedTo });
+    this.unfinished.delete(idText);
+    this.unfinished.set(idText, { key, since, searchedTo });
     const [oldest] = this.unfinished.keys();
     if (oldest !== undefined && this.unfinished.size > UNFINISHED_SEARCHES_MAX)
       this.unfinished.delete(oldest);

@@ -1,10 +1,10 @@
 import { EntryKind, KEY_AT, keyEnd } from '../../entry/Entry';
+import { keyTextOf } from '../../entry/payload';
 import { invariant } from '../../errors';
 import { ConditionSearch, type CheckedState } from '../log/ConditionSearch';
 import type { LocalLog } from '../log/LocalLog';
 import type { PushedTransaction } from '../messages/LogMessage';
 import type { LeaderPairs } from '../pairs/LeaderPairs';
-import { nameOf } from '../pairs/PairIndex';
 import type { FailedCondition } from './Proposal';
 
 /** On a leader, for one term: checks the conditions of transactions at the end of its log. */
@@ -62,6 +62,6 @@ export class LeaderConditions {
       if (entry?.kind === EntryKind.Log)
         staged.set(entry.bytes.toString('latin1', KEY_AT, keyEnd(entry.bytes)), entry.logNumber);
     }
-    return staged.get(nameOf(key)) ?? 0;
+    return staged.get(keyTextOf(key)) ?? 0;
   }
 }

@@ -50,8 +50,8 @@ export class ReplicatedLog {
 
   constructor(options: ReplicatedLogOptions) {
     this.localLog = new LocalLog(options.store, options.drawIdentity, options.limits, options.onSaved);
-    this.pairs = new CommittedPairs(this.localLog, options.store, (name) =>
-      this.leading?.expiry.changed(name),
+    this.pairs = new CommittedPairs(this.localLog, options.store, (keyText) =>
+      this.leading?.expiry.changed(keyText),
     );
     const onCommit = (): void => {
       this.pairs.step();

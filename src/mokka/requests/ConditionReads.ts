@@ -1,7 +1,7 @@
 import type { Conditions } from '../../api';
+import { keyTextOf } from '../../entry/payload';
 import { invariant } from '../../errors';
 import { ConditionSearch, type CheckedState } from '../log/ConditionSearch';
-import { nameOf } from '../pairs/PairIndex';
 import { requireIdentity } from '../pushes/pushErrors';
 import { conditionUnmet, encodeConditions } from '../pushes/transactions';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
@@ -50,7 +50,7 @@ export class ConditionReads {
     return {
       lastLogNumber: localLog.logNumberAt(pairs.indexedTo),
       floor: localLog.floor.logNumber,
-      pairOf: (key) => pairs.index.get(nameOf(key))?.logNumber ?? 0,
+      pairOf: (key) => pairs.index.get(keyTextOf(key))?.logNumber ?? 0,
       unsearchedLogOf: () => 0,
     };
   }

@@ -1,9 +1,9 @@
+import { keyTextOf } from '../../entry/payload';
 import { Deque } from '../../collections/Deque';
 import { PrefixMap } from '../../collections/PrefixMap';
 import { entryTransaction, KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
 import { LOOKUP_STEP_BYTES_MAX, LOOKUP_STEP_ENTRIES_MAX, MATCHED_RANGES_MAX } from '../../limits';
-import { nameOf } from '../pairs/PairIndex';
 import type { FollowedLogs } from './FollowedPages';
 import type { KeyFilter } from './keyFilter';
 import { WaitingReaders } from './WaitingReaders';
@@ -95,9 +95,9 @@ export class FilterIndex implements FollowedFilters {
   /** Adds a reader of a filter, until {@link leave} is called with the result. */
   join(filter: KeyFilter): Matches {
     if (this.all.size === 0) this.next = this.logs.committedLogNumber + 1;
-    const [byName, name] = this.placeOf(filter);
-    const matches = byName.get(name) ?? new Matches(filter, Math.max(this.next - 1, this.runEnd));
-    byName.set(name, matches);
+    const [byKeyText, keyText] = this.placeOf(filter);
+    const matches = byKeyText.get(keyText) ?? new Matches(filter, Math.max(this.next - 1, this.runEnd));
+    byKeyText.set(keyText, matches);
     this.all.add(matches);
     if (matches.readerCount++ === 0) this.additions++;
     return matches;
@@ -105,8 +105,8 @@ export class FilterIndex implements FollowedFilters {
 
   leave(matches: Matches): void {
     if (--matches.readerCount > 0) return;
-    const [byName, name] = this.placeOf(matches.filter);
-    byName.delete(name);
+    const [byKeyText, keyText] = this.placeOf(matches.filter);
+    byKeyText.delete(keyText);
     this.all.delete(matches);
   }
 
@@ -148,10 +148,10 @@ export class FilterIndex implements FollowedFilters {
   /** A match extends to the end of its transaction. So its readers learn at once that they have all their logs of it. */
   private lookUp(entry: Entry): void {
     const { bytes, logNumber } = entry;
-    const name = bytes.toString('latin1', KEY_AT, keyEnd(bytes));
+    const keyText = bytes.toString('latin1', KEY_AT, keyEnd(bytes));
     const last = entryTransaction(entry)?.last ?? logNumber;
-    this.keys.get(name)?.add(logNumber, last);
-    this.prefixes.forPrefixesOf(name, (matches) => matches.add(logNumber, last));
+    this.keys.get(keyText)?.add(logNumber, last);
+    this.prefixes.forPrefixesOf(keyText, (matches) => matches.add(logNumber, last));
     this.runEnd = last;
     this.next = logNumber + 1;
   }
@@ -164,6 +164,6 @@ export class FilterIndex implements FollowedFilters {
   }
 
   private placeOf({ bytes, isPrefix }: KeyFilter): [Map<string, Matches> | PrefixMap<Matches>, string] {
-    return [isPrefix ? this.prefixes : this.keys, nameOf(bytes)];
+    return [isPrefix ? this.prefixes : this.keys, keyTextOf(bytes)];
   }
 }

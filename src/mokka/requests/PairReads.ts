@@ -1,7 +1,7 @@
 import type { NodePairs, Pair, PairPage, PairPageOptions, PairsOfKeys } from '../../api';
 import { RecentMap } from '../../collections/RecentMap';
 import { entryPairs, type Entry } from '../../entry/Entry';
-import { keyBytes } from '../../entry/payload';
+import { keyTextOf, keyBytes } from '../../entry/payload';
 import { invariant, RequestError } from '../../errors';
 import {
   CACHED_PAIR_BYTES_MAX,
@@ -10,7 +10,7 @@ import {
   LIST_ENTRIES_MAX,
   PAIR_TURN_BYTES_MAX,
 } from '../../limits';
-import { nameOf, type PairLocation } from '../pairs/PairIndex';
+import type { PairLocation } from '../pairs/PairIndex';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import { checkLimit, checkObject } from './checkRead';
 import type { KeyReads, SearchedLogs } from './KeyReads';
@@ -53,20 +53,20 @@ export class PairReads implements NodePairs {
   ) {}
 
   async get(key: string): Promise<Pair | null> {
-    const name = nameOf(keyBytes(key));
+    const keyText = keyTextOf(keyBytes(key));
     return this.slots.withinReadLimit(() =>
       this.whenComplete(() => {
-        const location = this.log.pairs.index.get(name);
+        const location = this.log.pairs.index.get(keyText);
         return location === undefined ? null : this.pairAt(location);
       }),
     );
   }
 
   getMany(keys: readonly string[]): Promise<PairsOfKeys> {
-    const names = keys.map(nameOrRefusal);
+    const keyTexts = keys.map(keyTextOrRefusal);
     return this.slots.withinReadLimit(async () => {
       for (;;) {
-        const { found, locations, bytes, index } = await this.whenComplete(() => this.locate(names));
+        const { found, locations, bytes, index } = await this.whenComplete(() => this.locate(keyTexts));
         const read = (): Promise<Pair[]> => this.pairsAt(locations);
         const isShort = locations.length <= 1 || bytes <= PAIR_TURN_BYTES_MAX;
         const pairs = (await (isShort ? read() : this.slots.withinPageLimit(read))).values();
@@ -85,7 +85,7 @@ export class PairReads implements NodePairs {
     checkObject(options);
     const { keyPrefix = '', after = '', limit = LIST_ENTRIES_MAX } = options;
     checkLimit(limit);
-    const [prefix, last] = [nameOrEmpty(keyPrefix), nameOrEmpty(after)];
+    const [prefix, last] = [keyTextOrEmpty(keyPrefix), keyTextOrEmpty(after)];
     return this.slots.withinReadLimit(async () => {
       for (;;) {
         const { locations, hasMore, index } = await this.whenComplete(() => this.select(prefix, last, limit));
@@ -121,19 +121,19 @@ export class PairReads implements NodePairs {
     );
   }
 
-  private locate(names: readonly (string | RequestError)[]): Located {
+  private locate(keyTexts: readonly (string | RequestError)[]): Located {
     const { pairs, localLog } = this.log;
     const found: Located['found'] = [];
     const locations: PairLocation[] = [];
     let bytes = 0;
-    for (const name of names) {
-      const location = typeof name === 'string' ? pairs.index.get(name) : undefined;
+    for (const keyText of keyTexts) {
+      const location = typeof keyText === 'string' ? pairs.index.get(keyText) : undefined;
       if (location !== undefined) {
         if (locations.length > 0 && bytes + location.bytes > LIST_BYTES_MAX) break;
         bytes += location.bytes;
         locations.push(location);
       }
-      found.push(typeof name === 'string' ? (location ?? null) : name);
+      found.push(typeof keyText === 'string' ? (location ?? null) : keyText);
     }
     return { found, locations, bytes, index: localLog.logNumberAt(pairs.indexedTo) };
   }
@@ -143,9 +143,9 @@ export class PairReads implements NodePairs {
     const index = localLog.logNumberAt(pairs.indexedTo);
     const locations: PairLocation[] = [];
     let bytes = 0;
-    for (const [name, location] of pairs.index.from(after > prefix ? after : prefix)) {
-      if (!name.startsWith(prefix)) break;
-      if (name === after) continue;
+    for (const [keyText, location] of pairs.index.from(after > prefix ? after : prefix)) {
+      if (!keyText.startsWith(prefix)) break;
+      if (keyText === after) continue;
       bytes += location.bytes;
       if (locations.length === limit || (locations.length > 0 && bytes > LIST_BYTES_MAX))
         return { locations, hasMore: true, index };
@@ -194,15 +194,15 @@ export class PairReads implements NodePairs {
   }
 }
 
-function nameOrRefusal(key: string): string | RequestError {
+function keyTextOrRefusal(key: string): string | RequestError {
   try {
-    return nameOf(keyBytes(key));
+    return keyTextOf(keyBytes(key));
   } catch (thrown) {
     if (thrown instanceof RequestError) return thrown;
     throw thrown;
   }
 }
 
-function nameOrEmpty(key: string): string {
-  return key === '' ? '' : nameOf(keyBytes(key));
+function keyTextOrEmpty(key: string): string {
+  return key === '' ? '' : keyTextOf(keyBytes(key));
 }

@@ -1,7 +1,6 @@
-import { encodeExpiry } from '../../../src/entry/payload';
+import { keyTextOf, encodeExpiry } from '../../../src/entry/payload';
 import type { PairExpiry } from '../../../src/mokka/expiry/PairExpiry';
 import { EXPIRY, PAIRS } from '../../../src/mokka/members/ClusterLevel';
-import { nameOf } from '../../../src/mokka/pairs/PairIndex';
 import type { Leader } from '../../../src/mokka/replication/Leader';
 import type { Plant } from '../simulator/Plant';
 import { localLogOf, plantInLeaders } from './inside';
@@ -37,8 +36,8 @@ export const timerFromPut: Plant = {
   onStart: inExpiry((expiry) => {
     const startEarlierPairs = expiry['startEarlierPairs'].bind(expiry);
     expiry['startEarlierPairs'] = () => {
-      expiry['start'] = (name, { logNumber, createdAt, ttlMs }) =>
-        expiry['dated'].set({ name, logNumber, dueAt: createdAt + ttlMs });
+      expiry['start'] = (keyText, { logNumber, createdAt, ttlMs }) =>
+        expiry['dated'].set({ keyText, logNumber, dueAt: createdAt + ttlMs });
       startEarlierPairs();
       Reflect.deleteProperty(expiry, 'start');
     };
@@ -68,7 +67,7 @@ const withoutTail = withParts(({ pairs, committed }) => ({
     get isKnown() {
       return pairs.isKnown;
     },
-    logNumberOf: (key) => committed.index.get(nameOf(key))?.logNumber ?? 0,
+    logNumberOf: (key) => committed.index.get(keyTextOf(key))?.logNumber ?? 0,
   },
 }));
 
@@ -105,8 +104,8 @@ export const longTimeBeginsAgain: Plant = {
   story: 'Each leader gives a pair of more than 5 minutes its whole time again.',
   scenario: 'long-time-through-elections',
   onStart: inExpiry((expiry) => {
-    expiry['start'] = (name, { logNumber, ttlMs }) =>
-      expiry['dated'].set({ name, logNumber, dueAt: expiry['parts'].wallClock.now() + ttlMs });
+    expiry['start'] = (keyText, { logNumber, ttlMs }) =>
+      expiry['dated'].set({ keyText, logNumber, dueAt: expiry['parts'].wallClock.now() + ttlMs });
   }),
 };
 
@@ -161,7 +160,7 @@ export const checkpointDropsTime: Plant = {
   onStart(mokka) {
     const { index } = mokka['replicatedLog'].pairs;
     const loadPair = index.loadPair.bind(index);
-    index.loadPair = (name, location) => loadPair(name, location, null);
+    index.loadPair = (keyText, location) => loadPair(keyText, location, null);
   },
 };
 

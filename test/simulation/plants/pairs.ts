@@ -1,4 +1,4 @@
-import { nameOf } from '../../../src/mokka/pairs/PairIndex';
+import { keyTextOf } from '../../../src/entry/payload';
 import type { Plant } from '../simulator/Plant';
 import type { SimulatedMokka } from '../simulator/SimulatedMokka';
 import { plantField, plantInLeaders, storeWith } from './inside';
@@ -46,9 +46,9 @@ export const copyOfDeletedPair: Plant = {
 function copyDespite(mokka: SimulatedMokka, ignored: 'put' | 'delete'): void {
   plantInLeaders(mokka, ({ pairs }) => {
     pairs.entryIndexOf = (key) => {
-      const last = pairs['pairOf'](nameOf(key));
+      const last = pairs['pairOf'](keyTextOf(key));
       const isIgnored = ignored === (last.logNumber === 0 ? 'delete' : 'put');
-      return isIgnored ? (pairs['committed'].index.get(nameOf(key))?.entryIndex ?? 0) : last.entryIndex;
+      return isIgnored ? (pairs['committed'].index.get(keyTextOf(key))?.entryIndex ?? 0) : last.entryIndex;
     };
   });
 }
@@ -68,7 +68,7 @@ export const ifIndexBeforeTail: Plant = {
   needsPairs: true,
   onStart(mokka) {
     plantInLeaders(mokka, ({ pairs }) => {
-      pairs.logNumberOf = (key) => pairs['committed'].index.get(nameOf(key))?.logNumber ?? 0;
+      pairs.logNumberOf = (key) => pairs['committed'].index.get(keyTextOf(key))?.logNumber ?? 0;
     });
   },
 };

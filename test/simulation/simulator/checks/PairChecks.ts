@@ -70,8 +70,8 @@ export class PairChecks {
     );
     const found = describeIndex(
       [...index.from('')].map(
-        ([name, at]) =>
-          `${Buffer.from(name, 'latin1').toString()}@${at.logNumber} in ${at.entryIndex}${describeTtl(index.ttls.get(name))}`,
+        ([keyText, at]) =>
+          `${Buffer.from(keyText, 'latin1').toString()}@${at.logNumber} in ${at.entryIndex}${describeTtl(index.ttls.get(keyText))}`,
       ),
       index.bytes,
       index.heldBytes(0, Infinity),
