@@ -4,7 +4,7 @@ import { whyNpmTookOptions } from '../../src/cli/shell/npmOptions';
 import { quote } from '../../src/config/input/faults';
 import { escapeControls } from '../../src/text/escapeControls';
 import { StartError } from '../../src/errors';
-import { FOLLOWERS_MAX, KEY_BYTES_MAX, MEMBERS_MAX, VALUE_BYTES_MAX } from '../../src/limits';
+import { READERS_MAX, KEY_BYTES_MAX, MEMBERS_MAX, VALUE_BYTES_MAX } from '../../src/limits';
 import { MiB } from '../../src/limits/bytes';
 
 /** How the load reaches the node: by the shipped client over HTTP, as lines over pipes, or by `logApi.push` inside it. */
@@ -108,7 +108,7 @@ const SLOW_DISK_MS_MAX = 100;
 const FLEET_VALUE_BYTES_MAX = 4096;
 
 /** Each reader or client takes a port of this machine, and Linux has 28,000 for outgoing connections. */
-const READERS_MAX = 20_000;
+const CLIENTS_MAX = 20_000;
 
 /** A failover or a catch-up needs a majority without the node that is away. */
 const SIZE_THAT_LOSES_ONE = 3;
@@ -259,8 +259,8 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Be
     failover: countOf('failover', values.failover, 1000),
     catchUp: countOf('catch-up', values['catch-up'], COUNT_MAX),
     restart: countOf('restart', values.restart, COUNT_MAX),
-    readers: countOf('readers', values.readers, READERS_MAX),
-    watches: countOf('watches', values.watches, FOLLOWERS_MAX),
+    readers: countOf('readers', values.readers, CLIENTS_MAX),
+    watches: countOf('watches', values.watches, READERS_MAX),
     slowDisk: countOf('slow-disk', values['slow-disk'], SLOW_DISK_MS_MAX, SLOW_DISK_MS_MIN),
     keys: countOf('keys', values.keys, COUNT_MAX, KEYS_LOGS_MIN),
     import: countOf('import', values.import, COUNT_MAX),
@@ -316,7 +316,7 @@ function parseStrictly(args: readonly string[]) {
 function kvOptionsOf(
   values: Parsed['values'],
 ): Pick<BenchOptions, Exclude<keyof BenchOptions & `kv${string}`, 'kv'>> {
-  const kvHolders = wholeNumber('kv-holders', values['kv-holders'], 1, READERS_MAX);
+  const kvHolders = wholeNumber('kv-holders', values['kv-holders'], 1, CLIENTS_MAX);
   return {
     kvRows: values['kv-rows'].split(',').map((text) => oneOf('kv-rows', text, KV_ROWS)),
     kvPairs: wholeNumber('kv-pairs', values['kv-pairs'], 1, KV_PAIRS_MAX),
@@ -339,7 +339,7 @@ function levelsOf(values: Parsed['values']): Pick<BenchOptions, 'inflight' | 'cl
   const given = (values.inflight ?? values.clients) === undefined ? defaults : values;
   const listOf = (name: keyof typeof defaults, max: number): number[] =>
     given[name]?.split(',').map((text) => wholeNumber(name, text, 1, max)) ?? [];
-  return { inflight: listOf('inflight', INFLIGHT_MAX), clients: listOf('clients', READERS_MAX) };
+  return { inflight: listOf('inflight', INFLIGHT_MAX), clients: listOf('clients', CLIENTS_MAX) };
 }
 
 function defaultInflight(values: Parsed['values']): string {

@@ -8,7 +8,7 @@ export const CLIENT_DEADLINE_MS = 60_000;
 
 /**
  * A connection on which nothing comes for this time, ms, is closed. A node answers a push within 10 s, and sends a
- * follower a sign of life at least every 15 s.
+ * reader a sign of life at least every 15 s.
  */
 export const CLIENT_IDLE_MS = 20_000;
 

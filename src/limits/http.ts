@@ -1,5 +1,5 @@
 /**
- * Every limit of the HTTP server, with its unit and its reason. The limits of one push, page or follower are in
+ * Every limit of the HTTP server, with its unit and its reason. The limits of one push, page or reader are in
  * the other files of this folder.
  */
 
@@ -9,7 +9,7 @@ import { TRANSACTION_BYTES_MAX } from './transactions';
 /**
  * Reads in progress at once, and as many requests that need no token. One more is refused (BUSY). A prompt may have the same number
  * of commands in flight. Each kind has its own slots. So readers cannot keep appends out, programs cannot keep probes
- * from an answer, and strangers cannot keep programs out. Streams and long polls count as FOLLOWERS_MAX says.
+ * from an answer, and strangers cannot keep programs out. Streams and long polls count as READERS_MAX says.
  */
 export const HTTP_REQUESTS_MAX = 256;
 
@@ -71,7 +71,7 @@ export const NDJSON_LINE_BYTES_OWN = 384;
 
 /**
  * Bytes of request bodies that all connections together may hold. Answers and followed logs may hold as many again. A request
- * that finds none free waits, and fails with BUSY after HTTP_MEMORY_WAIT_MS_MAX. NDJSON requests and followers wait for as long as it takes.
+ * that finds none free waits, and fails with BUSY after HTTP_MEMORY_WAIT_MS_MAX. NDJSON requests and readers wait for as long as it takes.
  */
 export const HTTP_BYTES_MAX = 12 * MiB;
 
@@ -106,7 +106,7 @@ export const HTTP_PAGE_DEFAULT = 100;
 export const HTTP_WAIT_S_MAX = 50;
 
 /**
- * How often a follower without new logs is sent a comment or an empty line, ms. It shows that the connection works.
+ * How often a reader without new logs is sent a comment or an empty line, ms. It shows that the connection works.
  * Proxies close a silent connection much later than this.
  */
 export const FOLLOW_COMMENT_MS = 10_000;
@@ -132,7 +132,7 @@ export const UNCONFIRMED_TICKS_MIN = 2;
 export const UNCONFIRMED_TICKS_MAX = 8;
 
 /**
- * The head of an answer to a follower waits until a leader confirms the follower's position, but at most this long, ms.
+ * The head of an answer to a reader waits until a leader confirms the reader's position, but at most this long, ms.
  */
 export const FOLLOW_POSITION_MS = 1000;
 

@@ -93,7 +93,7 @@ export const KEY_READS_MAX = 1024;
 export const KEY_PAGES_MAX = 8;
 
 /** Readers that follow the log of one node, each with a page and a connection. Further ones are refused (BUSY). */
-export const FOLLOWERS_MAX = 10_000;
+export const READERS_MAX = 10_000;
 
 /**
  * One page for a backup, bytes of entries and their number. It is made between two heartbeats, so that a backup

@@ -235,7 +235,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return this.trims.trim(index);
   }
 
-  /** The committed log as it is stored, in pages and by follower. */
+  /** The committed log as it is stored, in pages and for live readers. */
   get storedLogs(): NodeReads['storedLogs'] {
     return this.nodeReads.storedLogs;
   }

@@ -3,7 +3,7 @@ import { BenchCluster } from '../cluster/BenchCluster';
 import type { BenchNode } from '../cluster/BenchNode';
 import { memoryOf } from '../cluster/resources';
 import { addLoad, levelLength } from '../load/fill';
-import { HttpFollower } from '../load/http/HttpFollower';
+import { HttpReader } from '../load/http/HttpReader';
 import { httpLoad } from '../load/http/HttpLoad';
 import { NdjsonChannel } from '../load/http/NdjsonChannel';
 import { PacedAdds } from '../load/PacedAdds';
@@ -19,7 +19,7 @@ import { OURS, type Row, type Run } from '../Run';
 const LINES = 256;
 const CONNECTIONS = 64;
 
-const FOLLOWERS = 20;
+const READERS = 20;
 const FOLLOWED_ADDS_PER_S = 5000;
 
 /** How long a cluster does nothing before its memory is taken, ms. */
@@ -35,7 +35,7 @@ export async function measureHttp(run: Run): Promise<void> {
   await measureLines(run, cluster);
   await measureRequests(run, cluster);
   await measureGets(run, cluster);
-  await measureFollowers(run, cluster);
+  await measureReaders(run, cluster);
   await cluster.end();
 }
 
@@ -127,33 +127,33 @@ async function measureGets(run: Run, cluster: BenchCluster): Promise<void> {
   run.report(rowOf('get', CONNECTIONS, result));
 }
 
-/** How long after its adder's answer a log is with the last of some followers. */
-async function measureFollowers(run: Run, cluster: BenchCluster): Promise<void> {
+/** How long after its adder's answer a log is with the last of some readers. */
+async function measureReaders(run: Run, cluster: BenchCluster): Promise<void> {
   const { keyBytes, valueBytes, seconds, warmup, node: role } = run.options;
   const { entries } = await cluster.settled();
   const node = await cluster.nodeOfRole(role);
   const fail = (error: Error): void => run.life.fail(error);
-  const followers = Array.from(
-    { length: FOLLOWERS },
-    () => new HttpFollower(cluster.httpPortOf(node.index), cluster.token, entries + 1, fail),
+  const readers = Array.from(
+    { length: READERS },
+    () => new HttpReader(cluster.httpPortOf(node.index), cluster.token, entries + 1, fail),
   );
   await delay(IDLE_MS);
   const adds = new PacedAdds(node, new Payloads(keyBytes, valueBytes), FOLLOWED_ADDS_PER_S, entries);
   await delay((warmup + seconds) * 1000);
   await adds.stop();
   const added = adds.answeredAt.length;
-  const allCame = (): boolean => followers.every(({ cameAt }) => cameAt.length >= added);
+  const allCame = (): boolean => readers.every(({ cameAt }) => cameAt.length >= added);
   for (const end = performance.now() + SILENCE_MS_MAX; !allCame() && performance.now() < end;)
     await delay(50);
-  if (!allCame()) throw new Error('a follower did not get all logs');
+  if (!allCame()) throw new Error('a reader did not get all logs');
   const delays = new Latencies();
   // Adds of one node are answered in the order of the log.
   for (const [at, answeredAt] of adds.answeredAt.entries())
-    delays.add(Math.max(...followers.map(({ cameAt }) => cameAt[at] ?? Infinity)) - answeredAt);
-  for (const follower of followers) follower.close();
+    delays.add(Math.max(...readers.map(({ cameAt }) => cameAt[at] ?? Infinity)) - answeredAt);
+  for (const reader of readers) reader.close();
   run.report({
     measure: 'followers',
-    ...{ followers: FOLLOWERS, adds_per_s: Math.round(added / (warmup + seconds)), logs: added },
+    ...{ followers: READERS, adds_per_s: Math.round(added / (warmup + seconds)), logs: added },
     ...delays.summary(),
   });
 }

@@ -6,7 +6,7 @@ import { visible } from './words.js';
  */
 const ANSWER_MS_MAX = 15_000;
 /**
- * The node sends a follower something at least every 10 s. After this time without anything, ms, the connection counts
+ * The node sends a reader something at least every 10 s. After this time without anything, ms, the connection counts
  * as dead.
  */
 const SILENCE_MS_MAX = 25_000;

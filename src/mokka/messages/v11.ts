@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import { ProtocolError } from '../../errors';
-import { FOLLOWERS_MAX } from '../../limits';
+import { READERS_MAX } from '../../limits';
 import {
   bytes,
   entryNumber,
@@ -150,7 +150,7 @@ const inTerm = messageCodec({
 const FILTERS = 23;
 
 const filterHashes = bytes.refine(
-  ({ length }) => length % FILTER_HASH_BYTES === 0 && length <= FILTER_HASH_BYTES * FOLLOWERS_MAX,
+  ({ length }) => length % FILTER_HASH_BYTES === 0 && length <= FILTER_HASH_BYTES * READERS_MAX,
 );
 
 const filters = messageCodec({

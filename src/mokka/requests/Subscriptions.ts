@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestError } from '../../errors';
-import { FOLLOWERS_MAX, LOOKUPS_A_POSITION } from '../../limits';
+import { READERS_MAX, LOOKUPS_A_POSITION } from '../../limits';
 import type { FollowOptions, PageFollowOptions, StoredPages } from '../../api';
 import { DecodedEntries } from '../../entry/DecodedEntries';
 import type { Entry, LogEntry } from '../../entry/Entry';
@@ -125,10 +125,10 @@ export class Subscriptions {
 
   /** See {@link StoredLogs.takePlace}. */
   reserve(): () => void {
-    if (this.subscribers >= FOLLOWERS_MAX)
+    if (this.subscribers >= READERS_MAX)
       throw new RequestError(
         'BUSY',
-        `${FOLLOWERS_MAX} readers already follow the log at this node, which is the limit: close some of them`,
+        `${READERS_MAX} readers already follow the log at this node, which is the limit: close some of them`,
       );
     this.subscribers++;
     return () => this.subscribers--;

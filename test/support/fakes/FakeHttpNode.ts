@@ -30,7 +30,7 @@ import { ConditionFailedError, RequestError, TrimmedError, type RequestErrorCode
 import { type Scope, formatTokenFile, hashToken } from '../../../src/http/access/tokenFile';
 import type { HttpNode } from '../../../src/http/contract/Route';
 import { openHttp, type HttpOptions, type OpenHttp } from '../../../src/http/openHttp';
-import { FOLLOWERS_MAX } from '../../../src/limits';
+import { READERS_MAX } from '../../../src/limits';
 import type { FollowedLogs } from '../../../src/mokka/requests/FollowedPages';
 import { keyFilterOf } from '../../../src/mokka/requests/keyFilter';
 import { Subscriptions } from '../../../src/mokka/requests/Subscriptions';
@@ -146,7 +146,7 @@ export class FakeHttpNode implements HttpNode {
 
   /** Takes all slots for readers but this many. */
   leaveSlots(count: number): void {
-    for (let slot = count; slot < FOLLOWERS_MAX; slot++) this.followers.reserve();
+    for (let slot = count; slot < READERS_MAX; slot++) this.followers.reserve();
   }
 
   private checkFloor(index: number): void {

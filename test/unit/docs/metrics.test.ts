@@ -1,4 +1,4 @@
-import { FOLLOWERS_MAX, PUSHES_WAITING_BYTES_MAX } from '../../../src/limits';
+import { READERS_MAX, PUSHES_WAITING_BYTES_MAX } from '../../../src/limits';
 import { NodeMetrics } from '../../../src/metrics/NodeMetrics';
 import { LoneNode } from '../mokka/LoneNode';
 import { RULES } from '../../support/metrics/alertRules';
@@ -28,7 +28,7 @@ test('the table has each metric with its type', () => {
 
 test('the limits quoted on the metrics page are those of the code', () => {
   expect(PAGE).toContain(`more than ${PUSHES_WAITING_BYTES_MAX / 2 ** 20} MiB, the next one is BUSY`);
-  expect(PAGE).toContain(`follow the log of this node, at most ${FOLLOWERS_MAX} `);
+  expect(PAGE).toContain(`follow the log of this node, at most ${READERS_MAX} `);
 });
 
 test('the table of alerts has each shipped rule with its severity', () => {

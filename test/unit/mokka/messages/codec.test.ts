@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { pack, Unpackr } from 'msgpackr';
 import { ProtocolError } from '../../../../src/errors';
-import { APPEND_ENTRIES_MAX, FOLLOWERS_MAX, FORWARD_PUSHES_MAX, MEMBERS_MAX } from '../../../../src/limits';
+import { APPEND_ENTRIES_MAX, READERS_MAX, FORWARD_PUSHES_MAX, MEMBERS_MAX } from '../../../../src/limits';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../../../src/transport/hello';
@@ -304,8 +304,8 @@ test.each([
 
 test('a report of filters is refused with a part of a hash, or with more than a node may have readers', () => {
   const report = (bytes: number) => () => decodeLogMessage(pack([23, Buffer.alloc(bytes)]), PROTOCOL_VERSION);
-  expect(report(4 * FOLLOWERS_MAX)).not.toThrow();
-  for (const bytes of [5, 4 * FOLLOWERS_MAX + 4]) expect(report(bytes)).toThrow(ProtocolError);
+  expect(report(4 * READERS_MAX)).not.toThrow();
+  for (const bytes of [5, 4 * READERS_MAX + 4]) expect(report(bytes)).toThrow(ProtocolError);
 });
 
 test('more entries than an append may have are refused, as many are not', () => {

@@ -6,7 +6,7 @@ import {
   FOLLOW_PAGE_ENTRIES_MAX,
   FOLLOW_TURN_BYTES_MAX,
   FOLLOW_TURN_PAGES_MAX,
-  FOLLOWERS_MAX,
+  READERS_MAX,
 } from '../../../../src/limits';
 import { buildEntry, toLogEntry, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
@@ -213,7 +213,7 @@ test.each([null, 'x', 1, { signal: new AbortController() }])('options %p are ref
 
 test('a subscriber beyond the limit is BUSY, until another has ended', async () => {
   commit(1);
-  const all = Array.from({ length: FOLLOWERS_MAX }, () => followers.follow());
+  const all = Array.from({ length: READERS_MAX }, () => followers.follow());
   for (const each of all) await each.next();
   await expect(indexesTo(1)).rejects.toMatchObject({ code: 'BUSY' });
   await all[0]?.return();

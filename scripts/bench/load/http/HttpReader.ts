@@ -3,7 +3,7 @@ import { get } from 'node:http';
 const LINE_FEED = 0x0a;
 
 /** Follows a node's log by HTTP and notes when each log came. It reads only line ends: twenty of them share a core. */
-export class HttpFollower {
+export class HttpReader {
   /** When the log with index `from + n` came, ms. */
   readonly cameAt: number[] = [];
   private readonly end: () => void;
@@ -17,7 +17,7 @@ export class HttpFollower {
     });
     following.on('response', (response) => {
       if (response.statusCode !== 200)
-        onFailure(new Error(`a follower was answered ${response.statusCode ?? 0}`));
+        onFailure(new Error(`a reader was answered ${response.statusCode ?? 0}`));
       response.on('data', (chunk: Buffer) => this.take(chunk));
     });
     following.on('error', onFailure);
