@@ -7,7 +7,7 @@ import type { LogApi } from './pushes/LogApi';
 import type { ReplicatedLog } from './replication/ReplicatedLog';
 import type { ConfirmedReads } from './requests/ConfirmedReads';
 import type { ReaderReports } from './requests/ReaderReports';
-import type { Renewals } from './requests/Renewals';
+import type { RenewalRequests } from './requests/RenewalRequests';
 import type { TrimRequests } from './requests/TrimRequests';
 import type { LagRequests } from './status/LagRequests';
 import type { NodeView } from './status/NodeView';
@@ -19,7 +19,7 @@ interface MessageReceiverParts extends NodeContext {
   readonly logApi: LogApi;
   readonly reads: ConfirmedReads;
   readonly readerReports: ReaderReports;
-  readonly renewals: Renewals;
+  readonly renewals: RenewalRequests;
   readonly trims: TrimRequests;
   readonly memberRequests: MemberRequests;
   readonly lagRequests: LagRequests;

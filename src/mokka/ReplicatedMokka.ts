@@ -40,7 +40,7 @@ import { ReplicatedLog } from './replication/ReplicatedLog';
 import { ConfirmedReads } from './requests/ConfirmedReads';
 import { NodeReads } from './requests/NodeReads';
 import { ReaderReports } from './requests/ReaderReports';
-import { Renewals } from './requests/Renewals';
+import { RenewalRequests } from './requests/RenewalRequests';
 import { RequestGate } from './requests/RequestGate';
 import { TrimRequests } from './requests/TrimRequests';
 import { Retention } from './Retention';
@@ -103,7 +103,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly nodeReads: NodeReads;
   private readonly readerReports: ReaderReports;
   /** @internal */
-  private readonly renewalRequests: Renewals;
+  private readonly renewalRequests: RenewalRequests;
   private readonly trims: TrimRequests;
   private readonly receiver: MessageReceiver;
   /** The parts that get each tick, in this order. */
@@ -171,7 +171,13 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
     const handover = (this.handover = this.newHandover());
     const trims = (this.trims = new TrimRequests(context, log, gate, reads));
-    const renewals = (this.renewalRequests = new Renewals({ ...context, log, election, gate, features }));
+    const renewals = (this.renewalRequests = new RenewalRequests({
+      ...context,
+      log,
+      election,
+      gate,
+      features,
+    }));
     const memberRequests = (this.memberRequests = this.newMemberRequests(context));
     const readerReports = (this.readerReports = new ReaderReports(
       context,

@@ -1,7 +1,7 @@
 import { RequestError } from '../../../../src/errors';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
-import { Renewals, type RenewalsParts } from '../../../../src/mokka/requests/Renewals';
+import { RenewalRequests, type RenewalRequestsParts } from '../../../../src/mokka/requests/RenewalRequests';
 import { contextWith } from '../contextWith';
 import { ExpiryBus } from './ExpiryBus';
 
@@ -9,12 +9,15 @@ const LOCK = { pairs: [{ key: 'lock', index: 1 }] };
 const many = (length: number) => ({ pairs: Array.from({ length }, () => ({ key: 'lock', index: 1 })) });
 
 /** The renewals of one node, in a cluster that `a` leads. */
-function renewalsOf(name: string, parts: Partial<RenewalsParts> = {}, supports = true) {
+function renewalsOf(name: string, parts: Partial<RenewalRequestsParts> = {}, supports = true) {
   const bus = new ExpiryBus();
   bus.put(1000, 'lock');
   const sent: (LogMessage & { id?: number })[] = [];
-  const confirmLeadership = jest.fn<undefined, Parameters<RenewalsParts['election']['confirmLeadership']>>();
-  const renewals = new Renewals({
+  const confirmLeadership = jest.fn<
+    undefined,
+    Parameters<RenewalRequestsParts['election']['confirmLeadership']>
+  >();
+  const renewals = new RenewalRequests({
     ...contextWith({ send: (_, message) => sent.push(message), supports: () => supports }),
     log: bus.log(name),
     election: { confirmLeadership, votesInTerm: 1 },

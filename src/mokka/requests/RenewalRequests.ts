@@ -18,7 +18,7 @@ import type { Gate } from '../pushes/NewPushes';
 import { requireIdentity } from '../pushes/pushErrors';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 
-export interface RenewalsParts extends NodeContext {
+export interface RenewalRequestsParts extends NodeContext {
   readonly log: Pick<ReplicatedLog, 'term' | 'agreedLeader' | 'leading' | 'localLog'>;
   readonly election: Pick<Election, 'confirmLeadership' | 'votesInTerm'>;
   readonly gate: Pick<Gate, 'refusal'>;
@@ -38,13 +38,13 @@ interface WaitingRenewal {
  * Renewals that users of this node request. The leader restarts the timers, and answers when a quorum has confirmed that it leads. So
  * every later leader starts its timers after the request. Each call has a message and a confirmation of its own.
  */
-export class Renewals implements RenewalApi {
+export class RenewalRequests implements RenewalApi {
   private readonly waiting = new Map<number, WaitingRenewal>();
   private waitingPairs = 0;
   /** Begins at random, so that an answer to an earlier process of this node does not count. */
   private lastId = randomBytes(6).readUIntBE(0, 6);
 
-  constructor(private readonly parts: RenewalsParts) {}
+  constructor(private readonly parts: RenewalRequestsParts) {}
 
   renew(renewal: Renewal): Promise<RenewalResult[]> {
     const { clock, limits, flushes } = this.parts;
