@@ -55,7 +55,7 @@ export interface Pushed {
  */
 export function story(
   size: number,
-  play: (it: Scenario) => void,
+  play: (scenario: Scenario) => void,
   options: ScenarioOptions = {},
 ): Promise<void> {
   return inMacrotask(() => {

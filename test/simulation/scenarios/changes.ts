@@ -4,36 +4,36 @@ import { between } from '../simulator/faults/links';
 import type { Scenario } from './Scenario';
 
 /** Asks a node for a change of members, and waits until the cluster has made it. */
-export function change(it: Scenario, node: number, wanted: MemberChange): void {
-  const { operators } = it.cluster;
+export function change(scenario: Scenario, node: number, wanted: MemberChange): void {
+  const { operators } = scenario.cluster;
   let isSaved = false;
   const isDone = (): boolean =>
     isSaved &&
     operators.members.every(({ role }) => role === 'voter') &&
     !operators.members.some(({ number }) => 'node' in wanted && number === wanted.node);
   operators.ask(node, wanted, (done) => (isSaved = done));
-  it.until(`${wanted.type} of a member`, isDone);
+  scenario.until(`${wanted.type} of a member`, isDone);
 }
 
-export function add(it: Scenario, node: number, machine: number): void {
-  change(it, node, { type: 'add', address: it.cluster.addressOf(machine) });
+export function add(scenario: Scenario, node: number, machine: number): void {
+  change(scenario, node, { type: 'add', address: scenario.cluster.addressOf(machine) });
 }
 
-export function replace(it: Scenario, node: number, number: number, machine: number): void {
-  change(it, node, { type: 'replace', node: number, address: it.cluster.addressOf(machine) });
+export function replace(scenario: Scenario, node: number, number: number, machine: number): void {
+  change(scenario, node, { type: 'replace', node: number, address: scenario.cluster.addressOf(machine) });
 }
 
 /** Starts nodes with the cluster.json of today. */
-export function startWithPresentFile(it: Scenario, ...nodes: readonly number[]): void {
-  for (const node of nodes) it.cluster.updateFile(node);
-  it.start(...nodes);
+export function startWithPresentFile(scenario: Scenario, ...nodes: readonly number[]): void {
+  for (const node of nodes) scenario.cluster.updateFile(node);
+  scenario.start(...nodes);
 }
 
 /** The machines whose members vote by the register on a node's disk. */
-export function votersOn(it: Scenario, node: number): string {
-  const { memberRegister } = it.cluster.machine(node).disk;
+export function votersOn(scenario: Scenario, node: number): string {
+  const { memberRegister } = scenario.cluster.machine(node).disk;
   const addresses = memberRegister?.members.filter(votes).map(({ address }) => address) ?? [];
-  return it.nodes.filter((each) => addresses.includes(it.cluster.addressOf(each))).join(' ');
+  return scenario.nodes.filter((each) => addresses.includes(scenario.cluster.addressOf(each))).join(' ');
 }
 
 /**
@@ -41,63 +41,66 @@ export function votersOn(it: Scenario, node: number): string {
  * These three were a majority of the first register. So the one that was removed must not vote for a candidate that still
  * counts by it, since the last two voters commit without it.
  */
-export function olderRegister(it: Scenario): boolean {
-  it.push(it.leader());
-  it.expectEqualLogs();
-  const leader = it.leader();
-  const [removed = 0, stays = 0, old = 0, gone = 0] = it.followers();
-  it.cut([old, gone], [leader, removed, stays]);
+export function olderRegister(scenario: Scenario): boolean {
+  scenario.push(scenario.leader());
+  scenario.expectEqualLogs();
+  const leader = scenario.leader();
+  const [removed = 0, stays = 0, old = 0, gone = 0] = scenario.followers();
+  scenario.cut([old, gone], [leader, removed, stays]);
   const remove = (node: number, ...voters: readonly number[]): void => {
     const left = [...voters].sort().join(' ');
-    it.cluster.operators.ask(leader, { type: 'remove', node });
-    it.until(`${left} vote`, () => votersOn(it, leader) === left && votersOn(it, stays) === left);
+    scenario.cluster.operators.ask(leader, { type: 'remove', node });
+    scenario.until(
+      `${left} vote`,
+      () => votersOn(scenario, leader) === left && votersOn(scenario, stays) === left,
+    );
   };
   remove(gone, leader, removed, stays, old);
-  it.until('it has heard of that', () => votersOn(it, removed) === votersOn(it, leader));
-  const isNews = (from: number): boolean => !votersOn(it, from).includes(String(removed));
-  it.intercept((from, to, words) =>
+  scenario.until('it has heard of that', () => votersOn(scenario, removed) === votersOn(scenario, leader));
+  const isNews = (from: number): boolean => !votersOn(scenario, from).includes(String(removed));
+  scenario.intercept((from, to, words) =>
     words.startsWith('MEMBERS') && (to === old || to === gone || (to === removed && isNews(from)))
       ? []
       : null,
   );
   remove(removed, leader, stays, old);
-  it.heal();
-  it.cut([leader, stays], [removed, old, gone]);
-  it.push(leader);
-  it.wait(3000);
-  for (const node of it.cluster.leaders) it.beginPush(node);
-  it.wait(1000);
-  return votersOn(it, removed).split(' ').length === 4;
+  scenario.heal();
+  scenario.cut([leader, stays], [removed, old, gone]);
+  scenario.push(leader);
+  scenario.wait(3000);
+  for (const node of scenario.cluster.leaders) scenario.beginPush(node);
+  scenario.wait(1000);
+  return votersOn(scenario, removed).split(' ').length === 4;
 }
 
 /**
  * A new member is promoted, and at that moment it is cut off with its leader. The other two elect a leader by the earlier register,
  * and commit. One of them loses its disk and returns to the first leader. That leader must not count it, and so remove the other one.
  */
-export function wipedDuringReplacement(it: Scenario): boolean {
-  const { cluster } = it;
+export function wipedDuringReplacement(scenario: Scenario): boolean {
+  const { cluster } = scenario;
   const [founders, added] = [[0, 1, 2], 3];
-  it.push(0);
-  const leader = it.leader(founders);
+  scenario.push(0);
+  const leader = scenario.leader(founders);
   const [wiped = 0, replaced = 0] = founders.filter((node) => node !== leader);
   cluster.operators.ask(leader, { type: 'replace', node: replaced, address: cluster.addressOf(added) });
-  it.until('the new member is promoted', () => votersOn(it, leader) === '0 1 2 3');
-  it.cut([leader, added], [wiped, replaced]);
-  it.wait(10);
+  scenario.until('the new member is promoted', () => votersOn(scenario, leader) === '0 1 2 3');
+  scenario.cut([leader, added], [wiped, replaced]);
+  scenario.wait(10);
   // So it does not step down meanwhile.
-  it.freeze(leader);
-  const first = it.push(it.leader([wiped, replaced]), null, 'first');
-  it.wipe(wiped);
-  it.cut([replaced], [wiped]);
+  scenario.freeze(leader);
+  const first = scenario.push(scenario.leader([wiped, replaced]), null, 'first');
+  scenario.wipe(wiped);
+  scenario.cut([replaced], [wiped]);
   for (const [from, to] of between([wiped], [leader, added])) cluster.network.heal(from, to);
-  it.start(wiped);
-  it.thaw(leader);
+  scenario.start(wiped);
+  scenario.thaw(leader);
   const stillLeads = cluster.leaders.includes(leader);
-  const second = it.beginPush(leader, null, 'second');
-  it.wait(3000);
-  expect([second.index, votersOn(it, leader)]).toEqual([null, '0 1 2 3']);
-  it.heal();
-  expect(it.get(leader, first)).toBe('first');
+  const second = scenario.beginPush(leader, null, 'second');
+  scenario.wait(3000);
+  expect([second.index, votersOn(scenario, leader)]).toEqual([null, '0 1 2 3']);
+  scenario.heal();
+  expect(scenario.get(leader, first)).toBe('first');
   return stillLeads;
 }
 
@@ -105,20 +108,20 @@ export function wipedDuringReplacement(it: Scenario): boolean {
  * Two of three founders are replaced. All three then start without data and with their first cluster.json. They must form no second
  * cluster, although the later members call only the one that stayed.
  */
-export function wipedFounders(it: Scenario): boolean {
+export function wipedFounders(scenario: Scenario): boolean {
   const founders = [0, 1, 2];
-  it.push(0);
-  replace(it, 2, 0, 3);
-  replace(it, 2, 1, 4);
-  it.expectEqualLogs([2, 3, 4]);
-  it.wait(500);
-  it.wipe(...founders);
-  it.cut([0, 1], [3, 4]);
-  it.start(...founders);
-  it.wait(5000);
-  expect(founders.map((node) => it.membership(node))).toEqual(['none', 'none', 'none']);
-  expect(it.info(2).problem).toContain('will not form a new cluster');
-  it.crash(2);
-  startWithPresentFile(it, 2);
-  return it.push(2) === 2;
+  scenario.push(0);
+  replace(scenario, 2, 0, 3);
+  replace(scenario, 2, 1, 4);
+  scenario.expectEqualLogs([2, 3, 4]);
+  scenario.wait(500);
+  scenario.wipe(...founders);
+  scenario.cut([0, 1], [3, 4]);
+  scenario.start(...founders);
+  scenario.wait(5000);
+  expect(founders.map((node) => scenario.membership(node))).toEqual(['none', 'none', 'none']);
+  expect(scenario.info(2).problem).toContain('will not form a new cluster');
+  scenario.crash(2);
+  startWithPresentFile(scenario, 2);
+  return scenario.push(2) === 2;
 }

@@ -7,11 +7,11 @@ import { DURABLE, hang, HANG_MS, syncLate } from './stories/lateSyncs';
 test.each([5, 250, 900])('a leader keeps the lead under load when all syncs take %i ms', (ms) =>
   story(
     3,
-    (it) => {
-      const leader = syncLate(it, ms);
-      const term = it.term(leader);
-      for (let count = 0; count < 12; count++) it.pushMany(count % 3, 3);
-      expect([it.leader(), it.term(leader)]).toEqual([leader, term]);
+    (scenario) => {
+      const leader = syncLate(scenario, ms);
+      const term = scenario.term(leader);
+      for (let count = 0; count < 12; count++) scenario.pushMany(count % 3, 3);
+      expect([scenario.leader(), scenario.term(leader)]).toEqual([leader, term]);
     },
     DURABLE,
   ),
@@ -20,16 +20,16 @@ test.each([5, 250, 900])('a leader keeps the lead under load when all syncs take
 test.each([250, 900])('a killed leader is replaced when all syncs take %i ms', (ms) =>
   story(
     3,
-    (it) => {
-      const old = syncLate(it, ms);
-      const rest = it.followers();
-      it.beginPush(old);
-      it.wait(ms / 2);
-      it.crash(old);
-      it.until('another leader', () => it.cluster.leader !== null, 30 * ms);
-      it.push(it.leader(rest));
-      it.start(old);
-      it.expectEqualLogs();
+    (scenario) => {
+      const old = syncLate(scenario, ms);
+      const rest = scenario.followers();
+      scenario.beginPush(old);
+      scenario.wait(ms / 2);
+      scenario.crash(old);
+      scenario.until('another leader', () => scenario.cluster.leader !== null, 30 * ms);
+      scenario.push(scenario.leader(rest));
+      scenario.start(old);
+      scenario.expectEqualLogs();
     },
     DURABLE,
   ),
@@ -38,14 +38,14 @@ test.each([250, 900])('a killed leader is replaced when all syncs take %i ms', (
 test('a read is answered before the syncs of an earlier push have ended', () =>
   story(
     3,
-    (it) => {
-      const leader = syncLate(it, 100);
-      it.wait(2000);
-      const pushed = it.beginPush(leader);
-      it.wait(10);
-      expect(it.get(leader, 100)).toBeNull();
+    (scenario) => {
+      const leader = syncLate(scenario, 100);
+      scenario.wait(2000);
+      const pushed = scenario.beginPush(leader);
+      scenario.wait(10);
+      expect(scenario.get(leader, 100)).toBeNull();
       expect(pushed.index).toBeNull();
-      it.expectAnswered(pushed);
+      scenario.expectAnswered(pushed);
     },
     DURABLE,
   ));
@@ -53,11 +53,11 @@ test('a read is answered before the syncs of an earlier push have ended', () =>
 test('a node measures a write until the end of its sync', () =>
   story(
     1,
-    (it) => {
-      syncLate(it, 900);
-      const totalMs = (): number => it.cluster.processAt(0)?.mokka.vitals().writes.totalMs ?? NaN;
+    (scenario) => {
+      syncLate(scenario, 900);
+      const totalMs = (): number => scenario.cluster.processAt(0)?.mokka.vitals().writes.totalMs ?? NaN;
       const before = totalMs();
-      it.push(0);
+      scenario.push(0);
       expect(totalMs() - before).toBeGreaterThanOrEqual(900);
     },
     DURABLE,
@@ -66,17 +66,17 @@ test('a node measures a write until the end of its sync', () =>
 test('a follower whose sync hangs causes no election, and catches up afterwards', () =>
   story(
     3,
-    (it) => {
-      const leader = syncLate(it, 5);
-      const term = it.term(leader);
-      const [follower = 0] = it.followers();
-      hang(it, follower);
+    (scenario) => {
+      const leader = syncLate(scenario, 5);
+      const term = scenario.term(leader);
+      const [follower = 0] = scenario.followers();
+      hang(scenario, follower);
       for (let waited = 0; waited < HANG_MS; waited += 1000) {
-        it.push(leader);
-        it.wait(1000);
+        scenario.push(leader);
+        scenario.wait(1000);
       }
-      it.expectEqualLogs();
-      expect([it.leader(), it.term(leader)]).toEqual([leader, term]);
+      scenario.expectEqualLogs();
+      expect([scenario.leader(), scenario.term(leader)]).toEqual([leader, term]);
     },
     DURABLE,
   ));
@@ -84,14 +84,14 @@ test('a follower whose sync hangs causes no election, and catches up afterwards'
 test('a lone node acknowledges no push while its sync hangs, and does so afterwards', () =>
   story(
     1,
-    (it) => {
-      syncLate(it, 5);
-      const before = it.committed;
-      hang(it, 0);
-      it.beginPush(0);
-      it.wait(HANG_MS - 100);
-      expect(it.committed).toBe(before);
-      it.push(0);
+    (scenario) => {
+      syncLate(scenario, 5);
+      const before = scenario.committed;
+      hang(scenario, 0);
+      scenario.beginPush(0);
+      scenario.wait(HANG_MS - 100);
+      expect(scenario.committed).toBe(before);
+      scenario.push(0);
     },
     DURABLE,
   ));
@@ -99,15 +99,15 @@ test('a lone node acknowledges no push while its sync hangs, and does so afterwa
 test('a leader that is held up while its sync ends does not take that time for a hanging disk', () =>
   story(
     3,
-    (it) => {
-      const leader = syncLate(it, 20);
-      const term = it.term(leader);
-      const pushed = it.beginPush(leader);
-      it.wait(10);
-      it.holdUp(2 * SLOW_WRITE_MS_MAX, it.nodes);
-      it.expectAnswered(pushed);
-      it.wait(1000);
-      expect([it.leader(), it.term(leader)]).toEqual([leader, term]);
+    (scenario) => {
+      const leader = syncLate(scenario, 20);
+      const term = scenario.term(leader);
+      const pushed = scenario.beginPush(leader);
+      scenario.wait(10);
+      scenario.holdUp(2 * SLOW_WRITE_MS_MAX, scenario.nodes);
+      scenario.expectAnswered(pushed);
+      scenario.wait(1000);
+      expect([scenario.leader(), scenario.term(leader)]).toEqual([leader, term]);
     },
     DURABLE,
   ));

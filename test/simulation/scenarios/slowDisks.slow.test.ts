@@ -8,18 +8,18 @@ import { story, type Scenario } from './Scenario';
 const ELECTED_WITHIN_WRITES = 30;
 const LOAD_MS = runs(20_000, 5_000);
 
-function elect(it: Scenario, ms: number, among = it.nodes): number {
-  it.until('a leader', () => it.cluster.leader !== null, ELECTED_WITHIN_WRITES * ms);
-  return it.leader(among);
+function elect(scenario: Scenario, ms: number, among = scenario.nodes): number {
+  scenario.until('a leader', () => scenario.cluster.leader !== null, ELECTED_WITHIN_WRITES * ms);
+  return scenario.leader(among);
 }
 
 /** Pushes one after the other for a while: none may take an election, so the leader stays. */
-function pushForLong(it: Scenario, among = it.nodes): void {
-  const leader = it.leader(among);
-  const term = it.term(leader);
-  const end = it.cluster.now + LOAD_MS * 1000;
-  for (let at = 0; it.cluster.now < end; at++) it.push(among[at % among.length] ?? 0);
-  expect([it.leader(among), it.term(leader)]).toEqual([leader, term]);
+function pushForLong(scenario: Scenario, among = scenario.nodes): void {
+  const leader = scenario.leader(among);
+  const term = scenario.term(leader);
+  const end = scenario.cluster.now + LOAD_MS * 1000;
+  for (let at = 0; scenario.cluster.now < end; at++) scenario.push(among[at % among.length] ?? 0);
+  expect([scenario.leader(among), scenario.term(leader)]).toEqual([leader, term]);
 }
 
 const SIZES = [3, 5];
@@ -31,29 +31,29 @@ describe.each(SIZES)('%i members', (size) => {
     (ms) =>
       story(
         size,
-        (it) => {
-          it.slowDisks(ms);
-          it.start(...it.nodes);
-          elect(it, ms);
-          pushForLong(it);
-          expect(it.term(0)).toBeLessThan(10);
+        (scenario) => {
+          scenario.slowDisks(ms);
+          scenario.start(...scenario.nodes);
+          elect(scenario, ms);
+          pushForLong(scenario);
+          expect(scenario.term(0)).toBeLessThan(10);
         },
         { notStarted: [0, 1, 2, 3, 4] },
       ),
   );
 
   test.each(WRITES)('with writes of %i ms on all disks replace a killed leader', (ms) =>
-    story(size, (it) => {
-      const first = it.leader();
-      it.push(first);
-      it.slowDisks(ms);
-      it.push(first);
-      it.crash(first);
-      const rest = it.nodes.filter((node) => node !== first);
-      it.until('another leader', () => it.cluster.leader !== null, ELECTED_WITHIN_WRITES * ms);
-      pushForLong(it, rest);
-      it.start(first);
-      it.expectEqualLogs();
+    story(size, (scenario) => {
+      const first = scenario.leader();
+      scenario.push(first);
+      scenario.slowDisks(ms);
+      scenario.push(first);
+      scenario.crash(first);
+      const rest = scenario.nodes.filter((node) => node !== first);
+      scenario.until('another leader', () => scenario.cluster.leader !== null, ELECTED_WITHIN_WRITES * ms);
+      pushForLong(scenario, rest);
+      scenario.start(first);
+      scenario.expectEqualLogs();
     }),
   );
 });
@@ -63,28 +63,28 @@ describe.each([3, 4, 5])('%i members after a change of members', (size) => {
   const CASES = [60, 90, 99, 150, ...WRITES].flatMap((ms) => SEEDS.map((seed) => [ms, seed] as const));
 
   /** Returns the leader, once all have measured their slow writes. */
-  function changeAndSlowDown(it: Scenario, ms: number): number {
-    add(it, it.leader(it.nodes.slice(0, -1)), size - 1);
-    it.slowDisks(ms);
-    it.push(it.leader());
-    it.wait(ELECTED_WITHIN_WRITES * ms);
-    it.push(it.leader());
-    it.expectEqualLogs();
-    return it.leader();
+  function changeAndSlowDown(scenario: Scenario, ms: number): number {
+    add(scenario, scenario.leader(scenario.nodes.slice(0, -1)), size - 1);
+    scenario.slowDisks(ms);
+    scenario.push(scenario.leader());
+    scenario.wait(ELECTED_WITHIN_WRITES * ms);
+    scenario.push(scenario.leader());
+    scenario.expectEqualLogs();
+    return scenario.leader();
   }
 
   test.each(CASES)('with writes of %i ms let a leader leave by a single election (seed %i)', (ms, seed) =>
     story(
       size - 1,
-      (it) => {
-        const old = changeAndSlowDown(it, ms);
-        const term = it.term(old);
-        const rest = it.nodes.filter((node) => node !== old);
-        it.cluster.operators.ask(old, { type: 'remove', node: old });
-        const hasLeft = (): boolean => rest.every((node) => votersOn(it, node) === rest.join(' '));
-        it.until('it has left', hasLeft, ELECTED_WITHIN_WRITES * ms);
-        it.push(it.leader(rest));
-        expect(it.term(it.leader(rest))).toBe(term + 1);
+      (scenario) => {
+        const old = changeAndSlowDown(scenario, ms);
+        const term = scenario.term(old);
+        const rest = scenario.nodes.filter((node) => node !== old);
+        scenario.cluster.operators.ask(old, { type: 'remove', node: old });
+        const hasLeft = (): boolean => rest.every((node) => votersOn(scenario, node) === rest.join(' '));
+        scenario.until('it has left', hasLeft, ELECTED_WITHIN_WRITES * ms);
+        scenario.push(scenario.leader(rest));
+        expect(scenario.term(scenario.leader(rest))).toBe(term + 1);
       },
       { spares: 1, seed },
     ),
@@ -95,14 +95,18 @@ describe.each([3, 4, 5])('%i members after a change of members', (size) => {
     (ms, seed) =>
       story(
         size - 1,
-        (it) => {
-          const old = changeAndSlowDown(it, ms);
-          const rest = it.nodes.filter((node) => node !== old);
-          it.crash(old);
-          it.until('another leader', () => it.cluster.leader !== null, ELECTED_WITHIN_WRITES * ms);
-          const term = it.term(it.cluster.leader ?? old);
-          pushForLong(it, rest);
-          expect(it.term(it.leader(rest))).toBe(term);
+        (scenario) => {
+          const old = changeAndSlowDown(scenario, ms);
+          const rest = scenario.nodes.filter((node) => node !== old);
+          scenario.crash(old);
+          scenario.until(
+            'another leader',
+            () => scenario.cluster.leader !== null,
+            ELECTED_WITHIN_WRITES * ms,
+          );
+          const term = scenario.term(scenario.cluster.leader ?? old);
+          pushForLong(scenario, rest);
+          expect(scenario.term(scenario.leader(rest))).toBe(term);
         },
         { spares: 1, seed },
       ),
@@ -114,33 +118,33 @@ test.each(WRITES)(
   (ms) =>
     story(
       3,
-      (it) => {
-        it.slowDisks(ms, [0, 1]);
-        it.start(...it.nodes);
-        elect(it, ms);
-        pushForLong(it);
-        const leader = it.leader();
-        it.crash(leader);
-        const rest = it.nodes.filter((node) => node !== leader);
-        it.until('another leader', () => it.cluster.leader !== null, ELECTED_WITHIN_WRITES * ms);
-        pushForLong(it, rest);
+      (scenario) => {
+        scenario.slowDisks(ms, [0, 1]);
+        scenario.start(...scenario.nodes);
+        elect(scenario, ms);
+        pushForLong(scenario);
+        const leader = scenario.leader();
+        scenario.crash(leader);
+        const rest = scenario.nodes.filter((node) => node !== leader);
+        scenario.until('another leader', () => scenario.cluster.leader !== null, ELECTED_WITHIN_WRITES * ms);
+        pushForLong(scenario, rest);
       },
       { notStarted: [0, 1, 2] },
     ),
 );
 
 test('a disk that was slow for a time changes no timeout later', () =>
-  story(3, (it) => {
-    it.slowDisks(400);
-    it.pushMany(it.leader(), 3);
-    it.slowDisks(0);
-    for (let count = 0; count < 10; count++) it.push(it.leader());
+  story(3, (scenario) => {
+    scenario.slowDisks(400);
+    scenario.pushMany(scenario.leader(), 3);
+    scenario.slowDisks(0);
+    for (let count = 0; count < 10; count++) scenario.push(scenario.leader());
     // Heartbeats report it.
-    it.wait(200);
-    const old = it.leader();
-    it.freeze(old);
-    const rest = it.nodes.filter((node) => node !== old);
-    it.until('another leader', () => it.cluster.leaders.some((node) => rest.includes(node)), 600);
+    scenario.wait(200);
+    const old = scenario.leader();
+    scenario.freeze(old);
+    const rest = scenario.nodes.filter((node) => node !== old);
+    scenario.until('another leader', () => scenario.cluster.leaders.some((node) => rest.includes(node)), 600);
   }));
 
 test.each([1, 2, 3, 4, 5])(
@@ -148,22 +152,22 @@ test.each([1, 2, 3, 4, 5])(
   (seed) =>
     story(
       5,
-      (it) => {
-        const [slow = 0] = it.followers();
-        it.slowDisks(1900, [slow]);
-        it.pushMany(it.leader(), 3);
-        it.wait(5000);
+      (scenario) => {
+        const [slow = 0] = scenario.followers();
+        scenario.slowDisks(1900, [slow]);
+        scenario.pushMany(scenario.leader(), 3);
+        scenario.wait(5000);
         // All others hear of it, since it asks them for their votes.
-        it.cut([slow]);
-        it.wait(5000);
-        it.heal();
-        it.wait(3000);
-        it.crash(slow);
-        it.wait(500);
-        const rest = it.nodes.filter((node) => node !== slow);
-        const leader = it.leader(rest);
-        it.crash(leader);
-        it.until('another leader', () => it.cluster.leader !== null, 1500);
+        scenario.cut([slow]);
+        scenario.wait(5000);
+        scenario.heal();
+        scenario.wait(3000);
+        scenario.crash(slow);
+        scenario.wait(500);
+        const rest = scenario.nodes.filter((node) => node !== slow);
+        const leader = scenario.leader(rest);
+        scenario.crash(leader);
+        scenario.until('another leader', () => scenario.cluster.leader !== null, 1500);
       },
       { seed },
     ),

@@ -21,45 +21,45 @@ export const RETAINING: ScenarioOptions = {
 };
 
 /** Two of three clocks jump 60 days ahead. Then those two nodes restart, and one of them leads. No log may be trimmed. */
-export function clocksJump(it: Scenario): boolean {
-  const right = it.leader();
-  const wrong = it.followers();
-  for (let count = 0; count < 30; count++) it.push(right);
-  for (const node of wrong) it.cluster.machine(node).wallOffset += 60 * DAY_MS;
-  it.wait(5000);
-  it.crash(...wrong);
-  it.start(...wrong);
-  it.wait(1000);
-  it.crash(right);
-  const leader = it.leader(wrong);
-  it.wait(5000);
-  expect(it.info(leader).problem).toContain('has jumped');
-  return it.cluster.machine(leader).disk.trimmable().length > 0;
+export function clocksJump(scenario: Scenario): boolean {
+  const right = scenario.leader();
+  const wrong = scenario.followers();
+  for (let count = 0; count < 30; count++) scenario.push(right);
+  for (const node of wrong) scenario.cluster.machine(node).wallOffset += 60 * DAY_MS;
+  scenario.wait(5000);
+  scenario.crash(...wrong);
+  scenario.start(...wrong);
+  scenario.wait(1000);
+  scenario.crash(right);
+  const leader = scenario.leader(wrong);
+  scenario.wait(5000);
+  expect(scenario.info(leader).problem).toContain('has jumped');
+  return scenario.cluster.machine(leader).disk.trimmable().length > 0;
 }
 
 /** The first trim after a pause comes within this time, ms: a poll of the leader, and a packet's way for each restart. */
 const TRIMS_WITHIN_MS = 1500;
 
 /** All clocks jump 60 days ahead. Then the nodes restart one by one, twice. The pause of trims must last, and end on time. */
-export function restartsAfterJump(it: Scenario): boolean {
-  const { cluster } = it;
-  for (let count = 0; count < 30; count++) it.push(it.leader());
+export function restartsAfterJump(scenario: Scenario): boolean {
+  const { cluster } = scenario;
+  for (let count = 0; count < 30; count++) scenario.push(scenario.leader());
   // Each echo of the pause would add this delay.
-  it.intercept(() => [10]);
+  scenario.intercept(() => [10]);
   for (const machine of cluster.machines) machine.wallOffset += 60 * DAY_MS;
   cluster.checks.retention.clocksJumped(60 * DAY_MS);
   const endsAt = cluster.now + PAUSE_MS * 1000;
-  it.wait(PAUSE_MS / 4);
-  for (const node of [...it.nodes, ...it.nodes]) {
-    it.wait(1000);
-    it.crash(node);
-    it.start(node);
-    it.leader();
+  scenario.wait(PAUSE_MS / 4);
+  for (const node of [...scenario.nodes, ...scenario.nodes]) {
+    scenario.wait(1000);
+    scenario.crash(node);
+    scenario.start(node);
+    scenario.leader();
   }
   cluster.runUntil(endsAt);
-  it.until('old logs are trimmed', () => cluster.checks.trimmedTo > 0, TRIMS_WITHIN_MS);
-  it.wait(TRIMS_WITHIN_MS);
-  for (const node of it.nodes) expect(it.info(node).problem).toBeNull();
+  scenario.until('old logs are trimmed', () => cluster.checks.trimmedTo > 0, TRIMS_WITHIN_MS);
+  scenario.wait(TRIMS_WITHIN_MS);
+  for (const node of scenario.nodes) expect(scenario.info(node).problem).toBeNull();
   return true;
 }
 
@@ -70,12 +70,12 @@ export const RETAINING_SECONDS: ScenarioOptions = {
 };
 
 /** A leader's clock is three seconds ahead, and is corrected. The later logs have earlier dates, and must be trimmed too. */
-export function clockCorrected(it: Scenario): boolean {
-  const leader = it.leader();
+export function clockCorrected(scenario: Scenario): boolean {
+  const leader = scenario.leader();
   for (const ms of [3000, -3000]) {
-    it.cluster.machine(leader).wallOffset += ms;
-    for (let count = 0; count < 30; count++) it.push(leader);
+    scenario.cluster.machine(leader).wallOffset += ms;
+    for (let count = 0; count < 30; count++) scenario.push(leader);
   }
-  it.until('the later logs are trimmed', () => it.cluster.checks.trimmedTo > 40);
+  scenario.until('the later logs are trimmed', () => scenario.cluster.checks.trimmedTo > 40);
   return true;
 }

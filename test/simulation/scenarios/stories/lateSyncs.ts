@@ -11,29 +11,29 @@ export const DURABLE: ScenarioOptions = {
 export const HANG_MS = 15_000;
 
 /** From now on all journals sync beside the thread, and each write takes this long. Returns the leader after a push. */
-export function syncLate(it: Scenario, ms: number): number {
-  it.slowDisks(ms);
-  it.reportLate(1, it.nodes);
-  it.push(it.leader());
-  it.expectEqualLogs();
-  return it.leader();
+export function syncLate(scenario: Scenario, ms: number): number {
+  scenario.slowDisks(ms);
+  scenario.reportLate(1, scenario.nodes);
+  scenario.push(scenario.leader());
+  scenario.expectEqualLogs();
+  return scenario.leader();
 }
 
 /** The next sync of a node ends after {@link HANG_MS}. */
-export function hang(it: Scenario, node: number): void {
-  it.cluster.machine(node).diskHangsUntil = it.cluster.now + HANG_MS * 1000;
+export function hang(scenario: Scenario, node: number): void {
+  scenario.cluster.machine(node).diskHangsUntil = scenario.cluster.now + HANG_MS * 1000;
 }
 
 /** The leader's thread is free while its sync hangs, so its heartbeats go on. It must give up the lead itself. */
-export function syncOfLeaderHangs(it: Scenario): boolean {
-  const old = syncLate(it, 5);
-  const rest = it.followers();
-  hang(it, old);
-  it.beginPush(old);
-  const isReplaced = (): boolean => it.cluster.leaders.some((node) => node !== old);
-  it.until('another leader', isReplaced, 2 * SLOW_WRITE_MS_MAX);
-  it.push(it.leader(rest));
-  it.wait(HANG_MS);
-  it.expectEqualLogs();
+export function syncOfLeaderHangs(scenario: Scenario): boolean {
+  const old = syncLate(scenario, 5);
+  const rest = scenario.followers();
+  hang(scenario, old);
+  scenario.beginPush(old);
+  const isReplaced = (): boolean => scenario.cluster.leaders.some((node) => node !== old);
+  scenario.until('another leader', isReplaced, 2 * SLOW_WRITE_MS_MAX);
+  scenario.push(scenario.leader(rest));
+  scenario.wait(HANG_MS);
+  scenario.expectEqualLogs();
   return true;
 }

@@ -25,20 +25,20 @@ export class Overthrow {
 
   /** @param rule decides about packets first. */
   constructor(
-    private readonly it: Scenario,
+    private readonly scenario: Scenario,
     readonly parties: Parties,
     private readonly rule: Rule = () => null,
   ) {
-    it.intercept((from, to, words) => this.fateOf(from, to, words));
+    scenario.intercept((from, to, words) => this.fateOf(from, to, words));
   }
 
   /** Returns whether the leader still leads when the rival does, as it should for the story. */
   happens(): boolean {
-    const { leaders } = this.it.cluster;
+    const { leaders } = this.scenario.cluster;
     expect(leaders).toEqual([this.parties.leader]);
     this.isUnderWay = true;
-    this.it.until('the rival leads', () => this.it.cluster.leaders.includes(this.parties.rival));
-    return this.it.cluster.leaders.includes(this.parties.leader);
+    this.scenario.until('the rival leads', () => this.scenario.cluster.leaders.includes(this.parties.rival));
+    return this.scenario.cluster.leaders.includes(this.parties.leader);
   }
 
   /** The rival hears nobody and is heard by nobody. */

@@ -35,14 +35,14 @@ export const SMALL_DISKS: ScenarioOptions = {
  * Users fill disks of different sizes with pairs and logs, and then with deletes. The rule: every trim works, deletes work after
  * each, and the cluster gets out by these two alone. No node ends for a full disk.
  */
-export function getsOutOfFullDisks(it: Scenario): boolean {
-  const users = new Users(it);
+export function getsOutOfFullDisks(scenario: Scenario): boolean {
+  const users = new Users(scenario);
   const { random } = users;
   for (const store of users.stores) store.sizeBytes = DISK_BYTES + random.below(3) * SEGMENT_BYTES;
-  it.wait(SETTLED_AFTER);
+  scenario.wait(SETTLED_AFTER);
   users.write(random.pick([0, 0, 10]), 'log');
   users.write(random.pick([30, 60]), 'put');
-  if (it.nodes.length > 1 && random.perMille(500)) users.shiftFiles();
+  if (scenario.nodes.length > 1 && random.perMille(500)) users.shiftFiles();
   const rest = random.pick(['put', 'log'] as const);
   for (let round = 0; round < 2; round++) users.write(Infinity, rest);
   for (let round = 0; round < 2; round++) {
@@ -56,30 +56,31 @@ export function getsOutOfFullDisks(it: Scenario): boolean {
 }
 
 /** Other files leave too little space for the copies of a file. The trim fails and stays cancelled, until pairs are deleted. */
-export function otherFilesFillDisks(it: Scenario): boolean {
-  const users = new Users(it);
+export function otherFilesFillDisks(scenario: Scenario): boolean {
+  const users = new Users(scenario);
   for (const store of users.stores) store.sizeBytes = DISK_BYTES;
   users.write(60, 'put');
-  const short = it.nodes.length > 1 && users.random.perMille(500) ? it.followers() : it.nodes;
+  const short =
+    scenario.nodes.length > 1 && users.random.perMille(500) ? scenario.followers() : scenario.nodes;
   for (const node of short) users.stores[node]?.leaveFree(users.random.between(20_000, 60_000));
-  it.wait(SETTLED_AFTER);
+  scenario.wait(SETTLED_AFTER);
   expect(users.trim()).toMatchObject({ code: 'STORE_FULL' });
   // Space that comes for a while does not let the trim go on.
   for (const size of [2 * DISK_BYTES, DISK_BYTES]) {
     for (const store of users.stores) store.sizeBytes = size;
-    it.wait(SETTLED_AFTER);
+    scenario.wait(SETTLED_AFTER);
   }
-  expect(it.cluster.checks.trimmedTo).toBe(0);
+  expect(scenario.cluster.checks.trimmedTo).toBe(0);
   users.deleteAll();
   return true;
 }
 
 /** The disks are so small that all pairs are in the file that still grows. A delete of one is longer than its value. */
-export function oneGrowingFile(it: Scenario): boolean {
-  const users = new Users(it);
+export function oneGrowingFile(scenario: Scenario): boolean {
+  const users = new Users(scenario);
   for (const store of users.stores)
     store.sizeBytes = users.random.between(3.75 * SEGMENT_BYTES, 3.85 * SEGMENT_BYTES);
-  it.wait(SETTLED_AFTER);
+  scenario.wait(SETTLED_AFTER);
   users.write(Infinity, 'short put');
   for (let round = 0; round < 3; round++) {
     expect(users.trim()).toBeNull();
@@ -92,13 +93,13 @@ export function oneGrowingFile(it: Scenario): boolean {
 }
 
 /** Another file leaves less space than any file has, and there is one small pair. */
-export function oneSmallPair(it: Scenario): boolean {
-  const users = new Users(it);
+export function oneSmallPair(scenario: Scenario): boolean {
+  const users = new Users(scenario);
   for (const store of users.stores) store.sizeBytes = DISK_BYTES;
-  it.expectAnswered(it.beginPut(it.leader(), 'a'));
+  scenario.expectAnswered(scenario.beginPut(scenario.leader(), 'a'));
   users.write(70, 'log');
   for (const store of users.stores) store.leaveFree(5000);
-  it.wait(SETTLED_AFTER);
+  scenario.wait(SETTLED_AFTER);
   expect(users.trim()).toBeNull();
   return true;
 }
@@ -109,104 +110,107 @@ class Users {
   readonly stores: SimulatedStore[];
   private count = 0;
 
-  constructor(private readonly it: Scenario) {
-    this.random = new Random(it.cluster.settings.seed, 'small disks');
-    this.stores = it.nodes.flatMap((node) => it.cluster.machine(node).disk.durable ?? []);
+  constructor(private readonly scenario: Scenario) {
+    this.random = new Random(scenario.cluster.settings.seed, 'small disks');
+    this.stores = scenario.nodes.flatMap((node) => scenario.cluster.machine(node).disk.durable ?? []);
     const checkDisks = (): void => {
       for (const store of this.stores) store.checkDisk();
-      it.cluster.at(it.cluster.now + 1000 * DISK_POLL_MS, checkDisks);
+      scenario.cluster.at(scenario.cluster.now + 1000 * DISK_POLL_MS, checkDisks);
     };
     checkDisks();
   }
 
   /** Writes in bursts until STORE_FULL, and returns how many were stored. Deletes name no pair, so they free nothing. */
   write(countMax: number, kind: 'log' | 'put' | 'short put' | 'delete'): number {
-    const { it, random } = this;
+    const { scenario, random } = this;
     const begin = (node: number): Pushed => {
       const number = ++this.count;
-      if (kind === 'delete') return it.beginDelete(node, LONG_KEY);
-      if (kind === 'short put') return it.beginPut(node, `${number}${LONG_KEY}`);
+      if (kind === 'delete') return scenario.beginDelete(node, LONG_KEY);
+      if (kind === 'short put') return scenario.beginPut(node, `${number}${LONG_KEY}`);
       const value = `${number}${VALUE}`;
       return kind === 'log'
-        ? it.beginPush(node, null, value)
-        : it.beginPut(node, `k${number}`, undefined, value);
+        ? scenario.beginPush(node, null, value)
+        : scenario.beginPut(node, `k${number}`, undefined, value);
     };
     let stored = 0;
     for (let isFull = false; !isFull && stored < countMax;) {
-      const [node, length] = [random.pick(it.nodes), Math.min(countMax - stored, random.pick([1, 5, 40]))];
+      const [node, length] = [
+        random.pick(scenario.nodes),
+        Math.min(countMax - stored, random.pick([1, 5, 40])),
+      ];
       const count = this.storedOf(Array.from({ length }, () => begin(node)));
       stored += count;
       isFull = count < length;
     }
-    it.wait(SETTLED_AFTER);
+    scenario.wait(SETTLED_AFTER);
     return stored;
   }
 
   /** Trims all logs, and returns the error, if there is one. */
   trim(): Error | null {
-    const { it } = this;
-    const process = it.cluster.processAt(this.random.pick(it.nodes));
+    const { scenario } = this;
+    const process = scenario.cluster.processAt(this.random.pick(scenario.nodes));
     const outcomes: (Error | null)[] = [];
     process?.handle(() => {
-      process.mokka.trim(it.cluster.checks.committedLogs.length).then(
+      process.mokka.trim(scenario.cluster.checks.committedLogs.length).then(
         () => outcomes.push(null),
         (thrown: unknown) => outcomes.push(toError(thrown)),
       );
     });
-    it.until('the trim has ended', () => outcomes.length > 0, 120_000);
-    it.wait(SETTLED_AFTER);
+    scenario.until('the trim has ended', () => outcomes.length > 0, 120_000);
+    scenario.wait(SETTLED_AFTER);
     this.expectRunning();
     return outcomes[0] ?? null;
   }
 
   /** Deletes all pairs, the oldest first. Trims whenever deletes are refused, and at the end. */
   deleteAll(): void {
-    const { it } = this;
-    const { pairs } = it.cluster.checks;
+    const { scenario } = this;
+    const { pairs } = scenario.cluster.checks;
     for (let round = 0; round < ROUNDS_MAX && pairs.present.size > 0; round++) {
-      const node = this.random.pick(it.nodes);
+      const node = this.random.pick(scenario.nodes);
       expect(
-        this.storedOf([...pairs.present.keys()].map((key) => it.beginDelete(node, key))),
+        this.storedOf([...pairs.present.keys()].map((key) => scenario.beginDelete(node, key))),
       ).toBeGreaterThan(0);
       this.trim();
     }
     expect([pairs.present.size, this.trim()]).toEqual([0, null]);
-    it.until(
+    scenario.until(
       'the trimmed files are gone',
       () => this.stores.every(({ store }) => !store.space.isFreeing),
       60_000,
     );
-    it.wait(SETTLED_AFTER);
+    scenario.wait(SETTLED_AFTER);
   }
 
   /** Two members begin again at a floor inside a file, so that their files end elsewhere than those of the third. */
   shiftFiles(): void {
-    const { it } = this;
-    it.trim(it.leader(), this.random.between(3, 20));
-    for (const node of it.followers()) {
-      it.wipe(node);
-      it.start(node);
-      it.until('the member is a voter again', () => it.membership(node) === 'voter');
+    const { scenario } = this;
+    scenario.trim(scenario.leader(), this.random.between(3, 20));
+    for (const node of scenario.followers()) {
+      scenario.wipe(node);
+      scenario.start(node);
+      scenario.until('the member is a voter again', () => scenario.membership(node) === 'voter');
     }
   }
 
   restartLeader(): void {
-    const { it } = this;
-    const leader = it.leader();
-    it.crash(leader);
-    it.start(leader);
-    it.leader();
+    const { scenario } = this;
+    const leader = scenario.leader();
+    scenario.crash(leader);
+    scenario.start(leader);
+    scenario.leader();
   }
 
   private storedOf(pushes: readonly Pushed[]): number {
     const hasEnded = ({ index, error }: Pushed): boolean => index !== null || error !== null;
-    this.it.until('the writes have ended', () => pushes.every(hasEnded), 30_000);
+    this.scenario.until('the writes have ended', () => pushes.every(hasEnded), 30_000);
     for (const { error } of pushes) if (error !== null) expect(error.message).toContain('no space');
     this.expectRunning();
     return pushes.filter(({ index }) => index !== null).length;
   }
 
   private expectRunning(): void {
-    expect(this.it.nodes.filter((node) => this.it.cluster.processAt(node) === null)).toEqual([]);
+    expect(this.scenario.nodes.filter((node) => this.scenario.cluster.processAt(node) === null)).toEqual([]);
   }
 }

@@ -68,7 +68,7 @@ import { story, type Scenario, type ScenarioOptions } from '../Scenario';
 interface NamedStory extends ScenarioOptions {
   readonly size: number;
   /** Returns whether it came to what it is about; what happens before is left to chance. */
-  readonly play: (it: Scenario) => boolean;
+  readonly play: (scenario: Scenario) => boolean;
 }
 
 /** Links that are made at once, so that who comes back with an empty disk is met while the old leader still leads. */
@@ -168,6 +168,6 @@ export async function playStory(name: string, seed: number, plant?: Plant): Prom
   const { size, play, ...own }: NamedStory = stories[named];
   let came = false;
   const options = { ...own, seed, network: QUICK_LINKS, ...(plant === undefined ? {} : { plant }) };
-  await story(size, (it) => (came = play(it)), options);
+  await story(size, (scenario) => (came = play(scenario)), options);
   return came;
 }
