@@ -2,7 +2,7 @@ import type { MemberRequests } from './changes/MemberRequests';
 import type { NodeContext } from './context';
 import type { Election } from './election/Election';
 import type { LogMessage, ReplicationMessage } from './messages/LogMessage';
-import type { PushIntake } from './pushes/LeaderPushes';
+import type { PushIntake } from './pushes/PushIntake';
 import type { LogApi } from './pushes/LogApi';
 import type { ReplicatedLog } from './replication/ReplicatedLog';
 import type { ConfirmedReads } from './requests/ConfirmedReads';

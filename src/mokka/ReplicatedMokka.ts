@@ -34,7 +34,8 @@ import { isElectionPacket, type ElectionPacket, type SenderState } from './messa
 import { leaveUncaught } from './NodeEvents';
 import { AddCounts } from './pushes/AddCounts';
 import { AnsweredLogs } from './pushes/AnsweredLogs';
-import { LeaderAnswers, PushIntake } from './pushes/LeaderPushes';
+import { LeaderAnswers } from './pushes/LeaderAnswers';
+import { PushIntake } from './pushes/PushIntake';
 import { LogApi } from './pushes/LogApi';
 import { ReplicatedLog } from './replication/ReplicatedLog';
 import { ConfirmedReads } from './requests/ConfirmedReads';

@@ -22,16 +22,16 @@ import type { AddCounts } from './AddCounts';
 import type { AnsweredLogs } from './AnsweredLogs';
 import { formatSince } from './checkPush';
 import { ContinuingSequence } from './ContinuingSequence';
+import { OutgoingPushes } from './OutgoingPushes';
 import {
   PendingPush,
-  PushSequence,
   type PushAnswers,
   type PushContent,
   PendingPushes,
-  PushDeadlines,
-  OutgoingPushes,
   UnansweredPushes,
 } from './PendingPushes';
+import { PushDeadlines } from './PushDeadlines';
+import { PushSequence } from './PushSequence';
 import {
   earlierFailed,
   foreignSince,
@@ -45,7 +45,7 @@ import {
   stillSearched,
   stoppedBefore,
 } from './pushErrors';
-import type { PushSource } from './LeaderPushes';
+import type { PushSource } from './PushIntake';
 import { logsOf } from './logsOf';
 import { NewPushes, type NewPushesParts } from './NewPushes';
 import { OldPushes } from './OldPushes';
@@ -151,7 +151,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   sequence(skipsConflicts = false): PushApi & TransactionApi {
     if (skipsConflicts) return new ContinuingSequence(this);
     const { newPushes } = this;
-    const sequence = new PushSequence(++this.lastSequence);
+    const sequence = new PushSequence<PendingPush>(++this.lastSequence);
     return {
       push: (key, value, options = {}) =>
         this.call(sequence, () => newPushes.ofPush(key, value, options), firstLog),
@@ -161,7 +161,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
   }
 
   private call<Result>(
-    sequence: PushSequence | null,
+    sequence: PushSequence<PendingPush> | null,
     contentOf: () => PushContent,
     resolving: (resolve: (result: Result) => void) => PushAnswers['resolve'],
   ): Promise<Result> {

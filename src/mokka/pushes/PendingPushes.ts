@@ -1,21 +1,13 @@
-/** The pushes of this node's users from their call to their answer: by id, in the order of sending, and by deadline. */
 import { isDeepStrictEqual } from 'node:util';
-import { Deque } from '../../collections/Deque';
 import { RecentMap } from '../../collections/RecentMap';
 import type { LogEntry } from '../../entry/Entry';
 import { encodePayload, type PairWrite, type PushId } from '../../entry/payload';
 import { SortedList } from '../../collections/SortedList';
-import {
-  FORWARD_BYTES_MAX,
-  PUSH_CHECK_MS,
-  PUSH_DEADLINE_MS,
-  UNANSWERED_PUSHES_MAX,
-} from '../../limits/pushes';
-import { UNCOMMITTED_BYTES_MAX } from '../../limits/log';
+import { PUSH_CHECK_MS, PUSH_DEADLINE_MS, UNANSWERED_PUSHES_MAX } from '../../limits/pushes';
 import type { StoredFeature } from '../members/ClusterLevel';
-import type { PushOrder, ForwardInOrderMessage, ForwardMessage, ForwardedPush } from '../messages/LogMessage';
+import type { PushOrder } from '../messages/LogMessage';
 import { featureFor, type Proposal } from '../replication/Proposal';
-import type { LogLimits } from '../context';
+import type { PushSequence } from './PushSequence';
 import type { OwnTransaction } from './transactions';
 
 /** Settles the promise of one call. */
@@ -24,7 +16,7 @@ export interface PushAnswers {
   readonly resolve: (logs: [LogEntry, ...LogEntry[]]) => void;
   readonly reject: (error: Error) => void;
   /** The sequence that the call belongs to, if any, and the call's position there. */
-  readonly sequence: PushSequence | null;
+  readonly sequence: PushSequence<PendingPush> | null;
   readonly position: number;
 }
 
@@ -77,7 +69,7 @@ export class PendingPush implements Proposal {
   since: number | null;
   readonly answers: PushAnswers[];
   /** Those of its first call. */
-  readonly sequence: PushSequence | null;
+  readonly sequence: PushSequence<PendingPush> | null;
   readonly position: number;
   /** Its position among the pushes of its sequence that are sent, which is the one that a leader gets. null until it is sent. */
   rank: number | null = null;
@@ -116,7 +108,7 @@ export class PendingPush implements Proposal {
     this.ifLast = content.ifLast;
     this.ifKeyLast = content.ifKeyLast;
     this.deadline = content.deadline;
-    this.dueAt = PushDeadlines.dueAt(acceptedAt, content.deadline);
+    this.dueAt = acceptedAt + Math.max(PUSH_CHECK_MS, content.deadline ?? PUSH_DEADLINE_MS);
     this.since = content.since;
     this.answers = [answer];
     this.sequence = answer.sequence;
@@ -174,105 +166,6 @@ export class PendingPush implements Proposal {
   }
 }
 
-/**
- * Pushes of one caller that are stored in their order. A push is appended only if all earlier ones are in the log before
- * it. So the first failure ends the sequence.
- *
- * The leader keeps this rule for pushes that are in flight together: see SequencePositions. This class says which pushes
- * may be sent to it.
- *
- * A repeat of a push that still waits on this node joins that push, which belongs to another sequence, or to none. The
- * leader cannot know its position in this one. So the pushes after it wait until it is committed.
- *
- * A push that is found in the log before it is sent is left out for the leader. So new pushes between found ones travel together.
- */
-export class PushSequence {
-  /** The number of pushes from the first one on that are committed. Only this class sets it, and the next field. */
-  committed = 0;
-  /** Whether a push has failed. No later one is accepted then. */
-  hasFailed = false;
-  /** The highest position of a push that was {@link PendingPush.sentInTime}; -1 if there is none. */
-  lastSentInTime = -1;
-  /** The pushes from position `committed` on. */
-  private readonly pushes = new Deque<PendingPush>();
-  private nextRank = 0;
-
-  /** @param id differs from that of every other sequence in the cluster */
-  constructor(readonly id: number) {}
-
-  /** The position of the next push: 0, 1, 2, … */
-  get end(): number {
-    return this.committed + this.pushes.length;
-  }
-
-  /** Adds a push at the {@link end}. */
-  add(push: PendingPush): void {
-    this.pushes.push(push);
-  }
-
-  /** The push at a position, if it belongs to this sequence and waits. */
-  at(position: number): PendingPush | undefined {
-    const push = this.pushes.at(position - this.committed);
-    return push?.sequence === this && push.position === position && !push.ended ? push : undefined;
-  }
-
-  /** As {@link at}, for the nearest push before or after a position that is not left out. */
-  beside(position: number, direction: 1 | -1): PendingPush | undefined {
-    for (let at = position + direction; at >= this.committed; at += direction) {
-      const push = this.pushes.at(at - this.committed);
-      if (push?.isCommitted !== true || push.rank !== null) return this.at(at);
-    }
-    return undefined;
-  }
-
-  /** A push is sent. All earlier ones were sent before, or are committed. */
-  sent(push: PendingPush): void {
-    push.rank ??= this.nextRank++;
-  }
-
-  /** The order of a push that was sent, or is the next one to be sent. */
-  orderOf({ rank }: PendingPush): PushOrder {
-    const { id, nextRank } = this;
-    return { sequence: id, position: rank ?? nextRank, committed: this.pushes.at(0)?.rank ?? nextRank };
-  }
-
-  /** The pushes of this sequence that wait after a position. */
-  after(position: number): PendingPush[] {
-    const later: PendingPush[] = [];
-    for (let at = position + 1; at < this.end; at++) {
-      const push = this.at(at);
-      if (push !== undefined) later.push(push);
-    }
-    return later;
-  }
-
-  /**
-   * Whether the push at a position may be sent now.
-   *
-   * @param leaderKeepsOrder for earlier releases: a leader of 0.3.0 or before does not, and gets one push at a time
-   */
-  maySend(position: number, leaderKeepsOrder: boolean): boolean {
-    return position === this.committed || (leaderKeepsOrder && this.beside(position, -1)?.inFlight === true);
-  }
-
-  /** One of the pushes is committed. Returns the first push that is not. */
-  advance(): PendingPush | undefined {
-    while (this.pushes.at(0)?.isCommitted === true) {
-      this.pushes.shift();
-      this.committed++;
-    }
-    return this.at(this.committed);
-  }
-
-  /** The push at a position has failed. Returns the later ones, which must fail too. */
-  fail(position: number): PendingPush[] {
-    const later = this.after(position);
-    this.hasFailed = true;
-    while (this.end > position) this.pushes.pop();
-    return later;
-  }
-}
-
 /** The pushes of this node that are not answered yet, by id. */
 export class PendingPushes {
   /**
@@ -327,235 +220,6 @@ export class PendingPushes {
 
 function byNonce(): SortedList<PendingPush> {
   return new SortedList(({ id }) => id.nonce);
-}
-
-/**
- * The pushes of this node's users on their way to the leader. Until it ends, each push waits to be sent, is held back, or
- * is in flight: sent, and not answered yet. On the leader, a push counts as sent when it is proposed to the log. Pushes are
- * sent in the order in which they were made, even if they are sent again.
- */
-export class OutgoingPushes {
-  private readonly unsent = new SortedList<PendingPush>(serialOf);
-  private readonly unanswered = new SortedList<PendingPush>(serialOf);
-  private bytesInFlight = 0;
-
-  constructor(private readonly limits: LogLimits) {}
-
-  /** The number of pushes that wait to be sent. */
-  get length(): number {
-    return this.unsent.length;
-  }
-
-  /** On the leader: whether a push waits to be proposed, and the limits of pushes in flight allow it. */
-  get hasProposable(): boolean {
-    return (
-      this.unsent.length > 0 &&
-      this.unanswered.length < this.limits.FORWARDS_IN_FLIGHT_MAX &&
-      this.bytesInFlight < UNCOMMITTED_BYTES_MAX
-    );
-  }
-
-  /** On the leader: the next push for its log, if there is one. */
-  nextProposal(): PendingPush | undefined {
-    return this.hasProposable ? this.next(true) : undefined;
-  }
-
-  add(push: PendingPush): void {
-    this.unsent.add(push);
-  }
-
-  /**
-   * Marks a push as sent to the leader. Before its first try a push is in no log, however long it has waited. So it
-   * gets its `since` only now: `commitIndex`, the cluster's commitIndex as far as this node knows.
-   */
-  sent(push: PendingPush, now: number, commitIndex: number): void {
-    if (!push.named) push.since ??= commitIndex;
-    // A leader appends a push at most REMEMBERED_PUSHES_MAX + 1 entries after its `since`. If all of those are committed
-    // already, this try never is.
-    if (push.since === null || commitIndex <= push.since + this.limits.REMEMBERED_PUSHES_MAX)
-      push.sentInTime();
-    this.unsent.delete(push);
-    push.attempts++;
-    push.sentAt = now;
-    push.inFlight = true;
-    this.unanswered.add(push);
-    this.bytesInFlight += push.bytes;
-    push.sequence?.sent(push);
-    this.release(push.sequence?.beside(push.position, 1), 'sequence');
-  }
-
-  /** A push is not sent until it is released. A try that is in flight counts as lost. */
-  hold(push: PendingPush, reason: 'sequence' | 'search'): void {
-    this.end(push);
-    push.heldFor = reason;
-  }
-
-  /** If a push is held back for this reason, it waits to be sent again. */
-  release(push: PendingPush | undefined, reason: 'sequence' | 'search'): void {
-    if (push?.heldFor !== reason) return;
-    push.heldFor = null;
-    this.unsent.add(push);
-  }
-
-  /** If a push is in flight, it is to be sent again. */
-  sendAgain(push: PendingPush): void {
-    if (!push.inFlight) return;
-    this.endTry(push);
-    this.unsent.add(push);
-  }
-
-  /** All pushes in flight are to be sent again. */
-  sendAllAgain(): void {
-    for (const push of this.inFlight) this.sendAgain(push);
-  }
-
-  /** A push was answered or rejected. */
-  end(push: PendingPush): void {
-    if (push.inFlight) this.endTry(push);
-    else if (push.heldFor === null) this.unsent.delete(push);
-  }
-
-  /** Returns the pushes in flight, in a new array. */
-  get inFlight(): PendingPush[] {
-    return this.unanswered.list();
-  }
-
-  /** Whether {@link nextForwarded} has something to send. */
-  get hasForwardable(): boolean {
-    return (
-      this.unsent.length > 0 &&
-      this.bytesInFlight < this.limits.FORWARD_BYTES_IN_FLIGHT_MAX &&
-      this.unanswered.length < this.limits.FORWARDS_IN_FLIGHT_MAX
-    );
-  }
-
-  /**
-   * Returns the next message to the leader, and marks its pushes as sent. Returns null if none waits or the limits of pushes
-   * in flight are reached.
-   */
-  nextForwarded(
-    now: number,
-    commitIndex: number,
-    leaderKeepsOrder: boolean,
-  ): ForwardMessage | ForwardInOrderMessage | null {
-    const head = this.hasForwardable ? this.next(leaderKeepsOrder) : undefined;
-    if (head === undefined) return null;
-    const first = leaderKeepsOrder ? head.order : null;
-    const pushes: ForwardedPush[] = [];
-    let bytes = 0;
-    const capacity = this.limits.FORWARDS_IN_FLIGHT_MAX - this.unanswered.length;
-    const countMax = Math.min(this.limits.FORWARD_PUSHES_MAX, capacity);
-    while (pushes.length < countMax) {
-      const push = this.next(leaderKeepsOrder);
-      if (push === undefined || (leaderKeepsOrder && push.sequence !== head.sequence)) break;
-      if (first !== null && push.order?.position !== first.position + pushes.length) break;
-      bytes += push.bytes;
-      if (bytes > FORWARD_BYTES_MAX && pushes.length > 0) break;
-      this.sent(push, now, commitIndex);
-      pushes.push({
-        serial: push.serial,
-        since: push.since,
-        ifLast: push.ifLast,
-        ifKeyLast: push.ifKeyLast,
-        payload: push.payload,
-        transaction: push.transaction,
-      });
-    }
-    return first === null ? { type: 'forward', pushes } : { type: 'forwardInOrder', first, pushes };
-  }
-
-  /** The first push that may be sent now. Those before it are held back. */
-  private next(leaderKeepsOrder: boolean): PendingPush | undefined {
-    for (;;) {
-      const push = this.unsent.first;
-      if (push?.sequence?.maySend(push.position, leaderKeepsOrder) !== false) return push;
-      this.hold(push, 'sequence');
-    }
-  }
-
-  /** The push was answered, or its last try counts as lost. */
-  private endTry(push: PendingPush): void {
-    push.inFlight = false;
-    this.unanswered.delete(push);
-    this.bytesInFlight -= push.bytes;
-  }
-}
-
-function serialOf({ serial }: PendingPush): number {
-  return serial;
-}
-
-/**
- * The time between two checks counts as this at most, ms. While a program blocks the event loop, no push can proceed.
- */
-const POLL_MS_MAX = PUSH_DEADLINE_MS / 2;
-
-/**
- * Decides when to give up a push.
- *
- * A deadline given by the caller counts from the push on, whatever happens; 0 allows one try. Without a deadline, a
- * push ends when it has waited for PUSH_DEADLINE_MS and no push of this node was answered for as long. Example: a
- * program pushes 200,000 logs at once, and the disks take 30 s for them. Each push waits for its turn, and all are
- * stored.
- */
-export class PushDeadlines {
-  /** Pushes with a deadline that their caller gave. */
-  private readonly given = new SortedList<PendingPush>(dueAt);
-  private readonly others = new SortedList<PendingPush>(dueAt);
-  /** How long no push was answered while some waited, ms. */
-  private quietMs = 0;
-  private polledAt = 0;
-
-  /** @param tryMs how long the answer to one try may take */
-  constructor(private readonly tryMs: number) {}
-
-  /** When the deadline of a push that is made now is checked, monotonic ms. */
-  static dueAt(now: number, deadline: number | null): number {
-    return now + Math.max(PUSH_CHECK_MS, deadline ?? PUSH_DEADLINE_MS);
-  }
-
-  add(push: PendingPush): void {
-    if (push.deadline !== null) {
-      if (push.dueAt < Infinity) this.given.add(push);
-      return;
-    }
-    if (this.others.length === 0) {
-      this.quietMs = 0;
-      this.polledAt = push.acceptedAt;
-    }
-    this.others.add(push);
-  }
-
-  delete(push: PendingPush): void {
-    if (push.deadline === null) this.others.delete(push);
-    else if (push.dueAt < Infinity) this.given.delete(push);
-  }
-
-  /** Call this every few ms. `progress`: whether a push was answered since the last call. */
-  poll(now: number, progress: boolean): void {
-    this.quietMs = progress ? 0 : this.quietMs + Math.min(now - this.polledAt, POLL_MS_MAX);
-    this.polledAt = now;
-  }
-
-  /** Returns the next push whose deadline has passed. */
-  next(now: number): PendingPush | undefined {
-    for (;;) {
-      const { first } = this.given;
-      if (first === undefined || first.dueAt > now) break;
-      const tryEndsAt = first.deadline === 0 && first.inFlight ? first.sentAt + this.tryMs : 0;
-      if (tryEndsAt <= now) return first;
-      this.given.delete(first);
-      first.dueAt = tryEndsAt;
-      this.given.add(first);
-    }
-    if (this.quietMs < PUSH_DEADLINE_MS) return undefined;
-    const { first } = this.others;
-    return first === undefined || first.dueAt > now ? undefined : first;
-  }
-}
-
-function dueAt(push: PendingPush): number {
-  return push.dueAt;
 }
 
 /**

@@ -2,7 +2,8 @@ import type { RequestError } from '../../errors';
 import type { PushedEntry } from '../../entry/LogPoint';
 import type { PushEntries } from '../log/PushEntries';
 import type { AnswersMessage, PushAnswer, RefusedAnswer } from '../messages/LogMessage';
-import type { OutgoingPushes, PendingPush, PendingPushes, UnansweredPushes } from './PendingPushes';
+import type { OutgoingPushes } from './OutgoingPushes';
+import type { PendingPush, PendingPushes, UnansweredPushes } from './PendingPushes';
 import { conditionError, forgottenPush, refusalError, storeFull } from './pushErrors';
 
 /** The ways on for a push that has got an answer. */

@@ -1,5 +1,5 @@
 import { FORWARD_PUSHES_MAX } from '../../../../src/limits';
-import { LeaderAnswers } from '../../../../src/mokka/pushes/LeaderPushes';
+import { LeaderAnswers } from '../../../../src/mokka/pushes/LeaderAnswers';
 import { type LogMessage, committedPush } from '../../../../src/mokka/messages/LogMessage';
 import { buildEntry, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';

@@ -1,7 +1,8 @@
 import { payloadId } from '../../../../src/entry/payload';
 import { FORWARD_BYTES_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
-import { type PendingPush, OutgoingPushes } from '../../../../src/mokka/pushes/PendingPushes';
+import { OutgoingPushes } from '../../../../src/mokka/pushes/OutgoingPushes';
+import type { PendingPush } from '../../../../src/mokka/pushes/PendingPushes';
 import { makePush } from './makePush';
 
 const BYTES = 100;

@@ -1,6 +1,6 @@
 import { FORWARD_BYTES_WAITING_MAX, FORWARDS_WAITING_MAX, VALUE_BYTES_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
-import { PushIntake } from '../../../../src/mokka/pushes/LeaderPushes';
+import { PushIntake } from '../../../../src/mokka/pushes/PushIntake';
 import type { Proposal } from '../../../../src/mokka/replication/Proposal';
 import { encodePayload, payloadId } from '../../../../src/entry/payload';
 import type { ForwardedPush, Refusal } from '../../../../src/mokka/messages/LogMessage';

@@ -5,7 +5,8 @@ import { GENESIS } from '../../../../src/entry/LogPoint';
 import { PUSH_RETRY_MS } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { Proposal, ProposalResult } from '../../../../src/mokka/replication/Proposal';
-import { LeaderAnswers, PushIntake } from '../../../../src/mokka/pushes/LeaderPushes';
+import { LeaderAnswers } from '../../../../src/mokka/pushes/LeaderAnswers';
+import { PushIntake } from '../../../../src/mokka/pushes/PushIntake';
 import { LogApi } from '../../../../src/mokka/pushes/LogApi';
 import { contextWith } from '../contextWith';
 

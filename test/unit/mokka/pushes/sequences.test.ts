@@ -4,7 +4,7 @@ import { encodePayload, payloadId } from '../../../../src/entry/payload';
 import { PUSH_BYTES_OWN, PUSH_RETRY_MS, SEQUENCES_MAX } from '../../../../src/limits';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
 import type { Refusal } from '../../../../src/mokka/messages/LogMessage';
-import { SequencePositions } from '../../../../src/mokka/pushes/LeaderPushes';
+import { SequencePositions } from '../../../../src/mokka/pushes/PushIntake';
 import { COMMITTED, follower, IDENTITY } from './follower';
 
 const SESSION = '00c0ffee00c0ffee';

@@ -8,7 +8,7 @@ import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import type { ForwardedPush, LogMessage, Unmet } from '../../../../src/mokka/messages/LogMessage';
 import { VERSION_11 } from '../../../../src/mokka/messages/v11';
-import { PushIntake } from '../../../../src/mokka/pushes/LeaderPushes';
+import { PushIntake } from '../../../../src/mokka/pushes/PushIntake';
 import type { LogApi } from '../../../../src/mokka/pushes/LogApi';
 import { NewPushes } from '../../../../src/mokka/pushes/NewPushes';
 import { encodeTransaction } from '../../../../src/mokka/pushes/transactions';
