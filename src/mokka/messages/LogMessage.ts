@@ -300,12 +300,9 @@ export interface OfCall {
 export interface ForwardedPush extends OfCall {
   /** A commitIndex from before the push was first made. null if the caller named the session and gave no such index. */
   readonly since: number | null;
-  /** The push is appended only if the last log has this number, 0: only if there is no log. null: always. */
+  /** The encoded condition on the last log; null if there is none. See `pushCondition.ts`. */
   readonly ifLast: number | null;
-  /**
-   * The push is appended only if the last log of its key has this number, 0: only if the key has no log. null: always.
-   * For a put or a delete this is its `ifIndex`, and only the put of the present pair counts.
-   */
+  /** The encoded condition on the push's key or pair; null if there is none. See `pushCondition.ts`. */
   readonly ifKeyLast: number | null;
   /** Of a transaction: that of its first log. */
   readonly payload: Buffer;

@@ -355,10 +355,10 @@ export class LogApi implements PushApi, PushMarks, PushSource {
    * Starts the search for the last log of the push's key, if the push has a condition on it. Meanwhile earlier pushes
    * are sent. If there are too many of them, it is too early for the search.
    */
-  private prefetchKey({ id, key, kv, ifKeyLast }: PendingPush): void {
-    if (ifKeyLast === null || kv !== null || this.unsent.length > WATCHED_KEYS_MAX) return;
+  private prefetchKey({ id, key, condition }: PendingPush): void {
+    if (condition?.kind !== 'ifKeyLast' || this.unsent.length > WATCHED_KEYS_MAX) return;
     // Only the key matters here. The value may be long, and is encoded when the push is sent.
-    this.parts.log.prefetchKey({ ifKeyLast, payload: encodePayload(id, key, '') });
+    this.parts.log.prefetchKey({ condition, payload: encodePayload(id, key, '') });
   }
 
   /**

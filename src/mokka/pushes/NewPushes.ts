@@ -3,7 +3,7 @@ import { payloadBytes, payloadKey, type PushId } from '../../entry/payload';
 import type { RequestError } from '../../errors';
 import type { Clock } from '../context';
 import type { ReadableLog } from '../log/LocalLog';
-import { ANY_PAIR } from '../replication/Proposal';
+import type { PushCondition } from '../messages/pushCondition';
 import { checkPush, parseSince } from './checkPush';
 import type { PushContent } from './PendingPushes';
 import { clusterUnknown, foreignSince, requireIdentity } from './pushErrors';
@@ -38,14 +38,14 @@ export class NewPushes {
   ofPush(key: string, given: { value: string; nonce?: number }, options: PushOptions): PushContent {
     checkPush(key, given, options);
     const { value, nonce } = given;
-    const { deadline = null, kv = null, ifLast = null } = options;
+    const { deadline = null, kv = null } = options;
     const id = this.idOf(options.session, nonce);
     const bytes = payloadBytes(id, key, value);
     if (kv !== null && options.identity !== undefined) requireIdentity(options.identity, this.identity);
     const { named, since, isForeign } = this.admit(options, nonce);
-    const ifKeyLast = kv === null ? (options.ifKeyLast ?? null) : requiredPair(options);
+    const condition = conditionOf(options);
     const ttlMs = kv === null ? null : (options.ttlMs ?? null);
-    return { id, key, value, kv, ttlMs, bytes, named, since, isForeign, ifLast, ifKeyLast, deadline };
+    return { id, key, value, kv, ttlMs, bytes, named, since, isForeign, condition, deadline };
   }
 
   /** Its key is that of its first log, by which a late retry is searched. @throws RequestError */
@@ -68,8 +68,7 @@ export class NewPushes {
       named,
       since,
       isForeign,
-      ifLast: null,
-      ifKeyLast: null,
+      condition: null,
       deadline,
       transaction,
     };
@@ -114,8 +113,10 @@ export class NewPushes {
   }
 }
 
-/** `ifIndex` travels as `ifKeyLast`: see ForwardedPush. A caller's own index never stands for any pair. */
-function requiredPair({ ifIndex, ifPresent }: PushOptions): number | null {
-  if (ifPresent === true) return ANY_PAIR;
-  return ifIndex === undefined ? null : Math.min(ifIndex, ANY_PAIR - 1);
+function conditionOf({ kv, ifLast, ifKeyLast, ifIndex, ifPresent }: PushOptions): PushCondition | null {
+  if (ifLast !== undefined) return { kind: 'ifLast', logNumber: ifLast };
+  if (ifKeyLast !== undefined) return { kind: 'ifKeyLast', logNumber: ifKeyLast };
+  if (kv === undefined) return null;
+  if (ifPresent === true) return { kind: 'ifPresent' };
+  return ifIndex === undefined ? null : { kind: 'ifIndex', logNumber: ifIndex };
 }

@@ -2,6 +2,7 @@ import { SortedList } from '../../collections/SortedList';
 import { FORWARD_BYTES_MAX } from '../../limits/pushes';
 import { UNCOMMITTED_BYTES_MAX } from '../../limits/log';
 import type { ForwardInOrderMessage, ForwardMessage, ForwardedPush } from '../messages/LogMessage';
+import { encodeCondition } from '../messages/pushCondition';
 import type { LogLimits } from '../context';
 import type { PendingPush } from './PendingPushes';
 
@@ -128,14 +129,9 @@ export class OutgoingPushes {
       bytes += push.bytes;
       if (bytes > FORWARD_BYTES_MAX && pushes.length > 0) break;
       this.sent(push, now, commitIndex);
-      pushes.push({
-        serial: push.serial,
-        since: push.since,
-        ifLast: push.ifLast,
-        ifKeyLast: push.ifKeyLast,
-        payload: push.payload,
-        transaction: push.transaction,
-      });
+      const { serial, since, payload, transaction } = push;
+      const { ifLast, ifKeyLast } = encodeCondition(push.condition);
+      pushes.push({ serial, since, ifLast, ifKeyLast, payload, transaction });
     }
     return first === null ? { type: 'forward', pushes } : { type: 'forwardInOrder', first, pushes };
   }

@@ -6,6 +6,7 @@ import { SortedList } from '../../collections/SortedList';
 import { PUSH_CHECK_MS, PUSH_DEADLINE_MS, UNANSWERED_PUSHES_MAX } from '../../limits/pushes';
 import type { StoredFeature } from '../members/ClusterLevel';
 import type { PushOrder } from '../messages/LogMessage';
+import type { PushCondition } from '../messages/pushCondition';
 import { featureFor, type Proposal } from '../replication/Proposal';
 import type { PushSequence } from './PushSequence';
 import type { OwnTransaction } from './transactions';
@@ -37,10 +38,7 @@ export interface PushContent {
   readonly since: number | null;
   /** Whether the caller's `since` is of another cluster. Then the push is searched for, and never sent. */
   readonly isForeign: boolean;
-  /** See ForwardedPush. */
-  readonly ifLast: number | null;
-  /** See ForwardedPush. */
-  readonly ifKeyLast: number | null;
+  readonly condition: PushCondition | null;
   /** See PushOptions, ms; null if the caller gave none. */
   readonly deadline: number | null;
 }
@@ -60,8 +58,7 @@ export class PendingPush implements Proposal {
   readonly bytes: number;
   readonly named: boolean;
   readonly isForeign: boolean;
-  readonly ifLast: number | null;
-  readonly ifKeyLast: number | null;
+  readonly condition: PushCondition | null;
   readonly deadline: number | null;
   /** When its deadline is checked, monotonic ms. It must not change while the push is in a list. */
   dueAt: number;
@@ -105,8 +102,7 @@ export class PendingPush implements Proposal {
     this.bytes = content.bytes;
     this.named = content.named;
     this.isForeign = content.isForeign;
-    this.ifLast = content.ifLast;
-    this.ifKeyLast = content.ifKeyLast;
+    this.condition = content.condition;
     this.deadline = content.deadline;
     this.dueAt = acceptedAt + Math.max(PUSH_CHECK_MS, content.deadline ?? PUSH_DEADLINE_MS);
     this.since = content.since;
@@ -127,9 +123,9 @@ export class PendingPush implements Proposal {
     return this.key === key && this.value === value && this.kv === kv && this.ttlMs === ttlMs;
   }
 
-  hasConditionsOf({ ifLast, ifKeyLast, transaction }: PushContent): boolean {
+  hasConditionsOf({ condition, transaction }: PushContent): boolean {
     if (!isDeepStrictEqual(this.transaction?.conditions, transaction?.conditions)) return false;
-    return this.ifLast === ifLast && this.ifKeyLast === ifKeyLast;
+    return isDeepStrictEqual(this.condition, condition);
   }
 
   /** Its position in its sequence; null if it has none. */

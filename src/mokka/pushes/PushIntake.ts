@@ -8,6 +8,7 @@ import type { LogLimits } from '../context';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import { isFailedCondition, type Proposal } from '../replication/Proposal';
 import type { ForwardedPush, OfCall, PushOrder } from '../messages/LogMessage';
+import { decodeCondition } from '../messages/pushCondition';
 import { payloadsOf } from '../log/PushEntries';
 import type { LeaderAnswers } from './LeaderAnswers';
 import { pushBytes } from './transactions';
@@ -59,10 +60,10 @@ export class PushIntake {
    * Takes a push of a peer. The next flush calls {@link step}, which proposes it. If too many wait already, the push is
    * dropped, and the peer sends it again.
    *
-   * @throws MalformedEntryError when a payload is malformed.
+   * @throws MalformedEntryError when a payload is malformed; ProtocolError when the condition is.
    */
   take(peer: string, push: ForwardedPush, order: PushOrder | null = null): void {
-    const { serial, since, ifLast, ifKeyLast, payload, transaction } = push;
+    const { serial, since, payload, transaction } = push;
     const id = payloadId(payload);
     if (transaction !== undefined || payloadRun(payload) !== null) checkRun(payloadsOf(push));
     let queue = this.forwarded.get(peer);
@@ -71,7 +72,7 @@ export class PushIntake {
       this.forwarded.set(peer, queue);
       this.sources.push({ pusher: peer, pushes: queue });
     }
-    queue.add({ id, serial, since, ifLast, ifKeyLast, payload, transaction, order });
+    queue.add({ id, serial, since, condition: decodeCondition(push), payload, transaction, order });
   }
 
   /** Proposes as many pushes as the log's limits allow. Each flush calls this. */

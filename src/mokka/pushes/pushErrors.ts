@@ -2,7 +2,7 @@ import { ConditionFailedError, PairInDoubtError, RequestError, TrimmedError } fr
 import { MiB } from '../../limits/bytes';
 import { PAIR_BYTES_MAX, PAIRS_MAX } from '../../limits/pairs';
 import type { RefusedAnswer } from '../messages/LogMessage';
-import { ANY_PAIR } from '../replication/Proposal';
+import type { PairCondition } from '../messages/pushCondition';
 import type { PushContent } from './PendingPushes';
 import { conditionUnmet } from './transactions';
 
@@ -114,16 +114,17 @@ export function clusterUnknown(): RequestError {
  * @param hasOtherTry whether a try other than the refused one may be in flight
  */
 export function conditionError(
-  { ifLast, ifKeyLast, kv, transaction }: PushContent,
+  { condition, transaction }: PushContent,
   { refused, lastLogNumber, unmet }: RefusedAnswer,
   hasOtherTry: boolean,
 ): RequestError | null {
   if (lastLogNumber === null) return null;
-  const condition = unmet && transaction?.conditions[unmet.position];
-  if (unmet && condition) return conditionUnmet(condition, { ...unmet, lastLogNumber }, hasOtherTry);
-  const wanted = ifLast ?? ifKeyLast;
-  if (wanted === null) return null;
-  if (kv !== null) return pairDiffers(wanted, lastLogNumber, hasOtherTry);
+  const failed = unmet && transaction?.conditions[unmet.position];
+  if (unmet && failed) return conditionUnmet(failed, { ...unmet, lastLogNumber }, hasOtherTry);
+  if (condition === null) return null;
+  if (condition.kind === 'ifIndex' || condition.kind === 'ifPresent')
+    return pairDiffers(condition, lastLogNumber, hasOtherTry);
+  const wanted = condition.logNumber;
   // Another try may still be appended, once the log has grown to the required number. If the refusal names that very number,
   // it is the answer to an earlier call with another condition.
   const mayBeStored = lastLogNumber <= wanted && hasOtherTry;
@@ -131,7 +132,7 @@ export function conditionError(
   return (mayBeStored ? conditionInDoubt : conditionFailed)({
     wanted,
     lastLogNumber,
-    ofKey: ifKeyLast !== null,
+    ofKey: condition.kind === 'ifKeyLast',
   });
 }
 
@@ -173,15 +174,17 @@ function conditionInDoubt({ wanted, lastLogNumber, ofKey }: Unfulfilled): Reques
  * The pair's index is not the one in `ifIndex`. Only a later put shows that no try is ever stored, and only if a pair is required:
  * after a delete, 0 holds again.
  */
-function pairDiffers(wanted: number, present: number, hasOtherTry: boolean): RequestError {
+function pairDiffers(condition: PairCondition, present: number, hasOtherTry: boolean): RequestError {
   const found = present === 0 ? 'there is no such pair' : `the pair has the index ${present}`;
-  const expected = wanted === 0 ? 'no pair' : wanted === ANY_PAIR ? 'one' : `the index ${wanted}`;
+  const wanted = condition.kind === 'ifIndex' ? condition.logNumber : null;
+  const expected = wanted === 0 ? 'no pair' : wanted === null ? 'one' : `the index ${wanted}`;
   const what = `${found}, but the condition expects ${expected}`;
   const advice =
     present === 0
       ? 'to create it, try again without that condition'
       : 'to overwrite that pair, get it, and try again with its index';
-  return hasOtherTry && !(wanted > 0 && present > wanted)
+  const isFinal = wanted !== null && wanted > 0 && present > wanted;
+  return hasOtherTry && !isFinal
     ? new PairInDoubtError(
         present,
         `${what}; an earlier try may still be stored if that changes: get the pair before you try again`,

@@ -175,7 +175,7 @@ export class Leader {
    */
   propose(push: Proposal, pusher: string | null): ProposalResult {
     const { log } = this;
-    if (push.ifKeyLast !== null) log.watchedKeys.checked(push.payload);
+    if (push.condition?.kind === 'ifKeyLast') log.watchedKeys.checked(push.payload);
     const found = log.pushes.find(push.id);
     const refused = found === undefined ? this.checks.refusalOf(push) : null;
     if (refused !== null) return refused;

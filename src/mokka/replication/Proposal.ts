@@ -1,22 +1,16 @@
 /** A push as a leader takes it, and what may come of it. */
-import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { payloadPairWrite, payloadTtlMs, type PairWrite, type PushId } from '../../entry/payload';
 import type { PushedEntry } from '../../entry/LogPoint';
 import { EXPIRY, PAIRS, TRANSACTIONS, type StoredFeature } from '../members/ClusterLevel';
 import type { PushedTransaction, Refusal, Unmet } from '../messages/LogMessage';
-
-/** The `ifIndex` that stands for `ifPresent`. No pair ever has this index. */
-export const ANY_PAIR = ENTRY_NUMBER_MAX;
+import type { PushCondition } from '../messages/pushCondition';
 
 /** A push that is to become an entry. */
 export interface Proposal {
   readonly id: PushId;
   /** See ForwardedPush. */
   readonly since: number | null;
-  /** See ForwardedPush. */
-  readonly ifLast: number | null;
-  /** See ForwardedPush. */
-  readonly ifKeyLast: number | null;
+  readonly condition: PushCondition | null;
   readonly payload: Buffer;
   /** See ForwardedPush. */
   readonly transaction?: PushedTransaction | undefined;

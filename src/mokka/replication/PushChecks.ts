@@ -5,10 +5,11 @@ import type { PushedEntry } from '../../entry/LogPoint';
 import { invariant } from '../../errors';
 import type { LocalLog } from '../log/LocalLog';
 import { payloadsOf } from '../log/PushEntries';
+import type { PairCondition } from '../messages/pushCondition';
 import type { LeaderLevel } from '../pairs/LeaderLevel';
 import type { LeaderPairs } from '../pairs/LeaderPairs';
 import { LeaderConditions } from './LeaderConditions';
-import { ANY_PAIR, featureOf, type FailedCondition, type Proposal, type ProposalResult } from './Proposal';
+import { featureOf, type FailedCondition, type Proposal, type ProposalResult } from './Proposal';
 import { spareOf, type QuorumRoom } from './QuorumRoom';
 
 /** On a leader, for one term: decides whether a push may become the next entry (docs/consensus.md, Conditions). */
@@ -32,7 +33,10 @@ export class PushChecks {
     const { log, level } = this;
     const feature = featureOf(push);
     if (feature === null)
-      return push.ifKeyLast === null || (log.watchKey(push.payload, true) && log.readBack.findOlderTrims());
+      return (
+        push.condition?.kind !== 'ifKeyLast' ||
+        (log.watchKey(push.payload, true) && log.readBack.findOlderTrims())
+      );
     if (push.transaction !== undefined && !this.conditions.search(push.transaction)) return false;
     if (level.allows(feature)) return true;
     // The level rises for good, so it is not raised for a push that will store nothing.
@@ -45,14 +49,12 @@ export class PushChecks {
   /** Returns why a push that is not in the log must not become an entry; null if it may. */
   refusalOf(push: Proposal): Exclude<ProposalResult, PushedEntry> | null {
     const { log, pairs } = this;
-    const { id, since, ifLast, payload, transaction } = push;
+    const { id, since, payload, transaction } = push;
     // While older pushes are still read back from the store, the answer is NO_LEADER: the pusher tries again, and by
     // then they may be known.
     if (!log.pushes.wouldKnow(id, since)) return log.readBack.remembersAll ? 'STALE_NONCE' : 'NO_LEADER';
-    if (ifLast !== null && ifLast !== log.lastLogNumber)
-      return this.failedCondition(ifLast, log.lastLogNumber);
     if (featureOf(push) !== null && !pairs.isKnown) return 'NO_LEADER';
-    const failed = this.failedByKeys(push);
+    const failed = this.checkConditions(push);
     if (failed !== null) return failed;
     const write = (transaction?.later.length ?? 0) === 0 ? payloadPairWrite(payload) : null;
     if (write === 'put' && !pairs.fits(payload)) return 'PAIRS_FULL';
@@ -68,12 +70,18 @@ export class PushChecks {
     return loneDelete !== null && this.takesDelete(loneDelete) ? null : 'STORE_FULL';
   }
 
-  private failedByKeys({ ifKeyLast, payload, transaction }: Proposal): FailedCondition | null {
+  private checkConditions({ condition, payload, transaction }: Proposal): FailedCondition | null {
     if (transaction !== undefined) return this.conditions.failedBy(transaction);
-    if (ifKeyLast === null) return null;
-    return payloadPairWrite(payload) === null
-      ? this.failedByKey(ifKeyLast, payload)
-      : this.failedByPair(ifKeyLast, payload);
+    if (condition === null) return null;
+    switch (condition.kind) {
+      case 'ifLast':
+        return this.failedByLast(condition.logNumber);
+      case 'ifKeyLast':
+        return this.failedByKey(condition.logNumber, payload);
+      case 'ifIndex':
+      case 'ifPresent':
+        return this.failedByPair(condition, payload);
+    }
   }
 
   /**
@@ -95,12 +103,21 @@ export class PushChecks {
     );
   }
 
-  /** Checks `ifIndex`. If the push requires that there is no pair, the next leader may have deleted it. */
-  private failedByPair(wanted: number, payload: Buffer): FailedCondition | null {
+  private failedByLast(wanted: number): FailedCondition | null {
+    const { lastLogNumber } = this.log;
+    return lastLogNumber === wanted ? null : this.failedCondition(wanted, lastLogNumber);
+  }
+
+  /**
+   * Checks the condition of a put or a delete. If it only requires that a pair exists, or that none does, a
+   * refusal needs a quorum. The next leader may have put or deleted the pair.
+   */
+  private failedByPair(condition: PairCondition, payload: Buffer): FailedCondition | null {
     const present = this.pairs.logNumberOf(payloadKey(payload));
-    if (present === wanted || (wanted === ANY_PAIR && present > 0)) return null;
-    const failed = this.failedCondition(wanted, present);
-    return wanted === 0 ? { ...failed, needsQuorum: true } : failed;
+    if (condition.kind === 'ifPresent') return present > 0 ? null : this.failedForNow(present);
+    const wanted = condition.logNumber;
+    if (present === wanted) return null;
+    return wanted === 0 ? this.failedForNow(present) : this.failedCondition(wanted, present);
   }
 
   /**
@@ -126,14 +143,17 @@ export class PushChecks {
    * because refusals would then fill the disks.
    */
   private failedCondition(wanted: number, lastLogNumber: number): FailedCondition {
-    const checkedAtIndex = this.log.lastIndex;
-    return lastLogNumber < wanted
-      ? { lastLogNumber, checkedAtIndex, needsQuorum: true }
-      : { lastLogNumber, checkedAtIndex };
+    if (lastLogNumber < wanted) return this.failedForNow(lastLogNumber);
+    return { lastLogNumber, checkedAtIndex: this.log.lastIndex };
+  }
+
+  /** A condition fails here, but may hold in the log of the next leader. */
+  private failedForNow(lastLogNumber: number): FailedCondition {
+    return { lastLogNumber, checkedAtIndex: this.log.lastIndex, needsQuorum: true };
   }
 
   /** The key has no log after the floor. But the next leader may have appended one. */
   private trimmedCondition(lastLogNumber: number): FailedCondition {
-    return { lastLogNumber, isTrimmed: true, checkedAtIndex: this.log.lastIndex, needsQuorum: true };
+    return { ...this.failedForNow(lastLogNumber), isTrimmed: true };
   }
 }

@@ -1,7 +1,6 @@
 import { invariant } from '../../errors';
 import { COMMIT_INDEX_SAVE_MS } from '../../limits/log';
 import type { Entry } from '../../entry/Entry';
-import { payloadPairWrite } from '../../entry/payload';
 import type { OnDurable } from '../../storage/LogStore';
 import type { ReplicationMessage } from '../messages/LogMessage';
 import type { LogLimits } from '../context';
@@ -211,9 +210,8 @@ export class ReplicatedLog {
    * A push came that will be proposed after others. If it has a condition on its key, the search for the key's last log
    * may begin.
    */
-  prefetchKey({ ifKeyLast, payload }: Pick<Proposal, 'ifKeyLast' | 'payload'>): void {
-    if (ifKeyLast !== null && this.leading !== null && payloadPairWrite(payload) === null)
-      this.localLog.watchKey(payload, false);
+  prefetchKey({ condition, payload }: Pick<Proposal, 'condition' | 'payload'>): void {
+    if (condition?.kind === 'ifKeyLast' && this.leading !== null) this.localLog.watchKey(payload, false);
   }
 
   /** Whether {@link searchKeys} has something to do. */

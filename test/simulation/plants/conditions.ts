@@ -40,9 +40,9 @@ export const conditionBeforeRetry: Plant = {
     plantInLeaders(mokka, (replication) => {
       const propose = replication.propose.bind(replication);
       replication.propose = (push, pusher) =>
-        push.ifLast === null || push.ifLast === localLogOf(mokka).lastLogNumber
+        push.condition?.kind !== 'ifLast' || push.condition.logNumber === localLogOf(mokka).lastLogNumber
           ? propose(push, pusher)
-          : replication.checks['failedCondition'](push.ifLast, localLogOf(mokka).lastLogNumber);
+          : replication.checks['failedCondition'](push.condition.logNumber, localLogOf(mokka).lastLogNumber);
     });
   },
 };

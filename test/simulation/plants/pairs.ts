@@ -80,7 +80,8 @@ export const ifIndexZeroIsFinal: Plant = {
   onStart({ logApi }) {
     const answers = logApi['answers'];
     const hasOtherTry = answers['hasOtherTry'].bind(answers);
-    answers['hasOtherTry'] = (push) => !(push.kv !== null && push.ifKeyLast === 0) && hasOtherTry(push);
+    answers['hasOtherTry'] = (push) =>
+      !(push.condition?.kind === 'ifIndex' && push.condition.logNumber === 0) && hasOtherTry(push);
   },
 };
 
@@ -91,9 +92,10 @@ export const pairOfOldLeader: Plant = {
   onStart(mokka) {
     plantInLeaders(mokka, ({ checks }) => {
       const failedByPair = checks['failedByPair'].bind(checks);
-      checks['failedByPair'] = (wanted, payload) => {
-        const failed = failedByPair(wanted, payload);
-        return failed && checks['failedCondition'](wanted, failed.lastLogNumber);
+      checks['failedByPair'] = (condition, payload) => {
+        const failed = failedByPair(condition, payload);
+        if (failed === null || condition.kind === 'ifPresent') return failed;
+        return checks['failedCondition'](condition.logNumber, failed.lastLogNumber);
       };
     });
   },

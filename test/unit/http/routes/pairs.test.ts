@@ -1,6 +1,6 @@
 import { pairPageSchema, pairSchema } from '../../../../src/http/contract/schemas';
 import { IF_PRESENT_TRIES_MAX } from '../../../../src/limits';
-import { ANY_PAIR } from '../../../../src/mokka/replication/Proposal';
+import { ENTRY_NUMBER_MAX } from '../../../../src/entry/Entry';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
@@ -95,7 +95,7 @@ describe('a node with pairs', () => {
       (await send('/v1/kv/busy', { ...PUT, headers }))[0];
     const puts = Array.from({ length: 2 * IF_PRESENT_TRIES_MAX }, () => put({ 'if-match': '*' }));
     expect(new Set(await Promise.all(puts))).toEqual(new Set([201]));
-    expect(await put({ 'mokka-if-index': String(ANY_PAIR) })).toBe(412);
+    expect(await put({ 'mokka-if-index': String(ENTRY_NUMBER_MAX) })).toBe(412);
   });
 
   test('lists pages in the order of UTF-8, which no cache may keep', async () => {

@@ -58,7 +58,8 @@ export class PairBus extends LogBus {
   write(kv: PairWrite | null, key: string, value = '', ifIndex: number | null = null, nonce = ++this.nonce) {
     const id = { session: SESSION, nonce };
     const payload = encodePayload(id, key, value, undefined, kv);
-    const push = { id, since: null, ifLast: null, ifKeyLast: ifIndex, payload };
+    const condition = ifIndex === null ? null : ({ kind: 'ifIndex', logNumber: ifIndex } as const);
+    const push = { id, since: null, condition, payload };
     const log = this.log(this.leading);
     return log.canPropose(push) ? log.propose(push, null) : 'waits';
   }
@@ -70,8 +71,7 @@ export class PairBus extends LogBus {
     const push = {
       id,
       since: null,
-      ifLast: null,
-      ifKeyLast: null,
+      condition: null,
       payload: transaction.payload,
       transaction,
     };

@@ -55,7 +55,7 @@ function intakeWith(own: number[] = []): {
   const source = {
     nextProposal() {
       const nonce = own.shift();
-      const push = { since: null, ifLast: null, ifKeyLast: null, payload: Buffer.alloc(0), order: null };
+      const push = { since: null, condition: null, payload: Buffer.alloc(0), order: null };
       return nonce === undefined ? null : { id: { session: SESSION, nonce }, ...push };
     },
   };

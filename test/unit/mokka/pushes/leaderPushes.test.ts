@@ -21,7 +21,7 @@ const CLUSTER_COMMITTED = 46;
 class Leader {
   /** What the log makes of the next push. */
   result: ProposalResult = 'NO_LEADER';
-  readonly proposed: Pick<Proposal, 'since' | 'ifLast'>[] = [];
+  readonly proposed: Pick<Proposal, 'since' | 'condition'>[] = [];
   readonly counts = new AddCounts();
   /** Who waits for a quorum to confirm that this node leads. */
   readonly confirmations: ((leads: boolean) => void)[] = [];
@@ -36,11 +36,10 @@ class Leader {
     clusterCommitIndex: CLUSTER_COMMITTED,
     /** Of what is asked of a key. */
     isKnown: true,
-    canPropose: ({ ifKeyLast }: Pick<Proposal, 'ifKeyLast'>): boolean =>
-      ifKeyLast === null || this.log.isKnown,
+    canPropose: ({ condition }: Proposal): boolean => condition?.kind !== 'ifKeyLast' || this.log.isKnown,
     prefetchKey: (): void => undefined,
-    propose: ({ since, ifLast }: Proposal): ProposalResult => {
-      this.proposed.push({ since, ifLast });
+    propose: ({ since, condition }: Proposal): ProposalResult => {
+      this.proposed.push({ since, condition });
       return this.result;
     },
     localLog: {
@@ -186,7 +185,7 @@ describe('since', () => {
   test('of a node is the cluster’s commitIndex as far as it has heard', async () => {
     expect(leader.api.since).toBe(`${IDENTITY}-${CLUSTER_COMMITTED}`);
     void leader.push();
-    expect(leader.proposed).toEqual([{ since: CLUSTER_COMMITTED, ifLast: null }]);
+    expect(leader.proposed).toEqual([{ since: CLUSTER_COMMITTED, condition: null }]);
     leader.log.localLog.identity = null;
     expect(leader.api.since).toBeNull();
     expect(await leader.push({ ...CALLERS, since: `${IDENTITY}-3` })).toBe('NO_LEADER');

@@ -10,8 +10,7 @@ const CONTENT: PushContent = {
   named: false,
   since: null,
   isForeign: false,
-  ifLast: null,
-  ifKeyLast: null,
+  condition: null,
   deadline: null,
 };
 

@@ -1,5 +1,6 @@
 import { LOG_LIMITS, type LogLimits } from '../../../../src/mokka/context';
 import type { LogMessage, ReplicationMessage } from '../../../../src/mokka/messages/LogMessage';
+import { decodeCondition } from '../../../../src/mokka/messages/pushCondition';
 import { decodeLogMessage, encodeLogMessage, knowsMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
 import { isFailedCondition, type FailedCondition } from '../../../../src/mokka/replication/Proposal';
@@ -161,7 +162,8 @@ export class LogBus {
       taken: this.log(leader).leads,
     };
     const id = { session: SESSION, nonce };
-    const push = { id, since: null, ifLast, ifKeyLast, payload: encodePayload(id, key, value) };
+    const forwarded = { since: null, ifLast, ifKeyLast, payload: encodePayload(id, key, value) };
+    const push = { ...forwarded, id, condition: decodeCondition(forwarded) };
     while (!this.log(leader).canPropose(push)) this.log(leader).searchKeys(1);
     const result = this.log(leader).propose(push, pusher);
     if (typeof result === 'string') outcome.refused.push(result);
