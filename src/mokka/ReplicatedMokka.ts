@@ -32,6 +32,7 @@ import { MessageReceiver } from './MessageReceiver';
 import { decodeLogMessage } from './messages/codec';
 import { isElectionPacket, type ElectionPacket, type SenderState } from './messages/ElectionPacket';
 import { leaveUncaught } from './NodeEvents';
+import { FLUSHER, NEW_FEATURE_LEVELS, NEW_FLUSHER, READER_REPORTS, RENEWAL_REQUESTS } from './privateMembers';
 import { AddCounts } from './pushes/AddCounts';
 import { AnsweredLogs } from './pushes/AnsweredLogs';
 import { LeaderAnswers } from './pushes/LeaderAnswers';
@@ -102,22 +103,20 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
   private readonly clockJumps: ClockJumps;
   private readonly lagRequests: LagRequests;
   private readonly nodeReads: NodeReads;
-  private readonly readerReports: ReaderReports;
-  /** @internal */
-  private readonly renewalRequests: RenewalRequests;
+  private readonly [READER_REPORTS]: ReaderReports;
+  private readonly [RENEWAL_REQUESTS]: RenewalRequests;
   private readonly trims: TrimRequests;
   private readonly receiver: MessageReceiver;
   /** The parts that get each tick, in this order. */
   private readonly timed: readonly { tick(now: number): void }[];
-  private readonly flushes = new FlushTurn(() => this.flusher.flushOrWait());
+  private readonly flushes = new FlushTurn(() => this[FLUSHER].flushOrWait());
   private readonly groupCommit = new GroupCommit(
     performance,
     this.flushes,
     () => this.replicatedLog.localLog.isSaving,
   );
   private readonly earlyTicks: EarlyTicks;
-  /** @internal */
-  private readonly flusher: Flusher;
+  private readonly [FLUSHER]: Flusher;
   /** The protocol version of the link that brought the last packet. It is set before 'data' is emitted. */
   protected receivedVersion: number = PROTOCOL_VERSION;
   private knownLeader: string | null = null;
@@ -146,7 +145,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.index = this.joined.numberOf(this.publicKey);
     this.knownIdentity = settings.store.identity;
     this.clusterLevel = this.newLevel();
-    const features = this.newFeatureLevels();
+    const features = this[NEW_FEATURE_LEVELS]();
     const clocks = (this.clocks = new MemberClocks(this.publicKey, clock, wallClock));
     this.clockJumps = new ClockJumps(clocks, clock, wallClock, limits.CLOCK_JUMP_REST_MS, () =>
       this.readClocks(),
@@ -172,7 +171,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
     const handover = (this.handover = this.newHandover());
     const trims = (this.trims = new TrimRequests(context, log, gate, reads));
-    const renewals = (this.renewalRequests = new RenewalRequests({
+    const renewals = (this[RENEWAL_REQUESTS] = new RenewalRequests({
       ...context,
       log,
       election,
@@ -180,7 +179,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       features,
     }));
     const memberRequests = (this.memberRequests = this.newMemberRequests(context));
-    const readerReports = (this.readerReports = new ReaderReports(
+    const readerReports = (this[READER_REPORTS] = new ReaderReports(
       context,
       log,
       this.nodeReads.subscriptions,
@@ -205,7 +204,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       ...retention,
     ];
     this.earlyTicks = new EarlyTicks([logApi, reads], clock);
-    this.flusher = this.newFlusher();
+    this[FLUSHER] = this[NEW_FLUSHER]();
     this.listen();
   }
 
@@ -226,8 +225,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** This node for HTTP and the commands: see {@link servedNode}. */
   get served(): ServedNode {
-    const { logApi, nodeReads, trims, memberRequests, renewalRequests, replicatedLog } = this;
-    return servedNode(logApi, nodeReads, trims, memberRequests, renewalRequests, replicatedLog);
+    const { logApi, nodeReads, trims, memberRequests, [RENEWAL_REQUESTS]: renewals, replicatedLog } = this;
+    return servedNode(logApi, nodeReads, trims, memberRequests, renewals, replicatedLog);
   }
 
   follow(options?: FollowOptions): AsyncGenerator<LogEntry, void, undefined> {
@@ -315,9 +314,16 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     this.groupCommit.endWait();
     this.gate.close();
     await super.disconnect();
-    const { logApi, reads, answered, trims, renewalRequests, lagRequests, memberRequests } = this;
-    for (const part of [logApi, reads, answered, trims, renewalRequests, lagRequests, memberRequests])
-      part.close();
+    const {
+      logApi,
+      reads,
+      answered,
+      trims,
+      [RENEWAL_REQUESTS]: renewals,
+      lagRequests,
+      memberRequests,
+    } = this;
+    for (const part of [logApi, reads, answered, trims, renewals, lagRequests, memberRequests]) part.close();
     this.nodeReads.subscriptions.readAgain();
     if (ends) this.replicatedLog.saveAll();
   }
@@ -342,9 +348,8 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   /** @internal */
   protected override get needsTicks(): boolean {
-    const { replicatedLog: log, logApi, reads, trims, renewalRequests, memberRequests } = this;
-    if (!(logApi.idle && reads.idle && trims.idle && renewalRequests.idle && memberRequests.idle))
-      return true;
+    const { replicatedLog: log, logApi, reads, trims, [RENEWAL_REQUESTS]: renewals, memberRequests } = this;
+    if (!(logApi.idle && reads.idle && trims.idle && renewals.idle && memberRequests.idle)) return true;
     return log.needsTicks || log.hasTrim(logApi.searchedTo) || this.knownIdentity === null;
   }
 
@@ -352,7 +357,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     super.onTick(now);
     for (const part of this.timed) part.tick(now);
     this.nodeReads.subscriptions.trimmedTo(this.nodeReads.floor.logNumber);
-    this.readerReports.tick(now);
+    this[READER_REPORTS].tick(now);
     if (this.replicatedLog.sharedIndex !== null) this.nodeReads.subscriptions.readAgain();
     // In a step of its own: a heartbeat of this one would leave only after the write.
     if (this.replicatedLog.isCommitIndexDue(now))
@@ -443,7 +448,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     });
   }
 
-  private newFeatureLevels(): FeatureLevels {
+  private [NEW_FEATURE_LEVELS](): FeatureLevels {
     return new FeatureLevels({
       self: this.publicKey,
       store: this.store,
@@ -472,18 +477,17 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       links: this,
       clock: performance,
       logger: this.log,
-      flush: () => this.flusher.flushNow(),
+      flush: () => this[FLUSHER].flushNow(),
     });
   }
 
-  /** @internal */
-  private newFlusher(): Flusher {
+  private [NEW_FLUSHER](): Flusher {
     return new Flusher({
       log: this.replicatedLog,
       logApi: this.logApi,
       intake: this.intake,
       leaderAnswers: this.leaderAnswers,
-      readerReports: this.readerReports,
+      readerReports: this[READER_REPORTS],
       gate: this.gate,
       flushes: this.flushes,
       groupCommit: this.groupCommit,
@@ -577,7 +581,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   protected override afterStep(): void {
     this.handover.step();
-    this.flusher.afterStep();
+    this[FLUSHER].afterStep();
     this.emitCommit();
   }
 

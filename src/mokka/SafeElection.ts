@@ -31,6 +31,7 @@ import {
 } from './messages/ElectionPacket';
 import { MokkaNode } from './MokkaNode';
 import type { NodeEvents } from './NodeEvents';
+import { LATE_APPENDS, TIME_CALL, WROTE } from './privateMembers';
 import type { ElectionView } from './status/NodeView';
 import { Ticks } from './Ticks';
 
@@ -82,7 +83,7 @@ export abstract class SafeElection extends Mokka {
   protected readonly incarnation = randomBytes(8).toString('hex');
   /** The program of this node, for the other members and for people. */
   private readonly program: MemberProgram = { version: runningRelease() };
-  private readonly lateAppends: LateAppends;
+  private readonly [LATE_APPENDS]: LateAppends;
   private readonly slowDiskLog = new SlowDiskLog((fields, message) => this.log.warn(fields, message));
   /** @internal */
   protected readonly nodeTicks: Ticks;
@@ -105,8 +106,8 @@ export abstract class SafeElection extends Mokka {
     const { address, privateKey, heartbeat, electionTimeout, store, logger } = settings;
     const writeTimes = new WriteTimes(quickWriteMs(settings));
     const observed = new ObservedStore(store, {
-      call: (kind, write) => this.timeCall(kind, write),
-      reported: () => this.wrote('append', this.lateAppends.reported(performance.now())),
+      call: (kind, write) => this[TIME_CALL](kind, write),
+      reported: () => this[WROTE]('append', this[LATE_APPENDS].reported(performance.now())),
     });
     super({
       address,
@@ -120,7 +121,7 @@ export abstract class SafeElection extends Mokka {
     this.store = observed;
     this.log = logger;
     this.writeTimes = writeTimes;
-    this.lateAppends = new LateAppends(SLEEP_MS_MAX + heartbeat);
+    this[LATE_APPENDS] = new LateAppends(SLEEP_MS_MAX + heartbeat);
     this.timing = { heartbeat, electionTimeout };
     this.nodeTicks = new Ticks(heartbeat / TICKS_PER_HEARTBEAT, performance, () => {
       this.step(() => this.onTick(performance.now()));
@@ -146,7 +147,7 @@ export abstract class SafeElection extends Mokka {
       members,
       saved: this.savedRegisters,
       writeTimes,
-      lateAppends: this.lateAppends,
+      lateAppends: this[LATE_APPENDS],
       timing: this.timing,
       clock: performance,
       wakeTicks: () => this.nodeTicks.wake(),
@@ -278,7 +279,7 @@ export abstract class SafeElection extends Mokka {
       nonVoters: this.memberReports.nonVoters(now),
       heardAt: (member) => this.memberReports.heardAt(member),
       slowestWrites: others !== null && others.ms > ownWrites.ms ? others : ownWrites,
-      diskHangs: this.lateAppends.silentMs(now) > SLOW_WRITE_MS_MAX,
+      diskHangs: this[LATE_APPENDS].silentMs(now) > SLOW_WRITE_MS_MAX,
       programOf: (member) =>
         member === this.publicKey ? this.program : this.memberReports.programOf(member),
     };
@@ -332,8 +333,8 @@ export abstract class SafeElection extends Mokka {
   protected onTick(now: number): void {
     // An idle node makes no call that would report it.
     if (this.store.failedWrite) throw this.store.failedWrite;
-    this.lateAppends.tick(now);
-    this.slowDiskLog.waits(this.store.place, this.lateAppends.silentMs(now));
+    this[LATE_APPENDS].tick(now);
+    this.slowDiskLog.waits(this.store.place, this[LATE_APPENDS].silentMs(now));
     this.election.tick(now);
   }
 
@@ -451,17 +452,17 @@ export abstract class SafeElection extends Mokka {
   }
 
   /** Measures a call that writes. The node hears nothing meanwhile, so that time does not count as silence of the other members. */
-  private timeCall(kind: WriteKind, write: () => boolean): void {
+  private [TIME_CALL](kind: WriteKind, write: () => boolean): void {
     const from = performance.now();
     const isLate = write();
     const now = performance.now();
     this.election.wrote(now - from);
-    if (isLate) this.lateAppends.returned(now - from, now);
-    else this.wrote(kind, now - from);
+    if (isLate) this[LATE_APPENDS].returned(now - from, now);
+    else this[WROTE](kind, now - from);
   }
 
   /** A write is on disk after this time. */
-  private wrote(kind: WriteKind, writeMs: number): void {
+  private [WROTE](kind: WriteKind, writeMs: number): void {
     const now = performance.now();
     if (kind === 'append') this.writes.took(writeMs);
     // The other kinds create files. That takes several times as long, and no election waits for it.

@@ -45,6 +45,9 @@ export interface Space {
  */
 export type OnDurable = (failure: StartError | null) => void;
 
+/** @internal The key of a store's {@link Space}. A program's own store may have a member named `space`. */
+export const SPACE = Symbol('space');
+
 /** The smallest part of a log that a trim can remove: a file. */
 export interface LogPart {
   /** The index of the last entry in the file. */
@@ -141,11 +144,11 @@ export interface LogStore {
   readonly fill: number;
   /**
    * With room `none`: whether the disk has no space even for logs that the cluster needs on this node to have a
-   * quorum. If left out, it has. A node reads this only if the store has no {@link space}.
+   * quorum. If left out, it has. A node reads this only from a program's own store.
    */
   readonly isExhausted?: boolean;
-  /** @internal */
-  readonly space?: Space | undefined;
+  /** @internal The free and the reserved bytes on the store's disk. */
+  readonly [SPACE]?: Space | undefined;
 
   /** Bytes to remove so that the store stays below the limit in its settings. If left out, none. */
   readonly excess?: number;

@@ -5,15 +5,16 @@ import type { Receipts } from '../entry/Receipts';
 import type { RestoredEnd } from '../entry/RestoredEnd';
 import type { Membership } from '../api';
 import { firstOfKey } from './firstOfKey';
-import type {
-  HardState,
-  LogPart,
-  LogStore,
-  PairSupport,
-  Room,
-  Space,
-  StoredReceipts,
-  OnDurable,
+import {
+  SPACE,
+  type HardState,
+  type LogPart,
+  type LogStore,
+  type PairSupport,
+  type Room,
+  type Space,
+  type StoredReceipts,
+  type OnDurable,
 } from './LogStore';
 import type { MemberRegister } from './MemberRegister';
 
@@ -120,8 +121,8 @@ export class ObservedStore implements LogStore {
   }
 
   /** @internal */
-  get space(): Space | undefined {
-    return this.store.space;
+  get [SPACE](): Space | undefined {
+    return this.store[SPACE];
   }
 
   get excess(): number {

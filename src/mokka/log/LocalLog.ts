@@ -20,7 +20,7 @@ import { restoredIdentity } from '../../entry/RestoredEnd';
 import { continuesRun, endsRun, runEnd, wholeLength } from '../../entry/run';
 import { encodeTrim } from '../../entry/trim';
 import { firstOfKey } from '../../storage/firstOfKey';
-import type { LogStore, Room, Space, OnDurable } from '../../storage/LogStore';
+import { SPACE, type LogStore, type Room, type Space, type OnDurable } from '../../storage/LogStore';
 import { chainFault } from '../../storage/storeRules';
 import type { LogLimits } from '../context';
 import { PAIRS, saveLevel, TRANSACTIONS } from '../members/ClusterLevel';
@@ -161,7 +161,7 @@ export class LocalLog {
   /** The space on this node's disk; null while it is ample, and the store has some room. */
   get space(): Space | null {
     const { store } = this;
-    const space = store.space ?? (store.isExhausted === true ? NO_SPACE : AMPLE_SPACE);
+    const space = store[SPACE] ?? (store.isExhausted === true ? NO_SPACE : AMPLE_SPACE);
     if (space.freeBytes < AMPLE_SPACE_BYTES) return space;
     return store.room === 'none' ? AMPLE_SPACE : null;
   }

@@ -17,7 +17,16 @@ import { convertEarlier, type ConversionListener } from '../earlier/convertEarli
 import { entryRoomOf, type JournalState } from '../journal/Journal';
 import { recordPieces } from '../journal/recordPieces';
 import { UnsyncedAppends, type AppendingStore } from '../journal/UnsyncedAppends';
-import type { HardState, LogPart, LogStore, PairSupport, Room, Space, OnDurable } from '../LogStore';
+import {
+  SPACE,
+  type HardState,
+  type LogPart,
+  type LogStore,
+  type PairSupport,
+  type Room,
+  type Space,
+  type OnDurable,
+} from '../LogStore';
 import type { MemberRegister } from '../MemberRegister';
 import { KeptReceipts } from '../receipts/KeptReceipts';
 import { ReceiptFiles } from '../receipts/ReceiptFiles';
@@ -45,6 +54,15 @@ import { CheckedEntries } from './CheckedEntries';
 import { CheckpointFile } from './CheckpointFile';
 import { KeySearch } from './KeySearch';
 import { type Loaded, openParts, type Parts } from './openParts';
+import {
+  FINISH_APPENDS,
+  FREE_SPACE,
+  MAKE_ROOM,
+  SYNCED,
+  SYNCED_COMMIT_INDEX,
+  UNSYNCED,
+  WRITE_RECEIPTS_AGAIN,
+} from './privateMembers';
 
 /** The directory of a node's data, and its owner. */
 export interface DurableLogStoreOptions extends StoreOwner {
@@ -73,9 +91,9 @@ const NO_LOCK = { release: (): void => undefined };
  * of the {@link DirectoryLock}.
  */
 export class DurableLogStore implements LogStore {
-  private readonly unsynced: UnsyncedAppends;
+  private readonly [UNSYNCED]: UnsyncedAppends;
   /** The commitIndex in the journal's last synced record. Only entries up to it may reach segments. */
-  private syncedCommitIndex: number;
+  private [SYNCED_COMMIT_INDEX]: number;
   private readonly entries: CheckedEntries;
   private readonly keys: KeySearch;
   private readonly checkpoint: CheckpointFile;
@@ -102,13 +120,13 @@ export class DurableLogStore implements LogStore {
     private readonly storeRoom: StoreRoom,
   ) {
     this.syncBytes = limits.SEGMENT_SYNC_BYTES * (0.75 + randomBytes(1).readUInt8() / 512);
-    this.syncedCommitIndex = loaded.commitIndex;
+    this[SYNCED_COMMIT_INDEX] = loaded.commitIndex;
     const appending: AppendingStore = {
-      makeRoom: (entries) => this.makeRoom(entries),
-      synced: (commitIndex) => this.synced(commitIndex),
+      makeRoom: (entries) => this[MAKE_ROOM](entries),
+      synced: (commitIndex) => this[SYNCED](commitIndex),
       inBackground: (error, work) => this.inBackground(error, work),
     };
-    this.unsynced = new UnsyncedAppends(parts.journal, appending, limits);
+    this[UNSYNCED] = new UnsyncedAppends(parts.journal, appending, limits);
     this.entries = new CheckedEntries(parts.segments, loaded.tail, loaded);
     this.keys = new KeySearch(parts.segments, this.entries, loaded);
     this.checkpoint = new CheckpointFile(disk, {
@@ -242,11 +260,11 @@ export class DurableLogStore implements LogStore {
 
   /** For earlier releases: a program's own store may pass it on. */
   get isExhausted(): boolean {
-    return this.space.freeBytes <= 2 * this.limits.JOURNAL_BYTES;
+    return this[SPACE].freeBytes <= 2 * this.limits.JOURNAL_BYTES;
   }
 
   /** @internal */
-  get space(): Space {
+  get [SPACE](): Space {
     return this.storeRoom.spaceOf(this.takenBytes);
   }
 
@@ -265,7 +283,7 @@ export class DurableLogStore implements LogStore {
   }
 
   setMembership(membership: Membership): void {
-    this.finishAppends();
+    this[FINISH_APPENDS]();
     checkMembership(this, membership);
     this.writing(() => {
       if (this.membership === 'none') this.beginData();
@@ -274,7 +292,7 @@ export class DurableLogStore implements LogStore {
   }
 
   setIdentity(identity: string): void {
-    this.finishAppends();
+    this[FINISH_APPENDS]();
     checkIdentity(this, identity);
     if (identity === this.identity) return;
     this.mark({ identity, restored: null });
@@ -283,25 +301,25 @@ export class DurableLogStore implements LogStore {
 
   /** Saves that the log is that of a backup. Only while the cluster's identity is not known. */
   setRestored(restored: RestoredEnd): void {
-    this.finishAppends();
+    this[FINISH_APPENDS]();
     checkRestored(this);
     this.mark({ restored });
   }
 
   setLevel(level: number): void {
-    this.finishAppends();
+    this[FINISH_APPENDS]();
     checkLevel(this, level);
     this.mark({ level });
   }
 
   setMemberRegister(memberRegister: MemberRegister): void {
-    this.finishAppends();
+    this[FINISH_APPENDS]();
     checkMemberRegister(this, memberRegister);
     this.mark({ memberRegister });
   }
 
   saveHardState(hardState: HardState): void {
-    this.finishAppends();
+    this[FINISH_APPENDS]();
     checkHardState(this, hardState);
     this.writing(() => this.parts.journal.saveHardState({ ...this.state, hardState }));
     this.loaded.hardState = hardState;
@@ -315,32 +333,32 @@ export class DurableLogStore implements LogStore {
       // A crash between two pieces leaves the first entries, and the old commitIndex.
       const committed = at === pieces.length - 1 ? commitIndex : this.commitIndex;
       this.remember(piece, committed);
-      this.unsynced.add(piece, committed);
+      this[UNSYNCED].add(piece, committed);
     }
-    this.writing(() => (onDurable === undefined ? this.unsynced.finish() : this.unsynced.begin()));
+    this.writing(() => (onDurable === undefined ? this[UNSYNCED].finish() : this[UNSYNCED].begin()));
     this.writeCommittedSoon();
-    if (onDurable !== undefined) this.unsynced.reportWhenSynced(onDurable);
+    if (onDurable !== undefined) this[UNSYNCED].reportWhenSynced(onDurable);
   }
 
   seal(): void {
-    this.finishAppends();
-    if (this.room !== 'some') this.freeSpace();
+    this[FINISH_APPENDS]();
+    if (this.room !== 'some') this[FREE_SPACE]();
     this.writing(() => this.parts.journal.seal(this.state));
-    this.writeReceiptsAgain();
+    this[WRITE_RECEIPTS_AGAIN]();
   }
 
   trimTo(floor: LogPoint): void {
-    this.finishAppends();
+    this[FINISH_APPENDS]();
     checkTrim(this, floor);
     this.writing(() => this.parts.journal.saveFloor({ ...this.state, floor }));
     this.loaded.floor = floor;
     this.loaded.empties.trimTo(floor);
     this.trimSegments(floor);
-    if (this.room !== 'some') this.freeSpace();
+    if (this.room !== 'some') this[FREE_SPACE]();
   }
 
   beginAt(floor: LogPoint, entries: readonly Entry[], receipts: Receipts | null = null): void {
-    this.finishAppends();
+    this[FINISH_APPENDS]();
     checkBegin(this, floor, entries);
     const [first = [], ...rest] = this.piecesOf(entries);
     const commitIndex = commitIndexAfter(floor, first);
@@ -362,7 +380,7 @@ export class DurableLogStore implements LogStore {
     empties.trimTo(floor);
     tail.beginAt(floor.index);
     this.remember(first, commitIndex);
-    this.synced(commitIndex);
+    this[SYNCED](commitIndex);
     for (const piece of rest) this.append(piece, commitIndex);
   }
 
@@ -429,15 +447,15 @@ export class DurableLogStore implements LogStore {
       this.closeParts();
     } finally {
       this.closed = true;
-      this.unsynced.close();
+      this[UNSYNCED].close();
       this.lock.release();
     }
   }
 
   /** Every write but an append begins with this, so that the disk has the writes in the order of their calls. */
-  private finishAppends(): void {
+  private [FINISH_APPENDS](): void {
     this.checkUsable();
-    this.writing(() => this.unsynced.finish());
+    this.writing(() => this[UNSYNCED].finish());
   }
 
   /** Changes the marker on disk. */
@@ -450,7 +468,7 @@ export class DurableLogStore implements LogStore {
 
   private get state(): JournalState {
     const { hardState, floor } = this.loaded;
-    return { hardState, commitIndex: this.syncedCommitIndex, floor, stored: this.parts.segments.stored };
+    return { hardState, commitIndex: this[SYNCED_COMMIT_INDEX], floor, stored: this.parts.segments.stored };
   }
 
   /**
@@ -471,7 +489,7 @@ export class DurableLogStore implements LogStore {
     if (!journal.hasBegun) journal.begin(this.state);
   }
 
-  private makeRoom(entries: readonly Entry[]): JournalState {
+  private [MAKE_ROOM](entries: readonly Entry[]): JournalState {
     const { journal, segments } = this.parts;
     if (!journal.hasRoomFor(entries)) {
       this.awaitsSync = true;
@@ -484,8 +502,8 @@ export class DurableLogStore implements LogStore {
     return this.state;
   }
 
-  private synced(commitIndex: number): void {
-    this.syncedCommitIndex = commitIndex;
+  private [SYNCED](commitIndex: number): void {
+    this[SYNCED_COMMIT_INDEX] = commitIndex;
     this.loaded.tail.commitTo(commitIndex);
   }
 
@@ -493,10 +511,10 @@ export class DurableLogStore implements LogStore {
    * Does now what later appends would do, because a full store gets none. That removes the trimmed segments that were not closed
    * yet, and the files that the journal took in a burst.
    */
-  private freeSpace(): void {
+  private [FREE_SPACE](): void {
     const { journal, segments } = this.parts;
     // The last entries and a segment's index must fit, or the node would end.
-    if (this.space.freeBytes < this.limits.JOURNAL_BYTES / 2) return;
+    if (this[SPACE].freeBytes < this.limits.JOURNAL_BYTES / 2) return;
     this.writing(() => {
       this.writeCommitted();
       if (segments.lastIndex > segments.stored.index) segments.sync();
@@ -519,7 +537,7 @@ export class DurableLogStore implements LogStore {
       this.willWriteCommitted = false;
       this.inBackground(null, () => {
         this.writeCommitted();
-        this.writeReceiptsAgain();
+        this[WRITE_RECEIPTS_AGAIN]();
       });
     });
     // A disk may do this at once, and fail.
@@ -564,7 +582,7 @@ export class DurableLogStore implements LogStore {
     this.receipts.save((error) => this.receiptsSaved(error));
   }
 
-  private writeReceiptsAgain(): void {
+  private [WRITE_RECEIPTS_AGAIN](): void {
     this.receipts.writeAgain((error) => this.receiptsSaved(error));
   }
 

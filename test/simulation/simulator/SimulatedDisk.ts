@@ -6,14 +6,15 @@ import type { RestoredEnd } from '../../../src/entry/RestoredEnd';
 import { wholeLength } from '../../../src/entry/run';
 import type { Membership } from '../../../src/api';
 import { firstOfKey } from '../../../src/storage/firstOfKey';
-import type {
-  HardState,
-  LogPart,
-  LogStore,
-  Room,
-  Space,
-  StoredReceipts,
-  OnDurable,
+import {
+  SPACE,
+  type HardState,
+  type LogPart,
+  type LogStore,
+  type Room,
+  type Space,
+  type StoredReceipts,
+  type OnDurable,
 } from '../../../src/storage/LogStore';
 import type { MemberRegister } from '../../../src/storage/MemberRegister';
 import type { Receipts } from '../../../src/entry/Receipts';
@@ -149,8 +150,8 @@ export class SimulatedDisk implements LogStore {
     this.givenRoom = room;
   }
 
-  get space(): Space | undefined {
-    if (this.logBytesEnd === Infinity) return this.visible.space;
+  get [SPACE](): Space | undefined {
+    if (this.logBytesEnd === Infinity) return this.visible[SPACE];
     this.logBytes ??= bytesOf(this.store);
     return { freeBytes: Math.max(0, this.logBytesEnd - this.logBytes), keptBytes: 0, isFreeing: false };
   }

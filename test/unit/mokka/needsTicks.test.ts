@@ -1,3 +1,4 @@
+import { RENEWAL_REQUESTS } from '../../../src/mokka/privateMembers';
 import { LoneNode } from './LoneNode';
 
 test('a node needs ticks only while its log or a request waits for them', async () => {
@@ -10,7 +11,7 @@ test('a node needs ticks only while its log or a request waits for them', async 
     node.logApi,
     node['reads'],
     node['trims'],
-    node['renewalRequests'],
+    node[RENEWAL_REQUESTS],
     node['memberRequests'],
   ];
   for (const part of parts) {
