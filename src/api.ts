@@ -1,90 +1,26 @@
+import type {
+  KeyOptions,
+  LogHistory,
+  LogPage as ClientPage,
+  MemberProgram,
+  NodeInfo,
+  Trimmed,
+} from './client/contract';
 import type { Receipts } from './entry/Receipts';
 import type { Entry, LogEntry } from './entry/Entry';
 import type { PairWrite } from './entry/payload';
 import type { LogPoint } from './entry/LogPoint';
 import type { RequestError, TrimmedError } from './errors';
 
-/**
- * Whether a node counts in its cluster (docs/architecture.md, Words):
- * - `none`: it has never voted and has no data, or it lost its disk. It cannot know which.
- * - `rejoining`: it lost its disk and is catching up. It neither votes nor counts towards a commit.
- * - `voter`: a full member.
- */
-export type Membership = 'none' | 'rejoining' | 'voter';
-
-/**
- * The program of a member, by its own last report, even if the member has been down since. The fields
- * are missing in answers of release 0.2.0.
- */
-export interface MemberProgram {
-  /** The release of mokka-cluster. null: not known, since this node has not heard the member since its start. */
-  readonly version?: string | null;
-}
-
-/**
- * The result of `info`: the tutorial's five fields, which describe the last log that this node holds, then fields of
- * the node itself.
- */
-export interface NodeInfo extends MemberProgram {
-  /** Index of the last log; 0 when there is none. */
-  readonly index: number;
-  /**
-   * Hash of the last log; zeros when there is none. If that log is trimmed, this is the hash of the last trimmed
-   * entry.
-   */
-  readonly hash: string;
-  /** Term of the last log; 0 when there is none. */
-  readonly term: number;
-  /** When the leader made the last log, ms since 1970; 0 when there is none or it is trimmed. */
-  readonly createdAt: number;
-  /** Index of the last log that this node knows to be committed. */
-  readonly committedIndex: number;
-  /** Index of the last trimmed log: the log begins after it. 0 when nothing is trimmed. */
-  readonly floor: number;
-  /** This node's INDEX. */
-  readonly node: number;
-  readonly state: 'leader' | 'follower' | 'candidate';
-  /** The leader's INDEX, or null when none is known. */
-  readonly leader: number | null;
-  /** The term of the election, which may be higher than that of the last log. */
-  readonly currentTerm: number;
-  /** `voter`: a full member; `rejoining`: it lost its data and is catching up; `none`: it waits for its cluster. */
-  readonly membership: Membership;
-  /**
-   * Identifies the cluster, 32 hex digits. It is drawn again when a cluster forms without data, and after a restore,
-   * even with the same keys. null: the node does not know it yet.
-   */
-  readonly identity?: string | null;
-  /**
-   * The cluster's level, as this node has saved it. 0 until the cluster first uses a feature that earlier releases do
-   * not know. It is missing in answers of release 0.2.0, whose level is 0.
-   */
-  readonly level?: number;
-  /** The number of pairs that this node knows. It is missing until the cluster's first put or delete, as the next field is. */
-  readonly pairs?: number;
-  /** The bytes of their keys and values. */
-  readonly pairBytes?: number;
-  readonly peers: readonly PeerInfo[];
-  /**
-   * One short text: why nothing can be committed now, or what this node lacks, and what to do. null when all is well.
-   */
-  readonly problem: string | null;
-  /** True while a sync of this node has not ended for 2 s; else absent. The node then counts as neither live nor ready. */
-  readonly diskHangs?: boolean;
-  /** Only over HTTP, for a token with prefixes: it may use the keys that begin with one of these. */
-  readonly prefixes?: readonly string[];
-}
-
-/** One of the other members, as this node sees it. */
-export interface PeerInfo extends MemberProgram {
-  readonly node: number;
-  readonly address: string;
-  readonly connected: boolean;
-  /** Why it is not connected, if known. */
-  readonly reason?: string;
-  /** On the leader only: index of the last log that the peer is known to hold. */
-  readonly matchIndex?: number;
-}
+export type {
+  KeyOptions,
+  LogHistory,
+  MemberProgram,
+  Membership,
+  NodeInfo,
+  PeerInfo,
+  Trimmed,
+} from './client/contract';
 
 /** One member of the cluster, as this node sees it. A follower asks its leader for what only the leader knows. */
 export interface MemberStatus extends MemberProgram {
@@ -303,24 +239,6 @@ export interface HistoryOptions {
   readonly limit?: number;
 }
 
-/** Some logs of one key, the latest first. */
-export interface LogHistory {
-  /** At most `limit` logs and 1 MiB of entries, but at least one log if there is one. */
-  readonly logs: readonly LogEntry[];
-  /** Pass this as `before` to get the next logs; null: there are no more. */
-  readonly next: number | null;
-  /** Only if the log is trimmed: index of the last trimmed log. The key may have had logs up to there. */
-  readonly floor?: number;
-}
-
-/** Selects logs by their keys. At most one of the two may be given. */
-export interface KeyOptions {
-  /** Only the logs of this key. They are found by the index. */
-  readonly key?: string | undefined;
-  /** Only the logs whose keys begin with this text. The log is scanned for them. */
-  readonly keyPrefix?: string | undefined;
-}
-
 /** Selects the logs to follow. */
 export interface FollowOptions extends KeyOptions {
   /** Index of the first log; 1 by default. That log need not exist yet. */
@@ -338,17 +256,7 @@ export interface PageOptions extends KeyOptions {
 }
 
 /** Some logs in order: all selected ones from `from` to `next`. */
-export interface LogPage {
-  /**
-   * At most `limit` logs and 1 MiB of entries, but at least one log if there is one. With `key` or `keyPrefix`, a long
-   * search may return fewer, or none: continue until `upToDate`.
-   */
-  readonly logs: readonly LogEntry[];
-  /** Pass this as `from` to get the next logs. It moves on over logs of other keys. */
-  readonly next: number;
-  /** Whether the page reaches the end of the log. The leader has confirmed that with a quorum. */
-  readonly upToDate: boolean;
-}
+export type LogPage = Omit<ClientPage, 'identity'>;
 
 /** Reads committed logs in order. A committed log never changes. */
 export interface LogReader {
@@ -531,12 +439,6 @@ export interface CommittedLog {
   receipts(from: number): Promise<Receipts | null>;
   /** @internal The same with the entries that this node does not know to be committed. A leader may still replace those. */
   readonly whole?: CommittedLog;
-}
-
-/** The result of a trim. */
-export interface Trimmed {
-  /** Index of the last trimmed log: the log begins after it. */
-  readonly floor: number;
 }
 
 /**

@@ -7,29 +7,9 @@
  */
 import { isNativeError } from 'node:util/types';
 import * as client from './client/clientErrors';
+import type { RequestErrorCode } from './client/clientErrors';
 
-/** The codes of a failed request. Their meaning never changes; the documentation lists them. */
-export type RequestErrorCode =
-  | 'BAD_COMMAND'
-  | 'BAD_ARGUMENT'
-  | 'TOO_LARGE'
-  | 'NOT_FOUND'
-  | 'TRIMMED'
-  | 'POSITION_FOREIGN'
-  | 'NO_LEADER'
-  | 'BUSY'
-  | 'NODE_UNREACHABLE'
-  | 'UNKNOWN_OUTCOME'
-  | 'STALE_NONCE'
-  | 'NONCE_REUSED'
-  | 'CONDITION_FAILED'
-  | 'STORE_FULL'
-  | 'HISTORIES_DIFFER'
-  | 'CHANGE_REFUSED'
-  | 'LOCK_LOST'
-  | 'UNAUTHENTICATED'
-  | 'FORBIDDEN'
-  | 'INTERNAL';
+export type { RequestErrorCode };
 
 /**
  * A failed request. The message says what happened and what to do.

@@ -17,7 +17,7 @@ import { identityOfLog } from './arguments/laterOptions';
 import { namedSession, randomSession } from './arguments/sessions';
 import { ClientCalls } from './calls/ClientCalls';
 import { badArgument } from './clientErrors';
-import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_IN_FLIGHT_MAX, PAGE_LOGS_DEFAULT } from './clientLimits';
+import { CLIENT_DEADLINE_MS, CLIENT_IDLE_MS, CLIENT_IN_FLIGHT_MAX } from './clientLimits';
 import type {
   Appended,
   AppendManyOptions,
@@ -49,6 +49,7 @@ import { PairClient } from './pairs/PairClient';
 import { PairCodec } from './pairs/PairCodec';
 import { historyIn } from './reads/LogPages';
 import { followLogs, readPage, scanLogs } from './reads/readers';
+import { PAGE_LOGS_DEFAULT } from './sharedLimits';
 import type { Transaction, TransactionOptions, TransactionResult } from './transactionContract';
 import { Transactions } from './transactions/Transactions';
 import { transportOf } from './transports/TransportChoice';

@@ -1,9 +1,5 @@
 import type { LogEntry, NewLog } from './contract';
 
-/**
- * The codes of a failed request. They are the same over HTTP, at the prompt and in the library, and never change
- * meaning.
- */
 const CODES = [
   'BAD_COMMAND',
   'BAD_ARGUMENT',
@@ -27,9 +23,13 @@ const CODES = [
   'INTERNAL',
 ] as const;
 
+/**
+ * The codes of a failed request, which docs/errors.md lists. They are the same over HTTP, at the prompt and in
+ * the library, and never change meaning.
+ */
 export type RequestErrorCode = (typeof CODES)[number];
 
-/** Whether a text is one of them. */
+/** Whether a text is the code of a failed request. */
 export function isCode(text: unknown): text is RequestErrorCode {
   return CODES.some((code) => code === text);
 }

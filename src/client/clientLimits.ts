@@ -132,24 +132,6 @@ export const CLIENT_STREAM_LOG_GROWTH_MAX = 65_536;
 /** Characters of an answer that are received before the caller reads them. Then the node must wait. */
 export const CLIENT_READ_AHEAD_LENGTH = 64 * 1024;
 
-/** Logs in a page by default, and at most, as nodes allow. */
-export const PAGE_LOGS_DEFAULT = 100;
-export const PAGE_LOGS_MAX = 1000;
-
-/** Seconds that one request for a page may wait at a node, as nodes allow. A longer wait takes several requests. */
-export const PAGE_WAIT_S_MAX = 50;
-
-/** Bytes of an idempotency key, as nodes allow. */
-export const IDEMPOTENCY_KEY_BYTES_MAX = 255;
-
-/** Bytes of a key, as nodes allow. */
-export const KEY_BYTES_MAX = 1024;
-
-/** The writes of a transaction, its reads, and the bytes of all their keys and of the written values, as nodes allow. */
-export const TRANSACTION_LOGS_MAX = 256;
-export const TRANSACTION_CONDITIONS_MAX = 256;
-export const TRANSACTION_BYTES_MAX = 1024 * 1024;
-
 /**
  * The pause after a conflict is random. Its maximum is this many times the duration of the attempt, so it grows with the load. It does not
  * grow with each conflict: those who have lost often would then wait longest.
@@ -164,14 +146,6 @@ export const CLIENT_TURN_MS_MAX = 1_000;
 
 /** No transaction is repeated in this last part of its deadline, up to CLIENT_TURN_MS_MAX. The deadline would leave its outcome unknown. */
 export const CLIENT_LAST_SHARE_OF_DEADLINE = 0.1;
-
-/** The time of a pair, ms, as nodes allow: the shortest, the longest, and the longest that can be renewed. */
-export const TTL_MS_MIN = 1_000;
-export const TTL_MS_MAX = 3653 * 86_400_000;
-export const RENEWABLE_MS_MAX = 300_000;
-
-/** Pairs in one renewal, as nodes allow. */
-export const RENEWED_PAIRS_MAX = 1000;
 
 /** Characters of the keys in one renewal. With their escapes they stay below the 1 MiB that proxies allow by default. */
 export const CLIENT_RENEWAL_KEYS_LENGTH_MAX = 128 * 1024;

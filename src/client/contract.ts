@@ -1,9 +1,18 @@
 /**
  * The types of the client's arguments and results. They are those of the HTTP interface, which docs/http.md
- * describes.
+ * describes. A node imports its results from here too.
  */
 
-/** A committed log. It never changes. */
+/** Marks a log that puts or deletes the pair of its key. */
+export type PairWrite = 'put' | 'delete';
+
+/** The indexes of a transaction's first and last log. */
+export interface TransactionRange {
+  readonly first: number;
+  readonly last: number;
+}
+
+/** A committed log, in the tutorial's shape. It never changes. */
 export interface LogEntry {
   readonly index: number;
   readonly term: number;
@@ -16,13 +25,13 @@ export interface LogEntry {
     readonly value: { readonly value: string; readonly nonce: number };
   };
   /** Only in a log that puts or deletes a pair. The value of a delete is empty. */
-  readonly kv?: 'put' | 'delete';
+  readonly kv?: PairWrite;
   /** Only in a put with a TTL: its pair expires after this many ms. */
   readonly ttlMs?: number;
   /** Only in a delete that the leader has made, because the pair's TTL was over. */
   readonly expired?: true;
   /** Only in a log of a transaction: the indexes of its first and last log. */
-  readonly transaction?: { readonly first: number; readonly last: number };
+  readonly transaction?: TransactionRange;
 }
 
 /** Some logs of one key, the latest first. */
@@ -40,7 +49,10 @@ export interface LogHistory {
 
 /** Some logs in order: all selected ones from `from` to `next`. */
 export interface LogPage {
-  /** With `key` or `keyPrefix`, a long search may return few logs, or none: continue until `upToDate`. */
+  /**
+   * At most `limit` logs and 1 MiB of entries, but at least one log if there is one. With `key` or `keyPrefix`,
+   * a long search may return fewer, or none: continue until `upToDate`.
+   */
   readonly logs: readonly LogEntry[];
   /** Pass this as `from` to get the next logs. It moves on over logs of other keys. */
   readonly next: number;
@@ -59,58 +71,85 @@ export interface Trimmed {
   readonly floor: number;
 }
 
-/** The program of a member, by its own last report. The fields are missing in answers of release 0.2.0. */
-interface MemberProgram {
-  /** The release of mokka-cluster. null: not known yet. */
+/**
+ * Whether a node counts in its cluster (docs/architecture.md, Words):
+ * - `none`: it has never voted and has no data, or it lost its disk. It cannot know which.
+ * - `rejoining`: it lost its disk and is catching up. It neither votes nor counts towards a commit.
+ * - `voter`: a full member.
+ */
+export type Membership = 'none' | 'rejoining' | 'voter';
+
+/**
+ * The program of a member, by its own last report, even if the member has been down since. The fields
+ * are missing in answers of release 0.2.0.
+ */
+export interface MemberProgram {
+  /** The release of mokka-cluster. null: not known, since this node has not heard the member since its start. */
   readonly version?: string | null;
 }
 
-/** The state of a node. */
+/**
+ * The result of `info`: the tutorial's five fields, which describe the last log that this node holds, then fields of
+ * the node itself.
+ */
 export interface NodeInfo extends MemberProgram {
-  /** Index of the last log that the node holds; 0: it has none. */
+  /** Index of the last log; 0 when there is none. */
   readonly index: number;
+  /**
+   * Hash of the last log; zeros when there is none. If that log is trimmed, this is the hash of the last trimmed
+   * entry.
+   */
   readonly hash: string;
+  /** Term of the last log; 0 when there is none. */
   readonly term: number;
+  /** When the leader made the last log, ms since 1970; 0 when there is none or it is trimmed. */
   readonly createdAt: number;
-  /** Index of the last log that the node knows to be committed. */
+  /** Index of the last log that this node knows to be committed. */
   readonly committedIndex: number;
-  /** Index of the last trimmed log: the log begins after it. 0: nothing is trimmed. */
+  /** Index of the last trimmed log: the log begins after it. 0 when nothing is trimmed. */
   readonly floor: number;
+  /** This node's INDEX. */
   readonly node: number;
   readonly state: 'leader' | 'follower' | 'candidate';
-  /** The leader's number; null: none is known. */
+  /** The leader's INDEX, or null when none is known. */
   readonly leader: number | null;
+  /** The term of the election, which may be higher than that of the last log. */
   readonly currentTerm: number;
-  readonly membership: 'voter' | 'rejoining' | 'none';
+  /** `voter`: a full member; `rejoining`: it lost its data and is catching up; `none`: it waits for its cluster. */
+  readonly membership: Membership;
   /**
-   * Identifies the cluster. It changes after a restore, and when the cluster's data are removed. null: the node does
-   * not know it yet.
+   * Identifies the cluster, 32 hex digits. It is drawn again when a cluster forms without data, and after a restore,
+   * even with the same keys. null: the node does not know it yet.
    */
   readonly identity?: string | null;
   /**
-   * The cluster's level, as the node has saved it. 0 until the cluster first uses a feature that earlier releases do not
-   * know. It is missing in answers of release 0.2.0, whose level is 0.
+   * The cluster's level, as this node has saved it. 0 until the cluster first uses a feature that earlier releases do
+   * not know. It is missing in answers of release 0.2.0, whose level is 0.
    */
   readonly level?: number;
-  /** The number of pairs that the node knows. It is missing until the cluster's first put or delete, as the next field is. */
+  /** The number of pairs that this node knows. It is missing until the cluster's first put or delete, as the next field is. */
   readonly pairs?: number;
   /** The bytes of their keys and values. */
   readonly pairBytes?: number;
   readonly peers: readonly PeerInfo[];
-  /** Why nothing can be committed, or what the node lacks; null when all is well. */
+  /**
+   * One short text: why nothing can be committed now, or what this node lacks, and what to do. null when all is well.
+   */
   readonly problem: string | null;
-  /** True while a sync of the node has not ended for 2 s; else absent. */
+  /** True while a sync of this node has not ended for 2 s; else absent. The node then counts as neither live nor ready. */
   readonly diskHangs?: boolean;
-  /** Only for a token with prefixes: it may use the keys that begin with one of these. */
+  /** Only over HTTP, for a token with prefixes: it may use the keys that begin with one of these. */
   readonly prefixes?: readonly string[];
 }
 
-/** Another member, as the node sees it. */
+/** One of the other members, as this node sees it. */
 export interface PeerInfo extends MemberProgram {
   readonly node: number;
   readonly address: string;
   readonly connected: boolean;
+  /** Why it is not connected, if known. */
   readonly reason?: string;
+  /** On the leader only: index of the last log that the peer is known to hold. */
   readonly matchIndex?: number;
 }
 
@@ -187,7 +226,7 @@ export interface NewLog extends Omit<AppendOptions, keyof RequestOptions> {
   readonly key: string;
   readonly value: string;
   /** The log puts or deletes the pair of its key. The value of a delete must be empty. */
-  readonly kv?: 'put' | 'delete' | undefined;
+  readonly kv?: PairWrite | undefined;
   /** The only condition of a log with `kv`: the pair has this index; 0: there is none. */
   readonly ifIndex?: number;
   /** Only with `ifIndex`: the cluster that this index is of. In any other, the log fails with POSITION_FOREIGN. */

@@ -1,3 +1,4 @@
+import type { LogEntry, TransactionRange } from '../client/contract';
 import { MalformedEntryError } from '../errors';
 import { checkCopy, decodeCopy, hasPairWithTtl, TTL_BYTES, type StoredPair } from './copy';
 import { GENESIS_HASH, HASH_BYTES, IDENTITY_BYTES, NUMBER_BYTES, type LogPoint } from './LogPoint';
@@ -53,28 +54,7 @@ export const enum EntryKind {
   Copy = 3,
 }
 
-/** A log as users see it, in the tutorial's shape. */
-export interface LogEntry {
-  readonly index: number;
-  readonly term: number;
-  readonly hash: string;
-  readonly createdAt: number;
-  readonly log: { readonly key: string; readonly value: { readonly value: string; readonly nonce: number } };
-  /** Only in a log that puts or deletes a pair. The value of a delete is empty. */
-  readonly kv?: PairWrite;
-  /** Only in the put of a pair that expires: its time, ms. */
-  readonly ttlMs?: number;
-  /** Only in a delete that the leader has made, because the pair's TTL had passed. */
-  readonly expired?: true;
-  /** Only in a log of a transaction: the indexes of its first and last log. */
-  readonly transaction?: TransactionRange;
-}
-
-/** The logs of a transaction. */
-export interface TransactionRange {
-  readonly first: number;
-  readonly last: number;
-}
+export type { LogEntry };
 
 const HEADER_BYTES = 25;
 const INDEX_AT = 1;

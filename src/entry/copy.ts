@@ -1,6 +1,6 @@
+import { KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../client/sharedLimits';
 import { MalformedEntryError } from '../errors';
-import { TTL_MS_MAX, TTL_MS_MIN } from '../limits/expiry';
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../limits/log';
+import { VALUE_BYTES_MAX } from '../limits/log';
 import { NUMBER_BYTES } from './LogPoint';
 
 /** A pair as a put or a copy holds it. Key and value are UTF-8, and views of that entry. */

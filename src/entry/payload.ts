@@ -1,11 +1,12 @@
 /** The payload of a log: the bytes of one push. They are the same in a message to the leader, and in the entry. */
+import type { PairWrite } from '../client/contract';
+import { KEY_BYTES_MAX } from '../client/sharedLimits';
 import { RequestError, MalformedEntryError } from '../errors';
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../limits/log';
+import { VALUE_BYTES_MAX } from '../limits/log';
 import { checkTtl, TTL_BYTES } from './copy';
 import { readHalf, readNumber, writeNumber } from './numbers';
 
-/** A log may put or delete the pair of its key. A plain append does neither. */
-export type PairWrite = 'put' | 'delete';
+export type { PairWrite };
 
 /** Where a log is among those of its transaction. */
 export interface RunPosition {

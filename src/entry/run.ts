@@ -1,6 +1,6 @@
 /** A run: the consecutive entries of one transaction. No log, message or journal record ends inside a run. */
+import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../client/sharedLimits';
 import { MalformedEntryError } from '../errors';
-import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../limits/transactions';
 import { RUN_ENTRY_BYTES_OWN, runOf, type Entry } from './Entry';
 import { payloadId, payloadPairBytes, payloadRun } from './payload';
 import { LENGTH_BYTES } from './entryFrames';

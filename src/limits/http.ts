@@ -3,8 +3,8 @@
  * the other files of this folder.
  */
 
+import { TRANSACTION_BYTES_MAX } from '../client/sharedLimits';
 import { KiB, MiB } from './bytes';
-import { TRANSACTION_BYTES_MAX } from './transactions';
 
 /**
  * Reads in progress at once, and as many requests that need no token. One more is refused (BUSY). A prompt may have the same number
@@ -98,12 +98,6 @@ export const HTTP_BYTES_OWN = 64 * KiB;
 
 /** How long a request waits for memory, ms: less than clients wait for an answer. */
 export const HTTP_MEMORY_WAIT_MS_MAX = 10_000;
-
-/** Logs on one page if the request names no limit. */
-export const HTTP_PAGE_DEFAULT = 100;
-
-/** The longest long poll, s. Proxies give up on an answer after a minute. */
-export const HTTP_WAIT_S_MAX = 50;
 
 /**
  * How often a reader without new logs is sent a comment or an empty line, ms. It shows that the connection works.
@@ -205,9 +199,6 @@ export const READY_BEHIND_ENTRIES = 10_000;
 
 /** How long a probe waits for the node, ms. A supervisor should wait longer. */
 export const PROBE_MS_MAX = 1500;
-
-/** Length of an Idempotency-Key, bytes: many times that of a UUID. */
-export const IDEMPOTENCY_KEY_LENGTH_MAX = 255;
 
 /**
  * An Authorization header up to this length, characters, is remembered for the connection's next request. The tokens of

@@ -3,10 +3,10 @@
  *
  * Code that runs for each entry or packet imports the topic's file. A re-export compiles to a getter, which V8 does not optimise.
  */
+export * from '../client/sharedLimits';
 export * from './config';
 export * from './log';
 export * from './pairs';
-export * from './transactions';
 export * from './expiry';
 export * from './replication';
 export * from './pushes';

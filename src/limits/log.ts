@@ -1,9 +1,6 @@
 /** An entry, and one node's log of them. */
 
-import { KiB, MiB } from './bytes';
-
-/** A log's key, in bytes of UTF-8. */
-export const KEY_BYTES_MAX = KiB;
+import { MiB } from './bytes';
 
 /**
  * A log's value, in bytes of UTF-8. An entry must fit into one frame, and a frame must not delay heartbeats for long.

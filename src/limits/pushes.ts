@@ -1,5 +1,6 @@
 /** Pushes, from the call at any node to the answer. */
 
+import { TRANSACTION_CONDITIONS_MAX } from '../client/sharedLimits';
 import { KiB, MiB } from './bytes';
 
 /**
@@ -122,3 +123,6 @@ export const INDEX_IDLE_MS = 60_000;
 export const INDEX_TURN_ENTRIES = 1024;
 export const INDEX_TURN_BYTES = MiB;
 export const INDEX_TURN_STEPS = 128;
+
+/** Conditions that a leader checks in one flush. One may take 20 µs, and refused transactions fill no flush. */
+export const FLUSH_CONDITIONS_MAX = 2 * TRANSACTION_CONDITIONS_MAX;

@@ -21,9 +21,6 @@ export const OWN_LOG_MS_MAX = 1_000;
  */
 export const READS_WAITING_MAX = 16_384;
 
-/** Logs in the answer to one `list` or `tail`: many screenfuls, made in a fraction of a second. */
-export const LIST_ENTRIES_MAX = 1000;
-
 /** Bytes of keys and values in such an answer; at least one log. This is no more than the largest `get_log`. */
 export const LIST_BYTES_MAX = VALUE_BYTES_MAX;
 

@@ -1,4 +1,4 @@
-import { RENEWABLE_MS_MAX, TTL_MS_MIN } from '../../../src/limits/expiry';
+import { RENEWABLE_MS_MAX, TTL_MS_MIN } from '../../../src/client/sharedLimits';
 import { SERVES_WITHIN_MS } from '../cluster/BenchCluster';
 import { servedCluster, type ServedCluster } from '../cluster/servedCluster';
 import { repeat } from '../load/calls';

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { RequestError } from '../../errors';
-import { LIST_ENTRIES_MAX, NODE_START_MS_MAX } from '../../limits';
+import { PAGE_LOGS_MAX, NODE_START_MS_MAX } from '../../limits';
 import type {
   ClusterNode,
   Db,
@@ -99,7 +99,7 @@ export class SocketNode implements ClusterNode, WatchedNode {
       getEntry: () => ({
         get: (index) => this.read(`get_log ${index}`),
         latest: (key) => this.read(exactGetLine(key)),
-        history: async (key, { limit = LIST_ENTRIES_MAX, before = null } = {}) =>
+        history: async (key, { limit = PAGE_LOGS_MAX, before = null } = {}) =>
           (await this.reads.request(exactHistoryLine({ key, count: limit, before }))) as LogHistory,
       }),
       getState: () => ({

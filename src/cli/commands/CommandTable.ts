@@ -1,7 +1,7 @@
 /** The commands of a node, and the functions that find one for a line and parse its arguments. */
 import { RequestError } from '../../errors';
 import { escapeControls } from '../../text/escapeControls';
-import { LIST_ENTRIES_DEFAULT, LIST_ENTRIES_MAX } from '../../limits';
+import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
 import type { NodeInfo, Trimmed } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { renderEntry, renderHelp, renderInfo, type HelpResult } from '../render/render';
@@ -90,7 +90,7 @@ const list: Command<{ from: number; count: number }, LogList> = {
   name: 'list',
   usage: 'list FROM [COUNT]',
   summary: 'show the logs from this index on',
-  details: `COUNT is ${LIST_ENTRIES_DEFAULT} by default, and at most ${LIST_ENTRIES_MAX}.`,
+  details: `COUNT is ${LIST_ENTRIES_DEFAULT} by default, and at most ${PAGE_LOGS_MAX}.`,
   effect: 'read',
   parse: parseFromAndCount,
   run: ({ node, logs }, { from, count }) => listLogs(node, from, count, logs),

@@ -2,7 +2,7 @@
 import type { LogHistory } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
-import { LIST_ENTRIES_DEFAULT, LIST_ENTRIES_MAX } from '../../limits';
+import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
 import { renderEntry } from '../render/render';
 import { renderLogs } from '../render/renderTables';
 import type { Command } from './Command';
@@ -36,7 +36,7 @@ export const history: Command<HistoryWords, LogHistory> = {
   name: 'history',
   usage: 'history KEY [COUNT] [--before INDEX]',
   summary: 'show the last logs of this key, the latest first',
-  details: `COUNT is ${LIST_ENTRIES_DEFAULT} by default, and at most ${LIST_ENTRIES_MAX}. --before INDEX shows only older logs: use it to get the next page.`,
+  details: `COUNT is ${LIST_ENTRIES_DEFAULT} by default, and at most ${PAGE_LOGS_MAX}. --before INDEX shows only older logs: use it to get the next page.`,
   effect: 'read',
   parse: parseHistory,
   run: ({ node }, { key, count, before }) =>
@@ -99,7 +99,7 @@ function parseHistory(text: string): HistoryWords {
     throw new RequestError('BAD_ARGUMENT', `history takes a key and an optional count: ${HISTORY_USAGE}`);
   return {
     key,
-    count: count === undefined ? LIST_ENTRIES_DEFAULT : numberIn(count, LIST_ENTRIES_MAX, 'the count'),
+    count: count === undefined ? LIST_ENTRIES_DEFAULT : numberIn(count, PAGE_LOGS_MAX, 'the count'),
     before: before === undefined ? null : numberIn(before, Number.MAX_SAFE_INTEGER, '--before'),
   };
 }

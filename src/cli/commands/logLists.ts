@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { FOLLOW_POLL_MS, LIST_BYTES_MAX, LIST_ENTRIES_MAX } from '../../limits';
+import { FOLLOW_POLL_MS, LIST_BYTES_MAX, PAGE_LOGS_MAX } from '../../limits';
 import { RequestError } from '../../errors';
 import type { LogEntry } from '../../entry/Entry';
 import type { ClusterNode } from '../../api';
@@ -51,10 +51,10 @@ export async function tailLogs(node: ClusterNode, count: number, source = oneByO
 /** Parses the number of logs that a command shows. @throws RequestError BAD_ARGUMENT */
 export function parseCount(text: string, command: string): number {
   const count = wholeNumber(text);
-  if (count !== null && count <= LIST_ENTRIES_MAX) return count;
+  if (count !== null && count <= PAGE_LOGS_MAX) return count;
   throw new RequestError(
     'BAD_ARGUMENT',
-    `the count of ${command} must be a whole number from 1 to ${LIST_ENTRIES_MAX}`,
+    `the count of ${command} must be a whole number from 1 to ${PAGE_LOGS_MAX}`,
   );
 }
 
@@ -85,7 +85,7 @@ export async function followLogs(
     if (committed < next) await pause(FOLLOW_POLL_MS);
     else {
       // Only requests existing logs. Otherwise a leader would have to confirm the end of the log.
-      const list = await source.list(next, Math.min(LIST_ENTRIES_MAX, committed - next + 1));
+      const list = await source.list(next, Math.min(PAGE_LOGS_MAX, committed - next + 1));
       if (ended()) return;
       if (list.logs.length > 0) await show(list.logs);
       next = list.next;

@@ -3,7 +3,7 @@ import type { Pair, PairPage, PairReader } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import type { PairWrite } from '../../entry/payload';
 import { RequestError } from '../../errors';
-import { LIST_ENTRIES_MAX } from '../../limits';
+import { PAGE_LOGS_MAX } from '../../limits';
 import { DURATION_FORMS } from '../../text/duration';
 import { renderEntry, renderPair } from '../render/render';
 import { renderPairs } from '../render/renderTables';
@@ -60,7 +60,7 @@ export const kvList: Command<PairWords, PairPage> = {
   name: 'kv list',
   usage: 'kv list [PREFIX]',
   summary: 'show the pairs, sorted by key',
-  details: `It shows one page of the keys that begin with PREFIX: at most ${LIST_ENTRIES_MAX} pairs, or --limit COUNT. --after KEY shows the next page. ${KEYS}`,
+  details: `It shows one page of the keys that begin with PREFIX: at most ${PAGE_LOGS_MAX} pairs, or --limit COUNT. --after KEY shows the next page. ${KEYS}`,
   effect: 'lookup',
   parse: (text) => parsePairLine('kv list', text),
   run: ({ node }, { key, after, limit }) =>

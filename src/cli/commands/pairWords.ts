@@ -1,6 +1,6 @@
 /** The syntax of the `kv` commands, in a line and in the words of a shell. */
 import { RequestError } from '../../errors';
-import { LIST_ENTRIES_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../limits';
+import { PAGE_LOGS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../limits';
 import { DURATION_FORMS, durationMs, durationText } from '../../text/duration';
 import { fromBase64, readKey, toBase64 } from './addWords';
 import { wholeNumber } from './wholeNumber';
@@ -200,8 +200,8 @@ export function parseTtl(word: string, max = TTL_MS_MAX): number {
 
 function parseLimit(word: string): number {
   const limit = wholeNumber(word);
-  if (limit !== null && limit <= LIST_ENTRIES_MAX) return limit;
-  throw bad(`--limit must be a whole number from 1 to ${LIST_ENTRIES_MAX}`);
+  if (limit !== null && limit <= PAGE_LOGS_MAX) return limit;
+  throw bad(`--limit must be a whole number from 1 to ${PAGE_LOGS_MAX}`);
 }
 
 /** A word under --base64. @throws RequestError BAD_ARGUMENT */

@@ -1,7 +1,7 @@
 /** The command `tail`, for all logs or for those of one key. */
 import type { ClusterNode, LogHistory } from '../../api';
 import { RequestError } from '../../errors';
-import { LIST_ENTRIES_DEFAULT, LIST_ENTRIES_MAX } from '../../limits';
+import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
 import type { Style } from '../render/render';
 import { renderLogs, type LogList } from '../render/renderTables';
 import { readKey, toBase64 } from './addWords';
@@ -30,7 +30,7 @@ export const tail: Command<TailWords, TailedList> = {
   name: 'tail',
   usage: 'tail [N]',
   summary: 'show the last logs; at a node’s prompt, keep showing new ones until a key is pressed',
-  details: `N is ${LIST_ENTRIES_DEFAULT} by default, and at most ${LIST_ENTRIES_MAX}. ${KEY_USAGE} shows only the logs of this key.`,
+  details: `N is ${LIST_ENTRIES_DEFAULT} by default, and at most ${PAGE_LOGS_MAX}. ${KEY_USAGE} shows only the logs of this key.`,
   effect: 'read',
   parse: parseTail,
   run: (context, { count, key }) =>

@@ -1,6 +1,6 @@
 /** The arguments of `hold`. */
+import { RENEWABLE_MS_MAX } from '../../client/sharedLimits';
 import { keyBytes } from '../../entry/payload';
-import { RENEWABLE_MS_MAX } from '../../limits/expiry';
 import { HOLD_TTL_MS_DEFAULT } from '../../limits/hold';
 import { DURATION_FORMS, durationMs } from '../../text/duration';
 import { parseTtl } from '../commands/pairWords';

@@ -1,4 +1,4 @@
-import { LIST_ENTRIES_DEFAULT, LIST_ENTRIES_MAX } from '../../limits';
+import { LIST_ENTRIES_DEFAULT, PAGE_LOGS_MAX } from '../../limits';
 import { DURATION_FORMS } from '../../text/duration';
 import { findCommand, shownCommands, COMMANDS } from '../commands/CommandTable';
 import { isPairCommand, KV } from '../commands/pairWords';
@@ -52,7 +52,7 @@ ${CONDITIONS}
 ${ANY_KEY}`,
   'kv list': `It shows all pairs whose keys begin with PREFIX. With --json, each page is one line.
 --after KEY       begin after this key
---limit COUNT     show only one page, of at most COUNT pairs (1 to ${LIST_ENTRIES_MAX})
+--limit COUNT     show only one page, of at most COUNT pairs (1 to ${PAGE_LOGS_MAX})
 ${ANY_KEY}`,
   transaction: `FILE has JSON in UTF-8. - reads it from stdin, and an argument that begins with { is the JSON itself:
 {"logs":[{"key":"stock/tea","value":"4","kv":"put"},{"key":"order/17","value":"tea"}],

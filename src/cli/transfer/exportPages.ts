@@ -1,6 +1,6 @@
 import { TrimmedError, type LogClient, type LogPage } from '../../client';
 import { indexAt, lastIndex, type GetLog } from '../../client/reads/findIndex';
-import { LIST_ENTRIES_MAX, TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
+import { PAGE_LOGS_MAX, TRANSFER_FIRST_DEADLINE_MS } from '../../limits';
 import { exportPairs, type ExportedLog, type ReadPairs } from './exportPairs';
 import { readAhead } from './readAhead';
 import { withEnding } from './transferErrors';
@@ -59,7 +59,7 @@ export async function exportPages(
       if (from > end) return { logs: [], next: from, upToDate: true };
       return client.entries({
         from,
-        limit: LIST_ENTRIES_MAX,
+        limit: PAGE_LOGS_MAX,
         identity,
         ...(key === undefined ? {} : { key }),
         ...(keyPrefix === undefined ? {} : { keyPrefix }),

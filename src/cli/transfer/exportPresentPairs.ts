@@ -2,7 +2,7 @@
 import type { Pair, PairPage } from '../../api';
 import type { LogEntry, LogPage } from '../../client';
 import { RequestError, TrimmedError } from '../../errors';
-import { EXPORT_PAIRS_TRIES_MAX, LIST_BYTES_MAX, LIST_ENTRIES_MAX } from '../../limits';
+import { EXPORT_PAIRS_TRIES_MAX, LIST_BYTES_MAX, PAGE_LOGS_MAX } from '../../limits';
 import { grouped } from '../process/ProgressLine';
 import { putOf, type ExportedLog } from './exportPairs';
 import { PairSpool } from './PairSpool';
@@ -89,7 +89,7 @@ async function* logsBetween(
 ): AsyncGenerator<readonly LogEntry[]> {
   if (last < after) throw lostLog(after);
   for (let from = after + 1; from <= last;) {
-    const { logs, next } = await source.logs.read(from, last, LIST_ENTRIES_MAX);
+    const { logs, next } = await source.logs.read(from, last, PAGE_LOGS_MAX);
     if (next <= from) throw lostLog(last);
     yield logs;
     from = next;
@@ -123,7 +123,7 @@ function* inPages(all: Iterable<Pair>): Generator<Pair[]> {
   let [pairs, length]: [Pair[], number] = [[], 0];
   for (const pair of all) {
     length += pair.key.length + pair.value.length;
-    if (pairs.push(pair) < LIST_ENTRIES_MAX && length < LIST_BYTES_MAX) continue;
+    if (pairs.push(pair) < PAGE_LOGS_MAX && length < LIST_BYTES_MAX) continue;
     yield pairs;
     [pairs, length] = [[], 0];
   }

@@ -1,10 +1,10 @@
 /** Reads the log in one line of an import. It refuses all that a node would refuse. */
 import type { NewLog } from '../../client';
+import { KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../client/sharedLimits';
 import type { PairWrite } from '../../entry/payload';
 import { RequestError, toError } from '../../errors';
-import { TTL_MS_MAX, TTL_MS_MIN } from '../../limits/expiry';
 import { HTTP_BODY_BYTES_MAX } from '../../limits/http';
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../../limits/log';
+import { VALUE_BYTES_MAX } from '../../limits/log';
 import { IMPORT_REQUEST_BYTES_OWN } from '../../limits/transfer';
 import { jsonFields, stringOf, type JsonField } from './jsonFields';
 

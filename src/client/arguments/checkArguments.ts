@@ -1,5 +1,5 @@
 import { badArgument, type RequestError } from '../clientErrors';
-import { IDEMPOTENCY_KEY_BYTES_MAX, RENEWABLE_MS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../clientLimits';
+import { IDEMPOTENCY_KEY_BYTES_MAX, RENEWABLE_MS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../sharedLimits';
 import { isAscii } from './sessions';
 
 /** Checks of arguments, for programs in plain JavaScript or with casts. A mistake that would change a result is refused. */

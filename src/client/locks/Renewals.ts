@@ -5,10 +5,10 @@ import {
   CLIENT_LOCK_RENEW_SHARE,
   CLIENT_LOCK_RETRY_SHARE,
   CLIENT_RENEWAL_KEYS_LENGTH_MAX,
-  RENEWED_PAIRS_MAX,
 } from '../clientLimits';
 import { pauseAfter } from '../nodes/Deadline';
 import type { NodeRequests } from '../nodes/NodeRequests';
+import { RENEWED_PAIRS_MAX } from '../sharedLimits';
 import type { HttpRequest } from '../transports/HttpRequest';
 import type { HeldLock } from './HeldLock';
 import { Moment } from './Moment';

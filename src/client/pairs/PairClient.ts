@@ -2,7 +2,6 @@ import { checkKey, lockMsOf, wrongType } from '../arguments/checkArguments';
 import { limitOf, onInvalidOf } from '../arguments/laterOptions';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError } from '../clientErrors';
-import { PAGE_LOGS_MAX } from '../clientLimits';
 import type { LogEntry, RequestOptions } from '../contract';
 import type { HeldLock, LockPut } from '../locks/HeldLock';
 import type {
@@ -16,6 +15,7 @@ import type {
   WatchOptions,
 } from '../pairContract';
 import { interruptible } from '../reads/readers';
+import { PAGE_LOGS_MAX } from '../sharedLimits';
 import type { GetQueue } from './GetQueue';
 import type { PairCodec } from './PairCodec';
 import { PairPages } from './PairPages';

@@ -3,10 +3,10 @@ import { isPairPage, type PairPageAnswer } from '../answers/answerShapes';
 import { explainPairRefusal } from '../answers/explainRefusals';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError } from '../clientErrors';
-import { PAGE_LOGS_MAX } from '../clientLimits';
 import type { KeyOptions, RequestOptions } from '../contract';
 import { KeyFilter } from '../reads/KeyFilter';
 import { LogPages } from '../reads/LogPages';
+import { PAGE_LOGS_MAX } from '../sharedLimits';
 
 /** The pages of pairs of one call. They all come from the same cluster. */
 export class PairPages {

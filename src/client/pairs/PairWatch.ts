@@ -1,10 +1,10 @@
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError, TrimmedError } from '../clientErrors';
-import { PAGE_LOGS_MAX } from '../clientLimits';
 import type { KeyOptions, LogEntry, RequestOptions } from '../contract';
 import { pauseAfter } from '../nodes/Deadline';
 import type { Pair, PairChange } from '../pairContract';
 import { followTogether } from '../reads/readers';
+import { PAGE_LOGS_MAX } from '../sharedLimits';
 import { wait } from '../waits';
 import { ttlOf } from './PairCodec';
 import { PairPages } from './PairPages';

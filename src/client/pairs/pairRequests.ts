@@ -2,8 +2,8 @@
 import { contentOf, identityIn, noAnswer, reportedError, type NodeAnswer } from '../answers/answers';
 import { isPairPage, isPairResults, type PairAnswer } from '../answers/answerShapes';
 import type { RequestError } from '../clientErrors';
-import { PAGE_LOGS_MAX } from '../clientLimits';
 import type { RequestContent } from '../nodes/NodeRequests';
+import { PAGE_LOGS_MAX } from '../sharedLimits';
 
 /** The pair of a key, null if it has none, or why a node refuses the key. */
 export type KeyResult = PairAnswer | null | RequestError;

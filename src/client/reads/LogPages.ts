@@ -3,9 +3,9 @@ import { isHistory, isPage, type PageAnswer } from '../answers/answerShapes';
 import { checkIdentity } from '../arguments/checkArguments';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { RequestError } from '../clientErrors';
-import { PAGE_LOGS_MAX, PAGE_WAIT_S_MAX } from '../clientLimits';
 import type { LogHistory, LogPage, RequestOptions, StreamOptions } from '../contract';
 import type { RequestContent } from '../nodes/NodeRequests';
+import { PAGE_LOGS_MAX, PAGE_WAIT_S_MAX } from '../sharedLimits';
 import { KeyFilter } from './KeyFilter';
 
 /**

@@ -5,9 +5,9 @@ import { checkIdentity, isDate, wholeNumber, wrongType } from '../arguments/chec
 import { toOf } from '../arguments/laterOptions';
 import type { ClientCalls } from '../calls/ClientCalls';
 import { badArgument } from '../clientErrors';
-import { PAGE_LOGS_DEFAULT, PAGE_LOGS_MAX } from '../clientLimits';
 import type { LogEntry, LogPage, PageOptions, RequestOptions, ScanOptions, StreamOptions } from '../contract';
 import { Deadline } from '../nodes/Deadline';
+import { PAGE_LOGS_DEFAULT, PAGE_LOGS_MAX } from '../sharedLimits';
 import { NOTHING } from '../waits';
 import { indexAt, lastIndex, type GetLog } from './findIndex';
 import { KeyFilter } from './KeyFilter';

@@ -6,7 +6,7 @@ import {
   TRANSACTION_BYTES_MAX,
   TRANSACTION_CONDITIONS_MAX,
   TRANSACTION_LOGS_MAX,
-} from '../clientLimits';
+} from '../sharedLimits';
 
 /**
  * Checks each read and write of an attempt as a node would. So a mistake is thrown in the line that makes it, and a function that writes

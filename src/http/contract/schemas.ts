@@ -1,9 +1,8 @@
 import { z } from 'zod';
 import { conversionAdvice } from '../../client/arguments/checkArguments';
+import { PAGE_LOGS_DEFAULT, PAGE_WAIT_S_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../client/sharedLimits';
 import { memberAddressSchema } from '../../config/members/memberAddress';
-import { KEY_BYTES_MAX, LIST_ENTRIES_MAX, VALUE_BYTES_MAX, MEMBER_NUMBER_MAX } from '../../limits';
-import { TTL_MS_MAX, TTL_MS_MIN } from '../../limits/expiry';
-import { HTTP_PAGE_DEFAULT, HTTP_WAIT_S_MAX } from '../../limits/http';
+import { KEY_BYTES_MAX, PAGE_LOGS_MAX, VALUE_BYTES_MAX, MEMBER_NUMBER_MAX } from '../../limits';
 
 /**
  * The schemas of requests and answers. Requests are checked with them, and the OpenAPI document contains all of them.
@@ -116,7 +115,7 @@ export const pairKeysSchema = z
   .strictObject({
     keys: z
       .array(z.string('must be a string'), 'must be a list of strings: send {"keys":["a","b"]}')
-      .max(LIST_ENTRIES_MAX, `must have at most ${LIST_ENTRIES_MAX} keys: send several requests`),
+      .max(PAGE_LOGS_MAX, `must have at most ${PAGE_LOGS_MAX} keys: send several requests`),
   })
   .describe('The keys whose pairs are read.');
 
@@ -409,17 +408,17 @@ export const pairQuerySchema = z.strictObject(
       .describe('only the pair of this key; use it alone'),
     keyPrefix: z.string().optional().describe('only the pairs whose keys begin with this text'),
     after: z.string().optional().describe('only the pairs whose keys come after this one'),
-    limit: numberIn(1, LIST_ENTRIES_MAX)
+    limit: numberIn(1, PAGE_LOGS_MAX)
       .optional()
-      .describe(`the maximum number of pairs; ${HTTP_PAGE_DEFAULT} by default`),
+      .describe(`the maximum number of pairs; ${PAGE_LOGS_DEFAULT} by default`),
   },
   ADVISES_KEY_PREFIX,
 );
 
 export const historyQuerySchema = z.strictObject({
-  limit: numberIn(1, LIST_ENTRIES_MAX)
+  limit: numberIn(1, PAGE_LOGS_MAX)
     .optional()
-    .describe(`the maximum number of logs; ${HTTP_PAGE_DEFAULT} by default`),
+    .describe(`the maximum number of logs; ${PAGE_LOGS_DEFAULT} by default`),
   before: numberIn(1, Number.MAX_SAFE_INTEGER)
     .optional()
     .describe('only logs before the one with this index'),
@@ -430,15 +429,15 @@ export const readQuerySchema = z.strictObject(
     from: numberIn(1, Number.MAX_SAFE_INTEGER)
       .optional()
       .describe('index of the first log; 1 by default. It need not exist yet'),
-    limit: numberIn(1, LIST_ENTRIES_MAX)
+    limit: numberIn(1, PAGE_LOGS_MAX)
       .optional()
-      .describe(`the maximum number of logs; ${HTTP_PAGE_DEFAULT} by default`),
+      .describe(`the maximum number of logs; ${PAGE_LOGS_DEFAULT} by default`),
     key: z.string().optional().describe('only the logs of this key; they are looked up in an index'),
     keyPrefix: z
       .string()
       .optional()
       .describe('only the logs whose keys begin with this text; the log is scanned'),
-    wait: numberIn(0, HTTP_WAIT_S_MAX)
+    wait: numberIn(0, PAGE_WAIT_S_MAX)
       .optional()
       .describe('seconds to wait if there is no log yet; 503 if none arrives and no leader can confirm that'),
     follow: z

@@ -4,7 +4,7 @@ import {
   TRANSACTION_BYTES_MAX,
   TRANSACTION_CONDITIONS_MAX,
   TRANSACTION_LOGS_MAX,
-} from '../../limits/transactions';
+} from '../../client/sharedLimits';
 import {
   appendSchema,
   entrySchema,

@@ -2,7 +2,7 @@ import type { StoredLogs } from '../../api';
 import { Deque } from '../../collections/Deque';
 import { toLogEntry, type LogEntry } from '../../entry/Entry';
 import { TrimmedError } from '../../errors';
-import { LIST_ENTRIES_MAX } from '../../limits';
+import { PAGE_LOGS_MAX } from '../../limits';
 import { HELD_PART_BYTES, HELD_TEXT_LENGTH_MAX } from '../../limits/earlyAnswers';
 import { HTTP_BYTES_OWN } from '../../limits/http';
 import type { MemoryBudget } from '../answers/MemoryBudget';
@@ -118,7 +118,7 @@ export class HeldAnswers {
     const logs: LogEntry[] = [];
     try {
       while (first > this.unreadableTo && logs.length < min) {
-        const limit = Math.min(max - logs.length, LIST_ENTRIES_MAX);
+        const limit = Math.min(max - logs.length, PAGE_LOGS_MAX);
         const { entries } = await this.logs.page({ from: first + logs.length, limit });
         if (entries.length === 0) break;
         logs.push(...entries.map(toLogEntry));

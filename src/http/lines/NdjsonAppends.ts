@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { PushApi, TransactionApi } from '../../api';
 import { passableIndex } from '../../client/appends/isPassed';
+import { TRANSACTION_LOGS_MAX } from '../../client/sharedLimits';
 import { Deque } from '../../collections/Deque';
 import { isConflict, RequestError } from '../../errors';
 import { ARRIVAL_POLL_MS } from '../../limits/earlyAnswers';
@@ -10,7 +11,6 @@ import {
   HTTP_TRANSACTION_BYTES_MAX,
   NDJSON_LINE_BYTES_OWN,
 } from '../../limits/http';
-import { TRANSACTION_LOGS_MAX } from '../../limits/transactions';
 import { LineReader, RefusedLine, type InputLine } from '../../text/LineReader';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { STREAMED, NDJSON_TYPE } from '../answers/jsonAnswer';

@@ -1,10 +1,10 @@
 /** Reads the headers of an append: the name that makes a retry safe, the conditions, and the preferences. */
 import type { IncomingHttpHeaders } from 'node:http';
+import { IDEMPOTENCY_KEY_BYTES_MAX } from '../../client/sharedLimits';
 import { SESSION } from '../../entry/payload';
 import { sha256OfText } from '../../entry/sha256';
 import { RequestError } from '../../errors';
 import type { Conditions, PushOptions, ServedNode, TransactionLog } from '../../api';
-import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../limits/http';
 import { identitySchema, isWholeNumber } from '../contract/schemas';
 import type { Incoming } from '../answers/messages';
 
@@ -197,8 +197,8 @@ function namedBy({
  */
 function sessionOf(idempotencyKey: string): string {
   const key = /^"(.*)"$/.exec(idempotencyKey)?.[1] ?? idempotencyKey;
-  if (key === '' || key.length > IDEMPOTENCY_KEY_LENGTH_MAX)
-    throw badArgument(`an Idempotency-Key must have 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} bytes`);
+  if (key === '' || key.length > IDEMPOTENCY_KEY_BYTES_MAX)
+    throw badArgument(`an Idempotency-Key must have 1 to ${IDEMPOTENCY_KEY_BYTES_MAX} bytes`);
   return sha256OfText(`idempotency-key:${key}`).slice(0, 16);
 }
 

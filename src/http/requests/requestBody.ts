@@ -1,9 +1,9 @@
 /** Checks, reads and parses the body of a request. */
 import { isUtf8 } from 'node:buffer';
 import type { z } from 'zod';
+import { TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../client/sharedLimits';
 import { RequestError, toError } from '../../errors';
 import { HTTP_BODY_BYTES_MAX, HTTP_BYTES_OWN, JSON_PARTS_MAX } from '../../limits/http';
-import { TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../limits/transactions';
 import type { MemoryBudget } from '../answers/MemoryBudget';
 import type { HttpExchange } from '../answers/HttpExchange';
 import { JSON_TYPE, NDJSON_TYPE, tagsOf } from '../answers/jsonAnswer';

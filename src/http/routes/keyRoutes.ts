@@ -1,6 +1,6 @@
 import type { LatestLog } from '../../api';
+import { PAGE_LOGS_DEFAULT } from '../../client/sharedLimits';
 import { RequestError } from '../../errors';
-import { HTTP_PAGE_DEFAULT } from '../../limits/http';
 import { respondWithinBudget } from '../answers/HttpExchange';
 import { NOT_STORED, JSON_TYPE } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
@@ -55,7 +55,7 @@ export const keyHistoryRoute: Route = {
   answers: { 200: { description: 'A page of the key’s logs', content: { [JSON_TYPE]: historySchema } } },
   serve: (exchange, { node, readBytes }) => {
     const { key } = checked(exchange.path, keyPathSchema);
-    const { limit = HTTP_PAGE_DEFAULT, before } = checked(exchange.query, historyQuerySchema);
+    const { limit = PAGE_LOGS_DEFAULT, before } = checked(exchange.query, historyQuerySchema);
     return respondWithinBudget(exchange, readBytes, async () => {
       const range = { limit, ...(before === undefined ? {} : { before }) };
       const { entries, next, floor } = await node.storedLogs.history(key, range);

@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import type { NodePairs, PairPage } from '../../api';
+import { PAGE_LOGS_DEFAULT, TRANSACTION_CONDITIONS_MAX } from '../../client/sharedLimits';
 import { RequestError } from '../../errors';
-import { LIST_ENTRIES_MAX } from '../../limits';
-import { HTTP_PAGE_DEFAULT, HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
-import { TRANSACTION_CONDITIONS_MAX } from '../../limits/transactions';
+import { PAGE_LOGS_MAX } from '../../limits';
+import { HTTP_TRANSACTION_BYTES_MAX } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
 import { jsonAnswer, JSON_TYPE, NDJSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
@@ -31,7 +31,7 @@ const FOUND = { ...NOT_STORED, 'content-type': JSON_TYPE };
 
 const keysSchema = z.compile(pairKeysSchema);
 
-const FEWER_PARTS = `send at most ${LIST_ENTRIES_MAX} keys, or ${TRANSACTION_CONDITIONS_MAX} conditions`;
+const FEWER_PARTS = `send at most ${PAGE_LOGS_MAX} keys, or ${TRANSACTION_CONDITIONS_MAX} conditions`;
 
 const READ_HEADERS = {
   'Mokka-Keep-Open':
@@ -52,7 +52,7 @@ const listRoute: Route = {
     200: { description: 'A page of pairs', headers: READ_HEADERS, content: { [JSON_TYPE]: pairPageSchema } },
   },
   serve: (exchange, context) => {
-    const { after, limit = HTTP_PAGE_DEFAULT } = checked(exchange.query, pairQuerySchema);
+    const { after, limit = PAGE_LOGS_DEFAULT } = checked(exchange.query, pairQuerySchema);
     requireEncoded(exchange.incoming.url);
     const { key, keyPrefix } = keyOptionsIn(exchange);
     if (key !== undefined && (keyPrefix ?? after) !== undefined)
@@ -204,7 +204,7 @@ function answerWith(content: object, exchange: HttpExchange, node: RouteContext[
 
 function offersOf(exchange: HttpExchange, node: RouteContext['node']): Record<string, string> {
   return Object.assign(roleHeader(node), keepOpenHeader(exchange), {
-    'mokka-read-keys': String(LIST_ENTRIES_MAX),
+    'mokka-read-keys': String(PAGE_LOGS_MAX),
   });
 }
 

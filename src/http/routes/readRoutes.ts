@@ -1,7 +1,8 @@
 import type { KeyOptions } from '../../api';
+import { PAGE_LOGS_DEFAULT } from '../../client/sharedLimits';
 import { entryHashHex, type Entry } from '../../entry/Entry';
 import { RequestError } from '../../errors';
-import { HTTP_IDLE_MS, HTTP_PAGE_DEFAULT } from '../../limits/http';
+import { HTTP_IDLE_MS } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
 import { NOT_STORED, revalidated, JSON_TYPE, STREAMED } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
@@ -103,7 +104,7 @@ export const logRoute: Route = {
     if (follow === undefined)
       await (wait ? longPoll : readPage)(exchange, context, {
         from,
-        limit: limit ?? HTTP_PAGE_DEFAULT,
+        limit: limit ?? PAGE_LOGS_DEFAULT,
         wait: wait ?? 0,
         seen,
         keys,

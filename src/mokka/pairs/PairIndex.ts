@@ -1,8 +1,8 @@
 import BTree from 'sorted-btree';
+import { RENEWABLE_MS_MAX } from '../../client/sharedLimits';
 import { PAIR_HEADER_BYTES, TTL_BYTES } from '../../entry/copy';
 import { ENTRY_BYTES_MIN } from '../../entry/Entry';
 import { LENGTH_BYTES } from '../../entry/entryFrames';
-import { RENEWABLE_MS_MAX } from '../../limits/expiry';
 import { PairEntries } from './PairEntries';
 
 /** Where a pair is in the log. Its value stays there. */

@@ -1,5 +1,4 @@
-import { FORWARD_BYTES_WAITING_MAX, SEQUENCES_MAX } from '../../limits/pushes';
-import { FLUSH_CONDITIONS_MAX } from '../../limits/transactions';
+import { FLUSH_CONDITIONS_MAX, FORWARD_BYTES_WAITING_MAX, SEQUENCES_MAX } from '../../limits/pushes';
 import { payloadId, payloadRun } from '../../entry/payload';
 import { checkRun } from '../../entry/run';
 import { Deque } from '../../collections/Deque';

@@ -1,9 +1,9 @@
 /** Checks and parses the arguments of `push`. */
 import { conversionAdvice } from '../../client/arguments/checkArguments';
+import { TTL_MS_MAX, TTL_MS_MIN } from '../../client/sharedLimits';
 import { SESSION } from '../../entry/payload';
 import { IDENTITY_BYTES } from '../../entry/LogPoint';
 import { RequestError } from '../../errors';
-import { TTL_MS_MAX, TTL_MS_MIN } from '../../limits/expiry';
 import { isEntryNumber } from '../messages/LogMessage';
 
 /**

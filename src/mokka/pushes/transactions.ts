@@ -1,12 +1,12 @@
 /** A transaction as a push: its arguments, its bytes and its refusals. */
 import type { Condition, Transaction, TransactionLog } from '../../api';
-import { encodePayload, keyBytes, payloadBytes, payloadPairBytes, type PushId } from '../../entry/payload';
-import { RequestError, TransactionRefusedError } from '../../errors';
 import {
   TRANSACTION_BYTES_MAX,
   TRANSACTION_CONDITIONS_MAX,
   TRANSACTION_LOGS_MAX,
-} from '../../limits/transactions';
+} from '../../client/sharedLimits';
+import { encodePayload, keyBytes, payloadBytes, payloadPairBytes, type PushId } from '../../entry/payload';
+import { RequestError, TransactionRefusedError } from '../../errors';
 import type { UnmetAt } from '../log/ConditionSearch';
 import {
   isEntryNumber,

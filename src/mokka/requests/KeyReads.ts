@@ -6,7 +6,7 @@ import {
   KEY_STEP_BYTES,
   KEY_STEPS_A_TURN,
   LIST_BYTES_MAX,
-  LIST_ENTRIES_MAX,
+  PAGE_LOGS_MAX,
   SCAN_TURN_BYTES_MAX,
   SCAN_TURN_ENTRIES_MAX,
 } from '../../limits';
@@ -88,7 +88,7 @@ export class KeyReads {
   async history(key: string, options: HistoryOptions = {}): Promise<StoredHistory> {
     const bytes = keyBytes(key);
     checkObject(options);
-    const { limit = LIST_ENTRIES_MAX, before } = options;
+    const { limit = PAGE_LOGS_MAX, before } = options;
     checkLimit(limit);
     if (before !== undefined) checkIndex('before', before);
     return this.withinReadLimit(async () => {

@@ -4,7 +4,7 @@ import {
   BACKUP_PAGE_ENTRIES_MAX,
   FOLLOW_TURN_BYTES_MAX,
   LIST_BYTES_MAX,
-  LIST_ENTRIES_MAX,
+  PAGE_LOGS_MAX,
 } from '../../limits';
 import { EntryKind, toLogEntry, type Entry, type LogEntry } from '../../entry/Entry';
 import type { LogPoint } from '../../entry/LogPoint';
@@ -233,7 +233,7 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
 
   private async storedPage(options: PageOptions = {}): Promise<StoredPage> {
     checkObject(options);
-    const { from = 1, limit = LIST_ENTRIES_MAX } = options;
+    const { from = 1, limit = PAGE_LOGS_MAX } = options;
     checkIndex('from', from);
     checkLimit(limit);
     const filter = keyFilterOf(options);

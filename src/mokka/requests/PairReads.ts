@@ -7,7 +7,7 @@ import {
   CACHED_PAIR_BYTES_MAX,
   CACHED_PAIR_BYTES_OWN,
   LIST_BYTES_MAX,
-  LIST_ENTRIES_MAX,
+  PAGE_LOGS_MAX,
   PAIR_TURN_BYTES_MAX,
 } from '../../limits';
 import type { PairLocation } from '../pairs/PairIndex';
@@ -83,7 +83,7 @@ export class PairReads implements NodePairs {
 
   async page(options: PairPageOptions = {}): Promise<PairPage> {
     checkObject(options);
-    const { keyPrefix = '', after = '', limit = LIST_ENTRIES_MAX } = options;
+    const { keyPrefix = '', after = '', limit = PAGE_LOGS_MAX } = options;
     checkLimit(limit);
     const [prefix, last] = [keyTextOrEmpty(keyPrefix), keyTextOrEmpty(after)];
     return this.slots.withinReadLimit(async () => {

@@ -1,5 +1,5 @@
 import { RequestError } from '../../errors';
-import { LIST_ENTRIES_MAX } from '../../limits';
+import { PAGE_LOGS_MAX } from '../../limits';
 import { badArgument, isObject } from '../pushes/checkPush';
 
 /** @throws RequestError BAD_ARGUMENT */
@@ -20,6 +20,6 @@ export function noNumber(logNumber: unknown): RequestError {
 
 /** @throws RequestError BAD_ARGUMENT */
 export function checkLimit(limit: number): void {
-  if (!Number.isInteger(limit) || limit < 1 || limit > LIST_ENTRIES_MAX)
-    throw new RequestError('BAD_ARGUMENT', `limit must be 1 to ${LIST_ENTRIES_MAX}, not ${String(limit)}`);
+  if (!Number.isInteger(limit) || limit < 1 || limit > PAGE_LOGS_MAX)
+    throw new RequestError('BAD_ARGUMENT', `limit must be 1 to ${PAGE_LOGS_MAX}, not ${String(limit)}`);
 }

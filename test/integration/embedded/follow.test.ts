@@ -8,7 +8,7 @@ import {
   type LogEntry,
   type PageOptions,
 } from '../../../src/index';
-import { LIST_ENTRIES_MAX } from '../../../src/limits';
+import { PAGE_LOGS_MAX } from '../../../src/limits';
 import { freePort } from '../../support/ports';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
@@ -75,12 +75,12 @@ test('follow yields the pushed logs in order, during pushes and after a restart'
 });
 
 test('entries pages through the log, marks only the last page upToDate, and refuses bad bounds', async () => {
-  const pushed = await push(1, LIST_ENTRIES_MAX + 1);
+  const pushed = await push(1, PAGE_LOGS_MAX + 1);
   const first = await mokka.entries();
-  expect(first).toEqual({ logs: pushed.slice(0, -1), next: LIST_ENTRIES_MAX + 1, upToDate: false });
+  expect(first).toEqual({ logs: pushed.slice(0, -1), next: PAGE_LOGS_MAX + 1, upToDate: false });
   expect(await mokka.entries({ from: first.next })).toEqual({
     logs: pushed.slice(-1),
-    next: LIST_ENTRIES_MAX + 2,
+    next: PAGE_LOGS_MAX + 2,
     upToDate: true,
   });
   expect(await mokka.entries({ from: 2, limit: 3 })).toEqual({
@@ -90,23 +90,23 @@ test('entries pages through the log, marks only the last page upToDate, and refu
   });
   const none = { logs: [], next: 5000, upToDate: true };
   expect(await mokka.entries({ from: 5000 })).toEqual(none);
-  for (const page of [{ from: 0 }, { limit: 0 }, { limit: LIST_ENTRIES_MAX + 1 }, { limit: 1.5 }])
+  for (const page of [{ from: 0 }, { limit: 0 }, { limit: PAGE_LOGS_MAX + 1 }, { limit: 1.5 }])
     await expect(mokka.entries(page)).rejects.toMatchObject({ code: 'BAD_ARGUMENT' });
 });
 
 test('reading trimmed logs throws TrimmedError with the floor, also for a reader that has fallen behind', async () => {
-  await push(1, LIST_ENTRIES_MAX);
+  await push(1, PAGE_LOGS_MAX);
   const reader = mokka.follow();
   expect((await reader.next()).value).toMatchObject({ index: 1 });
-  expect(await mokka.trim(LIST_ENTRIES_MAX - 1)).toEqual({ floor: LIST_ENTRIES_MAX - 1 });
+  expect(await mokka.trim(PAGE_LOGS_MAX - 1)).toEqual({ floor: PAGE_LOGS_MAX - 1 });
   const rest = (async (): Promise<void> => {
-    for await (const { index } of reader) if (index === LIST_ENTRIES_MAX) return;
+    for await (const { index } of reader) if (index === PAGE_LOGS_MAX) return;
   })();
   const atOnce = expect(rest.catch((thrown: unknown) => thrown)).resolves;
   const readings = [mokka.getDb().getEntry().get(1), mokka.entries(), mokka.follow().next()];
   for (const thrown of await Promise.all(readings.map((each) => each.catch((error: unknown) => error)))) {
     expect(thrown).toBeInstanceOf(TrimmedError);
-    expect(thrown).toMatchObject({ floor: LIST_ENTRIES_MAX - 1 });
+    expect(thrown).toMatchObject({ floor: PAGE_LOGS_MAX - 1 });
   }
   await atOnce.toBeInstanceOf(TrimmedError);
 });

@@ -9,10 +9,10 @@ import {
   type LogEntry,
   type Transaction,
 } from '../../../src/client';
-import { TRANSACTION_BYTES_MAX } from '../../../src/client/clientLimits';
 import { LOCKS } from '../../../src/client/LogClient';
 import { DISPOSE } from '../../../src/client/dispose';
 import { Moment } from '../../../src/client/locks/Moment';
+import { TRANSACTION_BYTES_MAX } from '../../../src/client/sharedLimits';
 import { TransactionReads } from '../../../src/client/transactions/TransactionReads';
 import { LockCluster, type Fate, type Sent } from './LockCluster';
 

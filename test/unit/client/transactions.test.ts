@@ -1,7 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ConditionFailedError, TrimmedError, type LogClient, type Transaction } from '../../../src/client';
-import * as clientLimits from '../../../src/client/clientLimits';
-import * as limits from '../../../src/limits';
 import { all } from '../../support/all';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
 import { errorOf } from '../../support/fakes/clientFixture';
@@ -248,16 +246,6 @@ test('a transaction at all three limits is stored', async () => {
     for (const each of keys) tx.kv().put(each, value);
   });
   expect(logs).toHaveLength(256);
-});
-
-test('the client’s limits of a transaction are those of a node', () => {
-  const { KEY_BYTES_MAX, TRANSACTION_BYTES_MAX, TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } = limits;
-  expect({ ...clientLimits }).toMatchObject({
-    KEY_BYTES_MAX,
-    TRANSACTION_BYTES_MAX,
-    TRANSACTION_CONDITIONS_MAX,
-    TRANSACTION_LOGS_MAX,
-  });
 });
 
 test('a transaction joins the client’s order when its function ends', async () => {

@@ -2,7 +2,8 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { request, type ClientRequest, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
-import { FOLLOW_COMMENT_MS, HTTP_WAIT_S_MAX, PROBE_MS_MAX } from '../../../../src/limits/http';
+import { PAGE_WAIT_S_MAX } from '../../../../src/client/sharedLimits';
+import { FOLLOW_COMMENT_MS, PROBE_MS_MAX } from '../../../../src/limits/http';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 import { unless } from '../../../support/processes/disturbances';
 import { REPOSITORY } from '../../../support/repository';
@@ -14,7 +15,7 @@ const FILE = readFileSync(join(REPOSITORY, 'scripts/deploy/nginx.conf'), 'utf8')
 
 test('the read timeouts of the shipped nginx file exceed the longest silence of a node', () => {
   const [, seconds] = /proxy_read_timeout (\d+)s;/.exec(FILE) ?? [];
-  expect(Number(seconds)).toBeGreaterThan(Math.max(HTTP_WAIT_S_MAX, FOLLOW_COMMENT_MS / 1000));
+  expect(Number(seconds)).toBeGreaterThan(Math.max(PAGE_WAIT_S_MAX, FOLLOW_COMMENT_MS / 1000));
   const [, ofProbe] = /location = \/readyz [^}]*proxy_read_timeout (\d+)s;/.exec(FILE) ?? [];
   expect(Number(ofProbe)).toBeGreaterThan(PROBE_MS_MAX / 1000);
 });

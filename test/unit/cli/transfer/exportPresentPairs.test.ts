@@ -5,7 +5,7 @@ import type { ExportedLog } from '../../../../src/cli/transfer/exportPairs';
 import { exportPresentPairs, type PairSource } from '../../../../src/cli/transfer/exportPresentPairs';
 import { PairSpool } from '../../../../src/cli/transfer/PairSpool';
 import { RequestError, TrimmedError, type LogEntry } from '../../../../src/client';
-import { EXPORT_PAIRS_TRIES_MAX, LIST_BYTES_MAX, LIST_ENTRIES_MAX } from '../../../../src/limits';
+import { EXPORT_PAIRS_TRIES_MAX, LIST_BYTES_MAX, PAGE_LOGS_MAX } from '../../../../src/limits';
 import { all } from '../../../support/all';
 import { Random } from '../../../support/Random';
 import { temporaryFolder } from '../../../support/temporaryFolder';
@@ -139,7 +139,7 @@ test('an export of pairs ends with POSITION_FOREIGN if the logs between two page
 });
 
 test.each([
-  ['many', LIST_ENTRIES_MAX, ''],
+  ['many', PAGE_LOGS_MAX, ''],
   ['large', 2, 'v'.repeat(LIST_BYTES_MAX / 2)],
 ])(
   '%s pairs are written in parts, and a failure then calls the export incomplete',

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer, request, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { TRANSACTION_LOGS_MAX } from '../../../../src/client/sharedLimits';
 import type { LogEntry } from '../../../../src/entry/Entry';
 import { HttpExchange } from '../../../../src/http/answers/HttpExchange';
 import { MemoryBudget } from '../../../../src/http/answers/MemoryBudget';
@@ -15,7 +16,6 @@ import {
   NDJSON_LINE_BYTES_OWN,
   NDJSON_WINDOW_BYTES_MAX,
 } from '../../../../src/limits/http';
-import { TRANSACTION_LOGS_MAX } from '../../../../src/limits/transactions';
 import { FakeHttpNode } from '../../../support/fakes/FakeHttpNode';
 import { until } from '../../../support/until';
 

@@ -1,4 +1,4 @@
-import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../../../src/limits/http';
+import { IDEMPOTENCY_KEY_BYTES_MAX } from '../../../../src/client/sharedLimits';
 import { lineNameOf, pushNameOf, type PushName } from '../../../../src/http/requests/pushHeaders';
 
 const SESSION = '00000000000000aa';
@@ -35,8 +35,8 @@ describe('pushNameOf', () => {
 
   test('accepts an Idempotency-Key of 1 to 255 bytes only', () => {
     const named = (key: string): PushName => pushNameOf({ 'idempotency-key': key });
-    expect(named('k'.repeat(IDEMPOTENCY_KEY_LENGTH_MAX)).nonce).toBe(0);
-    for (const key of ['', '""', 'k'.repeat(IDEMPOTENCY_KEY_LENGTH_MAX + 1)])
+    expect(named('k'.repeat(IDEMPOTENCY_KEY_BYTES_MAX)).nonce).toBe(0);
+    for (const key of ['', '""', 'k'.repeat(IDEMPOTENCY_KEY_BYTES_MAX + 1)])
       expect(() => named(key)).toThrow(/1 to 255 bytes/);
   });
 

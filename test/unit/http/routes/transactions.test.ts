@@ -1,11 +1,11 @@
 import { request } from 'node:http';
-import type { LogEntry } from '../../../../src/entry/Entry';
-import { HTTP_BODY_BYTES_MAX, HTTP_TRANSACTION_BYTES_MAX } from '../../../../src/limits/http';
 import {
   TRANSACTION_BYTES_MAX,
   TRANSACTION_CONDITIONS_MAX,
   TRANSACTION_LOGS_MAX,
-} from '../../../../src/limits/transactions';
+} from '../../../../src/client/sharedLimits';
+import type { LogEntry } from '../../../../src/entry/Entry';
+import { HTTP_BODY_BYTES_MAX, HTTP_TRANSACTION_BYTES_MAX } from '../../../../src/limits/http';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 

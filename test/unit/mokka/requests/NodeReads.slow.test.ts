@@ -1,5 +1,5 @@
 import { RequestError } from '../../../../src/errors';
-import { LIST_BYTES_MAX, LIST_ENTRIES_MAX } from '../../../../src/limits';
+import { LIST_BYTES_MAX, PAGE_LOGS_MAX } from '../../../../src/limits';
 import { buildEntry, hasKey, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
 import { GENESIS, type LogPoint } from '../../../../src/entry/LogPoint';
@@ -86,7 +86,7 @@ test('a page that is full, or ends before what this node knows, is not the last 
 
 test('a page has at most a mebibyte, but one log at least', async () => {
   const { reads, asked } = nodeReads(entriesOf(4, LIST_BYTES_MAX / 2), 4);
-  expect(await reads.page({ limit: LIST_ENTRIES_MAX })).toMatchObject({ next: 2, upToDate: false });
+  expect(await reads.page({ limit: PAGE_LOGS_MAX })).toMatchObject({ next: 2, upToDate: false });
   expect(asked()).toBe(0);
 });
 
