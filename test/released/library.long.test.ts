@@ -126,6 +126,22 @@ export async function write(log: LogClient): Promise<void> {
 }
 `;
 
+/** A program of 0.5.0 with the remedies of docs/upgrading.md. Its subclasses need none. */
+const REMEDIES = `
+import { MemoryLogStore, TCPMokka, type LogEntry, type Pair, type Pairs } from 'mokka-cluster';
+
+declare const entry: LogEntry;
+export const fake: Omit<Pairs, 'hold'> = {
+  put: async () => entry, get: async () => null, delete: async () => entry, async *list() {}, async *watch() {},
+};
+export interface Booking extends Omit<LogEntry, 'transaction'> { transaction: string }
+export interface Offer extends Omit<LogEntry, 'expired'> { expired: boolean }
+export interface Session extends Omit<Pair, 'createdAt'> { createdAt: Date }
+
+export class Node extends TCPMokka { flusher = 1; readerReports = 1; lateAppends = 1; wrote = 1; }
+export class Store extends MemoryLogStore { space = 'tenant'; }
+`;
+
 let directory: string;
 beforeAll(() => (directory = temporaryFolder()));
 
@@ -141,6 +157,7 @@ test('the program of the README of 0.1.0, one that uses each name, and those of 
   writeFileSync(join(directory, 'names.ts'), NAMES);
   writeFileSync(join(directory, 'later.ts'), LATER);
   writeFileSync(join(directory, 'ownFields.ts'), OWN_FIELDS);
+  writeFileSync(join(directory, 'remedies.ts'), REMEDIES);
   const run = await runToEnd([process.execPath, TSC], { cwd: directory });
   expect(run).toMatchObject({ status: 0, stdout: '' });
 });
