@@ -1,5 +1,5 @@
 /** Texts for people: their words may change. */
-const PROSE = ['message', 'detail', 'title', 'advice', 'summary', 'usage', 'happened'];
+const PROSE = ['message', 'detail', 'title', 'advice', 'summary', 'usage', 'happened', 'warning'];
 
 /** What is measured, or drawn by an election or a clock: another number or name of the same type is as good. */
 const MEASURED = ['term', 'currentTerm', 'createdAt', 'nonce', 'leader', 'state', 'role', 'behind'];

@@ -1,4 +1,4 @@
-import { connect, type LogEntry, type Pair, type Pairs } from '../../src/client';
+import { connect, type LogClient, type LogEntry, type Pair } from '../../src/client';
 import { all } from '../support/all';
 import type { HttpCluster } from '../support/cluster/HttpCluster';
 
@@ -12,25 +12,31 @@ const DEADLINE_MS = 120_000;
 
 /** A program that puts and deletes pairs, each on the condition that the pair is as the program left it. */
 export class PairWriter {
-  /** All puts and deletes that were answered. */
+  /** All logs that were answered. */
   readonly stored: LogEntry[] = [];
   private readonly expected = new Map<string, Pair>();
-  private readonly pairs: Pairs;
+  private changes = 0;
+  private readonly log: LogClient;
 
-  constructor(private readonly http: HttpCluster) {
-    this.pairs = this.pairsAt(NODES);
+  /** @param level with 3, every second change is a transaction, which puts a pair with a TTL */
+  constructor(
+    private readonly http: HttpCluster,
+    private readonly level = 2,
+  ) {
+    this.log = this.clientAt(NODES);
   }
 
-  /** Makes one change. The first one raises the cluster's level to 2. */
+  /** Makes one change. The first one raises the cluster's level. */
   async change(): Promise<void> {
-    const count = this.stored.length + 1;
+    const count = ++this.changes;
     const [key, value] = [`pair-${count % KEYS}`, String(count)];
     const condition = { ifIndex: this.expected.get(key)?.index ?? 0 };
-    if (count % DELETE_EVERY === 0) {
-      this.stored.push(await this.pairs.delete(key, condition));
+    if (this.level === 3 && count % 2 === 1) await this.transact(key, value);
+    else if (count % DELETE_EVERY === 0) {
+      this.stored.push(await this.log.kv().delete(key, condition));
       this.expected.delete(key);
     } else {
-      const put = await this.pairs.put(key, value, condition);
+      const put = await this.log.kv().put(key, value, condition);
       this.stored.push(put);
       this.expected.set(key, { key, value, index: put.index });
     }
@@ -45,11 +51,23 @@ export class PairWriter {
     const results = await Promise.allSettled([work.finally(() => (hasEnded = true)), write()]);
     for (const result of results) if (result.status === 'rejected') throw result.reason;
     const expected = [...this.expected.values()].sort((one, other) => (one.key < other.key ? -1 : 1));
-    for (const node of NODES) expect(await all(this.pairsAt([node]).list())).toEqual(expected);
+    for (const node of NODES) expect(await all(this.clientAt([node]).kv().list())).toEqual(expected);
   }
 
-  private pairsAt(nodes: readonly number[]): Pairs {
+  private async transact(key: string, value: string): Promise<void> {
+    const ttlMs = 86_400_000;
+    const { logs } = await this.log.transaction(async (tx) => {
+      expect(await tx.kv().get(key)).toEqual(this.expected.get(key) ?? null);
+      tx.kv().put(key, value, { ttlMs });
+      tx.append('changed', value);
+    });
+    this.stored.push(...logs);
+    const [{ index, createdAt }] = logs as [LogEntry, LogEntry];
+    this.expected.set(key, { key, value, index, ttlMs, createdAt });
+  }
+
+  private clientAt(nodes: readonly number[]): LogClient {
     const endpoints = nodes.map((node) => `http://127.0.0.1:${this.http.portOf(node)}`);
-    return connect({ endpoints, token: this.http.token, deadline: DEADLINE_MS }).kv();
+    return connect({ endpoints, token: this.http.token, deadline: DEADLINE_MS });
   }
 }

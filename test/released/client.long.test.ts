@@ -6,7 +6,7 @@ import { all } from '../support/all';
 import { Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
 import { refusalOf } from '../support/refusalOf';
 import { until } from '../support/until';
-import { knowsPairs } from './isAtLeast';
+import { isAtLeast, knowsPairs } from './isAtLeast';
 import { releasePairs } from './Release';
 
 /** A program with the client of one release, and the nodes of another. */
@@ -191,6 +191,26 @@ describe.each(PAIRS)('the client of $program.version, nodes of $nodes.version', 
       const [, deleted] = await Promise.all([pairs.put('a2', 'other'), pairs.delete('a')]);
       expect(await next()).toEqual({ type: 'delete', key: 'a', index: deleted.index });
       await watched.return();
+    });
+
+  if (isAtLeast(program, '0.6.0') && isAtLeast(nodes, '0.6.0'))
+    test('a lock is renewed past its TTL, guards a transaction that runs again, and is released', async () => {
+      const log = connect();
+      const pairs = log.kv('guarded/');
+      const lock = await pairs.hold('lock', 'a', { ttlMs: 10_000 });
+      const { index } = await pairs.put('timer', '', { ttlMs: 10_000 });
+      const expiry = await log.entries({ keyPrefix: 'guarded/', from: index + 1, wait: 120_000 });
+      expect(expiry.logs).toMatchObject([{ log: { key: 'guarded/timer' }, expired: true }]);
+
+      const copy = async (tx: Client.Transaction) => {
+        const stock = await tx.kv('guarded/').get('stock');
+        if (stock === null) await connect().kv('guarded/').put('stock', '5');
+        tx.append('copy', stock?.value ?? 'stale');
+      };
+      const { logs } = await log.transaction(copy, { holding: lock });
+      expect(logs).toMatchObject([{ log: { value: { value: '5' } } }]);
+      await lock.release();
+      expect(await pairs.get('lock')).toBeNull();
     });
 
   if (knowsPairs(nodes))

@@ -18,14 +18,6 @@ const ACCEPT_MORE = [
   'library ./client value connect: (options: ConnectOptions) => LogClient',
 ];
 
-/** Each kind of change has the new optional field `more`. */
-const PAIR_CHANGES = [
-  'PairChange | { readonly type',
-  "library ./client PairChange | { readonly type: 'delete'; readonly key: string; readonly index: number; }",
-  "library ./client PairChange | { readonly type: 'put'; } & Pair<Value>",
-  "library ./client PairChange | { readonly type: 'ready'; readonly index: number; }",
-];
-
 /** They also accept an object with an `identity` of its own, as before. library.long.test.ts compiles such calls. */
 const APPEND_MANY =
   'library ./client LogClient#.appendMany: (logs: Iterable<NewLog> | AsyncIterable<NewLog>, options?: AppendManyOptions) => Promise<Appended>';
@@ -74,5 +66,6 @@ export const EXCEPTIONS: Readonly<Record<Version, readonly string[]>> = {
     'DbFace.getState',
   ],
   '0.4.0': [APPEND_MANY],
-  '0.5.0': [...PAIR_CHANGES, ...WRITES],
+  '0.5.0': WRITES,
+  '0.6.0': [],
 };

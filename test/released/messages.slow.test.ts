@@ -357,22 +357,26 @@ interface Sample {
   readonly bytes: Buffer;
 }
 
-/** Messages of protocol 10, recorded from 0.5.0: a forwarded put and delete, and answers. Each `payload` is in hex. */
-const RECORDED = readJson('protocol-10.json', '0.5.0') as {
-  readonly version: number;
-  readonly messages: readonly { readonly message: object; readonly hex: string }[];
-};
+/** Reads recorded messages. A Buffer is written as `{ bytes }` in hex, and in those of 0.5.0 as a `payload` in hex. */
+function recorded(messages: unknown): Sample[] {
+  return (messages as { message: object; hex: string }[]).map(({ message, hex }) => ({
+    message: JSON.parse(JSON.stringify(message), (name, value: unknown) => {
+      if (typeof value === 'string' && ['payload', 'bytes'].includes(name)) return Buffer.from(value, 'hex');
+      return typeof value === 'object' && value !== null && 'bytes' in value ? value.bytes : value;
+    }) as LogMessage,
+    bytes: Buffer.from(hex, 'hex'),
+  }));
+}
 
-const RECORDED_SAMPLES: readonly Sample[] = RECORDED.messages.map(({ message, hex }) => ({
-  message: JSON.parse(JSON.stringify(message), (name, value: unknown) =>
-    name === 'payload' ? Buffer.from(String(value), 'hex') : value,
-  ) as LogMessage,
-  bytes: Buffer.from(hex, 'hex'),
-}));
+/** More samples, which the release that brought the version has written. */
+const RECORDED: Readonly<Record<number, readonly Sample[]>> = {
+  10: recorded((readJson('protocol-10.json', '0.5.0') as { messages: unknown }).messages),
+  11: recorded(readJson('protocol-11.json', '0.6.0')),
+};
 
 /** The samples of a protocol version, and those of messages that only later versions know. */
 function samplesOf(version: number): { readonly known: Sample[]; readonly unknown: Sample[] } {
-  const known = version === RECORDED.version ? [...RECORDED_SAMPLES] : [];
+  const known = [...(RECORDED[version] ?? [])];
   const unknown: Sample[] = [];
   for (const forms of Object.values<Samples<LogMessage>>(SAMPLES)) {
     const since = Object.keys(forms).map(Number);
@@ -425,6 +429,11 @@ test.each([
   { release: '0.5.0', version: 8, path: 'codec' },
   { release: '0.5.0', version: 9, path: 'codec' },
   { release: '0.5.0', version: 10, path: 'codec' },
+  { release: '0.6.0', version: 7, path: 'codec' },
+  { release: '0.6.0', version: 8, path: 'codec' },
+  { release: '0.6.0', version: 9, path: 'codec' },
+  { release: '0.6.0', version: 10, path: 'codec' },
+  { release: '0.6.0', version: 11, path: 'codec' },
 ] as const)(
   'release $release itself writes and reads the same bytes in version $version, and refuses the same messages',
   ({ release, version, path }) => {

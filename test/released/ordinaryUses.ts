@@ -27,6 +27,7 @@ export interface Program {
 const NEW_IN_030: Exceptions = { since: '0.3.0' };
 const NEW_IN_040: Exceptions = { since: '0.4.0' };
 const NEW_IN_050: Exceptions = { since: '0.5.0' };
+const NEW_IN_060: Exceptions = { since: '0.6.0' };
 const BROKEN_IN_040: Exceptions = { brokenIn: '0.4.0' };
 
 /** An argument that only plain JavaScript can pass. */
@@ -273,6 +274,58 @@ export const CALLS: readonly [
     },
     NEW_IN_050,
   ],
+  ['clusterIdentity', ({ log }) => log.clusterIdentity(), NEW_IN_060],
+  [
+    'a transaction that reads its own writes',
+    ({ log }) =>
+      log.transaction(async (tx) => {
+        const pairs = tx.kv<number>('many/', JSON);
+        pairs.put('c', 3, { ttlMs: 3_600_000 });
+        pairs.delete('none');
+        tx.append('event', 'v');
+        return [await pairs.get('b'), await pairs.get('c'), await tx.latest('event')];
+      }),
+    NEW_IN_060,
+  ],
+  [
+    'transactions that store nothing',
+    ({ log }) =>
+      Promise.allSettled([
+        log.transaction((tx) => tx.kv().get('many/c')),
+        log.transaction(() => Promise.reject(new RangeError('sold out'))),
+        log.transaction((tx) => tx.append('', 'v')),
+      ]),
+    NEW_IN_060,
+  ],
+  [
+    'a pair with a TTL',
+    async ({ log }) => [
+      await log.kv().put('session', 'ann', { ttlMs: 3_600_000 }),
+      await Promise.allSettled([log.kv().get('session'), log.kv().put('session', '', { ttlMs: 5 })]),
+    ],
+    NEW_IN_060,
+  ],
+  [
+    'a lock',
+    async ({ log }) => {
+      const hold = () => log.kv('locks/').hold('job', 'a', { ttlMs: 300_000, deadline: 0 });
+      const lock = await hold();
+      const write = () => log.transaction((tx) => tx.append('event', 'v'), { holding: lock });
+      const whileHeld = await Promise.allSettled([write(), hold()]);
+      await lock.release();
+      return [lock.key, lock.index, whileHeld, lock.signal.aborted, await Promise.allSettled([write()])];
+    },
+    NEW_IN_060,
+  ],
+  [
+    'list with after, limit and onInvalid',
+    async ({ log }) => {
+      const invalid: string[] = [];
+      const options = { after: 'config/flags', limit: 1, onInvalid: (key: string) => invalid.push(key) };
+      return [await all(log.kv('', JSON).list(options)), invalid];
+    },
+    NEW_IN_060,
+  ],
 ];
 
 /** Lines for `sh`, with the variables of the node. `mokka` is the command. $URL and $TOKEN are for the node's HTTP. */
@@ -318,4 +371,16 @@ export const LINES: readonly [line: string, exceptions?: Exceptions][] = [
   ['mokka kv delete --if-index 1 ui/theme', NEW_IN_050],
   ['mokka kv delete ui/theme && mokka history ui/theme', NEW_IN_050],
   ['mokka backup pairs.backup && mokka verify pairs.backup', NEW_IN_050],
+  ['mokka kv put --ttl 2h ui/session ann && mokka kv list ui/', NEW_IN_060],
+  ['mokka kv get --raw "my key"', NEW_IN_060],
+  [
+    `echo '{"logs":[{"key":"a","value":"1","kv":"put"},{"key":"e","value":"v"}]}' | mokka transaction -`,
+    NEW_IN_060,
+  ],
+  [`echo '{"conditions":[{"key":"a","ifIndex":1}]}' | mokka --json transaction -`, NEW_IN_060],
+  ['MOKKA_TOKEN=$TOKEN mokka hold --url $URL --ttl 5m job -- sh -c "echo held; exit 7"', NEW_IN_060],
+  ['MOKKA_TOKEN=$TOKEN mokka export --pairs --prefix ui/', NEW_IN_060],
+  ['mokka kv delete --prefix ui/ --yes --json', NEW_IN_060],
+  ['mokka token create --scope read --name b --prefix ui/ | wc -c && mokka token list', NEW_IN_060],
+  ['mokka backup transactions.backup && mokka verify transactions.backup', NEW_IN_060],
 ];

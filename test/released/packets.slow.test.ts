@@ -12,6 +12,7 @@ import { keysOf } from './samples';
 
 const RELEASED = unpackRelease('0.3.0');
 const [RELEASE_040, RELEASE_050] = [unpackRelease('0.4.0'), unpackRelease('0.5.0')];
+const RELEASE_060 = unpackRelease('0.6.0');
 const [SENDER, PEER] = [keysOf(0, '0.3.0'), keysOf(1, '0.3.0')];
 const ADDRESS = `tcp://127.0.0.1:2000/${SENDER.publicKey}`;
 const PEER_ADDRESS = `tcp://127.0.0.1:2001/${PEER.publicKey}`;
@@ -59,6 +60,9 @@ const PACKETS_OF_050: typeof PACKETS = [
   ['HEARTBEAT', 10, '"round":9,"pauseMs":100'],
   ['HEARD', 22, `"round":9,"incarnation":"${INCARNATION}","voter":true,"knowsPauses":true`],
 ];
+
+/** With the field that 0.6.0 added. */
+const PACKETS_OF_060: typeof PACKETS = [...PACKETS_OF_050, ['HEARTBEAT', 10, '"round":9,"keepsNoRuns":true']];
 
 function packetText(type: number, fields: string, level: number): string {
   const sender = '"lastTerm":0,"lastPosition":0,"votes":true,"writeMs":0,"version":"0.3.0"';
@@ -126,6 +130,7 @@ describe.each([0, 1])('at level %i', (level) => {
 describe.each([
   ...[0, 1].map((level) => ({ release: RELEASE_040, packets: PACKETS, level })),
   ...[0, 1, 2].map((level) => ({ release: RELEASE_050, packets: PACKETS_OF_050, level })),
+  ...[0, 1, 2, 3].map((level) => ({ release: RELEASE_060, packets: PACKETS_OF_060, level })),
 ])('release $release.version at level $level', ({ release, packets, level }) => {
   test.each(packets)('its %s is read whole today, and it reads today’s', async (name, type, fields) => {
     const text = await sentBy(release, type, fields, level);
@@ -135,19 +140,22 @@ describe.each([
   });
 });
 
-describe.each([RELEASED, RELEASE_040, RELEASE_050, TODAY])('the hello of $version', (release) => {
-  test.each([
-    { lowestVersion: 7, identity: null, end: `0007 ${'00'.repeat(16)}` },
-    { lowestVersion: 7, identity: IDENTITY, end: `0007 ${IDENTITY}` },
-    { lowestVersion: 8, identity: IDENTITY, end: `0008 ${IDENTITY}` },
-  ])(
-    'for versions $lowestVersion to 8 with identity $identity has the released bytes',
-    ({ end, ...fields }) => {
-      const { decodeHello, encodeHello } = moduleIn(release, 'transport/hello') as typeof Hellos;
-      const hello = { protocolVersion: 8, clusterSize: 3, fingerprint: FINGERPRINT, ...fields };
-      const hex = `02 6d6f6b6b61 0008 03 ${FINGERPRINT} ${end}`.replaceAll(' ', '');
-      expect(encodeHello(hello).toString('hex')).toBe(hex);
-      expect(decodeHello([Buffer.from(hex, 'hex')])).toEqual(hello);
-    },
-  );
-});
+describe.each([RELEASED, RELEASE_040, RELEASE_050, RELEASE_060, TODAY])(
+  'the hello of $version',
+  (release) => {
+    test.each([
+      { lowestVersion: 7, identity: null, end: `0007 ${'00'.repeat(16)}` },
+      { lowestVersion: 7, identity: IDENTITY, end: `0007 ${IDENTITY}` },
+      { lowestVersion: 8, identity: IDENTITY, end: `0008 ${IDENTITY}` },
+    ])(
+      'for versions $lowestVersion to 8 with identity $identity has the released bytes',
+      ({ end, ...fields }) => {
+        const { decodeHello, encodeHello } = moduleIn(release, 'transport/hello') as typeof Hellos;
+        const hello = { protocolVersion: 8, clusterSize: 3, fingerprint: FINGERPRINT, ...fields };
+        const hex = `02 6d6f6b6b61 0008 03 ${FINGERPRINT} ${end}`.replaceAll(' ', '');
+        expect(encodeHello(hello).toString('hex')).toBe(hex);
+        expect(decodeHello([Buffer.from(hex, 'hex')])).toEqual(hello);
+      },
+    );
+  },
+);

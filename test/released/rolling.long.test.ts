@@ -14,8 +14,12 @@ import { replaceLastMember } from './replaceLastMember';
 
 const MACHINES = [0, 1, 2];
 
-/** The levels at which a release is upgraded, besides level 0. At level 1, node 3 runs on machine 2. Level 2 has pairs. */
-const HIGHER_LEVELS: Readonly<Record<string, readonly number[]>> = { '0.3.0': [1], '0.5.0': [2] };
+/** The levels at which a release is upgraded, besides level 0. At level 1, node 3 runs on machine 2. Level 2 has pairs, and level 3 transactions and TTLs. */
+const HIGHER_LEVELS: Readonly<Record<string, readonly number[]>> = {
+  '0.3.0': [1],
+  '0.5.0': [2],
+  '0.6.0': [3],
+};
 
 const UPGRADES = unpackReleases().flatMap((released) =>
   [0, ...(HIGHER_LEVELS[released.version] ?? [])].map((level) => ({
@@ -105,7 +109,7 @@ test.each(UPGRADES)(
 
     try {
       if (level === 1) newMemberEnv = await replaceLastMember(http, released);
-      const writer = level === 2 ? new PairWriter(http) : null;
+      const writer = level >= 2 ? new PairWriter(http, level) : null;
       await writer?.change();
       MACHINES.forEach(listen);
       const appenders = await Appenders.start(http);

@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { clusterFingerprint } from '../../src/config/members/clusterFingerprint';
 import { keyPairFromSecret, type NodeKeys } from '../../src/config/members/keyPair';
 import type { LogEntry } from '../../src/entry/Entry';
@@ -16,6 +17,7 @@ const COMMITS = {
   '0.3.0': '0c603f1',
   '0.4.0': 'b875637',
   '0.5.0': 'd0b2951',
+  '0.6.0': '73b580f',
 } as const;
 
 export type Version = keyof typeof COMMITS;
@@ -79,6 +81,13 @@ export function newFolder(): string {
 export function unpack(name: string, folder = newFolder(), version?: Version): string {
   execFileSync('tar', ['xzf', sample(name, version), '-C', folder]);
   return folder;
+}
+
+/** Writes the content of a compressed sample to a file, and returns its path. */
+export function gunzipped(name: string, version: Version): string {
+  const path = join(newFolder(), name);
+  writeFileSync(path, gunzipSync(readFileSync(sample(`${name}.gz`, version))));
+  return path;
 }
 
 /** All logs that programs were answered with when the samples were made, in order. */

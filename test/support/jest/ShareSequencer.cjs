@@ -10,7 +10,7 @@ const IN_EVERY_SHARE = [
   'test/simulation/client/plants.long.test.ts',
   'test/simulation/client/schedules.long.test.ts',
   // The data of the last release, and a real browser.
-  'test/released/pairData.long.test.ts',
+  'test/released/transactionData.long.test.ts',
   'test/integration/http/page/pageKeys.long.test.ts',
 ];
 

@@ -1,0 +1,164 @@
+import { createHash } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Pair, PairPage } from '../../src/api';
+import { connect, type LogClient } from '../../src/client';
+import { HTTP_PORT_OFFSET, TOKENS_FILE_NAME } from '../../src/config/httpConfig';
+import { generateKeyPair, type NodeKeys } from '../../src/config/members/keyPair';
+import { CALM, Cluster, SERVES_WITHIN_MS } from '../support/cluster/Cluster';
+import type { Answer } from '../support/cluster/NodeProcess';
+import { MOKKA_CLUSTER } from '../support/processes/programs';
+import { runInProcess } from '../support/processes/runInProcess';
+import { runToEnd } from '../support/processes/StartedProgram';
+import { Comparison } from './Comparison';
+import { ask, contentOf, type RecordedAnswer } from './httpAnswers';
+import { gunzipped, readJson, sample, type Version } from './samples';
+
+/** The result of `verify` for a sample. */
+export interface Entries {
+  readonly entries: number;
+  readonly head: string;
+}
+
+/** The samples give a long value by its hash. */
+export type SamplePair = Pair | (Omit<Pair, 'value'> & { readonly valueSha256: string });
+
+interface Exchange {
+  readonly method: string;
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string | object;
+  readonly answer: {
+    readonly status: number;
+    readonly type: string;
+    readonly location?: string;
+    readonly asOf?: string;
+    readonly text: string;
+  };
+}
+
+export function sha256(text: string): string {
+  return createHash('sha256').update(text).digest('hex');
+}
+
+/** A pair of a node or of a sample, in one form. */
+export function hashed(pair: SamplePair) {
+  const { key, index, createdAt, ttlMs } = pair;
+  return {
+    key,
+    index,
+    createdAt,
+    ttlMs,
+    valueSha256: 'value' in pair ? sha256(pair.value) : pair.valueSha256,
+  };
+}
+
+export async function expectWhole(path: string, { entries, head }: Entries): Promise<void> {
+  const { status, stdout, stderr = '' } = await runInProcess(['verify', path]);
+  expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
+  expect(stdout).toMatch(new RegExp(`^whole: (a backup of )?${entries} entries`));
+  expect(stdout).toContain(`head hash ${head}`);
+}
+
+/** Today's nodes, with the tokens of a release's samples. For the releases from 0.5.0 on. */
+export class SampleCluster {
+  private readonly token: string;
+
+  private constructor(
+    readonly cluster: Cluster,
+    private readonly version: Version,
+  ) {
+    this.token = (readJson('manifest.json', version) as { token: string }).token;
+  }
+
+  /** By default the cluster is new, and has one member. */
+  static async create(
+    version: Version,
+    keys: readonly NodeKeys[] = [generateKeyPair()],
+  ): Promise<SampleCluster> {
+    const cluster = await Cluster.createWithOwnKeys({}, CALM, keys);
+    const tokens = readFileSync(sample('cluster/tokens.json', version));
+    writeFileSync(join(cluster.configDirectory, TOKENS_FILE_NAME), tokens, { mode: 0o600 });
+    return new SampleCluster(cluster, version);
+  }
+
+  async start(): Promise<void> {
+    const { cluster } = this;
+    for (const node of cluster.members.keys()) cluster.start(node, { HTTP_PORT: String(this.portOf(node)) });
+    await cluster.leader();
+    await cluster.identity();
+  }
+
+  /** Verifies a compressed backup, and restores node 0 from it. */
+  async restore(name: string, entries: Entries): Promise<void> {
+    const file = gunzipped(name, this.version);
+    await expectWhole(file, entries);
+    await run(['restore', file], this.cluster.environmentOf(0));
+  }
+
+  /** Imports a compressed export. */
+  import(name: string): Promise<void> {
+    const env = { ...process.env, MOKKA_URL: this.urlOf(0), MOKKA_TOKEN: this.token };
+    return run(['import', gunzipped(name, this.version)], env);
+  }
+
+  clientOf(node: number, token = this.token): LogClient {
+    return connect({ endpoints: this.urlOf(node), token, deadline: SERVES_WITHIN_MS });
+  }
+
+  send(node: number, { method, path, headers, body }: Omit<Exchange, 'answer'>): Promise<RecordedAnswer> {
+    const sent = body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) };
+    const type = body === undefined ? {} : { 'content-type': 'application/json' };
+    const authorization = `Bearer ${this.token}`;
+    return ask(
+      this.portOf(node),
+      { method, path, headers: { authorization, ...type, ...headers }, ...sent },
+      null,
+    );
+  }
+
+  /** All pairs of a node. The client's `list` would leave out `createdAt`. */
+  async pairsAt(node: number, after?: string): Promise<ReturnType<typeof hashed>[]> {
+    const query = after === undefined ? '' : `?after=${encodeURIComponent(after)}`;
+    const answer = await this.send(node, { method: 'GET', path: `/v1/kv${query}` });
+    expect(answer.status).toBe(200);
+    const { pairs, next } = contentOf(answer) as PairPage;
+    return [...pairs.map(hashed), ...(next === null ? [] : await this.pairsAt(node, next))];
+  }
+
+  /** Sends the recorded lines and requests to node 0. Returns how its answers differ from the release's. */
+  async replay(): Promise<string[]> {
+    const comparison = new Comparison(0);
+    for (const { line, answer } of readJson('lines.json', this.version) as { line: string; answer: Answer }[])
+      comparison.compare(line, answer, await this.cluster.node(0).command(line));
+
+    for (const { answer, ...request } of readJson('http.json', this.version) as Exchange[]) {
+      const now = await this.send(0, request);
+      const { status, type, location, asOf, text: body } = answer;
+      const headers = {
+        'content-type': type,
+        ...(location !== undefined && { location }),
+        ...(asOf !== undefined && { 'mokka-as-of': asOf }),
+      };
+      comparison.compare(
+        `${request.method} ${request.path}`,
+        { status, headers, body: contentOf({ status, headers, body }) },
+        { ...now, body: contentOf(now) },
+      );
+    }
+    return comparison.differences;
+  }
+
+  private portOf(node: number): number {
+    return this.cluster.startPort + HTTP_PORT_OFFSET + node;
+  }
+
+  private urlOf(node: number): string {
+    return `http://127.0.0.1:${this.portOf(node)}`;
+  }
+}
+
+async function run(words: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
+  const ended = await runToEnd([process.execPath, ...MOKKA_CLUSTER, ...words], { env });
+  expect(ended).toMatchObject({ status: 0 });
+}
