@@ -7,7 +7,8 @@ const FORMAT: ts.TypeFormatFlags =
 
 /**
  * Each export of the package; of an interface, a class and an object of settings also each member with its type, protected
- * ones too. A type that is not exported appears by its name alone, except for LogApi.
+ * ones too. A type that an exported type or function names, but that is not exported itself, is listed as `inner`: a program
+ * can implement it too. Such a class appears by its name alone, except for LogApi.
  */
 export function libraryLines(clone: string, { types, exports = { '.': { types } } }: Manifest): string[] {
   const options = {
@@ -46,6 +47,9 @@ function rememberingHost(options: ts.CompilerOptions): ts.CompilerHost {
 
 /** One file that programs import. */
 class Entry {
+  /** The package's interfaces and aliases that the listed types and functions name. */
+  private readonly named = new Set<ts.Symbol>();
+
   constructor(
     private readonly checker: ts.TypeChecker,
     private readonly source: ts.SourceFile,
@@ -56,10 +60,17 @@ class Entry {
     const { checker } = this;
     const module = checker.getSymbolAtLocation(this.source);
     if (module === undefined) throw new Error(`${this.source.fileName} exports nothing`);
-    return checker.getExportsOfModule(module).flatMap((exported) => {
-      const isAlias = (exported.flags & ts.SymbolFlags.Alias) !== 0;
-      return this.exportLines(exported.name, isAlias ? checker.getAliasedSymbol(exported) : exported);
-    });
+    const exported = checker.getExportsOfModule(module);
+    const lines = exported.flatMap((each) => this.exportLines(each.name, this.resolved(each)));
+    // The set grows during this loop.
+    for (const symbol of this.named)
+      if (!exported.some((each) => this.resolved(each) === symbol))
+        lines.push(...this.typeLines(`inner ${symbol.name}`, symbol));
+    return lines;
+  }
+
+  private resolved(symbol: ts.Symbol): ts.Symbol {
+    return (symbol.flags & ts.SymbolFlags.Alias) === 0 ? symbol : this.checker.getAliasedSymbol(symbol);
   }
 
   private exportLines(name: string, symbol: ts.Symbol): string[] {
@@ -78,13 +89,29 @@ class Entry {
         ...(logApi === undefined ? [] : this.memberLines('LogApi#', checker.getTypeOfSymbol(logApi))),
       ];
     }
-    if ((symbol.flags & (ts.SymbolFlags.Interface | ts.SymbolFlags.TypeAlias)) === 0)
-      return [`value ${name}: ${this.text(checker.getTypeOfSymbolAtLocation(symbol, source))}`];
-    const type = checker.getDeclaredTypeOfSymbol(symbol);
-    const parts = type.isUnion()
+    if (isType(symbol)) return [`type ${name}`, ...this.typeLines(name, symbol)];
+    this.collectNamed(symbol);
+    return [`value ${name}: ${this.text(checker.getTypeOfSymbolAtLocation(symbol, source))}`];
+  }
+
+  private typeLines(name: string, symbol: ts.Symbol): string[] {
+    const type = this.checker.getDeclaredTypeOfSymbol(symbol);
+    for (const each of type.isUnion() ? [symbol] : type.getProperties()) this.collectNamed(each);
+    return type.isUnion()
       ? type.types.map((part) => `${name} | ${this.text(part)}`)
       : this.memberLines(name, type);
-    return [`type ${name}`, ...parts];
+  }
+
+  private collectNamed({ declarations = [] }: ts.Symbol): void {
+    const visit = (node: ts.Node): void => {
+      const found = ts.isTypeReferenceNode(node)
+        ? this.checker.getSymbolAtLocation(node.typeName)
+        : undefined;
+      const symbol = found && this.resolved(found);
+      if (symbol !== undefined && isType(symbol) && this.isOwn(symbol)) this.named.add(symbol);
+      node.forEachChild(visit);
+    };
+    declarations.forEach(visit);
   }
 
   private memberLines(owner: string, type: ts.Type): string[] {
@@ -93,8 +120,9 @@ class Entry {
       .filter((member) => this.isOwn(member) && !isHidden(member))
       .map((member) => {
         const optional = (member.flags & ts.SymbolFlags.Optional) === 0 ? '' : '?';
+        const name = member.name.replace(/^__@(\w+)@\d+$/, '[$1]');
         const memberType = this.checker.getTypeOfSymbolAtLocation(member, this.source);
-        return `${isProtected(member) ? 'protected ' : ''}${owner}.${member.name}${optional}: ${this.text(memberType)}`;
+        return `${isProtected(member) ? 'protected ' : ''}${owner}.${name}${optional}: ${this.text(memberType)}`;
       });
   }
 
@@ -109,6 +137,10 @@ class Entry {
   }
 }
 
+function isType({ flags }: ts.Symbol): boolean {
+  return (flags & (ts.SymbolFlags.Interface | ts.SymbolFlags.TypeAlias)) !== 0;
+}
+
 function withoutPaths(type: string): string {
   return type.replace(/import\("[^"]*"\)\./g, '');
 }
@@ -117,13 +149,10 @@ function isProtected({ declarations = [] }: ts.Symbol): boolean {
   return declarations.some((each) => (ts.getCombinedModifierFlags(each) & ts.ModifierFlags.Protected) !== 0);
 }
 
-function isHidden({ name, declarations = [] }: ts.Symbol): boolean {
-  return (
-    name.startsWith('__') ||
-    declarations.some((each) => {
-      const { name: written } = each as ts.NamedDeclaration;
-      const isPrivate = written !== undefined && ts.isPrivateIdentifier(written);
-      return isPrivate || (ts.getCombinedModifierFlags(each) & ts.ModifierFlags.Private) !== 0;
-    })
-  );
+function isHidden({ declarations = [] }: ts.Symbol): boolean {
+  return declarations.some((each) => {
+    const { name: written } = each as ts.NamedDeclaration;
+    const isPrivate = written !== undefined && ts.isPrivateIdentifier(written);
+    return isPrivate || (ts.getCombinedModifierFlags(each) & ts.ModifierFlags.Private) !== 0;
+  });
 }

@@ -1,4 +1,4 @@
-import { asksForMore, isHeld } from './lineHolds';
+import { asksForMore, growsType, isHeld } from './lineHolds';
 
 const CHANGED: readonly (readonly [string, string, string])[] = [
   [
@@ -99,4 +99,52 @@ test('asksForMore flags an addition only if existing programs must supply it', (
     'cluster.json name (default: required)',
   ])
     expect([line, asks(line)]).toEqual([line, true]);
+});
+
+test.each([
+  ["'on' | 'off' | null", 'State | null', true],
+  ['State', "'off' | 'on'", true],
+  ["'on' | 'stuck'", 'State', false],
+  ['{ first: number; } | null', 'Range | null', true],
+  ['Range', '{ first: string; }', false],
+  ['{ a: A; }', '{ a: A; b?: B; }', true],
+  ['() => { a: A; }', '() => { a: A; b(): B; }', false],
+  ['{ a?(): A; }', '{ a(): A; }', false],
+  ["Promise<'on' | 'off'>", "Promise<'on' | 'off' | 'stuck'>", false],
+  ['State', "State | 'stuck'", false],
+  ["(state: 'on') => void", '(state: State) => void', true],
+])('where types must not grow, isHeld of %s by %s is %s', (released, today, holds) => {
+  const types = ["library . State | 'on'", "library . State | 'off'", 'library . inner Range.first: number'];
+  expect(isHeld(`library . X.y: ${released}`, [`library . X.y: ${today}`, ...types], types, false)).toBe(
+    holds,
+  );
+});
+
+test.each([
+  ['Pairs.hold: () => void', true],
+  ['Pairs.[dispose]: () => void', true],
+  ['Pairs.size: number', true],
+  ['inner Logs.count: number', true],
+  ["Code | 'LOCK_LOST'", true],
+  ["Change | { type: 'expired'; }", true],
+  ["Change | { type: 'put'; at: number; }", true],
+  ['Pairs.hold?: () => void', false],
+  ['Pairs.get: (key?: string) => void', false],
+  ['Lock.key: string', false],
+  ["Code | 'BUSY'", false],
+  ["Change | { type: 'put'; more?: true; }", false],
+])('growsType of %s is %s', (line, grows) => {
+  const released = [
+    'Pairs.get: () => void',
+    'Pairs.size?: number',
+    'inner Logs.last: number',
+    "Code | 'BUSY'",
+    "Change | { type: 'put'; }",
+  ];
+  expect(
+    growsType(
+      `library . ${line}`,
+      released.map((each) => `library . ${each}`),
+    ),
+  ).toBe(grows);
 });

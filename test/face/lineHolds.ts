@@ -1,4 +1,4 @@
-import { typeHolds } from './typeHolds';
+import { typeHolds, type Definitions, type TypeRules } from './typeHolds';
 
 /**
  * What of a face's lines is held. Names are: of exports, members, commands, options, variables, fields, routes, scripts and
@@ -10,13 +10,20 @@ interface Kind {
   /** Its first group names the thing, the second one says what it is. */
   readonly pattern: RegExp;
   /** Whether what the thing was for programs of a release is still true of what it is today. */
-  readonly holds: (released: string, today: string) => boolean;
+  readonly holds: (released: string, today: string, rules: TypeRules) => boolean;
 }
+
+/** One case of a union. */
+const CASE = /^(library \S+ (?:inner )?\w+ \| )(.+)$/;
+
+/** A required member of an interface, a public one of a class, or a static one. */
+const REQUIRED_MEMBER = /^(library \S+ (?:inner )?\w+#?\.)[^\s?:]+: /;
 
 /** Lines of another kind are held as they are. */
 const KINDS: readonly Kind[] = [
   { pattern: /^(library \S+ new \w+)(\(.+)$/, holds: constructorHolds },
-  { pattern: /^(library \S+ (?:value |protected )?[^\s:]+): (.+)$/, holds: typeHolds },
+  { pattern: /^(library \S+ (?:value |protected |inner )?[^\s:]+): (.+)$/, holds: typeHolds },
+  { pattern: CASE, holds: typeHolds },
   { pattern: /^(http .+: body\S* string) (\S+)$/, holds: enumerationHolds },
   { pattern: /^((?:environment|cluster\.json) \S+) ?(.*)$/, holds: limitsHold },
   { pattern: /^((?:command|program) \S+) ?(.*)$/, holds: usageHolds },
@@ -35,14 +42,29 @@ const DEMANDS = [
   /^(environment )\S+ .*default: required/,
 ];
 
-/** Whether a released line is there today, as it was or with no more than additions. */
-export function isHeld(released: string, today: readonly string[]): boolean {
+/**
+ * Whether a released line is there today, as it was or with no more than additions.
+ *
+ * @param face all lines of the release
+ * @param mayGrow see {@link TypeRules}
+ */
+export function isHeld(
+  released: string,
+  today: readonly string[],
+  face: readonly string[] = [],
+  mayGrow = true,
+): boolean {
   if (today.includes(released)) return true;
+  const rules = {
+    released: definitionsIn(released, face, today),
+    today: definitionsIn(released, today),
+    mayGrow,
+  };
   return KINDS.some(({ pattern, holds }) => {
     const [, name, what = ''] = pattern.exec(released) ?? [];
     return today.some((line) => {
       const [, other, now = ''] = pattern.exec(line) ?? [];
-      return name !== undefined && other === name && holds(what, now);
+      return name !== undefined && other === name && holds(what, now, rules);
     });
   });
 }
@@ -59,6 +81,34 @@ export function asksForMore(line: string, released: readonly string[]): boolean 
   );
 }
 
+/**
+ * Whether a line of today gives a released type a required member, or a released union another case. Then a program's own
+ * implementation, or its switch over all cases, no longer compiles.
+ */
+export function growsType(line: string, released: readonly string[]): boolean {
+  const [, owner] = CASE.exec(line) ?? REQUIRED_MEMBER.exec(line) ?? [];
+  const parts = released.filter((before) => owner !== undefined && before.startsWith(owner));
+  const isKnown = (before: string) =>
+    CASE.test(line) ? isHeld(before, [line], released, false) : isSameThing(before, line);
+  return parts.length > 0 && !parts.some(isKnown);
+}
+
+/** The types of the module that a line belongs to, each as the first of these faces lists it. */
+function definitionsIn(line: string, ...faces: (readonly string[])[]): Definitions {
+  const module = line.split(' ', 2).join(' ');
+  return (name) => {
+    for (const face of faces)
+      for (const owner of [`${module} ${name}`, `${module} inner ${name}`]) {
+        const after = (start: string) =>
+          face.filter((each) => each.startsWith(start)).map((each) => each.slice(start.length));
+        const [cases, members] = [after(`${owner} | `), after(`${owner}.`)];
+        if (cases.length > 0) return cases.join(' | ');
+        if (members.length > 0) return `{ ${members.join('; ')} }`;
+      }
+    return undefined;
+  };
+}
+
 function isSameThing(released: string, today: string): boolean {
   return KINDS.some(({ pattern }) => {
     const [, name] = pattern.exec(released) ?? [];
@@ -66,8 +116,8 @@ function isSameThing(released: string, today: string): boolean {
   });
 }
 
-function constructorHolds(released: string, today: string): boolean {
-  return typeHolds(`{ new ${released} }`, `{ new ${today} }`);
+function constructorHolds(released: string, today: string, rules: TypeRules): boolean {
+  return typeHolds(`{ new ${released} }`, `{ new ${today} }`, rules);
 }
 
 function enumerationHolds(released: string, today: string): boolean {

@@ -1,12 +1,96 @@
 import ts from 'typescript';
 
+/** Returns the text of the type that a name stands for; undefined if that is not known. */
+export type Definitions = (name: string) => string | undefined;
+
+export interface TypeRules {
+  readonly released: Definitions;
+  readonly today: Definitions;
+  /** Whether an object may gain a required member, and an enumeration a value. Releases up to 0.6.0 did that. */
+  readonly mayGrow: boolean;
+}
+
 /**
- * Whether a program that was written for one type works with another, both as a face lists them. What may differ: names of
- * parameters, the order of a union, new parameters that may be left out, what a parameter takes besides, new members of an
- * object, and new values of an enumeration, as there are new codes of errors.
+ * Whether a program that was written for one type works with another. These may differ: the names of parameters, the order of a union,
+ * new optional parameters and members, and more types for a parameter. A type may also be named on one side, and written out on the other.
  */
-export function typeHolds(released: string, today: string): boolean {
-  return holds(parse(released), parse(today));
+export function typeHolds(released: string, today: string, rules: TypeRules): boolean {
+  return new TypeComparison(rules).typeHolds(parse(released), parse(today));
+}
+
+class TypeComparison {
+  constructor(private readonly rules: TypeRules) {}
+
+  typeHolds(released: ts.TypeNode | undefined, today: ts.TypeNode | undefined): boolean {
+    if (released?.getText() === today?.getText()) return true;
+    const before = casesOf(released, this.rules.released);
+    const mayAdd = this.rules.mayGrow && before.some(isText);
+    return (
+      this.keepsCases(released, today) &&
+      casesOf(today, this.rules.today).every(
+        (type) => (mayAdd && isText(type)) || before.some((part) => this.caseHolds(part, type)),
+      )
+    );
+  }
+
+  private keepsCases(released: ts.TypeNode | undefined, today: ts.TypeNode | undefined): boolean {
+    const now = casesOf(today, this.rules.today);
+    return casesOf(released, this.rules.released).every((part) =>
+      now.some((type) => this.caseHolds(part, type)),
+    );
+  }
+
+  private caseHolds(released: ts.Node, today: ts.Node): boolean {
+    if (ts.isFunctionLike(released) && ts.isFunctionLike(today)) return this.functionHolds(released, today);
+    if (ts.isTypeLiteralNode(released) || ts.isTypeLiteralNode(today))
+      return this.objectHolds(writtenOut(released, this.rules.released), writtenOut(today, this.rules.today));
+    const [parts, others] = [released.getChildren(), today.getChildren()];
+    if (parts.length === 0) return released.getText() === today.getText();
+    return (
+      released.kind === today.kind &&
+      parts.length === others.length &&
+      parts.every((part, at) => {
+        const other = others[at] ?? part;
+        return ts.isTypeNode(part) && ts.isTypeNode(other)
+          ? this.typeHolds(part, other)
+          : this.caseHolds(part, other);
+      })
+    );
+  }
+
+  private functionHolds(released: ts.SignatureDeclaration, today: ts.SignatureDeclaration): boolean {
+    const parameters = today.parameters.map((parameter, at) => {
+      const before = released.parameters[at];
+      if (before === undefined) return mayBeLeftOut(parameter);
+      return (
+        (mayBeLeftOut(parameter) || !mayBeLeftOut(before)) && this.keepsCases(before.type, parameter.type)
+      );
+    });
+    return (
+      released.parameters.length <= today.parameters.length &&
+      parameters.every(Boolean) &&
+      this.typeHolds(released.type, today.type)
+    );
+  }
+
+  private objectHolds(released: ts.Node, today: ts.Node): boolean {
+    if (!ts.isTypeLiteralNode(released) || !ts.isTypeLiteralNode(today)) return false;
+    const added = today.members.filter(
+      (now) => !released.members.some((member) => this.memberHolds(member, now)),
+    );
+    return (
+      released.members.every((member) => today.members.some((now) => this.memberHolds(member, now))) &&
+      (this.rules.mayGrow || added.every(isOptional))
+    );
+  }
+
+  private memberHolds(released: ts.TypeElement, today: ts.TypeElement): boolean {
+    if (released.name?.getText() !== today.name?.getText() || isOptional(released) !== isOptional(today))
+      return false;
+    return ts.isPropertySignature(released) && ts.isPropertySignature(today)
+      ? this.typeHolds(released.type, today.type)
+      : this.caseHolds(released, today);
+  }
 }
 
 function parse(text: string): ts.TypeNode {
@@ -16,70 +100,28 @@ function parse(text: string): ts.TypeNode {
   return statement.type;
 }
 
-function holds(released: ts.Node, today: ts.Node): boolean {
-  if (ts.isUnionTypeNode(released) && ts.isUnionTypeNode(today)) return unionHolds(released, today);
-  if (ts.isFunctionLike(released) && ts.isFunctionLike(today)) return functionHolds(released, today);
-  if (ts.isTypeLiteralNode(released) && ts.isTypeLiteralNode(today))
-    return released.members.every((member) => today.members.some((other) => memberHolds(member, other)));
-  const [parts, others] = [released.getChildren(), today.getChildren()];
-  if (parts.length === 0) return released.getText() === today.getText();
-  return (
-    released.kind === today.kind &&
-    parts.length === others.length &&
-    parts.every((part, at) => holds(part, others[at] ?? part))
-  );
+/** The definition of a named type; any other type as it is. */
+function writtenOut(type: ts.Node, definitions: Definitions): ts.Node {
+  const text = ts.isTypeReferenceNode(type) ? definitions(type.getText()) : undefined;
+  return text === undefined ? type : parse(text);
 }
 
-function unionHolds({ types: released }: ts.UnionTypeNode, { types: today }: ts.UnionTypeNode): boolean {
-  const added = today.filter((type) => !released.some((part) => holds(part, type)));
-  const isEnumeration = released.some(isText);
-  return (
-    released.every((part) => today.some((type) => holds(part, type))) &&
-    added.every((type) => isEnumeration && isText(type))
-  );
+/** The cases of a union, also those of the unions that it names. Any other type is its only case. */
+function casesOf(type: ts.TypeNode | undefined, definitions: Definitions): ts.TypeNode[] {
+  if (type === undefined) return [];
+  if (ts.isParenthesizedTypeNode(type)) return casesOf(type.type, definitions);
+  const written = writtenOut(type, definitions);
+  return ts.isUnionTypeNode(written) ? written.types.flatMap((part) => casesOf(part, definitions)) : [type];
 }
 
 function isText(type: ts.TypeNode): boolean {
   return ts.isLiteralTypeNode(type) && ts.isStringLiteral(type.literal);
 }
 
-function functionHolds(released: ts.SignatureDeclaration, today: ts.SignatureDeclaration): boolean {
-  const parameters = today.parameters.map((parameter, at) => {
-    const before = released.parameters[at];
-    if (before === undefined) return mayBeLeftOut(parameter);
-    return (mayBeLeftOut(parameter) || !mayBeLeftOut(before)) && takes(parameter.type, before.type);
-  });
-  return (
-    released.parameters.length <= today.parameters.length &&
-    parameters.every(Boolean) &&
-    partHolds(released.type, today.type)
-  );
-}
-
-/** Whether a parameter takes all that it took. */
-function takes(today: ts.TypeNode | undefined, released: ts.TypeNode | undefined): boolean {
-  return partsOf(released).every((part) => partsOf(today).some((type) => holds(part, type)));
-}
-
-function partsOf(type: ts.TypeNode | undefined): readonly ts.TypeNode[] {
-  if (type === undefined) return [];
-  return ts.isUnionTypeNode(type) ? type.types : [type];
+function isOptional({ questionToken }: ts.TypeElement): boolean {
+  return questionToken !== undefined;
 }
 
 function mayBeLeftOut({ questionToken, dotDotDotToken }: ts.ParameterDeclaration): boolean {
   return questionToken !== undefined || dotDotDotToken !== undefined;
-}
-
-function memberHolds(released: ts.TypeElement, today: ts.TypeElement): boolean {
-  if (released.name?.getText() !== today.name?.getText()) return false;
-  if (ts.isPropertySignature(released) && ts.isPropertySignature(today))
-    return (
-      (released.questionToken === undefined) === (today.questionToken === undefined) &&
-      partHolds(released.type, today.type)
-    );
-  return holds(released, today);
-}
-
-function partHolds(released: ts.TypeNode | undefined, today: ts.TypeNode | undefined): boolean {
-  return released === undefined || today === undefined ? released === today : holds(released, today);
 }

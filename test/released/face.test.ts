@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { asksForMore, isHeld } from '../face/lineHolds';
+import { asksForMore, growsType, isHeld } from '../face/lineHolds';
 import { BY_TS_NODE } from '../support/processes/programs';
 import { runToEnd } from '../support/processes/StartedProgram';
 import { REPOSITORY } from '../support/repository';
@@ -40,7 +40,12 @@ function nameOf(line: string): string {
 
 /** A released line whose type has today's names. */
 function renamed(line: string): string {
-  return line.replace(/: .*/, (type) => type.replace(/\w+/g, (word) => RENAMED.get(word) ?? word));
+  return line.replace(/inner \w+|: .*/g, (type) => type.replace(/\w+/g, (word) => RENAMED.get(word) ?? word));
+}
+
+/** A released line of a type that was not exported, as it reads once that type is. */
+function exported(line: string): string {
+  return line.replace(' inner ', ' ');
 }
 
 test.each(VERSIONS)(
@@ -48,9 +53,12 @@ test.each(VERSIONS)(
   (version) => {
     const released = faceOf(version);
     expect(released.map(nameOf)).toEqual(expect.arrayContaining(['LogApi#.push', 'TCPMokka#.onTick']));
+    // 0.6.0 gave earlier types required members, and unions more cases. No later release may do that.
+    const mayGrow = VERSIONS.indexOf(version) < VERSIONS.indexOf('0.6.0');
+    const holds = (line: string) => isHeld(line, today, released, mayGrow);
     const broken = [
-      ...released.filter((line) => !isHeld(line, today) && !isHeld(renamed(line), today)),
-      ...today.filter((line) => asksForMore(line, released)),
+      ...released.filter((line) => ![line, renamed(line), exported(line)].some(holds)),
+      ...today.filter((line) => asksForMore(line, released) || (!mayGrow && growsType(line, released))),
     ];
     expect(new Set(broken.map(nameOf))).toEqual(new Set(EXCEPTIONS[version]));
   },
