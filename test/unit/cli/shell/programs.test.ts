@@ -23,6 +23,7 @@ describe.each(PROGRAMS)('$name', (listed) => {
   let program: Program;
   let options: string[];
   beforeEach(async () => {
+    expect.hasAssertions();
     program = await listed.load();
     options = Object.keys(program.options);
     jest.spyOn(listed, 'load').mockResolvedValue({ ...program, run: () => ({ lines: ['ran'], result: 1 }) });
@@ -63,12 +64,13 @@ describe.each(PROGRAMS)('$name', (listed) => {
     expect((await run([name, '--json'])).stdout).toBe(`{"command":"${name}","ok":true,"result":1}`);
   });
 
-  test('refuses to run without an option that npm took, except --json of a local program', async () => {
+  test('refuses to run if npm took one of its own options, except --json of a local program', async () => {
     const code = name === 'gen-keys' ? 'BAD_CONFIG' : 'BAD_ARGUMENT';
+    const own = options.filter((each) => each !== 'progress' && each !== 'prefix');
     for (const script of ['cli', listed.script ?? 'cli'])
-      for (const option of options.filter((each) => each !== 'progress' && each !== 'prefix')) {
+      for (const option of new Set([...own, 'json', 'out'])) {
         const env = { ...BY_NPM, npm_lifecycle_event: script, [variableOf(option)]: 'typed' };
-        const isHarmless = option === 'json' && listed.local !== undefined;
+        const isHarmless = !own.includes(option) || (option === 'json' && listed.local !== undefined);
         expect(await run([name], { env })).toEqual(
           isHarmless ? RAN : refusal(`${code}: npm took --${option} for itself`),
         );

@@ -33,7 +33,7 @@ function setSpace(bus: PairBus, names: string, space: Partial<Space>, room: Room
   }
 }
 
-/** Trims all, until a trim that waits for space has failed. Returns what its repeat is told. */
+/** Trims all, until a trim that waits for space has failed. Returns the bytes that its repeat reports as missing. */
 function missingOfTrim(bus: PairBus, floorIndex = 26) {
   bus.leader('a').proposeTrim(floorIndex);
   bus.run();
@@ -115,14 +115,14 @@ test('a leader keeps uncommitted entries within a third of what its followers ha
   expect(bus.log('a').hasCapacity).toBe(true);
 });
 
-test('a follower reports no change of its space soon after an answer', () => {
+test('a follower reports a change of its space only 200 ms after its last answer', () => {
   const bus = busWithPairs();
   setSpace(bus, 'b', { freeBytes: 1 });
   const { length } = bus.sent;
   Object.assign(bus.store('b'), { [SPACE]: { freeBytes: 2, keptBytes: 0, isFreeing: false } });
-  bus.log('b').tick(bus.now + SPACE_REPORT_MS - 1);
+  bus.log('b').tick(bus.now + 199);
   expect(bus.sent).toHaveLength(length);
-  bus.log('b').tick(bus.now + SPACE_REPORT_MS);
+  bus.log('b').tick(bus.now + 200);
   expect(bus.sent.at(-1)?.message).toMatchObject({ space: { freeBytes: 2 } });
 });
 
