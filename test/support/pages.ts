@@ -46,3 +46,12 @@ export function sources(...folders: string[]): string {
     )
     .join('\n');
 }
+
+/** The README's examples as one program, for a demo cluster with this START_PORT. */
+export function readmeProgram(startPort: number): string {
+  const blocks = [...section('README.md', 'From a program').matchAll(/```js\n([^]*?)```/g)];
+  return blocks
+    .map(([, block]) => block)
+    .join('')
+    .replace(':2100', `:${startPort + 100}`);
+}

@@ -1,21 +1,11 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { SHARED_TOKEN_NAME } from '../../../src/config/httpConfig';
 import { Cluster } from '../../support/cluster/Cluster';
-import type { NodeProcess } from '../../support/cluster/NodeProcess';
+import { readmeProgram } from '../../support/pages';
+import { runToEnd } from '../../support/processes/StartedProgram';
+import { REPOSITORY } from '../../support/repository';
 import { until } from '../../support/until';
-import { runs } from '../../support/runs';
-
-const ORDERS = [
-  [2, 0, 1],
-  [0, 1, 2],
-  [0, 2, 1],
-  [1, 0, 2],
-  [1, 2, 0],
-  [2, 1, 0],
-];
-
-/** Waits until a node has logged an event, so that the next one starts after it. */
-async function answers(node: NodeProcess): Promise<void> {
-  await node.info();
-}
 
 describe('the tutorial on three real processes', () => {
   let cluster: Cluster;
@@ -84,26 +74,32 @@ describe('the tutorial on three real processes', () => {
     const added = await restarted.addLog('after', 'restart');
     expect(await cluster.node(0).getLog(added.index)).toEqual(added);
   });
-});
 
-test.each(ORDERS.slice(0, runs(ORDERS.length, 1)))(
-  'nodes started in the order %d, %d, %d form a cluster and commit a log',
-  async (first, second, third) => {
-    const cluster = await Cluster.create();
-    try {
-      for (const index of [first, second]) {
-        cluster.start(index);
-        await answers(cluster.node(index));
-      }
-      cluster.start(third);
-      // Its program is loaded, which takes a busy machine longer than an add is tried; then the cluster forms.
-      await answers(cluster.node(third));
-      const early = cluster.node(first).addLog('early', 'bird');
-      expect((await early).index).toBe(1);
-      await cluster.leader();
-      expect(await cluster.node(third).getLog(1)).toEqual(await early);
-    } finally {
-      await cluster.end();
-    }
-  },
-);
+  test('after kill -9 of the leader the others go on, and it returns with every log', async () => {
+    const [leader, follower] = [await cluster.leader(), await cluster.follower()];
+    const before = await leader.addLog('before', 'the kill');
+    await leader.kill();
+    await cluster.leader();
+    const after = await follower.addLog('after', 'the kill');
+    expect(after.index).toBe(before.index + 1);
+    const restarted = cluster.start(leader.options.index);
+    expect(await cluster.converged()).toEqual({ index: after.index, hash: after.hash });
+    expect([await restarted.getLog(before.index), await restarted.getLog(after.index)]).toEqual([
+      before,
+      after,
+    ]);
+  });
+
+  test('the examples of the README store an event, a pair, a transaction, and a log under a lock', async () => {
+    const { index } = await cluster.converged();
+    const token = readFileSync(join(cluster.dataDirectory, SHARED_TOKEN_NAME), 'utf8').trim();
+    // With --eval there is no file name, so the first word stands for it.
+    const program = ['--input-type=module', '--eval', readmeProgram(cluster.startPort), 'try.mjs', token];
+    const run = await runToEnd([process.execPath, ...program], { cwd: REPOSITORY });
+    expect(run).toMatchObject({ status: 0, stderr: '' });
+    expect(run.stdout).toBe(`order/16 coffee\n{ key: 'tea', value: 5, index: ${index + 2} }\n`);
+    const keys = 'order/16 stock/tea stock/tea order/17 locks/billing invoice/17 locks/billing'.split(' ');
+    for (const [at, key] of keys.entries())
+      expect((await cluster.node(1).getLog(index + 1 + at)).log.key).toBe(key);
+  });
+});

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
-import { section } from '../../support/pages';
+import { readmeProgram } from '../../support/pages';
 import { freeStartPort } from '../../support/ports';
 import { runToEnd, StartedProgram } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
@@ -239,13 +239,8 @@ test('the examples of the README run as one program, against the installed comma
     () => cluster.printed,
   );
 
-  const blocks = [...section('README.md', 'From a program').matchAll(/```js\n([^]*?)```/g)];
-  const code = blocks
-    .map(([, block]) => block)
-    .join('')
-    .replace(':2100', `:${startPort + 100}`);
   const report = 'for await (const { log: { key } } of log.scan()) console.log(`stored ${key}`);';
-  writeFileSync(join(directory, 'try.mjs'), code + report);
+  writeFileSync(join(directory, 'try.mjs'), readmeProgram(startPort) + report);
   const token = readFileSync(join(directory, 'data', 'token'), 'utf8').trim();
   const run = await runToEnd([process.execPath, 'try.mjs', token], { cwd: directory });
   cluster.child.stdin?.end();
