@@ -9,7 +9,7 @@ for folder in {promtool,nginx,haproxy,proxies,kubernetes}/bin \
   runtimes/node_modules/{@oven/bun-linux-x64/bin,@deno/linux-x64-glibc,@cloudflare/workerd-linux-64/bin}
 do PATH=$PATH:$PROGRAMS/$folder; done
 
-# What `npm test` uses where it finds it.
+# The programs that short and medium tests use, if they find them.
 install_basic_programs() {
   local missing=0
   for program in curl python3 strace tini tmux zsh; do from_debian "$program" "$program"; done

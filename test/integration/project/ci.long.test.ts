@@ -10,6 +10,7 @@ import { until } from '../../support/until';
 
 /** Its name only begins like that of another kind. */
 const SHORT = 'test/a/one.slowDisk.test.ts';
+const MEDIUM = 'test/a/one.medium.test.ts';
 const SLOW = 'test/a/one.slow.test.ts';
 const WINE = 'test/a/one.wine.test.ts';
 const LONG = ['a/one', 'a/b/two', 'ab/one', 'added/later', 'added/last'].map(
@@ -30,6 +31,12 @@ const PROGRAMS = `PROGRAMS=$PWD/programs
       printf '#!/bin/sh\\nNODE_OF=%s exec "%s" "$@"' "$1" '${process.execPath}' >"$bin/node" && chmod +x "$bin/node"
   }
   has_environment() { [ -d "$PROGRAMS/$1" ]; }`;
+
+const SHARES = 8;
+const ENVIRONMENTS = ['node-20.0', 'node-24', 'macos', 'wine'];
+
+/** A CI_SEED that chooses this share and this environment, both counted from 0. */
+const seedOf = (share: number, environment: number) => (ENVIRONMENTS.length + environment) * SHARES + share;
 
 const WITHIN_MS = 120_000;
 
@@ -83,7 +90,7 @@ beforeEach(() => {
   write('test/portability/likeMacos.sh', '[ -t 1 ] && echo as on macOS && exec node_modules/.bin/jest "$@"');
   const note = (name: string) => `'${name}' + (process.env.NODE_OF ? ' in ' + process.env.NODE_OF : '') +
     (process.env.MOKKA_ALL_CASES ? ' with all cases' : '') + '\\n'`;
-  for (const name of [SHORT, WINE, ...FILES_OF_SHARES])
+  for (const name of [SHORT, MEDIUM, WINE, ...FILES_OF_SHARES])
     write(name, `test('passes', () => require('fs').appendFileSync('ran', ${note(name)}));`);
 });
 
@@ -91,19 +98,19 @@ async function run(words: readonly string[], env: NodeJS.ProcessEnv = {}) {
   write('ran', '');
   const { status, stdout, stderr } = await runToEnd(['bash', '.ci/run', ...words], {
     cwd: clone,
-    env: { ...process.env, MOKKA_ALL_CASES: '', CI_SEED: '32', ...env },
+    env: { ...process.env, MOKKA_ALL_CASES: '', CI_SEED: String(seedOf(0, 0)), ...env },
   });
   const ran = readFileSync(join(clone, 'ran'), 'utf8').split('\n').slice(0, -1).sort();
   return { status, stdout, stderr, ran, last: stdout.trimEnd().split('\n').at(-1) };
 }
 
-test('eight commits run each file in their shares, each with npm test and the environment that its log names', async () => {
-  const environments = [1, 2].flatMap(() => ['node-20.0', 'node-24', 'macos', 'wine']);
+test('eight commits run each file in their shares, each with npm test, the medium files, and the environment that its log names', async () => {
+  const environments = [...ENVIRONMENTS, ...ENVIRONMENTS];
   const ran: string[] = [];
   writePlants('test/simulation/plants.long.test.ts');
   for (const [at, environment] of environments.entries()) {
-    const ended = await run([], { CI_SEED: String(32 + 9 * at) });
-    expect(ended.stdout).toContain(`share ${at + 1}/8, environment ${environment}\n`);
+    const ended = await run([], { CI_SEED: String(seedOf(at, at)) });
+    expect(ended.stdout).toContain(`share ${at + 1}/${SHARES}, environment ${environment}\n`);
     for (const stage of ['typecheck:src', 'lint', 'format:check', environment])
       expect(ended.stdout).toContain(` s  ${stage}\n`);
     expect(ended.stdout.match(/(?<=^installed ).*/gm)).toEqual(['basic', 'long', environment]);
@@ -112,24 +119,31 @@ test('eight commits run each file in their shares, each with npm test and the en
   expect(ran.sort()).toEqual(
     [
       ...FILES_OF_SHARES,
-      ...environments.flatMap((_, at) => [SHORT, `plants ${at + 1} of ${32 + 9 * at}`]),
-      // The other four runs have no file in their share of the environment.
-      ...[`${LONG_ON_OLDEST_NODE} in node-20.0`, `${SHORT} in node-24`, `${WINE} in wine`, `${WINE} in wine`],
+      ...environments.flatMap((_, at) => [SHORT, MEDIUM, `plants ${at + 1} of ${seedOf(at, at)}`]),
+      // The other three runs have no file in their share of the environment.
+      ...[
+        `${LONG_ON_OLDEST_NODE} in node-20.0`,
+        `${MEDIUM} in node-24`,
+        `${SHORT} in macos`,
+        `${WINE} in wine`,
+        `${WINE} in wine`,
+      ],
     ].sort(),
   );
 });
 
-test('all runs each file with all cases, the short and slow ones in three more environments, and Wine', async () => {
+test('all runs each file with all cases, the short, medium and slow ones in three more environments, and Wine', async () => {
   const ran = [
-    ...[SHORT, `${LONG_ON_OLDEST_NODE} in node-20.0`, `${WINE} in wine`],
+    ...[SHORT, MEDIUM, `${LONG_ON_OLDEST_NODE} in node-20.0`, `${WINE} in wine`],
     ...['node-20.0', 'node-24', 'macos with all cases'].flatMap((name) => [
       `${SHORT} in ${name}`,
+      `${MEDIUM} in ${name}`,
       `${SLOW} in ${name}`,
     ]),
-    ...[SHORT, ...FILES_OF_SHARES].map((name) => `${name} with all cases`),
+    ...[SHORT, MEDIUM, ...FILES_OF_SHARES].map((name) => `${name} with all cases`),
   ].sort();
   const ended = await run(['all']);
-  expect(ended).toMatchObject({ status: 0, ran, last: '17 passed, 0 failed' });
+  expect(ended).toMatchObject({ status: 0, ran, last: '22 passed, 0 failed' });
   for (const line of [' s  typecheck\n', ' s  lint', ' s  format:check', 'as on macOS'])
     expect(ended.stdout).toContain(line);
 });
@@ -140,9 +154,9 @@ test('folders run their files of every kind and no others, with all planted bugs
     'git -c user.name=a -c user.email=a@example.com -c commit.gpgsign=false commit -q --allow-empty -m a';
   const hash = await runToEnd(['sh', '-c', `git init -q && ${commit} && git rev-parse HEAD`], { cwd: clone });
   const seed = Number.parseInt(hash.stdout.slice(0, 7), 16);
-  const ran = [SHORT, SLOW, WINE, ...LONG.slice(0, 2), `plants 1,2,3,4,5,6,7,8 of ${seed}`].sort();
+  const ran = [SHORT, MEDIUM, SLOW, WINE, ...LONG.slice(0, 2), `plants 1,2,3,4,5,6,7,8 of ${seed}`].sort();
   const ended = await run(['test/a', 'test/c'], { CI_SEED: undefined });
-  expect(ended).toMatchObject({ status: 0, ran, last: '6 passed, 0 failed' });
+  expect(ended).toMatchObject({ status: 0, ran, last: '7 passed, 0 failed' });
   expect(ended.stdout.match(/(?<=^installed ).*/gm)).toEqual(['basic', 'long', 'wine']);
 });
 
@@ -177,7 +191,7 @@ test.each([
   expect((await run(['all', part], { MISSING })).stdout).toMatch(
     /^FAILED with status 1: programs.*\n.* 1 failed\n$/m,
   );
-  const { status, stdout } = await run([], { MISSING, CI_SEED: '40' });
+  const { status, stdout } = await run([], { MISSING, CI_SEED: String(seedOf(0, 1)) });
   expect([status, stdout.includes(' s  NOT RUN')]).toEqual([0, MISSING === 'node-24']);
 });
 
@@ -195,7 +209,7 @@ test('SIGTERM to a run alone ends its jest', async () => {
   write('test/ab/one.long.test.ts', "require('fs').writeFileSync('ran', `${process.pid}`); for (;;);");
   const { child } = new StartedProgram(['bash', '.ci/run', 'test/ab'], {
     cwd: clone,
-    env: { ...process.env, CI_SEED: '32' },
+    env: { ...process.env, CI_SEED: String(seedOf(0, 0)) },
   });
   const pid = await until(
     WITHIN_MS,

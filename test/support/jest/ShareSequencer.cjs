@@ -18,16 +18,18 @@ const nameOf = ({ path, context }) => relative(context.config.rootDir, path);
 
 const isInEveryShare = (test) => IN_EVERY_SHARE.includes(nameOf(test));
 
-/** The long files, then the slow ones, then the short ones. Within a kind, the files of a folder follow each other. */
+/** The long files come first, and the short ones last. Within a kind, the files of a folder follow each other. */
 function sortKeyOf(test) {
-  const kind = ['.long.', '.slow.', '.'].findIndex((mark) => test.path.endsWith(`${mark}test.ts`));
+  const kind = ['.long.', '.slow.', '.medium.', '.'].findIndex((mark) =>
+    test.path.endsWith(`${mark}test.ts`),
+  );
   return `${kind} ${nameOf(test).replace(/\/(?=[^/]*$)/, ' ')}`;
 }
 
 /** A clean checkout has no times of files, and a slow file that starts last runs alone. */
 function rankOf(test) {
   if (isInEveryShare(test)) return 0;
-  return /^test\/unit\/.*(?<!\.slow)\.test\.ts$/.test(nameOf(test)) ? 2 : 1;
+  return /^test\/unit\/.*(?<!\.slow|\.medium)\.test\.ts$/.test(nameOf(test)) ? 2 : 1;
 }
 
 module.exports = class ShareSequencer extends Sequencer {
