@@ -1,37 +1,15 @@
 /** A client keeps its request open between appends. These tests act in such a pause. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { ClientRequest, IncomingMessage } from 'node:http';
-import { join } from 'node:path';
 import { connect, type LogClient } from '../../../src/client';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { runToEnd } from '../../support/processes/StartedProgram';
-import { REPOSITORY } from '../../support/repository';
 import { until } from '../../support/until';
+import { ANSWERS, rareCalls } from './rareCalls';
 
 /** More than the 256 changes that a node of 0.4.0 takes at once. */
 const CLIENTS = 300;
-
-const ANSWERS = 'http.client.response.finish';
-
-/** Appends with pauses until three appends in a row need no new request. It never closes its client. */
-const RARE_APPENDS = `
-const { connect } = require(${JSON.stringify(join(REPOSITORY, 'dist', 'client'))});
-const log = connect({ endpoints: [process.env.ENDPOINT], token: process.env.TOKEN });
-let last;
-let shared = 0;
-require('node:diagnostics_channel').subscribe('${ANSWERS}', ({ request }) => {
-  last = request;
-  shared = -1;
-});
-process.on('exit', () => console.log(JSON.stringify({ shared, isOpen: !last.writableEnded && !last.destroyed })));
-(async () => {
-  for (let count = 0; shared < 3 && count < 300; count++, shared++) {
-    await require('node:timers/promises').setTimeout(50);
-    await log.append('rare', String(count));
-  }
-})();
-`;
 
 interface Answer {
   readonly request: ClientRequest;
@@ -79,7 +57,10 @@ function nodeWithOpenRequest(): number | undefined {
 
 test('a program with rare appends sends them in one request, and exits while that is open', async () => {
   const env = { ENDPOINT: urlOf(await leader()), TOKEN: http.token };
-  const { status, stdout, stderr } = await runToEnd([process.execPath, '-e', RARE_APPENDS], { env });
+  const { status, stdout, stderr } = await runToEnd(
+    [process.execPath, '-e', rareCalls("log.append('rare', String(count))")],
+    { env },
+  );
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
   expect(JSON.parse(stdout)).toEqual({ shared: 3, isOpen: true });
 });

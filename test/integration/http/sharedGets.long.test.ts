@@ -17,27 +17,7 @@ import { runToEnd } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
 import { until } from '../../support/until';
-
-const ANSWERS = 'http.client.response.finish';
-
-/** Gets with pauses until three gets in a row need no new request. It never closes its client. */
-const RARE_GETS = `
-const { connect } = require(${JSON.stringify(join(REPOSITORY, 'dist', 'client'))});
-const pairs = connect({ endpoints: [process.env.ENDPOINT], token: process.env.TOKEN }).kv();
-let last;
-let shared = 0;
-require('node:diagnostics_channel').subscribe('${ANSWERS}', ({ request }) => {
-  last = request;
-  shared = -1;
-});
-process.on('exit', () => console.log(JSON.stringify({ shared, isOpen: !last.writableEnded && !last.destroyed })));
-(async () => {
-  for (let count = 0; shared < 3 && count < 300; count++, shared++) {
-    await require('node:timers/promises').setTimeout(50);
-    await pairs.get('rare');
-  }
-})();
-`;
+import { ANSWERS, rareCalls } from './rareCalls';
 
 const urlAt = (server: net.Server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 
@@ -75,7 +55,10 @@ describe('at three nodes', () => {
 
   test('a program with rare gets sends them in one request, and exits while that is open', async () => {
     const env = { ENDPOINT: urlOf(await leader()), TOKEN: http.token };
-    const { status, stdout, stderr } = await runToEnd([process.execPath, '-e', RARE_GETS], { env });
+    const { status, stdout, stderr } = await runToEnd(
+      [process.execPath, '-e', rareCalls("log.kv().get('rare')")],
+      { env },
+    );
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
     expect(JSON.parse(stdout)).toEqual({ shared: 3, isOpen: true });
   });
