@@ -52,6 +52,11 @@ export function diskBytesFor(entryBytes: number): number {
   return entryBytes + Math.min(OVERHEAD_FACTOR * entryBytes, OVERHEAD_FILES * STORE_LIMITS.JOURNAL_BYTES);
 }
 
+/** The bytes of entries that fit into this much disk space: the inverse of {@link diskBytesFor}. */
+function entryBytesIn(diskBytes: number, journalBytes: number): number {
+  return Math.floor(Math.max(diskBytes / (1 + OVERHEAD_FACTOR), diskBytes - OVERHEAD_FILES * journalBytes));
+}
+
 /**
  * Decides how much disk space a store may use, and what is left of it. This is a plain state machine. It gets the
  * results of disk checks, and each query includes the number of bytes that the store uses at that time.
@@ -109,8 +114,7 @@ export class StoreRoom {
 
   spaceOf(takenBytes: number): Space {
     const onDisk = Math.max(0, this.diskEnd - takenBytes - this.trimmedBytes);
-    const beside = onDisk - OVERHEAD_FILES * this.limits.JOURNAL_BYTES;
-    const freeBytes = Math.floor(Math.max(beside, onDisk / (1 + OVERHEAD_FACTOR)));
+    const freeBytes = entryBytesIn(onDisk, this.limits.JOURNAL_BYTES);
     return { freeBytes, keptBytes: this.keptBytes, isFreeing: this.wasRemoving || this.trimmedBytes > 0 };
   }
 
