@@ -45,28 +45,23 @@ export class LeaderPairs {
     return entryIndex <= this.committed.index.firstFileEnd ? bytes : 0;
   }
 
-  /** Whether the pairs stay within their limits after a put. */
-  fits(payload: Buffer): boolean {
-    const { count, bytes } = this.presentSize;
-    const { PAIRS_MAX, PAIR_BYTES_MAX } = this.limits;
-    const after = bytes + payloadPairBytes(payload);
-    if (count < PAIRS_MAX && after <= PAIR_BYTES_MAX) return true;
-    const replaced = this.pairOf(keyTextOf(payloadKey(payload)));
-    return replaced.logNumber > 0 && after - replaced.bytes <= PAIR_BYTES_MAX;
-  }
+  /** Whether the pairs stay within their limits after a put, or after all logs of a transaction. */
+  fits(payloads: readonly Buffer[]): boolean {
+    let { count, bytes } = this.presentSize;
+    // If the payloads fit even as new pairs, no key has to be looked up.
+    let addedBytes = 0;
+    for (const payload of payloads) addedBytes += payloadPairBytes(payload);
+    if (this.isWithinLimits(count + payloads.length, bytes + addedBytes)) return true;
 
-  /** Whether the pairs stay within their limits after all logs of a transaction. */
-  allFit(payloads: readonly Buffer[]): boolean {
     const lastWrites = new Map<string, Buffer>();
     for (const payload of payloads)
       if (payloadPairWrite(payload) !== null) lastWrites.set(keyTextOf(payloadKey(payload)), payload);
-    let { count, bytes } = this.presentSize;
     for (const [keyText, payload] of lastWrites) {
       const [before, isPut] = [this.pairOf(keyText), payloadPairWrite(payload) === 'put'];
       count += Number(isPut) - Math.sign(before.logNumber);
       bytes += (isPut ? payloadPairBytes(payload) : 0) - before.bytes;
     }
-    return count <= this.limits.PAIRS_MAX && bytes <= this.limits.PAIR_BYTES_MAX;
+    return this.isWithinLimits(count, bytes);
   }
 
   /** The leader has made the entry of a payload. */
@@ -85,6 +80,10 @@ export class LeaderPairs {
     if (this.lastOlder > this.committed.indexedTo) return;
     [this.older, this.newer] = [this.newer, new Map<string, Write>()];
     this.lastOlder = entryIndex;
+  }
+
+  private isWithinLimits(count: number, bytes: number): boolean {
+    return count <= this.limits.PAIRS_MAX && bytes <= this.limits.PAIR_BYTES_MAX;
   }
 
   private get presentSize(): { count: number; bytes: number } {

@@ -57,8 +57,8 @@ export class PushChecks {
     const failed = this.checkConditions(push);
     if (failed !== null) return failed;
     const write = (transaction?.later.length ?? 0) === 0 ? payloadPairWrite(payload) : null;
-    if (write === 'put' && !pairs.fits(payload)) return 'PAIRS_FULL';
-    if (write === null && transaction !== undefined && !pairs.allFit(payloadsOf(push))) return 'PAIRS_FULL';
+    const mayPut = write === 'put' || (write === null && transaction !== undefined);
+    if (mayPut && !pairs.fits(payloadsOf(push))) return 'PAIRS_FULL';
     return this.refusalByRoom(write === 'delete' ? payload : null);
   }
 
