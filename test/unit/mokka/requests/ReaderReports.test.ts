@@ -1,11 +1,7 @@
 import fc from 'fast-check';
 import { buildEntry, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
-import {
-  NEW_FILTERS_REPORT_MS,
-  READERS_REPORT_MS,
-  READERS_REPORT_VALID_MS,
-} from '../../../../src/limits/replication';
+import { READERS_REPORT_VALID_MS } from '../../../../src/limits/replication';
 import { decodeFilters, encodeFilters, maySelect } from '../../../../src/mokka/requests/filterHashes';
 import { ReaderReports } from '../../../../src/mokka/requests/ReaderReports';
 import { ownSeed } from '../../../support/ownSeed';
@@ -64,14 +60,12 @@ describe('a follower whose readers all have filters', () => {
 
   test('reports them once in each period, sooner after a new one, and at once to a new leader', () => {
     const { bus, sent, filters, tickAfter } = follower(true);
-    for (const ms of [0, READERS_REPORT_MS - 1, 1]) tickAfter(ms);
+    for (const ms of [0, 399, 1]) tickAfter(ms);
     filters.additions++;
-    for (const ms of [NEW_FILTERS_REPORT_MS - 1, 1]) tickAfter(ms);
+    for (const ms of [49, 1]) tickAfter(ms);
     bus.elect('b', 2);
     tickAfter(0);
-    const last = READERS_REPORT_MS + NEW_FILTERS_REPORT_MS;
-    expect(sent).toEqual(['a 0', `a ${READERS_REPORT_MS}`, `a ${last}`, `b ${last}`]);
-    expect(NEW_FILTERS_REPORT_MS).toBeLessThan(READERS_REPORT_MS / 2);
+    expect(sent).toEqual(['a 0', 'a 400', 'a 450', 'b 450']);
   });
 
   test('reports only that it has readers to a leader of an earlier release', () => {
