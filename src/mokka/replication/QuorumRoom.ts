@@ -3,19 +3,26 @@ import { hasQuorum, quorumValue, type Voters } from '../members/Members';
 import type { Room, Space } from '../../storage/LogStore';
 import type { Progress } from './Progress';
 
-/** What a leader knows of a member's disk. */
+/** The state of a member's disk, as the leader knows it. */
 export interface Disk {
   readonly room: Room;
-  /** null: it has not reported any. It has ample space then, or runs release 0.5.0 or earlier. */
+  /**
+   * The disk's free bytes, and those that its next trim needs. null if the member reports none: it has ample
+   * space, or runs release 0.5.0 or earlier.
+   */
   readonly space: Space | null;
 }
 
-/** How fit a disk is for leading. */
+/**
+ * How fit a disk is for leading, worst first: it has no space for the next trim, it can only trim, or it
+ * takes logs of users.
+ */
 const Rank = { Stuck: 0, Trims: 1, TakesLogs: 2 } as const;
 
 /**
- * On a leader: which entries the disks of a quorum have room for (docs/storage.md, Room). The leader's own disk is always among
- * them, because it commits only entries that its own store has taken.
+ * On a leader: which entries the disks of a quorum have room for (docs/storage.md, Room). The leader's own
+ * disk must be in that quorum, because the leader commits only entries that its own store has taken. A
+ * follower counts only while it answers appends.
  */
 export class QuorumRoom {
   constructor(
@@ -25,11 +32,12 @@ export class QuorumRoom {
   ) {}
 
   /**
-   * Whether too few disks have room for more logs of users:
-   * - `quorum`: a quorum answers, but no quorum has room.
-   * - `leader`: another member should lead. Either the leader's disk has no room, and as far as is known a quorum of others has.
-   *   Or a quorum of others has the space for the next trim, and the leader has not.
-   * - null: there is room, or too few members answer to know.
+   * Whether full disks keep this leader from taking logs of users:
+   * - null: the leader has room, and either a quorum has room too, or too few members answer to know.
+   * - `leader`: the leader's disk is full, and another member should lead. That is so if a quorum of
+   *   followers has room, or too few members answer to know. It is also so if a quorum of followers has the
+   *   space for the next trim, and the leader does not.
+   * - `quorum`: a quorum answers, but no quorum has room, and another leader would not help.
    */
   get fullness(): 'leader' | 'quorum' | null {
     const isFull = this.own.room !== 'some';
@@ -38,23 +46,29 @@ export class QuorumRoom {
     return isStuck && this.hasQuorum((disk) => rankOf(disk) > Rank.Stuck, false) ? 'leader' : 'quorum';
   }
 
-  /** Whether there is a quorum without the followers that report room `none`. */
+  /**
+   * Whether the leader and the followers whose room is not `none` make a quorum. The leader's own room is not
+   * checked.
+   */
   get hasQuorumWithRoom(): boolean {
     return this.hasQuorum(({ room }) => room !== 'none');
   }
 
-  /** Those of these followers whose disks are the fittest for leading. */
+  /** Returns the followers whose disks have the best {@link Rank} among the given ones. */
   fittest(followers: readonly Progress[]): Progress[] {
     const best = Math.max(...followers.map(rankOf));
     return followers.filter((follower) => rankOf(follower) === best);
   }
 
   /**
-   * Whether users may add to this many uncommitted bytes. A follower's report lags behind the entries in flight, and it must store
-   * them before the next trim. So they may take only a part of the space that the trim does not need.
+   * Whether the leader may take another push while `bytes` are uncommitted.
    *
-   * The report of a short disk that still lacks committed entries is out of date. If a quorum has room only by such a report,
-   * users wait for the next one. Otherwise their logs would use up the reserve of the follower that commits them.
+   * A follower's reported space does not include the entries in flight, which it must store before the next
+   * trim. So those entries may take only a fraction of the space that the trim does not need.
+   *
+   * If a follower is short of space and still lacks committed entries, its report is out of date. If a quorum
+   * has room only by such a report, pushes wait for the next report. Otherwise they would use up the reserve
+   * of the follower that commits them.
    */
   allowsInFlight(bytes: number, commitIndex: number): boolean {
     const isCurrent = ({ space, matchIndex }: Progress): boolean =>
@@ -68,13 +82,22 @@ export class QuorumRoom {
     );
   }
 
-  /** Whether the space of a quorum is known, and meets a condition. */
+  /**
+   * Whether the space on the leader's disk, and on those of a quorum, meets a condition. A disk that reports
+   * no space passes, unless its room is `none`.
+   */
   hasSpace(holds: (space: Space) => boolean): boolean {
     const isMet = ({ room, space }: Disk): boolean => (space === null ? room !== 'none' : holds(space));
     return isMet(this.own) && this.hasQuorum(isMet);
   }
 
-  /** The highest value that the disks of a quorum reach. A disk whose space is not known, or that does not answer, sets no limit. */
+  /**
+   * Computes a value from each disk's space, and returns the highest value that all disks of some quorum
+   * reach, the leader's included.
+   *
+   * A disk that reports no space sets no limit. A follower that does not answer does not count towards the
+   * quorum. If no quorum answers, the result is the leader's own value.
+   */
   least(valueOf: (space: Space) => number): number {
     const of = ({ space }: Disk): number => (space === null ? Infinity : valueOf(space));
     const own = of(this.own);
@@ -94,7 +117,7 @@ export class QuorumRoom {
   }
 }
 
-/** The bytes that the next trim does not need. Negative if it needs more than there are. */
+/** The free bytes that the next trim does not need. Negative if the trim needs more than are free. */
 export function spareOf({ freeBytes, keptBytes }: Space): number {
   return freeBytes - keptBytes;
 }
