@@ -66,7 +66,7 @@ export class Bank implements BankHistory {
     }
   }
 
-  /** What the committed log cannot explain; null if there is nothing. */
+  /** Describes the first result of a client that contradicts the committed log; null if none does. */
   fault(): string | null {
     const logs = this.cluster.checks.committedLogs.map(({ entry }) => toLogEntry(entry));
     return bankFault(this, this.history.pairReads, logs);

@@ -1,4 +1,4 @@
-/** What the clients of the bank saw, and whether the committed log explains it. */
+/** Checks the results that the bank's clients got against the committed log. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Transaction } from '../../../../src/api';
 import type { LogEntry } from '../../../../src/entry/Entry';
