@@ -1,13 +1,14 @@
-/** The slots of a new ring. Their number is always a power of two. */
+/** The number of slots of a new ring buffer. Its size is always a power of two. */
 const SLOTS_MIN = 4;
 
 /**
- * Values in order. Most are added at the end and removed at the start, so they are in a ring. Places count from 0.
+ * A double-ended queue. Most values are added at the end and removed at the start, so they are in a ring
+ * buffer. Indexes count from 0.
  *
- * It is not a Map, which is slow when thousands of entries a second come and go. Now and then a Map makes a larger or
- * cleaner table, and V8 keeps a link from the old table to the new one. If the garbage collector has moved an old table
- * to the old space, that link keeps all later tables and their contents alive until the next full collection. With a
- * Map, half of the data that the collector copied was dead.
+ * It is not a Map, which is slow when thousands of entries a second come and go. Now and then a Map makes a
+ * larger or cleaner table, and V8 keeps a link from the old table to the new one. If the garbage collector
+ * has moved an old table to the old space, that link keeps all later tables and their contents alive until
+ * the next full collection. With a Map, half of the data that the collector copied was dead.
  *
  * An array that is replaced by a shorter copy has the same fault. So the ring grows, and never shrinks.
  */

@@ -33,6 +33,6 @@ export class DurationCounts {
 function bucketOf(ms: number): number {
   const firsts = Math.ceil(ms / FIRST_MS);
   if (firsts <= 1) return 0;
-  // More than 32 bits would be cut to them.
+  // Long durations must not reach Math.clz32, which truncates its argument to 32 bits.
   return firsts > 2 ** BOUNDED ? BOUNDED : 32 - Math.clz32(firsts - 1);
 }

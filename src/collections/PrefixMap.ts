@@ -2,13 +2,13 @@
 interface Branch<Value> {
   label: string;
   value: Value | undefined;
-  /** By the first character code of their labels. */
+  /** The child nodes, by the first character code of their labels. */
   children: Map<number, Branch<Value>>;
 }
 
 /**
- * Values by prefix, in a radix tree. Finding all prefixes of a text takes time by its length, however many prefixes there are. The
- * tree has at most two nodes for each prefix.
+ * Values by prefix, in a radix tree. The time to find all prefixes of a text depends on the text's length,
+ * and not on the number of prefixes. The tree has at most two nodes for each prefix.
  */
 export class PrefixMap<Value> {
   private readonly root = newBranch<Value>('');
@@ -69,13 +69,15 @@ function newBranch<Value>(label: string): Branch<Value> {
   return { label, value: undefined, children: new Map() };
 }
 
-/** The child whose whole label stands in a text at a position. */
+/** The child whose whole label occurs in `text` at the offset `at`. */
 function childAlong<Value>(branch: Branch<Value>, text: string, at: number): Branch<Value> | undefined {
   const child = at < text.length ? branch.children.get(text.charCodeAt(at)) : undefined;
   return child !== undefined && text.startsWith(child.label, at) ? child : undefined;
 }
 
-/** Shortens the label of a node. A new child gets the rest of it, and all that the node had. */
+/**
+ * Shortens the label of a node. A new child gets the rest of the label, and the node's value and children.
+ */
 function split<Value>(branch: Branch<Value>, length: number): void {
   const rest = { ...branch, label: branch.label.slice(length) };
   branch.label = branch.label.slice(0, length);

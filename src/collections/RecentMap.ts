@@ -1,4 +1,7 @@
-/** A map that forgets its oldest values. It keeps at least the last ones that weigh `weightMax` together, and about twice that at most. */
+/**
+ * A map that evicts its oldest values. It keeps at least the newest values whose weights add up to
+ * `weightMax`, and at most about twice that weight.
+ */
 export class RecentMap<Key, Value> {
   private newer = new Map<Key, Value>();
   private older = new Map<Key, Value>();
@@ -10,7 +13,7 @@ export class RecentMap<Key, Value> {
     return this.newer.get(key) ?? this.older.get(key);
   }
 
-  /** @param weight the same for all values of a key */
+  /** @param weight counts towards `weightMax`. It must be the same each time that a key is set. */
   set(key: Key, value: Value, weight = 1): void {
     if (this.weight >= this.weightMax) {
       [this.older, this.newer] = [this.newer, new Map<Key, Value>()];

@@ -1,14 +1,15 @@
 import { Deque } from './Deque';
 
 /**
- * The few values that were added last, by their keys: as many as fit, but at least one. It is no Map and no WeakMap, because
- * those keep dropped values alive until a full collection: see {@link Deque}.
+ * A small cache of the values that were added last. It keeps as many as its limits allow, but at least one.
+ * It uses no Map or WeakMap, because those keep dropped values alive until a full garbage collection: see
+ * {@link Deque}.
  */
 export class RecentValues<Key, Value> {
   private readonly kept = new Deque<{ readonly key: Key; readonly value: Value; readonly bytes: number }>();
   private bytes = 0;
 
-  /** @param countMax a search compares each key */
+  /** @param countMax the most values in the cache. Keep it small, because `get` compares each key. */
   constructor(
     private readonly countMax: number,
     private readonly bytesMax: number,

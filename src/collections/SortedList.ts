@@ -4,19 +4,26 @@ import { Deque } from './Deque';
 const PIECE_MAX = 512;
 
 /**
- * Values in the order of a number that each of them has. Most are added at the end and removed at the start. Elsewhere
- * this takes a µs or two as well, however many values there are, since they are kept in short pieces.
+ * Values sorted by a number that each of them has. Most are added at the end and removed at the start. The
+ * values are kept in short pieces, so an insert or removal elsewhere also takes only a µs or two, however
+ * many values there are.
  *
  * It is not a Map, for the reason that {@link Deque} gives.
  */
 export class SortedList<Value> {
-  /** There is at least one piece. Only a single piece may be empty. */
+  /**
+   * The values, split into consecutive pieces. There is at least one piece. A piece may be empty only if it
+   * is the only one.
+   */
   private readonly pieces: Deque<Value>[] = [new Deque()];
   private count = 0;
-  /** No value has a higher number. */
+  /** An upper bound of the numbers of all values. */
   private highest = -Infinity;
 
-  /** @param numberOf must not change while a value is in the list. Values may have the same number. */
+  /**
+   * @param numberOf returns a value's sort key, which must not change while the value is in the list. Values
+   * may have the same number.
+   */
   constructor(private readonly numberOf: (value: Value) => number) {}
 
   get length(): number {
@@ -65,7 +72,7 @@ export class SortedList<Value> {
     let at = this.pieceOf(number);
     let piece = this.pieces[at];
     let index = piece === undefined ? 0 : this.indexIn(piece, number);
-    // Several values may have this number, and it may be a later one of them.
+    // Several values may have this number, so check each of them.
     for (; piece !== undefined; piece = this.pieces[++at], index = 0)
       for (; index < piece.length; index++) {
         const there = piece.at(index);

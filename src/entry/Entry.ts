@@ -159,7 +159,7 @@ export function entryPairWrite({ kind, bytes }: Entry): PairWrite | null {
   return kind === EntryKind.Log ? readPairWrite(bytes, HEADER_BYTES) : null;
 }
 
-/** The time of the pair that an entry puts; null if it has none. */
+/** The TTL of the pair that an entry puts; null if it has none. */
 export function entryTtlMs({ kind, bytes }: Entry): number | null {
   return kind === EntryKind.Log ? readTtl(bytes, HEADER_BYTES, bytes.length - HASH_BYTES) : null;
 }
@@ -169,12 +169,12 @@ export function isExpiry({ kind, bytes }: Entry): boolean {
   return kind === EntryKind.Log && isExpiryAt(bytes, HEADER_BYTES);
 }
 
-/** Where an entry is in its transaction; null if it is of none. */
+/** The position of an entry in its transaction; null if it belongs to no transaction. */
 export function runOf({ kind, bytes }: Entry): RunPosition | null {
   return kind === EntryKind.Log ? readRun(bytes, HEADER_BYTES, bytes.length - HASH_BYTES) : null;
 }
 
-/** The numbers of the first and last log of an entry's transaction; null if it is of none. */
+/** The numbers of the first and last log of an entry's transaction; null if it belongs to no transaction. */
 export function entryTransaction(entry: Entry): TransactionRange | null {
   const run = runOf(entry);
   if (run === null) return null;
@@ -193,7 +193,11 @@ export function isRunOrTtl({ kind, bytes }: Entry): boolean {
   return kind === EntryKind.Log && isRunOrTtlAt(bytes, HEADER_BYTES);
 }
 
-/** The pairs that a put or a copy holds. `only`: see {@link decodeCopy}. */
+/**
+ * The pairs that a put or a copy holds.
+ *
+ * @param only a log number. Of a copy, only the pair of that put is returned.
+ */
 export function entryPairs(entry: Entry, only?: number): StoredPair[] {
   const { kind, bytes, logNumber, createdAt } = entry;
   if (kind === EntryKind.Copy) return decodeCopy(contentOf(bytes), only);
@@ -208,7 +212,7 @@ export function entryHash({ bytes }: Pick<Entry, 'bytes'>): Buffer {
   return bytes.subarray(bytes.length - HASH_BYTES);
 }
 
-/** The same hash in 64 hex digits. */
+/** The hash at the end of an entry, as 64 hex digits. */
 export function entryHashHex({ bytes }: Pick<Entry, 'bytes'>): string {
   return bytes.toString('hex', bytes.length - HASH_BYTES);
 }
@@ -230,7 +234,10 @@ export function entryIdentity(entry: Entry): string | null {
   return entry.bytes.toString('hex', HEADER_BYTES, HEADER_BYTES + IDENTITY_BYTES);
 }
 
-/** The id of the push that made a log; null for an expiry, and an entry of another kind. A transaction is known by its first log alone. */
+/**
+ * The id of the push that made a log. null for an expiry, and for an entry that is not a log. In a
+ * transaction, only the first log has the id.
+ */
 export function entryPushId(entry: Entry): PushId | null {
   if (entry.kind !== EntryKind.Log || (runOf(entry)?.position ?? 0) > 0 || isExpiry(entry)) return null;
   return {
@@ -263,7 +270,7 @@ export function valueEnd(bytes: Buffer): number {
   return bytes.length - HASH_BYTES - trailerBytesAt(bytes, HEADER_BYTES);
 }
 
-/** Whether an entry is a log of this key, UTF-8. */
+/** Whether an entry is a log with this key, which is given in UTF-8. */
 export function hasKey({ kind, bytes }: Entry, key: Buffer): boolean {
   return kind === EntryKind.Log && key.equals(bytes.subarray(KEY_AT, keyEnd(bytes)));
 }

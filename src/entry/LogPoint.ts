@@ -14,7 +14,7 @@ export interface LogPoint {
   readonly index: number;
   readonly term: number;
   readonly logNumber: number;
-  /** The last HASH_BYTES of these are the entry's hash, which covers all entries before it. */
+  /** Bytes that end with the entry's hash, of length HASH_BYTES. The hash covers all earlier entries too. */
   readonly bytes: Buffer;
 }
 

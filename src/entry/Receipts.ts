@@ -8,7 +8,7 @@ import { MalformedEntryError } from '../errors';
  * and answers it.
  */
 export interface Receipt extends PushedEntry {
-  /** The push that made the entry; null: it has no `entryPushId`. */
+  /** The id of the push that made the entry; null if the entry has none (see `entryPushId`). */
   readonly push: PushId | null;
 }
 
@@ -24,7 +24,7 @@ const HASH_AT = NONCE_AT + 8;
 /** Length of one receipt, bytes. */
 export const RECEIPT_BYTES = HASH_AT + HASH_BYTES;
 
-/** The nonce of an entry that is not a log. */
+/** The nonce in the receipt of an entry without a push id. */
 const NO_PUSH = -1;
 
 /**
@@ -62,7 +62,7 @@ export class Receipts {
     return receipts;
   }
 
-  /** Joins runs of receipts that follow each other. */
+  /** Joins consecutive ranges of receipts into one. */
   static join(runs: readonly [Receipts, ...Receipts[]]): Receipts {
     const [first, ...rest] = runs;
     return new Receipts(
@@ -88,7 +88,7 @@ export class Receipts {
     return this.bytes.subarray(FIRST_BYTES, HEADER_BYTES);
   }
 
-  /** The receipt of an entry; null when it is not in this run. */
+  /** The receipt of the entry at an index; null if the index is not between `first` and `last`. */
   at(index: number): Receipt | null {
     const { bytes, first } = this;
     const at = this.offsetOf(index);
@@ -104,7 +104,7 @@ export class Receipts {
     };
   }
 
-  /** The receipts of this run from one index to another. There must be at least one. */
+  /** The receipts from one index to another, both included. The result must have at least one. */
   slice(from: number, to: number): Receipts {
     const first = Math.max(from, this.first);
     const header = Buffer.alloc(HEADER_BYTES);
@@ -118,7 +118,10 @@ export class Receipts {
     );
   }
 
-  /** Whether exactly this push made the entry at an index: same id, key and value. The entry must be in this run. */
+  /**
+   * Whether exactly this push made the entry at an index: same id, key and value. The index must be between
+   * `first` and `last`.
+   */
   hasPayload(index: number, payload: Buffer): boolean {
     const receipt = this.at(index);
     if (receipt === null) return false;

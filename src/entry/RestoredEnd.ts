@@ -2,13 +2,13 @@ import { entryHashHex, type Entry } from './Entry';
 import { IDENTITY_BYTES } from './LogPoint';
 
 /**
- * The end of the backup from which a log was restored. The log goes on after it, but in another cluster. The identities in
- * the restored entries are therefore of earlier clusters, and do not count.
+ * The end of the backup from which a log was restored. The log goes on after it, but in another cluster. The
+ * identities in the restored entries are therefore of earlier clusters, and do not count.
  *
- * The members are restored without a word to each other. So they cannot choose the identity of their cluster until its
- * first leader appends an entry. The identity is made of two hashes: the first half is of that entry, and the second half is
- * of the last restored one. The entry has the time and the term in which it was made. So another restore of the same backup
- * has another identity, but the same second half.
+ * The members are restored separately, and exchange no message meanwhile. So they cannot choose the identity
+ * of their cluster until its first leader appends an entry. The first half of the identity comes from the
+ * hash of that new entry, and the second half from the hash of the last restored one. The new entry contains
+ * its time and term. So another restore of the same backup has another identity, but the same second half.
  */
 export interface RestoredEnd {
   /** The index of the last restored entry. */
@@ -20,7 +20,9 @@ export interface RestoredEnd {
 /** Hex digits of each half of a restored cluster's identity. */
 const HALF = IDENTITY_BYTES;
 
-/** Replaces the first half while a node does not know it. */
+/**
+ * The placeholder for the first half of a restored cluster's identity, while a node does not know that half.
+ */
 const UNKNOWN = '0'.repeat(HALF);
 
 /** Describes the end of a backup, by its last entry. */
@@ -33,7 +35,10 @@ export function restoredIdentity({ origin }: RestoredEnd, first: Entry): string 
   return entryHashHex(first).slice(0, HALF) + origin;
 }
 
-/** A restored node shows this to its peers until it knows the identity. */
+/**
+ * The placeholder that a restored node sends to its peers until it knows the identity: zeros, and then the
+ * origin.
+ */
 export function unknownIdentity({ origin }: RestoredEnd): string {
   return UNKNOWN + origin;
 }
@@ -43,7 +48,10 @@ export function isUnknownIdentity(identity: string): boolean {
   return identity.startsWith(UNKNOWN);
 }
 
-/** Whether two nodes may be of one cluster, as far as they know. */
+/**
+ * Whether two identities may name the same cluster. If one is an {@link unknownIdentity}, only the second
+ * halves are compared.
+ */
 export function mayBeSameCluster(one: string, other: string): boolean {
   if (one === other) return true;
   return (isUnknownIdentity(one) || isUnknownIdentity(other)) && one.slice(HALF) === other.slice(HALF);

@@ -7,10 +7,10 @@ import { NUMBER_BYTES } from './LogPoint';
 export interface StoredPair {
   readonly key: Buffer;
   readonly value: Buffer;
-  /** The log number and the time of its put. */
+  /** The log number of the pair's put. `createdAt` is the timestamp of that put. */
   readonly logNumber: number;
   readonly createdAt: number;
-  /** null: it does not expire. */
+  /** The pair's TTL; null if it does not expire. */
   readonly ttlMs: number | null;
 }
 
@@ -19,13 +19,16 @@ const KEY_LENGTH_AT = CREATED_AT_AT + NUMBER_BYTES;
 const HAS_TTL_AT = KEY_LENGTH_AT + 2;
 const VALUE_LENGTH_AT = HAS_TTL_AT + 1;
 const VALUE_LENGTH_BYTES = 3;
-/** Bytes of a pair in a copy before its key. A put has more, so a copy of the largest pair fits into an entry. */
+/**
+ * The length of a pair's header in a copy. A put has a longer header, so a copy of the largest pair fits into
+ * an entry.
+ */
 export const PAIR_HEADER_BYTES = VALUE_LENGTH_AT + VALUE_LENGTH_BYTES;
 
 /** Bytes of a pair's TTL, in its put and in a copy. */
 export const TTL_BYTES = NUMBER_BYTES;
 
-/** @throws MalformedEntryError */
+/** @throws MalformedEntryError when the TTL is out of range. */
 export function checkTtl(ttlMs: number | null): void {
   if (ttlMs !== null && (ttlMs < TTL_MS_MIN || ttlMs > TTL_MS_MAX))
     throw new MalformedEntryError(`a pair's TTL of ${ttlMs} ms is out of range`);
@@ -37,8 +40,8 @@ export function copiedBytes({ key, value, ttlMs }: StoredPair): number {
 }
 
 /**
- * Encodes the content of a copy. For each pair: logNumber (6 bytes), createdAt (6), length of the key (2), whether it has a time (1),
- * length of the value (3), key, value, and the time if it has one (6).
+ * Encodes the content of a copy. For each pair: logNumber (6 bytes), createdAt (6), length of the key (2),
+ * whether it has a TTL (1), length of the value (3), key, value, and the TTL if it has one (6).
  */
 export function encodeCopy(pairs: readonly StoredPair[]): Buffer {
   const content = Buffer.allocUnsafe(pairs.reduce((sum, pair) => sum + copiedBytes(pair), 0));
@@ -68,7 +71,7 @@ export function checkCopy(content: Buffer): void {
   } while (at < content.length);
 }
 
-/** Whether a pair in the content of a copy has a time. */
+/** Whether any pair in the content of a copy has a TTL. */
 export function hasPairWithTtl(content: Buffer): boolean {
   for (let at = 0; at < content.length; at = endOfPair(content, at))
     if (content[at + HAS_TTL_AT] === 1) return true;

@@ -46,7 +46,8 @@ export function readEntryLength(bytes: Buffer, at: number): number {
 }
 
 /**
- * The offsets at which the entries of {@link encodeEntries} begin, with their lengths, and the end of the last one.
+ * Returns the offset of each entry's length prefix in the result of {@link encodeEntries}, and then the end
+ * of the last entry.
  *
  * @throws MalformedEntryError
  */

@@ -2,7 +2,10 @@
 
 const HALF = 0x1000000;
 
-/** Reads a number of 6 bytes, big-endian. Unlike readUIntBE, it gives V8 an integer, which needs no object of its own. */
+/**
+ * Reads a number of 6 bytes, big-endian. Unlike readUIntBE, it gives V8 an integer, which needs no allocation
+ * on the heap.
+ */
 export function readNumber(bytes: Buffer, at: number): number {
   return readHalf(bytes, at) * HALF + readHalf(bytes, at + 3);
 }

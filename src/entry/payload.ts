@@ -10,7 +10,7 @@ export type { PairWrite };
 
 /** Where a log is among those of its transaction. */
 export interface RunPosition {
-  /** 0, 1, 2, … */
+  /** The log's position in its transaction, from 0. */
   readonly position: number;
   readonly count: number;
 }
@@ -24,7 +24,10 @@ export interface PushId {
 }
 
 export const PAYLOAD_HEADER_BYTES = 22;
-/** The offset of a payload's kind. Its lowest two bits select one of PAIR_WRITES. The next ones are IN_RUN, HAS_TTL and EXPIRED. */
+/**
+ * The offset of the byte with a payload's kind. Its lowest two bits select one of PAIR_WRITES. The next bits
+ * are IN_RUN, HAS_TTL and EXPIRED.
+ */
 const KIND_AT = 18;
 const PAIR_WRITES = [null, 'put', 'delete'] as const;
 const PAIR_WRITE_BITS = 3;
@@ -33,7 +36,10 @@ const HAS_TTL = 8;
 const EXPIRED = 16;
 const PUT_WITH_TTL = PAIR_WRITES.indexOf('put') | HAS_TTL;
 const EXPIRY = PAIR_WRITES.indexOf('delete') | EXPIRED;
-/** The end of a payload with IN_RUN: its position, and that of its transaction's last log. */
+/**
+ * The length of the trailer of a transaction's payload: one byte for its position, and one for that of the
+ * transaction's last log.
+ */
 export const RUN_POSITION_BYTES = 2;
 
 /** The largest payload of a push, bytes. */
@@ -91,10 +97,11 @@ function isBroken(text: string): boolean {
 }
 
 /**
- * Encodes a push, for messages and for its entry: session (8 bytes), nonce (8, a double), length of the key (2), kind (1: 0 for a
- * plain append, 1 a put, 2 a delete), length of the value (3), key, value, both in UTF-8.
+ * Encodes a push, for messages and for its entry: session (8 bytes), nonce (8, a double), length of the key
+ * (2), kind (1: 0 for a plain append, 1 a put, 2 a delete), length of the value (3), key, value, both in
+ * UTF-8.
  *
- * - A put with a TTL has 8 added to its kind. After its value comes the time (6).
+ * - A put with a TTL has 8 added to its kind. After its value comes the TTL (6).
  * - A log of a transaction has 4 added. It ends with its position (1) and that of the last log (1).
  * - An expiry has 16 added: see {@link encodeExpiry}.
  *
@@ -181,7 +188,7 @@ export function isExpiryAt(bytes: Buffer, start: number): boolean {
   return kindOf(bytes, start) === EXPIRY;
 }
 
-/** Whether the payload is of a transaction, has a time, or is an expiry. */
+/** Whether the payload at an offset belongs to a transaction, has a TTL, or is an expiry. */
 export function isRunOrTtlAt(bytes: Buffer, start: number): boolean {
   return kindOf(bytes, start) > PAIR_WRITE_BITS;
 }
@@ -226,12 +233,12 @@ export function payloadPairWrite(payload: Buffer): PairWrite | null {
   return readPairWrite(payload, 0);
 }
 
-/** The time of the pair that a payload puts; null if it has none. */
+/** The TTL of the pair that a payload puts; null if it has none. */
 export function payloadTtlMs(payload: Buffer): number | null {
   return readTtl(payload, 0, payload.length);
 }
 
-/** Where a payload is in its transaction; null if it is of none. */
+/** The position of a payload in its transaction; null if it belongs to no transaction. */
 export function payloadRun(payload: Buffer): RunPosition | null {
   return readRun(payload, 0, payload.length);
 }

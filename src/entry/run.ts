@@ -9,7 +9,9 @@ import { LENGTH_BYTES } from './entryFrames';
 export const RUN_BYTES_MAX =
   TRANSACTION_BYTES_MAX + TRANSACTION_LOGS_MAX * (LENGTH_BYTES + RUN_ENTRY_BYTES_OWN);
 
-/** The index of the last entry of this entry's run. An entry outside a run gives its own. */
+/**
+ * The index of the last entry of this entry's run. For an entry outside a run, returns the entry's own index.
+ */
 export function runEnd(entry: Entry): number {
   const run = runOf(entry);
   return run === null ? entry.index : entry.index + run.count - 1 - run.position;
@@ -25,7 +27,7 @@ export function continuesRun(entry: Entry): boolean {
   return (runOf(entry)?.position ?? 0) > 0;
 }
 
-/** The number of consecutive entries that remain without a run that lacks its end. */
+/** The number of these consecutive entries, without an incomplete run at their end. */
 export function wholeLength(entries: readonly Entry[]): number {
   return entries.findLastIndex(endsRun) + 1;
 }

@@ -11,7 +11,9 @@ const oneCallBytes = Buffer.alloc(ONE_CALL_BYTES_MAX);
  */
 const views: (Buffer | undefined)[] = [];
 
-/** This is a third faster than a Hash object for small inputs. Node.js has it from 20.12 on. */
+/**
+ * `crypto.hash`, which is a third faster than a Hash object for small inputs. Undefined before Node.js 20.12.
+ */
 const hashInOneCall = hash as typeof hash | undefined;
 
 /**
