@@ -7,7 +7,10 @@ import type { LogApi } from '../pushes/LogApi';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { LinkState, MemberNumbers } from '../status/NodeView';
 
-/** A follower has this many election timeouts to become a candidate, beyond its writes. A busy machine needs several. */
+/**
+ * The election timeouts that a chosen successor gets to become a candidate, in addition to the time for its
+ * disk writes. A busy machine needs several.
+ */
 const CANDIDACY_TIMEOUTS = 5;
 
 /** A request to take over that has no effect is repeated after this many heartbeats. */

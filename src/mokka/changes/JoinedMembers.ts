@@ -21,20 +21,22 @@ interface JoinedMembersParts {
   readonly nodes: ReadonlyMap<string, { readonly address: string }>;
   readonly self: { readonly address: string; readonly publicKey: string };
   readonly members: Members;
-  /** The settings: see ReplicatedMokkaSettings. */
+  /** The addresses in `members` of ReplicatedMokkaSettings; undefined if the settings list none. */
   readonly listed: readonly string[] | undefined;
   readonly listedNumbers: MemberNumbers;
   readonly changed: ChangedCluster | null;
 }
 
 /**
- * Joins the members that the register has, and lets removed ones leave. Members of the settings stay joined, even if they are
- * none any more. So do the last removed ones, until the next change. So a removed member can connect, and learns that it is
- * removed. But if another member has its address now, it leaves too.
+ * Keeps Mokka's peers in step with the register: joins its members, and lets removed ones leave.
+ *
+ * A removed member must be able to connect, to learn that it was removed. So it stays joined until the next
+ * change, or for as long as the settings list it. But if another member has its address now, it leaves at
+ * once.
  */
 export class JoinedMembers implements PresentMembers {
   private readonly join: NodeApi['join'];
-  /** The last registers whose members have joined, of different versions. The latest one is first. */
+  /** The last two versions of the register that {@link follow} has applied, the latest first. */
   private followed: readonly MemberRegister[] = [];
   /** Members whose address in the register has changed since this node started. */
   private readonly readdressed = new Set<string>();
@@ -67,7 +69,7 @@ export class JoinedMembers implements PresentMembers {
     const { nodeApi, listed } = parts;
     this.join = nodeApi.join.bind(nodeApi);
     if (listed === undefined) return;
-    // Mokka itself would keep such a peer, which has no number.
+    // Mokka itself would accept a peer that the settings do not list, and which therefore has no number.
     nodeApi.join = (address) => {
       if (!listed.includes(address))
         throw new StartError(
@@ -114,9 +116,10 @@ export class JoinedMembers implements PresentMembers {
   }
 
   /**
-   * The register with the addresses that people have given the members when they moved the cluster. Its next change of members
-   * saves them. A typo in one node's file must not become the cluster's address. So a peer's address from the settings is taken
-   * only if the peer was reached there, or if this node has moved too.
+   * Returns the register with the new addresses from the settings, after an operator has moved the cluster.
+   * The next change of members saves them. A typo in one node's file must not become the cluster's address.
+   * So a peer's address from the settings is taken only if the peer was reached there, or if this node has
+   * moved too.
    */
   withAddresses<Register extends Pick<MemberRegister, 'members'>>(register: Register): Register {
     const members = register.members.map((member) => {
@@ -135,7 +138,9 @@ export class JoinedMembers implements PresentMembers {
     return registered.length !== listed.length || registered.some((address) => !listed.includes(address));
   }
 
-  /** The name of the cluster: its founders, even if they are no members any more. */
+  /**
+   * The name of the cluster, which is derived from its founding members. It stays the same when they leave.
+   */
   get clusterName(): ClusterName {
     const { changed, listed } = this.parts;
     return changed?.founders ?? clusterNameOf(listed?.map((address) => keyOf({ address })) ?? this.keys);
@@ -270,9 +275,10 @@ export function joinedMembers(
 }
 
 /**
- * For earlier releases: `changed` for a program that does not pass it, as none did before 0.3.0. It is that of the store's cluster.json.
+ * For earlier releases: derives the setting `changed` from the store's cluster.json. No program passed that
+ * setting before 0.3.0.
  *
- * @param listed the program's members. If one of them is not in the file, the file does not count.
+ * @param listed the program's members. If one of them is not in the file, the file is ignored.
  */
 export function changedOf(
   file: ClusterOfFile | null | undefined,

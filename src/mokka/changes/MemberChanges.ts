@@ -14,11 +14,14 @@ import { planChange, nextChange, type MembersView } from './changeRules';
 import type { JoinedMembers } from './JoinedMembers';
 import type { Handover } from './Handover';
 
-/** The leader, as changes of its members need it. */
+/** The state and actions of a leader that {@link MemberChanges} needs. */
 export interface ChangingLeader extends MembersView {
   /** The term in which this node leads; null while it does not lead. */
   readonly term: number | null;
-  /** Whether it has committed an entry of its term, and a majority of the voters has all that is committed. */
+  /**
+   * Whether the leader has committed an entry of its term, and a majority of the voters has all committed
+   * entries.
+   */
   readonly isCommitShared: boolean;
   /**
    * Prepares the cluster for its first change. Calls `done` with the reason if that is refused. Otherwise a register of the
@@ -27,7 +30,7 @@ export interface ChangingLeader extends MembersView {
   begin(done: (refusal: ChangeRefusal | null) => void): void;
   /** The register with the new addresses of members that people have moved. */
   withAddresses(register: MemberRegister): MemberRegister;
-  /** Saves other members, and sends them to all. */
+  /** Saves a register with these members, and sends it to all peers. */
   change(members: NextMembers): void;
   /** Lets another voter lead, because this one is to leave. */
   handOver(): void;
@@ -35,7 +38,10 @@ export interface ChangingLeader extends MembersView {
 
 interface PendingChange {
   readonly change: MemberChange;
-  /** Called with null when a majority has saved the change, with a refusal, or with 'no leader' when nobody knows. */
+  /**
+   * Called with null when a majority has saved the change, or with a refusal. 'no leader' means that this
+   * node does not lead, and the outcome is unknown.
+   */
   readonly done: (outcome: ChangeRefusal | 'no leader' | null) => void;
 }
 
@@ -106,7 +112,10 @@ export class MemberChanges {
     else if (next?.do === 'hand over') leader.handOver();
   }
 
-  /** A change that is refused anyway, or is none, does not end the time in which earlier releases can run. */
+  /**
+   * Creates the first register, if a request needs it. That raises the level, which rules out a downgrade. So
+   * requests that are refused anyway, or change nothing, are answered without it.
+   */
   private beginIfRequested(): void {
     const { founders } = this.members;
     this.waiting = this.waiting.filter(({ change, done }) => {

@@ -27,12 +27,12 @@ import type { MemberChanges } from './MemberChanges';
 
 interface WaitingRequest {
   readonly id: number;
-  /** null: only to show the members. */
+  /** The requested change; null if the request only lists the members. */
   readonly change: MemberChange | null;
   readonly deadlineAt: number;
   readonly resolve: (members: Promise<ClusterMembers>) => void;
   readonly reject: (error: RequestError) => void;
-  /** When it was last sent to the leader; -Infinity: never. */
+  /** When the request was last sent to the leader; -Infinity if it never was. */
   sentAt: number;
   /** The version of the register that has the change; null: the leader has not answered yet. */
   savedAs: number | null;
@@ -55,14 +55,17 @@ export interface MemberRequestsParts extends NodeContext {
  */
 export class MemberRequests implements MemberApi {
   private readonly waiting = new WaitList<WaitingRequest>();
-  /** Begins at random, so that an answer to an earlier process of this node does not count. */
+  /**
+   * The id of the last request. Ids begin at a random number, so that a response to an earlier process of
+   * this node matches no request.
+   */
   private lastId = randomBytes(6).readUIntBE(0, 6);
   /** On the leader: its answers to the last requests, by node and id. null: the request waits. */
   private readonly answers = new Map<string, MembersChangedMessage | null>();
 
   constructor(private readonly parts: MemberRequestsParts) {}
 
-  /** If the leader does not answer in time, the members are shown as this node knows them. */
+  /** Lists the members. If the leader does not answer in time, returns them as this node knows them. */
   getMembers(): Promise<ClusterMembers> {
     const { log, gate } = this.parts;
     if (log.leads || log.leader === null || gate.refusal() !== null || this.isFull) return this.describe();
@@ -88,12 +91,16 @@ export class MemberRequests implements MemberApi {
     return new Promise((resolve, reject) => {
       const deadlineAt = this.parts.clock.now() + deadlineMs;
       const id = ++this.lastId;
-      // The next tick sends it. A write that fails then ends the node, and not this call alone.
+      // The next tick sends the request. So a failed disk write stops the node, instead of only rejecting
+      // this call.
       this.waiting.add({ id, change, deadlineAt, resolve, reject, sentAt: -Infinity, savedAs: null });
     });
   }
 
-  /** A follower's user asks this node, which leads perhaps; or the leader has answered. */
+  /**
+   * Handles a request that a follower has forwarded to this node, or the leader's response to a request of
+   * this node.
+   */
   receive(from: string, message: ChangeMembersMessage | MembersChangedMessage): void {
     const { members, outbox, log } = this.parts;
     if (message.type === 'membersChanged') {
@@ -110,9 +117,10 @@ export class MemberRequests implements MemberApi {
   }
 
   /**
-   * Decides a request once, however often its node sends it. Otherwise a later copy could make a change that was refused.
+   * Decides a request once, however often its node sends it. Otherwise a retry could make a change that was
+   * refused.
    *
-   * @param from the node whose user asks; null: this one
+   * @param from the node that sent the request; null for this node
    */
   private decide(
     from: string | null,
@@ -130,7 +138,7 @@ export class MemberRequests implements MemberApi {
     answers.set(name, null);
     for (const oldest of answers.keys()) if (answers.size > MEMBER_ANSWERS_MAX) answers.delete(oldest);
     const isTaken = parts.changes.request(change, (outcome) => {
-      // The node asks the next leader, which may be this one again.
+      // The sender retries at the next leader, which may be this node again.
       if (outcome === 'no leader') {
         answers.delete(name);
         return;
@@ -155,12 +163,12 @@ export class MemberRequests implements MemberApi {
       if (each.savedAs === null && now - each.sentAt >= READ_CONFIRM_RETRY_MS) this.send(each, now);
   }
 
-  /** Whether none waits. */
+  /** Whether no request waits. */
   get idle(): boolean {
     return this.waiting.length === 0;
   }
 
-  /** Ends all: the node stops. */
+  /** Ends all waiting requests, because the node stops. */
   close(): void {
     for (const waiting of this.waiting.takeAll()) this.end(waiting, notAnswered());
   }
@@ -242,7 +250,7 @@ export function clusterMembers(
 function memberOf(
   { number, address, role, replaces }: RegisteredMember,
   status: MemberStatus | undefined,
-  /** Whether the member that it replaces is still there. */
+  /** Whether the member that this one replaces is still in the register. */
   isReplacing: boolean,
 ): ClusterMember {
   return {

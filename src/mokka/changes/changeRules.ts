@@ -35,7 +35,10 @@ export function nextChange({ members }: MemberRegister, view: MembersView): Next
   return null;
 }
 
-/** The voters that do not answer, if too few others answer for a majority of these members; null if a majority answers. */
+/**
+ * Returns null if a majority of the voters among these members answers. Otherwise returns the voters that do
+ * not answer.
+ */
 function missingVoters(
   members: readonly RegisteredMember[],
   view: MembersView,
@@ -144,8 +147,9 @@ export function planChange(
 }
 
 /**
- * The number of the member that a replacement names, if a member that is there already does not replace it. Repeating a request
- * must not seem to do what was never done.
+ * Checks a request to replace a node by `known`, which is a member already. Returns the node's number if it
+ * would stay beside `known`; else null. Without this check the request would pass as a retry, and report a
+ * replacement that never happened.
  */
 function keptBeside(
   { members }: MemberRegister,
@@ -187,8 +191,9 @@ function removal(
 }
 
 /**
- * A new key replaces a lost or stolen one on the same machine. Both cannot listen there, so the old member leaves
- * before the new one has caught up. This is one step, because the new one does not vote yet.
+ * Plans the replacement of a member by a new key at the same address, for instance after a key was lost or
+ * stolen. Both cannot listen there, so the old member leaves before the new one has caught up. This is one
+ * step, because the new one does not vote yet.
  */
 function swap(
   { members, nextNumber }: MemberRegister,
@@ -211,8 +216,9 @@ function isRunning(member: RegisteredMember, view: MembersView): boolean {
 }
 
 /**
- * A member that is known by its key has another address now. While it answers at the earlier one, the new one is a mistake, and
- * nobody would reach the member there. Only a cluster's single voter moves while it runs, because nobody else can make the change.
+ * Plans a new address for an existing member. That is refused while the member answers at its old address,
+ * because nobody would reach it at the new one. Only a cluster's single voter may move while it runs, because
+ * nobody else can make the change.
  */
 function move(
   register: MemberRegister,
@@ -238,13 +244,19 @@ function move(
   };
 }
 
-/** The first step to move a member that runs. Without one of two voters there is no leader to make the change. */
+/**
+ * The advice on how to move a running member. One of two voters cannot simply be stopped, because no leader
+ * would remain to make the change.
+ */
 function wayToMove(member: RegisteredMember, voters: number): string {
   if (!votes(member) || voters > 2) return 'stop it first';
   return voters === 2 ? 'remove it, then add it again' : `replace node ${member.number} by this address`;
 }
 
-/** Two members cannot listen at one address: see {@link swap}. */
+/**
+ * The reason for a refusal if another member has the requested address; else null. A member that is being
+ * replaced may have it: see {@link swap}.
+ */
 function addressFault(
   { members }: Pick<MemberRegister, 'members'>,
   change: Extract<MemberChange, { address: string }>,
@@ -258,7 +270,10 @@ function addressFault(
   return `node ${number} has this address, ${endpointOf(change)}, with another key: remove node ${number} first, or choose another address`;
 }
 
-/** No two members may share a part of their keys, and other machines must not reach a cluster with a demo key. */
+/**
+ * The reason to refuse a new member because of keys; null if there is none. No two members may share a part
+ * of their keys, and other machines must not reach a cluster with a demo key.
+ */
 function keyFault({ members }: MemberRegister, change: { readonly address: string }): string | null {
   const similar = members.find((member) => shareAKey(keyOf(member), keyOf(change)));
   if (similar !== undefined)
